@@ -28,8 +28,6 @@ export interface CompiledScript extends Runnable {
  * door, which pays for scripts that are called all the time.
  */
 export const callsOfOften = 1000;
-/** The same for scripts that are not quick. V8 takes about a second of processor time to compile those of a queue once more. */
-export const callsOfVeryOften = 20_000;
 
 const chunkName = 'user_script';
 const parameters = ['KEYS', 'ARGV'];
@@ -61,7 +59,7 @@ export class ScriptEngine {
     const quick = quickTraits(chunk.body, usesGiven);
     return {
       name: digest, kind: ScriptKind.script, flags, text: quick === 0 ? text : undefined,
-      usesOnlyGivenKeys: usesGiven, traitsOfOften: quick || ScriptTrait.isOftenCalled, callsLeft: quick === 0 ? callsOfVeryOften : callsOfOften,
+      usesOnlyGivenKeys: usesGiven, traitsOfOften: quick || ScriptTrait.isOftenCalled, callsLeft: callsOfOften,
       given: new GivenTexts(), readsKeysOnly: itemReaders.includes('KEYS'), readsArgumentsOnly: itemReaders.includes('ARGV'),
       run: seesGlobals ? this.#withGlobals(run) : run,
     };

@@ -117,7 +117,7 @@ export async function openServer(
   const everySecond = setInterval(() => {
     const nowMs = clock.now();
     clock.synchronise();
-    door.links.leavesQuickCommands = spareProcessors.judge();
+    door.links.borrowing.leavesQuickCommands = spareProcessors.judge();
     server.keyMigrations.everySecond(nowMs);
     replication.everySecond(nowMs);
     door.throttle.tidy();

@@ -22,7 +22,7 @@ import type { RunsAside } from './runs-aside.ts';
 
 /** Such runs are executed in their place, since the node relies on their order. */
 const placedFlags = RequestFlag.internal | RequestFlag.replay;
-/** It takes as long to bring so many bytes back as to read an element (weigh.ts). */
+/** It takes as long to bring so many bytes back as to read an element (loan.ts). */
 const bytesPerElement = 16;
 /** The front door executes runs set aside whose values are not larger than this. */
 const lightWeight = 1024;
@@ -41,7 +41,7 @@ export class ColdRuns {
   #wantedCount = 0;
   #mayWrite = false;
   #isLight = false;
-  /** What it takes to bring back the values for the run in hand, in elements (weigh.ts). It is infinite if that may have to wait for the disk. */
+  /** What it takes to bring back the values for the run in hand, in elements (loan.ts). It is infinite if that may have to wait for the disk. */
   weight = 0;
 
   constructor(call: Call, keyspace: Keyspace, aside: RunsAside, { settings }: Control) {

@@ -50,7 +50,7 @@ export class HeldShards {
     let hasWaited = false;
     for (const shard of shards) {
       if (shard === this.#own) continue;
-      for (let seen = this.#control.loans(shard); !this.#tryHold(shard, lease); seen = this.#control.loans(shard)) {
+      for (let seen = this.#control.loans(shard); !this.#tryHold(shard, lease, true); seen = this.#control.loans(shard)) {
         if (!hasWaited) beforeWaiting();
         hasWaited = true;
         this.#control.awaitLoan(shard, seen, waitMs);
@@ -59,11 +59,14 @@ export class HeldShards {
     return hasWaited;
   }
 
-  /** Does the same if it need not wait for any of them. Else it returns false and holds none. */
+  /**
+   * Does the same for the front door, if it need not wait for any of them. Else it returns false and holds none. No thread is woken: the door
+   * sees to what the shards have to do before the lease.
+   */
   tryHoldAll(shards: readonly number[], lease: number): boolean {
-    for (const [i, shard] of shards.entries()) {
-      if (shard === this.#own || this.#tryHold(shard, lease)) continue;
-      for (const held of shards.slice(0, i)) if (held !== this.#own) this.#control.giveBackUnused(held);
+    for (let i = 0; i < shards.length; i++) {
+      if (shards[i] === this.#own || this.#tryHold(shards[i]!, lease, false)) continue;
+      while (--i >= 0) if (shards[i] !== this.#own) this.#control.giveBackUnused(shards[i]!);
       return false;
     }
     return true;
@@ -78,24 +81,24 @@ export class HeldShards {
     }
   }
 
-  /** Gives all of these shards back but the own, each behind the lease. */
-  releaseAll(shards: readonly number[]): void {
+  /** Gives all of these shards back but the own, each behind the lease. `wakes`: their threads are woken for what they have to do then. */
+  releaseAll(shards: readonly number[], wakes = true): void {
     for (const shard of shards) {
       if (shard === this.#own) continue;
       const rings = this.#rings[shard]!;
       const { requests } = rings;
       requests.advance(requests.next());
       requests.release();
-      this.#control.giveBack(shard, nextToExecute(rings) >= 0);
+      this.#control.giveBack(shard, wakes && nextToExecute(rings) >= 0);
     }
   }
 
-  /** False if the shard has something to do before the lease. */
-  #tryHold(shard: number, lease: number): boolean {
+  /** Returns false if the shard has something to do before the lease. `wakes`: its thread is woken for that. */
+  #tryHold(shard: number, lease: number, wakes: boolean): boolean {
     if (!this.#control.tryBorrow(shard)) return false;
     const rings = this.#rings[shard]!;
     if (this.#isNext(rings, lease)) return true;
-    if (nextToExecute(rings) >= 0) this.#control.giveBack(shard, true);
+    if (wakes && nextToExecute(rings) >= 0) this.#control.giveBack(shard, true);
     else this.#control.giveBackUnused(shard);
     return false;
   }

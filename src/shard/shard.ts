@@ -17,7 +17,6 @@ import { NewsWriter } from '../channel/news.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import type { BegunScript } from '../commands/call/begun-script.ts';
 import { Call } from '../commands/call/call.ts';
-import { elementsOfLongerScript } from '../commands/call/extent.ts';
 import { CommandFlag } from '../commands/table/command.ts';
 import { flagsOf, quickArgcOf, singleKeyOf } from '../commands/table/table.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
@@ -33,13 +32,14 @@ import { Eviction } from './eviction.ts';
 import { Executor, Extra } from './executor.ts';
 import { takeUpRun } from './held-runs.ts';
 import { HeldShards, isHeldUp, nextToExecute } from './held-shards.ts';
+import { Loan, LoanEnd } from './loan.ts';
 import { LongRuns, mayTakeLong } from './long-runs.ts';
+import { Participants } from './participants.ts';
 import { ReadKeys } from './read-keys.ts';
 import { ReplyStream } from './reply-stream.ts';
 import { scriptsOf } from './shard-scripts.ts';
 import type { ShardParts } from './shard-parts.ts';
 import { Waiters } from './waiters.ts';
-import { weigh } from './weigh.ts';
 import { WriteRefusal } from './write-refusal.ts';
 
 const noWaits: readonly number[] = [];
@@ -48,6 +48,8 @@ const recordsPerPublication = 8;
 
 export class Shard {
   readonly call: Call;
+  /** What the front door has executed in its last drain, and why it has stopped. */
+  readonly loan: Loan;
   readonly #parts: ShardParts;
   readonly #keyspace: Keyspace;
   readonly #stream: ReplyStream;
@@ -57,16 +59,13 @@ export class Shard {
   /** The shard has waited for others or for the disk since the last reading, which is no command's time. */
   #hasWaited = false;
   #publishedEffects = 0;
-  /** How long the last drain took, and whether it had longer scripts or values. */
-  lastDrainMs = 0;
-  hadLongerCommands = false;
-  /** Whether the last drain ended before a record that is not for this thread: it takes long, and is the first, or other shards would have to be waited for. */
-  hasDeclined = false;
   /** The place in the keyspace's LookAhead of each of the next commands' keys. */
   readonly #places = new Int32Array(lookAheadMax);
   readonly #use: CommandUse;
   readonly #accounting: Accounting;
   readonly #executor: Executor;
+  /** The shards of the newest lease. */
+  #participants: Participants | undefined;
   #leaseEffects: LeaseEffects | undefined;
   readonly #news = new NewsWriter();
   readonly #readers: EffectReaders;
@@ -102,6 +101,7 @@ export class Shard {
       },
       this.#effects,
     );
+    this.loan = new Loan(this.call);
     this.#eviction = new Eviction(this.call, parts.keyspaces, this.#keyspace, parts.clock);
     this.#chosenEffects = this.#effects;
     this.#readers = new EffectReaders(parts, this.#news, () => this.call.heldKeyspaces());
@@ -162,50 +162,42 @@ export class Shard {
   }
 
   /**
-   * Executes everything that has been requested up to the next lease of another shard, or all before the record with which more
-   * than `elementsMax` elements are read; false if there was nothing.
+   * Executes everything that has been requested up to the next lease of another shard; false if there was nothing. The front door says
+   * how many elements of values may be read at most, and gets as far as its `loan` lets it.
    */
   drain(elementsMax = Infinity): boolean {
     const { aside, requests } = this.#parts;
     this.#isBorrowed = elementsMax !== Infinity;
+    this.loan.begin(elementsMax);
     let index = nextToExecute(this.#parts);
     // Nothing is executed in the middle of a run that has begun.
     const hasReady = aside.hasReady && (index < 0 || requests.i32[index + requestWord.kind] !== RequestKind.begun);
     if (index >= 0 || hasReady) {
       this.#accounting.startOver();
-      this.lastDrainMs = -this.#accounting.nowMs;
+      this.loan.start(this.#accounting.nowMs);
       this.#hasWaited = false;
       this.#effects.log.startOver();
       this.#parts.stream?.startOver();
       if (hasReady) index = this.#executeAside();
-      this.#drainRing(index, elementsMax);
+      this.#drainRing(index);
       this.#publish();
-      this.lastDrainMs += this.#accounting.nowMs;
+      this.loan.stop(this.#accounting.nowMs);
       this.#parts.stats.f64[Counter.batches]! += 1;
     }
     this.#isHeldUp = isHeldUp(this.#parts);
     return index >= 0 || hasReady;
   }
 
-  #drainRing(first: number, elementsMax: number): void {
+  #drainRing(first: number): void {
     const { requests } = this.#parts;
+    const { loan } = this;
     const cold = this.#cold;
-    let elementsLeft = elementsMax;
-    let index = first;
-    this.hadLongerCommands = this.hasDeclined = false;
-    for (let records = 1; index >= 0; records++) {
+    for (let index = first, records = 1; index >= 0; records++) {
       if (cold?.take(requests, index, this.#isBorrowed) !== true && !this.#long.take(requests, index)) {
-        if (elementsMax !== Infinity) {
-          const elements = weigh(this.call, requests, index) + (cold?.weight ?? 0);
-          if (elements > elementsLeft) {
-            this.hasDeclined = records === 1;
-            return;
-          }
-          elementsLeft -= elements;
-          if (elements >= elementsOfLongerScript) this.hadLongerCommands = true;
-        }
+        if (this.#isBorrowed && !loan.admits(requests, index, cold?.weight ?? 0, this.#accounting.nowMs)) return;
         this.#executeRecord(index);
-        if (this.#left !== undefined || this.hasDeclined) return;
+        if (loan.end !== LoanEnd.done) return;
+        if (this.#isBorrowed) loan.count(requests, index);
       }
       requests.advance(index);
       if (records % recordsPerPublication === 0) this.#publish();
@@ -224,14 +216,14 @@ export class Shard {
     return nextToExecute(this.#parts);
   }
 
-  /** Whether something in the ring can be executed now, as far as is known since the last drain. Others may have the shard meanwhile. */
-  get hasRequests(): boolean {
-    return !this.#isHeldUp && this.#parts.requests.hasMore;
+  /** Whether something can be executed now, as far as is known since the last drain. Others may have the shard meanwhile. */
+  get hasWork(): boolean {
+    return (!this.#isHeldUp && this.#parts.requests.hasMore) || this.hasReadyAside;
   }
 
-  /** The same for all that was requested. */
-  get hasWork(): boolean {
-    return this.hasRequests || this.#parts.aside.hasReady;
+  /** Whether runs that were set aside need not wait any more. */
+  get hasReadyAside(): boolean {
+    return this.#parts.aside.hasReady;
   }
 
   /** Whether everything that was requested has been executed. */
@@ -352,7 +344,7 @@ export class Shard {
     if (isLong && !this.#long.end()) return false;
     this.#leaseEffects?.end();
     this.#parts.stream?.endRun(call.participants, i32[index + requestWord.lease]!);
-    const waits = pairs === 0 ? noWaits : call.participants.flatMap((shard) => [shard, this.#parts.effectWriters[shard]!.position]);
+    const waits = pairs === 0 ? noWaits : this.#participants!.logPositions();
     this.#endReply(count, waits);
     if (this.#waiters.hasMessages) this.#waiters.tell(this.#reply, () => this.#endReply(1, waits));
     this.#stream.publish(this.#news, waits, call.connection);
@@ -371,6 +363,7 @@ export class Shard {
     this.#publishedEffects = this.#effects.position;
     requests.i32[kind] = RequestKind.begun;
     call.isLeft = false;
+    this.loan.end = LoanEnd.tooMuch;
     return false;
   }
 
@@ -452,27 +445,26 @@ export class Shard {
     const { control, requests, keyspaces, effectWriters, stats, stream } = this.#parts;
     const { i32 } = requests;
     const lease = i32[index + requestWord.lease]!;
-    const first = index + requestWord.participants + 1;
-    const participants = [...i32.subarray(first, first + i32[first - 1]!)];
+    if (this.#participants?.areThoseOf(i32, index) !== true) this.#participants = new Participants(i32, index, effectWriters);
+    const { shards: participants, writers } = this.#participants;
     if (begun !== undefined) {
       this.#held.takeOver(participants);
     } else if (!this.#isBorrowed) {
       if (this.#held.holdAll(participants, lease, () => this.#publish())) this.#hasWaited = true;
     } else if (!this.#held.tryHoldAll(participants, lease)) {
-      this.hasDeclined = true;
+      this.loan.end = LoanEnd.blocked;
       return;
     }
     for (const shard of participants) keyspaces[shard]!.arena.refresh();
     this.call.participants = participants;
     const transactionId = control.settings[Setting.transactionBase]! + i32[index + requestWord.leaseHigh]! * uint32Range + (lease >>> 0);
-    const writers = participants.map((shard) => effectWriters[shard]!);
     const isOpen = begun !== undefined && writers.some(({ isInTransaction }) => isInTransaction);
     this.#leaseEffects = this.#effects.enabled ? new LeaseEffects(participants, writers, transactionId, isOpen) : undefined;
     if (begun === undefined) stream?.beginJoint();
     else if (begun.marks !== undefined) stream!.goOnWith(begun.marks, true);
     this.#chooseEffects(this.#leaseEffects ?? this.#effects);
-    this.#news.beginBehind(participants.flatMap((shard) => (shard === this.#parts.index ? [] : [shard, this.#held.repliesOf(shard)])));
-    this.#executeRun(requests, index, first + participants.length, undefined, begun);
+    this.#news.beginBehind(this.#participants.replyPositions(this.#held));
+    this.#executeRun(requests, index, index + requestWord.participants + 1 + participants.length, undefined, begun);
     this.#news.clear();
     this.#parts.taps?.publish(participants);
     this.#leaseEffects = undefined;
@@ -481,7 +473,7 @@ export class Shard {
     // The thread that goes on has the other shards, too.
     if (this.#left !== undefined) return;
     stats.f64[Counter.leases]! += 1;
-    this.#held.releaseAll(participants);
+    this.#held.releaseAll(participants, !this.#isBorrowed);
     // Each shard frees its own, and one that has slept through the lease knows of nothing.
     for (const shard of participants) if (keyspaces[shard]!.unlinked.hasAny) control.wakeShard(shard);
   }

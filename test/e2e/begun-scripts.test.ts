@@ -4,7 +4,7 @@
  */
 import { afterEach, expect, test } from 'vitest';
 import { Random } from '../../src/base/random.ts';
-import { callsOfOften, callsOfVeryOften } from '../../src/scripting/script-engine.ts';
+import { callsOfOften } from '../../src/scripting/script-engine.ts';
 import { haveSameData } from '../replication/same-data.ts';
 import type { RespClient, Word } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
@@ -48,7 +48,7 @@ test.each([1, 3])(`long and short calls come one after the other for all, shards
   await until('the replica follows', async () => await client.call('WAIT', 1, 100) === 1, waitMs);
   const digest = String(await client.call('SCRIPT', 'LOAD', script));
   const call = (turns: number): Word[] => ['EVALSHA', digest, 1, 'count', turns];
-  for (let left = callsOfVeryOften; left > 0; left -= 1000) await client.pipeline(Array.from({ length: 1000 }, () => call(1)));
+  for (let left = callsOfOften; left > 0; left -= 1000) await client.pipeline(Array.from({ length: 1000 }, () => call(1)));
   await client.call('DEL', 'count', 'jobs', 'done');
   for (let turn = 0; turn < 200; turn++) await client.call('GET', 'count');
 
@@ -108,7 +108,7 @@ test('a quick script may read whole values on several shards', async () => {
 
 test.each([
   ['quick', callsOfOften, 400, "redis.call('SET', KEYS[1], redis.call('GET', KEYS[2])) return 1"],
-  ['longer', callsOfVeryOften, 100, "local value = redis.call('GET', KEYS[2]) for _ = 1, #value / 5000 do redis.call('SET', KEYS[1], value) end return 1"],
+  ['longer', callsOfOften, 100, "local value = redis.call('GET', KEYS[2]) for _ = 1, #value / 5000 do redis.call('SET', KEYS[1], value) end return 1"],
 ])('%s scripts may write more for replicas than the way there holds', async (_, callsBefore, count, text) => {
   const primary = await startTessera({ shards: 1 });
   servers.push(primary);

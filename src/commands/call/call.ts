@@ -65,6 +65,9 @@ export class Call {
   readonly #own: number = 0;
   readonly #flagsOf: Int32Array;
   readonly #ownKeyspaces: readonly Keyspace[];
+  /** The shards of the last lease that has asked for its keyspaces, and those. */
+  #leasedShards: readonly number[] = [];
+  #leasedKeyspaces: readonly Keyspace[] = [];
 
   /** The bytes that argument offsets point into: the ring, a big request, or a log being loaded. */
   bytes: Uint8Array = new Uint8Array(0);
@@ -313,13 +316,18 @@ export class Call {
 
   keyspaceOfSlot(slot: number): Keyspace {
     const shard = slot % this.#keyspaces.length;
-    if (shard !== this.#own && !this.participants.includes(shard)) throw new UndeclaredKeyError();
+    const { participants } = this;
+    if (shard !== this.#own && participants.length < this.#keyspaces.length && !participants.includes(shard)) throw new UndeclaredKeyError();
     return this.#keyspaces[shard]!;
   }
 
   /** The keyspaces this command may use, its own first. */
   heldKeyspaces(): readonly Keyspace[] {
-    return this.participants.length === 1 ? this.#ownKeyspaces : this.participants.map((shard) => this.#keyspaces[shard]!);
+    const { participants } = this;
+    if (participants.length === 1) return this.#ownKeyspaces;
+    if (participants !== this.#leasedShards) this.#leasedKeyspaces = participants.map((shard) => this.#keyspaces[shard]!);
+    this.#leasedShards = participants;
+    return this.#leasedKeyspaces;
   }
 
   /** The live entry of key argument `i` for reading (counts a hit or a miss, touches the access clock), or 0. */

@@ -67,7 +67,7 @@ export const blmove = shardRow('blmove', {
   arity: 6, flags: ['write', 'denyoom', 'blocking'], keys,
   since: '6.2.0', summary: 'Takes an element from an end of a list, waiting for one if need be, and adds it at an end of another.',
   syntax: 'BLMOVE source destination <LEFT | RIGHT> <LEFT | RIGHT> timeout',
-  movesValue: true,
+  movesValue: true, extent: Extent.end,
   mayWait: always,
   execute: (call) => moveBetweenSides(call, 5),
 });
@@ -83,7 +83,7 @@ export const brpoplpush = shardRow('brpoplpush', {
   arity: 4, flags: ['write', 'denyoom', 'blocking'], keys,
   since: '2.2.0', summary: 'Takes the last element of a list, waiting for one if need be, and adds it at the head of another.',
   syntax: 'BRPOPLPUSH source destination timeout',
-  movesValue: true,
+  movesValue: true, extent: Extent.end,
   mayWait: always,
   execute: (call) => moveUp(call, 3),
 });

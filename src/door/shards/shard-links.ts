@@ -15,6 +15,7 @@ import type { Ring } from '../../channel/ring.ts';
 import { Extent } from '../../commands/call/extent-kinds.ts';
 import { extentOf } from '../../commands/table/table.ts';
 import type { Request } from '../../protocol/request.ts';
+import { Borrowing } from './borrowing.ts';
 import { ReplyGate } from './reply-gate.ts';
 import { ReplyRings } from './reply-rings.ts';
 import { RingRoom } from './ring-room.ts';
@@ -29,81 +30,27 @@ import type { NumberedOrder } from '../../shard/shard-orders.ts';
  */
 const readsPerPublication = 8;
 const recordsPerPublication = 64;
-/** The most quick commands that cost the door less than waking a thread and being woken by it. */
-const borrowedCommandsMax = 1024;
-/** The free bytes that the effect log needs for the door to execute, since the door never waits for the log thread. */
-const borrowedEffectBytes = 4 * 1024 * 1024;
-/** The number of elements of values that are read in about as much time. */
-const borrowedElementsMax = 32_768;
-const turnsAfterLargeReplies = 1000;
-/**
- * The longest average time for which the door executes itself. Longer work is better done beside it: waking a thread costs a
- * fraction of this.
- */
-const borrowedMsMax = 0.2;
-/** The same where there are longer scripts, which the other thread would have to compile as well. */
-const borrowedMsMaxOfScripts = 0.5;
-const turnsAfterLongExecutions = 100;
-/** The share of the newest execution in the average, in which a thread that had to wait for a processor hardly counts. */
-const newestShare = 0.1;
-
-/** What has been written for a shard and not been published. */
-const Dirty = {
-  /** The shard is only told that it takes part in a lease. */
-  parked: 1,
-  written: 2,
-  /** Only quick commands were written, which the door may execute. */
-  executable: 4,
-  /** Some of them are scripts for which the shard holds others. */
-  leading: 8,
-} as const;
 
 export class ShardLinks {
   readonly #links: readonly ShardLink[];
   readonly #control: Control;
-  /** The Dirty bits of each shard. */
-  readonly #dirty: Uint8Array;
-  readonly #own: readonly Shard[];
-  /** The number of commands written for each shard and not yet published; Infinity with one that may take its time. */
-  readonly #quickCommands: Float64Array;
-  /** The number of turns in which each shard is left to its thread, since it had much to do or to say. */
-  readonly #leftToThread: Int32Array;
-  /** How long an execution in this thread takes on average, for each shard. */
-  readonly #averageMs: Float64Array;
-  /** How often shards had runs set aside whose time had come, when this thread last saw to them. */
-  readonly #endings: Int32Array;
-  /** Whether nothing is executed here, even while shards sleep, because this thread has enough to do. */
-  leavesQuickCommands = false;
   /** Holds a command that is alone in its record. */
   readonly #single = new RunBuilder();
   #leases = 0;
-  /** Whether there are leases among what is not published. */
-  #hasLeases = false;
   /** The number of records that are not published, and of clients' reads since the last publication. */
   #unpublished = 0;
   #reads = 0;
   readonly room: RingRoom;
   readonly replies: ReplyRings;
+  readonly borrowing: Borrowing;
 
   /** `own` are the shards as this thread executes on them while theirs sleep. Without any it never does. */
   constructor(links: readonly ShardLink[], control: Control, logControl: LogControl | undefined, own: readonly Shard[] = []) {
     this.#links = links;
-    this.#own = own;
-    this.#quickCommands = new Float64Array(links.length);
-    this.#leftToThread = new Int32Array(links.length);
-    this.#averageMs = new Float64Array(links.length);
-    this.#endings = new Int32Array(links.length);
     this.#control = control;
-    this.#dirty = new Uint8Array(links.length);
     this.room = new RingRoom(links.map(({ requests }) => requests));
     this.replies = new ReplyRings(links.map(({ replies }) => replies), new ReplyGate(links, logControl));
-    own.forEach((shard, index) => {
-      // Replies are not handed to clients meanwhile: that may have to wait, and lead to more for the shards.
-      shard.onFullReplies = () => {
-        this.#leaveToThread(index, turnsAfterLargeReplies);
-        this.replies.setAside(index);
-      };
-    });
+    this.borrowing = new Borrowing(links, control, this.replies, own);
   }
 
   get count(): number {
@@ -119,8 +66,7 @@ export class ShardLinks {
    * commands if all of them are quick.
    */
   written(shard: number, quickCommands = Infinity): void {
-    this.#dirty[shard]! |= Dirty.written;
-    this.#quickCommands[shard]! += quickCommands;
+    this.borrowing.noteCommands(shard, quickCommands);
     this.#unpublished++;
   }
 
@@ -152,120 +98,41 @@ export class ShardLinks {
     return true;
   }
 
-  /** Makes this turn's records visible, those of a lease in all rings before anybody is woken, and wakes the shards that sleep. */
+  /** Makes this turn's records visible, and has them executed. */
   publish(): void {
     this.#unpublished = 0;
     this.#reads = 0;
-    const mayLead = this.#hasLeases && this.#mayLead();
-    this.#hasLeases = false;
-    for (let shard = 0; shard < this.#links.length; shard++) {
-      const dirty = this.#dirty[shard]!;
-      if (dirty === 0) continue;
-      if ((dirty < Dirty.leading || mayLead) && this.#mayExecute(shard)) this.#dirty[shard] = Dirty.executable;
-      this.#quickCommands[shard] = 0;
-      this.#links[shard]!.requests.publish();
-    }
-    for (let shard = 0; shard < this.#links.length; shard++) {
-      const dirty = this.#dirty[shard]!;
-      if (dirty === 0) continue;
-      this.#dirty[shard] = 0;
-      if (dirty === Dirty.executable && this.#executeBorrowed(shard)) continue;
-      if (dirty > Dirty.parked) this.#control.wakeShard(shard);
-    }
-    for (let shard = this.#nextReady(0); shard >= 0; shard = this.#nextReady(shard + 1)) this.#executeReady(shard);
-  }
-
-  /** Returns the next shard, from `first` on, that has set runs aside whose time has come, and to which this thread has not seen; -1 if there is none. */
-  #nextReady(first: number): number {
-    for (let shard = first; shard < this.#links.length; shard++) if (this.#links[shard]!.aside.endings !== this.#endings[shard]) return shard;
-    return -1;
-  }
-
-  /** Executes such runs, or has the shard's thread do so. */
-  #executeReady(shard: number): void {
-    this.#endings[shard] = this.#links[shard]!.aside.endings;
-    if (!this.#mayExecute(shard) || !this.#executeBorrowed(shard)) this.#control.wakeShard(shard);
-  }
-
-  /** Whether all shards that take part in what was just written for several at once have nothing to do before, and could be borrowed. */
-  #mayLead(): boolean {
-    if (this.#own.length === 0) return false;
-    for (let shard = 0; shard < this.#links.length; shard++) {
-      if ((this.#dirty[shard]! & (Dirty.parked | Dirty.leading)) !== 0 && !this.#isFree(shard)) return false;
-    }
-    return true;
-  }
-
-  /** Whether what was just written for a shard is less work than waking its thread for it. */
-  #mayExecute(shard: number): boolean {
-    const commands = this.#quickCommands[shard]!;
-    if (this.leavesQuickCommands || this.#own.length === 0 || commands > borrowedCommandsMax) return false;
-    if (this.#leftToThread[shard]! > 0) {
-      this.#leftToThread[shard]! -= 1;
-      return false;
-    }
-    return this.#isFree(shard);
-  }
-
-  /** Whether a shard has nothing else to do, and whatever quick commands write has room. */
-  #isFree(shard: number): boolean {
-    const { requests, effects } = this.#links[shard]!;
-    if (!requests.isDrained || this.replies.hasAside(shard)) return false;
-    // Only this thread could make room in a tap.
-    return effects === undefined || (!effects.isTapped && effects.freeBytes > borrowedEffectBytes && this.#own[shard]!.hasRoomForReplicas(borrowedEffectBytes));
-  }
-
-  /** Executes in this thread if the shard's own sleeps. Returns false if something is left for that. */
-  #executeBorrowed(index: number): boolean {
-    if (!this.#control.tryBorrow(index)) return false;
-    const shard = this.#own[index]!;
-    shard.takeOver();
-    this.#endings[index] = this.#links[index]!.aside.endings;
-    shard.drain(borrowedElementsMax);
-    const { hasRequests, hasWork, hasDeclined } = shard;
-    this.#control.giveBack(index);
-    if (hasDeclined) return false;
-    if (hasRequests) this.#leaveToThread(index, turnsAfterLongExecutions);
-    else this.#noteExecution(index, shard.lastDrainMs, shard.hadLongerCommands ? borrowedMsMaxOfScripts : borrowedMsMax);
-    return !hasWork;
-  }
-
-  #noteExecution(index: number, ms: number, msMax: number): void {
-    const averageMs = this.#averageMs[index]! + (Math.min(ms, 2 * msMax) - this.#averageMs[index]!) * newestShare;
-    const isLong = averageMs > msMax;
-    this.#averageMs[index] = isLong ? 0 : averageMs;
-    if (isLong) this.#leaveToThread(index, turnsAfterLongExecutions);
-  }
-
-  #leaveToThread(index: number, turns: number): void {
-    this.#leftToThread[index] = Math.max(turns, this.#leftToThread[index]!);
+    this.borrowing.publish();
   }
 
   /** Writes one command that several shards take part in; the first of `shards` executes it. */
   writeLeased(shards: readonly number[], sender: Sender, request: Request, big: BigRequest | undefined): void {
     const lease = ++this.#leases;
-    const [coordinator] = shards;
+    const coordinator = shards[0]!;
     for (let i = 1; i < shards.length; i++) this.#park(shards[i]!, lease, sender);
-    this.#openSingle(coordinator!, request, big);
-    this.#single.closeLeased(this.#links[coordinator!]!.requests, sender, lease, shards);
-    const mayExecute = big === undefined && extentOf[request.id] === Extent.script && this.#mayBegin(request) && !this.haveColdValues(shards);
-    this.written(coordinator!, mayExecute ? 1 : Infinity);
-    if (mayExecute) this.#dirty[coordinator!]! |= Dirty.leading;
-    this.#hasLeases ||= mayExecute;
-    if (big !== undefined) this.#links[coordinator!]!.port.postMessage(big);
+    this.#openSingle(coordinator, request, big);
+    this.#single.closeLeased(this.#links[coordinator]!.requests, sender, lease, shards);
+    const mayExecute = big === undefined && this.#mayBegin(request) && !this.haveColdValues(shards);
+    this.written(coordinator, mayExecute ? 1 : Infinity);
+    this.borrowing.noteLease(coordinator);
+    if (big !== undefined) this.#links[coordinator]!.port.postMessage(big);
   }
 
-  /** Whether this thread may begin a script over several shards. How much one reads that cannot be left is not known before they are held. */
+  /**
+   * Whether this thread may begin a command over several shards: a script, or a move of a list's element. It is weighed before they are held,
+   * so its weight may depend on no value but that of its first key.
+   */
   #mayBegin(request: Request): boolean {
+    const extent = extentOf[request.id];
+    if (extent !== Extent.script) return extent === Extent.end;
     const traits = this.#control.scripts.traitsAt(request.bytes, request.offset(1), request.length(1));
     return (traits & (ScriptTrait.isQuick | ScriptTrait.isOftenCalled)) !== 0 && (traits & ScriptTrait.readsValues) === 0;
   }
 
-  /** Tells a shard that it takes part in a lease, which is the coordinator's care (shard/held-shards.ts): nobody is woken for that alone. */
+  /** Tells a shard that it takes part in a lease of another one. */
   #park(shard: number, lease: number, sender: Sender): void {
     writePark(this.#links[shard]!.requests, lease, sender);
-    this.#dirty[shard]! |= Dirty.parked;
-    this.#quickCommands[shard] = Infinity;
+    this.borrowing.noteLease(shard);
     this.#unpublished++;
   }
 
@@ -319,8 +186,8 @@ export class ShardLinks {
     return this.#leases;
   }
 
-  /** Whether a shard has replies that could be taken now, or the rings room again: a shard answers before it gives that back. */
+  /** Whether a shard has replies that could be taken now, the rings have room again, or the door has commands to go on with. */
   get hasNews(): boolean {
-    return this.replies.hasMore || this.room.mayOpen || this.#nextReady(0) >= 0;
+    return this.replies.hasMore || this.room.mayOpen || this.borrowing.hasMore;
   }
 }

@@ -128,7 +128,8 @@ function play(isBorrowing: boolean): Play {
   played.call('FUNCTION', 'LOAD', library);
   played.execute();
   expect(played.answers).toEqual(['true $4\r\nsame\r\n']);
-  for (const name of [...[...quick, ...slow].map((script) => ['EVAL', script]), ...quick.map((_, i) => ['FCALL', `f${i}`])]) {
+  for (const script of slow) played.call('SCRIPT', 'LOAD', script);
+  for (const name of [...quick.map((script) => ['EVAL', script]), ...quick.map((_, i) => ['FCALL', `f${i}`])]) {
     for (let i = 0; i < oftenCalled; i++) {
       played.call(...name, ...keys, '1');
       if (i % 50 === 0) played.execute();
@@ -146,7 +147,7 @@ function play(isBorrowing: boolean): Play {
 test(`the door and the shard's thread execute scripts alike (seed ${seed})`, () => {
   const [borrowing, alone] = [play(true), play(false)];
   expect(alone.leftCount).toBe(turns);
-  // What may take its time is left to the thread, and nothing else.
+  // What may take its time and is seldom called is left to the thread, and nothing else.
   expect(borrowing.leftCount).toBe(turns / 4);
   expect(borrowing.answers).toEqual(alone.answers);
   expect(borrowing.effects).toEqual(alone.effects);

@@ -6,6 +6,7 @@ import { LogControl } from '../../../../src/effects/log-control.ts';
 import { Ring } from '../../../../src/channel/ring.ts';
 import type { ShardLink } from '../../../../src/door/shards/shard-link.ts';
 import { ShardLinks } from '../../../../src/door/shards/shard-links.ts';
+import { type Loan, LoanEnd } from '../../../../src/shard/loan.ts';
 import { RunsAside } from '../../../../src/shard/runs-aside.ts';
 import type { Shard } from '../../../../src/shard/shard.ts';
 
@@ -15,8 +16,7 @@ let control: Control;
 let effects: EffectLog;
 let links: ShardLinks;
 let drains: number;
-let drainMs: number;
-let hasRequests: boolean;
+let loan: Pick<Loan, 'end' | 'tookMs' | 'commands' | 'serialScripts'>;
 let hasRoomForReplicas: boolean;
 
 beforeEach(() => {
@@ -24,15 +24,12 @@ beforeEach(() => {
   Atomics.store(control.i32, asleepWord, 1);
   effects = EffectLog.create(8 * 1024 * 1024, LogControl.create('no'));
   drains = 0;
-  drainMs = 0.01;
-  hasRequests = false;
+  loan = { end: LoanEnd.done, tookMs: 0.01, commands: 1, serialScripts: 0 };
   hasRoomForReplicas = true;
   const own = {
     takeOver: () => undefined,
     drain: () => { drains++; },
-    get lastDrainMs() { return drainMs; },
-    get hasRequests() { return hasRequests; },
-    get hasWork() { return hasRequests; },
+    loan,
     hasRoomForReplicas: () => hasRoomForReplicas,
   } as unknown as Shard;
   const link = { requests: Ring.create(4096), replies: Ring.create(4096), effects, aside: new RunsAside(RunsAside.memory(), control) } as unknown as ShardLink;
@@ -59,11 +56,11 @@ describe('the door', () => {
   });
 
   it('leaves a shard to its thread for a while when batches take long on average, and tries again', () => {
-    drainMs = 5;
+    loan.tookMs = 5;
     expect(executes(1)).toBe(true);
-    drainMs = 0.01;
+    loan.tookMs = 0.01;
     expect(executes(1)).toBe(true);
-    drainMs = 5;
+    loan.tookMs = 5;
     const outcomes = Array.from({ length: 200 }, () => executes(1));
     const first = outcomes.indexOf(false);
     expect(first).toBeGreaterThan(0);
@@ -71,10 +68,25 @@ describe('the door', () => {
     expect(outcomes[first + 100]).toBe(true);
   });
 
+  it('judges scripts that hold every shard by the time of each', () => {
+    Object.assign(loan, { tookMs: 5, serialScripts: 20 });
+    expect(Array.from({ length: 50 }, () => executes(20))).not.toContain(false);
+    loan.serialScripts = 2;
+    expect(Array.from({ length: 50 }, () => executes(2))).toContain(false);
+  });
+
+  it('goes on after a pause, unless a slow command has come meanwhile', () => {
+    loan.end = LoanEnd.paused;
+    expect([executes(5), links.hasNews]).toEqual([true, true]);
+    links.publish();
+    expect(drains).toBe(2);
+    expect([executes(Infinity), links.hasNews]).toEqual([false, false]);
+  });
+
   it('leaves to the thread what was too much to read, and the shard for a while', () => {
-    hasRequests = true;
+    loan.end = LoanEnd.tooMuch;
     expect(executes(1)).toBe(true);
-    hasRequests = false;
+    loan.end = LoanEnd.done;
     expect(Array.from({ length: 101 }, () => executes(1))).toEqual([...Array.from({ length: 100 }, () => false), true]);
   });
 
