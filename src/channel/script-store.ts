@@ -4,7 +4,7 @@
  *
  *   int32 words: [0] lock   [1] generation   [2] bytes of records   [3] scripts that were only evaluated
  *                [4] shards held up by a long script   [5] scripts   [6] scripts that had to make room, ever
- *                [7] changes of traits
+ *                [7] changes of traits   [8] 1 once a script has set options   [9] 1 once a script has been called often
  *                [16 + 2s] shard s: a ScriptState and a ScriptKind   [17 + 2s] 1 while it is held up, and its ScriptKind
  *   then records: 40 digits of the SHA-1 | traits | length | text, up to a multiple of four bytes
  *
@@ -76,6 +76,7 @@ const countWord = 5;
 const evictedWord = 6;
 const changesWord = 7;
 const optionsWord = 8;
+const oftenWord = 9;
 const firstShardWord = 16;
 const kindBit = ScriptKind.function;
 const headBytes = 16 * 1024;
@@ -173,8 +174,14 @@ export class ScriptStore {
     });
   }
 
-  /** Adds traits to a script that may be gone. */
-  addTraits(digest: string, traits: number): void {
+  /** Whether any script has been called often, so that the front door has a Lua of its own. */
+  get hasOftenCalled(): boolean {
+    return this.#words[oftenWord] === 1;
+  }
+
+  /** Gives a script, which may be gone, the traits of one that is called often. */
+  noteOftenCalled(digest: string, traits: number): void {
+    this.#words[oftenWord] = 1;
     this.#locked(() => {
       const known = this.#index.get(digest);
       if (known !== undefined) this.#addTraits(known, traits);

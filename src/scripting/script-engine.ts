@@ -19,8 +19,8 @@ import type { Runnable } from './script-executor.ts';
 export interface CompiledScript extends Runnable {
   /** The ScriptTrait bits that the script has once it is called often. */
   readonly traitsOfOften: number;
-  /** The number of calls that are left until the script counts as called often. */
-  callsLeft: number;
+  /** The number of calls so far, up to `callsOfOften`. */
+  calls: number;
 }
 
 /**
@@ -28,6 +28,8 @@ export interface CompiledScript extends Runnable {
  * door, which pays for scripts that are called all the time.
  */
 export const callsOfOften = 1000;
+/** The same once the door has that engine. Each call that is left to a shard's thread takes along all that is behind it in the ring. */
+export const callsBesideOften = 16;
 
 const chunkName = 'user_script';
 const parameters = ['KEYS', 'ARGV'];
@@ -59,7 +61,7 @@ export class ScriptEngine {
     const quick = quickTraits(chunk.body, usesGiven);
     return {
       name: digest, kind: ScriptKind.script, flags, text: quick === 0 ? text : undefined,
-      usesOnlyGivenKeys: usesGiven, traitsOfOften: quick || ScriptTrait.isOftenCalled, callsLeft: callsOfOften,
+      usesOnlyGivenKeys: usesGiven, traitsOfOften: quick || ScriptTrait.isOftenCalled, calls: 0,
       given: new GivenTexts(), readsKeysOnly: itemReaders.includes('KEYS'), readsArgumentsOnly: itemReaders.includes('ARGV'),
       run: seesGlobals ? this.#withGlobals(run) : run,
     };

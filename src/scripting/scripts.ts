@@ -11,7 +11,7 @@ import * as errors from '../protocol/errors.ts';
 import * as scriptErrors from '../protocol/script-errors.ts';
 import { Functions } from './functions.ts';
 import { firstKeyArgument } from './given-texts.ts';
-import { type CompiledScript, ScriptEngine } from './script-engine.ts';
+import { callsBesideOften, callsOfOften, type CompiledScript, ScriptEngine } from './script-engine.ts';
 import { ScriptRefusal, traitsOfFlags } from '../commands/scripting/script-flags.ts';
 import { ScriptExecutor, type ScriptsParts } from './script-executor.ts';
 
@@ -54,7 +54,7 @@ export class Scripts implements ScriptRunner {
     this.#begun = undefined;
     const script = begun !== undefined ? this.#ofBegun(begun) : isDigest ? this.#ofDigest(call) : this.#ofEvaluated(call);
     if (script === undefined) return isDigest ? call.fail(scriptErrors.noScript) : undefined;
-    if (--script.callsLeft === 0) this.#parts.store.addTraits(script.name, script.traitsOfOften);
+    if (script.calls < callsOfOften) this.#countCall(script);
     return this.#executor.run(call, script, keyCount, isReadOnly, begun);
   }
 
@@ -82,6 +82,13 @@ export class Scripts implements ScriptRunner {
     const script = this.#parts.store.find(call.latin1(2).toLowerCase());
     if (script === undefined) call.fail(scriptErrors.noScriptToShow);
     else call.reply.bulkLatin1(script.text);
+  }
+
+  #countCall(script: CompiledScript): void {
+    const { store } = this.#parts;
+    if (++script.calls < (store.hasOftenCalled ? callsBesideOften : callsOfOften)) return;
+    script.calls = callsOfOften;
+    store.noteOftenCalled(script.name, script.traitsOfOften);
   }
 
   /** Returns a script that has begun. Others may have had it removed meanwhile. */

@@ -20,10 +20,12 @@ export const LoanEnd = {
   paused: 1,
   /** The next record is a lease, and one of its other shards has something to do before it. */
   blocked: 2,
-  /** The first run takes too long for the door. */
+  /** The next run by itself takes too long for the door. */
   declined: 3,
-  /** The runs take too long together, or a script was left in the middle. */
+  /** The runs take too long together. */
   tooMuch: 4,
+  /** A script was left in the middle. */
+  left: 5,
 } as const;
 export type LoanEnd = (typeof LoanEnd)[keyof typeof LoanEnd];
 
@@ -43,6 +45,7 @@ export class Loan {
   hadLongerCommands = false;
   readonly #call: Call;
   #fromMs = 0;
+  #elementsMax = 0;
   #elementsLeft = 0;
   /** The number of scripts in the run that was weighed last. */
   #scripts = 0;
@@ -56,7 +59,7 @@ export class Loan {
     this.end = LoanEnd.done;
     this.tookMs = this.commands = this.serialScripts = 0;
     this.hadLongerCommands = false;
-    this.#elementsLeft = elementsMax;
+    this.#elementsMax = this.#elementsLeft = elementsMax;
   }
 
   /** Notes the time before the first record is executed. */
@@ -73,7 +76,8 @@ export class Loan {
   admits(ring: Ring, index: number, extraElements: number, nowMs: number): boolean {
     if (this.serialScripts > 0 && nowMs - this.#fromMs >= pauseAfterMs) return this.#refuse(LoanEnd.paused);
     const elements = this.#weigh(ring, index) + extraElements;
-    if (elements > this.#elementsLeft) return this.#refuse(this.commands === 0 ? LoanEnd.declined : this.serialScripts > 0 ? LoanEnd.paused : LoanEnd.tooMuch);
+    if (elements > this.#elementsMax) return this.#refuse(LoanEnd.declined);
+    if (elements > this.#elementsLeft) return this.#refuse(this.serialScripts > 0 ? LoanEnd.paused : LoanEnd.tooMuch);
     this.#elementsLeft -= elements;
     if (elements >= elementsOfLongerScript) this.hadLongerCommands = true;
     return true;

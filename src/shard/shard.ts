@@ -363,7 +363,7 @@ export class Shard {
     this.#publishedEffects = this.#effects.position;
     requests.i32[kind] = RequestKind.begun;
     call.isLeft = false;
-    this.loan.end = LoanEnd.tooMuch;
+    this.loan.end = LoanEnd.left;
     return false;
   }
 

@@ -27,8 +27,10 @@ const msMax = 0.2;
 const msMaxOfLongerCommands = 0.5;
 /** The same for each script that holds every shard. Those of queues take half as long before V8 has compiled them. */
 const msMaxOfSerialScript = 1;
-/** The share of the newest execution in the average, in which a thread that had to wait for a processor hardly counts. */
+/** The share of the newest execution in the average. */
 const newestShare = 0.1;
+/** The most that one execution counts as, in multiples of the time that it may take. So a thread that had to wait for a processor hardly counts. */
+const loadMax = 2;
 const turnsAfterLongExecutions = 100;
 const turnsAfterLargeReplies = 1000;
 
@@ -219,13 +221,14 @@ export class Borrowing {
     const { loan, hasReadyAside } = shard;
     this.#control.giveBack(index);
     if (loan.end === LoanEnd.tooMuch) this.#leaveToThread(index, turnsAfterLongExecutions);
+    else if (loan.end === LoanEnd.left) this.#noteLoad(index, loadMax);
     else if (loan.tookMs > 0) this.#noteLoad(index, loan.tookMs / allowedMs(loan));
     if (loan.end !== LoanEnd.done) this.#quickCommands[index]! -= loan.commands;
     return hasReadyAside ? LoanEnd.declined : loan.end;
   }
 
   #noteLoad(shard: number, load: number): void {
-    const average = this.#averageLoads[shard]! + (Math.min(load, 2) - this.#averageLoads[shard]!) * newestShare;
+    const average = this.#averageLoads[shard]! + (Math.min(load, loadMax) - this.#averageLoads[shard]!) * newestShare;
     this.#averageLoads[shard] = average > 1 ? 0 : average;
     if (average > 1) this.#leaveToThread(shard, turnsAfterLongExecutions);
   }

@@ -120,7 +120,7 @@ test('the front door begins no script once one has changed how cjson works for a
   const script = `${anyLoop}return cjson.encode({1 / 3})`;
   const digest = createHash('sha1').update(script).digest('hex');
   expect(play.run(['EVAL', script, '0']).reply).toBe('$18\r\n[0.33333333333333]\r\n');
-  store.addTraits(digest, ScriptTrait.isOftenCalled);
+  store.noteOftenCalled(digest, ScriptTrait.isOftenCalled);
   expect(store.traitsOf(digest) & ScriptTrait.isOftenCalled).toBe(ScriptTrait.isOftenCalled);
   expect(play.run(['EVAL', `${anyLoop}return cjson.encode_number_precision(3)`, '0']).reply).toBe(':3\r\n');
   expect(play.leftCount).toBe(1);

@@ -4,6 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
+import { assert } from '../../../../src/base/assert.ts';
 import { keySlot } from '../../../../src/base/crc16.ts';
 import { Random } from '../../../../src/base/random.ts';
 import { Control, Setting } from '../../../../src/channel/control.ts';
@@ -97,7 +98,7 @@ class Node {
     control.settings[Setting.slowerThanUs] = -1;
     control.scripts.add(digest, { text: script, traits: ScriptTrait.isOftenCalled });
     // A coordinator that waits for a shard lets the other threads work.
-    control.awaitLoan = () => expect(this.letThreadsWork(), 'a thread that is waited for has been woken').toBe(true);
+    control.awaitLoan = () => assert(this.letThreadsWork(), 'a thread that is waited for has been woken');
     const shards = Array.from({ length: shardCount }, (_, shard) => shard);
     const names = Array.from({ length: 50 }, (_, i) => `key${i}`);
     this.#keys = shards.map((shard) => names.find((name) => slotOf(name) % shardCount === shard)!);
@@ -168,7 +169,7 @@ class Node {
       while (this.letThreadsWork());
     } while (this.links.borrowing.hasMore);
     for (const ring of this.#replies) for (const { run, text } of takeReplies(ring)) this.answered[run] = text;
-    expect(this.#rings.map(({ requests }) => requests.isDrained)).not.toContain(false);
+    assert(this.#rings.every(({ requests }) => requests.isDrained), 'nothing is left that nobody has been told of');
     return turns;
   }
 }
@@ -202,7 +203,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8])('all is answered in the order in which it wa
         const kind = random.below(300);
         if (kind < 4) node.readMany(kind < 2 ? some() : [random.below(all.length)]);
         else if (kind < 100) node.increment(random.below(all.length));
-        else node.evaluate(some(), kind === 100 ? 1 + random.below(2 * leavesScriptsAfter) : 1);
+        else node.evaluate(some(), kind < 110 ? 1 + random.below(2 * leavesScriptsAfter) : 1);
       }
       if (random.below(20) === 0) node.threads[random.below(all.length)]!.wake();
       node.links.publish();
