@@ -12,6 +12,8 @@ const LEAST_BYTES = 8;
 const BLOCK_BYTES = 32;
 /** If both sides are aligned alike to eight bytes, the native call is faster beyond this length. */
 const ALIKE_MOST_BYTES = 400;
+/** The views that have been made, since commands of clients and of scripts come from different memories by turns. */
+const views = new WeakMap<Uint8Array, DataView>();
 
 export class WordCopier {
   #source: Uint8Array = nothing;
@@ -62,14 +64,20 @@ export class WordCopier {
     const isKnown = (source === this.#source || source === this.#nextSource) && (target === this.#target || target === this.#nextTarget);
     if (isKnown && source !== this.#source) {
       this.#source = source;
-      this.#from = new DataView(source.buffer, source.byteOffset, source.byteLength);
+      this.#from = viewOf(source);
     }
     if (isKnown && target !== this.#target) {
       this.#target = target;
-      this.#to = new DataView(target.buffer, target.byteOffset, target.byteLength);
+      this.#to = viewOf(target);
     }
     this.#nextSource = isKnown ? nothing : source;
     this.#nextTarget = isKnown ? nothing : target;
     return isKnown;
   }
+}
+
+function viewOf(bytes: Uint8Array): DataView {
+  let view = views.get(bytes);
+  if (view === undefined) views.set(bytes, (view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)));
+  return view;
 }

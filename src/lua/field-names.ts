@@ -22,6 +22,7 @@ export class FieldNames {
   /** The name that came next the last time. */
   likelyName = '';
   #likely: FieldNames | undefined = undefined;
+  #likelyHasValue = true;
   readonly #names: readonly string[];
   /** Whether each name has a value. */
   readonly #haveValues: readonly boolean[];
@@ -38,11 +39,12 @@ export class FieldNames {
 
   /** Returns the list with one more name; undefined if it has that name already, or if no list is kept of such names. */
   followedBy(name: string, hasValue = true): FieldNames | undefined {
-    if (this.#likely !== undefined && this.likelyName === name && this.#likely.#lastHasValue === hasValue) return this.#likely;
+    if (this.#likely !== undefined && this.likelyName === name && this.#likelyHasValue === hasValue) return this.#likely;
     const followers = hasValue ? this.#followers : this.#followersWithNil;
     const follower = followers.get(name) ?? this.#newFollower(name, hasValue, followers);
     if (follower === undefined) return undefined;
     this.#likely = follower;
+    this.#likelyHasValue = hasValue;
     this.likelyName = follower.#names.at(-1)!;
     return follower;
   }
@@ -50,10 +52,6 @@ export class FieldNames {
   /** Returns the place of a name in the list. */
   placeOf(name: LuaValue): number | undefined {
     return this.#places === undefined ? this.#arrange().get(name) : this.#places.get(name);
-  }
-
-  get #lastHasValue(): boolean {
-    return this.#haveValues[this.#haveValues.length - 1]!;
   }
 
   /** Whether none of the names has come with nil. */

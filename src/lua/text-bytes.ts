@@ -1,6 +1,6 @@
 /** Strings that scripts work with, and their bytes. Short ones are made faster here than by a call out of JavaScript. */
 const madeHereMax = 12;
-const writtenHereMax = 24;
+const writtenHereMax = 16;
 /** The longest text that is kept in case it comes again. */
 const keptMax = 64;
 
@@ -18,15 +18,23 @@ export function textOfBytes(bytes: Uint8Array, offset: number, length: number): 
   const end = offset + length;
   if (length > keptMax) return latin1Slice.call(bytes, offset, end);
   if (length > madeHereMax) return lastText.length === length && isTextOf(lastText, bytes, offset) ? lastText : (lastText = latin1Slice.call(bytes, offset, end));
-  let text = '';
-  let at = offset;
-  if (length >= 8) {
-    text = String.fromCharCode(
-      bytes[at]!, bytes[at + 1]!, bytes[at + 2]!, bytes[at + 3]!, bytes[at + 4]!, bytes[at + 5]!, bytes[at + 6]!, bytes[at + 7]!);
-    at += 8;
+  if (length <= 8) return shortText(bytes, offset, length);
+  return shortText(bytes, offset, 8) + shortText(bytes, offset + 8, length - 8);
+}
+
+/** Returns the text of at most eight bytes. One call for all of them makes a single string. */
+function shortText(b: Uint8Array, at: number, length: number): string {
+  switch (length) {
+    case 0: return '';
+    case 1: return String.fromCharCode(b[at]!);
+    case 2: return String.fromCharCode(b[at]!, b[at + 1]!);
+    case 3: return String.fromCharCode(b[at]!, b[at + 1]!, b[at + 2]!);
+    case 4: return String.fromCharCode(b[at]!, b[at + 1]!, b[at + 2]!, b[at + 3]!);
+    case 5: return String.fromCharCode(b[at]!, b[at + 1]!, b[at + 2]!, b[at + 3]!, b[at + 4]!);
+    case 6: return String.fromCharCode(b[at]!, b[at + 1]!, b[at + 2]!, b[at + 3]!, b[at + 4]!, b[at + 5]!);
+    case 7: return String.fromCharCode(b[at]!, b[at + 1]!, b[at + 2]!, b[at + 3]!, b[at + 4]!, b[at + 5]!, b[at + 6]!);
+    default: return String.fromCharCode(b[at]!, b[at + 1]!, b[at + 2]!, b[at + 3]!, b[at + 4]!, b[at + 5]!, b[at + 6]!, b[at + 7]!);
   }
-  for (; at < end; at++) text += String.fromCharCode(bytes[at]!);
-  return text;
 }
 
 /** Whether a text is that of the bytes from `offset` on, of which there are as many. */

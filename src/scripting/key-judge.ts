@@ -46,13 +46,13 @@ export class KeyJudge {
   slotOf(request: Request, value: LuaValue, slots: ScriptSlots, site?: CommandSite): number {
     const key = singleKeyOf[request.id]!;
     if (key !== 0 && value === slots.judgedKey) return slots.judgedSlot;
-    if (placeOf[request.id] === Place.everyShard && !this.#holdsAll) throw new CallRefusal(errors.notAllowed);
+    if (placeOf[request.id] === Place.everyShard && !this.#holdsAll()) throw new CallRefusal(errors.notAllowed);
     if (key === 0) return this.#slotOfKeys(request, slots);
     const slot = site === undefined ? keySlot(request.bytes, request.offset(key), request.length(key)) : slotAt(site, value, request);
-    if (this.#isCluster) this.#judge(slot, flagsOf[request.id]!, slots);
+    if (this.#isCluster()) this.#judge(slot, flagsOf[request.id]!, slots);
     this.#requireSlot(slot, slots);
     // Where a key may only be read, each command is judged.
-    if (this.#isCluster && slot !== slots.given && this.#call.control.slotAccess[slot] !== SlotAccess.all) return slot;
+    if (this.#isCluster() && slot !== slots.given && this.#call.control.slotAccess[slot] !== SlotAccess.all) return slot;
     slots.judgedSlot = slot;
     slots.judgedKey = value;
     return slot;
@@ -65,11 +65,11 @@ export class KeyJudge {
     for (let i = 0; i < keys.length; i++) {
       const slot = keySlot(request.bytes, request.offset(keys.at(i)), request.length(keys.at(i)));
       if (first < 0) first = slot;
-      if (!this.#isCluster) this.#requireSlot(slot, slots);
+      if (!this.#isCluster()) this.#requireSlot(slot, slots);
       else if (slot !== first) throw new CallRefusal(errors.notLocalKey);
     }
     if (first < 0) return 0;
-    if (this.#isCluster) this.#judge(first, flagsOf[request.id]!, slots);
+    if (this.#isCluster()) this.#judge(first, flagsOf[request.id]!, slots);
     this.#requireSlot(first, slots);
     return first;
   }
@@ -90,14 +90,14 @@ export class KeyJudge {
 
   #requireSlot(slot: number, { areGivenOnly, given }: ScriptSlots): void {
     if (areGivenOnly && slot !== given) throw new CallRefusal(errors.otherSlot);
-    if (!this.#holdsAll && !this.#call.participants.includes(slot % this.#call.shardCount)) throw new CallRefusal(errors.notLocalKey);
+    if (!this.#holdsAll() && !this.#call.participants.includes(slot % this.#call.shardCount)) throw new CallRefusal(errors.notLocalKey);
   }
 
-  get #isCluster(): boolean {
+  #isCluster(): boolean {
     return this.#call.control.settings[Setting.clusterEnabled] === 1;
   }
 
-  get #holdsAll(): boolean {
+  #holdsAll(): boolean {
     return this.#call.participants.length === this.#call.shardCount;
   }
 }

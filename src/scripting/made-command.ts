@@ -1,5 +1,5 @@
 /** A command that a script puts together from Lua values, in buffers that serve one after the other. */
-import { formatDouble } from '../base/format-double.ts';
+import { DOUBLE_TEXT_BYTES_MAX, writeDouble } from '../base/format-double.ts';
 import { putText } from '../lua/text-bytes.ts';
 import type { LuaValue } from '../lua/value.ts';
 import { Request } from '../protocol/request.ts';
@@ -28,7 +28,7 @@ export class MadeCommand {
   add(value: LuaValue): boolean {
     const from = this.#at;
     if (typeof value === 'string') this.#putText(value);
-    else if (typeof value === 'number') this.#putText(Number.isNaN(value) ? '-nan' : formatDouble(value + 0));
+    else if (typeof value === 'number') this.#putNumber(value);
     else return false;
     const { args } = this.request;
     args[this.#argc * 2] = from;
@@ -54,6 +54,12 @@ export class MadeCommand {
     if (this.#at + length > this.#bytes.length) this.#grow(length);
     putText(this.#bytes, this.#at, text);
     this.#at += length;
+  }
+
+  #putNumber(value: number): void {
+    if (Number.isNaN(value)) return this.#putText('-nan');
+    if (this.#at + DOUBLE_TEXT_BYTES_MAX > this.#bytes.length) this.#grow(DOUBLE_TEXT_BYTES_MAX);
+    this.#at = writeDouble(this.#bytes, this.#at, value + 0);
   }
 
   #grow(length: number): void {
