@@ -39,8 +39,8 @@ export class LeaseEffects implements Effects {
   }
 
   /**
-   * Ends the transaction and publishes it in all logs at once, before it is written to any file. True if it had
-   * effects: its reply then waits for the position of every participant.
+   * Ends the transaction and publishes it in all logs at once. Returns true if it had effects: the caller then has each log
+   * `save` it, and its reply waits for the position of every participant.
    */
   end(): boolean {
     assert(!this.#ended, 'a transaction ends once');
@@ -51,7 +51,6 @@ export class LeaseEffects implements Effects {
     control.beginPublication();
     for (const { log } of this.#writers) log.announce();
     control.endPublication();
-    for (const { log } of this.#writers) log.save();
     return true;
   }
 

@@ -1,6 +1,6 @@
 /**
  * The other shards of a lease, as its coordinator holds them. A shard that comes to the lease's record in its ring goes to sleep before
- * it. The coordinator borrows the shard, and steps over the record when it gives it back. So a thread that has nothing else to do
+ * it. The coordinator borrows the shard, and steps over the record before it gives it back. So a thread that has nothing else to do
  * sleeps through all leases: to wake two threads, and have them wait for each other, takes longer than most commands.
  */
 import type { Control } from '../channel/control.ts';
@@ -42,11 +42,8 @@ export class HeldShards {
     this.#effects = effects;
   }
 
-  /**
-   * Holds all of these shards but the own, once each has done what came before the lease. True if it had to wait for one, before
-   * which it calls back.
-   */
-  holdAll(shards: readonly number[], lease: number, beforeWaiting: () => void): boolean {
+  /** Holds all of these shards but the own, once each has done what came before the lease. It calls back before it waits for the first time. */
+  holdAll(shards: readonly number[], lease: number, beforeWaiting: () => void): void {
     let hasWaited = false;
     for (const shard of shards) {
       if (shard === this.#own) continue;
@@ -56,7 +53,6 @@ export class HeldShards {
         this.#control.awaitLoan(shard, seen, waitMs);
       }
     }
-    return hasWaited;
   }
 
   /**
@@ -81,16 +77,25 @@ export class HeldShards {
     }
   }
 
-  /** Gives all of these shards back but the own, each behind the lease. `wakes`: their threads are woken for what they have to do then. */
-  releaseAll(shards: readonly number[], wakes = true): void {
+  /** Steps over the record of the lease that has ended, in the rings of these shards but the own. They stay held. */
+  stepOver(shards: readonly number[]): void {
     for (const shard of shards) {
       if (shard === this.#own) continue;
-      const rings = this.#rings[shard]!;
-      const { requests } = rings;
+      const { requests } = this.#rings[shard]!;
       requests.advance(requests.next());
       requests.release();
-      this.#control.giveBack(shard, wakes && nextToExecute(rings) >= 0);
     }
+  }
+
+  /** Whether these shards, which are held, have nothing to do before a further lease. */
+  areAllAt(shards: readonly number[], lease: number): boolean {
+    for (const shard of shards) if (shard !== this.#own && !this.#isNext(this.#rings[shard]!, lease)) return false;
+    return true;
+  }
+
+  /** Gives all of these shards back but the own. `wakes`: their threads are woken for what they have to do next. */
+  giveBackAll(shards: readonly number[], wakes: boolean): void {
+    for (const shard of shards) if (shard !== this.#own) this.#control.giveBack(shard, wakes && nextToExecute(this.#rings[shard]!) >= 0);
   }
 
   /** Returns false if the shard has something to do before the lease. `wakes`: its thread is woken for that. */

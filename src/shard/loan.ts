@@ -30,7 +30,7 @@ export const LoanEnd = {
 export type LoanEnd = (typeof LoanEnd)[keyof typeof LoanEnd];
 
 /** The time after which the door pauses between scripts. */
-export const pauseAfterMs = 0.5;
+export const pauseAfterMs = 2;
 /** What an element counts as that may be removed. */
 const removedElement = 8;
 

@@ -45,6 +45,8 @@ export class ReplyStream implements ReplySink {
   #sentBytes = 0;
   /** Makes room in the ring where the door executes itself, and so cannot be waited for. */
   onFull: (() => void) | undefined;
+  /** Called when the ring is full, to save effects of other logs that the replies in it wait for. */
+  saveOthers: (() => void) | undefined;
   /** Counts the records opened, so that a caller can tell whether its bytes have left. */
   opened = 0;
 
@@ -201,7 +203,10 @@ export class ReplyStream implements ReplySink {
    */
   #reserve(bytes: number): number {
     let index = this.#ring.reserve(bytes);
-    if (index < 0) this.#effects.publish();
+    if (index < 0) {
+      this.saveOthers?.();
+      this.#effects.publish();
+    }
     while (index < 0) {
       this.#ring.publish();
       this.#control.wakeDoor();

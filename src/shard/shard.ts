@@ -5,11 +5,8 @@
  * A drain is one batch: all records that are there, then one publication of effects and one wake-up
  * of the door. Time is read once per record and comes in as a value everywhere else.
  */
-import { uint32Range } from '../base/uint32-range.ts';
-import { Setting } from '../channel/control.ts';
 import type { EffectWriter } from '../effects/effect-writer.ts';
 import type { Effects } from '../effects/effects.ts';
-import { LeaseEffects } from '../effects/lease-effects.ts';
 import {
   commandArgc, commandId, contextDb, contextFlags, contextResp, RequestFlag, RequestKind, requestWord,
 } from '../channel/records.ts';
@@ -32,9 +29,9 @@ import { Eviction } from './eviction.ts';
 import { Executor, Extra } from './executor.ts';
 import { takeUpRun } from './held-runs.ts';
 import { HeldShards, isHeldUp, nextToExecute } from './held-shards.ts';
+import { Leases } from './leases.ts';
 import { Loan, LoanEnd } from './loan.ts';
 import { LongRuns, mayTakeLong } from './long-runs.ts';
-import { Participants } from './participants.ts';
 import { ReadKeys } from './read-keys.ts';
 import { ReplyStream } from './reply-stream.ts';
 import { scriptsOf } from './shard-scripts.ts';
@@ -64,9 +61,7 @@ export class Shard {
   readonly #use: CommandUse;
   readonly #accounting: Accounting;
   readonly #executor: Executor;
-  /** The shards of the newest lease. */
-  #participants: Participants | undefined;
-  #leaseEffects: LeaseEffects | undefined;
+  readonly #leases: Leases;
   readonly #news = new NewsWriter();
   readonly #readers: EffectReaders;
   readonly #waiters: Waiters;
@@ -106,6 +101,8 @@ export class Shard {
     this.#chosenEffects = this.#effects;
     this.#readers = new EffectReaders(parts, this.#news, () => this.call.heldKeyspaces());
     this.#held = new HeldShards(parts.control, parts.index, parts.rings ?? [], this.#effects);
+    this.#leases = new Leases(parts, this.#held, () => this.#publish());
+    this.#stream.saveOthers = () => this.#leases.save();
     this.#waiters = new Waiters(this.call, parts.control, this.#stream);
     for (const { watches } of parts.keyspaces) watches.broken = parts.control.brokenWatches;
     this.#use = new CommandUse(parts, this.call);
@@ -134,7 +131,10 @@ export class Shard {
         this.call.isLeft = true;
         accounting.uncalled++;
       },
-      holdOthers: (isFirst) => this.#held.holdRuns(this.call.participants, this.call.connection, isFirst),
+      holdOthers: (isFirst) => {
+        this.#leases.save();
+        this.#held.holdRuns(this.call.participants, this.call.connection, isFirst);
+      },
       get scripts() { return scripts(); },
     };
   }
@@ -275,6 +275,7 @@ export class Shard {
 
   #publish(): void {
     const published = this.#publishedEffects;
+    this.#leases.letGo(this.#isBorrowed);
     this.publishEffects();
     if (this.#publishedEffects !== published) this.#hasWaited = true;
     this.#parts.requests.release();
@@ -286,6 +287,7 @@ export class Shard {
     const begun = i32[index + requestWord.kind] === RequestKind.begun ? this.#parts.takeBegun!() : undefined;
     const kind = begun?.kind ?? i32[index + requestWord.kind]!;
     if (kind === RequestKind.run || kind >= RequestKind.held) {
+      this.#leases.letGo(this.#isBorrowed);
       if (kind === RequestKind.run || takeUpRun(i32, index)) this.#executeRun(this.#parts.requests, index, index + requestWord.runBody, undefined, begun);
       return;
     }
@@ -342,9 +344,9 @@ export class Shard {
       accounting.endOne();
     }
     if (isLong && !this.#long.end()) return false;
-    this.#leaseEffects?.end();
+    this.#leases.endTransaction();
     this.#parts.stream?.endRun(call.participants, i32[index + requestWord.lease]!);
-    const waits = pairs === 0 ? noWaits : this.#participants!.logPositions();
+    const waits = pairs === 0 ? noWaits : this.#leases.participants!.logPositions();
     this.#endReply(count, waits);
     if (this.#waiters.hasMessages) this.#waiters.tell(this.#reply, () => this.#endReply(1, waits));
     this.#stream.publish(this.#news, waits, call.connection);
@@ -440,41 +442,30 @@ export class Shard {
     ahead.run();
   }
 
-  /** One command over the memories of all participants, which are held until it is done. `begun`: where the front door has left it. */
+  /** Executes one command over the memories of all participants. `begun`: where the front door has left it. */
   #executeLease(index: number, begun: BegunRun | undefined): void {
-    const { control, requests, keyspaces, effectWriters, stats, stream } = this.#parts;
-    const { i32 } = requests;
-    const lease = i32[index + requestWord.lease]!;
-    if (this.#participants?.areThoseOf(i32, index) !== true) this.#participants = new Participants(i32, index, effectWriters);
-    const { shards: participants, writers } = this.#participants;
+    const { requests, stream, taps } = this.#parts;
+    const leases = this.#leases;
     if (begun !== undefined) {
-      this.#held.takeOver(participants);
-    } else if (!this.#isBorrowed) {
-      if (this.#held.holdAll(participants, lease, () => this.#publish())) this.#hasWaited = true;
-    } else if (!this.#held.tryHoldAll(participants, lease)) {
+      leases.takeOver(index);
+    } else if (!leases.hold(index, this.#isBorrowed)) {
       this.loan.end = LoanEnd.blocked;
       return;
     }
-    for (const shard of participants) keyspaces[shard]!.arena.refresh();
-    this.call.participants = participants;
-    const transactionId = control.settings[Setting.transactionBase]! + i32[index + requestWord.leaseHigh]! * uint32Range + (lease >>> 0);
-    const isOpen = begun !== undefined && writers.some(({ isInTransaction }) => isInTransaction);
-    this.#leaseEffects = this.#effects.enabled ? new LeaseEffects(participants, writers, transactionId, isOpen) : undefined;
+    const participants = leases.participants!;
+    const { shards } = participants;
+    this.call.participants = shards;
     if (begun === undefined) stream?.beginJoint();
     else if (begun.marks !== undefined) stream!.goOnWith(begun.marks, true);
-    this.#chooseEffects(this.#leaseEffects ?? this.#effects);
-    this.#news.beginBehind(this.#participants.replyPositions(this.#held));
-    this.#executeRun(requests, index, index + requestWord.participants + 1 + participants.length, undefined, begun);
+    this.#chooseEffects(leases.effects ?? this.#effects);
+    this.#news.beginBehind(participants.replyPositions(this.#held));
+    // The time that it has taken to hold the shards is not the command's.
+    this.#hasWaited = true;
+    this.#executeRun(requests, index, index + requestWord.participants + 1 + shards.length, undefined, begun);
     this.#news.clear();
-    this.#parts.taps?.publish(participants);
-    this.#leaseEffects = undefined;
+    taps?.publish(shards);
     this.call.participants = this.#soloParticipants;
     this.#chooseEffects(this.#effects);
-    // The thread that goes on has the other shards, too.
-    if (this.#left !== undefined) return;
-    stats.f64[Counter.leases]! += 1;
-    this.#held.releaseAll(participants, !this.#isBorrowed);
-    // Each shard frees its own, and one that has slept through the lease knows of nothing.
-    for (const shard of participants) if (keyspaces[shard]!.unlinked.hasAny) control.wakeShard(shard);
+    leases.end(this.#left !== undefined);
   }
 }

@@ -70,6 +70,7 @@ function writeShared(rig: LogRig, random: Random, ids: Numbering): Write {
   const keys = shards.map((shard) => keyOf(shard, `shared-${ids.serial}`));
   for (const key of keys) set(lease, key, random);
   lease.end();
+  for (const shard of shards) rig.writers[shard]!.log.save();
   return { keys, waits: shards.map((shard) => ({ shard, position: rig.writers[shard]!.position })) };
 }
 

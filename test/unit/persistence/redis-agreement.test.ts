@@ -54,6 +54,7 @@ function writeLogs(): { root: string; shard: (shard: number) => string } {
     lease.integer(-42);
   }
   lease.end();
+  for (const { log } of writers) log.save();
   writers[0]!.command(0, 'DEL', 1);
   writers[0]!.text('b');
   writers[0]!.publish();

@@ -35,6 +35,11 @@ function park(number: number): void {
   ring.complete();
 }
 
+function release(holder: HeldShards): void {
+  holder.stepOver([own, other]);
+  holder.giveBackAll([own, other], true);
+}
+
 function writeRun(from = client): void {
   const index = ring.reserve(64);
   ring.i32[index + requestWord.kind] = RequestKind.run;
@@ -46,9 +51,9 @@ function writeRun(from = client): void {
 test('a shard that sleeps before the record of a lease is held as it is, and finds the record gone', () => {
   park(lease);
   ring.publish();
-  expect(held.holdAll([own, other], lease, () => expect.unreachable())).toBe(false);
+  held.holdAll([own, other], lease, () => expect.unreachable());
   expect(control.tryBorrow(other)).toBe(false);
-  held.releaseAll([own, other]);
+  release(held);
   expect(control.tryBorrow(other)).toBe(true);
   expect(ring.isDrained).toBe(true);
 });
@@ -58,7 +63,7 @@ test('a shard that has something to do behind a lease is left to its thread', ()
   writeRun();
   ring.publish();
   held.holdAll([own, other], lease, () => expect.unreachable());
-  held.releaseAll([own, other]);
+  release(held);
   expect(control.tryBorrow(other)).toBe(false);
 });
 
@@ -78,9 +83,9 @@ test('a shard is held once the client\'s runs before the lease have been execute
       aside.endOne(number);
       aside.executeReady((records, at) => executed.push(records.i32[at + requestWord.connection]!) > 0);
     };
-    expect(held.holdAll([own, other], lease, finish)).toBe(waits);
+    held.holdAll([own, other], lease, finish);
     expect(executed).toEqual(waits ? [who] : []);
-    held.releaseAll([own, other]);
+    release(held);
   }
 });
 
@@ -89,7 +94,7 @@ test('who does not wait gets all shards or none', () => {
   ring.publish();
   expect(held.tryHoldAll([own, other], lease)).toBe(true);
   expect(held.tryHoldAll([own, other], lease)).toBe(false);
-  held.releaseAll([own, other]);
+  release(held);
   writeRun();
   park(lease + 1);
   ring.publish();
@@ -102,7 +107,7 @@ test('another thread goes on with a lease, and gives the shards back behind it',
   expect(held.tryHoldAll([own, other], lease)).toBe(true);
   const next = new HeldShards(control, own, rings.map(({ requests, ...rest }) => ({ requests: new Ring(requests.buffer, 'consumer'), ...rest })), { publish: () => 0 });
   next.takeOver([own, other]);
-  next.releaseAll([own, other]);
+  release(next);
   expect(control.tryBorrow(other)).toBe(true);
   expect(ring.isDrained).toBe(true);
 });
@@ -113,7 +118,7 @@ test('a shard that comes to two leases in a row stays asleep between them', () =
   ring.publish();
   for (const each of [lease, lease + 1]) {
     held.holdAll([own, other], each, () => expect.unreachable());
-    held.releaseAll([own, other]);
+    release(held);
   }
   expect(control.tryBorrow(other)).toBe(true);
   expect(ring.isDrained).toBe(true);

@@ -11,6 +11,7 @@ import type { ShardLink } from '../../../../src/door/shards/shard-link.ts';
 import { ShardLinks } from '../../../../src/door/shards/shard-links.ts';
 import { EffectWriter } from '../../../../src/effects/effect-writer.ts';
 import { Request } from '../../../../src/protocol/request.ts';
+import { callsBesideOften } from '../../../../src/scripting/script-engine.ts';
 import { Shard } from '../../../../src/shard/shard.ts';
 import { ShardRig } from '../../shard/shard-rig.ts';
 
@@ -147,8 +148,8 @@ function play(isBorrowing: boolean): Play {
 test(`the door and the shard's thread execute scripts alike (seed ${seed})`, () => {
   const [borrowing, alone] = [play(true), play(false)];
   expect(alone.leftCount).toBe(turns);
-  // What may take its time and is seldom called is left to the thread, and nothing else.
-  expect(borrowing.leftCount).toBe(turns / 4);
+  // What may take its time is left to the thread for its first calls, and nothing else is.
+  expect(borrowing.leftCount).toBe(slow.length * callsBesideOften);
   expect(borrowing.answers).toEqual(alone.answers);
   expect(borrowing.effects).toEqual(alone.effects);
 });

@@ -41,10 +41,10 @@ const digest = createHash('sha1').update(script).digest('hex');
 const [awake, asleep, borrowed] = [0, 1, 2];
 const unexpected = (): never => expect.unreachable();
 
-/** A clock by which each command takes a twentieth of a millisecond or more. */
+/** A clock by which each command takes a fifth of a millisecond or more. */
 class TickingClock extends StillClock {
   override now(): number {
-    return (this.at += 0.05);
+    return (this.at += 0.2);
   }
 }
 
