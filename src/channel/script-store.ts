@@ -60,6 +60,8 @@ export const ScriptTrait = {
   walksArguments: 256,
   /** The script is called often. The front door may begin it, and leaves it to the shard's thread if it takes long. */
   isOftenCalled: 512,
+  /** Each key that the script uses begins with one of those that it is called with. */
+  keysBeginWithGiven: 1024,
 } as const;
 
 export interface StoredScript {

@@ -2,6 +2,9 @@
  * Tells whether a script, or a library's functions, use no keys but those that they are called with. They do if every command is
  * written out and has KEYS[…] where its keys are, or the variable of a loop over KEYS; in a function that clients call its first
  * parameter is KEYS. Any doubt is a no: then the script gets all shards.
+ *
+ * The same search tells whether all keys of a script begin with one of KEYS, as `KEYS[1] .. ':count'` does. A key has the slot of its
+ * beginning if a hash tag is in that.
  */
 import type { KeySpec } from '../commands/table/command.ts';
 import { lookupForClient, Place, placeOf, rows } from '../commands/table/table.ts';
@@ -13,15 +16,20 @@ import { libraryField, meaningOf } from './syntax-parts.ts';
 const openGlobals = new Set(['_G', 'load', 'loadstring']);
 const libraries = new Set(['redis', 'server']);
 const calls = new Set(['call', 'pcall']);
-/** The length of a chain of variables from which on it is not followed. */
-const chainMax = 8;
+/** The most variables that are followed, so that a chain of them does not fill the stack. */
+const variablesMax = 500;
 
 export function usesOnlyGivenKeys(body: FunctionBody): boolean {
-  return new KeySearch(new Set()).isHarmless(body);
+  return new KeySearch(new Set(), false).isHarmless(body);
+}
+
+/** Whether each key that a script uses is one of its KEYS, or one of them with more behind it. */
+export function keysBeginWithGiven(body: FunctionBody): boolean {
+  return new KeySearch(new Set(), true).isHarmless(body);
 }
 
 export function libraryUsesOnlyGivenKeys(body: FunctionBody): boolean {
-  return new KeySearch(new Callbacks(body).keys).isHarmless(body);
+  return new KeySearch(new Callbacks(body).keys, false).isHarmless(body);
 }
 
 type Local = Extract<Statement, { readonly kind: 'local' }>;
@@ -30,11 +38,14 @@ type ForIn = Extract<Statement, { readonly kind: 'forIn' }>;
 class KeySearch {
   /** The variables that are what KEYS is to a script. */
   readonly #keys: ReadonlySet<Variable>;
-  /** The variables of loops over KEYS that are one key after the other. */
-  readonly #eachKey = new Set<Variable>();
+  /** The variables that were found to be keys. A search ends with the first that is none, so one counts as such while it is looked at. */
+  readonly #keyVariables = new Set<Variable>();
+  /** Whether a given key may have more joined to it. */
+  readonly #takesEndings: boolean;
 
-  constructor(keys: ReadonlySet<Variable>) {
+  constructor(keys: ReadonlySet<Variable>, takesEndings: boolean) {
     this.#keys = keys;
+    this.#takesEndings = takesEndings;
   }
 
   isHarmless(node: unknown): boolean {
@@ -43,7 +54,7 @@ class KeySearch {
     const { kind } = node as { kind?: string };
     // KEYS must not get another name, under which it could be changed.
     if (this.#isKeys(node as Expression)) return false;
-    if (kind === 'global') return !libraries.has((node as { name: string }).name) && !openGlobals.has((node as { name: string }).name);
+    if (kind === 'global') return this.#isHarmlessGlobal((node as { name: string }).name);
     if (kind === 'assign' && (node as { targets: readonly Expression[] }).targets.some((target) => this.#isKeyIndex(target))) return false;
     if (kind === 'forIn' && this.#isWalk(node as ForIn)) return this.isHarmless((node as ForIn).block);
     if (kind === 'local') return 'values' in node ? this.#areHarmlessNames(node as Local) : !isCall(meaningOf(node as Expression));
@@ -62,6 +73,11 @@ class KeySearch {
     return partsOf(node).every((part) => this.isHarmless(part));
   }
 
+  /** Whether a global may be named. With a metatable, to join a text and a table may give any text. */
+  #isHarmlessGlobal(name: string): boolean {
+    return !libraries.has(name) && !openGlobals.has(name) && !(this.#takesEndings && name === 'setmetatable');
+  }
+
   /** Whether what variables begin with is harmless. One that is nothing but redis.call is watched where it is used. */
   #areHarmlessNames({ variables, values }: Local): boolean {
     return values.every((value, i) => {
@@ -75,7 +91,7 @@ class KeySearch {
   #isWalk({ values: [iterator, ...others], variables: [, key] }: ForIn): boolean {
     if (others.length > 0 || iterator?.kind !== 'call' || iterator.callee.kind !== 'global' || iterator.callee.name !== 'ipairs') return false;
     if (iterator.args.length !== 1 || !this.#isKeys(iterator.args[0]!)) return false;
-    if (key?.isAssigned === false) this.#eachKey.add(key);
+    if (key?.isAssigned === false) this.#keyVariables.add(key);
     return true;
   }
 
@@ -95,17 +111,19 @@ class KeySearch {
     // A call or '...' at the end may be any number of keys.
     const end = args.at(-1)!.kind;
     if (find.lastKey < 0 && (end === 'call' || end === 'method' || end === 'vararg')) return false;
-    for (let i = begin.index; i <= last; i += find.step) if (args[i] === undefined || !this.#isGivenKey(args[i]!, 0)) return false;
+    for (let i = begin.index; i <= last; i += find.step) if (args[i] === undefined || !this.#isGivenKey(args[i]!)) return false;
     return true;
   }
 
-  /** Whether an expression is KEYS[…], or a variable that is never anything else. */
-  #isGivenKey(expression: Expression, depth: number): boolean {
-    if (expression.kind === 'single') return this.#isGivenKey(expression.inner, depth);
+  /** Whether an expression is KEYS[…], perhaps with an ending, or a variable that is never anything else. */
+  #isGivenKey(expression: Expression): boolean {
+    if (expression.kind === 'single') return this.#isGivenKey(expression.inner);
+    if (expression.kind === 'binary') return this.#takesEndings && expression.operator === '..' && this.#isGivenKey(expression.left);
     if (expression.kind !== 'local') return this.#isKeyIndex(expression);
-    if (this.#eachKey.has(expression.variable)) return true;
-    const { definitions } = expression.variable;
-    return depth < chainMax && definitions !== undefined && definitions.length > 0 && definitions.every((each) => this.#isGivenKey(each, depth + 1));
+    const { variable } = expression;
+    if (this.#keyVariables.has(variable)) return true;
+    if (this.#keyVariables.add(variable).size > variablesMax) return false;
+    return variable.definitions !== undefined && variable.definitions.length > 0 && variable.definitions.every((each) => this.#isGivenKey(each));
   }
 
   #isKeyIndex(expression: Expression): boolean {

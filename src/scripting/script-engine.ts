@@ -9,14 +9,16 @@ import { textOf } from '../lua/operators.ts';
 import { parse } from '../lua/parser.ts';
 import { LuaTable } from '../lua/table.ts';
 import type { LuaFunction, LuaValue } from '../lua/value.ts';
-import { usesOnlyGivenKeys } from './given-keys.ts';
+import { keysBeginWithGiven, usesOnlyGivenKeys } from './given-keys.ts';
 import { GivenTexts } from './given-texts.ts';
 import { quickTraits } from './quick-script.ts';
 import { redisLibrary, type RedisLibraryParts } from './redis-library.ts';
-import { flagsOfScript } from '../commands/scripting/script-flags.ts';
+import { flagsOfScript, traitsOfFlags } from '../commands/scripting/script-flags.ts';
 import type { Runnable } from './script-executor.ts';
 
 export interface CompiledScript extends Runnable {
+  /** The ScriptTrait bits that follow from the script's text. */
+  readonly traits: number;
   /** The ScriptTrait bits that the script has once it is called often. */
   readonly traitsOfOften: number;
   /** The number of calls so far, up to `callsOfOften`. */
@@ -59,9 +61,10 @@ export class ScriptEngine {
     const run = compileChunk(chunk, chunkName, this.#globals, { parameters, itemReaders, mayYield: source.includes('coroutine'), takesForms: true });
     const usesGiven = usesOnlyGivenKeys(chunk.body);
     const quick = quickTraits(chunk.body, usesGiven);
+    const keyTrait = usesGiven ? ScriptTrait.usesOnlyGivenKeys : keysBeginWithGiven(chunk.body) ? ScriptTrait.keysBeginWithGiven : 0;
     return {
       name: digest, kind: ScriptKind.script, flags, text: quick === 0 ? text : undefined,
-      usesOnlyGivenKeys: usesGiven, traitsOfOften: quick || ScriptTrait.isOftenCalled, calls: 0,
+      usesOnlyGivenKeys: usesGiven, traits: traitsOfFlags(flags) | keyTrait, traitsOfOften: quick || ScriptTrait.isOftenCalled, calls: 0,
       given: new GivenTexts(), readsKeysOnly: itemReaders.includes('KEYS'), readsArgumentsOnly: itemReaders.includes('ARGV'),
       run: seesGlobals ? this.#withGlobals(run) : run,
     };

@@ -12,7 +12,7 @@ import * as scriptErrors from '../protocol/script-errors.ts';
 import { Functions } from './functions.ts';
 import { firstKeyArgument } from './given-texts.ts';
 import { callsBesideOften, callsOfOften, type CompiledScript, ScriptEngine } from './script-engine.ts';
-import { ScriptRefusal, traitsOfFlags } from '../commands/scripting/script-flags.ts';
+import { ScriptRefusal } from '../commands/scripting/script-flags.ts';
 import { ScriptExecutor, type ScriptsParts } from './script-executor.ts';
 
 /** The most compiled scripts that a thread keeps. */
@@ -125,8 +125,7 @@ export class Scripts implements ScriptRunner {
     const digest = crypto().hash('sha1', Buffer.from(text, 'latin1'), 'hex');
     try {
       const script = this.#byDigest.get(digest) ?? this.#compiled(digest, text);
-      const all = traits | traitsOfFlags(script.flags) | (script.usesOnlyGivenKeys ? ScriptTrait.usesOnlyGivenKeys : 0);
-      if (!this.#parts.store.add(digest, { text, traits: all })) {
+      if (!this.#parts.store.add(digest, { text, traits: traits | script.traits })) {
         call.fail(scriptErrors.scriptsFull);
         return undefined;
       }

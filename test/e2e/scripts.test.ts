@@ -108,6 +108,24 @@ test('scripts may use keys that they are not called with, on any shard', async (
   expect(textOf(await other.call('GET', 'key7'))).toBe('2');
 });
 
+test('a script whose keys all begin with given ones holds the shards of their hash tags alone', async () => {
+  const [tag, elsewhere] = keysApart.map((key) => `{${key}}`) as [string, string];
+  const counts = String(await other.call('SCRIPT', 'LOAD', "for _, key in ipairs(KEYS) do redis.call('incr', key .. ARGV[1]) end return #KEYS"));
+  expect(await client.call('EVALSHA', counts, '2', tag, elsewhere, ':n')).toBe(2);
+  // Without a tag in each key, the ending may bring one.
+  expect(await client.call('EVALSHA', counts, '1', 'a', elsewhere)).toBe(1);
+  expect(await client.call('EVALSHA', counts, '2', tag, 'a', elsewhere)).toBe(2);
+  expect(await client.call('EVALSHA', counts, '1', '{', 'b}')).toBe(1);
+  expect(await client.call('EXISTS', `${tag}:n`, `${elsewhere}:n`, `a${elsewhere}`, tag + elsewhere, elsewhere)).toBe(5);
+
+  const digest = String(await other.call('SCRIPT', 'LOAD', "while true do redis.call('get', KEYS[1] .. 'x') end"));
+  const endless = client.call('EVALSHA', digest, '1', tag);
+  await untilBusy(tag);
+  expect(await other.call('SET', elsewhere, 'v')).toBe('OK');
+  expect(await other.call('SCRIPT', 'KILL')).toBe('OK');
+  expect(textOf(await endless)).toContain('Script killed by user');
+});
+
 test('with scripts-stay-in-slot a script called with a hash tag holds its shard alone, and uses no other slot', async () => {
   await other.call('CONFIG', 'SET', 'scripts-stay-in-slot', 'yes');
   const [tag, elsewhere] = keysApart.map((key) => `{${key}}`) as [string, string];

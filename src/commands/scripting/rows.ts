@@ -21,18 +21,19 @@ function evalRow(name: string, since: string, summary: string, syntax: string): 
     keys: countedKeys(isReadOnly ? 'RO access' : 'RW access update', 2),
     since, summary, syntax, complexity: 'Depends on the script that is executed.',
     extent: isDigest ? Extent.script : Extent.scriptText,
-    readsOtherKeys: (request, scripts) => !usesOnlyGivenKeys(request, isDigest, scripts),
+    readsOtherKeys: (request, scripts) => !hasTrait(request, isDigest, scripts, ScriptTrait.usesOnlyGivenKeys),
+    extendsKeys: (request, scripts) => hasTrait(request, isDigest, scripts, ScriptTrait.keysBeginWithGiven),
     flagsOfCall: (request, ofCommand, scripts) => callFlags(ofCommand, isDigest ? traitsOfDigest(request, scripts) : traitsOfText(request.text(1))),
     crossesSlots: true,
     execute: (call) => call.host.scripts.evaluate(call, { isDigest, isReadOnly }),
   });
 }
 
-/** Whether the script uses no keys but those that it is given. Unknown scripts may use any key. */
-function usesOnlyGivenKeys(request: RequestArguments, isDigest: boolean, scripts: ScriptStore | undefined): boolean {
+/** Whether the script has a ScriptTrait. Unknown scripts have none. */
+function hasTrait(request: RequestArguments, isDigest: boolean, scripts: ScriptStore | undefined, trait: number): boolean {
   if (scripts === undefined) return false;
   const traits = isDigest ? traitsOfDigest(request, scripts) : traitsOfEvaluated(request, scripts);
-  return (traits & ScriptTrait.usesOnlyGivenKeys) !== 0;
+  return (traits & trait) !== 0;
 }
 
 function traitsOfDigest(request: RequestArguments, scripts: ScriptStore): number {

@@ -149,6 +149,8 @@ export interface ShardCommand extends RowBase {
    * any script.
    */
   readonly readsOtherKeys?: (request: RequestArguments, scripts?: ScriptStore) => boolean;
+  /** Whether each of those other keys begins with one of the call's own, and so is in the slot of that if it has a hash tag. */
+  readonly extendsKeys?: (request: RequestArguments, scripts: ScriptStore) => boolean;
   /** Returns the CommandFlag bits of a call that depend on its script; `flags` are those of the command. */
   readonly flagsOfCall?: (request: RequestArguments, flags: number, scripts: ScriptStore) => number;
   /** Whether keys that are no arguments may be in other slots in a cluster. Else they have to be in the command's own. */

@@ -165,12 +165,24 @@ export class KeyJudge {
     return this.#locks.holdAny(session, flagsOf[request.id]!) ? this.#verdict.wait(Wait.locks) : Outcome.shards;
   }
 
-  /** Whether the command calls a script that may use no keys but those of its hash tag (scripting/key-judge.ts). */
+  /**
+   * Whether the command calls a script that uses no keys but those of its hash tags. Either its text shows that, or it is held to it
+   * (scripting/key-judge.ts).
+   */
   #staysInSlot(request: Request): boolean {
     const { keys, isCrossed } = this.#verdict.homes;
-    const mayStay = this.#settings[Setting.scriptsStayInSlot] === 1 && (rows[request.id] as ShardCommand).crossesSlots === true;
-    return mayStay && keys.length > 0 && !isCrossed &&
-      hasHashTag(request.bytes, request.offset(keys.at(0)), request.length(keys.at(0)));
+    if (keys.length === 0 || !this.#hasTag(request, 0)) return false;
+    const { crossesSlots, extendsKeys } = rows[request.id] as ShardCommand;
+    if (this.#settings[Setting.scriptsStayInSlot] === 1) return crossesSlots === true && !isCrossed;
+    if (extendsKeys?.(request, this.#scripts) !== true) return false;
+    for (let i = 1; i < keys.length; i++) if (!this.#hasTag(request, i)) return false;
+    return true;
+  }
+
+  /** Whether key `i` of the command has a hash tag. */
+  #hasTag(request: Request, i: number): boolean {
+    const key = this.#verdict.homes.keys.at(i);
+    return hasHashTag(request.bytes, request.offset(key), request.length(key));
   }
 
   #ofAllShards(session: Session, request: Request): Outcome {

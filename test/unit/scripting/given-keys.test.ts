@@ -1,7 +1,7 @@
 /** Scripts that use no keys but their own run in the shard of these; a wrong yes would have them fail there. */
 import { expect, test } from 'vitest';
 import { parse } from '../../../src/lua/parser.ts';
-import { libraryUsesOnlyGivenKeys, usesOnlyGivenKeys } from '../../../src/scripting/given-keys.ts';
+import { keysBeginWithGiven, libraryUsesOnlyGivenKeys, usesOnlyGivenKeys } from '../../../src/scripting/given-keys.ts';
 
 test.each([
   "return redis.call('GET', KEYS[1])",
@@ -39,3 +39,21 @@ test.each([
   ["redis.register_function('f', function(keys, args) return redis.call('DEL', args[1]) end)", false],
   ["local function f(keys) return redis.call('DEL', keys[1]) end redis.register_function('f', f) redis.register_function('g', function() return f({'a'}) end)", false],
 ])('tells it of libraries: %s', (source, isSo) => expect(libraryUsesOnlyGivenKeys(parse(source, 'test').body)).toBe(isSo));
+
+test.each([
+  ["return redis.call('INCR', KEYS[1] .. ':' .. ARGV[1])", true],
+  ["local key = KEYS[2] if ARGV[1] then key = key .. ARGV[1] end return redis.call('DEL', KEYS[1], (key .. 'a') .. 1)", true],
+  ["for _, key in ipairs(KEYS) do redis.call('DEL', key .. ':lock') end", true],
+  ["return redis.call('GET', 'a' .. KEYS[1])", false],
+  ["return redis.call('GET', ARGV[1] .. KEYS[1])", false],
+  ["return redis.call('GET', KEYS[1] + 1)", false],
+  ["return redis.call('GET', KEYS[1] .. 'a' and 'b')", false],
+  ["return redis.call('GET', string.sub(KEYS[1], 2) .. 'a')", false],
+  ["local a, b = KEYS[1], KEYS[1] a = b .. 'x' b = a b = ARGV[1] return redis.call('GET', a)", false],
+  ["local function get(key) return redis.call('GET', key .. 'a') end return get(ARGV[1])", false],
+  ["return redis.call('GET', KEYS[1] .. setmetatable({}, {__concat = function() return 'a' end}))", false],
+  ["redis.call('GET', KEYS[1] .. 'a') return redis.call('DBSIZE')", false],
+])('tells whether all keys begin with given ones: %s', (source, isSo) => {
+  const { body } = parse(source, 'test');
+  expect([keysBeginWithGiven(body), usesOnlyGivenKeys(body)]).toEqual([isSo, false]);
+});
