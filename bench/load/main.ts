@@ -128,7 +128,9 @@ const steps: Readonly<Record<string, () => Promise<void>>> = {
   /** This part only runs if it is asked for, since it needs open files for as many clients. */
   storm: () => measureStorm(sideBySide(subject(shardCount())), Math.ceil(10_000 / hurry), Number(values.rounds ?? 3), report),
   /** This part only runs if it is asked for, since it needs the package bullmq. */
-  queues: () => measureQueues(sideBySide(...[1, 2].map((shards) => ({ ...subject(shards), name: `tessera, shards ${shards}` }))), values['queues-from'], Math.ceil(5000 / hurry), Number(values.rounds ?? 5), report),
+  queues: () => measureQueues(sideBySide(...[1, 2].map((shards) => ({ ...subject(shards), name: `tessera, shards ${shards}` }))), {
+    folder: values['queues-from'], rounds: Number(values.rounds ?? 21), hurry,
+  }, report),
   migration: () => measureMigration(sideBySide(subject(shardCount() ?? 1)), Math.ceil(Number(values.keys) / hurry), 20_000, report),
   replication: () => measureReplication(sideBySide(subject(shardCount() ?? 1)), {
     rounds: Number(values.rounds ?? 5), requestCount: Math.ceil(Number(values.requests ?? 1_000_000) / hurry), syncedKeyCount: Math.ceil(Number(values['synced-keys']) / hurry),

@@ -1,6 +1,6 @@
 /**
- * Measures what scripts cost the server: the processor time of a call, in pipelines of 16, with one shard and with two. Tessera
- * and redis-server take turns, so that other work on the machine affects both.
+ * Measures what scripts cost the server: the processor time of a call, in pipelines of 16, by one client and by many, with one shard and
+ * with two. Tessera and redis-server take turns, so that other work on the machine affects both.
  */
 import type { Word } from '../../test/support/resp-client.ts';
 import { ReplyError } from '../../test/support/resp-reply.ts';
@@ -25,7 +25,12 @@ interface ScriptLoad {
   readonly count: number;
 }
 
-const [clientCount, keyCount, pipeline] = [50, 100_000, 16];
+interface SentLoad extends ScriptLoad {
+  readonly clientCount: number;
+}
+
+const [keyCount, pipeline] = [100_000, 16];
+const settings = [{ shards: 1, clientCount: 1 }, { shards: 1, clientCount: 50 }, { shards: 2, clientCount: 50 }];
 const busyAfterMs = 50;
 const warmUpMs = 1500;
 const key = 'key:__rand_int__';
@@ -77,15 +82,15 @@ return due[1]`,
 ];
 
 export async function measureScripts(contestants: (shards: number) => readonly Contestant[], rounds: number, hurry: number, report: Report): Promise<void> {
-  for (const shards of [1, 2]) {
+  for (const { shards, clientCount } of settings) {
     const chosen = contestants(shards);
-    report.section(`Scripts: µs of processor time a call, pipelines of ${pipeline}, shards: ${shards}, medians of ${rounds} rounds`);
+    report.section(`Scripts: µs of processor time a call, pipelines of ${pipeline}, shards: ${shards}, clients: ${clientCount}, medians of ${rounds} rounds`);
     const servers: Server[] = [];
     try {
       for (const contestant of chosen) servers.push(await contestant.start());
       const rows: string[][] = [];
-      for (const load of loads) rows.push(await compare(servers, load, rounds, hurry));
-      report.table(['script', ...chosen.map(({ name }) => `${name} µs`), ...(chosen.length > 1 ? ['speed'] : [])], rows);
+      for (const load of loads) rows.push(await compare(servers, { ...load, count: Math.ceil(load.count / hurry), clientCount }, rounds));
+      report.table(['script', ...chosen.map(({ name }) => `${name} µs`), ...(chosen.length > 1 ? ['times'] : [])], rows);
     } finally {
       for (const server of servers) await server.kill();
     }
@@ -117,22 +122,21 @@ export async function measureEndlessScripts(tessera: Contestant, rounds: number,
   report.table(['asked', 'median ms', 'most ms'], [...timings].map(([name, all]) => [name, round(median(all)), round(Math.max(...all))]));
 }
 
-async function compare(servers: readonly Server[], load: ScriptLoad, rounds: number, hurry: number): Promise<string[]> {
+async function compare(servers: readonly Server[], load: SentLoad, rounds: number): Promise<string[]> {
   const names = await Promise.all(servers.map(async (server) => await named(server, load)));
-  const count = Math.ceil(load.count / hurry);
   // A thread compiles its code during the first runs, even if the measurement is short.
   for (const [i, server] of servers.entries()) {
     const untilMs = performance.now() + warmUpMs;
-    while (performance.now() < untilMs) await run(server, load, names[i]!, count);
+    while (performance.now() < untilMs) await run(server, load, names[i]!);
   }
   const done: number[][] = servers.map(() => []);
   for (let turn = 0; turn < rounds; turn++) {
     const order = [...servers.keys()];
-    for (const i of turn % 2 === 0 ? order : order.toReversed()) done[i]!.push(await run(servers[i]!, load, names[i]!, count));
+    for (const i of turn % 2 === 0 ? order : order.toReversed()) done[i]!.push(await run(servers[i]!, load, names[i]!));
   }
   const row = [load.name, ...done.map((each) => round(median(each)))];
-  if (servers.length > 1) row.push(times(medianRatio(done[1]!, done[0]!)));
-  console.log(`${grouped(count)}  ${row.join('  ')}`);
+  if (servers.length > 1) row.push(times(medianRatio(done[0]!, done[1]!)));
+  console.log(`${grouped(load.count)}  ${row.join('  ')}`);
   return row;
 }
 
@@ -154,7 +158,7 @@ async function loaded(server: Server, script: string): Promise<string> {
 }
 
 /** Returns the microseconds of processor time for each call. */
-async function run({ pid, address }: Server, { args = ['0'] }: ScriptLoad, name: readonly string[], requestCount: number): Promise<number> {
+async function run({ pid, address }: Server, { args = ['0'], count: requestCount, clientCount }: SentLoad, name: readonly string[]): Promise<number> {
   const before = processorSeconds(pid);
   await redisBenchmark(address.port, { test: [...name, ...args], pipeline, valueBytes: 3, requestCount, clientCount, keyCount });
   return ((processorSeconds(pid) - before) / requestCount) * 1e6;
