@@ -48,7 +48,7 @@ class TickingClock extends StillClock {
   }
 }
 
-/** Stands for a shard's thread, which works when the schedule says so. */
+/** Stands for a shard's thread, which works when the schedule says so. Only the first may coordinate, since all share one stack. */
 class Thread {
   readonly #words: Int32Array;
   readonly #shard: Shard;
@@ -93,7 +93,7 @@ class Node {
   readonly wanted: string[] = [];
   readonly answered: string[] = [];
 
-  constructor(shardCount: number) {
+  constructor(shardCount: number, clock: StillClock = new TickingClock()) {
     const control = Control.create(shardCount);
     control.settings[Setting.slowerThanUs] = -1;
     control.scripts.add(digest, { text: script, traits: ScriptTrait.isOftenCalled });
@@ -109,7 +109,6 @@ class Node {
       new Keyspace(Arena.create({ initialBytes: 1 << 20, maxBytes: 1 << 26 }), new KeyHash(1, 2), { shard, shardCount, databaseCount: 1 }));
     for (const keyspace of keyspaces) keyspace.format();
     const logs = shards.map(() => EffectLog.create(1 << 16, LogControl.create('no')));
-    const clock = new TickingClock();
     const begun: BegunRun[] = [];
     const partsOf = (index: number): ShardParts => {
       const rings = this.#rings.map(({ requests, replies, aside }) => ({
@@ -190,6 +189,20 @@ test.each([1, 3])('the door executes scripts that hold all of %i shards, and the
   }
   expect(node.answered).toEqual(node.wanted);
   expect(node.threads.map(({ drains }) => drains)).toEqual(all.map(() => 0));
+});
+
+test('the door follows leases from one coordinator to the next', () => {
+  const node = new Node(3, new StillClock());
+  const random = new Random(1);
+  for (let round = 0; round < 20; round++) {
+    for (let i = 0; i < 20; i++) {
+      const first = random.below(3);
+      node.evaluate([first, (first + 1 + random.below(2)) % 3], 1);
+    }
+    node.comeToRest();
+  }
+  expect(node.answered).toEqual(node.wanted);
+  expect(node.threads.map(({ drains }) => drains)).toEqual([0, 0, 0]);
 });
 
 test.each([1, 2, 3, 4, 5, 6, 7, 8])('all is answered in the order in which it was sent, seed %i', (seed) => {
