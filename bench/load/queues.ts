@@ -30,7 +30,9 @@ interface Run {
   readonly clientBusy: number;
 }
 
-const [firstJobs, warmUpJobs, jobsOfRound] = [500, 150_000, 2000];
+const [firstJobs, jobsOfRound] = [500, 3000];
+/** The rounds in which V8 compiles. Each has a new queue, as the later ones do, since code is compiled again when it meets a new case. */
+const warmUpRounds = 50;
 /** The time in which a process does what it leaves for after its start. */
 const afterStartMs = 4000;
 const [jobsAtOnce, pacedJobs, paceMs] = [800, 400, 5];
@@ -68,17 +70,17 @@ class QueueBench {
   /** Measures the processor time of a library's first jobs, of those in which V8 compiles, and of the later ones. */
   async jobs(library: LibraryName): Promise<void> {
     const { rounds, hurry } = this.#options;
-    const warmUpCount = Math.ceil(warmUpJobs / hurry);
+    const warmUps = Math.ceil(warmUpRounds / hurry);
     const first = await this.#byTurns(1, (server) => this.#pass(library, server, firstJobs));
-    const next = await this.#byTurns(1, (server) => this.#pass(library, server, warmUpCount));
+    const next = await this.#byTurns(warmUps, (server) => this.#pass(library, server, jobsOfRound));
     const later = await this.#byTurns(rounds, (server) => this.#pass(library, server, jobsOfRound));
     const rates = later.map((runs) => runs.map(({ jobsPerSecond }) => jobsPerSecond));
     const costs = later.map((runs) => runs.map(({ processorUs }) => processorUs));
     this.#report.section(`Jobs of ${library}: the first ones, and medians of ${rounds} rounds of ${grouped(jobsOfRound)}`);
     this.#report.table(
-      ['server', `first ${firstJobs}, CPU ms`, `next ${grouped(warmUpCount)}, CPU ms`, 'jobs/s', 'times', 'CPU µs/job', 'times', 'client busy'],
+      ['server', `first ${firstJobs}, CPU ms`, `next ${grouped(warmUps * jobsOfRound)}, CPU ms`, 'jobs/s', 'times', 'CPU µs/job', 'times', 'client busy'],
       this.#names.map((name, i) => [
-        name, grouped((first[i]![0]!.processorUs * firstJobs) / 1000), grouped((next[i]![0]!.processorUs * warmUpCount) / 1000),
+        name, grouped(processorMs(first[i]!, firstJobs)), grouped(processorMs(next[i]!, jobsOfRound)),
         grouped(median(rates[i]!)), times(medianRatio(rates[i]!, rates.at(-1)!)), round(median(costs[i]!)), times(medianRatio(costs[i]!, costs.at(-1)!)),
         percent(median(later[i]!.map(({ clientBusy }) => clientBusy))),
       ]),
@@ -165,6 +167,11 @@ class QueueBench {
       await ended;
     }
   }
+}
+
+/** Returns the processor time of runs with `count` jobs each. */
+function processorMs(runs: readonly Run[], count: number): number {
+  return runs.reduce((sum, { processorUs }) => sum + (processorUs * count) / 1000, 0);
 }
 
 /** Adds a job every `gapMs`, and returns the milliseconds that each has taken. */
