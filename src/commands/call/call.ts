@@ -241,8 +241,8 @@ export class Call {
 
   /** Publishes the message in argument 2 to the channel in argument 1. Returns how many clients get it. */
   publish(isSharded: boolean): number {
-    const [channel, message] = [1, 2].map((i) => this.bytes.subarray(this.offset(i), this.offset(i) + this.length(i))) as [Uint8Array, Uint8Array];
-    this.news?.message(channel, message, isSharded);
+    const channel = this.bytes.subarray(this.offset(1), this.offset(1) + this.length(1));
+    this.news?.message(channel, this.bytes.subarray(this.offset(2), this.offset(2) + this.length(2)), isSharded);
     return this.control.audience.count(channel, isSharded, matchesChannel);
   }
 

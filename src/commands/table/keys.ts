@@ -6,7 +6,7 @@ import { assert } from '../../base/assert.ts';
 import { equalsIgnoreCase, parseInteger, wordBytes } from '../../protocol/ascii.ts';
 import { Request } from '../../protocol/request.ts';
 import type { KeyLocation, KeySpec } from './command.ts';
-import { rows } from './table.ts';
+import { execId, rows } from './table.ts';
 import { nextPart, partWord, planWord, replyId } from '../transactions/plan.ts';
 
 /** Positions of a command's key arguments, and the specification that found each. */
@@ -58,7 +58,7 @@ export function findKeys(request: Request, out: KeyList): boolean {
   out.length = 0;
   out.isUnsound = false;
   const row = rows[request.id]!;
-  if ('carriesCommands' in row) return request.argc > 1 && findCarriedKeys(request, out);
+  if (request.id === execId) return request.argc > 1 && findCarriedKeys(request, out);
   if (row.locateKeys !== undefined) return pushLocated(row.locateKeys(request), out);
   for (let spec = 0; spec < row.keys.length; spec++) {
     if (!findBySpec(row.keys[spec]!, spec, request, out)) return false;
