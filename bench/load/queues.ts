@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { RespClient, Word } from '../../test/support/resp-client.ts';
 import type { Server } from '../../test/support/server.ts';
-import { connect } from '../../test/support/start-server.ts';
+import { connect, type StartOptions } from '../../test/support/start-server.ts';
 import { type Contestant, withServer } from '../support/contestants.ts';
 import { processorSeconds } from '../support/processor-time.ts';
 import { doJobs, type LibraryName, openQueue, type WorkedQueue } from '../support/queue-libraries.ts';
@@ -39,19 +39,23 @@ const [jobsAtOnce, pacedJobs, paceMs] = [800, 400, 5];
 const probesOfRound = 100;
 
 export async function measureQueues(contestants: readonly Contestant[], options: QueueOptions, report: Report): Promise<void> {
-  const names = contestants.map(({ name }) => name);
-  const servers: Server[] = [];
-  try {
-    for (const contestant of contestants) servers.push(await contestant.start());
-    await sleep(afterStartMs);
-    const bench = new QueueBench(servers, names, options, report);
-    await bench.jobs('bullmq');
+  const withBench = async (config: StartOptions['config'], use: (bench: QueueBench) => Promise<void>): Promise<void> => {
+    const servers: Server[] = [];
+    try {
+      for (const contestant of contestants) servers.push(await contestant.start(config));
+      await sleep(afterStartMs);
+      await use(new QueueBench(servers, contestants.map(({ name }) => name), options, report));
+    } finally {
+      for (const server of servers) await server.kill();
+    }
+  };
+  await withBench({}, async (bench) => {
+    await bench.jobs('bullmq', 'BullMQ');
     await bench.delays();
     await withServer(contestants.at(-1)!, (target) => bench.others(target));
-    await bench.jobs('bull');
-  } finally {
-    for (const server of servers) await server.kill();
-  }
+  });
+  await withBench({ appendonly: 'yes' }, (bench) => bench.jobs('bullmq', 'BullMQ with `appendonly yes`'));
+  await withBench({}, (bench) => bench.jobs('bull', 'Bull'));
 }
 
 class QueueBench {
@@ -68,7 +72,7 @@ class QueueBench {
   }
 
   /** Measures the processor time of a library's first jobs, of those in which V8 compiles, and of the later ones. */
-  async jobs(library: LibraryName): Promise<void> {
+  async jobs(library: LibraryName, title: string): Promise<void> {
     const { rounds, hurry } = this.#options;
     const warmUps = Math.ceil(warmUpRounds / hurry);
     const first = await this.#byTurns(1, (server) => this.#pass(library, server, firstJobs));
@@ -76,7 +80,7 @@ class QueueBench {
     const later = await this.#byTurns(rounds, (server) => this.#pass(library, server, jobsOfRound));
     const rates = later.map((runs) => runs.map(({ jobsPerSecond }) => jobsPerSecond));
     const costs = later.map((runs) => runs.map(({ processorUs }) => processorUs));
-    this.#report.section(`Jobs of ${library}: the first ones, and medians of ${rounds} rounds of ${grouped(jobsOfRound)}`);
+    this.#report.section(`Jobs of ${title}: the first ones, and medians of ${rounds} rounds of ${grouped(jobsOfRound)}`);
     this.#report.table(
       ['server', `first ${firstJobs}, CPU ms`, `next ${grouped(warmUps * jobsOfRound)}, CPU ms`, 'jobs/s', 'times', 'CPU µs/job', 'times', 'client busy'],
       this.#names.map((name, i) => [
