@@ -95,7 +95,10 @@ export class Door {
     const upkeep = new Upkeep(send);
     const sessions = new Sessions(limits, control);
     const pause = new ClientPause(clock, control, whenOver(Wait.pause));
-    const locks = new KeyLocks(control, whenOver(Wait.locks));
+    const locks = new KeyLocks(control, () => {
+      this.#turn.putRepliesFirst();
+      whenOver(Wait.locks)();
+    });
     const waiting = new Waiting(links.room, attempt, goOn);
     const throttle = new Throttle(clock, waiting, resume);
     const local = new LocalCommands({

@@ -66,6 +66,7 @@ export class Turn {
   readonly #stats: ShardStats;
   #isPlanned = false;
   #isRunning = false;
+  #putsRepliesFirst = false;
 
   constructor(parts: TurnParts) {
     this.#parts = parts;
@@ -81,6 +82,14 @@ export class Turn {
     this.#parts.soon(this.#onPlanned);
     this.#isPlanned = true;
     this.#parts.control.doorSleeps(false);
+  }
+
+  /**
+   * Has the replies of the next turn leave before shards get further commands. Those that have waited for a lock may be many, and the
+   * holder of the lock would get its answer only behind them.
+   */
+  putRepliesFirst(): void {
+    this.#putsRepliesFirst = true;
   }
 
   /** Takes wake-ups. The next one is awaited before the last look at the rings, so none is missed. */
@@ -141,19 +150,22 @@ export class Turn {
   #run(): void {
     this.#isRunning = true;
     const { services, departures, defects, keyWaits, alone, agenda } = this.#parts;
+    const putsOff = this.#putsRepliesFirst;
+    this.#putsRepliesFirst = false;
     services.beforeTurn();
     this.otherSockets?.takeAll();
-    this.#send.publish();
+    if (!putsOff) this.#send.publish();
     this.#takeReplies();
     services.afterReplies();
     while (departures.hasWatchers && this.#send.takesWords) defects.attempt(departures.takeWatcher(), this.#unwatch);
     if (alone.session !== undefined) agenda.touch(alone.session);
     agenda.work(this.#goOn);
     if (keyWaits.hasErrands && this.#send.takesWords) keyWaits.runErrands();
-    this.#send.publish();
+    if (!putsOff) this.#send.publish();
     this.otherSockets?.publish();
     this.coldReads?.begin();
     this.#isRunning = false;
+    if (putsOff) this.plan();
   }
 
   readonly #unwatch = (session: Session): void => this.#parts.upkeep.unwatch(session);

@@ -1,7 +1,9 @@
+import { setImmediate as turnOfLoop } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { keySlot } from '../../../src/base/crc16.ts';
 import { Control, Setting } from '../../../src/channel/control.ts';
 import { KeyLocks } from '../../../src/door/key-locks.ts';
+import { DoorRig } from './door-rig.ts';
 
 const control = Control.create(1);
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
@@ -49,4 +51,17 @@ test('writes to a slot wait as often as it is locked, reads never', () => {
   expect(holds(locks, 'k', true)).toBe(true);
   releases[1]!();
   expect([locks.held, holds(locks, 'k', true)]).toEqual([0, false]);
+});
+
+test('what has waited for a lock reaches its shard one turn behind the release, so that the reply of the holder leaves first', async () => {
+  const rig = new DoorRig(1);
+  const client = rig.connect();
+  const release = await rig.door.locks.lockKeys([bytes('a')]);
+  client.send('INCR a');
+  await rig.settle();
+  release();
+  await turnOfLoop();
+  expect([rig.door.links.hasUnpublished, rig.requests[0]!.isDrained]).toEqual([true, true]);
+  await rig.drain();
+  expect(client.received).toBe(':1\r\n');
 });
