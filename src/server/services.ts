@@ -122,9 +122,10 @@ export class Services implements DoorServices {
     return nowMs;
   }
 
-  /** Tells the logs the time, and has writes refused while they cannot be saved. */
+  /** Does what is overdue before commands go on that have waited, tells the logs the time, and has writes refused while they cannot be saved. */
   beforeTurn(): void {
-    const { logControl, config, clock, door } = this.node;
+    const { logControl, config, clock, door, due } = this.node;
+    if (due.atMs !== Infinity && clock.now() > due.atMs) due.act();
     logControl.setSecond(config.values['aof-timestamp-enabled'] ? Math.floor(clock.now() / 1000) : 0);
     const errno = logControl.refusal;
     if (errno === this.#logErrno) return;

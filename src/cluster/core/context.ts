@@ -69,7 +69,7 @@ export class CoreContext {
   takenEpoch = 0n;
   /** When a majority of the primaries was last out of reach. */
   minorityMs = 0;
-  /** Whether most primaries had been heard within the node timeout at the last tick. */
+  /** Whether most primaries had been heard within the node timeout at the last tick, and at each message since. */
   hearsMajority = true;
   /** The time of the last tick; 0 before the first. */
   tickedMs = 0;

@@ -7,6 +7,7 @@
 import { isPrimary } from '../node-info.ts';
 import { nodeOf } from '../state.ts';
 import type { CoreContext } from './context.ts';
+import type { Peer } from './peer.ts';
 
 export function hearsMajority({ state, settings, peers, uptimeMs }: CoreContext): boolean {
   const sinceMs = uptimeMs() - settings.nodeTimeoutMs;
@@ -17,4 +18,16 @@ export function hearsMajority({ state, settings, peers, uptimeMs }: CoreContext)
     if (id === state.myId || peers.get(id)!.heardAtUptimeMs >= sinceMs) heardCount++;
   }
   return heardCount > voterCount / 2;
+}
+
+/**
+ * Notes that something has come from a member, which shows that it is alive. The message may be old: it has lain unread if this
+ * process did not run. So a majority that was lost since the last tick is noticed first, and the message cannot hide that.
+ */
+export function noteHeard(core: CoreContext, peer: Peer): void {
+  const uptimeMs = core.uptimeMs();
+  const silentMs = peer.heardAtUptimeMs === -Infinity ? core.nowMs - core.startedMs : uptimeMs - peer.heardAtUptimeMs;
+  if (silentMs > core.settings.nodeTimeoutMs) core.hearsMajority &&= hearsMajority(core);
+  peer.dataReceivedMs = core.nowMs;
+  peer.heardAtUptimeMs = uptimeMs;
 }

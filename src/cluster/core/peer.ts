@@ -59,9 +59,3 @@ export function asSeen(state: ClusterState, peers: ReadonlyMap<string, Peer>, my
   }
   return { ...state, nodes };
 }
-
-/** Notes that something has come from a member, which shows that it is alive. */
-export function noteHeard(peer: Peer, nowMs: number, uptimeMs: number): void {
-  peer.dataReceivedMs = nowMs;
-  peer.heardAtUptimeMs = uptimeMs;
-}

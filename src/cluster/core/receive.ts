@@ -13,10 +13,10 @@ import type { CoreContext } from './context.ts';
 import { forgiveIfDue, markFailed } from './failure.ts';
 import { takeExtensions, takeGossip } from './gossip.ts';
 import { checkWhoAnswers, handshakeTimeoutMs, takeMeet } from './handshake.ts';
+import { noteHeard } from './lease.ts';
 import { noteEndOffset, takeFailoverRequest } from './manual-failover.ts';
 import type { CoreLink } from './output.ts';
 import { correctClaim, disownReplicas, follow, resolveCollision, takeClaim } from './ownership.ts';
-import { noteHeard } from './peer.ts';
 import { voteIfDue } from './vote.ts';
 
 export function receive(core: CoreContext, link: CoreLink, message: BusMessage): void {
@@ -61,7 +61,7 @@ function identify(core: CoreContext, link: CoreLink, { sender }: MessageHeader):
 /** Notes what every header tells: that the sender is alive, what it understands, and its epochs. */
 function noteSender(core: CoreContext, id: string, header: MessageHeader): void {
   const peer = core.peer(id);
-  noteHeard(peer, core.nowMs, core.uptimeMs());
+  noteHeard(core, peer);
   if ((header.messageFlags & MessageFlag.extensions) !== 0) peer.takesExtensions = true;
   peer.takesLightHeader = (header.flags & LIGHT_HEADER_FLAG) !== 0;
   peer.replicationOffset = header.replicationOffset;
@@ -224,7 +224,7 @@ function receiveLight(core: CoreContext, link: CoreLink, message: PublishMessage
   }
   const sender = core.peers.get(link.saidId);
   if (sender === undefined || (nodeOf(core.state, sender.id).flags & NodeFlag.handshake) !== 0) return;
-  noteHeard(sender, core.nowMs, core.uptimeMs());
+  noteHeard(core, sender);
   passOn(core, message);
 }
 

@@ -218,6 +218,25 @@ describe('whether this node serves', () => {
     expect(play.core.isHeld).toBe(false);
   });
 
+  test.each(['b', 'bc', 'bcde'])('it does not after it was stopped for the node timeout, though it reads what %s have sent meanwhile before its tick', (senders) => {
+    const play = new Play(five(), { requireFullCoverage: false });
+    pass(play, 2200, 'bcde');
+    play.nowMs += nodeTimeoutMs + 1;
+    for (const letter of senders) play.from(letter, 'ping', mine(letter));
+    expect(play.core.isHeld).toBe(true);
+    pass(play, nodeTimeoutMs - 100, 'bcde');
+    expect(play.core.isHeld).toBe(true);
+    pass(play, 1000, 'bcde');
+    expect(play.core.isHeld).toBe(false);
+  });
+
+  test('it goes on when one node speaks again that was silent for long', () => {
+    const play = new Play(five(), { requireFullCoverage: false });
+    pass(play, 2200 + nodeTimeoutMs, 'bcd');
+    play.from('e', 'ping', mine('e'));
+    expect(play.core.isHeld).toBe(false);
+  });
+
   test('it goes on when somebody has set the clock', () => {
     const play = new Play(five());
     pass(play, 2200, 'bcde');
