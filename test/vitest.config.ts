@@ -9,10 +9,10 @@ const leavesTraces = /\.test\.ts'|node:(child_process|worker_threads)|piscina|pr
 const withTraces = globSync('test/unit/**/*.test.ts', { cwd: root })
   .filter((path) => /^test\/unit\/(lifecycle|memory|socket)\//.test(path) || leavesTraces.test(readFileSync(root + path, 'utf8')));
 /**
- * These ask which differences between servers have come to pass in their process, how much memory that has left for Lua, and whether its event loop
- * rests.
+ * These ask which differences between servers have come to pass in their process, how much memory that has left for Lua, whether its event loop
+ * rests, and what code allocates, which depends on the uses that V8 has seen of it.
  */
-const alone = ['test/{generator,lua,acl}/**/*.test.ts', 'test/unit/socket/**/*.test.ts'];
+const alone = ['test/{generator,lua,acl}/**/*.test.ts', 'test/unit/socket/**/*.test.ts', 'test/unit/effects/effect-writer.test.ts'];
 /** These are run by test/e2e/own-network.test.ts, in a network where they disturb nobody. */
 const elsewhere = process.env['OWN_NETWORK'] === undefined ? ['test/own-network/**'] : [];
 
@@ -30,7 +30,7 @@ export default defineConfig({
     setupFiles: 'test/support/clean-up.ts',
     projects: [
       // A process for each file takes a second of processor time, which is more than most tests need.
-      { extends: true, test: { name: 'unit', include: ['test/unit/**/*.test.ts'], exclude: withTraces, isolate: false } },
+      { extends: true, test: { name: 'unit', include: ['test/unit/**/*.test.ts'], exclude: [...withTraces, ...alone], isolate: false } },
       { extends: true, test: { name: 'servers', include: ['test/!(unit)/**/*.test.ts', ...withTraces], exclude: [...alone, ...elsewhere], isolate: false } },
       { extends: true, test: { name: 'process', include: alone } },
     ],

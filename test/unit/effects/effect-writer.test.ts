@@ -168,11 +168,14 @@ describe('an effect writer', () => {
         log.setConsumed(writer.publish());
       }
     };
-    run(400_000);
-    const before = getHeapStatistics().total_allocated_bytes;
-    run(400_000);
+    // V8 compiles in the background, which may take some rounds on a busy machine.
+    const allocated = Array.from({ length: 10 }, () => {
+      const before = getHeapStatistics().total_allocated_bytes;
+      run(400_000);
+      return getHeapStatistics().total_allocated_bytes - before;
+    });
     // The smallest object is 12 bytes; what is counted here belongs to the compiler and the runner.
-    expect(getHeapStatistics().total_allocated_bytes - before).toBeLessThan(400_000 * 4);
+    expect(Math.min(...allocated)).toBeLessThan(400_000 * 4);
   });
 });
 
