@@ -229,3 +229,14 @@ test('an error that a script hands on from a command is counted once', async () 
   for (const script of ["return redis.pcall('lpush', 'text', 1)", "return redis.call('lpush', 'text', 1)", "redis.pcall('lpush', 'text', 1)"]) await client.call('EVAL', script, '0');
   expect(await client.call('INFO', 'errorstats')).toContain('errorstat_WRONGTYPE:count=3\r\n');
 });
+
+test('SCRIPT FLUSH and SCRIPT LOAD keep their places in a pipeline of calls on any shard', async () => {
+  const text = "return redis.call('INCR', KEYS[1])";
+  const digest = String(await client.call('SCRIPT', 'LOAD', text));
+  for (let round = 0; round < 100; round++) {
+    const call = ['EVALSHA', digest, 1, keysApart[round % 2]!];
+    const answers = await client.pipeline([call, ['SCRIPT', 'FLUSH'], call, ['SCRIPT', 'LOAD', text], call]);
+    const before = round - (round % 2);
+    expect(answers).toEqual([before + 1, 'OK', new ReplyError('NOSCRIPT No matching script. Please use EVAL.'), digest, before + 2]);
+  }
+});

@@ -58,6 +58,8 @@ function traitsOfText(text: string): number {
 
 /** Scripts are the same in all shards, so any of them answers. */
 const anyShard = { route: () => 0, quickArgc: 0 };
+/** What adds or removes scripts holds every shard, so that it keeps its place among the calls on each. */
+const everyShard = { route: () => -1, quickArgc: 0 };
 
 const script = containerRow('script', {
   since: '2.6.0', summary: 'Holds the commands about scripts.', syntax: 'SCRIPT', complexity: 'Depends on subcommand.',
@@ -75,7 +77,7 @@ const script = containerRow('script', {
       execute: (call) => call.host.scripts.exists(call),
     }),
     shardRow('flush', {
-      ...anyShard, arity: -2, flags: ['noscript'],
+      ...everyShard, arity: -2, flags: ['noscript'],
       since: '2.6.0', summary: 'Forgets all scripts.', syntax: 'SCRIPT FLUSH [ASYNC | SYNC]', complexity: 'O(N) with N being the number of scripts.',
       tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
       execute: (call) => call.host.scripts.flush(call),
@@ -98,7 +100,7 @@ const script = containerRow('script', {
     ]),
     killRow(ScriptKind.script, '2.6.0', 'Ends the scripts that run and have written nothing.', 'SCRIPT KILL'),
     shardRow('load', {
-      ...anyShard, arity: 3, flags: ['noscript', 'stale'],
+      ...everyShard, arity: 3, flags: ['noscript', 'stale'],
       since: '2.6.0', summary: 'Keeps a script for EVALSHA.', syntax: 'SCRIPT LOAD script',
       complexity: 'O(N) with N being the length in bytes of the script.',
       tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],

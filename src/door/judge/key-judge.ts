@@ -146,7 +146,7 @@ export class KeyJudge {
       this.#verdict.homes.takeOne(slot % this.#shardCount);
       return Outcome.shards;
     }
-    if (place !== 'every-shard') return Outcome.none;
+    if (route === undefined && place !== 'every-shard') return Outcome.none;
     request.slot = 0;
     return this.#ofAllShards(session, request);
   }

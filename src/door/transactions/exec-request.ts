@@ -123,8 +123,9 @@ export class ExecRequest {
   #addShards(added: Request, shardCount: number): void {
     const row = rows[added.id] as ShardCommand;
     const slot = row.route?.(added, shardCount) ?? -1;
-    if (slot >= 0) this.#addShard(slot % shardCount);
-    else if (row.place === 'every-shard' || row.readsOtherKeys?.(added) === true) for (let i = 0; i < shardCount; i++) this.#addShard(i);
+    if (slot >= 0) return this.#addShard(slot % shardCount);
+    const needsAll = row.route !== undefined || row.place === 'every-shard' || row.readsOtherKeys?.(added) === true;
+    if (needsAll) for (let i = 0; i < shardCount; i++) this.#addShard(i);
   }
 
   #addShard(shard: number): void {
