@@ -3,7 +3,7 @@
  *
  *   int32 words, each group on its own cache line (16 words):
  *     line 0            door: [0] signal, [1] 1 while the door sleeps, [2] the bell that wakes it instead of the signal; 0 for none
- *     line 1            node: [16] 1 = shards must stop
+ *     line 1            node: [16] 1 = shards must stop, [17] the number of the narrow lease that has ended last
  *     line 2 + s        shard s: [0] signal, [1] 1 while it sleeps, 2 while another thread has borrowed it, [2] 1 if its thread is to
  *                       have it next, [3] how often it went to sleep or was given back, [4] how many threads wait for that
  *   then float64 settings (see `Setting`), two bytes for each slot (see `SlotMark` and `SlotAccess`), two for each client, the scripts, who is
@@ -136,6 +136,7 @@ const doorSignal = 0;
 const doorSleeping = 1;
 const doorBell = 2;
 const stopWord = 16;
+const narrowWord = 17;
 const firstShardLine = 2;
 /** States of a shard's thread. */
 const awake = 0;
@@ -272,12 +273,22 @@ export class Control {
 
   /**
    * Sleeps with the record of a lease before it, for whose coordinator to borrow the shard. `hasMore`: the thread has something to
-   * do besides its ring, for which it is to be woken behind the lease.
+   * do besides its ring, for which it is to be woken behind the lease. `narrow` is the lease's number among narrow ones, or 0.
    */
-  shardSleepBeforeLease(shard: number, timeoutMs: number, hasMore: boolean): void {
+  shardSleepBeforeLease(shard: number, timeoutMs: number, hasMore: boolean, narrow: number): void {
     const seen = this.#announceSleep(shard, hasMore);
-    Atomics.wait(this.i32, shardLine(shard), seen, timeoutMs);
+    if (!this.hasNarrowEnded(narrow)) Atomics.wait(this.i32, shardLine(shard), seen, timeoutMs);
     this.#endSleep(shard);
+  }
+
+  /** Notes that a narrow lease has ended. They end in the order of their numbers, since each has a record in every ring. */
+  endNarrow(narrow: number): void {
+    Atomics.store(this.i32, narrowWord, narrow);
+  }
+
+  /** Whether the narrow lease of this number has ended; false for 0, which other leases have. */
+  hasNarrowEnded(narrow: number): boolean {
+    return narrow !== 0 && ((Atomics.load(this.i32, narrowWord) - narrow) | 0) >= 0;
   }
 
   /** Returns the signal that a wake-up will change. */

@@ -115,14 +115,13 @@ export class NewsWriter {
     return left;
   }
 
-  /** Goes on with what another thread has left. */
+  /** Goes on with what another thread has left. If that is about several shards, it now comes behind the positions given here. */
   goOnWith(left: Uint8Array): void {
     if (left.length === 0) return;
-    this.#bytes = new Uint8Array(Math.max(firstBytes, left.length));
-    this.#words = new Int32Array(this.#bytes.buffer);
-    this.#bytes.set(left);
+    if (this.#positions.length > 0) this.#putPositions();
+    if (left.length > this.#bytes.length) this.#grow(left.length);
+    this.#bytes.set(left.subarray(this.length), this.length);
     this.length = left.length;
-    this.#positions = noPositions;
   }
 
   clear(): void {

@@ -12,7 +12,8 @@
  *   leased and park only (park has words 2 and 4 too):
  *   7  lease number, low 32 bits
  *   8  lease number, high bits
- *   9  number of participants (leased), then their shard indexes
+ *   9  of a narrow lease its number among those, which is never 0; else 0
+ *  10  number of participants (leased), then their shard indexes
  *   .. per command (from word 7 on for kind run): command id | argc << 16, slot of the first key, then argc pairs (offset, length)
  *      into the argument bytes; when argc does not fit 16 bits the command travels as `big`
  *   .. the argument bytes, as they came from the client
@@ -98,9 +99,16 @@ export const requestWord = {
   bytesOffset: 6,
   lease: 7,
   leaseHigh: 8,
-  participants: 9,
+  narrow: 9,
+  participants: 10,
   runBody: 7,
 } as const;
+
+/** The numbers of a lease, as its records have them. */
+export interface LeaseNumbers {
+  readonly lease: number;
+  readonly narrow: number;
+}
 
 export const replyWord = {
   kind: 1,

@@ -6,6 +6,7 @@
  *                [4] shards held up by a long script   [5] scripts   [6] scripts that had to make room, ever
  *                [7] changes of traits   [8] 1 once a script has set options   [9] 1 once a script has been called often
  *                [16 + 2s] shard s: a ScriptState and a ScriptKind   [17 + 2s] 1 while it is held up, and its ScriptKind
+ *                the last `scriptGroupCount` words: how often the scripts of each group have widened their lease
  *   then records: 40 digits of the SHA-1 | traits | length | text, up to a multiple of four bytes
  *
  * Records are only added. When they fill the room, or there are too many that nobody asked to keep, the older ones of
@@ -81,7 +82,10 @@ const optionsWord = 8;
 const oftenWord = 9;
 const firstShardWord = 16;
 const kindBit = ScriptKind.function;
-const headBytes = 16 * 1024;
+/** The number of groups into which scripts fall by their digests. */
+export const scriptGroupCount = 4096;
+const firstGroupWord = 4096;
+const headBytes = (firstGroupWord + scriptGroupCount) * 4;
 const digestBytes = 40;
 const traitsAt = 40;
 const lengthAt = 44;
@@ -198,6 +202,16 @@ export class ScriptStore {
     if (Atomics.exchange(this.#words, optionsWord, 1) === 0) Atomics.add(this.#words, changesWord, 1);
   }
 
+  /** Notes that a call of a script has widened its narrow lease. */
+  noteWidened(digest: string): void {
+    Atomics.add(this.#words, firstGroupWord + scriptGroupOf(Buffer.from(digest, 'latin1'), 0), 1);
+  }
+
+  /** Returns a number that changes whenever a script of the group widens its lease. */
+  wideningsOf(group: number): number {
+    return this.#words[firstGroupWord + group]!;
+  }
+
   clear(): void {
     this.#locked(() => {
       this.#words[usedWord] = this.#words[evaluatedWord] = this.#words[countWord] = 0;
@@ -262,7 +276,7 @@ export class ScriptStore {
 
   /** The kind of what holds any shard up. */
   get kindHoldingUp(): number {
-    for (let at = firstShardWord + 1; at < headBytes / 4; at += 2) if (this.#words[at] !== 0) return this.#words[at]! & kindBit;
+    for (let at = firstShardWord + 1; at < firstGroupWord; at += 2) if (this.#words[at] !== 0) return this.#words[at]! & kindBit;
     return ScriptKind.script;
   }
 
@@ -357,6 +371,13 @@ export class ScriptStore {
   #beginGeneration(): void {
     Atomics.add(this.#words, generationWord, 1);
   }
+}
+
+/** Returns the group of the script whose digest begins at `offset`: the value of its first three digits, in either letter case. */
+export function scriptGroupOf(bytes: Uint8Array, offset: number): number {
+  let group = 0;
+  for (let at = offset; at < offset + 3; at++) group = group * 16 + (bytes[at]! & 15) + (bytes[at]! >> 6) * 9;
+  return group;
 }
 
 function latin1Of(bytes: Uint8Array, offset: number, length: number): string {

@@ -56,6 +56,9 @@ export const Counter = {
   activelyExpiredFields: 33,
   /** What clients have given to RESTORE, each of which is checked whole. */
   checkedPayloads: 34,
+  /** Scripts under narrow leases that have ended on their own shard, and those that have widened, which count as leases too. */
+  narrowScripts: 35,
+  widenedScripts: 36,
 } as const;
 
 /** The prefixes of our own errors. Others, which scripts make, are counted by name as far as there is room, and behind that as the last. */
@@ -69,7 +72,7 @@ export const errorPrefixes = [
 /** The number of buckets of a latency histogram: four an octave from 1 us. The last one holds everything slower than about 16 s. */
 export const histogramBuckets = 98;
 
-const counterCount = 35;
+const counterCount = Object.keys(Counter).length;
 const errorCount = 64;
 const otherErrorsMax = 64;
 const prefixBytesMax = 32;

@@ -150,7 +150,7 @@ export class Dispatcher {
 
   /** Sends a command to the shards of its keys, with what these have to know besides. The client's own request is kept if it has to wait. */
   #sendByKeys(session: Session, request: Request, outcome: Outcome): void {
-    const { shards, keys } = this.#judge.verdict.homes;
+    const { shards, keys, mayBeNarrow } = this.#judge.verdict.homes;
     const { sessionArgument, mayWait, mayTakeLong, leavesWatches } = rows[request.id] as ShardCommand;
     const { isSilent } = session.modes;
     const waits = mayWait !== undefined && mayWait(request);
@@ -161,7 +161,7 @@ export class Dispatcher {
     const flags = (waits ? RequestFlag.mayWait : 0) | (isLong ? RequestFlag.long : 0);
     const isApart = flags !== 0 || sent !== request;
     if (shards.length > 1 && this.#fetches(session, request)) return this.#hold(session, request, Wait.replies);
-    const hasRoom = isApart ? this.#send.apart(session, sent, shards, flags) : this.#send.toShards(session, sent, shards);
+    const hasRoom = isApart ? this.#send.apart(session, sent, shards, flags) : this.#send.toShards(session, sent, shards, mayBeNarrow);
     if (!hasRoom) return this.#hold(session, request, Wait.room);
     if (isLong) session.noteLong(request.id);
     if (leavesWatches === true) noteWatches(session, shards, keys, request);

@@ -82,12 +82,15 @@ export class Send {
     return true;
   }
 
-  /** Sends a command to the first of several shards, which executes it while it holds them all. Returns false if there is no room. */
-  toShards(session: Session, request: Request, shards: readonly number[]): boolean {
+  /**
+   * Sends a command to the first of several shards, which executes it while it holds them all, or under a lease that `mayBeNarrow` as many as
+   * it needs. Returns false if there is no room.
+   */
+  toShards(session: Session, request: Request, shards: readonly number[], mayBeNarrow = false): boolean {
     if (shards.length === 1) return this.toShard(session, request, shards[0]!);
     this.closeRun(session);
     if (this.#room.closedCount !== 0 && !this.#hasRoom(session, shards)) return false;
-    this.#lease(session, request, shards, this.#context);
+    this.#lease(session, request, shards, this.#context, mayBeNarrow);
     return true;
   }
 
@@ -148,11 +151,11 @@ export class Send {
     this.links.completeOne(shard);
   }
 
-  #lease(session: Session, request: Request, shards: readonly number[], context: number): void {
+  #lease(session: Session, request: Request, shards: readonly number[], context: number, mayBeNarrow = false): void {
     const isBig = isLarge(request);
     const memory = isBig ? takeMemory(session, request) : undefined;
     const big = isBig ? toBigRequest(request, memory) : undefined;
-    this.links.writeLeased(shards, this.#senderOf(session, context), request, big);
+    this.links.writeLeased(shards, this.#senderOf(session, context), request, big, mayBeNarrow);
     countSent(session, 1);
     this.links.complete(shards);
     this.#lend(memory);

@@ -26,6 +26,15 @@ const multi = Buffer.from('*1\r\n$5\r\nMULTI\r\n');
 const exec = Buffer.from('*1\r\n$4\r\nEXEC\r\n');
 const crlf = Buffer.from('\r\n');
 
+/** Effects that are RESP already. They select each database but the first. Plain data. */
+export interface WrittenEffects {
+  readonly firstDb: number;
+  readonly lastDb: number;
+  /** The effects are the first `length` bytes of `buffer`. */
+  readonly buffer: Uint8Array;
+  readonly length: number;
+}
+
 export class EffectWriter implements Effects {
   readonly log: EffectLog;
   readonly #words: Int32Array;
@@ -67,9 +76,7 @@ export class EffectWriter implements Effects {
 
   command(db: number, name: string, argc: number): void {
     if (this.#words[LogWord.enabled] === 0) return;
-    if (this.#control.second !== 0) this.#tellSecond();
-    if (this.#words[LogWord.transaction] === TransactionState.due) this.#openTransaction();
-    if (this.#words[LogWord.selectedDb] !== db) this.#select(db);
+    this.#prepare(db);
     if (name !== this.#name || argc !== this.#argc) {
       this.#prefix = commandPrefix(name, argc);
       this.#name = name;
@@ -124,6 +131,13 @@ export class EffectWriter implements Effects {
     this.bytes(bytes, 0, bytes.length);
   }
 
+  append({ firstDb, lastDb, buffer, length }: WrittenEffects): void {
+    if (this.#words[LogWord.enabled] === 0) return;
+    this.#prepare(firstDb);
+    this.#put(buffer, 0, length);
+    this.#words[LogWord.selectedDb] = lastDb;
+  }
+
   /** Bytes as they are, for logs that hold something else than commands. */
   raw(source: Uint8Array, offset: number, length: number): void {
     this.#put(source, offset, length);
@@ -151,6 +165,13 @@ export class EffectWriter implements Effects {
     if (this.#control.second !== 0) this.#tellSecond();
     this.#put(annotation, 0, annotation.length);
     this.#openTransaction();
+  }
+
+  /** Writes what has to come before an effect in database `db`. */
+  #prepare(db: number): void {
+    if (this.#control.second !== 0) this.#tellSecond();
+    if (this.#words[LogWord.transaction] === TransactionState.due) this.#openTransaction();
+    if (this.#words[LogWord.selectedDb] !== db) this.#select(db);
   }
 
   /** `#TS:<second>`, by which redis-check-aof can cut the file; not within a transaction. */
@@ -219,7 +240,7 @@ const prefixes = new Map<string, Uint8Array[]>();
 const selects: Uint8Array[] = [];
 
 /** `*<argc + 1>` and the name as a bulk string, kept for ever: names are constants. */
-function commandPrefix(name: string, argc: number): Uint8Array {
+export function commandPrefix(name: string, argc: number): Uint8Array {
   let byCount = prefixes.get(name);
   if (byCount === undefined) {
     byCount = [];

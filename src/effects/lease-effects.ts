@@ -8,7 +8,7 @@
  * written for a command without an effect.
  */
 import { assert } from '../base/assert.ts';
-import type { EffectWriter } from './effect-writer.ts';
+import type { EffectWriter, WrittenEffects } from './effect-writer.ts';
 import type { Effects } from './effects.ts';
 
 /** redis-check-aof and redis-server read an annotation line into 1024 bytes. */
@@ -52,6 +52,13 @@ export class LeaseEffects implements Effects {
     for (const { log } of this.#writers) log.announce();
     control.endPublication();
     return true;
+  }
+
+  /** Adds what a script has written before it held the other shards. */
+  append(effects: WrittenEffects): void {
+    if (effects.length === 0) return;
+    if (!this.#opened) this.#open();
+    for (const writer of this.#writers) writer.append(effects);
   }
 
   change(): void {}

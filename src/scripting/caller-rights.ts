@@ -16,20 +16,21 @@ const counters = {
 } as Readonly<Record<number, number>>;
 
 export class CallerRights {
-  readonly #call: Call;
+  /** The call of the script in hand. */
+  call: Call;
   readonly #users: ShardUsers;
   readonly #judge = new Judge();
   /** The script's caller; undefined for one who may do everything. */
   #user: User | undefined;
 
   constructor(call: Call) {
-    this.#call = call;
+    this.call = call;
     this.#users = new ShardUsers(call.control.userRules);
   }
 
   /** Has to be called when a script begins, or goes on: rights do not change while it runs. */
   begin(begun: BegunScript | undefined): void {
-    if (begun === undefined) this.#user = this.#users.of(this.#call.connection);
+    if (begun === undefined) this.#user = this.#users.of(this.call.connection);
     else this.#user = begun.caller === undefined ? undefined : this.#users.fromLine(begun.caller);
   }
 
@@ -42,7 +43,7 @@ export class CallerRights {
   refusalOf(request: Request): string {
     const denial = this.#judged(request);
     if (denial === Denial.none) return '';
-    this.#call.stats.add(counters[denial] ?? Counter.refusedCommands, 1);
+    this.call.stats.add(counters[denial] ?? Counter.refusedCommands, 1);
     return errors.forbidden(refusalText(denial, this.#user!.name, fullNames[request.id]!, request));
   }
 
@@ -51,6 +52,6 @@ export class CallerRights {
   }
 
   #judged(request: Request): Denial {
-    return this.#user === undefined ? Denial.none : this.#judge.judge(this.#user, request, this.#call.db);
+    return this.#user === undefined ? Denial.none : this.#judge.judge(this.#user, request, this.call.db);
   }
 }

@@ -47,7 +47,7 @@ export interface ScriptRun {
 const replySink: ReplySink = { makeRoom: growBuffer };
 
 export class CommandCaller {
-  readonly #call: Call;
+  #call: Call;
   readonly #whole = new WholeEffects();
   /** The command in hand. */
   readonly #made = new MadeCommand();
@@ -69,6 +69,11 @@ export class CommandCaller {
     this.#questioner = askDoor === undefined ? undefined : new Questioner(askDoor);
     this.#rights = new CallerRights(call);
     this.#keys = new KeyJudge(call);
+  }
+
+  /** Executes commands with another shard's call from here on. */
+  turnTo(call: Call): void {
+    this.#call = this.#rights.call = this.#keys.call = call;
   }
 
   /** Has to be called when a script begins, and `end` or `leave` when it is over. With `mayLeave` it may be left to another thread. */

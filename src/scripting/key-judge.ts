@@ -1,6 +1,7 @@
 /**
  * Judges which keys a script's commands may have: those of shards that it holds, in a cluster those of slots that are served here.
- * There a command has keys of a single slot, and so has the whole script unless it may cross slots.
+ * There a command has keys of a single slot, and so has the whole script unless it may cross slots. A script under a narrow lease is left
+ * before a command that needs another shard.
  */
 import { keySlot } from '../base/crc16.ts';
 import { Setting, SlotAccess } from '../channel/control.ts';
@@ -13,6 +14,7 @@ import type { Request } from '../protocol/request.ts';
 import * as errors from '../protocol/script-errors.ts';
 import { CallRefusal } from './call-refusal.ts';
 import type { CommandSite } from './command-site.ts';
+import { leftToThread } from './left-to-thread.ts';
 
 /** The longest key that is kept with its slot. */
 const keptBytes = 64;
@@ -32,11 +34,12 @@ export interface ScriptSlots {
 }
 
 export class KeyJudge {
-  readonly #call: Call;
+  /** The call of the script in hand. */
+  call: Call;
   readonly #keys = new KeyList();
 
   constructor(call: Call) {
-    this.#call = call;
+    this.call = call;
   }
 
   /**
@@ -46,13 +49,13 @@ export class KeyJudge {
   slotOf(request: Request, value: LuaValue, slots: ScriptSlots, site?: CommandSite): number {
     const key = singleKeyOf[request.id]!;
     if (key !== 0 && value === slots.judgedKey) return slots.judgedSlot;
-    if (placeOf[request.id] === Place.everyShard && !this.#holdsAll()) throw new CallRefusal(errors.notAllowed);
+    if (placeOf[request.id] === Place.everyShard && !this.#holdsAll()) this.#lackShards(errors.notAllowed);
     if (key === 0) return this.#slotOfKeys(request, slots);
     const slot = site === undefined ? keySlot(request.bytes, request.offset(key), request.length(key)) : slotAt(site, value, request);
     if (this.#isCluster()) this.#judge(slot, flagsOf[request.id]!, slots);
     this.#requireSlot(slot, slots);
     // Where a key may only be read, each command is judged.
-    if (this.#isCluster() && slot !== slots.given && this.#call.control.slotAccess[slot] !== SlotAccess.all) return slot;
+    if (this.#isCluster() && slot !== slots.given && this.call.control.slotAccess[slot] !== SlotAccess.all) return slot;
     slots.judgedSlot = slot;
     slots.judgedKey = value;
     return slot;
@@ -77,7 +80,7 @@ export class KeyJudge {
   /** Judges a slot in a cluster. Throws a CallRefusal. */
   #judge(slot: number, flags: number, slots: ScriptSlots): void {
     if (slot === slots.given) return;
-    const access = this.#call.control.slotAccess[slot]!;
+    const access = this.call.control.slotAccess[slot]!;
     const isWrite = (flags & CommandFlag.write) !== 0;
     if (access === SlotAccess.down) throw new CallRefusal(errors.clusterIsDown);
     if (access === SlotAccess.downForWrites && isWrite) throw new CallRefusal(errors.clusterIsReadOnly);
@@ -90,15 +93,20 @@ export class KeyJudge {
 
   #requireSlot(slot: number, { areGivenOnly, given }: ScriptSlots): void {
     if (areGivenOnly && slot !== given) throw new CallRefusal(errors.otherSlot);
-    if (!this.#holdsAll() && !this.#call.participants.includes(slot % this.#call.shardCount)) throw new CallRefusal(errors.notLocalKey);
+    if (!this.#holdsAll() && !this.call.participants.includes(slot % this.call.shardCount)) this.#lackShards(errors.notLocalKey);
+  }
+
+  /** Leaves the script if it gets the other shards by that, and else refuses the command. */
+  #lackShards(error: string): never {
+    throw this.call.mayWiden ? leftToThread : new CallRefusal(error);
   }
 
   #isCluster(): boolean {
-    return this.#call.control.settings[Setting.clusterEnabled] === 1;
+    return this.call.control.settings[Setting.clusterEnabled] === 1;
   }
 
   #holdsAll(): boolean {
-    return this.#call.participants.length === this.#call.shardCount;
+    return this.call.participants.length === this.call.shardCount;
   }
 }
 

@@ -30,9 +30,6 @@ import type { ScriptFlags } from '../commands/scripting/script-flags.ts';
 import { noteRoom, reserveStack } from './stack.ts';
 
 export interface ScriptsParts {
-  readonly call: Call;
-  /** The shard that runs them. */
-  readonly shard: number;
   readonly clock: Clock;
   readonly store: ScriptStore;
   readonly askDoor: ((question: Question) => void) | undefined;
@@ -71,6 +68,9 @@ const shownNameBytes = 256;
 
 export class ScriptExecutor {
   readonly #parts: ScriptsParts;
+  /** The call of the newest script, and its shard. The front door runs scripts on all shards. */
+  #call: Call;
+  #shard = 0;
   readonly #caller: CommandCaller;
   /** What the library `redis` of all scripts is made of. */
   readonly library: RedisLibraryParts;
@@ -95,13 +95,13 @@ export class ScriptExecutor {
   /** Whether the error in hand is one that a command was answered with, which the statistics know already. */
   #isCounted = false;
 
-  constructor(parts: ScriptsParts) {
-    const { call, shard, store } = parts;
+  constructor(parts: ScriptsParts, call: Call) {
     this.#parts = parts;
+    this.#call = call;
     this.#caller = new CommandCaller(call, parts.askDoor);
     this.#run = {
       isReadOnly: true, allowsOom: false, isStale: false, isMonitored: false, resp: 2, hasWritten: false,
-      beginWriting: () => store.beginWriting(shard),
+      beginWriting: () => parts.store.beginWriting(this.#shard),
       slots: { given: -1, crossesSlots: true, areGivenOnly: false, only: -1, judgedKey: undefined, judgedSlot: 0 },
     };
     this.library = {
@@ -122,7 +122,7 @@ export class ScriptExecutor {
       setResp: (resp) => { this.#run.resp = resp; },
       keepFromReplicas: (isKept) => {
         this.#isKeptFromReplicas = isKept;
-        call.host.keepFromReplicas(isKept);
+        this.#call.host.keepFromReplicas(isKept);
       },
       log: (level, text) => { if (++this.#logLines > this.#writtenLines) parts.log(level, text); },
       version: redisVersion,
@@ -134,6 +134,8 @@ export class ScriptExecutor {
    * not write. `begun`: where the front door has left it.
    */
   run(call: Call, runnable: Runnable, keyCount: number, isReadOnly: boolean, begun?: BegunScript): void {
+    if (call !== this.#call) this.#caller.turnTo((this.#call = call));
+    this.#shard = call.participants[0]!;
     const { flags } = runnable;
     const isStale = begun?.isStale ?? call.control.settings[Setting.isStale] === 1;
     const refusal = begun !== undefined ? '' : isStale && !flags.allowsStale ? primaryDown : flags.areDeclared ? refusalOf(call, flags, isReadOnly) : '';
@@ -150,7 +152,8 @@ export class ScriptExecutor {
     const { slots } = run;
     slots.given = slots.only = keyCount === 0 ? -1 : call.slot;
     slots.crossesSlots = flags.crossesSlots;
-    slots.areGivenOnly = call.participants.length < call.shardCount && !runnable.usesOnlyGivenKeys && call.control.settings[Setting.scriptsStayInSlot] === 1;
+    slots.areGivenOnly = call.control.settings[Setting.scriptsStayInSlot] === 1 && call.participants.length < call.shardCount &&
+      !call.mayWiden && !runnable.usesOnlyGivenKeys;
     slots.judgedKey = first(given.key(1));
     slots.judgedSlot = call.slot;
     const { db } = call;
@@ -193,8 +196,7 @@ export class ScriptExecutor {
   }
 
   #leave({ name, text }: Runnable): void {
-    const { call } = this.#parts;
-    call.host.leaveScript({ name, text: text!, logLines: this.#logLines, ...this.#caller.leave(this.#run) });
+    this.#call.host.leaveScript({ name, text: text!, logLines: this.#logLines, ...this.#caller.leave(this.#run) });
   }
 
   /** Has to be done before each command. */
@@ -230,43 +232,46 @@ export class ScriptExecutor {
   }
 
   #begin(runnable: Runnable, begun: BegunScript | undefined): void {
-    const { call, shard, store, leavesAfter } = this.#parts;
+    const { store, leavesAfter } = this.#parts;
+    const call = this.#call;
     if (call.news !== undefined) call.news.isByScript = true;
     this.#runnable = runnable;
-    this.#mayLeave = leavesAfter !== undefined && runnable.text !== undefined;
-    if (this.#mayLeave) this.#commandsLeft = leavesAfter!;
+    this.#mayLeave = (leavesAfter !== undefined || call.mayWiden) && runnable.text !== undefined;
+    if (this.#mayLeave) this.#commandsLeft = leavesAfter ?? commandsPerLook;
     this.#logLines = 0;
     this.#writtenLines = begun?.logLines ?? 0;
     this.#caller.begin(this.#run, this.#mayLeave, begun);
     this.#fromMs = 0;
     this.#isCounted = false;
-    store.begin(shard, runnable.kind, this.#run.hasWritten);
+    store.begin(this.#shard, runnable.kind, this.#run.hasWritten);
     onCountdown(this.#lookAround, this.#leaveHere);
     noteRoom();
   }
 
   #end(): void {
-    const { call, shard, store } = this.#parts;
+    const { store } = this.#parts;
+    const call = this.#call;
     if (call.news !== undefined) call.news.isByScript = false;
     this.#mayLeave = false;
-    store.end(shard);
+    store.end(this.#shard);
     this.#caller.end(this.#run);
     if (this.#isKeptFromReplicas) this.library.keepFromReplicas(false);
     if (this.#isHoldingUp) this.#letGo();
-    if (this.#isLong) store.functions.setRunning(shard, undefined);
+    if (this.#isLong) store.functions.setRunning(this.#shard, undefined);
     this.#isLong = false;
   }
 
   #look(): void {
-    const { call, clock, shard, store } = this.#parts;
+    const { clock, store } = this.#parts;
+    const call = this.#call;
     const { kind, name } = this.#runnable!;
     const nowMs = clock.now();
     if (this.#fromMs === 0) this.#fromMs = nowMs;
     else if (this.#mayLeave) throw leftToThread;
-    if (store.isKilled(shard)) throw new Interruption(kind === ScriptKind.function ? errors.functionKilled : errors.killed);
+    if (store.isKilled(this.#shard)) throw new Interruption(kind === ScriptKind.function ? errors.functionKilled : errors.killed);
     if (kind === ScriptKind.function && !this.#isLong) {
       this.#isLong = true;
-      store.functions.setRunning(shard, { name: name.slice(0, shownNameBytes), command: shownCommand(call), fromMs: this.#fromMs });
+      store.functions.setRunning(this.#shard, { name: name.slice(0, shownNameBytes), command: shownCommand(call), fromMs: this.#fromMs });
     }
     const thresholdMs = call.control.settings[Setting.busyReplyThresholdMs]!;
     const isFirst = !this.#isHoldingUp && thresholdMs > 0 && nowMs - this.#fromMs >= thresholdMs;
@@ -277,12 +282,12 @@ export class ScriptExecutor {
   /** Notes that all shards which take part in the script are held up by it. */
   #holdUp(kind: number): void {
     this.#isHoldingUp = true;
-    for (const shard of this.#parts.call.participants) this.#parts.store.holdUp(shard, kind);
+    for (const shard of this.#call.participants) this.#parts.store.holdUp(shard, kind);
   }
 
   #letGo(): void {
     this.#isHoldingUp = false;
-    for (const shard of this.#parts.call.participants) this.#parts.store.letGo(shard);
+    for (const shard of this.#call.participants) this.#parts.store.letGo(shard);
   }
 }
 

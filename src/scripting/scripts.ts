@@ -35,9 +35,10 @@ export class Scripts implements ScriptRunner {
   /** What the next script has done in the front door. */
   #begun: BegunScript | undefined;
 
-  constructor(parts: ScriptsParts) {
+  /** `call` is that of the first command that needs scripts. */
+  constructor(parts: ScriptsParts, call: Call) {
     this.#parts = parts;
-    this.#executor = new ScriptExecutor(parts);
+    this.#executor = new ScriptExecutor(parts, call);
     this.#engine = new ScriptEngine(this.#executor.library, () => parts.clock.now() / 1000, () => {
       considerLeaving();
       parts.store.noteOptions();

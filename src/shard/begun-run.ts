@@ -1,14 +1,17 @@
 /**
  * What the front door tells a shard's thread of a run that it leaves in the middle, since a script takes long. The run's record in the ring has the
- * kind `begun`, and this is the next message on the port. Plain data.
+ * kind `begun`, and this is the next message on the port. A thread tells itself the same when it widens a narrow lease. Plain data.
  */
 import type { BegunScript } from '../commands/call/begun-script.ts';
+import type { WrittenEffects } from '../effects/effect-writer.ts';
 import type { LeftMarks } from './held-marks.ts';
 import type { LeftMessages } from './waiters.ts';
 
 export interface BegunRun {
-  /** The kind that its record had: `run` or `leased`. The other shards of a lease are still held. */
+  /** The kind that its record had: `run` or `leased`. The other shards of a lease are still held, unless it is narrow. */
   readonly kind: number;
+  /** The effects of a narrow lease, which are in no log yet; undefined for other records. */
+  readonly draft: WrittenEffects | undefined;
   readonly script: BegunScript;
   /** The number of commands before the script, which are done. */
   readonly done: number;

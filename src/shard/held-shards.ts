@@ -8,15 +8,9 @@ import { RequestKind, requestWord } from '../channel/records.ts';
 import type { Ring } from '../channel/ring.ts';
 import type { EffectWriter } from '../effects/effect-writer.ts';
 import { holdRuns } from './held-runs.ts';
-import type { RunsAside } from './runs-aside.ts';
+import { letPass, nextRecord, nextToExecute, type ShardWork } from './next-record.ts';
 
-/** What a shard has to do, as its own thread sees it. */
-export interface ShardWork {
-  readonly requests: Ring;
-  readonly aside: RunsAside;
-}
-
-/** The same, and the way of its replies. */
+/** What a shard has to do, and the way of its replies. */
 export interface ShardRings extends ShardWork {
   readonly replies: Ring;
 }
@@ -95,7 +89,12 @@ export class HeldShards {
 
   /** Gives all of these shards back but the own. `wakes`: their threads are woken for what they have to do next. */
   giveBackAll(shards: readonly number[], wakes: boolean): void {
-    for (const shard of shards) if (shard !== this.#own) this.#control.giveBack(shard, wakes && nextToExecute(this.#rings[shard]!) >= 0);
+    for (const shard of shards) if (shard !== this.#own) this.#control.giveBack(shard, wakes && nextToExecute(this.#rings[shard]!, this.#control) >= 0);
+  }
+
+  /** Lets all shards but the own go on behind narrow leases that have ended. */
+  letAllPass(): void {
+    for (let shard = 0; shard < this.#rings.length; shard++) if (shard !== this.#own) letPass(shard, this.#rings[shard]!, this.#control);
   }
 
   /** Returns false if the shard has something to do before the lease. `wakes`: its thread is woken for that. */
@@ -103,12 +102,12 @@ export class HeldShards {
     if (!this.#control.tryBorrow(shard)) return false;
     const rings = this.#rings[shard]!;
     if (this.#isNext(rings, lease)) return true;
-    if (wakes && nextToExecute(rings) >= 0) this.#control.giveBack(shard, true);
+    if (wakes && nextToExecute(rings, this.#control) >= 0) this.#control.giveBack(shard, true);
     else this.#control.giveBackUnused(shard);
     return false;
   }
 
-  /** The position at which the next reply of a shard that is held goes. */
+  /** The position behind the replies that a shard has published. */
   repliesOf(shard: number): number {
     const { replies } = this.#rings[shard]!;
     replies.takeOver();
@@ -134,30 +133,9 @@ export class HeldShards {
   #isNext({ requests, aside }: ShardWork, lease: number): boolean {
     requests.takeOver();
     aside.takeOver();
-    let index = requests.next();
-    for (let looks = 0; index < 0 && looks < looksMax; looks++) index = requests.next();
+    let index = -1;
+    for (let looks = 0; index < 0 && looks < looksMax; looks++) index = nextRecord(requests, this.#control);
     return index >= 0 && requests.i32[index + requestWord.kind] === RequestKind.park && requests.i32[index + requestWord.lease] === lease &&
       !aside.holdsUp(requests, index);
   }
-}
-
-/**
- * The next record in a shard's ring that is for the shard itself, now; -1 if there is none, or a lease of another one comes before it, or the
- * record has to wait for runs set aside.
- */
-export function nextToExecute({ requests, aside }: ShardWork): number {
-  const index = requests.next();
-  return index < 0 || requests.i32[index + requestWord.kind] === RequestKind.park || aside.holdsUp(requests, index) ? -1 : index;
-}
-
-/** Whether the next record waits for runs set aside. */
-export function isHeldUp({ requests, aside }: ShardWork): boolean {
-  return aside.count > 0 && requests.next() >= 0 && aside.holdsUp(requests, requests.next());
-}
-
-/** Whether the coordinator of a lease is to have the shard now. */
-export function isAwaited(work: ShardWork): boolean {
-  const { requests } = work;
-  const index = requests.next();
-  return index >= 0 && requests.i32[index + requestWord.kind] === RequestKind.park && !isHeldUp(work);
 }

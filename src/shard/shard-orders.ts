@@ -245,8 +245,9 @@ export class ShardOrders {
 
   #replayTarget(isStrict: boolean): ReplayTarget {
     // What functions need is made with the first one, and gone after the load.
-    const scripts = scriptsOf(this.#call, { index: this.#keyspace.shard, clock: this.#clock, control: this.#call.control });
-    this.#call.host = { ...replayHost, get scripts() { return scripts(); } };
+    const scripts = scriptsOf({ clock: this.#clock, control: this.#call.control });
+    const call = this.#call;
+    call.host = { ...replayHost, get scripts() { return scripts(call); } };
     return {
       intake: new KeyIntake(this.#keyspace, this.#call, (db) => {
         this.#expectDatabase(db);

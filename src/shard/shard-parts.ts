@@ -15,7 +15,7 @@ import type { LargeCommand } from './command-reports.ts';
 import type { Defect } from './defects.ts';
 import type { ShardRings } from './held-shards.ts';
 import type { RunsAside } from './runs-aside.ts';
-import type { ScriptLine } from './shard-scripts.ts';
+import type { ScriptLine, ThreadScripts } from './shard-scripts.ts';
 import type { StreamOutput } from './stream-output.ts';
 import type { Taps } from './taps.ts';
 
@@ -54,7 +54,9 @@ export interface ShardParts {
   readonly askDoor?: (question: Question) => void;
   /** The number of commands after which a script is left to the shard's own thread. Absent in that, which `takeBegun` tells of such a run. */
   readonly leavesScriptsAfter?: number;
-  /** Called with a run that is left in the middle. */
+  /** What the shards of one thread share, so that it compiles each script once. Without it the shard has scripts of its own. */
+  readonly scripts?: ThreadScripts;
+  /** Called with a run that is left in the middle; absent in the shard's own thread. */
   readonly onBegun?: (run: BegunRun) => void;
   readonly takeBegun?: () => BegunRun;
   /** Called with what a script says to the log. */

@@ -1,5 +1,5 @@
 /**
- * The scripts of a shard. What runs them is loaded and made when the first one is called: a compiler and its libraries would
+ * The scripts of a thread. What runs them is loaded and made when the first one is called: a compiler and its libraries would
  * take their part of every thread's start. The bundle keeps it apart, and this file as far from it as it is here.
  */
 import { createRequire } from 'node:module';
@@ -19,7 +19,6 @@ export interface ScriptLine {
 }
 
 interface Parts {
-  readonly index: number;
   readonly clock: Clock;
   readonly control: Control;
   readonly askDoor?: (question: Question) => void;
@@ -27,12 +26,13 @@ interface Parts {
   readonly leavesScriptsAfter?: number;
 }
 
-export function scriptsOf(call: Call, { index, clock, control, askDoor, onLog, leavesScriptsAfter }: Parts): () => ScriptRunner {
+/** Returns the thread's scripts to the call that needs them. */
+export type ThreadScripts = (call: Call) => ScriptRunner;
+
+export function scriptsOf({ clock, control, askDoor, onLog, leavesScriptsAfter }: Parts): ThreadScripts {
   let scripts: ScriptRunner | undefined;
-  return () => (scripts ??= new (load().Scripts)({
-    call, shard: index, clock, store: control.scripts, askDoor, log: (level, text) => onLog?.({ kind: 'script-line', level, text }),
-    leavesAfter: leavesScriptsAfter,
-  }));
+  const log = (level: LogLevel, text: string): void => onLog?.({ kind: 'script-line', level, text });
+  return (call) => (scripts ??= new (load().Scripts)({ clock, store: control.scripts, askDoor, log, leavesAfter: leavesScriptsAfter }, call));
 }
 
 function load(): typeof Scripting {

@@ -16,7 +16,7 @@ import { EffectLog, type EffectLogHandle } from '../effects/effect-log.ts';
 import { EffectWriter } from '../effects/effect-writer.ts';
 import type { LogControl } from '../effects/log-control.ts';
 import { watchGarbageCollection } from '../channel/gc-watch.ts';
-import type { BigRequest } from '../channel/records.ts';
+import { type BigRequest, requestWord } from '../channel/records.ts';
 import { Ring } from '../channel/ring.ts';
 import { Counter, ShardStats } from '../channel/shard-stats.ts';
 import { flagsOf, renameForClients, rows } from '../commands/table/table.ts';
@@ -27,7 +27,8 @@ import type { WasmMemory } from '../memory/wasm-memory.ts';
 import { KeyHash } from '../structures/key-hash.ts';
 import type { BegunRun } from './begun-run.ts';
 import { ExpiryCycle } from './expiry-cycle.ts';
-import { isAwaited, type ShardRings } from './held-shards.ts';
+import type { ShardRings } from './held-shards.ts';
+import { awaitedLease } from './next-record.ts';
 import { Rehearsal } from './rehearsal.ts';
 import { type NumberedOrder, ShardOrders } from './shard-orders.ts';
 import { type AsideMemory, RunsAside } from './runs-aside.ts';
@@ -174,7 +175,8 @@ export class ShardThread {
       if (hasToFree) this.#freeUnlinked(fromMs);
       const hasLong = this.shard.goOn();
       const hasMore = hasLong || hasToFree || evicted || walked || returned || tidied || this.#rings.aside.hasReady;
-      if (isAwaited(this.#rings)) this.#sleepBeforeLease(hasMore);
+      const awaited = awaitedLease(this.#rings, this.#control);
+      if (awaited >= 0) this.#sleepBeforeLease(awaited, hasMore);
       else if (!worked && !hasMore) this.#rest();
       else if (this.#taps.isSaving && !hasToFree) this.#pause(fromMs);
     }
@@ -211,8 +213,10 @@ export class ShardThread {
     this.shard.takeOver();
   }
 
-  #sleepBeforeLease(hasMore: boolean): void {
-    this.#control.shardSleepBeforeLease(this.#task.index, idleSleepMs, hasMore || this.#control.stopping);
+  /** `index` is that of the lease's record. */
+  #sleepBeforeLease(index: number, hasMore: boolean): void {
+    const narrow = this.#rings.requests.i32[index + requestWord.narrow]!;
+    this.#control.shardSleepBeforeLease(this.#task.index, idleSleepMs, hasMore || this.#control.stopping, narrow);
     this.shard.takeOver();
   }
 

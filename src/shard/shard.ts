@@ -28,10 +28,11 @@ import { EffectReaders } from './effect-readers.ts';
 import { Eviction } from './eviction.ts';
 import { Executor, Extra } from './executor.ts';
 import { takeUpRun } from './held-runs.ts';
-import { HeldShards, isHeldUp, nextToExecute } from './held-shards.ts';
+import { HeldShards } from './held-shards.ts';
 import { Leases } from './leases.ts';
 import { Loan, LoanEnd } from './loan.ts';
 import { LongRuns, mayTakeLong } from './long-runs.ts';
+import { isHeldUp, letPass, nextToExecute } from './next-record.ts';
 import { ReadKeys } from './read-keys.ts';
 import { ReplyStream } from './reply-stream.ts';
 import { scriptsOf } from './shard-scripts.ts';
@@ -78,6 +79,8 @@ export class Shard {
   #isHeldUp = false;
   /** The script that is left to the shard's own thread, with the rest of the ring. */
   #left: BegunScript | undefined;
+  /** The narrow lease that this thread has left, to widen it at once. */
+  #toWiden: BegunRun | undefined;
   /** The number of commands that were executed of the last run, with the one that was left. */
   #executed = 0;
 
@@ -117,7 +120,8 @@ export class Shard {
     if (this.#keyspace.cold !== undefined) this.#cold = new ColdRuns(this.call, this.#keyspace, parts.aside, parts.control);
     const long = new LongRuns(parts, accounting);
     this.#long = long;
-    const scripts = scriptsOf(this.call, parts);
+    const { call } = this;
+    const scripts = parts.scripts ?? scriptsOf(parts);
     this.call.host = {
       refusalOfWrite: (flags) => writeRefusal.of(flags),
       executePart: () => (this.#waiters.isServing ? executor.executeAllowed() : executor.executePart()),
@@ -135,7 +139,7 @@ export class Shard {
         this.#leases.save();
         this.#held.holdRuns(this.call.participants, this.call.connection, isFirst);
       },
-      get scripts() { return scripts(); },
+      get scripts() { return scripts(call); },
     };
   }
 
@@ -169,7 +173,7 @@ export class Shard {
     const { aside, requests } = this.#parts;
     this.#isBorrowed = elementsMax !== Infinity;
     this.loan.begin(elementsMax);
-    let index = nextToExecute(this.#parts);
+    let index = nextToExecute(this.#parts, this.#parts.control);
     // Nothing is executed in the middle of a run that has begun.
     const hasReady = aside.hasReady && (index < 0 || requests.i32[index + requestWord.kind] !== RequestKind.begun);
     if (index >= 0 || hasReady) {
@@ -201,7 +205,7 @@ export class Shard {
       }
       requests.advance(index);
       if (records % recordsPerPublication === 0) this.#publish();
-      index = nextToExecute(this.#parts);
+      index = nextToExecute(this.#parts, this.#parts.control);
     }
   }
 
@@ -213,7 +217,7 @@ export class Shard {
       !this.#long.holds(records, record, number) && this.#executeRun(records, record, record + requestWord.runBody, number), this.#isBorrowed);
     if (cold !== undefined) cold.isAskedFor = false;
     this.#publish();
-    return nextToExecute(this.#parts);
+    return nextToExecute(this.#parts, this.#parts.control);
   }
 
   /** Whether something can be executed now, as far as is known since the last drain. Others may have the shard meanwhile. */
@@ -229,6 +233,11 @@ export class Shard {
   /** Whether everything that was requested has been executed. */
   get isDone(): boolean {
     return !this.#parts.requests.hasMore && this.#parts.aside.count === 0;
+  }
+
+  /** Lets the shard go on behind narrow leases that the front door has ended. */
+  letPass(): void {
+    letPass(this.#parts.index, this.#parts, this.#parts.control);
   }
 
   /** Does a part of the commands that take long; false if there are none. */
@@ -293,6 +302,7 @@ export class Shard {
     }
     if (kind === RequestKind.leased) {
       this.#executeLease(index, begun);
+      if (this.#toWiden !== undefined) this.#widen(index, this.#toWiden);
     } else {
       this.#publish();
       this.#parts.onOrder();
@@ -353,15 +363,17 @@ export class Shard {
     return true;
   }
 
-  /** Leaves the run in hand to the shard's own thread, where a script takes long. */
+  /** Leaves the run in hand to the shard's own thread, where a script takes long or needs other shards. */
   #leave(index: number): false {
     const { requests, stream, onBegun } = this.#parts;
     const { call } = this;
     const kind = index + requestWord.kind;
-    onBegun!({
-      kind: requests.i32[kind]!, script: this.#left!, done: this.#executed - 1, nowMs: call.nowMs, ...this.#stream.leave(this.#reply),
+    const run: BegunRun = {
+      kind: requests.i32[kind]!, draft: this.#leases.leaveDraft(), script: this.#left!, done: this.#executed - 1, nowMs: call.nowMs, ...this.#stream.leave(this.#reply),
       served: this.#waiters.leave(), news: this.#news.leave(), marks: stream?.leaveTransaction(),
-    });
+    };
+    if (onBegun === undefined) this.#toWiden = run;
+    else onBegun(run);
     this.#publishedEffects = this.#effects.position;
     requests.i32[kind] = RequestKind.begun;
     call.isLeft = false;
@@ -447,25 +459,35 @@ export class Shard {
     const { requests, stream, taps } = this.#parts;
     const leases = this.#leases;
     if (begun !== undefined) {
-      leases.takeOver(index);
+      leases.takeOver(index, begun);
     } else if (!leases.hold(index, this.#isBorrowed)) {
       this.loan.end = LoanEnd.blocked;
       return;
     }
     const participants = leases.participants!;
-    const { shards } = participants;
+    const shards = leases.isNarrow ? this.#soloParticipants : participants.shards;
     this.call.participants = shards;
+    this.call.mayWiden = leases.isNarrow;
     if (begun === undefined) stream?.beginJoint();
     else if (begun.marks !== undefined) stream!.goOnWith(begun.marks, true);
     this.#chooseEffects(leases.effects ?? this.#effects);
     this.#news.beginBehind(participants.replyPositions(this.#held));
     // The time that it has taken to hold the shards is not the command's.
     this.#hasWaited = true;
-    this.#executeRun(requests, index, index + requestWord.participants + 1 + shards.length, undefined, begun);
+    this.#executeRun(requests, index, index + requestWord.participants + 1 + participants.shards.length, undefined, begun);
     this.#news.clear();
     taps?.publish(shards);
     this.call.participants = this.#soloParticipants;
+    this.call.mayWiden = false;
     this.#chooseEffects(this.#effects);
-    leases.end(this.#left !== undefined);
+    leases.end(index, this.#left !== undefined);
+  }
+
+  /** Goes on with a narrow lease that this thread has left, as it would with one that the front door has left. */
+  #widen(index: number, begun: BegunRun): void {
+    this.#publish();
+    this.#left = this.#toWiden = undefined;
+    this.loan.end = LoanEnd.done;
+    this.#executeLease(index, begun);
   }
 }

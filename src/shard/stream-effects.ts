@@ -120,6 +120,7 @@ export class StreamEffects implements Effects {
   }
 
   endJoint(): void {
+    if (!this.#isJoint) return;
     this.#isJoint = false;
     this.#end();
   }

@@ -94,7 +94,7 @@ export class StreamOutput {
     this.#effects.goOnWith(marks, isJoint);
   }
 
-  /** What is written until `endRun` happens on several shards at once, and is one transaction. */
+  /** What is written until `endRun` may happen on several shards at once, and is one transaction. */
   beginJoint(): void {
     if (this.#isOpen) this.#effects.beginJoint();
   }
@@ -105,8 +105,8 @@ export class StreamOutput {
    */
   endRun(shards: readonly number[], joint: number): void {
     if (!this.#isOpen) return;
-    if (shards.length === 1) return void this.#logs[this.#own]!.mark();
     this.#effects.endJoint();
+    if (shards.length === 1) return void this.#logs[this.#own]!.mark();
     if (!this.#logs[this.#own]!.hasNews) return;
     for (const shard of shards) this.#logs[shard]!.markJointly((joint & 0x3fff_ffff) + 1, shards.length);
   }

@@ -1,6 +1,7 @@
 /**
  * A script that the front door has begun on a shard and leaves to the shard's thread, since it takes long. The thread runs it from its beginning
- * and gives it the answers that it has had already, so it comes to where the door has left it without doing anything twice. Plain data.
+ * and gives it the answers that it has had already, so it comes to where the door has left it without doing anything twice. A script
+ * under a narrow lease is left in the same way, by either thread, and goes on with all shards. Plain data.
  */
 export interface BegunScript {
   /** The digest of `text`. */
@@ -9,7 +10,7 @@ export interface BegunScript {
   /** The replies to its commands so far, and where each of them ends. */
   readonly answers: Uint8Array;
   readonly ends: readonly number[];
-  /** Whether it has written: then its transaction is open in the logs. */
+  /** Whether it has written: then its transaction is open. */
   readonly hasWritten: boolean;
   /** The line of the user who has called it; undefined for one who may do everything. */
   readonly caller: string | undefined;

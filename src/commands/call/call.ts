@@ -104,6 +104,8 @@ export class Call {
   host!: CommandHost;
   /** Shards whose memory this command may use; its own first. */
   participants: readonly number[];
+  /** Whether the command is a script that gets all other shards if it is left in the middle. */
+  mayWiden = false;
   /** Whether the command was made by another one, such as a script. */
   isMade = false;
   /** Becomes true when the handler answers with an error. */

@@ -12,6 +12,8 @@ export class KeyHomes {
   slot = 0;
   /** Whether there are keys of other slots. */
   isCrossed = false;
+  /** Whether the command may begin with the first shard alone. */
+  mayBeNarrow = false;
 
   find(request: Request, shardCount: number): void {
     const { keys } = this;
@@ -30,7 +32,7 @@ export class KeyHomes {
     this.slot = 0;
     this.isCrossed = false;
     this.keys.length = 0;
-    empty(this.shards);
+    this.#forgetShards();
   }
 
   add(shard: number): void {
@@ -38,13 +40,25 @@ export class KeyHomes {
   }
 
   takeOne(shard: number): void {
-    empty(this.shards);
+    this.#forgetShards();
     this.shards.push(shard);
   }
 
   /** Takes all shards, always in the same order: the first executes, and has compiled what it executes often. */
   takeAll(shardCount: number): void {
-    empty(this.shards);
+    this.#forgetShards();
     for (let shard = 0; shard < shardCount; shard++) this.shards.push(shard);
+  }
+
+  /** Takes all other shards behind the only one that has keys, for a narrow lease. */
+  takeOthers(shardCount: number): void {
+    const home = this.shards[0]!;
+    for (let shard = 0; shard < shardCount; shard++) if (shard !== home) this.shards.push(shard);
+    this.mayBeNarrow = true;
+  }
+
+  #forgetShards(): void {
+    empty(this.shards);
+    this.mayBeNarrow = false;
   }
 }

@@ -6,8 +6,9 @@ import { hasHashTag, keySlot } from '../../base/crc16.ts';
 import { type Control, Setting } from '../../channel/control.ts';
 import type { ScriptStore } from '../../channel/script-store.ts';
 import { HOLDS, SlotHold } from '../../cluster/slot-table.ts';
+import { Extent } from '../../commands/call/extent-kinds.ts';
 import { mayWrite, type ShardCommand } from '../../commands/table/command.ts';
-import { flagsOf, rows, singleKeyOf } from '../../commands/table/table.ts';
+import { extentOf, flagsOf, rows, singleKeyOf } from '../../commands/table/table.ts';
 import * as clusterErrors from '../../protocol/cluster-errors.ts';
 import type { Request } from '../../protocol/request.ts';
 import { busyWith } from '../../protocol/script-errors.ts';
@@ -21,6 +22,7 @@ import { flagsOfCall, haveManyKeys } from '../requests.ts';
 import { decideSlot, isHeldBack, SlotAnswer, SlotInput, slotErrorText } from '../slot-decision.ts';
 import type { ExecRequest } from '../transactions/exec-request.ts';
 import { Home, type Transaction } from '../transactions/transaction.ts';
+import { NarrowCalls } from './narrow-calls.ts';
 import { Outcome, type Verdict } from './outcome.ts';
 
 export interface KeyJudgeParts {
@@ -45,6 +47,7 @@ export class KeyJudge {
   readonly #settings: Control['settings'];
   readonly #refusals: Refusals;
   readonly #services: DoorServices;
+  readonly #narrowCalls: NarrowCalls;
 
   constructor(verdict: Verdict, { shardCount, locks, pause, scripts, settings, refusals, services }: KeyJudgeParts) {
     this.#verdict = verdict;
@@ -55,6 +58,7 @@ export class KeyJudge {
     this.#settings = settings;
     this.#refusals = refusals;
     this.#services = services;
+    this.#narrowCalls = new NarrowCalls(scripts);
   }
 
   /** Judges a command whose only key is argument `key`, as most are. */
@@ -161,8 +165,13 @@ export class KeyJudge {
 
   /** Judges a command that may use any keys, or all of the slot to which it keeps. */
   #ofOtherKeys(session: Session, request: Request): Outcome {
-    if (!this.#staysInSlot(request)) return this.#ofAllShards(session, request);
-    return this.#locks.holdAny(session, flagsOf[request.id]!) ? this.#verdict.wait(Wait.locks) : Outcome.shards;
+    if (this.#locks.holdAny(session, flagsOf[request.id]!)) return this.#verdict.wait(Wait.locks);
+    if (this.#staysInSlot(request)) return Outcome.shards;
+    const { homes } = this.#verdict;
+    const hasOneHome = this.#shardCount > 1 && homes.keys.length > 0 && homes.shards.length === 1;
+    if (hasOneHome && extentOf[request.id] === Extent.script && this.#narrowCalls.admits(request)) homes.takeOthers(this.#shardCount);
+    else homes.takeAll(this.#shardCount);
+    return Outcome.shards;
   }
 
   /**

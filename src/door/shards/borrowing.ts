@@ -3,7 +3,7 @@
  * work than waking them, and else by those threads.
  *
  * The shards of leases are judged together: the door executes all that was written for them, going from one to the other in the order of
- * the leases, or none of it. Between scripts the door may pause (shard/loan.ts). The rest of the ring then stays pending, and is
+ * the leases, or none of it. Narrow leases need one shard only, so the door may execute them while threads work on the others. Between scripts the door may pause (shard/loan.ts). The rest of the ring then stays pending, and is
  * judged again with whatever has been written by the next publication.
  */
 import type { Control } from '../../channel/control.ts';
@@ -42,7 +42,10 @@ const Pending = {
   lease: 2,
   /** The door may execute all that is in the shard's ring. */
   forDoor: 4,
+  /** The shard has the record of a narrow lease, which it has to pass before it goes on. */
+  narrow: 8,
 } as const;
+const ofLeases = Pending.lease | Pending.narrow;
 
 export class Borrowing {
   /** Whether nothing is executed here, even while shards sleep, because this thread has enough to do. */
@@ -62,6 +65,7 @@ export class Borrowing {
   /** How often shards had runs set aside whose time had come, when this thread last saw to them. */
   readonly #endings: Int32Array;
   #hasLeases = false;
+  #hasNarrowLeases = false;
   #isPaused = false;
 
   /** `own` are the shards as this thread executes on them while theirs sleep. Without any it never does. */
@@ -90,10 +94,11 @@ export class Borrowing {
     this.#quickCommands[shard]! += quickCommands;
   }
 
-  /** Notes that a shard takes part in a lease. */
-  noteLease(shard: number): void {
-    this.#pending[shard]! |= Pending.lease;
-    this.#hasLeases = true;
+  /** Notes that these shards take part in a lease. */
+  noteLease(shards: readonly number[], isNarrow: boolean): void {
+    for (let i = 0; i < shards.length; i++) this.#pending[shards[i]!]! |= isNarrow ? Pending.narrow : Pending.lease;
+    if (isNarrow) this.#hasNarrowLeases = true;
+    else this.#hasLeases = true;
   }
 
   /** Whether `publish` has something to do although nothing was written: the door has paused, or the time of runs set aside has come. */
@@ -105,20 +110,23 @@ export class Borrowing {
   publish(): void {
     const pending = this.#pending;
     const takesLeases = this.#hasLeases && this.#mayExecuteLeases();
-    this.#hasLeases = this.#isPaused = false;
+    const hasNarrowLeases = this.#hasNarrowLeases;
+    let goesByTurns = false;
+    this.#hasLeases = this.#hasNarrowLeases = this.#isPaused = false;
     for (let shard = 0; shard < pending.length; shard++) {
       const bits = pending[shard]!;
       if (bits === 0) continue;
-      const isForDoor = (bits & Pending.lease) === 0 ? this.#mayExecute(shard) : takesLeases;
+      const isForDoor = (bits & Pending.lease) === 0 ? (bits & Pending.commands) !== 0 && this.#mayExecute(shard) : takesLeases;
       pending[shard] = isForDoor ? bits | Pending.forDoor : bits & ~Pending.forDoor;
       this.#links[shard]!.requests.publish();
     }
     for (let shard = 0; shard < pending.length; shard++) {
       const bits = pending[shard]!;
       if (bits === (Pending.commands | Pending.forDoor)) this.#executeAlone(shard);
-      else if (bits !== 0 && (bits & Pending.forDoor) === 0) this.#settle(shard, false);
+      else if ((bits & Pending.forDoor) !== 0) goesByTurns = true;
+      else if (bits !== 0) this.#settle(shard, false);
     }
-    if (takesLeases) this.#executeLeases();
+    if (goesByTurns) this.#executeLeases(takesLeases, hasNarrowLeases);
     for (let shard = this.#nextReady(0); shard >= 0; shard = this.#nextReady(shard + 1)) this.#executeReady(shard);
   }
 
@@ -157,14 +165,22 @@ export class Borrowing {
     else this.#settle(shard, end === LoanEnd.done);
   }
 
-  /** Executes what is pending for the shards of leases. */
-  #executeLeases(): void {
+  /** Executes what is pending for the shards of leases, which are wide ones, narrow ones or both. */
+  #executeLeases(hasWide: boolean, hasNarrow: boolean): void {
     const end = this.#executeByTurns();
-    if (end === LoanEnd.paused) {
-      this.#hasLeases = this.#isPaused = true;
-      return;
+    const isPaused = end === LoanEnd.paused;
+    if (isPaused) {
+      this.#isPaused = true;
+      this.#hasLeases = hasWide;
+      this.#hasNarrowLeases = hasNarrow;
     }
-    for (let shard = 0; shard < this.#pending.length; shard++) if ((this.#pending[shard]! & Pending.lease) !== 0) this.#settle(shard, end === LoanEnd.done);
+    for (let shard = 0; shard < this.#pending.length; shard++) {
+      const isOfLease = (this.#pending[shard]! & ofLeases) !== 0;
+      if (isOfLease && isPaused) continue;
+      // Behind narrow leases each ring shows whether its thread is needed, also where that has been waiting for the door.
+      if (isOfLease) this.#settle(shard, hasNarrow || end === LoanEnd.done);
+      if (hasNarrow) this.#own[shard]!.letPass();
+    }
   }
 
   /** Executes on each of those shards until it has to wait for another, again and again. */
@@ -172,7 +188,7 @@ export class Borrowing {
     for (let tookMs = 0; tookMs < pauseAfterMs;) {
       let commands = 0;
       for (let shard = 0; shard < this.#pending.length; shard++) {
-        if (this.#pending[shard] !== (Pending.commands | Pending.lease | Pending.forDoor)) continue;
+        if ((this.#pending[shard]! & Pending.commands) === 0 || (this.#pending[shard]! & ofLeases) === 0) continue;
         const end = this.#execute(shard);
         if (end !== LoanEnd.done && end !== LoanEnd.blocked) return end;
         const { loan } = this.#own[shard]!;
@@ -187,7 +203,7 @@ export class Borrowing {
 
   #areLeasesDone(): boolean {
     for (let shard = 0; shard < this.#pending.length; shard++) {
-      if ((this.#pending[shard]! & Pending.lease) !== 0 && !this.#links[shard]!.requests.isDrained) return false;
+      if ((this.#pending[shard]! & Pending.commands) !== 0 && (this.#pending[shard]! & ofLeases) !== 0 && !this.#links[shard]!.requests.isDrained) return false;
     }
     return true;
   }

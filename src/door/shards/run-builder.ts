@@ -6,7 +6,7 @@
 import { assert } from '../../base/assert.ts';
 import { copyBytes } from '../../base/copy-bytes.ts';
 import { uint32Range } from '../../base/uint32-range.ts';
-import { type BigRequest, maxRunBytes, RequestFlag, RequestKind, requestWord } from '../../channel/records.ts';
+import { type BigRequest, type LeaseNumbers, maxRunBytes, RequestFlag, RequestKind, requestWord } from '../../channel/records.ts';
 import type { Ring } from '../../channel/ring.ts';
 import { extentOf, quickArgcOf } from '../../commands/table/table.ts';
 import type { Request } from '../../protocol/request.ts';
@@ -100,11 +100,12 @@ export class RunBuilder {
   }
 
   /** Writes the run, which is one command, for several shards, the first of which executes it. */
-  closeLeased(ring: Ring, sender: Sender, lease: number, shards: readonly number[]): void {
+  closeLeased(ring: Ring, sender: Sender, { lease, narrow }: LeaseNumbers, shards: readonly number[]): void {
     const index = this.#write(ring, RequestKind.leased, sender, requestWord.participants + 1 + shards.length);
     const { i32 } = ring;
     i32[index + requestWord.lease] = lease | 0;
     i32[index + requestWord.leaseHigh] = Math.floor(lease / uint32Range);
+    i32[index + requestWord.narrow] = narrow;
     i32[index + requestWord.participants] = shards.length;
     for (let i = 0; i < shards.length; i++) i32[index + requestWord.participants + 1 + i] = shards[i]!;
   }
@@ -140,13 +141,14 @@ export class RunBuilder {
 }
 
 /** Makes a shard wait for the coordinator of a lease, which borrows it for a command of `sender`. */
-export function writePark(ring: Ring, lease: number, { connection, context }: Pick<Sender, 'connection' | 'context'>): void {
-  const bytes = (requestWord.leaseHigh + 1) * 4;
+export function writePark(ring: Ring, { lease, narrow }: LeaseNumbers, { connection, context }: Pick<Sender, 'connection' | 'context'>): void {
+  const bytes = (requestWord.narrow + 1) * 4;
   const index = reserve(ring, bytes);
   ring.i32[index + requestWord.kind] = RequestKind.park;
   ring.i32[index + requestWord.connection] = connection;
   ring.i32[index + requestWord.context] = context;
   ring.i32[index + requestWord.lease] = lease | 0;
+  ring.i32[index + requestWord.narrow] = narrow;
   ring.prepare(index, bytes);
 }
 

@@ -36,7 +36,9 @@ export class ShardLinks {
   readonly #control: Control;
   /** Holds a command that is alone in its record. */
   readonly #single = new RunBuilder();
-  #leases = 0;
+  /** The numbers of the newest lease. */
+  readonly #numbers = { lease: 0, narrow: 0 };
+  #narrowLeases = 0;
   /** The number of records that are not published, and of clients' reads since the last publication. */
   #unpublished = 0;
   #reads = 0;
@@ -105,16 +107,24 @@ export class ShardLinks {
     this.borrowing.publish();
   }
 
-  /** Writes one command that several shards take part in; the first of `shards` executes it. */
-  writeLeased(shards: readonly number[], sender: Sender, request: Request, big: BigRequest | undefined): void {
-    const lease = ++this.#leases;
-    const coordinator = shards[0]!;
-    for (let i = 1; i < shards.length; i++) this.#park(shards[i]!, lease, sender);
-    this.#openSingle(coordinator, request, big);
-    this.#single.closeLeased(this.#links[coordinator]!.requests, sender, lease, shards);
+  /**
+   * Writes one command that several shards take part in; the first of `shards` executes it. `mayBeNarrow`: it is a script that may begin
+   * with that shard alone, and the others are all there are.
+   */
+  writeLeased(shards: readonly number[], sender: Sender, request: Request, big: BigRequest | undefined, mayBeNarrow = false): void {
     const mayExecute = big === undefined && this.#mayBegin(request) && !this.haveColdValues(shards);
+    const isNarrow = mayBeNarrow && mayExecute;
+    const numbers = this.#numbers;
+    numbers.lease++;
+    if (isNarrow) this.#narrowLeases = ((this.#narrowLeases + 1) | 0) || 1;
+    numbers.narrow = isNarrow ? this.#narrowLeases : 0;
+    const coordinator = shards[0]!;
+    for (let i = 1; i < shards.length; i++) writePark(this.#links[shards[i]!]!.requests, numbers, sender);
+    this.#openSingle(coordinator, request, big);
+    this.#single.closeLeased(this.#links[coordinator]!.requests, sender, numbers, shards);
     this.written(coordinator, mayExecute ? 1 : Infinity);
-    this.borrowing.noteLease(coordinator);
+    this.#unpublished += shards.length - 1;
+    this.borrowing.noteLease(shards, isNarrow);
     if (big !== undefined) this.#links[coordinator]!.port.postMessage(big);
   }
 
@@ -127,13 +137,6 @@ export class ShardLinks {
     if (extent !== Extent.script) return extent === Extent.end;
     const traits = this.#control.scripts.traitsAt(request.bytes, request.offset(1), request.length(1));
     return (traits & (ScriptTrait.isQuick | ScriptTrait.isOftenCalled)) !== 0 && (traits & ScriptTrait.readsValues) === 0;
-  }
-
-  /** Tells a shard that it takes part in a lease of another one. */
-  #park(shard: number, lease: number, sender: Sender): void {
-    writePark(this.#links[shard]!.requests, lease, sender);
-    this.borrowing.noteLease(shard);
-    this.#unpublished++;
   }
 
   /** Whether one of these shards has values on disk. */
@@ -183,7 +186,7 @@ export class ShardLinks {
 
   /** The number of the newest lease. */
   get leaseCount(): number {
-    return this.#leases;
+    return this.#numbers.lease;
   }
 
   /** Whether a shard has replies that could be taken now, the rings have room again, or the door has commands to go on with. */

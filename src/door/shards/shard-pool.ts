@@ -17,7 +17,7 @@ import { type AsideMemory, RunsAside } from '../../shard/runs-aside.ts';
 import { Shard } from '../../shard/shard.ts';
 import { type ColdPlaces, makeColdPlaces, sharedCold, tellOfUnreadable } from '../../shard/shared-cold.ts';
 import { sharedLimits } from '../../shard/shared-limits.ts';
-import type { ScriptLine } from '../../shard/shard-scripts.ts';
+import { type ScriptLine, scriptsOf } from '../../shard/shard-scripts.ts';
 import type { ShardTask } from '../../shard/shard-thread.ts';
 import { type StreamHandle, StreamOutput } from '../../shard/stream-output.ts';
 import { type LargeCommand, slowCommand, type SlowCommand } from '../../shard/command-reports.ts';
@@ -177,6 +177,7 @@ export class ShardPool {
     const rings = this.links.map(({ requests, replies }, shard) => ({
       requests: new Ring(requests.buffer, 'consumer'), replies: new Ring(replies.buffer, 'producer'), aside: new RunsAside(this.#asides[shard]!, this.control),
     }));
+    const scripts = scriptsOf({ clock, control: this.control, onLog: onReport, leavesScriptsAfter });
     return this.links.map((_, index) => new Shard({
       index,
       control: this.control,
@@ -189,14 +190,13 @@ export class ShardPool {
       hotKeys: this.control.hotKeysOf(index),
       clock,
       random: new Random(randomSeed()),
-      leavesScriptsAfter,
+      scripts,
       onBegun: (run) => this.links[index]!.port.postMessage(run),
       takeBig: () => { throw new InvariantError('the door does not execute large requests'); },
       onOrder: () => { throw new InvariantError('the door does not carry out orders'); },
       onSlow: (call, us) => onReport(slowCommand(call, us)),
       onLarge: onReport,
       onDefect: onReport,
-      onLog: onReport,
     }));
   }
 

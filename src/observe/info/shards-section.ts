@@ -40,6 +40,8 @@ function work(stats: ShardStats, perSecond: number): Record<string, number> {
     commands: stats.get(Counter.commandsProcessed),
     batches: stats.get(Counter.batches),
     leases: stats.get(Counter.leases),
+    narrow_scripts: stats.get(Counter.narrowScripts),
+    widened_scripts: stats.get(Counter.widenedScripts),
     ops_per_sec: Math.floor(perSecond),
     busy_percent: stats.get(Counter.busyPercent),
   };

@@ -31,7 +31,7 @@ beforeEach(() => {
 });
 
 function park(number: number): void {
-  writePark(ring, number, sender);
+  writePark(ring, { lease: number, narrow: 0 }, sender);
   ring.complete();
 }
 

@@ -30,9 +30,10 @@ import { StillClock } from '../../shard/begun-play.ts';
 import { takeReplies } from '../../shard/shard-rig.ts';
 
 const leavesScriptsAfter = 12;
-/** Counts all its keys up so many times, and returns their sum. */
-const script = `local sum = 0
-for _, key in pairs(KEYS) do
+/** Counts all its keys up so many times, and one more that is no key to the door. Returns their sum. */
+const script = `local sum, keys = 0, {unpack(KEYS)}
+keys[#keys + 1] = ARGV[2]
+for _, key in pairs(keys) do
   for _ = 2, tonumber(ARGV[1]) do redis.call('INCR', key) end
   sum = sum + redis.call('INCR', key)
 end
@@ -48,7 +49,7 @@ class TickingClock extends StillClock {
   }
 }
 
-/** Stands for a shard's thread, which works when the schedule says so. Only the first may coordinate, since all share one stack. */
+/** Stands for a shard's thread, which works when the schedule says so. All share one stack, so only the first coordinates leases of some shards. */
 class Thread {
   readonly #words: Int32Array;
   readonly #shard: Shard;
@@ -98,7 +99,7 @@ class Node {
     control.settings[Setting.slowerThanUs] = -1;
     control.scripts.add(digest, { text: script, traits: ScriptTrait.isOftenCalled });
     // A coordinator that waits for a shard lets the other threads work.
-    control.awaitLoan = () => assert(this.letThreadsWork(), 'a thread that is waited for has been woken');
+    control.awaitLoan = (shard) => assert(this.letThreadsWork(shard), 'a thread that is waited for has been woken');
     const shards = Array.from({ length: shardCount }, (_, shard) => shard);
     const names = Array.from({ length: 50 }, (_, i) => `key${i}`);
     this.#keys = shards.map((shard) => names.find((name) => slotOf(name) % shardCount === shard)!);
@@ -109,7 +110,7 @@ class Node {
       new Keyspace(Arena.create({ initialBytes: 1 << 20, maxBytes: 1 << 26 }), new KeyHash(1, 2), { shard, shardCount, databaseCount: 1 }));
     for (const keyspace of keyspaces) keyspace.format();
     const logs = shards.map(() => EffectLog.create(1 << 16, LogControl.create('no')));
-    const begun: BegunRun[] = [];
+    const begun = shards.map((): BegunRun[] => []);
     const partsOf = (index: number): ShardParts => {
       const rings = this.#rings.map(({ requests, replies, aside }) => ({
         requests: new Ring(requests.buffer, 'consumer'), replies: new Ring(replies.buffer, 'producer'), aside: new RunsAside(aside, control),
@@ -119,9 +120,9 @@ class Node {
         stats: ShardStats.create(rows.length, 1), takeBig: unexpected, onOrder: unexpected, onSlow: unexpected,
       };
     };
-    this.threads = shards.map((shard) => new Thread(control, shard, new Shard({ ...partsOf(shard), takeBegun: () => begun.shift()! })));
+    this.threads = shards.map((shard) => new Thread(control, shard, new Shard({ ...partsOf(shard), takeBegun: () => begun[shard]!.shift()! })));
     const links = this.#rings.map(({ requests, replies, aside }) => ({ requests, replies, aside: new RunsAside(aside, control) }) as unknown as ShardLink);
-    this.links = new ShardLinks(links, control, undefined, shards.map((shard) => new Shard({ ...partsOf(shard), leavesScriptsAfter, onBegun: (run) => begun.push(run) })));
+    this.links = new ShardLinks(links, control, undefined, shards.map((shard) => new Shard({ ...partsOf(shard), leavesScriptsAfter, onBegun: (run) => begun[shard]!.push(run) })));
   }
 
   /** Sends a quick command. */
@@ -142,19 +143,28 @@ class Node {
     this.#send(shards, ['EVALSHA', digest, String(shards.length), ...shards.map((shard) => this.#keys[shard]!), String(turns)], `:${sum}\r\n`);
   }
 
-  #send(shards: readonly number[], words: readonly string[], reply: string): void {
+  /** Sends a script under a narrow lease, which is widened if there are many turns, or it also counts the key of an `other` shard. */
+  evaluateNarrow(home: number, turns: number, other?: number): void {
+    const used = other === undefined ? [home] : [home, other];
+    const sum = used.reduce((before, shard) => before + (this.#counts[shard]! += turns), 0);
+    const [key, ...hidden] = used.map((shard) => this.#keys[shard]!);
+    const shards = [home, ...[...this.#keys.keys()].filter((shard) => shard !== home)];
+    this.#send(shards, ['EVALSHA', digest, '1', key!, String(turns), ...hidden], `:${sum}\r\n`, true);
+  }
+
+  #send(shards: readonly number[], words: readonly string[], reply: string, isNarrow = false): void {
     const bytes = words.map((word) => Buffer.from(word));
     const request = Request.of(lookup(bytes[0]!, 0, bytes[0]!.length), bytes);
     request.slot = slotOf(this.#keys[shards[0]!]!);
     const sender = { connection: 0, run: this.wanted.push(reply) - 1, context: packContext(0, 2, 0) };
     if (shards.length === 1) this.links.writeOne(shards[0]!, sender, request, false);
-    else this.links.writeLeased(shards, sender, request, undefined);
+    else this.links.writeLeased(shards, sender, request, undefined, isNarrow);
     this.links.complete(shards);
   }
 
-  /** Returns whether any thread was woken. */
-  letThreadsWork(): boolean {
-    const thread = this.threads.find(({ isWoken }) => isWoken);
+  /** Lets a thread work that was woken, that of the shard `first` if it was. Returns whether there is any. */
+  letThreadsWork(first = 0): boolean {
+    const thread = [this.threads[first]!, ...this.threads].find(({ isWoken }) => isWoken);
     thread?.work();
     return thread !== undefined;
   }
@@ -167,9 +177,13 @@ class Node {
       turns++;
       while (this.letThreadsWork());
     } while (this.links.borrowing.hasMore);
-    for (const ring of this.#replies) for (const { run, text } of takeReplies(ring)) this.answered[run] = text;
+    this.takeAnswers();
     assert(this.#rings.every(({ requests }) => requests.isDrained), 'nothing is left that nobody has been told of');
     return turns;
+  }
+
+  takeAnswers(): void {
+    for (const ring of this.#replies) for (const { run, text } of takeReplies(ring)) this.answered[run] = text;
   }
 }
 
@@ -203,6 +217,58 @@ test('the door follows leases from one coordinator to the next', () => {
   }
   expect(node.answered).toEqual(node.wanted);
   expect(node.threads.map(({ drains }) => drains)).toEqual([0, 0, 0]);
+});
+
+test('the door follows narrow leases from one shard to the next, with the commands between them', () => {
+  const node = new Node(3);
+  const random = new Random(1);
+  for (let round = 0; round < 20; round++) {
+    for (let i = 0; i < 30; i++) {
+      node.evaluateNarrow(random.below(3), 1);
+      if (round % 2 === 1) node.increment(random.below(3));
+    }
+    node.comeToRest();
+  }
+  expect(node.answered).toEqual(node.wanted);
+  expect(node.threads.map(({ drains }) => drains)).toEqual([0, 0, 0]);
+});
+
+test('a narrow lease does not wait for what another shard has to do before it, until it is widened', () => {
+  const node = new Node(2, new StillClock());
+  node.readMany([0]);
+  node.evaluateNarrow(1, 1);
+  node.evaluateNarrow(1, 1, 0);
+  node.links.publish();
+  node.takeAnswers();
+  expect(Object.entries(node.answered)).toEqual([['1', ':1\r\n']]);
+  node.comeToRest();
+  expect(node.answered).toEqual(node.wanted);
+});
+
+test.each([1, 2, 3, 4, 5, 6, 7, 8])('narrow leases keep their places among all else, whether they are widened or not, seed %i', (seed) => {
+  const random = new Random(seed);
+  for (let life = 0; life < 6; life++) {
+    const node = new Node(2 + random.below(2));
+    const all = node.threads.map((_, shard) => shard);
+    const any = (): number => random.below(all.length);
+    node.links.borrowing.leavesQuickCommands = life === 0;
+    for (let turn = 0; turn < 150; turn++) {
+      for (let left = random.below(12); left > 0; left--) {
+        const kind = random.below(300);
+        if (kind < 4) node.readMany(kind < 2 ? all : [any()]);
+        else if (kind < 90) node.increment(any());
+        else if (kind < 110) node.evaluate(all, 1);
+        else if (kind < 116) node.evaluateNarrow(any(), 1, any());
+        else node.evaluateNarrow(any(), kind < 120 ? 1 + random.below(300) : 1);
+      }
+      if (random.below(20) === 0) node.threads[any()]!.wake();
+      node.links.publish();
+      if (random.below(2) === 0) node.letThreadsWork(any());
+      if (random.below(4) === 0) node.comeToRest();
+    }
+    node.comeToRest();
+    expect(node.answered).toEqual(node.wanted);
+  }
 });
 
 test.each([1, 2, 3, 4, 5, 6, 7, 8])('all is answered in the order in which it was sent, seed %i', (seed) => {
