@@ -50,6 +50,7 @@ export class FakeNode implements InfoSource {
   readonly cluster = { links: () => [{ waitingBytes: 70 }, { waitingBytes: 7 }] };
   readonly listeners = { rejectedCount: 5, fastOpen: 'off' };
   readonly keyMigrations = { cachedCount: 4 };
+  persistence: InfoSource['persistence'];
   hotKeys = { isThere: true, isActive: true };
   keyWindows: InfoSource['keyWindows'] = { isOn: false, latest: undefined };
   readonly replication = {
