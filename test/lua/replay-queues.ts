@@ -1,9 +1,12 @@
 /**
- * `node test/lua/replay-queues.ts DIR [SHARDS]`: has BullMQ and Bull do jobs on redis-server, plays what they have sent to another
- * redis-server and to Tessera, and tells which answers differ. DIR has the packages: `npm install --prefix DIR bullmq bull`.
+ * `node test/lua/replay-queues.ts DIR [SHARDS]`: has BullMQ, Bull and Sidekiq do jobs on redis-server, plays what they have sent to two more
+ * of it and to Tessera, and tells which answers differ. DIR has the packages: `npm install --prefix DIR bullmq bull`. Sidekiq 6 is
+ * taken from the PATH, where Debian's `ruby-sidekiq` puts it.
  */
+import { execFile } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
+import { promisify } from 'node:util';
 import { splitWords } from '../support/quoting.ts';
 import { CLOSED, type Word } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
@@ -22,22 +25,29 @@ interface BullMq {
 }
 type Bull = new (name: string, options: object) => Queue;
 
-const [jobCount, addedAtOnce, concurrency] = [1000, 20, 10];
+const [jobCount, addedAtOnce, concurrency] = [3000, 20, 10];
 const last = 'the last command';
 /** What a connection says of itself, and messages, whose answers do not come from data. */
 const skipped = /^(?:auth|client|hello|info|monitor|ping|quit|select|subscribe|psubscribe|unsubscribe)$/i;
-/** Commands that wait, and what does the same without. Their last argument is the time. */
-const withoutWaiting: Readonly<Record<string, string>> = { brpoplpush: 'RPOPLPUSH', bzpopmin: 'ZPOPMIN' };
+/** Commands that wait. Their last argument is the time. */
+const waiting = /^(?:brpop|brpoplpush|bzpopmin)$/i;
 
 const [folder, shards = '1'] = process.argv.slice(2);
 if (folder === undefined) throw new Error('usage: node test/lua/replay-queues.ts DIR [SHARDS]');
 const load = createRequire(join(resolve(folder), 'package.json'));
 let hasDifferences = false;
-for (const [name, run] of [['bullmq', runBullMq], ['bull', runBull]] as const) {
+const queues = {
+  'BullMQ': (port: number) => runBullMq(port, 'replayed'), 'BullMQ with a hash tag': (port: number) => runBullMq(port, '{replayed}'),
+  'Bull': runBull, 'Sidekiq': runSidekiq,
+};
+for (const [name, run] of Object.entries(queues)) {
   const sent = await record(run);
-  const [wanted, given] = [await play(await startReference(), sent), await play(await startTessera({ shards: Number(shards) }), sent)];
-  const different = sent.filter((_, i) => inOrder(wanted[i]!) !== inOrder(given[i]!));
-  console.log(`${name}: ${sent.length} commands, ${different.length} answered otherwise`);
+  const [wanted, again] = [await play(await startReference(), sent), await play(await startReference(), sent)];
+  const given = await play(await startTessera({ shards: Number(shards) }), sent);
+  // Each process of redis-server has an order of its own for the fields of a large hash.
+  const isExact = wanted.map((answer, i) => answer.equals(again[i]!));
+  const different = sent.filter((_, i) => (isExact[i]! ? !wanted[i]!.equals(given[i]!) : inOrder(wanted[i]!) !== inOrder(given[i]!)));
+  console.log(`${name}: ${sent.length} commands, ${different.length} answered otherwise; ${isExact.filter((is) => !is).length} compared in any order`);
   for (const words of different.slice(0, 5)) console.log(words.join(' ').slice(0, 300));
   if (different.length > 0) hasDifferences = true;
 }
@@ -57,14 +67,21 @@ async function record(run: (port: number) => Promise<void>): Promise<Word[][]> {
   return sent;
 
   async function readUntilLast(): Promise<void> {
+    // MULTI is shown when it comes, and the commands of its transaction with the EXEC.
+    const beginning = new Set<string>();
     for (;;) {
       const line = await watcher.readReply(60_000);
       if (line === CLOSED) return;
       const [, source, command] = /^\+\S+ \[\d+ ([^\]]+)\] (.*)\r\n$/s.exec(line.toString('latin1'))!;
       const [name, ...args] = splitWords(command!) as [Buffer, ...Buffer[]];
       if (args[0]?.toString() === last) return;
-      const other = withoutWaiting[name.toString().toLowerCase()];
-      if (source !== 'lua' && !skipped.test(name.toString())) sent.push(other === undefined ? [name, ...args] : [other, ...args.slice(0, -1)]);
+      if (source === 'lua' || skipped.test(name.toString())) continue;
+      if (name.toString().toLowerCase() === 'multi') {
+        beginning.add(source!);
+        continue;
+      }
+      if (beginning.delete(source!)) sent.push(['MULTI']);
+      sent.push(waiting.test(name.toString()) ? [name, ...args.slice(0, -1), '0.001'] : [name, ...args]);
     }
   }
 }
@@ -78,17 +95,17 @@ async function play(server: Server, commands: readonly Word[][]): Promise<Buffer
   return answers;
 }
 
-/** Returns the lines of an answer in an order of their own, since that of a large hash's fields is each server's. */
+/** Returns the lines of an answer, sorted. */
 function inOrder(answer: Buffer): string {
   return answer.toString('latin1').split('\r\n').toSorted().join('\n');
 }
 
-async function runBullMq(port: number): Promise<void> {
+async function runBullMq(port: number, name: string): Promise<void> {
   const { Queue, Worker } = load('bullmq') as BullMq;
   const connection = { host: '127.0.0.1', port, maxRetriesPerRequest: null };
-  const queue = new Queue('replayed', { connection });
+  const queue = new Queue(name, { connection });
   const { work, isDone } = countJobs();
-  const worker = new Worker('replayed', work, { connection, concurrency });
+  const worker = new Worker(name, work, { connection, concurrency });
   await addJobs((number) => queue.add('job', { number }, { attempts: 2, priority: number % 3 }));
   await isDone;
   await worker.close();
@@ -102,6 +119,12 @@ async function runBull(port: number): Promise<void> {
   await addJobs((number) => queue.add({ number }, { attempts: 2, priority: number % 3 }));
   await isDone;
   await queue.close();
+}
+
+async function runSidekiq(port: number): Promise<void> {
+  const args = ['--require', `${import.meta.dirname}/queues/sidekiq-jobs.rb`, '--concurrency', String(concurrency), '--queue', 'urgent', '--queue', 'default'];
+  const env = { PATH: process.env['PATH'], REDIS_URL: `redis://127.0.0.1:${port}`, JOB_COUNT: String(jobCount) };
+  await promisify(execFile)('sidekiq', args, { env, maxBuffer: 2 ** 26, timeout: 120_000, killSignal: 'SIGKILL' });
 }
 
 /** Makes the work of all jobs, a tenth of which fail at first. */
