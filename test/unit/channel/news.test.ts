@@ -50,4 +50,14 @@ describe('news', () => {
     reader.start(new Int32Array(writer.bytes.buffer), writer.bytes, 0, writer.length);
     expect(reader.isBehind).toBe(false);
   });
+
+  it('of a script that goes on later come behind what the other shards have answered by then', () => {
+    const [first, second, whole] = [new NewsWriter(), new NewsWriter(), new NewsWriter()];
+    first.beginBehind([1, 5]);
+    for (const writer of [second, whole]) writer.beginBehind([1, 90]);
+    for (const writer of [first, whole]) writer.message(Buffer.from('channel'), Buffer.alloc(9000, 'x'), false);
+    second.goOnWith(first.leave());
+    for (const writer of [second, whole]) writer.databases();
+    expect(second.leave()).toEqual(whole.leave());
+  });
 });

@@ -1,5 +1,5 @@
 /** Tests what the coordinator of a lease does with other shards, and with those who wait for a long script in their rings. */
-import { beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { Control } from '../../../src/channel/control.ts';
 import { RequestKind, requestWord } from '../../../src/channel/records.ts';
 import { Ring } from '../../../src/channel/ring.ts';
@@ -30,8 +30,8 @@ beforeEach(() => {
   control.giveBack(other);
 });
 
-function park(number: number): void {
-  writePark(ring, { lease: number, narrow: 0 }, sender);
+function park(number: number, narrow = 0): void {
+  writePark(ring, { lease: number, narrow }, sender);
   ring.complete();
 }
 
@@ -138,4 +138,27 @@ test('runs behind a long script are refused by the door or taken up by the shard
   expect(takeUpRun(ring.i32, first)).toBe(true);
   expect([...refuseRuns(ring)]).toEqual([second]);
   expect(takeUpRun(ring.i32, second)).toBe(false);
+});
+
+test('records of narrow leases are passed as far as these have ended, also where their numbers wrap', () => {
+  control.endNarrow(2 ** 31 - 2);
+  park(lease, 2 ** 31 - 1);
+  park(lease + 1, -(2 ** 31));
+  park(lease + 2);
+  ring.publish();
+  const isHeld = [2 ** 31 - 2, 2 ** 31 - 1, -(2 ** 31)].map((narrow) => {
+    control.endNarrow(narrow);
+    return held.tryHoldAll([own, other], lease + 2);
+  });
+  expect(isHeld).toEqual([false, false, true]);
+});
+
+test('a thread does not go to sleep before a narrow lease that has ended since it looked', () => {
+  const wait = vi.spyOn(Atomics, 'wait');
+  onTestFinished(() => wait.mockRestore());
+  control.shardSleepBeforeLease(own, 0, false, 1);
+  expect(wait).toHaveBeenCalledTimes(1);
+  control.endNarrow(1);
+  control.shardSleepBeforeLease(own, 0, false, 1);
+  expect(wait).toHaveBeenCalledTimes(1);
 });
