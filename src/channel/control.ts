@@ -5,7 +5,8 @@
  *     line 0            door: [0] signal, [1] 1 while the door sleeps, [2] the bell that wakes it instead of the signal; 0 for none
  *     line 1            node: [16] 1 = shards must stop, [17] the number of the narrow lease that has ended last
  *     line 2 + s        shard s: [0] signal, [1] 1 while it sleeps, 2 while another thread has borrowed it, [2] 1 if its thread is to
- *                       have it next, [3] how often it went to sleep or was given back, [4] how many threads wait for that
+ *                       have it next, [3] how often it went to sleep or was given back, [4] how many threads wait for that,
+ *                       [5] 1 while the door has reserved what is in its ring
  *   then float64 settings (see `Setting`), two bytes for each slot (see `SlotMark` and `SlotAccess`), two for each client, the scripts, who is
  *   subscribed, two words for each client (see `claims` and `userRules`), the rules of users, and each shard's hot keys
  *
@@ -253,12 +254,13 @@ export class Control {
 
   /**
    * Lets a shard sleep for at most `timeoutMs`, unless `hasWork` finds something once the sleep is announced. Another thread may
-   * borrow the shard meanwhile.
+   * borrow the shard meanwhile. Returns whether the time has run out.
    */
-  shardSleep(shard: number, timeoutMs: number, hasWork: () => boolean): void {
+  shardSleep(shard: number, timeoutMs: number, hasWork: () => boolean): boolean {
     const seen = this.#announceSleep(shard, false);
-    if (!hasWork() && !this.stopping) Atomics.wait(this.i32, shardLine(shard), seen, timeoutMs);
+    const isOver = !hasWork() && !this.stopping && Atomics.wait(this.i32, shardLine(shard), seen, timeoutMs) === 'timed-out';
     this.#endSleep(shard);
+    return isOver;
   }
 
   /**
@@ -274,11 +276,13 @@ export class Control {
   /**
    * Sleeps with the record of a lease before it, for whose coordinator to borrow the shard. `hasMore`: the thread has something to
    * do besides its ring, for which it is to be woken behind the lease. `narrow` is the lease's number among narrow ones, or 0.
+   * Returns whether the time has run out.
    */
-  shardSleepBeforeLease(shard: number, timeoutMs: number, hasMore: boolean, narrow: number): void {
+  shardSleepBeforeLease(shard: number, timeoutMs: number, hasMore: boolean, narrow: number): boolean {
     const seen = this.#announceSleep(shard, hasMore);
-    if (!this.hasNarrowEnded(narrow)) Atomics.wait(this.i32, shardLine(shard), seen, timeoutMs);
+    const isOver = !this.hasNarrowEnded(narrow) && Atomics.wait(this.i32, shardLine(shard), seen, timeoutMs) === 'timed-out';
     this.#endSleep(shard);
+    return isOver;
   }
 
   /** Notes that a narrow lease has ended. They end in the order of their numbers, since each has a record in every ring. */
@@ -298,6 +302,7 @@ export class Control {
     Atomics.store(this.i32, at + 2, hasMore ? 1 : 0);
     Atomics.store(this.i32, at + 1, asleep);
     this.#noteLoan(at);
+    if (this.isReserved(shard)) this.wakeDoor();
     return seen;
   }
 
@@ -308,6 +313,22 @@ export class Control {
       Atomics.store(this.i32, at + 2, 1);
       Atomics.wait(this.i32, at + 1, borrowed);
     }
+  }
+
+  /**
+   * Says whether the door means to execute what is in a shard's ring. If so, a thread that has woken by itself leaves the ring alone, and
+   * wakes the door when it sleeps again. A thread that does not leave it ends the reservation.
+   */
+  reserve(shard: number, isReserved: boolean): void {
+    Atomics.store(this.i32, shardLine(shard) + 5, isReserved ? 1 : 0);
+  }
+
+  isReserved(shard: number): boolean {
+    return Atomics.load(this.i32, shardLine(shard) + 5) === 1;
+  }
+
+  isAwake(shard: number): boolean {
+    return Atomics.load(this.i32, shardLine(shard) + 1) === awake;
   }
 
   /** Makes a sleeping shard the caller's until `giveBack`: its thread does not wake before. Returns false if it is awake. */

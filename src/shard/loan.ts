@@ -26,6 +26,8 @@ export const LoanEnd = {
   tooMuch: 4,
   /** A script was left in the middle. */
   left: 5,
+  /** Another thread has the shard. */
+  taken: 6,
 } as const;
 export type LoanEnd = (typeof LoanEnd)[keyof typeof LoanEnd];
 

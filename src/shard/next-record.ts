@@ -47,6 +47,20 @@ export function awaitedLease({ requests, aside }: ShardWork, control: Control): 
 }
 
 /**
+ * Decides whether a shard's own thread leaves its ring to the front door, which it does if that has reserved it and the thread `isIdle`: it
+ * has woken by itself. Otherwise the door is told that it need not wait.
+ */
+export function leavesToDoor(shard: number, { requests }: ShardWork, control: Control, isIdle: boolean): boolean {
+  if (!control.isReserved(shard)) return false;
+  const index = requests.next();
+  // Nothing else is done to a shard in the middle of a script.
+  if (isIdle && !control.stopping && (index < 0 || requests.i32[index + requestWord.kind] !== RequestKind.begun)) return true;
+  control.reserve(shard, false);
+  control.wakeDoor();
+  return false;
+}
+
+/**
  * Lets another thread's shard go on behind narrow leases that have ended. Its thread is woken only if it has something to execute, or if
  * a third one has the shard, which may have looked too early.
  */

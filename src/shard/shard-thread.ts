@@ -28,7 +28,7 @@ import { KeyHash } from '../structures/key-hash.ts';
 import type { BegunRun } from './begun-run.ts';
 import { ExpiryCycle } from './expiry-cycle.ts';
 import type { ShardRings } from './held-shards.ts';
-import { awaitedLease } from './next-record.ts';
+import { awaitedLease, leavesToDoor } from './next-record.ts';
 import { Rehearsal } from './rehearsal.ts';
 import { type NumberedOrder, ShardOrders } from './shard-orders.ts';
 import { type AsideMemory, RunsAside } from './runs-aside.ts';
@@ -106,6 +106,8 @@ export class ShardThread {
   /** The place in the ring at the last pause, and when commands were last seen to have come behind it. */
   #seenPosition = 0;
   #commandsMs = 0;
+  /** Whether the thread has just slept until its time ran out. */
+  #isIdle = false;
 
   constructor(task: ShardTask) {
     this.#task = task;
@@ -162,7 +164,8 @@ export class ShardThread {
     this.shard.takeOver();
     while (!this.#control.stopping || !this.shard.isDone) {
       const fromMs = this.#clock.now();
-      const worked = this.shard.drain();
+      const worked = !leavesToDoor(this.#task.index, this.#rings, this.#control, this.#isIdle) && this.shard.drain();
+      this.#isIdle = false;
       if (this.#expiry.isDue) this.#expire();
       if (this.#clock.uptimeMs() >= this.#statisticsDueMs) await this.#publishStatistics();
       const evicted = this.shard.evict();
@@ -209,14 +212,16 @@ export class ShardThread {
 
   /** The door may have borrowed the shard in the meantime. */
   #sleep(timeoutMs = idleSleepMs): void {
-    this.#control.shardSleep(this.#task.index, timeoutMs, () => this.shard.hasWork);
+    const { index } = this.#task;
+    const hasWork = (): boolean => (this.#control.isReserved(index) ? this.shard.hasReadyAside : this.shard.hasWork);
+    this.#isIdle = this.#control.shardSleep(index, timeoutMs, hasWork);
     this.shard.takeOver();
   }
 
   /** `index` is that of the lease's record. */
   #sleepBeforeLease(index: number, hasMore: boolean): void {
     const narrow = this.#rings.requests.i32[index + requestWord.narrow]!;
-    this.#control.shardSleepBeforeLease(this.#task.index, idleSleepMs, hasMore || this.#control.stopping, narrow);
+    this.#isIdle = this.#control.shardSleepBeforeLease(this.#task.index, idleSleepMs, hasMore || this.#control.stopping, narrow);
     this.shard.takeOver();
   }
 

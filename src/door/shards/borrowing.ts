@@ -5,6 +5,9 @@
  * The shards of leases are judged together: the door executes all that was written for them, going from one to the other in the order of
  * the leases, or none of it. Narrow leases need one shard only, so the door may execute them while threads work on the others. Between scripts the door may pause (shard/loan.ts). The rest of the ring then stays pending, and is
  * judged again with whatever has been written by the next publication.
+ *
+ * Threads wake by themselves ten times a second. Scripts that they found then would have to be compiled there as well, so the door reserves
+ * the rings while it executes scripts, and pauses until such a thread sleeps again.
  */
 import type { Control } from '../../channel/control.ts';
 import { type Loan, LoanEnd, pauseAfterMs } from '../../shard/loan.ts';
@@ -33,6 +36,8 @@ const newestShare = 0.1;
 const loadMax = 2;
 const turnsAfterLongExecutions = 100;
 const turnsAfterLargeReplies = 1000;
+/** The number of executions behind one of scripts for which rings are reserved. */
+const reservationsAfterScripts = 100;
 
 /** What has been written for a shard, and neither been executed nor left to its thread. */
 const Pending = {
@@ -67,6 +72,9 @@ export class Borrowing {
   #hasLeases = false;
   #hasNarrowLeases = false;
   #isPaused = false;
+  /** Whether the door has paused for a thread that is awake. */
+  #awaitsThread = false;
+  #reservationsLeft = 0;
 
   /** `own` are the shards as this thread executes on them while theirs sleep. Without any it never does. */
   constructor(links: readonly ShardLink[], control: Control, replies: ReplyRings, own: readonly Shard[]) {
@@ -101,9 +109,9 @@ export class Borrowing {
     else this.#hasLeases = true;
   }
 
-  /** Whether `publish` has something to do although nothing was written: the door has paused, or the time of runs set aside has come. */
+  /** Whether `publish` has something to do although nothing was written: a pause of the door is over, or the time of runs set aside has come. */
   get hasMore(): boolean {
-    return this.#isPaused || this.#nextReady(0) >= 0;
+    return this.#isPaused || (this.#awaitsThread && !this.#isReservedAwake()) || this.#nextReady(0) >= 0;
   }
 
   /** Makes all records visible, those of a lease in all rings before anybody is woken, and has them executed. */
@@ -112,12 +120,13 @@ export class Borrowing {
     const takesLeases = this.#hasLeases && this.#mayExecuteLeases();
     const hasNarrowLeases = this.#hasNarrowLeases;
     let goesByTurns = false;
-    this.#hasLeases = this.#hasNarrowLeases = this.#isPaused = false;
+    this.#hasLeases = this.#hasNarrowLeases = this.#isPaused = this.#awaitsThread = false;
     for (let shard = 0; shard < pending.length; shard++) {
       const bits = pending[shard]!;
       if (bits === 0) continue;
       const isForDoor = (bits & Pending.lease) === 0 ? (bits & Pending.commands) !== 0 && this.#mayExecute(shard) : takesLeases;
       pending[shard] = isForDoor ? bits | Pending.forDoor : bits & ~Pending.forDoor;
+      if (isForDoor && (bits & Pending.forDoor) === 0 && this.#reservationsLeft > 0) this.#control.reserve(shard, true);
       this.#links[shard]!.requests.publish();
     }
     for (let shard = 0; shard < pending.length; shard++) {
@@ -161,16 +170,27 @@ export class Borrowing {
   /** Executes what is pending for a shard that takes part in no lease. */
   #executeAlone(shard: number): void {
     const end = this.#execute(shard);
-    if (end === LoanEnd.paused) this.#isPaused = true;
-    else this.#settle(shard, end === LoanEnd.done);
+    if (!this.#pausesAt(end)) this.#settle(shard, end === LoanEnd.done);
+  }
+
+  /** Whether the door goes on later where an execution has ended in this way. */
+  #pausesAt(end: LoanEnd): boolean {
+    if (end === LoanEnd.paused) return (this.#isPaused = true);
+    if ((end !== LoanEnd.taken && end !== LoanEnd.blocked) || !this.#isReservedAwake()) return false;
+    return (this.#awaitsThread = true);
+  }
+
+  /** Whether the thread of a reserved ring is awake. It wakes the door when it sleeps again, or ends the reservation. */
+  #isReservedAwake(): boolean {
+    for (let shard = 0; shard < this.#pending.length; shard++) if (this.#control.isReserved(shard) && this.#control.isAwake(shard)) return true;
+    return false;
   }
 
   /** Executes what is pending for the shards of leases, which are wide ones, narrow ones or both. */
   #executeLeases(hasWide: boolean, hasNarrow: boolean): void {
     const end = this.#executeByTurns();
-    const isPaused = end === LoanEnd.paused;
+    const isPaused = this.#pausesAt(end);
     if (isPaused) {
-      this.#isPaused = true;
       this.#hasLeases = hasWide;
       this.#hasNarrowLeases = hasNarrow;
     }
@@ -210,6 +230,7 @@ export class Borrowing {
 
   /** Has nothing pending for a shard any more. Unless the door `isDone` with its commands, its thread is woken for them. */
   #settle(shard: number, isDone: boolean): void {
+    if (this.#control.isReserved(shard)) this.#control.reserve(shard, false);
     if (!isDone && (this.#pending[shard]! & Pending.commands) !== 0) this.#control.wakeShard(shard);
     this.#pending[shard] = 0;
     this.#quickCommands[shard] = 0;
@@ -227,15 +248,17 @@ export class Borrowing {
     if (this.#pending[shard] !== 0 || !this.#mayExecute(shard) || this.#execute(shard) !== LoanEnd.done) this.#control.wakeShard(shard);
   }
 
-  /** Executes in this thread. A shard whose own thread is awake, or has to see to runs set aside, counts as declined. */
+  /** Executes in this thread. A shard whose own thread has to see to runs set aside counts as declined. */
   #execute(index: number): LoanEnd {
-    if (!this.#control.tryBorrow(index)) return LoanEnd.declined;
+    if (!this.#control.tryBorrow(index)) return LoanEnd.taken;
     const shard = this.#own[index]!;
     shard.takeOver();
     this.#endings[index] = this.#links[index]!.aside.endings;
     shard.drain(elementsMax);
     const { loan, hasReadyAside } = shard;
     this.#control.giveBack(index);
+    if (loan.serialScripts > 0) this.#reservationsLeft = reservationsAfterScripts;
+    else if (this.#reservationsLeft > 0) this.#reservationsLeft--;
     if (loan.end === LoanEnd.tooMuch) this.#leaveToThread(index, turnsAfterLongExecutions);
     else if (loan.end === LoanEnd.left) this.#noteLoad(index, loadMax);
     else if (loan.tookMs > 0) this.#noteLoad(index, loan.tookMs / allowedMs(loan));

@@ -80,9 +80,9 @@ function loadingFields({ source, nowMs }: InfoContext): readonly Field[] {
   const load = source.persistence?.loading;
   if (load === undefined) return [];
   const { startMs, totalBytes, loadedBytes } = load;
-  const seconds = (nowMs - startMs) / 1000;
+  const tookSeconds = (nowMs - startMs) / 1000;
   // Clients such as ioredis sleep for as long as they are told, and the first second says little about the rest.
-  const etaSeconds = seconds < 1 || loadedBytes === 0 ? 1 : Math.round((seconds * (totalBytes - loadedBytes)) / loadedBytes);
+  const etaSeconds = tookSeconds < 1 || loadedBytes === 0 ? 1 : Math.round((tookSeconds * (totalBytes - loadedBytes)) / loadedBytes);
   return [
     ['loading_start_time', Math.floor(startMs / 1000)],
     ['loading_total_bytes', totalBytes],

@@ -22,6 +22,7 @@ import { Keyspace } from '../../../../src/keyspace/keyspace.ts';
 import { Arena } from '../../../../src/memory/arena.ts';
 import { Request } from '../../../../src/protocol/request.ts';
 import type { BegunRun } from '../../../../src/shard/begun-run.ts';
+import { leavesToDoor } from '../../../../src/shard/next-record.ts';
 import { RunsAside } from '../../../../src/shard/runs-aside.ts';
 import { Shard } from '../../../../src/shard/shard.ts';
 import type { ShardParts } from '../../../../src/shard/shard-parts.ts';
@@ -53,13 +54,16 @@ class TickingClock extends StillClock {
 class Thread {
   readonly #words: Int32Array;
   readonly #shard: Shard;
+  readonly #parts: ShardParts;
   #seen = 0;
+  #isIdle = false;
   #isWorking = false;
   drains = 0;
 
-  constructor(control: Control, index: number, shard: Shard) {
-    this.#words = control.i32.subarray((2 + index) * 16);
-    this.#shard = shard;
+  constructor(parts: ShardParts) {
+    this.#words = parts.control.i32.subarray((2 + parts.index) * 16);
+    this.#parts = parts;
+    this.#shard = new Shard(parts);
     this.#words[1] = asleep;
   }
 
@@ -69,14 +73,18 @@ class Thread {
 
   /** Wakes as after a timeout, if nobody has its shard. */
   wake(): void {
-    if (this.#words[1] === asleep) this.#words[1] = awake;
+    if (this.#words[1] !== asleep) return;
+    this.#words[1] = awake;
+    this.#isIdle = this.#words[0] === this.#seen;
   }
 
   work(): void {
     this.wake();
     this.#isWorking = true;
     this.#shard.takeOver();
-    while (this.#shard.drain()) this.drains++;
+    const { index, control } = this.#parts;
+    if (!leavesToDoor(index, this.#parts, control, this.#isIdle)) while (this.#shard.drain()) this.drains++;
+    this.#isIdle = false;
     this.#isWorking = false;
     this.#seen = this.#words[0]!;
     this.#words.set([asleep, 0], 1);
@@ -120,7 +128,7 @@ class Node {
         stats: ShardStats.create(rows.length, 1), takeBig: unexpected, onOrder: unexpected, onSlow: unexpected,
       };
     };
-    this.threads = shards.map((shard) => new Thread(control, shard, new Shard({ ...partsOf(shard), takeBegun: () => begun[shard]!.shift()! })));
+    this.threads = shards.map((shard) => new Thread({ ...partsOf(shard), takeBegun: () => begun[shard]!.shift()! }));
     const links = this.#rings.map(({ requests, replies, aside }) => ({ requests, replies, aside: new RunsAside(aside, control) }) as unknown as ShardLink);
     this.links = new ShardLinks(links, control, undefined, shards.map((shard) => new Shard({ ...partsOf(shard), leavesScriptsAfter, onBegun: (run) => begun[shard]!.push(run) })));
   }
@@ -200,6 +208,22 @@ test.each([1, 3])('the door executes scripts that hold all of %i shards, and the
       if (round % 2 === 1) node.increment(i % shardCount);
     }
     expect(node.comeToRest()).toBeGreaterThan(1);
+  }
+  expect(node.answered).toEqual(node.wanted);
+  expect(node.threads.map(({ drains }) => drains)).toEqual(all.map(() => 0));
+});
+
+test.each([1, 3])('threads of %i shards that wake by themselves leave scripts to the door, which waits for them without turns', (shardCount) => {
+  const node = new Node(shardCount, new StillClock());
+  const all = node.threads.map((_, shard) => shard);
+  for (let round = 0; round < 20; round++) {
+    if (round > 0) node.threads[round % shardCount]!.wake();
+    node.evaluate(all, 1);
+    node.links.publish();
+    expect(node.links.borrowing.hasMore).toBe(false);
+    node.letThreadsWork();
+    expect(node.links.borrowing.hasMore).toBe(round > 0);
+    node.comeToRest();
   }
   expect(node.answered).toEqual(node.wanted);
   expect(node.threads.map(({ drains }) => drains)).toEqual(all.map(() => 0));
