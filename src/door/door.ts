@@ -110,7 +110,7 @@ export class Door {
       onEnd: (session, isLeft) => this.#endTransaction(session, isLeft),
     });
     const defects = new ClientDefects({ clock, send, waiting, alone, agenda, services, close });
-    const judge = new Judge({ shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone });
+    const judge = new Judge({ shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone, batches: links });
     const keyWaits = new KeyWaits({
       sessions, waiting, agenda, upkeep, judge, patience: local.patience, clock, control, stats, attempt,
     });

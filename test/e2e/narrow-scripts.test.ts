@@ -106,7 +106,7 @@ test('a script that always needs other shards soon holds them from the beginning
 });
 
 test.each(['everysec', 'always'])(`clients, subscribers, replicas and files find all calls whole and in order, appendfsync %s (TEST_SEED=${seed})`, async (appendfsync) => {
-  const [callers, rounds, pipeline] = [3, 200, 16];
+  const [callers, rounds, pipeline] = [3, 150, 48];
   const primary = await start({ config: { appendonly: 'yes', appendfsync } });
   const replica = await start({ shards: 2, config: { replicaof: `127.0.0.1 ${primary.address.port}` } });
   const [client, subscriber] = [await open(primary), await open(primary)];
@@ -119,9 +119,10 @@ test.each(['everysec', 'always'])(`clients, subscribers, replicas and files find
     const any = (): string => tags[random.below(tags.length)]!;
     const messages: string[] = [];
     for (let round = 0; round < rounds; round++) {
+      let from = any();
       const calls = Array.from({ length: 1 + random.below(pipeline) }, (): Word[] => {
-        const from = any();
-        if (random.below(4) === 0) return ['INCR', `${from}own`];
+        if (random.below(4) === 0) return ['INCR', `${any()}own`];
+        if (random.below(24) === 0) from = any();
         messages.push(`${index}:${messages.length}`);
         return call(from, random.below(300) === 0 ? any() : from, messages.at(-1));
       });

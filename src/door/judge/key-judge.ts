@@ -6,9 +6,8 @@ import { hasHashTag, keySlot } from '../../base/crc16.ts';
 import { type Control, Setting } from '../../channel/control.ts';
 import type { ScriptStore } from '../../channel/script-store.ts';
 import { HOLDS, SlotHold } from '../../cluster/slot-table.ts';
-import { Extent } from '../../commands/call/extent-kinds.ts';
 import { mayWrite, type ShardCommand } from '../../commands/table/command.ts';
-import { extentOf, flagsOf, rows, singleKeyOf } from '../../commands/table/table.ts';
+import { flagsOf, rows, singleKeyOf } from '../../commands/table/table.ts';
 import * as clusterErrors from '../../protocol/cluster-errors.ts';
 import type { Request } from '../../protocol/request.ts';
 import { busyWith } from '../../protocol/script-errors.ts';
@@ -22,7 +21,7 @@ import { flagsOfCall, haveManyKeys } from '../requests.ts';
 import { decideSlot, isHeldBack, SlotAnswer, SlotInput, slotErrorText } from '../slot-decision.ts';
 import type { ExecRequest } from '../transactions/exec-request.ts';
 import { Home, type Transaction } from '../transactions/transaction.ts';
-import { NarrowCalls } from './narrow-calls.ts';
+import { type Batches, NarrowCalls } from './narrow-calls.ts';
 import { Outcome, type Verdict } from './outcome.ts';
 
 export interface KeyJudgeParts {
@@ -34,6 +33,7 @@ export interface KeyJudgeParts {
   readonly settings: Control['settings'];
   readonly refusals: Refusals;
   readonly services: DoorServices;
+  readonly batches: Batches;
 }
 
 export class KeyJudge {
@@ -49,7 +49,7 @@ export class KeyJudge {
   readonly #services: DoorServices;
   readonly #narrowCalls: NarrowCalls;
 
-  constructor(verdict: Verdict, { shardCount, locks, pause, scripts, settings, refusals, services }: KeyJudgeParts) {
+  constructor(verdict: Verdict, { shardCount, locks, pause, scripts, settings, refusals, services, batches }: KeyJudgeParts) {
     this.#verdict = verdict;
     this.#shardCount = shardCount;
     this.#locks = locks;
@@ -58,7 +58,7 @@ export class KeyJudge {
     this.#settings = settings;
     this.#refusals = refusals;
     this.#services = services;
-    this.#narrowCalls = new NarrowCalls(scripts);
+    this.#narrowCalls = new NarrowCalls(scripts, batches);
   }
 
   /** Judges a command whose only key is argument `key`, as most are. */
@@ -168,8 +168,8 @@ export class KeyJudge {
     if (this.#locks.holdAny(session, flagsOf[request.id]!)) return this.#verdict.wait(Wait.locks);
     if (this.#staysInSlot(request)) return Outcome.shards;
     const { homes } = this.#verdict;
-    const hasOneHome = this.#shardCount > 1 && homes.keys.length > 0 && homes.shards.length === 1;
-    if (hasOneHome && extentOf[request.id] === Extent.script && this.#narrowCalls.admits(request)) homes.takeOthers(this.#shardCount);
+    const home = this.#shardCount > 1 && homes.keys.length > 0 && homes.shards.length === 1 ? homes.shards[0]! : -1;
+    if (this.#narrowCalls.admits(request, home)) homes.takeOthers(this.#shardCount);
     else homes.takeAll(this.#shardCount);
     return Outcome.shards;
   }

@@ -1,10 +1,15 @@
 /**
- * Learns which scripts get along with the shard of their keys, although they may use any key. Their calls get narrow leases.
+ * Learns for which calls a narrow lease pays, among those of scripts that may use any key.
  *
  * To widen a lease takes as long as some calls. So a script that has done so holds all shards from the beginning for a while, and for longer
  * each time that it soon widens again. Scripts are told apart by their group, and two of one group share their luck.
+ *
+ * To go on with another shard than that of the call before takes a write to a file, or the waking of a thread. So all calls hold all shards
+ * while those that come together change their shard often: then the first shard executes them in a row.
  */
 import { scriptGroupCount, scriptGroupOf, type ScriptStore, ScriptTrait } from '../../channel/script-store.ts';
+import { Extent } from '../../commands/call/extent-kinds.ts';
+import { extentOf } from '../../commands/table/table.ts';
 import type { Request } from '../../protocol/request.ts';
 
 /** The fewest and the most calls that hold all shards after one has widened, and the factor by which that number grows. */
@@ -13,6 +18,14 @@ const wideCallsMax = 65_536;
 const growth = 4;
 /** The number of narrow calls that make up for one that widens. */
 const payingCalls = 256;
+/** The largest share of calls that may be for another shard than the one before, and the weight of the newest call in that share. */
+const changingShareMax = 1 / 8;
+const newestWeight = 1 / 128;
+
+/** Tells which calls come together: those between two publications of the rings. */
+export interface Batches {
+  readonly publications: number;
+}
 
 class Group {
   /** How often calls had widened at the last look. */
@@ -26,14 +39,32 @@ class Group {
 
 export class NarrowCalls {
   readonly #scripts: ScriptStore;
+  readonly #batches: Batches;
   readonly #groups = Array.from<Group | undefined>({ length: scriptGroupCount });
+  /** The shard that would execute the last call if changes of the shard cost nothing, and the call's batch. */
+  #lastShard = 0;
+  #lastBatch = -1;
+  #changingShare = 0;
 
-  constructor(scripts: ScriptStore) {
+  constructor(scripts: ScriptStore, batches: Batches) {
     this.#scripts = scripts;
+    this.#batches = batches;
   }
 
-  /** Counts a call of a script by its digest, all of whose keys lie on one shard. Returns whether it is to begin with that shard alone. */
-  admits(request: Request): boolean {
+  /** Counts a call, and returns whether it is to begin with the shard `home` alone. That has all keys of the call; -1 if none does. */
+  admits(request: Request, home: number): boolean {
+    const staysAtHome = home >= 0 && extentOf[request.id] === Extent.script && this.#staysAtHome(request);
+    const shard = staysAtHome ? home : 0;
+    const batch = this.#batches.publications;
+    const changes = shard !== this.#lastShard && batch === this.#lastBatch ? 1 : 0;
+    this.#changingShare += (changes - this.#changingShare) * newestWeight;
+    this.#lastShard = shard;
+    this.#lastBatch = batch;
+    return staysAtHome && this.#changingShare <= changingShareMax;
+  }
+
+  /** Counts a call by a script's digest, and returns whether the script can be expected to need no other shard. */
+  #staysAtHome(request: Request): boolean {
     const { bytes } = request;
     if ((this.#scripts.traitsAt(bytes, request.offset(1), request.length(1)) & ScriptTrait.isOftenCalled) === 0) return false;
     const number = scriptGroupOf(bytes, request.offset(1));

@@ -42,6 +42,8 @@ export class ShardLinks {
   /** The number of records that are not published, and of clients' reads since the last publication. */
   #unpublished = 0;
   #reads = 0;
+  /** Changes with each publication. */
+  publications = 0;
   readonly room: RingRoom;
   readonly replies: ReplyRings;
   readonly borrowing: Borrowing;
@@ -104,6 +106,7 @@ export class ShardLinks {
   publish(): void {
     this.#unpublished = 0;
     this.#reads = 0;
+    this.publications = (this.publications + 1) | 0;
     this.borrowing.publish();
   }
 

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { Control } from '../../../src/channel/control.ts';
 import { ScriptTrait } from '../../../src/channel/script-store.ts';
+import { lookup } from '../../../src/commands/table/table.ts';
 import { NarrowCalls } from '../../../src/door/judge/narrow-calls.ts';
 import { Request } from '../../../src/protocol/request.ts';
 
@@ -10,8 +11,10 @@ const [digest, other, rare] = ['a', 'f', '9'].map((digit) => digit.repeat(40)) a
 function door() {
   const { scripts } = Control.create(2);
   for (const each of [digest, other, rare]) scripts.add(each, { text: each, traits: each === rare ? 0 : ScriptTrait.isOftenCalled });
-  const calls = new NarrowCalls(scripts);
-  const admits = (name: string): boolean => calls.admits(Request.of(0, [Buffer.from('EVALSHA'), Buffer.from(name)]));
+  const batches = { publications: 0 };
+  const calls = new NarrowCalls(scripts, batches);
+  const command = Buffer.from('EVALSHA');
+  const admits = (name: string, home = 0): boolean => calls.admits(Request.of(lookup(command, 0, command.length), [command, Buffer.from(name)]), home);
   /** Has a call widen, and returns how many hold all shards after that. */
   const widen = (): number => {
     scripts.noteWidened(digest);
@@ -19,11 +22,13 @@ function door() {
     while (!admits(digest)) wideCalls++;
     return wideCalls;
   };
-  return { scripts, admits, widen };
+  return { scripts, batches, admits, widen };
 }
 
-test('only scripts that are called often begin narrow', () => {
-  expect([digest, digest.toUpperCase(), rare, 'e'.repeat(40), ''].map(door().admits)).toEqual([true, true, false, false, false]);
+test('only scripts that are called often begin narrow, with keys of one shard', () => {
+  const { admits } = door();
+  expect([digest, digest.toUpperCase(), rare, 'e'.repeat(40), ''].map((name) => admits(name))).toEqual([true, true, false, false, false]);
+  expect(admits(digest, -1)).toBe(false);
 });
 
 test('a script that widens again and again is tried ever more rarely', () => {
@@ -44,4 +49,18 @@ test('calls that were under way together count once, whatever the letter case, a
     return [admits(digest.toUpperCase()), admits(other)];
   });
   expect(admitted).toEqual([...Array.from({ length: 16 }, () => [false, true]), [true, true]]);
+});
+
+test.each([
+  ['change their shard all the time', 1, Infinity, false],
+  ['come in rows for each shard', 20, Infinity, true],
+  ['change their shard, but come alone', 1, 1, true],
+])('calls that %s', (_, row, batch, areNarrow) => {
+  const { admits, batches } = door();
+  const admitted = Array.from({ length: 400 }, (__, i) => {
+    batches.publications = Math.floor(i / batch);
+    return admits(digest, Math.floor(i / row) % 2);
+  });
+  expect(new Set(admitted.slice(50))).toEqual(new Set([areNarrow]));
+  expect(Array.from({ length: 400 }, () => admits(digest, 1)).at(-1)).toBe(true);
 });
