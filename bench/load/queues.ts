@@ -22,6 +22,11 @@ export interface QueueOptions {
   readonly hurry: number;
 }
 
+interface BenchOptions extends QueueOptions {
+  /** The hash tag of all queues, or ''. */
+  readonly tag: string;
+}
+
 interface Run {
   readonly jobsPerSecond: number;
   /** The processor time of the server for each job, in microseconds. */
@@ -37,14 +42,16 @@ const warmUpRounds = 50;
 const afterStartMs = 4000;
 const [jobsAtOnce, pacedJobs, paceMs] = [800, 400, 5];
 const probesOfRound = 100;
+/** A hash tag for queues, and a key with so many numbers to sort. Of two shards each is on another one. */
+const [hashTag, sortedKey, sortedCount] = ['{b}', 'a', 20_000];
 
 export async function measureQueues(contestants: readonly Contestant[], options: QueueOptions, report: Report): Promise<void> {
-  const withBench = async (config: StartOptions['config'], use: (bench: QueueBench) => Promise<void>): Promise<void> => {
+  const withBench = async (config: StartOptions['config'], use: (bench: QueueBench) => Promise<void>, tag = ''): Promise<void> => {
     const servers: Server[] = [];
     try {
       for (const contestant of contestants) servers.push(await contestant.start(config));
       await sleep(afterStartMs);
-      await use(new QueueBench(servers, contestants.map(({ name }) => name), options, report));
+      await use(new QueueBench(servers, contestants.map(({ name }) => name), { ...options, tag }, report));
     } finally {
       for (const server of servers) await server.kill();
     }
@@ -55,16 +62,20 @@ export async function measureQueues(contestants: readonly Contestant[], options:
     await withServer(contestants.at(-1)!, (target) => bench.others(target));
   });
   await withBench({ appendonly: 'yes' }, (bench) => bench.jobs('bullmq', 'BullMQ with `appendonly yes`'));
+  await withBench({ appendonly: 'yes' }, async (bench) => {
+    await bench.jobs('bullmq', 'BullMQ with a hash tag and `appendonly yes`');
+    await bench.besideSorts();
+  }, hashTag);
   await withBench({}, (bench) => bench.jobs('bull', 'Bull'));
 }
 
 class QueueBench {
   readonly #servers: readonly Server[];
   readonly #names: readonly string[];
-  readonly #options: QueueOptions;
+  readonly #options: BenchOptions;
   readonly #report: Report;
 
-  constructor(servers: readonly Server[], names: readonly string[], options: QueueOptions, report: Report) {
+  constructor(servers: readonly Server[], names: readonly string[], options: BenchOptions, report: Report) {
     this.#servers = servers;
     this.#names = names;
     this.#options = options;
@@ -126,6 +137,15 @@ class QueueBench {
     );
   }
 
+  /** Measures a queue while another client sends one slow command after the other about a key of its own. */
+  async besideSorts(): Promise<void> {
+    const rounds = Math.ceil(this.#options.rounds / 3);
+    const done = await this.#byTurns(rounds, (server) => whileSorting(server, () => this.#pass('bullmq', server, firstJobs)));
+    const rates = done.map((runs) => runs.map(({ jobsPerSecond }) => jobsPerSecond));
+    this.#report.section(`Jobs of BullMQ with a hash tag while another client sorts ${grouped(sortedCount)} numbers again and again: medians of ${rounds} rounds`);
+    this.#report.table(['server', 'jobs/s', 'times'], this.#names.map((name, i) => [name, grouped(median(rates[i]!)), times(medianRatio(rates[i]!, rates.at(-1)!))]));
+  }
+
   /** Returns what `measure` gives for each server in each round. */
   async #byTurns<Result>(rounds: number, measure: (server: Server) => Promise<Result>): Promise<Result[][]> {
     const results = this.#servers.map((): Result[] => []);
@@ -149,7 +169,7 @@ class QueueBench {
   }
 
   async #withQueue<Result>(library: LibraryName, { address }: Server, use: (queue: WorkedQueue) => Promise<Result>): Promise<Result> {
-    const queue = await openQueue(this.#options.folder, library, address.port);
+    const queue = await openQueue(this.#options.folder, library, address.port, this.#options.tag);
     try {
       return await use(queue);
     } finally {
@@ -170,6 +190,20 @@ class QueueBench {
       load.stdin.end();
       await ended;
     }
+  }
+}
+
+async function whileSorting<Result>(server: Server, use: () => Promise<Result>): Promise<Result> {
+  const client = await connect(server);
+  await client.call('SADD', sortedKey, ...Array.from({ length: sortedCount }, (_, i) => i));
+  const over = new AbortController();
+  const sorting = (async () => { while (!over.signal.aborted) await client.call('SORT', sortedKey, 'STORE', `{${sortedKey}}sorted`); })();
+  try {
+    return await use();
+  } finally {
+    over.abort();
+    await sorting;
+    client.close();
   }
 }
 

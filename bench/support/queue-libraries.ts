@@ -28,9 +28,10 @@ const [addedAtOnce, concurrency] = [50, 20];
 const work = (): Promise<void> => Promise.resolve();
 let queueCount = 0;
 
-export async function openQueue(folder: string, library: LibraryName, port: number): Promise<WorkedQueue> {
+/** Opens a new queue, whose name begins with the hash `tag`. */
+export async function openQueue(folder: string, library: LibraryName, port: number, tag = ''): Promise<WorkedQueue> {
   const loaded: unknown = createRequire(join(resolve(folder), 'package.json'))(library);
-  const name = `queue${process.pid}-${queueCount++}`;
+  const name = `${tag}queue${process.pid}-${queueCount++}`;
   const [adder, worker] = library === 'bull' ? await openBull(loaded as ClientClass, name, port) : await openBullMq(loaded as Record<'Queue' | 'Worker', ClientClass>, name, port);
   const tookMs: number[] = [];
   let onCompleted: (() => void) | undefined;
