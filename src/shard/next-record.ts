@@ -61,8 +61,8 @@ export function leavesToDoor(shard: number, { requests }: ShardWork, control: Co
 }
 
 /**
- * Lets another thread's shard go on behind narrow leases that have ended. Its thread is woken only if it has something to execute, or if
- * a third one has the shard, which may have looked too early.
+ * Lets another thread's shard go on behind narrow leases that have ended. Its thread is woken if it has something to execute, or if a third
+ * thread has the shard, which may have looked at the ring before they ended.
  */
 export function letPass(shard: number, work: ShardWork, control: Control): void {
   if (!control.tryBorrow(shard)) return control.wakeShard(shard);

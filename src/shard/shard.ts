@@ -369,8 +369,8 @@ export class Shard {
     const { call } = this;
     const kind = index + requestWord.kind;
     const run: BegunRun = {
-      kind: requests.i32[kind]!, draft: this.#leases.leaveDraft(), script: this.#left!, done: this.#executed - 1, nowMs: call.nowMs, ...this.#stream.leave(this.#reply),
-      served: this.#waiters.leave(), news: this.#news.leave(), marks: stream?.leaveTransaction(),
+      kind: requests.i32[kind]!, draft: this.#leases.leaveDraft(), script: this.#left!, done: this.#executed - 1, nowMs: call.nowMs,
+      ...this.#stream.leave(this.#reply), served: this.#waiters.leave(), news: this.#news.leave(), marks: stream?.leaveTransaction(),
     };
     if (onBegun === undefined) this.#toWiden = run;
     else onBegun(run);

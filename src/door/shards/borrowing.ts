@@ -3,8 +3,9 @@
  * work than waking them, and else by those threads.
  *
  * The shards of leases are judged together: the door executes all that was written for them, going from one to the other in the order of
- * the leases, or none of it. Narrow leases need one shard only, so the door may execute them while threads work on the others. Between scripts the door may pause (shard/loan.ts). The rest of the ring then stays pending, and is
- * judged again with whatever has been written by the next publication.
+ * the leases, or none of it. Narrow leases need one shard only, so the door may execute them while threads work on the others. Between
+ * scripts the door may pause (shard/loan.ts). The rest of the ring then stays pending, and is judged again with whatever has been written
+ * by the next publication.
  *
  * Threads wake by themselves ten times a second. Scripts that they found then would have to be compiled there as well, so the door reserves
  * the rings while it executes scripts, and pauses until such a thread sleeps again.
@@ -119,7 +120,7 @@ export class Borrowing {
     const pending = this.#pending;
     const takesLeases = this.#hasLeases && this.#mayExecuteLeases();
     const hasNarrowLeases = this.#hasNarrowLeases;
-    let goesByTurns = false;
+    let executesLeases = false;
     this.#hasLeases = this.#hasNarrowLeases = this.#isPaused = this.#awaitsThread = false;
     for (let shard = 0; shard < pending.length; shard++) {
       const bits = pending[shard]!;
@@ -132,10 +133,10 @@ export class Borrowing {
     for (let shard = 0; shard < pending.length; shard++) {
       const bits = pending[shard]!;
       if (bits === (Pending.commands | Pending.forDoor)) this.#executeAlone(shard);
-      else if ((bits & Pending.forDoor) !== 0) goesByTurns = true;
+      else if ((bits & Pending.forDoor) !== 0) executesLeases = true;
       else if (bits !== 0) this.#settle(shard, false);
     }
-    if (goesByTurns) this.#executeLeases(takesLeases, hasNarrowLeases);
+    if (executesLeases) this.#executeLeases(takesLeases, hasNarrowLeases);
     for (let shard = this.#nextReady(0); shard >= 0; shard = this.#nextReady(shard + 1)) this.#executeReady(shard);
   }
 
@@ -197,7 +198,7 @@ export class Borrowing {
     for (let shard = 0; shard < this.#pending.length; shard++) {
       const isOfLease = (this.#pending[shard]! & ofLeases) !== 0;
       if (isOfLease && isPaused) continue;
-      // Behind narrow leases each ring shows whether its thread is needed, also where that has been waiting for the door.
+      // With narrow leases `letPass` wakes the threads that have work, including those that have waited for the door to end one.
       if (isOfLease) this.#settle(shard, hasNarrow || end === LoanEnd.done);
       if (hasNarrow) this.#own[shard]!.letPass();
     }
@@ -208,7 +209,7 @@ export class Borrowing {
     for (let tookMs = 0; tookMs < pauseAfterMs;) {
       let commands = 0;
       for (let shard = 0; shard < this.#pending.length; shard++) {
-        if ((this.#pending[shard]! & Pending.commands) === 0 || (this.#pending[shard]! & ofLeases) === 0) continue;
+        if (!this.#goesByTurns(shard)) continue;
         const end = this.#execute(shard);
         if (end !== LoanEnd.done && end !== LoanEnd.blocked) return end;
         const { loan } = this.#own[shard]!;
@@ -221,9 +222,14 @@ export class Borrowing {
     return LoanEnd.paused;
   }
 
+  /** Whether commands are pending for a shard that have their places among leases. */
+  #goesByTurns(shard: number): boolean {
+    return (this.#pending[shard]! & Pending.commands) !== 0 && (this.#pending[shard]! & ofLeases) !== 0;
+  }
+
   #areLeasesDone(): boolean {
     for (let shard = 0; shard < this.#pending.length; shard++) {
-      if ((this.#pending[shard]! & Pending.commands) !== 0 && (this.#pending[shard]! & ofLeases) !== 0 && !this.#links[shard]!.requests.isDrained) return false;
+      if (this.#goesByTurns(shard) && !this.#links[shard]!.requests.isDrained) return false;
     }
     return true;
   }
