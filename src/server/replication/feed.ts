@@ -94,8 +94,12 @@ export class Feed {
     if (this.#readers.delete(reader)) this.#lonelySinceMs = this.#host.clock.now();
   }
 
+  /** Closes all replicas and forgets them at once. Their sockets tell of the end later, when the stream may be gone or another one. */
   disconnectAll(): void {
-    for (const { session } of this.#replicas.values()) this.#host.door.closeNow(session);
+    for (const { session } of this.#replicas.values()) {
+      this.remove(session);
+      this.#host.door.closeNow(session);
+    }
   }
 
   get count(): number {
@@ -201,7 +205,7 @@ export class Feed {
       door.closeNow(session);
       return;
     }
-    const owedBytes = session.connection.output.pendingBytes + (replica.position < 0 ? 0 : this.backlog!.end - replica.position);
+    const owedBytes = session.connection.output.pendingBytes + (replica.position < 0 ? 0 : this.history.offset - replica.position);
     const { hardBytes, softBytes, softSeconds } = values['client-output-buffer-limit'].replica;
     if (softBytes === 0 || owedBytes < softBytes) replica.overSinceMs = 0;
     else if (replica.overSinceMs === 0) replica.overSinceMs = nowMs;

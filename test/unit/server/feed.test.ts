@@ -1,0 +1,38 @@
+/** Replicas are gone for the feed as soon as it closes them, although their sockets tell of that later. */
+import { expect, test } from 'vitest';
+import { defaultValues } from '../../../src/config/options.ts';
+import type { Session } from '../../../src/door/clients/session.ts';
+import type { History } from '../../../src/replication/history.ts';
+import { Feed } from '../../../src/server/replication/feed.ts';
+import { Replica, type SendingHost } from '../../../src/server/replication/replica.ts';
+
+/** Returns a feed whose only replica is online, and what is done to the replica's connection. */
+function feedWithReplica() {
+  const done: string[] = [];
+  const door = { closeNow: () => done.push('closed'), push: (_: Session, bytes: Uint8Array) => done.push(Buffer.from(bytes).toString()) };
+  const host = { config: { values: defaultValues() }, clock: { now: () => 0 }, stats: { add: () => undefined }, door };
+  const feed = new Feed(host as unknown as SendingHost, { offset: 0 } as History);
+  const session = { who: {}, connection: { peerAddress: '127.0.0.1:1', receivedBytes: 0, output: { pendingBytes: 0 } } };
+  const replica = new Replica(session as unknown as Session, 0);
+  replica.state = 'online';
+  replica.position = 0;
+  feed.begin();
+  feed.add(replica);
+  return { feed, done };
+}
+
+test('a second may end right after the stream has', () => {
+  const { feed, done } = feedWithReplica();
+  feed.end();
+  expect(feed.everySecond(1000, true)).toBe(false);
+  expect([done, feed.count]).toEqual([['closed'], 0]);
+});
+
+test('a replica of the old stream is sent nothing of a new one', () => {
+  const { feed, done } = feedWithReplica();
+  feed.end();
+  feed.begin();
+  feed.append(Buffer.from('new'), 0, 3);
+  feed.pump();
+  expect(done).toEqual(['closed']);
+});
