@@ -1,5 +1,6 @@
 /** Slots move while all values are on disk. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { until } from '../support/until.ts';
 import { agreed, migrate } from './migration-support.ts';
 import { MixedCluster } from './mixed-cluster.ts';
 import type { ClusterMember } from './mixed-cluster.ts';
@@ -32,7 +33,8 @@ describe('a cluster with values on disk', () => {
     await migrate(first, second, 0, 100);
     expect(await second.client.call('DEBUG', 'DIGEST-VALUE', ...names)).toEqual(before);
     expect(await second.client.call('CLUSTER', 'COUNTKEYSINSLOT', 0)).toBe(keyCount);
-    expect(String(await second.client.call('INFO', 'memory'))).toMatch(/cold_keys:[1-9]/);
+    // The digests have brought the values into memory, and the shard moves them back behind its reply.
+    await until('all values are on disk again', async () => String(await second.client.call('INFO', 'memory')).includes(`cold_keys:${keyCount}\r`));
     await agreed(cluster);
   });
 });
