@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { startCluster } from '../../src/testing/library.ts';
 import type { TestServer } from '../../src/testing/library.ts';
+import { until } from '../support/until.ts';
 
 const info = async (node: TestServer): Promise<string> => String(await node.command('CLUSTER', 'INFO'));
 
@@ -32,6 +33,9 @@ test('the others notice when a node dies, hangs, is cut off, and comes back', as
   expect(await flagsOf(first, third)).toBe('master,fail?');
   await Promise.all([first.restart(), second.restart()]);
   await cluster.settled();
+  // A report that the third node has not withdrawn yet would make a majority with the first one's own suspicion.
+  const secondId = String(await second.command('CLUSTER', 'MYID'));
+  await until('no failure is reported any more', async () => await first.command('CLUSTER', 'COUNT-FAILURE-REPORTS', secondId) === 0);
 
   await cluster.cut(first);
   expect(await first.command('PING')).toBe('PONG');
