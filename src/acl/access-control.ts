@@ -24,8 +24,8 @@ export interface AccessParts {
   readonly filePath: string;
   /** Whether new users may use every channel (acl-pubsub-default). */
   readonly hasAllChannels: () => boolean;
-  /** Called when the rules of users have changed, or users were deleted. */
-  readonly onChange: (changed: ReadonlySet<User>, gone: ReadonlySet<User>) => void;
+  /** Called when the rules of users have changed, or users were deleted. `by` is the client that has asked for it. */
+  readonly onChange: (changed: ReadonlySet<User>, gone: ReadonlySet<User>, by: Client | undefined) => void;
   /** Called when a login or a command is refused. `object` is the key, channel or command that was the reason. */
   readonly onRefusal: (client: Client, denial: Denial, object: string, user: string) => void;
   readonly log: (text: string) => void;
@@ -90,22 +90,22 @@ export class AccessControl implements Access {
     this.defaultUser.become(changed);
   }
 
-  setUser(name: string, words: readonly string[]): string | undefined {
+  setUser(name: string, words: readonly string[], by?: Client): string | undefined {
     if (name === '' || blanks.test(name)) return errors.badUserName;
     const known = this.#users.get(name);
     const changed = new User(name, this.#parts.hasAllChannels());
     if (known !== undefined) changed.become(known);
     const refusal = this.#apply(words, changed, 'SETUSER');
-    if (refusal === undefined) this.#exchange([changed], []);
+    if (refusal === undefined) this.#exchange([changed], [], this.#roles, by);
     return refusal;
   }
 
-  setRole(name: string, words: readonly string[]): string | undefined {
+  setRole(name: string, words: readonly string[], by?: Client): string | undefined {
     const wrongName = roleNameError(name);
     if (wrongName !== undefined) return `ERR ${wrongName}`;
     const changed = this.#roles.get(name)?.copy() ?? Role.empty(name, this.#parts.hasAllChannels());
     const refusal = this.#apply(words, changed, 'SETROLE');
-    if (refusal === undefined) this.#putRole(changed);
+    if (refusal === undefined) this.#putRole(changed, by);
     return refusal;
   }
 
@@ -134,16 +134,16 @@ export class AccessControl implements Access {
     return refusalText(denial, client.who.user, fullNames[request.id]!, request);
   }
 
-  deleteUsers(names: readonly string[]): number {
+  deleteUsers(names: readonly string[], by?: Client): number {
     const gone = new Set(names.map((name) => this.#users.get(name)).filter((user) => user !== undefined));
-    this.#exchange([], [...gone]);
+    this.#exchange([], [...gone], this.#roles, by);
     return gone.size;
   }
 
   /** Replaces all users and roles by these. If there is no default user among them, one is added that may do everything. */
-  #replaceAll(users: ReadonlyMap<string, User>, roles: Roles): void {
+  #replaceAll(users: ReadonlyMap<string, User>, roles: Roles, by: Client | undefined): void {
     const gone = [...this.#users.values()].filter(({ name }) => !users.has(name) && name !== defaultName);
-    this.#exchange([...users.values(), ...(users.has(defaultName) ? [] : [ordinaryUser(defaultName)])], gone, roles);
+    this.#exchange([...users.values(), ...(users.has(defaultName) ? [] : [ordinaryUser(defaultName)])], gone, roles, by);
   }
 
   commandsIn(category: string): readonly string[] | undefined {
@@ -167,7 +167,7 @@ export class AccessControl implements Access {
     return this.#parts.filePath !== '';
   }
 
-  load(): string | undefined {
+  load(by?: Client): string | undefined {
     const { filePath, hasAllChannels } = this.#parts;
     let content: Uint8Array;
     try {
@@ -177,7 +177,7 @@ export class AccessControl implements Access {
     }
     const { users, roles, errors: found } = readUsers(filePath, content, hasAllChannels());
     if (found.length > 0) return `${found.join('. ')}. WARNING: ACL errors detected, no change to the previously active ACL rules was performed`;
-    this.#replaceAll(users, roles);
+    this.#replaceAll(users, roles, by);
     return undefined;
   }
 
@@ -210,18 +210,18 @@ export class AccessControl implements Access {
   }
 
   /** Adds a role. If there is one with that name already, its users have the new one from now on. */
-  #putRole(role: Role): void {
+  #putRole(role: Role, by?: Client): void {
     const known = this.#roles.get(role.name);
     const holders = [...this.#users.values()].filter(({ roles }) => known !== undefined && roles.includes(known));
     const changed = holders.map((user) => user.with(user.roles.map((each) => (each === known ? role : each))));
-    this.#exchange(changed, [], new Map(this.#roles).set(role.name, role));
+    this.#exchange(changed, [], new Map(this.#roles).set(role.name, role), by);
   }
 
   /**
    * Adds users, or gives their rights to those who have their names, deletes others, and takes over the roles. Whatever may fail comes
    * first, so that either all of it happens or nothing.
    */
-  #exchange(changed: readonly User[], gone: readonly User[], roles = this.#roles): void {
+  #exchange(changed: readonly User[], gone: readonly User[], roles = this.#roles, by?: Client): void {
     const users = new Map(this.#users);
     for (const { name } of gone) users.delete(name);
     const named = changed.map((user) => users.get(user.name) ?? user);
@@ -231,7 +231,7 @@ export class AccessControl implements Access {
     this.#roles = roles;
     this.#areRulesNew = true;
     for (const [i, user] of named.entries()) Object.assign(user, rights[i]);
-    this.#parts.onChange(new Set(named), new Set(gone));
+    this.#parts.onChange(new Set(named), new Set(gone), by);
   }
 }
 

@@ -40,7 +40,7 @@ export class Guard {
     this.access = new AccessControl({
       filePath: values.aclfile === '' ? '' : resolve(values.aclfile),
       hasAllChannels: () => values['acl-pubsub-default'] === 'allchannels',
-      onChange: (changed, gone) => this.#onChange(changed, gone),
+      onChange: (changed, gone, by) => this.#onChange(changed, gone, by),
       onRefusal: (client, denial, object, user) => this.#note(client, reasons[denial]!, object, user),
       log: (text) => host.logger.warning(text),
       shared: host.pool.control.userRules,
@@ -92,14 +92,15 @@ export class Guard {
 
   /**
    * Applies changed rules of users to their clients. They are closed if the user is gone, or may no longer hear what they have
-   * subscribed to.
+   * subscribed to. The client `by`, which has made the change, gets its reply first.
    */
-  #onChange(changed: ReadonlySet<User>, gone: ReadonlySet<User>): void {
+  #onChange(changed: ReadonlySet<User>, gone: ReadonlySet<User>, by: Client | undefined): void {
     const { door } = this.#host;
     const heed = (session: Session): void => {
       const { subscriptions, who: { account: user } } = session;
-      if (gone.has(user) || (subscriptions !== undefined && !mayHear(user, subscriptions))) door.closeNow(session);
-      else session.heedRules();
+      if (!gone.has(user) && (subscriptions === undefined || mayHear(user, subscriptions))) session.heedRules();
+      else if (session === by) session.closing = true;
+      else door.closeNow(session);
     };
     for (const session of door.sessions) {
       if (!changed.has(session.who.account) && !gone.has(session.who.account)) continue;

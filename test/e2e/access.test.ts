@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { claimPort } from '../support/free-port.ts';
+import { encodeCommand } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startFromFile, startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -74,6 +75,17 @@ describe('users who come and go', () => {
     await admin.call('ACL', 'SETUSER', 'default', '-flushall');
     expect((await admin.callRaw('FLUSHALL')).toString()).toContain('NOPERM');
     await admin.call('ACL', 'SETUSER', 'default', '+flushall');
+  });
+
+  test.each([
+    [['ACL', 'DELUSER', 'joe'], ':1'], [['ACL', 'SETUSER', 'joe', 'resetchannels'], '+OK'],
+  ])('a client that ends its own connection with %j gets the reply first, and executes nothing more', async (words, reply) => {
+    const [admin, client] = [await connect(server), await connect(server)];
+    await admin.call('ACL', 'SETUSER', 'joe', 'on', 'nopass', '+@all', '~*', '&*');
+    await client.pipelineRaw([['HELLO', 3, 'AUTH', 'joe', 'any'], ['SUBSCRIBE', 'news']]);
+    client.write(Buffer.concat([encodeCommand(words), encodeCommand(['SET', 'late', 1])]));
+    expect(String(await client.readToEnd())).toBe(`${reply}\r\n`);
+    expect(await admin.call('EXISTS', 'late')).toBe(0);
   });
 
   test('who hears what he may not hear any more is closed', async () => {

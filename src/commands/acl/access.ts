@@ -47,19 +47,20 @@ export interface KnownDenial {
   readonly client: string;
 }
 
+/** `by` is the client that asks for a change. If the change ends its connection, it gets the reply first. */
 export interface Access {
   /** Returns all users in the order of their names. */
   users(): readonly KnownUser[];
   find(name: string): KnownUser | undefined;
   /** Applies rules to a user, who is made if there is none; if one of them cannot be, none is, and the error is returned. */
-  setUser(name: string, rules: readonly string[]): string | undefined;
+  setUser(name: string, rules: readonly string[], by?: Client): string | undefined;
   /** Deletes these users and returns how many of them there were. */
-  deleteUsers(names: readonly string[]): number;
+  deleteUsers(names: readonly string[], by?: Client): number;
   /** Returns all roles in the order of their names. */
   roles(): readonly KnownRole[];
   findRole(name: string): KnownRole | undefined;
   /** Applies rules to a role, as `setUser` does to a user. What the role's users may do changes with it. */
-  setRole(name: string, rules: readonly string[]): string | undefined;
+  setRole(name: string, rules: readonly string[], by?: Client): string | undefined;
   /** Deletes these roles and returns how many of them there were; if a user has one of them, none, and the error is returned. */
   deleteRoles(names: readonly string[]): number | string;
   readonly categories: readonly string[];
@@ -71,7 +72,7 @@ export interface Access {
   /** Whether there is an ACL file. */
   readonly hasFile: boolean;
   /** Takes the users and roles from the file; returns what is wrong with it. */
-  load(): string | undefined;
+  load(by?: Client): string | undefined;
   /** Writes the users and roles into the file. Returns false if that fails, and the log says why. */
   save(): boolean;
 

@@ -156,7 +156,7 @@ function listCategory(call: DoorCall): void {
 function deleteUsers(call: DoorCall): void {
   const names = wordsFrom(call, 2);
   if (names.includes('default')) return call.fail(errors.defaultUserStays);
-  call.reply.integer(call.server.access.deleteUsers(names));
+  call.reply.integer(call.server.access.deleteUsers(names, call.session));
 }
 
 function deleteRoles(call: DoorCall): void {
@@ -167,11 +167,11 @@ function deleteRoles(call: DoorCall): void {
 
 function setUser(call: DoorCall): void {
   call.hide(...Array.from({ length: call.argc - 2 }, (_, i) => i + 2));
-  replyOutcome(call, call.server.access.setUser(call.latin1(2), wordsFrom(call, 3)));
+  replyOutcome(call, call.server.access.setUser(call.latin1(2), wordsFrom(call, 3), call.session));
 }
 
 function setRole(call: DoorCall): void {
-  replyOutcome(call, call.server.access.setRole(call.latin1(2), wordsFrom(call, 3)));
+  replyOutcome(call, call.server.access.setRole(call.latin1(2), wordsFrom(call, 3), call.session));
 }
 
 /** Returns the lines of all roles and users, as the ACL file has them. */
@@ -295,7 +295,7 @@ function listDenials(call: DoorCall): void {
 function load(call: DoorCall): void {
   const { access } = call.server;
   if (!access.hasFile) return call.fail(errors.noFile);
-  const refusal = access.load();
+  const refusal = access.load(call.session);
   replyOutcome(call, refusal === undefined ? undefined : `ERR ${refusal}`);
 }
 

@@ -17,7 +17,7 @@ beforeEach(() => {
   changes = [];
   access = new AccessControl({
     filePath: '', hasAllChannels: () => false, onRefusal() {}, log() {}, shared: { write(lines) { shared = lines; } },
-    onChange: (...sets) => { changes.push(sets.map((users) => [...users].map(({ name }) => name).join(' '))); },
+    onChange: (changed, gone) => { changes.push([changed, gone].map((users) => [...users].map(({ name }) => name).join(' '))); },
   });
 });
 
