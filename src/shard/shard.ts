@@ -106,7 +106,7 @@ export class Shard {
     this.#held = new HeldShards(parts.control, parts.index, parts.rings ?? [], this.#effects);
     this.#leases = new Leases(parts, this.#held, () => this.#publish());
     this.#stream.saveOthers = () => this.#leases.save();
-    this.#waiters = new Waiters(this.call, parts.control, this.#stream);
+    this.#waiters = new Waiters(this.call, parts.control, this.#stream, parts.clock);
     for (const { watches } of parts.keyspaces) watches.broken = parts.control.brokenWatches;
     this.#use = new CommandUse(parts, this.call);
     const accounting = new Accounting(parts, this.call, this.#use);

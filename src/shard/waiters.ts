@@ -8,6 +8,7 @@
  * command also writes to a key of a shard that is not held, or to keys that are locked, is left to the door, which sends for
  * both shards; until then nobody behind it is served.
  */
+import type { Clock } from '../base/clock.ts';
 import { empty } from '../base/empty.ts';
 import { keySlot } from '../base/crc16.ts';
 import { claimOf, type Control, Setting } from '../channel/control.ts';
@@ -62,6 +63,7 @@ export class Waiters implements KeyWaits {
   readonly #call: Call;
   readonly #control: Control;
   readonly #stream: ReplyStream;
+  readonly #clock: Clock;
   readonly #request = new Request();
   #state: number = State.never;
   /** The run in hand and its context, while its command may wait. */
@@ -72,10 +74,11 @@ export class Waiters implements KeyWaits {
   #used = 0;
   readonly #messages: Message[] = [];
 
-  constructor(call: Call, control: Control, stream: ReplyStream) {
+  constructor(call: Call, control: Control, stream: ReplyStream, clock: Clock) {
     this.#call = call;
     this.#control = control;
     this.#stream = stream;
+    this.#clock = clock;
   }
 
   /** The next command may have its client wait. */
@@ -128,6 +131,8 @@ export class Waiters implements KeyWaits {
     const keyspaces = this.#call.heldKeyspaces();
     let hasServed = false;
     for (let ready = findReady(keyspaces); ready !== undefined; ready = findReady(keyspaces)) {
+      // Time stands still in a transaction or script. A key that has expired meanwhile is not handed out.
+      if (!hasServed && this.#call.nowMs !== 0) this.#call.setTime(Math.floor(this.#clock.now()));
       this.#serveLine(ready, ready.waits.takeReady());
       hasServed = true;
     }

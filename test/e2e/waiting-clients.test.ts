@@ -73,6 +73,18 @@ test.skipIf(subjectIsRedis())('WAITAOF tells that what was written is on the dis
   await server.stop();
 });
 
+const outlastsExpiry = "redis.call('RPUSH', KEYS[1], 'old') redis.call('PEXPIRE', KEYS[1], 1) local n = 0 for i = 1, 5e6 do n = n + i end return n";
+
+test.each<[string, Word[][]]>([
+  ['transaction', [['MULTI'], ['RPUSH', 'a', 'old'], ['PEXPIRE', 'a', 1], ['DEBUG', 'SLEEP', 0.005], ['EXEC']]],
+  ['script', [['EVAL', outlastsExpiry, 1, 'a']]],
+])('a list that has expired by the end of the %s that made it is not handed out', async (_, commands) => {
+  const [main, worker] = crowd.clients as [RespClient, RespClient];
+  await haveWait(worker, 'BLPOP', 'a', 0);
+  await main.pipeline([...commands, ['RPUSH', 'a', 'new']]);
+  expect(await read(worker)).toEqual(['a', 'new']);
+});
+
 test('INFO and CLIENT LIST tell who waits', async () => {
   const [main, worker, other] = crowd.clients as [RespClient, RespClient, RespClient];
   await worker.call('CLIENT', 'SETNAME', 'worker');
