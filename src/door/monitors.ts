@@ -81,8 +81,8 @@ export class Monitors {
     this.#push(db, 'lua', command);
   }
 
-  #send({ connection, who: { isInternal } }: Session, db: number, args: readonly string[]): void {
-    if (isInternal) return;
+  #send({ connection, who: { isInternal, isPrimary } }: Session, db: number, args: readonly string[]): void {
+    if (isInternal && !isPrimary) return;
     const address = connection.kind === 'unix' ? `unix:${connection.peerAddress.replace(/:0$/, '')}` : connection.peerAddress;
     this.#push(db, address, args.map(quotedText).join(' '));
   }

@@ -1,4 +1,6 @@
 /** The figures that INFO and ROLE show about the node's place in replication. */
+import type { ConfigValues } from '../config/options.ts';
+
 export interface ReplicationFigures {
   readonly history: { readonly id: string; readonly offset: number; readonly formerId: string; readonly formerEnd: number };
   /** The link to the primary that the node follows; undefined if it follows none. */
@@ -43,4 +45,18 @@ export interface ReplicaFigures {
   readonly acknowledgedMs: number;
   /** The number of bytes that were sent to the replica and that it has not taken yet. */
   readonly owedBytes: number;
+}
+
+/** Returns the whole seconds since a replica last acknowledged. */
+export function lagSeconds({ acknowledgedMs }: ReplicaFigures, nowMs: number): number {
+  return Math.floor((nowMs - acknowledgedMs) / 1000);
+}
+
+/** Counts the replicas that satisfy `min-replicas-max-lag`; undefined if writes need no replicas. */
+export function goodReplicaCount(
+  values: Pick<ConfigValues, 'min-replicas-to-write' | 'min-replicas-max-lag'>, replicas: readonly ReplicaFigures[], nowMs: number,
+): number | undefined {
+  const maxLagSeconds = values['min-replicas-max-lag'];
+  if (values['min-replicas-to-write'] === 0 || maxLagSeconds === 0) return undefined;
+  return replicas.filter((replica) => replica.state === 'online' && lagSeconds(replica, nowMs) <= maxLagSeconds).length;
 }

@@ -68,7 +68,7 @@ export class Services implements DoorServices {
   }
 
   onDoorCommand(session: Session, call: DoorCall, us: number): void {
-    if (session.who.isInternal) return;
+    if (session.who.isInternal && !session.who.isPrimary) return;
     this.node.monitors.noteDoorCommand(session, call);
     this.#parts.records.countDoorCall(session, call, us);
   }

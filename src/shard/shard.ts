@@ -331,7 +331,7 @@ export class Shard {
     call.setTime((flags & RequestFlag.replay) === 0 ? Math.floor(accounting.nowMs) : 0, accounting.nowMs);
     call.noTouch = (flags & RequestFlag.noTouch) !== 0;
     this.#reply.resp = contextResp(context);
-    accounting.isInternal = (flags & RequestFlag.internal) !== 0;
+    accounting.isInternal = (flags & (RequestFlag.internal | RequestFlag.stream)) === RequestFlag.internal;
     let extras = (flags & (RequestFlag.internal | RequestFlag.replay)) === 0 ? this.#use.begin() : 0;
     if ((flags & RequestFlag.tracked) !== 0) extras |= Extra.reads;
     if (this.#readers.hasWaiters || (flags & RequestFlag.mayWait) !== 0) extras |= Extra.waits;

@@ -1,6 +1,7 @@
 /** A connection of the cluster bus. Its owner is told at most once that it has ended, and not after calling `close`. */
 import type { Socket } from 'node:net';
 import { hostOf } from './peer-address.ts';
+import { isSourceRefused } from './source-address.ts';
 
 export interface BusLinkHooks {
   readonly onBytes: (bytes: Buffer) => void;
@@ -15,7 +16,7 @@ export class BusLink {
   #hooks: BusLinkHooks | undefined;
 
   /** `socket` may still be connecting. If the local address that it was to use cannot be used, `again` makes another socket. */
-  constructor(socket: Socket, again?: (error: Error) => Socket) {
+  constructor(socket: Socket, again?: (error: NodeJS.ErrnoException) => Socket) {
     this.#socket = socket;
     this.#use(socket, again);
   }
@@ -59,13 +60,13 @@ export class BusLink {
     this.#socket.destroy();
   }
 
-  #use(socket: Socket, again?: (error: Error) => Socket): void {
+  #use(socket: Socket, again?: (error: NodeJS.ErrnoException) => Socket): void {
     this.#socket = socket;
     socket.setNoDelay(true);
     socket.setKeepAlive(true, keepAliveMs);
     socket.on('error', (error: NodeJS.ErrnoException) => {
       socket.destroy();
-      if (error.syscall === 'bind' && again !== undefined && this.#hooks !== undefined) this.#use(again(error));
+      if (isSourceRefused(error) && again !== undefined && this.#hooks !== undefined) this.#use(again(error));
     });
     socket.on('close', () => {
       if (this.#socket === socket) this.#hooks?.onEnd();

@@ -61,7 +61,7 @@ export class BusSockets {
     const localAddress = this.#sourceAddress;
     if (localAddress === '') return new BusLink(this.#open({ host: ip, port }, onConnected));
     return new BusLink(this.#open({ host: ip, port, localAddress }, onConnected), (error) => {
-      this.#doubtSource(error);
+      if (error.syscall === 'bind') this.#doubtSource(error);
       return this.#open({ host: ip, port }, onConnected);
     });
   }

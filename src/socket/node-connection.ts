@@ -23,7 +23,7 @@ export function connectToNode(values: SocketValues & Pick<ConfigValues, 'bind-so
 /** Opens a socket. The caller has to handle its errors. */
 export function openNodeSocket(values: SocketValues, host: string, port: number, onConnected: () => void, localAddress = ''): Socket {
   const overTls = values['tls-cluster'];
-  const to = { host, port, ...(localAddress === '' ? {} : { localAddress }) };
+  const to = { host, port, ...(localAddress === '' ? {} : { localAddress, family: isIP(localAddress) }) };
   const socket = cuttable(overTls ? tls().connect({ ...tlsClientOptions(values), ...to }) : connectTcp(to), to);
   socket.once(overTls ? 'secureConnect' : 'connect', onConnected);
   return socket;

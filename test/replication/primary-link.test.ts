@@ -27,6 +27,10 @@ async function figures(): Promise<Map<string, string>> {
   return new Map(text.split('\r\n').map((line) => line.split(':') as [string, string]));
 }
 
+async function fieldOf(asker: RespClient, field: string): Promise<string> {
+  return new RegExp(`^${field}:(.*)\r$`, 'm').exec(String(await asker.call('INFO', 'all')))?.[1] ?? '';
+}
+
 /** Waits until the link is up, and returns the figures of that moment. */
 async function whenUp(attempts: string): Promise<Map<string, string>> {
   return await until('the link is up', async () => {
@@ -51,8 +55,50 @@ it('counts attempts to connect, and the time for which the link was up and down'
   expect(replica.log).toContain('Master accepted a Partial Resynchronization');
 }, timeoutMs);
 
-it('shows the primary among the clients', async () => {
+it('counts and shows the commands of the primary', async () => {
   await whenUp('2');
+  const [writer, monitor] = [await connect(primary, 'tcp', waitMs), await connect(replica, 'tcp', waitMs)];
+  expect(await fieldOf(client, 'connected_clients')).toBe('3');
+  await client.pipeline([['CONFIG', 'RESETSTAT'], ['CONFIG', 'SET', 'slowlog-log-slower-than', 0]]);
+  await monitor.call('MONITOR');
+  await writer.pipeline([['INCRBY', 'n', 2], ['INCRBY', 'n', 2], ['PUBLISH', 'channel', 'message'], ['WAIT', 1, 0]]);
+  await until('both are counted', async () => (await fieldOf(client, 'cmdstat_incrby')).startsWith('calls=2,'), waitMs);
+  await until('the message is counted', async () => (await fieldOf(client, 'cmdstat_publish')).startsWith('calls=1,'), waitMs);
+  const shown = await until('the monitor is shown one', async () => /\[.*"INCRBY".*/.exec(String(await monitor.readReply()))?.[0], waitMs);
+  expect(shown).toBe(`[0 127.0.0.1:${primary.address.port}] "INCRBY" "n" "2"`);
+  expect(String(await client.call('SLOWLOG', 'GET', -1))).toContain(`INCRBY,n,2,127.0.0.1:${primary.address.port}`);
+  await client.call('CONFIG', 'SET', 'slowlog-log-slower-than', 10_000);
+  expect(await fieldOf(writer, 'connected_clients')).toBe('1');
+  for (const each of [writer, monitor]) each.close();
+}, timeoutMs);
+
+it('needs no full sync after CLIENT KILL of the address, also in the middle of the stream', async () => {
+  await whenUp('2');
+  const writer = await connect(primary, 'tcp', waitMs);
+  // While the shards of the replica sleep, the command of the primary has begun and cannot end.
+  const [sleeper, received] = [await connect(replica, 'tcp', waitMs), await fieldOf(client, 'total_net_repl_input_bytes')];
+  const slept = sleeper.call('DEBUG', 'SLEEP', 0.5);
+  await client.call('PING');
+  await writer.call('INCRBY', 'n', 3);
+  await until('the command has come', async () => await fieldOf(client, 'total_net_repl_input_bytes') !== received, waitMs);
+  expect(await client.call('CLIENT', 'KILL', `127.0.0.1:${primary.address.port}`)).toBe('OK');
+  await slept;
+  await whenUp('3');
+  expect([await fieldOf(writer, 'sync_full'), await fieldOf(writer, 'sync_partial_ok')]).toEqual(['1', '2']);
+  expect(await client.call('GET', 'n')).toBe('7');
+  for (const each of [writer, sleeper]) each.close();
+}, timeoutMs);
+
+it.runIf(process.platform === 'linux')('connects from bind-source-addr, or from any address if that is not possible', async () => {
+  for (const [source, used] of [['127.0.0.9', '127.0.0.9'], ['::1', '127.0.0.1']] as const) {
+    await client.pipeline([['CONFIG', 'SET', 'bind-source-addr', source], ['REPLICAOF', 'NO', 'ONE'], ['REPLICAOF', '127.0.0.1', primary.address.port]]);
+    await whenUp('1');
+    expect(await client.call('CLIENT', 'LIST', 'TYPE', 'master')).toContain(` laddr=${used}:`);
+  }
+}, timeoutMs);
+
+it('shows the primary among the clients', async () => {
+  await until('the link is up', async () => await fieldOf(client, 'master_link_status') === 'up', waitMs);
   const lines = String(await client.call('CLIENT', 'LIST', 'TYPE', 'master')).trimEnd().split('\n');
   expect(lines).toEqual([expect.stringMatching(new RegExp(`^id=\\d+ addr=127\\.0\\.0\\.1:${primary.address.port} laddr=127\\.0\\.0\\.1:\\d+ .* flags=M db=0 .* user=\\(superuser\\) `))]);
   expect(await client.call('CLIENT', 'LIST', 'TYPE', 'normal')).not.toContain('flags=M');

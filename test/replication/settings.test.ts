@@ -47,12 +47,15 @@ describe.each(hasRedis() ? ['redis-server', 'Tessera'] : ['Tessera'])('CONFIG SE
 
   it('min-replicas-to-write and min-replicas-max-lag', async () => {
     const refusal = { text: 'NOREPLICAS Not enough good replicas to write.' };
+    expect(await fieldOf('min_slaves_good_slaves')).toBe('');
     await set('min-replicas-to-write', 2);
+    expect(await fieldOf('min_slaves_good_slaves')).toBe('1');
     expect(await client.call('SET', 'key', 1)).toMatchObject(refusal);
     await set('min-replicas-to-write', 1);
     expect(await client.call('SET', 'key', 1)).toBe('OK');
     await set('min-replicas-max-lag', 1);
     await until('the silent replica does not count', async () => (await client.call('SET', 'key', 1)) !== 'OK', waitMs);
+    expect(await fieldOf('min_slaves_good_slaves')).toBe('0');
     await set('min-replicas-max-lag', hour);
     await until('it counts again', async () => (await client.call('SET', 'key', 1)) === 'OK', waitMs);
     await set('min-replicas-to-write', 0);

@@ -20,6 +20,8 @@ export interface Replication {
    * and only asks for the data. What it gets follows by itself. Returns an error instead if there is nothing to give.
    */
   serve(client: Client, id: string | undefined, next: number): string | undefined;
+  /** Closes the link to the primary. The node connects again, and asks for the stream from where it is. */
+  disconnectPrimary(): void;
   /** The primary, whose data has the history `id`, asks this node to take its place. Resolves with an error, or nothing once it leads. */
   takePlace(id: string): Promise<string | undefined>;
   /** Makes a replica take this node's place. Returns an error if that cannot begin. */

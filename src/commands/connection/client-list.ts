@@ -48,5 +48,6 @@ function killByAddress(call: DoorCall): void {
 /** Closes a client. The one that asks goes after its reply; others go at once, with what they are still owed. */
 function close(call: DoorCall, victim: Client): void {
   if (victim === call.session) victim.closing = true;
+  else if (victim.who.isPrimary) call.server.replication.disconnectPrimary();
   else call.server.door.closeNow(victim);
 }

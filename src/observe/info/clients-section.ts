@@ -2,13 +2,14 @@
 import { INT64_MAX } from '../../base/int64.ts';
 import type { Field, InfoContext } from './section.ts';
 
-export function clientFields({ source, sampler, nowMs }: InfoContext): readonly Field[] {
+export function clientFields({ source, sampler, replication, nowMs }: InfoContext): readonly Field[] {
   const sessions = [...source.door.sessions];
   const { keyspaces } = source.pool;
   const watches = sessions.map(({ watchedKeys }) => watchedKeys).filter(({ size }) => size > 0);
   const pause = source.door.pause.view();
   return [
-    ['connected_clients', source.door.sessions.count],
+    // As in Redis, the primary counts as a client and replicas do not.
+    ['connected_clients', source.door.sessions.count - replication.replicas.length + Number(replication.following?.state === 'connected')],
     ['cluster_connections', source.cluster?.links().length ?? 0],
     ['maxclients', source.config.values.maxclients],
     ['client_recent_max_input_buffer', sampler.inputBuffer.get(nowMs)],

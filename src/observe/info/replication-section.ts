@@ -1,10 +1,11 @@
 /** Writes the section `replication` of INFO: the primary that the node follows, its replicas, and what it keeps for them. */
-import type { FollowingFigures, ReplicationFigures } from '../replication-figures.ts';
+import { type FollowingFigures, goodReplicaCount, lagSeconds, type ReplicationFigures } from '../replication-figures.ts';
 import { hundredths, nothingOf, type Field, type InfoContext } from './section.ts';
 
 export function replicationFields({ source, replication, nowMs }: InfoContext): readonly Field[] {
   const { values } = source.config;
   const { history, following, replicas, backlog, failover } = replication;
+  const goodCount = goodReplicaCount(values, replicas, nowMs);
   return [
     ['role', following === undefined ? 'master' : 'slave'],
     ...(following === undefined ? [] : followingFields(following, history.offset, nowMs)),
@@ -14,8 +15,9 @@ export function replicationFields({ source, replication, nowMs }: InfoContext): 
       ['replica_announced', values['replica-announced'] ? 1 : 0],
     ] as const),
     ['connected_slaves', replicas.length],
-    ...replicas.map(({ ip, port, state, offset, acknowledgedMs }, i) =>
-      [`slave${i}`, `ip=${ip},port=${port},state=${state},offset=${offset},lag=${Math.floor((nowMs - acknowledgedMs) / 1000)}`] as const),
+    ...(goodCount === undefined ? [] : [['min_slaves_good_slaves', goodCount] as const]),
+    ...replicas.map((replica, i) =>
+      [`slave${i}`, `ip=${replica.ip},port=${replica.port},state=${replica.state},offset=${replica.offset},lag=${lagSeconds(replica, nowMs)}`] as const),
     ['master_failover_state', failover],
     ['master_replid', history.id],
     ['master_replid2', history.formerId],

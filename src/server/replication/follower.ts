@@ -87,6 +87,7 @@ export class Follower {
   isTakingOver = false;
   /** Whether commands of the primary are being executed. */
   #isBusy = false;
+  #isToDisconnect = false;
   readonly #forRest: (() => void)[] = [];
   readonly #stopping = new AbortController();
   #done: Promise<void> | undefined;
@@ -111,6 +112,13 @@ export class Follower {
     this.#stopping.abort();
     this.#connection?.close('it is followed no longer');
     await this.#done;
+  }
+
+  /** Ends the link. A piece of the stream that is being executed is completed first, so that the next link needs no full sync. */
+  disconnect(): void {
+    this.#connection?.close('its client was closed here');
+    if (this.#isBusy) this.#isToDisconnect = true;
+    else this.#client?.close();
   }
 
   get isConnected(): boolean {
@@ -156,6 +164,7 @@ export class Follower {
   #tidyUp(): void {
     this.#connection?.close('');
     this.#client?.close();
+    this.#isToDisconnect = false;
     this.payload = undefined;
     this.#useRest();
     this.#change('connect');
@@ -330,6 +339,7 @@ export class Follower {
         history.db = client.db;
         feed.pump();
         this.#useRest();
+        if (this.#isToDisconnect) throw new Error('its client was closed here');
       }
     }
   }

@@ -2,10 +2,11 @@
  * The connection to a primary. It is read line by line while both sides agree on what follows, then as chunks of bytes. Reading
  * from the socket stops while much is waiting.
  */
-import type { Socket } from 'node:net';
+import { isIP, type Socket } from 'node:net';
 import type { ConfigValues } from '../../config/options.ts';
 import { encodeRequest } from '../../protocol/encode-request.ts';
 import { openNodeSocket } from '../../socket/node-connection.ts';
+import { isSourceRefused } from '../../socket/source-address.ts';
 import type { SocketAddress } from '../reply-sink.ts';
 
 export interface PrimaryAddress {
@@ -22,7 +23,7 @@ const keepAliveMs = 15_000;
 export class PrimaryConnection {
   /** When something last came from the primary, in milliseconds since 1970. */
   heardMs: number;
-  readonly #socket: Socket;
+  #socket: Socket;
   readonly #now: () => number;
   readonly #onBytes: (byteCount: number) => void;
   readonly #chunks: Buffer[] = [];
@@ -40,17 +41,32 @@ export class PrimaryConnection {
     this.#now = now;
     this.#onBytes = onBytes;
     this.heardMs = now();
-    const socket = openNodeSocket({ ...values, 'tls-cluster': overTls }, host, port, () => {
+    const open = (source: string): Socket => openNodeSocket({ ...values, 'tls-cluster': overTls }, host, port, () => {
       this.heardMs = now();
       this.#isConnected = true;
       this.#wake?.();
-    });
-    this.#socket = socket;
+    }, source);
+    const source = values['bind-source-addr'];
+    this.#socket = isIP(source) === 0 ? this.#use(open('')) : this.#use(open(source), () => open(''));
+  }
+
+  /** Reads from `socket`. If it cannot connect from its local address, `again` makes another. */
+  #use(socket: Socket, again?: () => Socket): Socket {
     socket.setNoDelay(true);
     socket.setKeepAlive(true, keepAliveMs);
     socket.on('data', (chunk: Buffer) => this.#take(chunk));
-    socket.on('error', (error: NodeJS.ErrnoException) => this.close(error.message));
-    socket.on('close', () => this.close('the connection was lost'));
+    socket.on('error', (error: NodeJS.ErrnoException) => {
+      if (again === undefined || !this.isOpen || !isSourceRefused(error)) return this.close(error.message);
+      try {
+        this.#socket = this.#use(again());
+      } catch (failure) {
+        this.close((failure as Error).message);
+      }
+    });
+    socket.on('close', () => {
+      if (this.#socket === socket) this.close('the connection was lost');
+    });
+    return socket;
   }
 
   /** Both ends of the connection. */

@@ -8,7 +8,7 @@ import type { Client } from '../../commands/call/client.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import type { FailoverRequest, Replication as Commands, ReplicaFacts } from '../../commands/call/replication.ts';
 import type { Session } from '../../door/clients/session.ts';
-import type { ReplicationFigures } from '../../observe/replication-figures.ts';
+import { goodReplicaCount, type ReplicationFigures } from '../../observe/replication-figures.ts';
 import * as errors from '../../protocol/replication-errors.ts';
 import { encodeRequest } from '../../protocol/encode-request.ts';
 import { History } from '../../replication/history.ts';
@@ -151,6 +151,7 @@ export class Replication implements Commands, StreamSource {
 
   onDisconnect(client: Client): void {
     this.#feed.remove(client);
+    if (client.who.isReplica) this.#tellDoor();
   }
 
   // These methods are called by commands.
@@ -179,6 +180,10 @@ export class Replication implements Commands, StreamSource {
     return this.#follower !== undefined;
   }
 
+  disconnectPrimary(): void {
+    this.#follower?.disconnect();
+  }
+
   isReplicaOf(client: Client): boolean {
     return this.#feed.replicaOf(client) !== undefined;
   }
@@ -202,6 +207,7 @@ export class Replication implements Commands, StreamSource {
       replica.position = next - 1;
       replica.state = 'online';
       this.#syncs.continued++;
+      this.#tellDoor();
       this.#feed.pump();
     } else {
       this.#syncs.full++;
@@ -414,6 +420,7 @@ export class Replication implements Commands, StreamSource {
     }
     if (state === 'online') this.#goOnline(replica);
     else replica.state = state;
+    this.#tellDoor();
   }
 
   /** Begins to send a replica the stream. */
@@ -475,12 +482,12 @@ export class Replication implements Commands, StreamSource {
 
   /** Tells the door what clients may do. */
   #tellDoor(): void {
-    const { clock } = this.#host;
+    const { clock, config } = this.#host;
     const follower = this.#follower;
     tellDoor(this.#host, {
       isFollowing: follower !== undefined || !this.#isSettled,
       isCutOff: follower?.isConnected === false,
-      countHeard: (withinMs) => this.#count(({ acknowledgedMs }) => clock.now() - acknowledgedMs <= withinMs),
+      goodCount: goodReplicaCount(config.values, this.#feed.figures(), clock.now()),
     });
   }
 }

@@ -17,8 +17,8 @@ export interface ReplicationPlace {
   readonly isFollowing: boolean;
   /** Whether the link to the primary is down. */
   readonly isCutOff: boolean;
-  /** Counts the replicas that were heard within a time. */
-  readonly countHeard: (withinMs: number) => number;
+  /** The number of replicas that count for `min-replicas-to-write`; undefined if writes need none. */
+  readonly goodCount: number | undefined;
 }
 
 export function tellDoor({ config: { values }, door, setting }: Told, place: ReplicationPlace): void {
@@ -36,10 +36,7 @@ export function tellDoor({ config: { values }, door, setting }: Told, place: Rep
 }
 
 /** Returns the error for clients that write; '' if they may. */
-function refusalOfWrites(values: ConfigValues, { isFollowing, countHeard }: ReplicationPlace): string {
+function refusalOfWrites(values: ConfigValues, { isFollowing, goodCount }: ReplicationPlace): string {
   if (isFollowing) return values['replica-read-only'] ? errors.readOnlyReplica : '';
-  const wantedCount = values['min-replicas-to-write'];
-  const maxLagMs = values['min-replicas-max-lag'] * 1000;
-  if (wantedCount === 0 || maxLagMs === 0) return '';
-  return countHeard(maxLagMs) < wantedCount ? errors.tooFewReplicas : '';
+  return goodCount !== undefined && goodCount < values['min-replicas-to-write'] ? errors.tooFewReplicas : '';
 }
