@@ -152,23 +152,21 @@ export class Send {
   }
 
   #lease(session: Session, request: Request, shards: readonly number[], context: number, mayBeNarrow = false): void {
-    const isBig = isLarge(request);
-    const memory = isBig ? takeMemory(session, request) : undefined;
-    const big = isBig ? toBigRequest(request, memory) : undefined;
+    const big = isLarge(request) ? toBigRequest(request, takeMemory(session, request)) : undefined;
     this.links.writeLeased(shards, this.#senderOf(session, context), request, big, mayBeNarrow);
     countSent(session, 1);
     this.links.complete(shards);
-    this.#lend(memory);
+    this.#lend(big?.bytes);
   }
 
   #largeToShard(session: Session, request: Request, shard: number): boolean {
     this.closeRun(session);
     if (this.#room.closedCount !== 0 && !this.#room.takesWords(shard) && !this.#hasRoom(session, [shard])) return false;
-    const memory = takeMemory(session, request);
-    this.links.writeBig(shard, this.#senderOf(session, this.#context), request, toBigRequest(request, memory));
+    const big = toBigRequest(request, takeMemory(session, request));
+    this.links.writeBig(shard, this.#senderOf(session, this.#context), request, big);
     countSent(session, 1);
     this.links.completeOne(shard);
-    this.#lend(memory);
+    this.#lend(big.bytes);
     return true;
   }
 

@@ -10,6 +10,7 @@ import { type BigRequest, type LeaseNumbers, maxRunBytes, RequestFlag, RequestKi
 import type { Ring } from '../../channel/ring.ts';
 import { extentOf, quickArgcOf } from '../../commands/table/table.ts';
 import type { Request } from '../../protocol/request.ts';
+import { takeSharedMemory } from '../../socket/input-memory.ts';
 
 const initialWords = 64 * 1024;
 
@@ -166,7 +167,7 @@ export function toBigRequest({ id, slot, bytes, at, args, argc, next }: Request,
   let base = at;
   let home = shared;
   if (home === undefined) {
-    home = new Uint8Array(new SharedArrayBuffer(next - at));
+    home = new Uint8Array(takeSharedMemory(next - at, next - at), 0, next - at);
     home.set(bytes.subarray(at, next));
     base = 0;
   }
