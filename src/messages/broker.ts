@@ -149,6 +149,7 @@ export class Broker<Client extends Subscriber = Subscriber> {
   #tell(subscribers: ReadonlySet<Client>): number {
     const { length } = this.#encoder;
     for (const client of subscribers) this.#deliver(client, this.#encoder.bytesFor(client.modes), length);
+    this.#encoder.clear();
     return subscribers.size;
   }
 

@@ -42,6 +42,11 @@ export class MessageEncoder {
     return bytes;
   }
 
+  /** Drops the message, so that a large one does not stay in memory. */
+  clear(): void {
+    this.#sink.clear();
+  }
+
   #begin(elements: number): ReplyWriter {
     this.#sink.clear();
     this.#writer.array(elements);

@@ -46,7 +46,7 @@ export class MadeCommand {
 
   /** Gives back what a large command has taken. */
   release(): void {
-    if (this.#bytes.length > retainedBytes) this.#bytes = new Uint8Array(firstBytes);
+    if (this.#bytes.length > retainedBytes) this.request.bytes = this.#bytes = new Uint8Array(firstBytes);
   }
 
   #putText(text: string): void {

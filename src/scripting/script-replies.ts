@@ -34,7 +34,7 @@ export class ScriptReplies {
   /** What another thread has left, as long as there are replies in it that the script has not been given again. */
   #begun: BegunScript | undefined;
   #repeated = 0;
-  readonly #reader = new ReplyReader();
+  #reader = new ReplyReader();
 
   /** Has to be called when a script begins, and `end` when it is over. */
   begin(areKept: boolean, begun: BegunScript | undefined): void {
@@ -46,7 +46,10 @@ export class ScriptReplies {
   }
 
   end(): void {
-    if (this.bytes.length > retainedBytes) this.bytes = new Uint8Array(firstBytes);
+    if (this.bytes.length <= retainedBytes) return;
+    this.bytes = new Uint8Array(firstBytes);
+    // The reader still points into the large buffer.
+    this.#reader = new ReplyReader();
   }
 
   /** Returns all that was kept. */
