@@ -3,6 +3,7 @@
  * call mean what is needed here. Elsewhere, memory that was used once stays with the process.
  */
 import { linuxFfi } from './ffi.ts';
+import { noteGarbage } from './large-garbage.ts';
 
 /** Gives the memory of a part of `buffer` back to the system. The part reads as zeros afterwards. Returns false if the system refuses. */
 export type GiveBack = (buffer: SharedArrayBuffer, offset: number, bytes: number) => boolean;
@@ -39,6 +40,7 @@ export function freshBuffer(bytes: number): Buffer {
   // The system takes advice only from the beginning of a page on, and only memory that can grow begins there.
   const memory = new SharedArrayBuffer(bytes, { maxByteLength: bytes });
   wantHugePages(memory, 0);
+  noteGarbage(bytes);
   return Buffer.from(memory, 0, bytes);
 }
 

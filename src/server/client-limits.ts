@@ -55,8 +55,10 @@ export class ClientLimits {
     }
   }
 
+  /** Forgets a client that has gone, and frees what it has left unfinished. */
   forget(session: Session): void {
     this.#softLimitSinceMs.delete(session);
+    session.connection.input.release();
   }
 
   #logOver(session: Session): true {

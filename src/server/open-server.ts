@@ -20,6 +20,7 @@ import { HttpPort } from './http-port.ts';
 import { limitClients, openFilesMax } from './descriptor-limit.ts';
 import { CertificateWatch } from './certificate-watch.ts';
 import { ClientEviction } from './client-eviction.ts';
+import { ClientMemory } from './client-memory.ts';
 import { listenToBell, openWire } from './open-wire.ts';
 import { makeServer, type Server } from './server.ts';
 import { followSettings } from './settings.ts';
@@ -114,6 +115,7 @@ export async function openServer(
   config.onChange(['http-port', 'tls-http', 'bind', 'maxclients', ...certificateOptions], () => logged(http.open(), logger));
   const certificates = new CertificateWatch(config, logger);
   const spareProcessors = new SpareProcessors();
+  const clientMemory = new ClientMemory(door);
   const everySecond = setInterval(() => {
     const nowMs = clock.now();
     clock.synchronise();
@@ -122,6 +124,7 @@ export async function openServer(
     replication.everySecond(nowMs);
     door.throttle.tidy();
     server.clientLimits.everySecond(nowMs);
+    clientMemory.everySecond();
     void certificates.everySecond();
   }, 1000);
   const eviction = new ClientEviction(node, (client) => replication.isReplicaOf(client));

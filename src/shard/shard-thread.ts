@@ -9,6 +9,7 @@ import { receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
 import { assert } from '../base/assert.ts';
 import { BusyShare } from '../base/busy-share.ts';
 import { Clock } from '../base/clock.ts';
+import { LargeGarbage, noteGarbage } from '../base/large-garbage.ts';
 import { Random } from '../base/random.ts';
 import { isForLong, settleAfterMs, settleYoungObjects } from '../base/settle-young-objects.ts';
 import { Control, Setting } from '../channel/control.ts';
@@ -92,6 +93,7 @@ export class ShardThread {
   readonly #control: Control;
   readonly #clock = new Clock();
   readonly #busyShare = new BusyShare(this.#clock.uptimeMs());
+  readonly #garbage = new LargeGarbage();
   readonly #stats: ShardStats;
   readonly #expiry: ExpiryCycle;
   readonly #orders: ShardOrders;
@@ -145,7 +147,7 @@ export class ShardThread {
       hotKeys: this.#control.hotKeysOf(task.index),
       clock: this.#clock,
       random,
-      takeBig: () => this.#takeMessage() as BigRequest,
+      takeBig: () => this.#takeBig(),
       takeBegun: () => this.#takeMessage() as BegunRun,
       onOrder: () => task.port.postMessage(this.#orders.execute(this.#takeMessage() as NumberedOrder)),
       onSlow: (call, us) => task.port.postMessage(slowCommand(call, us)),
@@ -248,10 +250,18 @@ export class ShardThread {
   async #publishStatistics(): Promise<void> {
     this.#clock.synchronise();
     this.#statisticsDueMs = this.#clock.uptimeMs() + statisticsPeriodMs;
+    this.#garbage.everySecond();
     this.#stats.set(Counter.heapUsedBytes, process.memoryUsage().heapUsed);
     this.#stats.set(Counter.busyPercent, this.#busyShare.measure(this.#clock.uptimeMs()));
     // Node notes in one turn what the garbage collector did, and tells in the next.
     for (let turns = 0; turns < 2; turns++) await new Promise((resolve) => { setImmediate(resolve); });
+  }
+
+  /** Shared memory is freed only when each thread that has seen it has collected its garbage. */
+  #takeBig(): BigRequest {
+    const big = this.#takeMessage() as BigRequest;
+    noteGarbage(big.index.byteLength + big.bytes.length);
+    return big;
   }
 
   /** The message was posted before the record was published, so at most its delivery is awaited. */

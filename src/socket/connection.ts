@@ -33,6 +33,8 @@ export interface Connection {
   /** The names in the client's certificate, one of which may be that of its user. */
   readonly certifiedNames: readonly string[];
   readonly receivedBytes: number;
+  /** The memory that is held for the client outside of `input` and `output`, such as the body of an HTTP request. */
+  readonly heldBytes?: number;
   /** The file descriptor; undefined if the system has none or does not tell it. */
   readonly descriptor: number | undefined;
   readonly isClosed: boolean;

@@ -72,6 +72,12 @@ export class InputBuffer {
     if (this.#shared !== undefined || this.bytes.length > ownBytes) this.#replace(nothing);
   }
 
+  /** Drops everything once the connection has closed, when the system reads into the memory no more. */
+  release(): void {
+    this.#isReadInto = false;
+    this.clear();
+  }
+
   /**
    * Hands over the shared memory if the bytes are in it, or returns undefined. The new owner has to call `giveSharedMemoryBack`.
    * The buffer keeps the bytes behind `position`.
@@ -110,7 +116,8 @@ export class InputBuffer {
   #ensureShared(total: number, expectedBytes: number): void {
     const shared = this.#shared;
     if (shared === undefined || shared.maxByteLength - this.start < expectedBytes) {
-      const fresh = takeSharedMemory(committed(total, expectedBytes), expectedBytes);
+      // A command of many arguments shows its length only bit by bit. The memory doubles, so that the command is not copied for each.
+      const fresh = takeSharedMemory(committed(total, expectedBytes), shared === undefined ? expectedBytes : Math.max(expectedBytes, this.length * 2));
       this.#moveTo(new Uint8Array(fresh, 0, fresh.byteLength));
       this.#shared = fresh;
     } else if (this.start + total > this.bytes.length) {

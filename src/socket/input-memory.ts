@@ -2,35 +2,73 @@
  * Memory for what clients have sent and cannot be executed yet, which is used again and again. A busy server would otherwise need
  * some gigabytes of fresh memory a second: the garbage collector would look through the whole heap all the time, and the system
  * would have to map every page again.
+ *
+ * Shared memory that is not kept goes back to the system at once. It would otherwise stay until every thread that has seen it has
+ * collected its garbage, and for as long as an idle client's last request points into it.
  */
+import { noteGarbage } from '../base/large-garbage.ts';
+import { memoryReturn } from '../base/system-memory.ts';
 
 /** The memory that a connection may keep while nothing is waiting. Larger memory comes from here and is given back. */
 export const ownBytes = 16 * 1024;
 /** Up to this many bytes of either kind are kept for later use, of all sizes together. */
 const keptBytes = 64 * 1024 * 1024;
+/** Larger memory has room for this much more than was asked for, since options may follow a large value. */
+const spareBytes = 1024 * 1024;
+/** Memory of a size that nobody has asked for in this many seconds is dropped. */
+const keptSeconds = 3;
+
+/** The free memory of one length. */
+interface Stack<T> {
+  readonly free: T[];
+  unusedSeconds: number;
+}
 
 /** Free memory of one kind, by the length that was asked for. */
 class Shelf<T extends { readonly byteLength: number }> {
-  readonly #free = new Map<number, T[]>();
+  readonly #stacks = new Map<number, Stack<T>>();
+  readonly #drop: (memory: T) => void;
   #bytes = 0;
 
+  /** `drop` is given the memory that is not kept. */
+  constructor(drop: (memory: T) => void) {
+    this.#drop = drop;
+  }
+
   take(length: number): T | undefined {
-    const memory = this.#free.get(length)?.pop();
+    const stack = this.#stacks.get(length);
+    if (stack === undefined) return undefined;
+    stack.unusedSeconds = 0;
+    const memory = stack.free.pop();
     if (memory !== undefined) this.#bytes -= memory.byteLength;
     return memory;
   }
 
   put(length: number, memory: T): void {
-    if (this.#bytes + memory.byteLength > keptBytes) return;
-    const alike = this.#free.get(length);
-    if (alike === undefined) this.#free.set(length, [memory]);
-    else alike.push(memory);
+    if (this.#bytes + memory.byteLength > keptBytes) return this.#drop(memory);
+    const stack = this.#stacks.get(length);
+    if (stack === undefined) this.#stacks.set(length, { free: [memory], unusedSeconds: 0 });
+    else stack.free.push(memory);
     this.#bytes += memory.byteLength;
+  }
+
+  dropUnused(): void {
+    for (const [length, stack] of this.#stacks) {
+      if (++stack.unusedSeconds < keptSeconds) continue;
+      this.#stacks.delete(length);
+      for (const memory of stack.free) {
+        this.#bytes -= memory.byteLength;
+        this.#drop(memory);
+      }
+    }
   }
 }
 
-const own = new Shelf<Uint8Array>();
-const shared = new Shelf<SharedArrayBuffer>();
+const own = new Shelf<Uint8Array>((memory) => noteGarbage(memory.length));
+const shared = new Shelf<SharedArrayBuffer>((memory) => {
+  memoryReturn()?.(memory, 0, memory.byteLength);
+  noteGarbage(memory.byteLength);
+});
 
 /** Returns memory with arbitrary contents for at least `bytes`. */
 export function takeMemory(bytes: number): Uint8Array {
@@ -45,7 +83,7 @@ export function giveMemoryBack(memory: Uint8Array): void {
 
 /** Returns shared memory with arbitrary contents that can grow to at least `bytes`. `committedBytes` of it can be used at once. */
 export function takeSharedMemory(committedBytes: number, bytes: number): SharedArrayBuffer {
-  const maxByteLength = bytes > keptBytes ? bytes : powerOfTwoFor(bytes);
+  const maxByteLength = bytes > keptBytes ? bytes + spareBytes : powerOfTwoFor(bytes);
   const memory = shared.take(maxByteLength) ?? new SharedArrayBuffer(committedBytes, { maxByteLength });
   if (memory.byteLength < committedBytes) memory.grow(committedBytes);
   return memory;
@@ -54,6 +92,12 @@ export function takeSharedMemory(committedBytes: number, bytes: number): SharedA
 /** Takes back what came from `takeSharedMemory`. No thread may use it any more. */
 export function giveSharedMemoryBack(memory: SharedArrayBuffer): void {
   shared.put(memory.maxByteLength, memory);
+}
+
+/** Drops the free memory that has not been needed for a while. Called once a second. */
+export function dropUnusedMemory(): void {
+  own.dropUnused();
+  shared.dropUnused();
 }
 
 function powerOfTwoFor(bytes: number): number {

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { InputBuffer } from '../../../src/socket/input-buffer.ts';
-import { giveSharedMemoryBack } from '../../../src/socket/input-memory.ts';
+import { dropUnusedMemory, giveSharedMemoryBack } from '../../../src/socket/input-memory.ts';
 
 const content = (buffer: InputBuffer): Buffer => Buffer.from(buffer.bytes.slice(buffer.start, buffer.end));
 
@@ -47,6 +47,26 @@ describe('InputBuffer', () => {
     giveSharedMemoryBack(first);
     expect(memoryOfLargeCommand()).toBe(first);
     expect(memoryOfLargeCommand()).not.toBe(first);
+  });
+
+  it('takes no shared memory again that nobody has needed for some seconds', () => {
+    const memory = memoryOfLargeCommand();
+    giveSharedMemoryBack(memory);
+    for (let second = 0; second < 3; second++) dropUnusedMemory();
+    expect(memoryOfLargeCommand()).not.toBe(memory);
+  });
+
+  it('moves a command of many large arguments only a few times', () => {
+    const buffer = new InputBuffer();
+    const argument = Buffer.alloc(4 * 1024 * 1024);
+    const memories = new Set<ArrayBufferLike>();
+    for (let count = 1; count <= 30; count++) {
+      buffer.append(argument, 0, argument.length, count * argument.length, 500);
+      memories.add(buffer.bytes.buffer);
+    }
+    expect(memories.size).toBeLessThan(8);
+    buffer.release();
+    expect(buffer.capacityBytes).toBe(0);
   });
 
   it('has no shared memory to give away for small commands', () => {

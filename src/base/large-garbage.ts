@@ -1,0 +1,84 @@
+/**
+ * Frees the large buffers that a thread has dropped. V8 collects garbage when the heap fills, which on an idle thread is never, and it
+ * does not count shared memory at all. So each thread looks once a second whether it has gone through much memory, and collects when
+ * that burst is over. Ordinary commands never cause a collection.
+ *
+ * Node must have been started with `--expose-gc`, as src/launch.sh does. Otherwise nothing happens.
+ */
+import { linuxFfi } from './ffi.ts';
+
+/** A second in which a thread goes through this much memory is part of a burst. It is more than the room for young objects. */
+const burstBytes = 24 * 1024 * 1024;
+/** A full collection pauses the thread for some 10 to 20 ms, so it waits for this many quiet seconds, or for the end of a long burst. */
+const quietSecondsMin = 2;
+const burstSecondsMax = 60;
+
+let notedBytes = 0;
+
+/** Reports memory whose growth V8 does not show: shared memory, and what has been in use for a while and is dropped now. */
+export function noteGarbage(bytes: number): void {
+  notedBytes += bytes;
+}
+
+export interface Heap {
+  /** Returns the bytes of the thread's objects and buffers, dead ones included. */
+  usedBytes(): number;
+  collect(type: 'minor' | 'major'): void;
+  /** Has the allocator return its free pages to the system. */
+  trim(): void;
+}
+
+export class LargeGarbage {
+  readonly #heap: Heap;
+  #usedBytes = Infinity;
+  /** The seconds since the burst began, or 0 without one, and how many of the last ones were quiet. */
+  #burstSeconds = 0;
+  #quietSeconds = 0;
+  #isTrimDue = false;
+
+  constructor(heap: Heap = threadHeap) {
+    this.#heap = heap;
+  }
+
+  everySecond(): void {
+    const heap = this.#heap;
+    // V8 frees buffers in the background after a collection, so the allocator has them only a moment later.
+    if (this.#isTrimDue) heap.trim();
+    this.#isTrimDue = false;
+    const usedBytes = heap.usedBytes();
+    const isBusy = notedBytes + Math.max(0, usedBytes - this.#usedBytes) >= burstBytes;
+    notedBytes = 0;
+    this.#usedBytes = usedBytes;
+    if (!isBusy && this.#burstSeconds === 0) return;
+    this.#burstSeconds++;
+    this.#quietSeconds = isBusy ? 0 : this.#quietSeconds + 1;
+    if (this.#quietSeconds >= quietSecondsMin || this.#burstSeconds >= burstSecondsMax) {
+      heap.collect('major');
+      this.#burstSeconds = 0;
+      this.#isTrimDue = true;
+    } else if (isBusy) {
+      // Most buffers of a burst die young, and to collect those takes about a millisecond.
+      heap.collect('minor');
+    }
+    this.#usedBytes = heap.usedBytes();
+  }
+}
+
+const threadHeap: Heap = {
+  usedBytes() {
+    const { heapUsed, external } = process.memoryUsage();
+    return heapUsed + external;
+  },
+  collect: (type) => globalThis.gc?.({ type }),
+  trim: trimAllocator,
+};
+
+/** glibc keeps free pages that lie below used ones until it is asked for them. Other C libraries have no such function. */
+function trimAllocator(): void {
+  try {
+    using library = linuxFfi()?.dlopen(null, { malloc_trim: { arguments: ['uint64', 'int32', 'int32', 'int32'], return: 'int32' } });
+    library?.functions.malloc_trim(0n, 0, 0, 0);
+  } catch {
+    // The memory stays with the process, which uses it again.
+  }
+}

@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest';
+import { LargeGarbage, noteGarbage } from '../../../src/base/large-garbage.ts';
+
+const MB = 1024 * 1024;
+
+/** Returns what is done in each second. A number is the megabytes by which the heap grows in it; a function is called in it. */
+function actionsOf(seconds: readonly (number | (() => void))[]): string[] {
+  let usedBytes = 30 * MB;
+  let done: string[] = [];
+  const heap = { usedBytes: () => usedBytes, collect: (type: string) => done.push(type), trim: () => done.push('trim') };
+  // Other tests of this process may have noted garbage.
+  new LargeGarbage(heap).everySecond();
+  const garbage = new LargeGarbage(heap);
+  garbage.everySecond();
+  return seconds.map((second) => {
+    done = [];
+    if (typeof second === 'number') usedBytes += second * MB;
+    else second();
+    garbage.everySecond();
+    return done.join(' ');
+  });
+}
+
+test('ordinary work causes no collection, however long it lasts', () => {
+  expect(new Set(actionsOf(Array.from({ length: 200 }, () => 16)))).toEqual(new Set(['']));
+});
+
+test('a burst is collected once, when it is over', () => {
+  expect(actionsOf([100, 0, 100, 0, 0, 0, 0, 0])).toEqual(['minor', '', 'minor', '', 'major', 'trim', '', '']);
+});
+
+test('memory that V8 does not show counts when it is reported', () => {
+  expect(actionsOf([() => noteGarbage(100 * MB), 0, 0, 0])).toEqual(['minor', '', 'major', 'trim']);
+});
+
+test('a burst that does not end is collected once a minute', () => {
+  const actions = actionsOf(Array.from({ length: 130 }, () => 100));
+  expect(actions.flatMap((action, second) => (action === 'major' ? [second + 1] : []))).toEqual([60, 120]);
+});
