@@ -19,12 +19,18 @@ export { noEffects, type Effects } from './effects.ts';
 const carriageReturn = 0x0d;
 const lineFeed = 0x0a;
 const dollar = 0x24;
+const colon = 0x3a;
 /** The most bytes that surround an argument: `$`, ten digits and two line ends. */
 const maxFrameBytes = 15;
 
 const multi = Buffer.from('*1\r\n$5\r\nMULTI\r\n');
 const exec = Buffer.from('*1\r\n$4\r\nEXEC\r\n');
 const crlf = Buffer.from('\r\n');
+const batchBegin = Buffer.from('#B:');
+const batchEnd = Buffer.from('#E\r\n');
+const hexDigits = Buffer.from('0123456789abcdef');
+/** A batch's first line is put together here, from its end. redis-server and redis-check-aof read no longer line. */
+const batchLine = new Uint8Array(1023);
 
 /** Effects that are RESP already. They select each database but the first. Plain data. */
 export interface WrittenEffects {
@@ -165,6 +171,35 @@ export class EffectWriter implements Effects {
     if (this.#control.second !== 0) this.#tellSecond();
     this.#put(annotation, 0, annotation.length);
     this.#openTransaction();
+  }
+
+  /**
+   * Begins this shard's part of a batch that counts after a crash only if the files of all `shards` have their whole part:
+   *
+   *   #B:<id>:<shards>\r\n  <effects and transactions, or nothing>  #E\r\n
+   *
+   * `shards` ascend, and are written as a hexadecimal number in which bit s stands for shard s. `id` is above the ids of all batches
+   * and transactions before it, and below those of the transactions in it.
+   */
+  beginBatch(id: number, shards: readonly number[]): void {
+    if (this.#words[LogWord.enabled] === 0) return;
+    if (this.#control.second !== 0) this.#tellSecond();
+    let at = batchLine.length;
+    batchLine[--at] = lineFeed;
+    batchLine[--at] = carriageReturn;
+    for (let i = 0, digit = 0; i < shards.length; digit++) {
+      let bits = 0;
+      while (i < shards.length && shards[i]! >> 2 <= digit) bits |= 1 << (shards[i++]! & 3);
+      batchLine[--at] = hexDigits[bits]!;
+    }
+    batchLine[--at] = colon;
+    at = writeDigits(batchLine, at, id) - batchBegin.length;
+    copyBytes(batchLine, at, batchBegin, 0, batchBegin.length);
+    this.#put(batchLine, at, batchLine.length - at);
+  }
+
+  endBatch(): void {
+    if (this.#words[LogWord.enabled] !== 0) this.#put(batchEnd, 0, batchEnd.length);
   }
 
   /** Writes what has to come before an effect in database `db`. */

@@ -35,6 +35,24 @@ describe('an effect writer', () => {
     ]).toString());
   });
 
+  test.each([
+    [7, [0, 1], '#B:7:3'], [2 ** 53 - 1, [1, 4, 15], '#B:9007199254740991:8012'], [1, [0, 255], `#B:1:8${'0'.repeat(62)}1`],
+  ])('encloses its part of batch %d of shards %j in two lines', (id, shards, line) => {
+    const log = makeLog();
+    const writer = new EffectWriter(log);
+    writer.beginBatch(id, shards);
+    writer.endBatch();
+    writer.publish();
+    expect(takePublished(log).toString()).toBe(`${line}\r\n#E\r\n`);
+  });
+
+  test('writes no lines of a batch while the log is off', () => {
+    const writer = new EffectWriter(EffectLog.create(64, LogControl.create()));
+    writer.beginBatch(1, [0, 1]);
+    writer.endBatch();
+    expect(writer.position).toBe(0);
+  });
+
   test('tells the second when it has changed, before a transaction and not within', () => {
     const control = LogControl.create();
     const [log, other] = [makeLog(1 << 16, control), makeLog(1 << 16, control)];
