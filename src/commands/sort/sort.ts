@@ -81,8 +81,8 @@ function sortEntry(call: Call, entry: number, request: SortRequest): Sorted | un
     return { order: Array.from({ length: count }, (_, i) => i), first: 0, count };
   }
   if (entry !== 0) loadAll(keyspace, entry, elements);
-  // A set has no order, but what is stored must not depend on that.
-  if (request.isUnsorted && request.destination === 0) return { order: Array.from({ length }, (_, i) => i), first, count };
+  // A set has no order, but what is stored, or given to a script, must not depend on that.
+  if (request.isUnsorted && request.destination === 0 && !call.isMade) return { order: Array.from({ length }, (_, i) => i), first, count };
   const by = request.isUnsorted ? undefined : request.by;
   const compare = request.isUnsorted || request.isAlphabetic ? byText(call, by, request) : byNumber(call, by);
   if (compare === undefined) return undefined;
