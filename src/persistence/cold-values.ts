@@ -9,6 +9,7 @@ import {
 import { changeMark, replacement } from '../keyspace/change-mark.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { ArenaFullError } from '../memory/arena.ts';
+import { activeTimesOf, setActiveTimes, splitColdRecord, writeActiveTimes } from './rdb/active-times.ts';
 import { RdbWriter } from './rdb/rdb-writer.ts';
 import { restoreValue, writeValue } from './rdb/value-codec.ts';
 
@@ -44,6 +45,7 @@ export function goCold(keyspace: Keyspace, db: number, slot: number, entry: numb
   const cold = keyspace.cold!;
   if (writer.bytes.length > keptBytes) writer = new RdbWriter();
   writer.length = 0;
+  writeActiveTimes(writer, activeTimesOf(keyspace, entry));
   writeValue(writer, keyspace, entry);
   const keyBytes = keyLength(arena, entry);
   const hash = keyspace.hashOf(arena.u8, keyOffset(arena, entry), keyBytes);
@@ -68,7 +70,7 @@ export function goCold(keyspace: Keyspace, db: number, slot: number, entry: numb
 export function comeBack(keyspace: Keyspace, db: number, slot: number, entry: number): number {
   const { arena } = keyspace;
   if (!isCold(arena, entry)) return entry;
-  const value = keyspace.readCold(entry);
+  const { times, value } = splitColdRecord(keyspace.readCold(entry));
   const encoding = encodingOf(arena, entry);
   const { flag } = expiryOwner;
   expiryOwner.flag = arena.i32[entry * 2]! & ownExpiryFlag;
@@ -79,6 +81,7 @@ export function comeBack(keyspace: Keyspace, db: number, slot: number, entry: nu
       });
       // A string that was made by APPEND is told from others.
       if (typeOf(arena, warm) === ValueType.string) setEncoding(arena, warm, encoding);
+      setActiveTimes(keyspace, warm, times);
       return warm;
     });
   } finally {

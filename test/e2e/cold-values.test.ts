@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import type { RespClient } from '../support/resp-client.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import type { Server } from '../support/server.ts';
+import { pass } from '../support/server-time.ts';
 import { until } from '../support/until.ts';
 
 const mib = 2 ** 20;
@@ -136,4 +137,28 @@ test('commands about keys alone leave values on disk', async () => {
   expect(cold).toBe(998);
   client.close();
   await server.stop();
+}, testMs);
+
+function read(consumer: string): string[] {
+  return ['XREADGROUP', 'GROUP', 'g', consumer, 'STREAMS', 'a', '>'];
+}
+
+test('consumers of a stream keep the times at which they were active when it is copied, renamed or goes to disk', async () => {
+  const server = await startTessera({ shards: 2, config });
+  const client = await connect(server);
+  const described = async (key: string): Promise<unknown> => await client.call('XINFO', 'STREAM', key, 'FULL');
+  await client.pipeline([['XADD', 'a', '1-1', 'field', 'x'.repeat(20_000)], ['XGROUP', 'CREATE', 'a', 'g', 0], read('once')]);
+  await pass(client, 1000);
+  await client.pipeline([read('once'), read('never')]);
+  const [original, payload] = [await described('a'), await client.callRaw('DUMP', 'a')];
+  // The keys c and b are on another shard than a.
+  await client.pipeline([['COPY', 'a', 'c'], ['COPY', 'a', '{a}near'], ['RENAME', 'a', 'b']]);
+  for (const key of ['c', '{a}near', 'b']) expect(await described(key)).toEqual(original);
+  await client.call('CONFIG', 'SET', 'maxmemory', 1);
+  await until('all are on disk', async () => (await figures(client))['cold_keys'] === 3, patienceMs);
+  await client.pipeline([['CONFIG', 'SET', 'maxmemory', 0], ['SAVE']]);
+  expect(await described('c')).toEqual(original);
+  await client.call('DEBUG', 'RELOAD');
+  expect(await client.callRaw('DUMP', 'b')).toEqual(payload);
+  await server.kill();
 }, testMs);

@@ -4,6 +4,7 @@
  */
 import { KeyEvent } from '../../effects/key-events.ts';
 import { encodingOf, expiryOf, isBlessed, typeOf, valueLength, valueOffset, ValueType } from '../../keyspace/entry.ts';
+import { activeTimesOf, setActiveTimes } from '../../persistence/rdb/active-times.ts';
 import { dumpValue, restorePayload } from '../../persistence/rdb/value-codec.ts';
 import type { Call } from '../call/call.ts';
 import { stringUnder } from '../string/write-string.ts';
@@ -72,10 +73,13 @@ function placeCopy(call: Call, source: number, target: number, db: number): numb
   const type = typeOf(from.arena, source);
   if (type !== ValueType.stream && type !== ValueType.vectorSet) return placeCollection(call, source, target, db);
   const payload = dumpValue(from, source);
-  return restorePayload(payload, 0, payload.length, {
+  const times = activeTimesOf(from, source);
+  const placed = restorePayload(payload, 0, payload.length, {
     keyspace: call.keyspaceOf(target), db, slot: call.slotOf(target), key: call.bytes, keyAt: call.offset(target),
     keyBytes: call.length(target), expiry: expiryOf(from.arena, source), old: occupant(call, target, db),
   });
+  setActiveTimes(call.keyspaceOf(target), placed, times);
+  return placed;
 }
 
 /** Places a copy of a collection, which is made block by block, so that nothing in it has to be read. */

@@ -14,6 +14,7 @@ import { NewString } from '../../keyspace/new-string.ts';
 import { encodingOfBytes } from '../../keyspace/string-encoding.ts';
 import { BadFormatError, expectFormat } from './bad-format.ts';
 import { Crc64 } from './crc64.ts';
+import { splitColdRecord } from './active-times.ts';
 import { arrayCodec } from './array-codec.ts';
 import { keptCodecs } from './kept-codec.ts';
 import { listCodec } from './list-codec.ts';
@@ -75,7 +76,7 @@ export function dumpValue(keyspace: Keyspace, entry: number, dialect: RdbDialect
 /** Writes the RDB type and the value of an entry. Throws ColdReadError. */
 export function writeValue(writer: RdbWriter, keyspace: Keyspace, entry: number): void {
   const { arena } = keyspace;
-  if (isCold(arena, entry)) return writeCold(writer, keyspace.readCold(entry));
+  if (isCold(arena, entry)) return writeCold(writer, splitColdRecord(keyspace.readCold(entry)).value);
   if (typeOf(arena, entry) !== ValueType.string) {
     writers.get(typeOf(arena, entry))!.write(writer, keyspace, entry);
     return;
