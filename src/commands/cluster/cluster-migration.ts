@@ -144,12 +144,14 @@ function shown(ranges: readonly Range[]): string {
  * the other node, begins once the door is through with this command.
  */
 async function syncSlots(call: DoorCall, migrations: SlotMigrations): Promise<void> {
+  // Redis and Valkey tell their replicas and append-only files of each step of a migration. The keys come and go by commands of their own.
+  if (call.session.who.isReplaying) return call.reply.ok();
   call.keepArguments();
   await Promise.resolve();
   const answer = await answerTo(call, migrations);
-  if (answer === undefined) call.fail(errors.syntax);
-  else if (answer.kind === 'aborted') call.fail(`ABORTED ${answer.reason}`);
-  else call.reply.simple(answer.kind === 'taken' ? `TAKEN ${answer.epoch}` : 'OK');
+  if (answer === undefined) return call.fail(errors.syntax);
+  if (answer.kind === 'aborted') return call.fail(`ABORTED ${answer.reason}`);
+  return call.reply.simple(answer.kind === 'taken' ? `TAKEN ${answer.epoch}` : 'OK');
 }
 
 async function answerTo(call: DoorCall, migrations: SlotMigrations): Promise<Answer | undefined> {
