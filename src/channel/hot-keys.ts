@@ -20,9 +20,12 @@ export const HotKeyUser = {
 /** Those who want time and bytes, in the order of their memory. */
 export const hotKeyUsers = [HotKeyUser.session, HotKeyUser.livePage] as const;
 
-/** Microseconds and bytes of commands with keys: of all, of those with selected slots, and of the samples among these. */
-export const HotKeyTotal = { us: 0, selectedUs: 1, sampledUs: 2, bytes: 3, selectedBytes: 4, sampledBytes: 5 } as const;
-const totalCount = 6;
+/**
+ * Microseconds and bytes of commands with keys: of all, of those with selected slots, and of the samples among these; and the microseconds
+ * that counting has taken.
+ */
+export const HotKeyTotal = { us: 0, selectedUs: 1, sampledUs: 2, bytes: 3, selectedBytes: 4, sampledBytes: 5, countingUs: 6 } as const;
+const totalCount = 7;
 
 export interface HotKeyWish {
   /** One command in so many is looked at. */

@@ -5,7 +5,7 @@
 import { callAt } from '../base/clock.ts';
 import { Setting } from '../channel/control.ts';
 import type { HeavyKey } from '../channel/heaviest-keys.ts';
-import { type HotKeyFigures, type HotKeyQuestion, hotKeyUsers, HotKeyUser, type HotKeyWish } from '../channel/hot-keys.ts';
+import { type HotKeyFigures, type HotKeyQuestion, HotKeyTotal, hotKeyUsers, HotKeyUser, type HotKeyWish } from '../channel/hot-keys.ts';
 import type { HotKeyReport, HotKeyRequest, HotKeySession as Session } from '../commands/call/hot-keys.ts';
 import type { Host } from './host.ts';
 
@@ -32,6 +32,14 @@ export class HotKeyCounts {
 
   end(): void {
     wantHotKeys(this.#host, this.#bit, false);
+  }
+
+  /** The milliseconds that the shards have spent on counting so far. */
+  get countingMs(): number {
+    const { control } = this.#host.pool;
+    let us = 0;
+    for (let shard = 0; shard < control.shardCount; shard++) us += control.hotKeysOf(shard)[this.#user]!.totals[HotKeyTotal.countingUs]!;
+    return us / 1000;
   }
 
   /** Resolves with the figures of all shards together. */
@@ -88,6 +96,10 @@ export class HotKeySession implements Session {
 
   get isActive(): boolean {
     return this.#begun !== undefined && this.#begun.end === undefined;
+  }
+
+  get countingMs(): number {
+    return this.#counts.countingMs;
   }
 
   async start(request: HotKeyRequest): Promise<void> {

@@ -26,11 +26,11 @@ export class CommandUse {
   /** What was received and sent for the command in hand. */
   #bytes = 0;
 
-  constructor({ index, control, stats, keyspaces, hotKeys = [] }: ShardParts, call: Call) {
+  constructor({ index, clock, control, stats, keyspaces, hotKeys = [] }: ShardParts, call: Call) {
     this.#control = control;
     this.#call = call;
     this.#slots = new SlotUse(stats, keyspaces.length);
-    this.#keys = new KeyUse(hotKeys, control.keyAccessesOf(index), keyspaces[index]!);
+    this.#keys = new KeyUse(hotKeys, control.keyAccessesOf(index), keyspaces[index]!, clock);
   }
 
   /** Begins a run of clients' commands. Returns what is counted of it, as bits of SlotMetric and `countsKeys`. */

@@ -5,6 +5,7 @@
  *   - the time of execution, and the bytes of request and reply
  *   - a command with several keys counts for each of them by its share, and as an access to each
  */
+import type { Clock } from '../base/clock.ts';
 import type { HotKeys } from '../channel/hot-keys.ts';
 import { hotKeyUsers, HotKeyTotal, HotKeyUser } from '../channel/hot-keys.ts';
 import type { KeyAccesses } from '../channel/key-accesses.ts';
@@ -19,12 +20,16 @@ import { Request } from '../protocol/request.ts';
 const stepOf = Uint8Array.from(rows, (row) => rangeOf(row)?.step ?? 0);
 /** The last key of such a command, counted from the first, or below zero from the end. */
 const lastKeyOf = Int8Array.from(rows, (row) => rangeOf(row)?.lastKey ?? 0);
+/** To read the clock takes as long as to count, so one count in so many is timed, and stands for all of them. */
+const countsPerTiming = 64;
 
 export class KeyUse {
   /** In the order of `hotKeyUsers`. */
   readonly #hotKeys: readonly HotKeys[];
   readonly #accesses: KeyAccesses;
   readonly #keyspace: Keyspace;
+  readonly #clock: Clock;
+  #untimedCount = 0;
   readonly #keys = new KeyList();
   readonly #request = new Request();
   /** Who wants the run in hand counted, as bits of HotKeyUser. */
@@ -33,10 +38,11 @@ export class KeyUse {
   readonly #usPerKey = new Float64Array(1);
   readonly #bytesPerKey = new Float64Array(1);
 
-  constructor(hotKeys: readonly HotKeys[], accesses: KeyAccesses, keyspace: Keyspace) {
+  constructor(hotKeys: readonly HotKeys[], accesses: KeyAccesses, keyspace: Keyspace, clock: Clock) {
     this.#hotKeys = hotKeys;
     this.#accesses = accesses;
     this.#keyspace = keyspace;
+    this.#clock = clock;
   }
 
   /** Begins a run of commands that `users` want counted. Returns false if it need not be. */
@@ -59,8 +65,17 @@ export class KeyUse {
     this.#usPerKey[0] = us[0]! / this.#keys.length;
     this.#bytesPerKey[0] = bytes / this.#keys.length;
     for (let i = 0; i < hotKeyUsers.length; i++) {
-      if ((this.#users & hotKeyUsers[i]!) !== 0 && this.#isTaken(this.#hotKeys[i]!, call, us, bytes)) this.#countKeys(this.#hotKeys[i]!, call);
+      if ((this.#users & hotKeyUsers[i]!) === 0 || !this.#isTaken(this.#hotKeys[i]!, call, us, bytes)) continue;
+      if (hotKeyUsers[i] === HotKeyUser.session && ++this.#untimedCount === countsPerTiming) this.#countTimed(this.#hotKeys[i]!, call);
+      else this.#countKeys(this.#hotKeys[i]!, call);
     }
+  }
+
+  #countTimed(hotKeys: HotKeys, call: Call): void {
+    const fromMs = this.#clock.now();
+    this.#countKeys(hotKeys, call);
+    hotKeys.totals[HotKeyTotal.countingUs]! += Math.max(0, this.#clock.now() - fromMs) * 1000 * countsPerTiming;
+    this.#untimedCount = 0;
   }
 
   /** Adds to the totals. Returns whether the keys count, too. */

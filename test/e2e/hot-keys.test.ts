@@ -37,6 +37,17 @@ async function ranking(name: string): Promise<[string, number][]> {
   return Array.from({ length: flat.length / 2 }, (_, i) => [String(flat[2 * i]), Number(flat[2 * i + 1])]);
 }
 
+test('INFO tells the CPU time that counting takes, for each session anew', async () => {
+  const takenMs = async (): Promise<number> => Number(/hotkeys-cmd-cpu-time:(\d+)/.exec(String(await client.call('INFO', 'hotkeys')))![1]);
+  await client.call('HOTKEYS', 'START', 'METRICS', 1, 'CPU');
+  await until('a millisecond is spent', async () => {
+    await client.pipelineRaw(Array.from({ length: 1000 }, (_, i) => ['GET', `key:${i}`]));
+    return await takenMs() > 0;
+  });
+  await client.pipeline([['HOTKEYS', 'STOP'], ['HOTKEYS', 'START', 'METRICS', 1, 'CPU']]);
+  expect(await takenMs()).toBe(0);
+});
+
 test('a command over all shards counts for each of its keys, together with what they have in their own shards', async () => {
   await client.call('HOTKEYS', 'START', 'METRICS', 1, 'NET');
   await client.call('SET', 'a', 1);

@@ -144,7 +144,7 @@ export interface InfoSource {
   } | undefined;
   readonly listeners: { readonly rejectedCount: number; readonly fastOpen: string } | undefined;
   /** The session of HOTKEYS, which may be over. */
-  readonly hotKeys: { readonly isThere: boolean; readonly isActive: boolean };
+  readonly hotKeys: { readonly isThere: boolean; readonly isActive: boolean; readonly countingMs: number };
   /** What is counted for `hotkeys-top-k`, with the last window that is over. */
   readonly keyWindows: { readonly isOn: boolean; readonly latest: { readonly sampleCount: number; readonly passedMs: number } | undefined };
   /** The connections that MIGRATE keeps for its next use. */

@@ -75,7 +75,9 @@ function seconds(us: number): string {
 
 /** Tells of the session of HOTKEYS until it is forgotten, and of the windows while there are any. */
 export function hotKeyFields({ source: { hotKeys, keyWindows } }: InfoContext): readonly Field[] {
-  const session: readonly Field[] = hotKeys.isThere ? [['hotkeys-tracking-active', Number(hotKeys.isActive)]] : [];
+  const session: readonly Field[] = hotKeys.isThere
+    ? [['hotkeys-tracking-active', Number(hotKeys.isActive)], ['hotkeys-cmd-cpu-time', Math.floor(hotKeys.countingMs)]]
+    : [];
   if (!keyWindows.isOn) return session;
   const { sampleCount, passedMs } = keyWindows.latest ?? { sampleCount: 0, passedMs: 0 };
   return [...session, ['hotkeys_last_window_samples', sampleCount], ['hotkeys_last_window_duration_ms', Math.floor(passedMs)]];

@@ -51,7 +51,7 @@ export class FakeNode implements InfoSource {
   readonly listeners = { rejectedCount: 5, fastOpen: 'off' };
   readonly keyMigrations = { cachedCount: 4 };
   persistence: InfoSource['persistence'];
-  hotKeys = { isThere: true, isActive: true };
+  hotKeys = { isThere: true, isActive: true, countingMs: 2.5 };
   keyWindows: InfoSource['keyWindows'] = { isOn: false, latest: undefined };
   readonly replication = {
     figures: (): ReplicationFigures => ({

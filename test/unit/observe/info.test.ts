@@ -43,10 +43,10 @@ describe('figures', () => {
   });
 
   it('of a session of HOTKEYS last until it is forgotten', () => {
-    expect(observer.info(['hotkeys'], nowMs)).toBe('# Hotkeys\r\nhotkeys-tracking-active:1\r\n');
-    node.hotKeys = { isThere: true, isActive: false };
-    expect(observer.info(['hotkeys'], nowMs)).toBe('# Hotkeys\r\nhotkeys-tracking-active:0\r\n');
-    node.hotKeys = { isThere: false, isActive: false };
+    expect(observer.info(['hotkeys'], nowMs)).toBe('# Hotkeys\r\nhotkeys-tracking-active:1\r\nhotkeys-cmd-cpu-time:2\r\n');
+    node.hotKeys = { isThere: true, isActive: false, countingMs: 3 };
+    expect(observer.info(['hotkeys'], nowMs)).toBe('# Hotkeys\r\nhotkeys-tracking-active:0\r\nhotkeys-cmd-cpu-time:3\r\n');
+    node.hotKeys = { isThere: false, isActive: false, countingMs: 0 };
     expect(observer.info(['hotkeys'], nowMs)).toBe('# Hotkeys\r\n');
   });
 
