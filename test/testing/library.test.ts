@@ -5,7 +5,7 @@ import { existsSync, readdirSync, readlinkSync } from 'node:fs';
 import { Redis } from 'ioredis';
 import { expect, test } from 'vitest';
 import { startServer } from '../../src/testing/library.ts';
-import type { TestServer } from '../../src/testing/library.ts';
+import type { Duration, TestServer } from '../../src/testing/library.ts';
 import { RespClient } from '../support/resp-client.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
@@ -30,6 +30,17 @@ test('time moves forward for all that goes by it', async () => {
   expect(await server.command('DEBUG', 'ADVANCE-TIME', '86400000')).toBe('OK');
   expect(await server.command('GET', 'day')).toBe(null);
   await expect(server.advanceTime({ hours: -1 })).rejects.toThrow('time moves forward only');
+});
+
+test('what is not a duration is rejected, and fractions of a millisecond are rounded', async () => {
+  await using server = await startServer();
+  await server.freezeTime();
+  await server.command('SET', 'a', '1', 'PX', '5000');
+  const wrong = [1000, '1h', undefined, null, {}, [], new Date(), { hour: 1 }, { seconds: 1, ms: 1 }, { seconds: '1' }, { seconds: undefined }, { seconds: NaN }];
+  for (const by of wrong) await expect(server.advanceTime(by as Duration)).rejects.toThrow('is not a duration: give numbers of days, hours');
+  await expect(server.slowDown(0, 1000 as Duration)).rejects.toThrow('1000 is not a duration');
+  await server.advanceTime({ seconds: 1.1 });
+  expect(await server.command('PTTL', 'a')).toBe(3900);
 });
 
 test.each([
