@@ -16,7 +16,7 @@ import manifest from './package.json' with { type: 'json' };
 const root = import.meta.dirname;
 const [next, dist] = [`${root}/dist.next`, `${root}/dist`];
 /** The files of src/testing that tests import. */
-const libraryEntries = { js: ['library', 'vitest', 'started-ioredis'], cjs: ['library', 'jest', 'ioredis'] } as const;
+const libraryEntries = { js: ['library', 'vitest', 'started-ioredis', 'started-ioredis-setup'], cjs: ['library', 'jest', 'ioredis', 'ioredis-setup'] } as const;
 const allLibraryEntries = [...new Set(Object.values(libraryEntries).flat())];
 
 if (!isFresh()) {
@@ -136,7 +136,7 @@ async function bundleLibrary(rolldown: typeof import('rolldown').rolldown): Prom
     });
   }
   // jest awaits the function that a module is, and require('ioredis') gives the class itself, with all others as its members.
-  for (const name of ['jest', 'ioredis']) {
+  for (const name of ['jest', 'ioredis-setup', 'ioredis']) {
     appendFileSync(`${next}/testing/${name}.cjs`, '\nmodule.exports = exports.default;\n');
   }
 }

@@ -12,13 +12,12 @@ import type { Client } from '../cli/connect.ts';
 import { inMilliseconds } from './duration.ts';
 import type { Duration } from './duration.ts';
 import { launchCommand } from './launch-command.ts';
+import { endEarlierFiles, perFile } from './test-file.ts';
 import { TestServer } from './test-server.ts';
 
 const host = '127.0.0.1';
 /** Commands whose effects outlive cleaning. Where a file has used one, the next gets a new server. */
 const lastingCommands = /^cmdstat_(config\|(set|rewrite)|debug|debug\|.*|acl\|(setuser|deluser|load)|replicaof|slaveof|client\|pause|cluster\|(?!slots|shards|nodes|info|myid|keyslot).*):/m;
-/** All files of a worker find their server here, whether they import this as an ES module or as CommonJS. */
-const place = Symbol.for('tessera.shared-servers');
 
 type Kind = 'single' | 'cluster';
 
@@ -72,9 +71,8 @@ export class SharedServer {
  * `@vercel/kv`. A cluster is one node that serves all slots.
  */
 export async function sharedServer(kind: Kind = 'single'): Promise<SharedServer> {
-  const all = (globalThis as { [place]?: Map<Kind, Promise<SharedServer>> })[place] ??= new Map();
-  const server = all.get(kind) ?? claim(kind);
-  all.set(kind, server);
+  const server = claimedServer(kind) ?? claim(kind);
+  claimedServers().set(kind, server);
   if (kind === 'single') {
     const { url, httpUrl, httpToken } = await server;
     Object.assign(process.env, {
@@ -84,7 +82,17 @@ export async function sharedServer(kind: Kind = 'single'): Promise<SharedServer>
   return await server;
 }
 
+/** Returns the server of this test file if the file has asked for one. */
+export function claimedServer(kind: Kind): Promise<SharedServer> | undefined {
+  return claimedServers().get(kind);
+}
+
+function claimedServers(): Map<Kind, Promise<SharedServer>> {
+  return perFile('shared-servers', () => new Map());
+}
+
 async function claim(kind: Kind): Promise<SharedServer> {
+  endEarlierFiles();
   // Where no server can be started, nothing is left behind.
   launchCommand();
   const runner = runnerPid();

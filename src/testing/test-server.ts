@@ -7,6 +7,7 @@ import { inMilliseconds } from './duration.ts';
 import type { Duration } from './duration.ts';
 import { freePorts } from './free-port.ts';
 import { makeDirectory, ServerProcess } from './server-process.ts';
+import { startedServers } from './test-file.ts';
 
 const host = '127.0.0.1';
 /** How often a start is tried, since somebody else may take the port before the server does. */
@@ -65,6 +66,7 @@ export class TestServer {
       );
       try {
         await server.#process.ready();
+        if (place === undefined) startedServers().set(server.port, server.access);
         return server;
       } catch (error) {
         server.#process.removeFiles();
