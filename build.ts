@@ -47,7 +47,7 @@ async function bundle({ rolldown }: typeof import('rolldown')): Promise<void> {
   rmSync(next, { recursive: true, force: true });
   const build = await rolldown({
     input: {
-      'src/main': `${root}/src/main.ts`, 'src/scripting/scripts': `${root}/src/scripting/scripts.ts`, ...threadEntries(),
+      'src/main': `${root}/src/main.ts`, 'src/node-check': `${root}/src/node-check.ts`, 'src/scripting/scripts': `${root}/src/scripting/scripts.ts`, ...threadEntries(),
       // Piscina begins its threads with the file of this name beside itself.
       'src/shared/worker': `${root}/node_modules/piscina/dist/worker.js`,
     },
@@ -181,14 +181,14 @@ function makeTestingPackage(): void {
   const { version, license, type, main, types, exports } = manifest;
   const own = {
     name: 'tessera-testing', version, description: 'Real Redis servers and clusters for tests, with a clock that moves', license, type, main, types, exports,
-    engines: { node: '>=24.21' },
+    engines: { node: '>=24' },
   };
   writeFileSync(`${target}/package.json`, `${JSON.stringify(own, null, 2)}\n`);
 }
 
 /** Removes the program that operators start, and what nobody else imports. */
 function removeOperatorsProgram(folder: string): void {
-  for (const path of ['src/main.js', 'src/scripting', 'workers/shard.js']) rmSync(`${folder}/${path}`, { recursive: true });
+  for (const path of ['src/main.js', 'src/node-check.js', 'src/scripting', 'workers/shard.js']) rmSync(`${folder}/${path}`, { recursive: true });
   const shared = `${folder}/src/shared`;
   for (;;) {
     const parts = readdirSync(shared).filter((name) => name.endsWith('.js'));

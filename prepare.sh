@@ -10,7 +10,7 @@ version=$("$node" --version 2> /dev/null || echo none)
 if ! grep -q "\"${version#v}\"" runtime/package.json; then
   . src/find-node.sh
   . src/fetch-node.sh
-  fetch_node || find_node
+  fetch_node || find_node src/node-check.ts
 fi
 ln -sf "$node" node_modules/.bin/node
 exec "$node" build.ts

@@ -21,9 +21,6 @@ done
 here=$PWD
 cd -P "${self%/*}/.." && root=$PWD && cd "$here" || exit 1
 
-. "$root/src/find-node.sh"
-find_node
-
 main=$root/dist/src/main.js
 # Other programs are called as little as can be: each takes a hundredth of the time to ready.
 has_newer() {
@@ -39,6 +36,9 @@ if [ -f "$root/src/main.ts" ]; then
     main=$root/src/main.ts
   fi
 fi
+
+. "$root/src/find-node.sh"
+find_node "${main%/*}/node-check.${main##*.}" "${1-}"
 
 # Keeping what Node compiles halves the work of the next start. Only where this package may write to itself: what is
 # kept is run, so it must not be in a place that others can write to.

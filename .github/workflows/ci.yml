@@ -1,6 +1,11 @@
 name: CI
 
-on: [push, pull_request]
+on:
+  push:
+  pull_request:
+  # New releases of Node appear without any change here.
+  schedule:
+    - cron: '17 4 * * 1'
 
 permissions:
   contents: read

@@ -193,7 +193,8 @@ function movesOf({ lines, answers }: Collected): Move[] {
   for (const { id, lines: own } of answered) {
     for (const { slot, direction, nodeId } of own.find((line) => line.id === id)?.open ?? []) {
       const [from, to] = direction === 'to' ? [id, nodeId] : [nodeId, id];
-      const pair = opened.getOrInsertComputed(`${from} ${to}`, () => ({ from, to, seen: new Map() }));
+      const pair = opened.get(`${from} ${to}`) ?? { from, to, seen: new Map<number, string>() };
+      opened.set(`${from} ${to}`, pair);
       pair.seen.set(slot, `${pair.seen.get(slot) ?? ''}${direction}`);
     }
   }

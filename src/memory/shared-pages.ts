@@ -15,7 +15,7 @@ import {
   TOUCHED_PAGES,
 } from './layout.ts';
 import { BIN_COUNT, binOf } from './size-classes.ts';
-import type { WasmMemory } from './wasm-memory.ts';
+import { bufferOf, type WasmMemory } from './wasm-memory.ts';
 
 const GROWTH_PAGES = 1024;
 const hugeFromPages = 1024;
@@ -33,7 +33,7 @@ export class SharedPages {
   /** Takes over a memory that has a layout already, or lays out one that is all zeros. */
   protected constructor(memory: WasmMemory) {
     this.memory = memory;
-    this.buffer = memory.toResizableBuffer();
+    this.buffer = bufferOf(memory);
     this.#makeViews();
     if (this.i32[MAGIC] === 0) this.#layOut();
     assert(this.i32[MAGIC] === MAGIC_VALUE, 'an attached memory was made by Arena.create');

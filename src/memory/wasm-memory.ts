@@ -4,6 +4,7 @@
  * do for JavaScript, but code in WebAssembly needs the memory.
  */
 import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 
 // V8 would reserve 16 GiB of address space for each memory, however small, to do without checks of bounds. Where that is limited (`ulimit -v`),
 // a server with several shards could not start.
@@ -15,9 +16,9 @@ export interface WasmMemory {
    * 4 GiB.
    */
   grow(pages: bigint): bigint;
-  /** Returns the buffer, which is the same one at each call. */
-  toResizableBuffer(): SharedArrayBuffer;
 }
+
+type ToResizableBuffer = (this: WasmMemory) => SharedArrayBuffer;
 
 /** Memory of one thread alone. It never grows. */
 export interface ScratchMemory {
@@ -33,16 +34,26 @@ interface MemoryDescriptor {
 
 /** The parts of WebAssembly that are used here. Neither the types of Node nor those of the language have them. */
 interface WasmApi {
-  readonly Memory: new (descriptor: MemoryDescriptor) => WasmMemory & ScratchMemory;
+  readonly Memory: {
+    new (descriptor: MemoryDescriptor): WasmMemory & ScratchMemory;
+    readonly prototype: { readonly toResizableBuffer?: ToResizableBuffer };
+  };
   readonly Module: new (code: Uint8Array) => object;
   readonly Instance: new (module: object, imports: Readonly<Record<string, Readonly<Record<string, unknown>>>>) => { readonly exports: unknown };
 }
 
 declare const WebAssembly: WasmApi;
 
+const toResizableBuffer = WebAssembly.Memory.prototype.toResizableBuffer ?? enableResizableBuffers();
+
 /** Reserves the address space of `maxPages` pages of 64 KiB, of which `pages` can be used at once. Throws a RangeError if the system refuses. */
 export function newWasmMemory(pages: number, maxPages: number): WasmMemory {
   return new WebAssembly.Memory({ shared: true, address: 'i64', initial: BigInt(pages), maximum: BigInt(maxPages) });
+}
+
+/** Returns the buffer of a memory, which grows with it and is the same one at each call. */
+export function bufferOf(memory: WasmMemory): SharedArrayBuffer {
+  return toResizableBuffer.call(memory);
 }
 
 /** Compiles the code of a module, which any number of memories can be used with. */
@@ -59,4 +70,10 @@ export function newScratchMemory(pages: number): ScratchMemory {
 export function linkWasm(module: object, memories: Readonly<Record<string, WasmMemory | ScratchMemory>>): unknown {
   const imports = Object.entries(memories).map(([name, memory]) => [name, { memory }] as const);
   return new WebAssembly.Instance(module, Object.fromEntries(imports)).exports;
+}
+
+/** The V8 of Node 24 and 25 has the method behind a flag, and gives it only to contexts that are created after the flag was set. */
+function enableResizableBuffers(): ToResizableBuffer {
+  setFlagsFromString('--experimental-wasm-rab-integration');
+  return runInNewContext('WebAssembly.Memory.prototype.toResizableBuffer') as ToResizableBuffer;
 }

@@ -14,6 +14,7 @@ import { Leash } from '../lifecycle/leash.ts';
 import { findSupervisor } from '../lifecycle/supervisor.ts';
 import { startShardThreads } from '../door/shards/shard-threads.ts';
 import { openFilesMax, tooFewFiles } from './descriptor-limit.ts';
+import { fitToNode } from './node-limits.ts';
 
 type RunCommandLine = Extract<CommandLine, { action: 'run' }>;
 
@@ -26,13 +27,14 @@ export async function serve(commandLine: RunCommandLine): Promise<void> {
     await startDaemon(standardInput);
     process.exit(0);
   }
+  const reductions = fitToNode(config.values);
   const refusal = tooFewFiles(config, openFilesMax());
   if (refusal !== undefined) refuse(refusal);
   process.chdir(dir);
   config.onChange(['dir'], (values) => process.chdir(values.dir));
   const threads = isSmall(config.values) ? undefined : startShardThreads(shards);
   const { runNode } = await import('./run-node.ts');
-  await runNode(config, warnings, threads);
+  await runNode(config, [...warnings, ...reductions], threads);
 }
 
 /** Whether this is the server of a test that leaves its only shard alone at first: nothing is loaded or logged, and no primary sends anything. */

@@ -7,8 +7,10 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ServerError } from './server-error.ts';
 
-/** The oldest Node that can run a server, as in src/find-node.sh. */
-const [majorMin, minorMin] = [24, 21] as const;
+/** A WebAssembly module that has only a shared memory with 64-bit addresses, in which servers keep their data. */
+const memoryModule = Uint8Array.of(0x00, 0x61, 0x73, 0x6d, 1, 0, 0, 0, 5, 4, 1, 0b111, 0, 1);
+
+declare const WebAssembly: { validate(code: Uint8Array): boolean };
 
 /**
  * Those of src/node-options.txt that do not change how V8 compiles. With others it would not take the compiled code of Node's own modules, and so
@@ -28,7 +30,7 @@ export function launchCommand(): LaunchCommand {
   // In a source tree the launcher knows whether what was built is still new.
   if (existsSync(join(root, 'src/main.ts')) || (!isNewEnough() && existsSync(launcher))) return { program: 'sh', words: [launcher], environment: {} };
   if (!isNewEnough()) {
-    throw new ServerError(`tessera-testing needs Node ${majorMin}.${minorMin} or newer, and this is ${process.version}: test with a newer one, or install tessera-server, which fetches one.`);
+    throw new ServerError(`tessera-testing needs Node 24 or newer, and this is ${process.version}: test with a newer one, or install tessera-server, which fetches one.`);
   }
   return quickCommand(root);
 }
@@ -39,9 +41,8 @@ export function quickCommand(root: string): LaunchCommand {
 }
 
 function isNewEnough(): boolean {
-  const { node, bun, electron } = process.versions;
-  const [major, minor] = node.split('.').map(Number) as [number, number];
-  return bun === undefined && electron === undefined && (major > majorMin || (major === majorMin && minor >= minorMin));
+  const { bun, electron } = process.versions;
+  return bun === undefined && electron === undefined && WebAssembly.validate(memoryModule);
 }
 
 /** Names the place where Node keeps what it has compiled, as src/launch.sh does. */

@@ -1,6 +1,6 @@
-/** src/launch.sh in trees of its own, with programs in Node's place that tell how they were called. */
+/** src/launch.sh in trees of its own, with programs in Node's place that tell how they were called. Real Nodes are tried by node-versions.ts. */
 import { spawnSync } from 'node:child_process';
-import { chmodSync, copyFileSync, mkdirSync, readdirSync, realpathSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, mkdirSync, readdirSync, realpathSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -17,7 +17,7 @@ const platformPackage = packages[`${process.platform}-${process.arch}`]!;
 /** Makes a directory for PATH with the tools that launch.sh needs and nothing else. */
 function bareTools(more: readonly string[] = []): string {
   const directory = makeTempDir('tools');
-  for (const tool of ['sh', 'readlink', 'uname', ...more]) {
+  for (const tool of ['sh', 'readlink', 'uname', 'getconf', ...more]) {
     const { stdout } = spawnSync('sh', ['-c', `command -v ${tool}`], { encoding: 'utf8' });
     symlinkSync(realpathSync(stdout.trim()), join(directory, tool));
   }
@@ -30,9 +30,20 @@ function writeProgram(path: string, script: string): void {
   chmodSync(path, 0o755);
 }
 
-/** Writes a program that stands for a Node of this version, and says its name, its process and its arguments. */
-function writeNode(path: string, name: string, version = 'v26.10.0'): void {
-  writeProgram(path, `[ "$1" = --version ] && echo ${version} && exit\nprintf '%s\\n' ${name} "$$" "$@"`);
+/** Writes a program that stands for a Node with all, some or none of the features, and says its name, its process and its arguments. */
+function writeNode(path: string, name: string, features: 'all' | 'some' | 'none' = 'all'): void {
+  const check = features === 'none' ? 'echo SyntaxError >&2; exit 1' : `echo ${features}; exit`;
+  writeProgram(path, `case $1 in --version) echo v99.0.0; exit ;; */node-check.[jt]s) ${check} ;; esac\nprintf '%s\\n' ${name} "$$" "$@"`);
+}
+
+/** Gives a tree what it needs to fetch a Node. Returns a PATH whose npm brings one that says `fetched`. */
+function prepareFetch(root: string): string {
+  const tools = bareTools(['mkdir', 'cp', 'rm', 'mv', 'touch', 'chmod']);
+  mkdirSync(join(root, 'runtime'));
+  for (const name of ['package.json', 'package-lock.json']) copyFileSync(new URL(`../../runtime/${name}`, import.meta.url), join(root, 'runtime', name));
+  const fetched = `node_modules/${platformPackage}/bin`;
+  writeProgram(join(tools, 'npm'), `[ "$1" = ci ] && [ -f package-lock.json ] && mkdir -p ${fetched} && printf '#!/bin/sh\necho fetched' > ${fetched}/node && chmod +x ${fetched}/node`);
+  return tools;
 }
 
 /** The options with which Node itself is started. */
@@ -115,32 +126,41 @@ describe('launch.sh', () => {
     expect(parts.filter((path) => mainWith(path) !== source)).toEqual([]);
   });
 
-  it.each(['v24.21.0', 'v24.30.1', 'v25.0.0', 'v100.0.0'])('falls back to a Node %s of PATH', (version) => {
+  it.each([['all', []], ['all', ['--version']], ['some', []]] as const)('takes a Node of PATH that has %s features for %j, and fetches none', (features, words) => {
     const root = makeTree('src/main.ts');
-    const tools = bareTools();
-    writeNode(join(tools, 'node'), 'from-path', version);
-    expect(launch(join(root, 'src/launch.sh'), tools)).toMatchObject({ name: 'from-path', isSameProcess: true, status: 0 });
+    const tools = prepareFetch(root);
+    writeNode(join(tools, 'node'), 'from-path', features);
+    expect(launch(join(root, 'src/launch.sh'), tools, ...words)).toMatchObject({ name: 'from-path', isSameProcess: true, stderr: '', status: 0 });
   });
 
-  it.each(['v20.20.2', 'v24.20.9', 'v8.0.0'])('refuses a Node %s of PATH and says what it needs', (version) => {
+  it('fetches a Node for --version where that of PATH has only some features, and goes on without if that fails', () => {
+    const root = makeTree('src/main.ts');
+    const [tools, withoutNpm] = [prepareFetch(root), bareTools()];
+    for (const path of [tools, withoutNpm]) writeNode(join(path, 'node'), 'from-path', 'some');
+    expect([withoutNpm, tools].map((path) => launch(join(root, 'src/launch.sh'), path, '--version').name)).toEqual(['from-path', 'fetched']);
+  });
+
+  it('refuses a Node of PATH without the features, whatever its version, and says what it needs', () => {
     const root = makeTree('src/main.ts');
     const tools = bareTools();
-    writeNode(join(tools, 'node'), 'from-path', version);
-    const { status, stderr } = launch(join(root, 'src/launch.sh'), tools);
-    expect(status).toBe(1);
-    expect(stderr).toContain(`tessera: needs Node 24.21 or newer, and ${join(tools, 'node')} is ${version}.\n`);
+    writeNode(join(tools, 'node'), 'from-path', 'none');
+    expect(launch(join(root, 'src/launch.sh'), tools)).toMatchObject({
+      status: 1, stderr: `tessera: needs Node 24 or newer, and ${join(tools, 'node')} is v99.0.0.\ntessera: Install it, or npm, which can fetch one.\n`,
+    });
+  });
+
+  it.runIf(process.platform === 'linux')('fetches no Node where the C library of the system is not glibc', () => {
+    const root = makeTree('src/main.ts');
+    const tools = prepareFetch(root);
+    rmSync(join(tools, 'getconf'));
+    writeProgram(join(tools, 'getconf'), 'echo "getconf: $1: unknown variable" >&2; exit 1');
+    expect(launch(join(root, 'src/launch.sh'), tools)).toMatchObject({ status: 1, stderr: expect.stringContaining('There is none to fetch for this system') });
   });
 
   it('has npm fetch a Node when none fits, and keeps it', () => {
     const root = makeTree('src/main.ts');
-    const tools = bareTools(['mkdir', 'cp', 'rm', 'mv', 'touch', 'chmod']);
-    writeNode(join(tools, 'node'), 'from-path', 'v20.20.2');
-    for (const name of ['package.json', 'package-lock.json']) {
-      mkdirSync(join(root, 'runtime'), { recursive: true });
-      copyFileSync(new URL(`../../runtime/${name}`, import.meta.url), join(root, 'runtime', name));
-    }
-    const fetched = `node_modules/${platformPackage}/bin`;
-    writeProgram(join(tools, 'npm'), `[ "$1" = ci ] && [ -f package-lock.json ] && mkdir -p ${fetched} && printf '#!/bin/sh\necho fetched' > ${fetched}/node && chmod +x ${fetched}/node`);
+    const tools = prepareFetch(root);
+    writeNode(join(tools, 'node'), 'from-path', 'none');
     expect(launch(join(root, 'src/launch.sh'), tools)).toMatchObject({ name: 'fetched', stderr: `tessera: fetching a Node for ${root}, once\n` });
     expect(readdirSync(join(root, 'runtime'))).toEqual(['node', 'package-lock.json', 'package.json']);
     expect(launch(join(root, 'src/launch.sh'), bareTools())).toMatchObject({ name: 'fetched', stderr: '' });
@@ -161,7 +181,7 @@ describe('launch.sh', () => {
   it('says so when there is no Node at all', () => {
     const { status, stderr } = launch(join(makeTree('src/main.ts'), 'src/launch.sh'), bareTools());
     expect(status).toBe(1);
-    expect(stderr).toContain('tessera: needs Node 24.21 or newer, and there is none in PATH.\n');
+    expect(stderr).toContain('tessera: needs Node 24 or newer, and there is none in PATH.\n');
   });
 });
 

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { assert } from '../../../src/base/assert.ts';
 import { Arena, ArenaFullError, Purpose, ROOT_WORDS } from '../../../src/memory/arena.ts';
 import { CLASS_PAGES, descriptorOf, FREE_LIST, LIVE, PAGE_SHIFT, USED_GRANULES } from '../../../src/memory/layout.ts';
-import { newWasmMemory } from '../../../src/memory/wasm-memory.ts';
+import { bufferOf, newWasmMemory } from '../../../src/memory/wasm-memory.ts';
 
 const MIB = 2 ** 20;
 const purposes = Object.values(Purpose);
@@ -314,7 +314,7 @@ describe('the buffer', () => {
 
   test('of something else is refused', () => {
     const memory = newWasmMemory(16, 16);
-    new Int32Array(memory.toResizableBuffer())[0] = 1;
+    new Int32Array(bufferOf(memory))[0] = 1;
     expect(() => Arena.attach(memory)).toThrow('Arena.create');
   });
 

@@ -1,0 +1,14 @@
+/** Takes back what the configuration asks for and this Node cannot do. */
+import type { ConfigValues } from '../config/options.ts';
+import { canHandOverSockets } from '../socket/can-hand-over.ts';
+
+/** Changes `values`, before any thread has started. Returns warnings for the log. */
+export function fitToNode(values: ConfigValues): string[] {
+  const wanted = values['io-threads'];
+  if (wanted === 1 || canHandOverSockets()) return [];
+  Object.assign(values, { 'io-threads': 1 });
+  return [
+    `Node ${process.version} cannot hand sockets to other threads, so io-threads has been reduced from ${wanted} to 1. ` +
+    "Update Node, or run 'tessera --version' once, which fetches one that can.",
+  ];
+}
