@@ -5,6 +5,7 @@
 import { open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Socket } from 'node:net';
+import { syncDirectory } from '../base/sync-directory.ts';
 import { encodeRequest } from '../protocol/encode-request.ts';
 import { Payload } from '../protocol/payload.ts';
 import { type BackupRequest, parseBackupArguments } from './arguments.ts';
@@ -47,7 +48,7 @@ async function fetchData({ from, access, path }: BackupRequest): Promise<number>
       while (!payload.isWhole) await file.writeFile(payload.take(await source.chunk()).file);
       await file.sync();
       await rename(temporary, path);
-      await syncDirectory(dirname(path));
+      syncDirectory(dirname(path));
       return payload.receivedBytes;
     } finally {
       source.close();
@@ -58,11 +59,6 @@ async function fetchData({ from, access, path }: BackupRequest): Promise<number>
   } finally {
     await file.close();
   }
-}
-
-async function syncDirectory(path: string): Promise<void> {
-  const directory = await open(path, 'r');
-  await directory.sync().finally(() => directory.close());
 }
 
 /** Reads what a node sends: first lines, then the file. */

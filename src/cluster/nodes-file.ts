@@ -13,6 +13,7 @@ import {
   close, closeSync, fstatSync, fsync, fsyncSync, ftruncateSync, linkSync, open, openSync, readFileSync, renameSync, unlinkSync, writeSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
+import { cannotSyncDirectories } from '../base/sync-directory.ts';
 import { decodeText } from '../base/text-file.ts';
 import { NodesConfError, parseNodesConf } from './nodes-conf.ts';
 import type { StateFile } from './state-keeper.ts';
@@ -106,7 +107,8 @@ export class NodesFile implements StateFile {
     const version = this.#versions;
     syncInBackground(this.#path, (fileError) => {
       if (fileError !== undefined) return done(fileError, false);
-      return syncInBackground(dirname(this.#path), (error) => {
+      return syncInBackground(dirname(this.#path), (directoryError) => {
+        const error = directoryError !== undefined && cannotSyncDirectories(directoryError) ? undefined : directoryError;
         const isWhole = error === undefined && version === this.#versions;
         if (isWhole) {
           unlinkIfThere(syncedVersionOf(this.#path), systemCalls);
@@ -133,7 +135,11 @@ export function writeNodesFile(path: string, text: string, calls: NodesFileCalls
 /** Syncs the version at `path` to the disk. Throws errors of the system. */
 export function syncNodesFile(path: string, calls: NodesFileCalls = systemCalls): void {
   sync(path, calls);
-  sync(dirname(path), calls);
+  try {
+    sync(dirname(path), calls);
+  } catch (error) {
+    if (!cannotSyncDirectories(error)) throw error;
+  }
   unlinkIfThere(syncedVersionOf(path), calls);
 }
 

@@ -4,6 +4,7 @@
  */
 import { closeSync, fchmodSync, fsyncSync, openSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { syncDirectory } from '../base/sync-directory.ts';
 
 export function replaceFile(linkOrPath: string, content: Uint8Array): void {
   const present = statSync(linkOrPath, { throwIfNoEntry: false });
@@ -24,7 +25,5 @@ export function replaceFile(linkOrPath: string, content: Uint8Array): void {
     rmSync(temporaryPath, { force: true });
     throw error;
   }
-  const directory = openSync(dirname(path), 'r');
-  fsyncSync(directory);
-  closeSync(directory);
+  syncDirectory(dirname(path));
 }

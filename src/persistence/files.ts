@@ -7,6 +7,7 @@
  */
 import * as fs from 'node:fs';
 import { makeDirectory } from '../base/make-directory.ts';
+import { syncDirectory } from '../base/sync-directory.ts';
 
 export interface Files {
   /** Returns a descriptor. With `read` and `write` the file must exist and keeps its content; with `create` it is made, or emptied. */
@@ -52,12 +53,5 @@ export const diskFiles: Files = {
       throw error;
     }
   },
-  syncDirectory: (path) => {
-    const directory = fs.openSync(path, 'r');
-    try {
-      fs.fsyncSync(directory);
-    } finally {
-      fs.closeSync(directory);
-    }
-  },
+  syncDirectory,
 };

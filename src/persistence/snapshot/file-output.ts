@@ -5,6 +5,7 @@
 import type { FileHandle } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { fileSystem } from '../../base/lazy-modules.ts';
+import { syncDirectoryInBackground } from '../../base/sync-directory.ts';
 import type { SnapshotOutput } from './snapshot-thread.ts';
 
 export interface FilePlace {
@@ -54,8 +55,7 @@ export class FileOutput implements SnapshotOutput {
     await this.#file!.sync();
     await this.#close();
     await fileSystem().rename(this.#place.temporaryPath, this.#place.path);
-    const directory = await fileSystem().open(dirname(this.#place.path), 'r');
-    await directory.sync().finally(() => directory.close());
+    await syncDirectoryInBackground(dirname(this.#place.path));
   }
 
   async abandon(): Promise<void> {
