@@ -1,4 +1,5 @@
 /** Reads from files what the system has in memory, without ever waiting for a disk. Where Node has no `ffi`, nothing can be read so. */
+import { readFileSync } from 'node:fs';
 import { type Ffi, linuxFfi, openReadCalls } from '../base/ffi.ts';
 
 /** Has preadv2 return what is in memory, and nothing if that is nothing (RWF_NOWAIT). */
@@ -21,6 +22,7 @@ function makeReader(): Reader {
   const range = new BigUint64Array(new ArrayBuffer(16));
   const pages = new BigUint64Array(new ArrayBuffer(40));
   const [rangeAddress, pagesAddress] = [ffi.getRawPointer(range), ffi.getRawPointer(pages)];
+  const mayAsk = !hasCallFilter();
   /** Whether nothing of a part is there, as far as the system tells. Else the call below would begin to bring it from the disk, which takes long. */
   const isMissing = (file: number, length: number, position: number): boolean => {
     range[0] = BigInt(position);
@@ -28,7 +30,7 @@ function makeReader(): Reader {
     return calls.cachestat(file, rangeAddress, pagesAddress) === 0 && pages[0] === 0n;
   };
   return (file, target, length, position) => {
-    if (isMissing(file, length, position)) return false;
+    if (mayAsk && isMissing(file, length, position)) return false;
     if (target !== filled) {
       filled = target;
       part[0] = ffi.getRawPointer(target);
@@ -36,6 +38,18 @@ function makeReader(): Reader {
     part[1] = BigInt(length);
     return Number(calls.preadv2(file, partAddress, 1, BigInt(position), doNotWait)) === length;
   };
+}
+
+/**
+ * Whether a seccomp filter may be in force. It can end the process for a call that it does not list, and nothing tells beforehand. That of
+ * systemd's @system-service does so for cachestat.
+ */
+function hasCallFilter(): boolean {
+  try {
+    return /^Seccomp:\s*[1-9]/m.test(readFileSync('/proc/self/status', 'utf8'));
+  } catch {
+    return true;
+  }
 }
 
 /** Some systems' libraries lack the function. */
