@@ -1,9 +1,9 @@
 /** Runs `tessera cluster create`. Everything is checked first, and a failure leaves neither processes nor files behind. */
 import { accessSync, constants, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
 import { join, resolve } from 'node:path';
 import { makeDirectory } from '../base/make-directory.ts';
 import { quoteIfNeeded } from '../base/words.ts';
+import { thisHost } from '../config/thread-counts.ts';
 import type { CreateRequest, TlsFiles } from './arguments.ts';
 import { addressText } from './cluster-view.ts';
 import { formCluster } from './form-cluster.ts';
@@ -34,7 +34,7 @@ export async function createCluster(request: CreateRequest, terminal: Terminal):
     : [...request.directives, `masterauth ${quoteIfNeeded(requirepass)}`];
   checkReadable(tls);
   await checkPorts(hostOf(bind), ports);
-  const shardCount = request.shardCount ?? Math.max(1, Math.floor(availableParallelism() / processCount));
+  const shardCount = request.shardCount ?? Math.max(1, Math.floor(thisHost().cores / processCount));
   terminal.say(`Starting ${processCount} ${processCount === 1 ? 'node' : 'nodes'} with ${shardCount} ${shardCount === 1 ? 'shard' : 'shards'} each in ${dir}`);
   const { nodes, remove } = makeNodes(dir, ports.map((own) => ({ ...own, shardCount, tls, directives })));
   const launcher = new Launcher();

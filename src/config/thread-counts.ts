@@ -3,7 +3,7 @@
  * system calls for its socket, and about 1 µs each at the front door and in a shard. So most cores serve sockets, once there are
  * enough cores to separate the tasks.
  */
-import { availableParallelism, totalmem } from 'node:os';
+import { type HostLimits, hostLimits } from '../base/host-limits.ts';
 
 export const threadCountMax = 128;
 
@@ -13,6 +13,10 @@ const coresForSocketThreads = 4;
 const socketThreadsMax = 16;
 /** The bytes of memory for which there is a shard. A shard holds 16 GiB, so data as large as the memory fits with room to spare. */
 const shardBytes = 12 * 2 ** 30;
+/** The memory that it takes to use one more core. A thread has about 30 MB of its own, so threads leave three quarters to the data. */
+const memoryBytesPerCore = 128 * 2 ** 20;
+/** The same for address space, of which a thread reserves about 500 MB. */
+const addressSpaceBytesPerCore = 2 * 2 ** 30;
 
 export interface Host {
   /** The number of cores that this process may use. A container may have only a part of the host's. */
@@ -20,9 +24,10 @@ export interface Host {
   readonly memoryBytes: number;
 }
 
-export function thisHost(): Host {
-  const limitBytes = process.constrainedMemory();
-  return { cores: availableParallelism(), memoryBytes: limitBytes > 0 ? Math.min(limitBytes, totalmem()) : totalmem() };
+/** Counts only the cores for whose threads there is room. */
+export function thisHost({ cores, memoryBytes, addressSpaceBytes }: HostLimits = hostLimits()): Host {
+  const affordable = Math.floor(Math.min(memoryBytes / memoryBytesPerCore, addressSpaceBytes / addressSpaceBytesPerCore));
+  return { cores: Math.max(1, Math.min(cores, affordable)), memoryBytes: Math.min(memoryBytes, addressSpaceBytes) };
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Tests how cores are dealt out between sockets and shards. */
 import { describe, expect, it } from 'vitest';
-import { usualShards, usualSocketThreads } from '../../../src/config/thread-counts.ts';
+import { thisHost, usualShards, usualSocketThreads } from '../../../src/config/thread-counts.ts';
 
 const gib = 2 ** 30;
 
@@ -14,6 +14,12 @@ describe('the usual numbers of threads', () => {
 
   it('leave shards enough to hold what the memory holds', () => {
     expect([32, 64, 128].map((size) => usualShards({ cores: 16, memoryBytes: size * gib }, 13))).toEqual([3, 6, 11]);
+  });
+
+  it.each([
+    [64 * gib, Infinity, 32], [gib / 2, Infinity, 4], [gib / 16, Infinity, 1], [64 * gib, 8 * gib, 4],
+  ])('with %d bytes of memory and %d of address space are those of %i cores of 32', (memoryBytes, addressSpaceBytes, cores) => {
+    expect(thisHost({ cores: 32, memoryBytes, addressSpaceBytes }).cores).toBe(cores);
   });
 
   it('follow from each other where one is given', () => {

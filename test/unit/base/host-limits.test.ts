@@ -1,0 +1,42 @@
+/** The limits of a process, from files as Linux has them. */
+import { describe, expect, it } from 'vitest';
+import { limitsWithin } from '../../../src/base/host-limits.ts';
+
+const gib = 2 ** 30;
+const machine = { cores: 32, memoryBytes: 64 * gib };
+/** What version 1 says for no limit on memory. */
+const noLimit = '9223372036854771712';
+
+function limits(groups: string, files: Readonly<Record<string, string | number>>): [cores: number, memoryBytes: number] {
+  const texts = new Map(Object.entries(files).map(([path, text]) => [`/sys/fs/cgroup/${path}`, `${text}\n`])).set('/proc/self/cgroup', `${groups}\n`);
+  const { cores, memoryBytes } = limitsWithin(machine, (path) => texts.get(path) ?? '');
+  return [cores, memoryBytes];
+}
+
+describe('the limits of a process', () => {
+  it('are those of the machine where the system has no such files', () => {
+    expect(limitsWithin(machine, () => '')).toEqual({ ...machine, addressSpaceBytes: Infinity });
+  });
+
+  it('are those of the machine where control groups set none', () => {
+    expect(limits('0::/', { 'cpu.max': 'max 100000', 'memory.max': 'max', 'memory.high': 'max' })).toEqual([32, 64 * gib]);
+    expect(limits('4:memory:/\n1:cpu:/', { 'cpu/cpu.cfs_quota_us': -1, 'cpu/cpu.cfs_period_us': 100_000, 'memory/memory.limit_in_bytes': noLimit })).toEqual([32, 64 * gib]);
+  });
+
+  it.each([[10_000, 1], [250_000, 2], [400_000, 4], [6_400_000, 32]])('with a quota of %i µs in 100 ms are %i cores', (quotaUs, cores) => {
+    expect(limits('0::/', { 'cpu.max': `${quotaUs} 100000` })[0]).toBe(cores);
+  });
+
+  it('are the lowest of its group and those above it', () => {
+    expect(limits('0::/db.slice/tessera.service', {
+      'db.slice/cpu.max': '200000 100000', 'db.slice/memory.max': 8 * gib,
+      'db.slice/tessera.service/cpu.max': '800000 100000', 'db.slice/tessera.service/memory.high': gib, 'other.slice/memory.max': 1000,
+    })).toEqual([2, gib]);
+  });
+
+  it.each([['a container', ''], ['the host', '/docker/abc']])('are found in version 1 as %s shows it', (_, group) => {
+    expect(limits('5:memory:/docker/abc\n4:cpu,cpuacct:/docker/abc\n3:cpuset:/\n0::/', {
+      [`cpu${group}/cpu.cfs_quota_us`]: 150_000, [`cpu${group}/cpu.cfs_period_us`]: 50_000, [`memory${group}/memory.limit_in_bytes`]: 2 * gib,
+    })).toEqual([3, 2 * gib]);
+  });
+});
