@@ -46,6 +46,8 @@ if [ -w "$root" ]; then
   NODE_COMPILE_CACHE=${NODE_COMPILE_CACHE:-$root/node_modules/.cache/tessera}
   export NODE_COMPILE_CACHE
 fi
+# The C library reserves 64 MB of address space for each thread that allocates, which src/server/address-space.ts does not count.
+[ "$(ulimit -v)" = unlimited ] || export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-2}"
 # The options give room for young objects: the start of a thread makes 8 MB of them, and what the front door makes in a turn is
 # gone before it would be moved to the old ones. A thread has them moved at a quiet moment itself, for which it needs gc().
 # And room for inlining: a request passes through many small functions, which as calls took a fifth of its time.

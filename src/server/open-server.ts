@@ -16,6 +16,7 @@ import { answerAll, closeAll, endCommands } from '../door/closing.ts';
 import { ShardPool } from '../door/shards/shard-pool.ts';
 import type { ShardThreads } from '../door/shards/shard-threads.ts';
 import { ListenError } from '../socket/listen-error.ts';
+import { arenaBytes } from './address-space.ts';
 import { HttpPort } from './http-port.ts';
 import { limitClients, openFilesMax } from './descriptor-limit.ts';
 import { CertificateWatch } from './certificate-watch.ts';
@@ -75,7 +76,7 @@ export async function openServer(
   const logs = Array.from({ length: values.shards }, () => EffectLog.create(effectLogBytes, logControl));
   const coldDirectory = values['cold-directory'] === '' ? undefined : resolve(values.dir, values['cold-directory']);
   if (coldDirectory !== undefined) await attempt(`write to cold-directory ${coldDirectory}`, () => prepareColdDirectory(coldDirectory));
-  const pool = new ShardPool(threads, logs, values.databases, coldDirectory);
+  const pool = new ShardPool(threads, logs, values.databases, arenaBytes(values), coldDirectory);
   pool.start(config.commandNames, (thread, error) => {
     logger.warning(`${thread} has failed`, { error });
     onFault(error);

@@ -13,6 +13,7 @@ import { startDaemon, takeDaemonMark } from '../lifecycle/daemonize.ts';
 import { Leash } from '../lifecycle/leash.ts';
 import { findSupervisor } from '../lifecycle/supervisor.ts';
 import { startShardThreads } from '../door/shards/shard-threads.ts';
+import { addressSpaceWarnings, tooLittleAddressSpace } from './address-space.ts';
 import { openFilesMax, tooFewFiles } from './descriptor-limit.ts';
 import { fitToNode } from './node-limits.ts';
 
@@ -28,13 +29,13 @@ export async function serve(commandLine: RunCommandLine): Promise<void> {
     process.exit(0);
   }
   const reductions = fitToNode(config.values);
-  const refusal = tooFewFiles(config, openFilesMax());
+  const refusal = tooFewFiles(config, openFilesMax()) ?? tooLittleAddressSpace(config.values);
   if (refusal !== undefined) refuse(refusal);
   process.chdir(dir);
   config.onChange(['dir'], (values) => process.chdir(values.dir));
   const threads = isSmall(config.values) ? undefined : startShardThreads(shards);
   const { runNode } = await import('./run-node.ts');
-  await runNode(config, [...warnings, ...reductions], threads);
+  await runNode(config, [...warnings, ...reductions, ...addressSpaceWarnings(config.values)], threads);
 }
 
 /** Whether this is the server of a test that leaves its only shard alone at first: nothing is loaded or logged, and no primary sends anything. */

@@ -29,7 +29,6 @@ const requestRingBytes = 4 * 1024 * 1024;
 const replyRingBytes = 4 * 1024 * 1024;
 /** V8 collects garbage soon after a thread has got 64 MB of memory outside its heap. A start with up to three shards does without that. */
 const initialArenaBytes = 16 * 1024 * 1024;
-const maxArenaBytes = 16 * 1024 * 1024 * 1024;
 /** The door leaves a script to the shard's thread after so many commands, which take about a tenth of a millisecond. */
 const leavesScriptsAfter = 100;
 /** A shard gets its thread at the latest when clients have been served for this time. */
@@ -58,7 +57,7 @@ export class ShardPool {
    * A thread for each log. Without threads there is one shard, which gets its thread once the door does not get along alone.
    * `coldDirectory` is for values that are not in memory; without it all are.
    */
-  constructor(threads: ShardThreads | undefined, effectLogs: readonly EffectLog[], databaseCount: number, coldDirectory?: string) {
+  constructor(threads: ShardThreads | undefined, effectLogs: readonly EffectLog[], databaseCount: number, maxArenaBytes: number, coldDirectory?: string) {
     assert((threads?.length ?? 1) === effectLogs.length, 'a shard has a thread and a log');
     this.#threads = threads;
     const count = effectLogs.length;

@@ -4,6 +4,7 @@
  */
 import { Piscina } from 'piscina';
 import { threadEntry } from '../../base/thread-entry.ts';
+import { threadLimits } from '../../base/thread-limits.ts';
 
 export type ShardThreads = readonly Piscina[];
 
@@ -16,5 +17,6 @@ export function startShardThreads(count: number): ShardThreads {
     // Files of cold values are opened by one thread and closed by another.
     trackUnmanagedFds: false,
     name: 'default',
+    resourceLimits: threadLimits(),
   }));
 }

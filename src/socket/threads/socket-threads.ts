@@ -9,6 +9,7 @@ import { Piscina } from 'piscina';
 import { assert } from '../../base/assert.ts';
 import type { Logger } from '../../base/logger.ts';
 import { threadEntry } from '../../base/thread-entry.ts';
+import { threadLimits } from '../../base/thread-limits.ts';
 import type { Control } from '../../channel/control.ts';
 import type { ConnectionKind } from '../connection.ts';
 import type { TlsSettings } from '../tls-settings.ts';
@@ -121,7 +122,7 @@ export class SocketThreads {
     const { control, logger, usesWire, entry = threadEntry('sockets') } = this.#parts;
     const link = new ThreadLink((connection) => this.onSecured(connection), () => this.onNews());
     const { port1, port2 } = new MessageChannel();
-    const pool = new Piscina({ filename: entry, minThreads: 1, maxThreads: 1, atomics: 'disabled', name: 'default' });
+    const pool = new Piscina({ filename: entry, minThreads: 1, maxThreads: 1, atomics: 'disabled', name: 'default', resourceLimits: threadLimits() });
     const task: SocketTask = {
       control: control.buffer, shardCount: control.shardCount, block: link.block.buffer, toDoor: link.incoming.buffer, toThread: link.outgoing.buffer,
       port: port2, loggerPort: logger.portFor(`sockets ${index}`), usesWire,

@@ -1,0 +1,99 @@
+/** Servers on hosts that refuse something: address space, the sync of directories, or system calls. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { claimPort } from '../support/free-port.ts';
+import { Server } from '../support/server.ts';
+import { connect } from '../support/start-server.ts';
+import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
+import { canForbidCalls } from '../support/without-system-calls.ts';
+
+const launcher = new URL('../../src/launch.sh', import.meta.url).pathname;
+const isLinux = process.platform === 'linux';
+
+/** Starts the launcher behind `prefix`, a command that becomes the one it is given, with a configuration file of these lines. */
+async function launch([command, ...args]: readonly string[], lines: readonly string[], dir = makeTempDir('host')): Promise<Server> {
+  const port = await claimPort();
+  const config = join(dir, 'tessera.conf');
+  writeFileSync(config, ['bind 127.0.0.1', `port ${port}`, `dir ${dir}`, 'save ""', ...lines, ''].join('\n'));
+  return new Server({ command: command!, args: [...args, launcher, config], address: { host: '127.0.0.1', port }, dir });
+}
+
+function within(kilobytes: number): string[] {
+  return ['sh', '-c', `ulimit -c 0 && ulimit -v ${kilobytes} && exec "$@"`, 'sh'];
+}
+
+describe.runIf(isLinux)('under ulimit -v', () => {
+  const threads = ['shards 2', 'io-threads 2', 'appendonly yes'];
+
+  test('a server says how much it needs, and with just that much it refuses data that has no room, saves and stops', async () => {
+    const refused = await launch(within(3_000_000), threads);
+    expect(await refused.exited).toBe(1);
+    const sentence = /^Your current 'ulimit -v' of 3000000 is not enough for the server to start\. Please increase it to at least (\d+), or lower shards and io-threads\. Exiting\.\n$/;
+    expect(refused.log).toMatch(sentence);
+    const server = await (await launch(within(Number(sentence.exec(refused.log)![1])), threads)).ready();
+    expect(server.log).toContain('leaves room for 64 MB of data in each shard');
+    const client = await connect(server);
+    const value = 'v'.repeat(1_000_000);
+    let count = 0;
+    let reply = '';
+    while (count < 100 && (reply = String(await client.callRaw('SET', `{a}${count}`, value))) === '+OK\r\n') count++;
+    expect(reply).toMatch(/^-OOM /);
+    expect(count).toBeGreaterThan(50);
+    expect(await client.pipeline([['VADD', '{b}', 'VALUES', '2', '1', '2', 'point'], ['EVAL', 'return 1', '0'], ['SAVE']])).toEqual([1, 1, 'OK']);
+    expect(await client.call('GET', '{a}0') === value).toBe(true);
+    await server.stop();
+  });
+
+  test('shards leave room for the threads that start later, whatever the limit', async () => {
+    const server = await (await launch(within(20 * 2 ** 20), threads)).ready();
+    expect(await (await connect(server)).pipeline([['SET', 'a', '1'], ['SAVE']])).toEqual(['OK', 'OK']);
+    await server.stop();
+  });
+});
+
+describe.runIf(isLinux && spawnSync('cc', ['--version']).status === 0)('where directories cannot be synced (left out without a C compiler)', () => {
+  const source = `
+    #include <errno.h>
+    #include <sys/stat.h>
+    #include <sys/syscall.h>
+    #include <unistd.h>
+    int fsync(int file) {
+      struct stat facts;
+      if (fstat(file, &facts) != 0 || !S_ISDIR(facts.st_mode)) return syscall(SYS_fsync, file);
+      errno = EINVAL;
+      return -1;
+    }`;
+
+  test('everything is written all the same', async () => {
+    const dir = makeTempDir('host');
+    execFileSync('cc', ['-shared', '-fPIC', '-o', join(dir, 'fsync.so'), '-xc', '-'], { input: source });
+    const prefix = ['env', `LD_PRELOAD=${join(dir, 'fsync.so')}`];
+    const lines = ['shards 1', 'appendonly yes', 'cluster-enabled yes', `cluster-port ${await claimPort()}`, 'repl-diskless-sync-delay 0'];
+    const server = await (await launch(prefix, lines, dir)).ready();
+    const client = await connect(server);
+    expect(await client.pipeline([['CLUSTER', 'ADDSLOTSRANGE', '0', '16383'], ['CLUSTER', 'SAVECONFIG'], ['CONFIG', 'REWRITE'], ['SAVE']])).toEqual(['OK', 'OK', 'OK', 'OK']);
+    await client.call('BGREWRITEAOF');
+    await until('the rewrite is over', () => /AOF rewrite finished|Could not rewrite/.test(server.log));
+    execFileSync(prefix[0]!, [prefix[1]!, launcher, 'backup', `127.0.0.1:${server.address.port}`, join(dir, 'backup.rdb')]);
+    expect(readFileSync(join(dir, 'backup.rdb'), 'latin1')).toMatch(/^REDIS/);
+    await server.stop();
+    expect(server.log).not.toMatch(/invalid argument/i);
+  });
+});
+
+describe.runIf(canForbidCalls)("under a filter that ends the process for cachestat, as systemd's @system-service does", () => {
+  const filter = [process.execPath, new URL('../support/without-system-calls.ts', import.meta.url).pathname, '--kill', '451'];
+
+  test('cold values are read', async () => {
+    const server = await (await launch(filter, ['shards 1', 'maxmemory 4mb', 'maxmemory-cold 100mb', 'cold-directory cold'])).ready();
+    const client = await connect(server);
+    const keys = Array.from({ length: 1000 }, (_, index) => `key:${index}`);
+    for (const key of keys) await client.call('SET', key, key.padEnd(10_000));
+    for (const key of keys.slice(0, 100)) expect(await client.call('GET', key)).toBe(key.padEnd(10_000));
+    expect(String(await client.call('INFO', 'everything'))).toMatch(/^cold_reads:[1-9]/m);
+    await server.stop();
+  });
+});
