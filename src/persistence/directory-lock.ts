@@ -4,6 +4,7 @@
  */
 import { FileLock } from '../base/file-lock.ts';
 import type { Files } from './files.ts';
+import { ifThereIsRoom } from './full-disk.ts';
 import { PersistenceError } from './persistence-error.ts';
 import { readTextFile, replaceTextFile } from './text-file.ts';
 
@@ -20,7 +21,9 @@ export class DirectoryLock {
     }
     this.#lock = lock;
     try {
-      replaceTextFile(files, `${root}/tessera.pid`, `${root}/temp-tessera.pid`, `${pid}\n`);
+      // On a full disk no pid is better than that of an earlier holder.
+      files.remove(`${root}/tessera.pid`);
+      ifThereIsRoom(() => replaceTextFile(files, `${root}/tessera.pid`, `${root}/temp-tessera.pid`, `${pid}\n`));
     } catch (error) {
       lock.release();
       throw error;

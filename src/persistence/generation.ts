@@ -14,6 +14,7 @@ import { assert } from '../base/assert.ts';
 import type { Effects } from '../effects/effects.ts';
 import { writeBaseFile } from './base-file.ts';
 import type { Files } from './files.ts';
+import { ifThereIsRoom } from './full-disk.ts';
 import { emptyLayout, generationDirectory, readLayout, shardDirectory, writeLayout } from './layout.ts';
 import { baseName, incrementName, writeManifest } from './manifest.ts';
 
@@ -87,7 +88,8 @@ export function removeLeftovers(files: Files, root: string): void {
     else moveAside(files, join(root, name), layout.generation);
   }
   files.syncDirectory(root);
-  writeLayout(files, root, { ...layout, preparing: 0, obsolete: [] });
+  // A layout that still names them does no harm, so a full disk need not keep the node from starting.
+  ifThereIsRoom(() => writeLayout(files, root, { ...layout, preparing: 0, obsolete: [] }));
 }
 
 /** The folder to which a file of another server is moved when `generation` has taken its place. */

@@ -6,29 +6,37 @@
 import { assert } from '../base/assert.ts';
 import { selectCommand } from '../effects/effect-writer.ts';
 import type { Files } from './files.ts';
+import { ifThereIsRoom } from './full-disk.ts';
 import type { LogReport, MissingTransaction } from './log-report.ts';
 import type { LogPlan } from './recovery-plan.ts';
 import { writeFully } from './write-fully.ts';
 
 const copyBytes = 1 << 20;
 
+/** Returns false if the disk has no room for what the log lacks. The log must not be continued then. */
 export function repairLog(
   files: Files, logs: readonly LogPlan[], report: LogReport, missing: readonly MissingTransaction[],
-): void {
+): boolean {
   const file = files.open(logs[report.log]!.paths.at(-1)!, 'write');
   try {
     if (report.torn !== undefined) files.truncate(file, report.endOffset);
-    let position = report.endOffset;
-    for (const { source, transaction } of missing) {
-      const select = selectCommand(transaction.db);
-      writeFully(files, file, select, position);
-      position += select.length;
-      const path = logs[source]!.paths[transaction.fileIndex]!;
-      position += copyRange(files, path, transaction, file, position);
-    }
+    const isWhole = ifThereIsRoom(() => append(files, logs, missing, file, report.endOffset));
+    if (!isWhole) files.truncate(file, report.endOffset);
     files.sync(file);
+    return isWhole;
   } finally {
     files.close(file);
+  }
+}
+
+function append(files: Files, logs: readonly LogPlan[], missing: readonly MissingTransaction[], file: number, endOffset: number): void {
+  let position = endOffset;
+  for (const { source, transaction } of missing) {
+    const select = selectCommand(transaction.db);
+    writeFully(files, file, select, position);
+    position += select.length;
+    const path = logs[source]!.paths[transaction.fileIndex]!;
+    position += copyRange(files, path, transaction, file, position);
   }
 }
 

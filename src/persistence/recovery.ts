@@ -106,8 +106,7 @@ export function completeShard(
     completedCount += missing.length;
     applyMissing(files, plan, reports, missing, new Replay(plan, log, shard, target));
     if (!keepsCount(plan)) continue;
-    repairLog(files, plan.logs, reports[log]!, missing);
-    logTarget = { generation: plan.generation, sequence: logPlan.lastSequence };
+    if (repairLog(files, plan.logs, reports[log]!, missing)) logTarget = { generation: plan.generation, sequence: logPlan.lastSequence };
   }
   return { completedCount, logTarget };
 }

@@ -9,12 +9,14 @@ import type { Compaction } from '../../commands/call/saves.ts';
 import { SnapshotLoss } from '../../effects/snapshot-logs.ts';
 import type { LogPlace, NextParts } from '../../persistence/compaction.ts';
 import { readableError } from '../../persistence/file-error.ts';
+import { PersistenceError } from '../../persistence/persistence-error.ts';
 import { carryOut } from './carry-out.ts';
 import type { Host } from '../host.ts';
 import { SnapshotError, type Snapshots } from './snapshots.ts';
+import { unsavedError } from './unsaved-error.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'config' | 'clock' | 'pool' | 'order'>;
+type Surroundings = Pick<Host, 'config' | 'clock' | 'pool' | 'order' | 'logControl'>;
 
 const syncEveryBytes = 4 * 2 ** 20;
 const minuteMs = 60_000;
@@ -90,11 +92,13 @@ export class LogCompaction implements Compaction {
   }
 
   async #compactAll(): Promise<void> {
-    const { clock, pool } = this.#server;
+    const { clock, pool, logControl } = this.#server;
     const startedMs = clock.now();
     this.startedMs = startedMs;
     this.#isCancelled = false;
     try {
+      // Files that wait to be begun anew are not those of the data in memory, so no part may be added to them.
+      if (logControl.staleError !== 0) throw new PersistenceError(unsavedError(logControl));
       if (!this.#logs.isOn) await this.#logs.writeOnce();
       else for (let shard = 0; shard < pool.links.length; shard++) await this.#compactPatiently(shard);
       this.count++;

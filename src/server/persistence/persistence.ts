@@ -16,12 +16,14 @@ import { assert, isDefect } from '../../base/assert.ts';
 import { OneAtATime } from '../../base/one-at-a-time.ts';
 import type { ServerLogger } from '../../base/server-logger.ts';
 import { threadEntry } from '../../base/thread-entry.ts';
+import { threadLimits } from '../../base/thread-limits.ts';
 import { Setting } from '../../channel/control.ts';
 import type { DumpReload } from '../../commands/call/node.ts';
 import { DirectoryLock } from '../../persistence/directory-lock.ts';
 import { readableError } from '../../persistence/file-error.ts';
 import { diskFiles } from '../../persistence/files.ts';
 import { errnoOf } from '../../persistence/errno-of.ts';
+import { fullDiskErrno } from '../../persistence/full-disk.ts';
 import { beginGeneration, commitGeneration, removeLeftovers } from '../../persistence/generation.ts';
 import type { LogTask } from '../../persistence/log-thread.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
@@ -207,7 +209,7 @@ export class Persistence {
   #refuseWrites(error: unknown): void {
     const { logControl } = this.#server;
     if (logControl.staleError !== 0) return;
-    logControl.setStale(Math.abs((error as NodeJS.ErrnoException).errno ?? constants.errno.EIO));
+    logControl.setStale(fullDiskErrno(error) ?? Math.abs((error as NodeJS.ErrnoException).errno ?? constants.errno.EIO));
     const { message } = readableError(error) as Error;
     this.#logger.warning(`The append only files could not be begun anew with the data in memory. Writes are refused until they are: ${message}`, isDefect(error) ? { error } : {});
   }
@@ -271,14 +273,20 @@ export class Persistence {
     });
   }
 
-  /** Loads the node's own logs, and goes on with them. If the number of shards has changed, it begins new ones. */
+  /**
+   * Loads the node's own logs, and goes on with them. If the number of shards has changed, or a log could not be completed, it begins new ones.
+   * Where the disk has no room for those, reads are served meanwhile.
+   */
   async #loadOwn(plan: OwnPlan): Promise<void> {
     const targets = await this.#replay(plan);
     if (targets.every((target) => target !== undefined)) {
       await this.#order((shard) => ({ order: 'log-to', ...targets[shard]! }));
       this.generation = plan.generation;
     } else {
-      await this.#beginGeneration();
+      await this.#beginGeneration().catch((error: unknown) => {
+        if (fullDiskErrno(error) === undefined) throw error;
+        this.#refuseWrites(error);
+      });
     }
   }
 
@@ -409,7 +417,7 @@ export class Persistence {
       loggerPort: this.#logger.portFor('log'),
     };
     this.#logPool = new Piscina({
-      filename: threadEntry('log'), minThreads: 1, maxThreads: 1, atomics: 'disabled',
+      filename: threadEntry('log'), minThreads: 1, maxThreads: 1, atomics: 'disabled', resourceLimits: threadLimits(),
     });
     const transferList: object = [task.loggerPort];
     this.#logThread = this.#guard(this.#logPool.run(task, { transferList }));
