@@ -9,8 +9,10 @@ FROM debian:trixie-slim
 RUN apt-get update && apt-get install --yes --no-install-recommends libatomic1 libstdc++6 valkey-tools && rm -rf /var/lib/apt/lists/*
 COPY --from=build /usr/local/bin/node /usr/local/bin/node
 COPY --from=build /image /
-RUN useradd --uid 1000 --no-create-home --home-dir /data valkey && chown 1000:1000 /data && tessera --version && rm -rf /opt/tessera/node_modules
-USER 1000:1000
+# The user of the official images. The entry point changes to it, and whoever names another one with --user can write to /data too.
+RUN groupadd --system --gid 999 valkey && useradd --system --uid 999 --gid 999 --no-create-home --home-dir /data valkey \
+  && chown 999:999 /data && chmod 1777 /data && tessera --version && rm -rf /opt/tessera/node_modules
+ENV TESSERA_CONTAINER=yes
 WORKDIR /data
 VOLUME /data
 EXPOSE 6379

@@ -25,7 +25,10 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: docker build --tag tessera .
-      - run: docker run --detach --read-only --name node tessera
-      - run: docker exec node sh -c 'until valkey-cli ping; do sleep 0.2; done'
+      - run: docker run --detach --read-only --name node --env VALKEY_EXTRA_FLAGS='--requirepass secret' tessera
+      - run: until docker logs node | grep -F '* Ready to accept connections'; do sleep 0.2; done
         timeout-minutes: 1
+      - run: docker exec node valkey-cli ping | grep NOAUTH
+      - run: docker exec --env VALKEYCLI_AUTH=secret node valkey-cli ping | grep PONG
+      - run: docker exec node grep -P '^Uid:\t999\t' /proc/1/status
       - run: docker stop node

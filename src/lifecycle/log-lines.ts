@@ -13,6 +13,11 @@ export const initializedLine = 'Server initialized';
 
 export const readyLine = 'Ready to accept connections';
 
+/** That line in a container. Test containers wait for it with the star that Redis puts before a notice, some also with the transport. */
+export function containerReadyLine(port: number): string {
+  return `* ${readyLine} ${port === 0 ? 'tls' : 'tcp'}`;
+}
+
 export function stopRequestedLine(signal: string): string {
   return `Received ${signal} scheduling shutdown...`;
 }

@@ -8,7 +8,7 @@ import type { Config } from '../config/config.ts';
 import { tesseraVersion } from '../config/version.ts';
 import type { ShardThreads } from '../door/shards/shard-threads.ts';
 import { Leash } from '../lifecycle/leash.ts';
-import { byeLine, calledOffLine, faultLine, goesOnLine, initializedLine, readyLine, startedLine } from '../lifecycle/log-lines.ts';
+import { byeLine, calledOffLine, containerReadyLine, faultLine, goesOnLine, initializedLine, readyLine, startedLine } from '../lifecycle/log-lines.ts';
 import { logoText } from '../lifecycle/logo.ts';
 import { pidFilePath, removePidFile, writePidFile } from '../lifecycle/pid-file.ts';
 import { processTitle } from '../lifecycle/process-title.ts';
@@ -67,7 +67,7 @@ class NodeProcess {
     }
     if (values['set-proc-title']) process.title = processTitle(values, filePath ?? '');
     this.#logger.notice(initializedLine);
-    this.#logger.notice(readyLine);
+    this.#logger.notice(process.env['TESSERA_CONTAINER'] === 'yes' ? containerReadyLine(values.port) : readyLine);
     this.#supervisor.ready();
     leash?.ready();
     setTimeout(settleYoungObjects, settleAfterMs).unref();

@@ -3,7 +3,7 @@
  * with what the charts and the operator of Valkey write. The image itself is built where there is a container engine.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { chmodSync, chownSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, copyFileSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
@@ -13,9 +13,11 @@ import { Server } from '../support/server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 
 const source = new URL('../..', import.meta.url).pathname;
-const userId = 1000;
+/** The user of the official images. */
+const userId = 999;
 const isRoot = process.getuid?.() === 0;
 const hasIpv6 = Object.values(networkInterfaces()).flat().some((found) => found?.address === '::1');
+const redisCli = spawnSync('sh', ['-c', 'command -v redis-cli'], { encoding: 'utf8' }).stdout.trim();
 let root: string;
 let commands: string;
 
@@ -32,12 +34,15 @@ interface Container {
   readonly words: readonly string[];
   readonly port: number;
   readonly data: string;
+  readonly variables?: NodeJS.ProcessEnv;
+  /** True to begin as root, as a container does for which no user is named. */
+  readonly isAsRoot?: boolean;
 }
 
 /** Starts a server as the image's user, where this test may change users. */
-async function start({ words, port, data }: Container): Promise<Server> {
-  const [command, ...args] = [...(isRoot ? ['setpriv', `--reuid=${userId}`, `--regid=${userId}`, '--clear-groups', '--'] : []), ...words];
-  const environment = { PATH: `${commands}:${process.env.PATH}` };
+async function start({ words, port, data, variables, isAsRoot = false }: Container): Promise<Server> {
+  const [command, ...args] = [...(isRoot && !isAsRoot ? ['setpriv', `--reuid=${userId}`, `--regid=${userId}`, '--clear-groups', '--'] : []), ...words];
+  const environment = { PATH: `${commands}:${process.env.PATH}`, ...variables };
   const server = await new Server({ command: command!, args, address: { host: '127.0.0.1', port }, dir: data, environment }).ready();
   // The host may have a valkey-server of its own.
   expect(server.log).toContain('"thread":"door"');
@@ -93,8 +98,61 @@ test('words without a program are for the server, which answers other hosts then
   const server = await start({ words: [join(commands, 'container-entrypoint'), '--port', String(port), '--bind', '127.0.0.1', '--dir', data], port, data });
   const client = await RespClient.connect({ host: '127.0.0.1', port });
   expect(await client.call('CONFIG', 'GET', 'protected-mode')).toEqual(['protected-mode', 'no']);
+  // Test containers wait for this.
+  expect(server.log.match(/..Ready to accept connections[^"]*/g)).toEqual(['* Ready to accept connections tcp']);
   client.close();
   await server.stop();
+});
+
+test('options come from the variables of other images', async () => {
+  const [port, data] = [await claimPort(), makeData()];
+  writeFileSync(join(data, 'file'), '');
+  const variables = { VALKEY_EXTRA_FLAGS: '--requirepass *  --maxmemory 3mb', REDIS_EXTRA_FLAGS: '--databases 3', REDIS_ARGS: '--timeout 300' };
+  const words = [join(commands, 'docker-entrypoint.sh'), 'redis-server', '--port', String(port), '--bind', '127.0.0.1', '--maxmemory', '1mb'];
+  const server = await start({ words, port, data, variables });
+  const client = await RespClient.connect({ host: '127.0.0.1', port });
+  expect(String(await client.callRaw('PING'))).toMatch(/^-NOAUTH/);
+  const replies = await client.pipeline([['AUTH', '*'], ...['maxmemory', 'databases', 'timeout'].map((name) => ['CONFIG', 'GET', name])]);
+  expect(replies).toEqual(['OK', ['maxmemory', String(3 * 2 ** 20)], ['databases', '3'], ['timeout', '300']]);
+  client.close();
+  await server.stop();
+});
+
+// redis-cli knows the same variable as the client of the image.
+test.runIf(redisCli !== '')("probes log in with the password in Valkey's variable or in that of Redis", async () => {
+  const [port, data] = [await claimPort(), makeData()];
+  const server = await start({ words: [join(commands, 'valkey-server'), '--port', String(port), '--bind', '127.0.0.1', '--requirepass', 'a b'], port, data });
+  mkdirSync(join(root, 'usr/bin'));
+  symlinkSync(redisCli, join(root, 'usr/bin/valkey-cli'));
+  const probe = (name: string, env: NodeJS.ProcessEnv): string =>
+    execFileSync(join(commands, name), ['-h', '127.0.0.1', '-p', String(port), '--user', 'default', 'PING'], { env, encoding: 'utf8' });
+  expect([probe('valkey-cli', { VALKEYCLI_AUTH: 'a b' }), probe('redis-cli', { REDISCLI_AUTH: 'a b' })]).toEqual(['PONG\n', 'PONG\n']);
+  await server.stop();
+});
+
+test.runIf(isRoot)('root hands over to the owner of the volume, and a volume of its own to the user of the image', async () => {
+  const [port, data] = [await claimPort(), join(root, 'data')];
+  const words = [join(commands, 'container-entrypoint'), '--port', String(port), '--bind', '127.0.0.1', '--appendonly', 'yes'];
+  writeFileSync(join(data, 'notes.txt'), '');
+  // A directory of the host, a volume of the official images, and one of another user.
+  for (const [count, [owner, user]] of ([[0, userId], [userId, userId], [1000, 1000]] as const).entries()) {
+    execFileSync('chown', [`${owner}:${owner}`, data]);
+    execFileSync('chmod', ['-R', 'go=', data]);
+    const server = await start({ words, port, data, isAsRoot: true });
+    expect(readFileSync(`/proc/${server.pid}/status`, 'utf8')).toContain(`Uid:\t${user}\t${user}\t`);
+    const client = await RespClient.connect({ host: '127.0.0.1', port });
+    expect(await client.call('INCR', 'starts')).toBe(count + 1);
+    expect(statSync(join(data, 'notes.txt')).uid).toBe(0);
+    client.close();
+    await server.stop();
+    // Files that were copied into the volume belong to root.
+    execFileSync('chown', ['-R', '0:0', join(data, 'appendonlydir')]);
+  }
+});
+
+test('the version is told whatever the variables hold', () => {
+  const env = { PATH: `${commands}:${process.env.PATH}`, VALKEY_EXTRA_FLAGS: '--appendonly yes' };
+  expect(execFileSync(join(commands, 'container-entrypoint'), ['--version'], { env, encoding: 'utf8' })).toMatch(/^Tessera server v=/);
 });
 
 test('other programs run as they are', () => {
