@@ -11,6 +11,12 @@ export class ChangedKey {
   bytes: Uint8Array = nothing;
   offset = 0;
   length = 0;
+  /** Whether changes are told while the key is still as it was. A command that changes keys which it does not name has to do so. */
+  readonly isToldBefore: boolean;
+
+  constructor({ isToldBefore = false } = {}) {
+    this.isToldBefore = isToldBefore;
+  }
 
   at(db: number, slot: number, bytes: Uint8Array, offset: number, length: number): this {
     this.db = db;

@@ -28,7 +28,7 @@
  * memory as was ever in flight, and that stays in the processors' caches. Readers ask `placeOf` where a position is. They
  * read nothing before `consumed`, which only they move, so the answer holds until they have moved it past all that is written.
  *
- * A tap has such logs as well (tap.ts): words 40 to 43 are its own.
+ * A tap has such logs as well (tap.ts): the words from 40 on are its own.
  */
 import { assert } from '../base/assert.ts';
 import { FileOutput } from './file-output.ts';

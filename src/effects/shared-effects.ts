@@ -8,7 +8,14 @@ import { empty } from '../base/empty.ts';
 import type { ChangedKey } from './changed-key.ts';
 import { noEffects } from './effects.ts';
 import type { Effects } from './effects.ts';
-import type { KeyEvent } from './key-events.ts';
+import { KeyEvent } from './key-events.ts';
+
+const eventsToldBefore: readonly KeyEvent[] = [KeyEvent.expired, KeyEvent.hexpired, KeyEvent.sexpired, KeyEvent.evicted];
+
+/** Whether a change is told while the key is still as it was. */
+export function isToldBefore(event: KeyEvent, key: ChangedKey): boolean {
+  return key.isToldBefore || eventsToldBefore.includes(event);
+}
 
 export interface EffectReader {
   /** Something has happened to a key. Returns where the effects that make it again are to go as well, if they are wanted. */

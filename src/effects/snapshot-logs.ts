@@ -3,24 +3,23 @@
  * its own. Beside the words that a tap has (tap.ts):
  *
  *   44   address of the table of keys that were saved out of turn     45   its places     46   how many are taken
- *   47   why the snapshot is lost (SnapshotLoss)
+ *   47   why the snapshot is lost (SnapshotLoss)     54   1 while the walk has to wait: only what is about to change is written
  *
  * The reader's own words:
  *
- *   0   signal, on which it sleeps     1   1 while it sleeps     2   1 while it is behind: only what has to be saved is written
+ *   0   signal, on which it sleeps     1   1 while it sleeps
  */
 import { EffectLog, type EffectLogHandle, type LogReader } from './effect-log.ts';
 import type { LogControl } from './log-control.ts';
 
-export const SnapshotWord = { savedTable: 44, savedPlaces: 45, savedCount: 46, loss: 47 } as const;
+export const SnapshotWord = { savedTable: 44, savedPlaces: 45, savedCount: 46, loss: 47, isHeld: 54 } as const;
 
 /** Why a snapshot is given up. */
-export const SnapshotLoss = { none: 0, cancelled: 1, databasesChanged: 2, noMemory: 3, keyMissed: 4, readerBehind: 5, valueUnreadable: 6 } as const;
+export const SnapshotLoss = { none: 0, cancelled: 1, databasesChanged: 2, noMemory: 3, keyMissed: 4, valueUnreadable: 5 } as const;
 export type SnapshotLoss = (typeof SnapshotLoss)[keyof typeof SnapshotLoss];
 
 const signalWord = 0;
 const sleepingWord = 1;
-const behindWord = 2;
 
 /** What a snapshot tells of how much keys are used. */
 export interface UseNotes {
@@ -70,15 +69,7 @@ export class SnapshotReader implements LogReader {
     Atomics.notify(this.#words, signalWord);
   }
 
-  get isBehind(): boolean {
-    return Atomics.load(this.#words, behindWord) === 1;
-  }
-
   // The reader.
-
-  setBehind(isBehind: boolean): void {
-    Atomics.store(this.#words, behindWord, isBehind ? 1 : 0);
-  }
 
   /** Resolves when something is published, or after `timeoutMs`, unless `hasWork` says otherwise once the sleep is announced. */
   async sleep(timeoutMs: number, hasWork: () => boolean): Promise<void> {

@@ -11,6 +11,8 @@
  *
  * Beside the words of the log (effect-log.ts):
  *   40   database that the walk is in     41   slot     42   hash position within it     43   1 once all keys are written
+ *   48   entry of the key that is being written in parts, 0 = none     49   position of its next part     50..52   its database, slot and hash
+ *   53   1 while keys are being written, as against changes
  */
 import type { Control } from '../channel/control.ts';
 import { EffectLog, LogWord } from './effect-log.ts';
@@ -22,6 +24,8 @@ const databaseWord = 40;
 const slotWord = 41;
 const positionWord = 42;
 const overWord = 43;
+export const PartWord = { entry: 48, position: 49, database: 50, slot: 51, hash: 52 } as const;
+const writingKeysWord = 53;
 
 export interface TapOptions {
   readonly id: string;
@@ -85,6 +89,10 @@ export function endWalk({ words }: EffectLog): void {
   Atomics.store(words, overWord, 1);
 }
 
+export function setWritingKeys({ words }: EffectLog, isWriting: boolean): void {
+  Atomics.store(words, writingKeysWord, Number(isWriting));
+}
+
 /** Whether the walk has passed the key with this hash. */
 export function hasPassed({ words }: EffectLog, database: number, slot: number, hash: number): boolean {
   if (words[overWord] === 1) return true;
@@ -98,6 +106,11 @@ export function hasPassed({ words }: EffectLog, database: number, slot: number, 
 /** Whether all keys are written. */
 export function isWalkOver({ words }: EffectLog): boolean {
   return Atomics.load(words, overWord) === 1;
+}
+
+/** Whether what comes just now makes keys, and is no change to one. */
+export function isWritingKeys({ words }: EffectLog): boolean {
+  return Atomics.load(words, writingKeysWord) === 1;
 }
 
 /** Whether nothing that was published waits for the reader. */

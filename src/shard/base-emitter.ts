@@ -1,41 +1,42 @@
-/** The effects that make a shard's content again: all at once, as the base of its log holds it, or part by part for a walk. */
+/** The effects that make a shard's content again, as the base of its log holds them. */
 import type { FunctionStore } from '../channel/function-store.ts';
 import { logLibrary } from '../commands/scripting/log-functions.ts';
 import type { Effects } from '../effects/effects.ts';
-import type { WalkPlace } from '../effects/tap.ts';
 import { emitEntry } from '../commands/emit-entry.ts';
-import { keyLength, keyOffset } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import { partsEnd } from '../keyspace/value-parts.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { scanEnd } from '../structures/scan-end.ts';
+import { hasParts } from './key-walk.ts';
+import { PartEmitter } from './part-emitter.ts';
+
+/** One effect is written and replayed fastest, but has to be in memory whole. A larger value gets many. */
+const oneEffectBytesMax = 64 * 2 ** 20;
 
 /** Functions belong to all shards: the base of the first one has them. */
 export function emitFunctions({ libraries }: FunctionStore, effects: Effects): void {
   for (const { source } of libraries) logLibrary(effects, 0, source);
 }
 
-const found = new AddressList();
-
 export function emitKeyspace(keyspace: Keyspace, effects: Effects): void {
-  const place: WalkPlace = { database: 0, slot: 0, position: 0 };
-  for (; place.database < keyspace.databaseCount; place.database++) {
-    for (place.slot = keyspace.nextUsedSlot(place.database, 0); place.slot >= 0; place.slot = keyspace.nextUsedSlot(place.database, place.slot + 1)) {
-      for (place.position = 0; place.position < scanEnd;) place.position = emitPart(keyspace, place, effects);
+  const found = new AddressList();
+  for (let db = 0; db < keyspace.databaseCount; db++) {
+    for (let slot = keyspace.nextUsedSlot(db, 0); slot >= 0; slot = keyspace.nextUsedSlot(db, slot + 1)) {
+      for (let position = 0; position < scanEnd;) {
+        found.clear();
+        position = keyspace.scanSlot(db, slot, position, found);
+        for (let i = 0; i < found.length; i++) emitAtOnce(effects, db, keyspace, found.at(i));
+      }
     }
   }
 }
 
-/** Emits the keys from `place` on, a bucket or so. Returns the position behind them. */
-export function emitPart(keyspace: Keyspace, { database, slot, position }: WalkPlace, effects: Effects): number {
-  const { arena } = keyspace;
-  found.clear();
-  const next = keyspace.scanSlot(database, slot, position, found);
-  for (let i = 0; i < found.length; i++) {
-    const entry = found.at(i);
-    const [offset, length] = [keyOffset(arena, entry), keyLength(arena, entry)];
-    // The table may have shrunk since the part before: then some come again.
-    if (position > 0 && keyspace.hashOf(arena.u8, offset, length) >>> 0 < position) continue;
-    emitEntry(effects, database, keyspace, entry);
+/** Emits all that makes a key. */
+export function emitAtOnce(effects: Effects, db: number, keyspace: Keyspace, entry: number): void {
+  if (!hasParts(keyspace, entry) || keyspace.entryBytes(entry) <= oneEffectBytesMax) {
+    emitEntry(effects, db, keyspace, entry);
+    return;
   }
-  return next;
+  const parts = new PartEmitter(keyspace, effects);
+  for (let position = 0; position !== partsEnd;) position = parts.emit(db, entry, position);
 }

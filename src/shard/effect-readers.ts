@@ -18,7 +18,7 @@ export interface ReaderParts {
 export class EffectReaders {
   /** Clients wait for keys of the shards asked for last. */
   hasWaiters = false;
-  /** Snapshots want keys before they change. */
+  /** Snapshots and taps want keys before they change. */
   keepsKeys = false;
   readonly #parts: ReaderParts;
   readonly #shared = new SharedEffects();
@@ -44,7 +44,7 @@ export class EffectReaders {
       waits += keyspaces[shard]!.waits.count;
     }
     this.hasWaiters = waits > 0;
-    this.keepsKeys = taps?.haveSnapshots === true;
+    this.keepsKeys = taps?.areOpen === true;
     const tellsEvents = control.settings[Setting.eventClasses] !== 0;
     for (const shard of shards) keyspaces[shard]!.newKeys = this.#keyNews.newKeys;
     if (watches === 0 && waits === 0 && !tellsEvents && taps?.areOpen !== true) return log;

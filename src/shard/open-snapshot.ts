@@ -3,17 +3,14 @@ import type { FunctionStore } from '../channel/function-store.ts';
 import type { ChangedKey } from '../effects/changed-key.ts';
 import { EffectLog } from '../effects/effect-log.ts';
 import type { Effects } from '../effects/effects.ts';
-import { KeyEvent } from '../effects/key-events.ts';
-import type { EffectReader } from '../effects/shared-effects.ts';
+import type { KeyEvent } from '../effects/key-events.ts';
+import { type EffectReader, isToldBefore } from '../effects/shared-effects.ts';
 import { loseSnapshot, type SnapshotHandle, SnapshotLoss, SnapshotReader } from '../effects/snapshot-logs.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { SnapshotShare } from './snapshot-share.ts';
 
 /** So many keys are saved at once when whole databases are about to change. With more the snapshot is lost. */
 const keysAtOnceMax = 20_000;
-
-/** The events that are told while the key is as it was. */
-const toldBefore: readonly KeyEvent[] = [KeyEvent.expired, KeyEvent.hexpired, KeyEvent.sexpired, KeyEvent.evicted];
 
 export class OpenSnapshot implements EffectReader {
   readonly id: string;
@@ -52,9 +49,10 @@ export class OpenSnapshot implements EffectReader {
   }
 
   /** A key that has changed and was not saved before would be wrong in the snapshot: better none than that. */
-  change(event: KeyEvent, { db, slot, bytes, offset, length }: ChangedKey): Effects | undefined {
+  change(event: KeyEvent, key: ChangedKey): Effects | undefined {
+    const { db, slot, bytes, offset, length } = key;
     const share = this.#shares[slot % this.#shares.length]!;
-    if (toldBefore.includes(event)) share.keep(db, slot, bytes, offset, length);
+    if (isToldBefore(event, key)) share.keep(db, slot, bytes, offset, length);
     else if (!share.isSaved(db, slot, bytes, offset, length)) loseSnapshot(share.log, SnapshotLoss.keyMissed);
     return undefined;
   }

@@ -4,7 +4,7 @@ import { EffectLog, type LogReader } from '../effects/effect-log.ts';
 import { EffectWriter } from '../effects/effect-writer.ts';
 import type { Effects } from '../effects/effects.ts';
 import type { KeyEvent } from '../effects/key-events.ts';
-import type { EffectReader } from '../effects/shared-effects.ts';
+import { type EffectReader, isToldBefore } from '../effects/shared-effects.ts';
 import { hasPassed, type ChangeTapHandle } from '../effects/tap.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { SlotWalk } from './slot-walk.ts';
@@ -14,29 +14,43 @@ export class OpenTap implements EffectReader {
   readonly walk: SlotWalk;
   readonly #handle: ChangeTapHandle;
   readonly #keyspace: Keyspace;
-  /** The writer into each shard's log of the tap. */
-  readonly #writers: readonly EffectWriter[];
+  /** The walk of each shard, with the writer into its log of the tap. */
+  readonly #walks: readonly SlotWalk[];
 
-  constructor(handle: ChangeTapHandle, keyspace: Keyspace, reader: LogReader) {
+  constructor(handle: ChangeTapHandle, keyspaces: readonly Keyspace[], own: number, reader: LogReader) {
     this.id = handle.id;
     this.#handle = handle;
-    this.#keyspace = keyspace;
-    this.#writers = handle.logs.map((log) => new EffectWriter(EffectLog.attach(log, reader)));
-    this.walk = new SlotWalk(keyspace, this.#writers[keyspace.shard]!, handle);
+    this.#keyspace = keyspaces[own]!;
+    this.#walks = handle.logs.map((log, shard) => new SlotWalk(keyspaces[shard]!, new EffectWriter(EffectLog.attach(log, reader)), handle));
+    this.walk = this.#walks[own]!;
   }
 
-  change(_event: KeyEvent, { db, slot, bytes, offset, length }: ChangedKey): Effects | undefined {
+  /** Writes the rest of a key that is about to change, if it is being written in parts. */
+  keep(db: number, slot: number, key: Uint8Array, offset: number, length: number): void {
+    const walk = this.#walks[slot % this.#walks.length]!;
+    if (walk.keys.isWithinKey && walk.keys.isWithin(db, slot, this.#keyspace.hashOf(key, offset, length))) walk.settle();
+  }
+
+  change(event: KeyEvent, key: ChangedKey): Effects | undefined {
+    const { db, slot, bytes, offset, length } = key;
     const { slots, databases } = this.#handle;
     if (slots[slot] === 0 || databases[db] === 0) return undefined;
-    const writer = this.#writers[slot % this.#writers.length]!;
-    return hasPassed(writer.log, db, slot, this.#keyspace.hashOf(bytes, offset, length)) ? writer : undefined;
+    const walk = this.#walks[slot % this.#walks.length]!;
+    const { writer } = walk;
+    const hash = this.#keyspace.hashOf(bytes, offset, length);
+    if (walk.keys.isWithin(db, slot, hash)) {
+      if (isToldBefore(event, key)) walk.settle();
+      // The parts that are left would not fit those that were written.
+      else writer.log.lose();
+    }
+    return hasPassed(writer.log, db, slot, hash) ? writer : undefined;
   }
 
   changeDatabases(): void {
-    for (const { log } of this.#writers) log.lose();
+    for (const { writer } of this.#walks) writer.log.lose();
   }
 
   publish(shard: number): void {
-    this.#writers[shard]!.publish();
+    this.#walks[shard]!.writer.publish();
   }
 }

@@ -199,6 +199,7 @@ export class ShardOrders {
     const countKeys = (): number => Array.from({ length: this.#keyspace.databaseCount }, (_, db) => this.#keyspace.keyCount(db))
       .reduce((sum, count) => sum + count, 0);
     const before = countKeys();
+    this.#taps.changeDatabases();
     const report = loadDump(diskFiles, plan, this.#keyspace.shard, this.#intake(plan));
     if (plan.isMerged === true || countKeys() - before === report.keyCount) return report;
     throw new PersistenceError(`${plan.path} cannot be loaded: it holds a key twice, so it is damaged. redis-check-rdb ${plan.path} shows more`);

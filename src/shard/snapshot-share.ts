@@ -1,41 +1,39 @@
 /**
  * One shard's share of a snapshot: its keys as they were at the moment when the snapshot began. A walk goes through them a little
  * at a time, between the batches of commands. A key that is about to change before the walk has come to it is saved first, and
- * passed over later. So nothing has to be said of changes, and what a change costs is one more writing of that key.
+ * passed over later; of one that is being written in parts, the rest is saved first. So nothing has to be said of changes,
+ * and what a change costs is one more writing of that key.
  *
  * All state that outlives a command is in the log and in the shard's memory: under a lease another thread saves keys here.
  */
 import type { FunctionStore } from '../channel/function-store.ts';
 import { ColdReadError } from '../cold/cold-files.ts';
-import { emitEntry } from '../commands/emit-entry.ts';
 import type { EffectLog } from '../effects/effect-log.ts';
 import { EffectWriter } from '../effects/effect-writer.ts';
-import { loseSnapshot, type SnapshotHandle, SnapshotLoss, type SnapshotReader } from '../effects/snapshot-logs.ts';
-import { endWalk, hasPassed, isWalkOver, readWalk, setWalk, type WalkPlace } from '../effects/tap.ts';
+import { loseSnapshot, type SnapshotHandle, SnapshotLoss, type SnapshotReader, SnapshotWord } from '../effects/snapshot-logs.ts';
+import { hasPassed, isWalkOver, readWalk, type WalkPlace } from '../effects/tap.ts';
 import { keyLength, keyOffset } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { ArenaFullError } from '../memory/arena.ts';
 import { PieceWriter } from '../persistence/rdb/piece-writer.ts';
-import { writeLibrary, writeRecord } from '../persistence/rdb/record.ts';
+import { writeLibrary, writeRecord, writeRecordPart } from '../persistence/rdb/record.ts';
 import { AddressList } from '../structures/address-list.ts';
-import { scanEnd } from '../structures/scan-end.ts';
-import { touchRecords } from '../structures/touch-records.ts';
-import { emitFunctions } from './base-emitter.ts';
+import { emitAtOnce, emitFunctions } from './base-emitter.ts';
 import { CommandPieces } from './command-pieces.ts';
+import { KeyWalk } from './key-walk.ts';
+import { PartEmitter } from './part-emitter.ts';
 import { SavedKeys } from './saved-keys.ts';
 import { WalkPath } from './walk-path.ts';
-
-/** The clock is read again after so many keys or so. */
-const keysPerPart = 64;
 
 export class SnapshotShare {
   readonly log: EffectLog;
   readonly #keyspace: Keyspace;
   readonly #reader: SnapshotReader;
   readonly #handle: SnapshotHandle;
-  readonly #path: WalkPath;
+  readonly #walk: KeyWalk;
   readonly #pieces: PieceWriter;
   readonly #commands: CommandPieces;
+  readonly #commandParts: PartEmitter;
   readonly #saved: SavedKeys;
   readonly #place: WalkPlace = { database: 0, slot: 0, position: 0 };
   readonly #found = new AddressList();
@@ -45,12 +43,21 @@ export class SnapshotShare {
     this.#keyspace = keyspace;
     this.#reader = reader;
     this.#handle = handle;
-    this.#path = new WalkPath(keyspace, handle.slots, handle.databases);
     const writer = new EffectWriter(log);
     this.#pieces = new PieceWriter(handle.compresses, (bytes, length) => writer.raw(bytes, 0, length));
     this.#pieces.dialect = handle.dialect;
     this.#commands = new CommandPieces(this.#pieces);
-    this.#saved = new SavedKeys(keyspace.arena, log);
+    this.#commandParts = new PartEmitter(keyspace, this.#commands);
+    const saved = new SavedKeys(keyspace.arena, log);
+    this.#saved = saved;
+    this.#walk = new KeyWalk(keyspace, log, new WalkPath(keyspace, handle.slots, handle.databases), {
+      get position() { return writer.position; },
+      get hasEarly() { return saved.count > 0; },
+      isEarly: (db, slot, hash) => saved.has(db, slot, hash),
+      write: (db, entry) => this.#save(db, entry),
+      writePart: (db, entry, position) => this.#savePart(db, entry, position),
+      end: () => this.publish(),
+    });
   }
 
   /** Functions belong to all shards: the first one's share has them. */
@@ -67,25 +74,15 @@ export class SnapshotShare {
   /** Whether there is something to walk through, and room for it. */
   get canWalk(): boolean {
     const { log } = this;
-    return !isWalkOver(log) && !log.isLost && !this.#reader.isBehind && log.freeBytes >= log.capacityBytes / 2;
+    return !isWalkOver(log) && !log.isLost && Atomics.load(log.words, SnapshotWord.isHeld) === 0 && log.freeBytes >= log.capacityBytes / 2;
   }
 
-  /** Goes on for some dozens of keys. */
+  /** Goes on for some dozens of keys, or for a part of one. */
   walk(): void {
-    const place = this.#place;
-    readWalk(this.log, place);
-    for (let keys = 0; keys < keysPerPart; keys += this.#found.length + 1) {
-      if (!this.#path.findKeys(place)) {
-        this.#end();
-        return;
-      }
-      place.position = this.#savePart(place);
-      if (place.position === scanEnd) {
-        place.slot++;
-        place.position = 0;
-      }
-      setWalk(this.log, place);
-    }
+    this.#walk.step();
+    if (!isWalkOver(this.log)) return;
+    this.#reader.interrupt();
+    this.#saved.drop();
   }
 
   /** Goes on to the end, however long it takes. */
@@ -108,6 +105,10 @@ export class SnapshotShare {
   keep(db: number, slot: number, key: Uint8Array, offset: number, length: number): void {
     if (this.isSaved(db, slot, key, offset, length)) return;
     const hash = this.#keyspace.hashOf(key, offset, length);
+    if (this.#walk.isWithin(db, slot, hash)) {
+      this.#walk.settle();
+      return;
+    }
     try {
       this.#saved.add(db, slot, hash);
     } catch (error) {
@@ -125,7 +126,7 @@ export class SnapshotShare {
   isSaved(db: number, slot: number, key: Uint8Array, offset: number, length: number): boolean {
     if (this.#handle.slots[slot] !== 1 || this.#handle.databases[db] !== 1 || isWalkOver(this.log) || this.log.isLost) return true;
     const hash = this.#keyspace.hashOf(key, offset, length);
-    return hasPassed(this.log, db, slot, hash) || this.#saved.has(db, slot, hash);
+    return (hasPassed(this.log, db, slot, hash) && !this.#walk.isWithin(db, slot, hash)) || this.#saved.has(db, slot, hash);
   }
 
   publish(): void {
@@ -138,43 +139,25 @@ export class SnapshotShare {
     this.#saved.drop();
   }
 
-  /** What was written comes first: a reader that sees the end takes no more after that. */
-  #end(): void {
-    this.publish();
-    endWalk(this.log);
-    this.#reader.interrupt();
-    this.#saved.drop();
-  }
-
-  #savePart({ database, slot, position }: WalkPlace): number {
-    const found = this.#found;
-    found.clear();
-    let next = position;
-    while (next < scanEnd && found.length < keysPerPart) next = this.#keyspace.scanSlot(database, slot, next, found);
-    touchRecords(this.#keyspace.arena.i32, found);
-    const isFresh = position === 0 && this.#saved.count === 0;
-    for (let i = 0; i < found.length; i++) {
-      const entry = found.at(i);
-      if (!isFresh) {
-        const hash = this.#hashOf(entry);
-        // The table may have shrunk since the part before: then some come again.
-        if (hash >>> 0 < position || this.#saved.has(database, slot, hash)) continue;
-      }
-      this.#save(database, entry);
-    }
-    return next;
-  }
-
   #save(db: number, entry: number): void {
     this.#pieces.select(db);
     try {
-      if (this.#handle.isCommands) emitEntry(this.#commands, db, this.#keyspace, entry);
+      if (this.#handle.isCommands) emitAtOnce(this.#commands, db, this.#keyspace, entry);
       else writeRecord(this.#pieces, this.#keyspace, entry, this.#handle.notes);
     } catch (error) {
       if (!(error instanceof ColdReadError)) throw error;
       loseSnapshot(this.log, SnapshotLoss.valueUnreadable);
     }
     this.#pieces.endRecord();
+  }
+
+  /** The commands of a part are a record of their own, which any others may follow. */
+  #savePart(db: number, entry: number, position: number): number {
+    this.#pieces.select(db);
+    if (!this.#handle.isCommands) return writeRecordPart(this.#pieces, this.#keyspace, entry, this.#handle.notes, position);
+    const next = this.#commandParts.emit(db, entry, position);
+    this.#pieces.flush();
+    return next;
   }
 
   #hashOf(entry: number): number {

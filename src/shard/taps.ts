@@ -48,13 +48,9 @@ export class Taps {
     this.#control = control;
   }
 
+  /** While any are, `keep` has to be called before commands that write. */
   get areOpen(): boolean {
     return this.#taps.length > 0 || this.#snapshots.length > 0;
-  }
-
-  /** Whether `keep` has to be called before commands that write. */
-  get haveSnapshots(): boolean {
-    return this.#snapshots.length > 0;
   }
 
   open(handle: TapHandle): void {
@@ -62,7 +58,7 @@ export class Taps {
       const snapshot = new OpenSnapshot(handle, this.#keyspaces, this.#own, this.#control.scripts.functions);
       this.#set(this.#taps, [...this.#snapshots, snapshot]);
     } else {
-      const tap = new OpenTap(handle, this.#keyspaces[this.#own]!, doorAsReader(this.#control, handle.mayFallBehind));
+      const tap = new OpenTap(handle, this.#keyspaces, this.#own, doorAsReader(this.#control, handle.mayFallBehind));
       this.#set([...this.#taps, tap], this.#snapshots);
     }
   }
@@ -81,7 +77,7 @@ export class Taps {
     return hasWorked || this.isSaving;
   }
 
-  /** Has snapshots save the keys of a command that is about to write. Throws UndeclaredKeyError. */
+  /** Has snapshots and taps write what they still need of the keys of a command that is about to write. Throws UndeclaredKeyError. */
   keep(call: Call): void {
     if (placeOf[call.id] === Place.everyShard) {
       for (const snapshot of this.#snapshots) snapshot.keepAll();
@@ -138,8 +134,9 @@ export class Taps {
     const slot = call.slotOf(i);
     const isInOthers = (rows[call.id] as ShardCommand).changesOtherDatabases === true;
     const [first, last] = isInOthers ? [0, this.#keyspaces[0]!.databaseCount - 1] : [call.db, call.db];
-    for (const snapshot of this.#snapshots) {
-      for (let db = first; db <= last; db++) snapshot.keep(db, slot, call.bytes, call.offset(i), call.length(i));
+    for (let db = first; db <= last; db++) {
+      for (const snapshot of this.#snapshots) snapshot.keep(db, slot, call.bytes, call.offset(i), call.length(i));
+      for (const tap of this.#taps) tap.keep(db, slot, call.bytes, call.offset(i), call.length(i));
     }
   }
 

@@ -20,7 +20,7 @@ const MODE = 3;
 
 const asyncWord = wordBytes('async');
 const syncWord = wordBytes('sync');
-const removed = new ChangedKey();
+const removed = new ChangedKey({ isToldBefore: true });
 
 export const getKeysInSlot = shardRow('getkeysinslot', {
   arity: 4, flags: ['stale'],

@@ -53,7 +53,7 @@ function chunksOf({ arena, lists }: Keyspace, entry: number): number[] {
   return chunks;
 }
 
-function writeChunk(writer: RdbWriter, { arena: { i32, u8 } }: Keyspace, chunk: number): void {
+export function writeChunk(writer: RdbWriter, { arena: { i32, u8 } }: Keyspace, chunk: number): void {
   const bytes = bytesOf(i32, chunk);
   if (isPlain(i32, chunk)) {
     writer.count(PLAIN);

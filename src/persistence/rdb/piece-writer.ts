@@ -1,8 +1,8 @@
 /**
  * Writes the keys of a shard for a snapshot: records as RDB files have them (rdb-file.ts), except that long strings are left
- * for the reader to compress. They leave in chunks, through a log that another thread reads (snapshot-encoder.ts):
+ * for the reader to compress. They leave in chunks, through a log that another thread reads (snapshot/chunk-merger.ts):
  *
- *   chunk    bytes that follow, uint32;  database, uint32, with the top bit set if its last record goes on in the next chunk
+ *   chunk    bytes that follow, uint32;  database, uint32, with `goesOnFlag` and `partFlag`
  *   piece    kind << 30 | length, uint32;  the bytes
  *
  * A piece is part of a record as it is, a whole string, or a string of more bytes than a chunk: its length alone, whose
@@ -13,7 +13,10 @@ import { RdbWriter } from './rdb-writer.ts';
 export const Piece = { raw: 0, string: 1, longString: 2, part: 3 } as const;
 export const chunkHeaderBytes = 8;
 export const pieceHeaderBytes = 4;
+/** The chunk's last record goes on in a later chunk with the same `partFlag`. */
 export const goesOnFlag = 2 ** 31;
+/** The chunk belongs to a record that is written in parts, between which others may come. */
+export const partFlag = 2 ** 30;
 /** Shorter strings are not compressed, as in Redis. */
 const compressedLeastBytes = 21;
 /** Longer strings are not compressed either: a snapshot would need as much memory again. */
@@ -32,6 +35,7 @@ export class PieceWriter extends RdbWriter {
   #headerAt = 0;
   /** Whether the last chunk ended within a record. */
   #goesOn = false;
+  #isInPart = false;
   #key: Uint8Array | undefined;
   #keyAt = 0;
   #keyBytes = 0;
@@ -65,8 +69,18 @@ export class PieceWriter extends RdbWriter {
     this.string(key, this.#keyAt, this.#keyBytes);
   }
 
+  override count(n: number): void {
+    this.#sendIfFull();
+    super.count(n);
+  }
+
+  override string(source: Uint8Array, offset: number, length: number): void {
+    this.#sendIfFull();
+    super.string(source, offset, length);
+  }
+
   override beginBlob(length: number): void {
-    if (!this.#compresses || length < compressedLeastBytes || length > compressedMostBytes) {
+    if (!this.#isCompressed(length)) {
       super.beginBlob(length);
       return;
     }
@@ -77,6 +91,13 @@ export class PieceWriter extends RdbWriter {
       return;
     }
     this.#putHeader(Piece.longString, length);
+    this.#beginPiece(Piece.part);
+  }
+
+  /** Goes on with a string of `length` bytes in all, in which the part before has ended. */
+  resumeBlob(length: number): void {
+    if (!this.#isCompressed(length)) return;
+    this.#endPiece();
     this.#beginPiece(Piece.part);
   }
 
@@ -104,6 +125,19 @@ export class PieceWriter extends RdbWriter {
     if (this.#goesOn || this.length > chunkBytes / 2) this.flush();
   }
 
+  /** Begins a part of a large record. Any writer into the same log may have written the part before. */
+  beginPart(): void {
+    this.flush();
+    this.#isInPart = true;
+  }
+
+  endPart(isLast: boolean): void {
+    this.#endPiece();
+    this.#send(!isLast, Piece.raw);
+    this.#isInPart = false;
+    this.#goesOn = false;
+  }
+
   /** Hands over all records written so far. */
   flush(): void {
     this.#endPiece();
@@ -111,9 +145,20 @@ export class PieceWriter extends RdbWriter {
     else this.#beginPiece(Piece.raw);
   }
 
+  #isCompressed(length: number): boolean {
+    return this.#compresses && length >= compressedLeastBytes && length <= compressedMostBytes;
+  }
+
+  /** A value may consist of numbers alone, which do not pass through `raw`. */
+  #sendIfFull(): void {
+    if (this.length < chunkBytes) return;
+    this.#endPiece();
+    this.#send(true, Piece.raw);
+  }
+
   #send(goesOn: boolean, nextKind: number): void {
     this.bytes.writeUInt32LE(this.length - chunkHeaderBytes, 0);
-    this.bytes.writeUInt32LE(this.#db + (goesOn ? goesOnFlag : 0), 4);
+    this.bytes.writeUInt32LE(this.#db + (goesOn ? goesOnFlag : 0) + (this.#isInPart ? partFlag : 0), 4);
     this.#take(this.bytes, this.length);
     this.#goesOn = goesOn;
     this.#beginChunk(nextKind);

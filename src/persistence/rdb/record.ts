@@ -3,6 +3,8 @@ import type { UseNotes } from '../../effects/snapshot-logs.ts';
 import { accessClock, expiryFlag, expiryOf, isBlessed, keyLength, keyOffset } from '../../keyspace/entry.ts';
 import { frequencyOf, idleSeconds } from '../../keyspace/access-clock.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { partsEnd } from '../../keyspace/value-parts.ts';
+import { writeValuePart } from './part-codec.ts';
 import type { PieceWriter } from './piece-writer.ts';
 import { blessedFact, Opcode } from './rdb-file.ts';
 import { writeValue } from './value-codec.ts';
@@ -16,6 +18,20 @@ export function writeLibrary(writer: PieceWriter, source: Uint8Array): void {
 }
 
 export function writeRecord(writer: PieceWriter, keyspace: Keyspace, entry: number, notes: UseNotes): void {
+  beginRecord(writer, keyspace, entry, notes);
+  writeValue(writer, keyspace, entry);
+}
+
+/** Writes the part of a large key at `position` (keyspace/value-parts.ts). Returns the position of the next part. */
+export function writeRecordPart(writer: PieceWriter, keyspace: Keyspace, entry: number, notes: UseNotes, position: number): number {
+  writer.beginPart();
+  if (position === 0) beginRecord(writer, keyspace, entry, notes);
+  const next = writeValuePart(writer, keyspace, entry, position);
+  writer.endPart(next === partsEnd);
+  return next;
+}
+
+function beginRecord(writer: PieceWriter, keyspace: Keyspace, entry: number, notes: UseNotes): void {
   const { arena } = keyspace;
   if (isBlessed(arena, entry)) {
     writer.byte(Opcode.auxiliary);
@@ -34,5 +50,4 @@ export function writeRecord(writer: PieceWriter, keyspace: Keyspace, entry: numb
     writer.byte(frequencyOf(accessClock(arena, entry), notes.nowMs, notes.decayMinutes));
   }
   writer.setKey(arena.u8, keyOffset(arena, entry), keyLength(arena, entry));
-  writeValue(writer, keyspace, entry);
 }

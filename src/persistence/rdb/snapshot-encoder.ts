@@ -1,13 +1,11 @@
 /**
- * Makes an RDB file of what the shards write for a snapshot (piece-writer.ts): puts their records one behind the other,
- * compresses strings, and adds what a file has around its keys (described in rdb-file.ts).
+ * Makes an RDB file of the chunks that shards write for a snapshot (piece-writer.ts), once they are in order: compresses strings, and adds
+ * what a file has around its keys (described in rdb-file.ts).
  */
-import { copyBytes } from '../../base/copy-bytes.ts';
-import type { EffectLog } from '../../effects/effect-log.ts';
 import { selectCommand } from '../../effects/effect-writer.ts';
 import { Crc64 } from './crc64.ts';
 import { LzfCompressor } from './lzf-compressor.ts';
-import { chunkHeaderBytes, goesOnFlag, Piece, pieceHeaderBytes } from './piece-writer.ts';
+import { chunkHeaderBytes, partFlag, Piece, pieceHeaderBytes } from './piece-writer.ts';
 import { Opcode } from './rdb-file.ts';
 import { RdbWriter } from './rdb-writer.ts';
 
@@ -19,6 +17,10 @@ const chunkMostBytes = 128 * 1024;
 /** Compression has to save at least this much, as in Redis. */
 const savedLeastBytes = 4;
 const compressedMark = 0xc3;
+/** A longer string is compressed in sections of this length: LZF streams that follow each other are one. */
+const sectionBytes = 256 * 1024;
+/** A compressed string has its length in front, so its sections wait in memory. It is left as it is if its first one promises more than this. */
+const packedBytesMax = 32 * 2 ** 20;
 
 /** How many keys a database has, and how many of them expire: a hint for those who load the file. */
 export interface DatabaseSize {
@@ -45,14 +47,17 @@ export class SnapshotEncoder {
   readonly #out = new RdbWriter();
   readonly #checksum = new Crc64();
   readonly #lzf = new LzfCompressor();
-  #packed = Buffer.alloc(0);
-  #chunk = Buffer.alloc(0);
+  /** Has room for a section that becomes longer by compression, by a byte in 32. */
+  readonly #packed = Buffer.allocUnsafeSlow(sectionBytes + sectionBytes / 16);
   /** The database of the records that are being written. */
   #db = -1;
-  /** The log whose last record is not complete yet. */
-  #within: EffectLog | undefined;
-  #longString = Buffer.alloc(0);
-  #longStringBytes = 0;
+  /** The length of the long string that is being written, how much of it is still to come, and the section that is being filled. */
+  #longBytes = 0;
+  #missingBytes = 0;
+  readonly #section = Buffer.allocUnsafeSlow(sectionBytes);
+  #sectionLength = 0;
+  /** Its compressed sections so far; undefined if it is written as it is. */
+  #packedSections: Buffer[] | undefined;
   /** The length of the file so far. */
   length = 0;
 
@@ -63,22 +68,11 @@ export class SnapshotEncoder {
     if (!form.isCommands) this.#begin();
   }
 
-  /** Takes the next chunk of a shard's log. Returns false if there is none, or while the record of another shard is incomplete. */
-  take(log: EffectLog): boolean {
-    if (this.#within !== undefined && this.#within !== log) return false;
-    const waiting = (log.written - log.consumed) | 0;
-    if (waiting < chunkHeaderBytes) return false;
-    this.#copyWaiting(log, 0, chunkHeaderBytes);
-    const bytes = this.#chunk.readUInt32LE(0);
-    if (waiting < chunkHeaderBytes + bytes) return false;
-    const database = this.#chunk.readUInt32LE(4);
-    this.#copyWaiting(log, chunkHeaderBytes, bytes);
-    log.setConsumed((log.consumed + chunkHeaderBytes + bytes) | 0);
-    if (this.#within === undefined && bytes > 0) this.#select(database % goesOnFlag);
-    this.#within = database >= goesOnFlag ? log : undefined;
-    this.#encode(bytes);
+  /** Takes the next chunk, with its header. */
+  take(chunk: Buffer): void {
+    if (chunk.length > chunkHeaderBytes) this.#select(chunk.readUInt32LE(4) % partFlag);
+    this.#encode(chunk);
     if (this.#out.length >= blockBytes) this.#emit();
-    return true;
   }
 
   /** Writes the end of the file, and before that `facts` which were not known at its beginning. */
@@ -111,15 +105,6 @@ export class SnapshotEncoder {
     }
   }
 
-  #copyWaiting(log: EffectLog, from: number, length: number): void {
-    const { consumed, capacityBytes, ring } = log;
-    if (this.#chunk.length < length) this.#chunk = Buffer.allocUnsafeSlow(Math.max(length, 2 * this.#chunk.length));
-    const at = log.placeOf(consumed + from);
-    const first = Math.min(length, capacityBytes - at);
-    copyBytes(this.#chunk, 0, ring, at, first);
-    copyBytes(this.#chunk, first, ring, 0, length - first);
-  }
-
   #select(db: number): void {
     if (db === this.#db) return;
     this.#db = db;
@@ -138,16 +123,15 @@ export class SnapshotEncoder {
     out.count(size.expiringCount);
   }
 
-  #encode(end: number): void {
-    const chunk = this.#chunk;
-    for (let at = 0; at < end;) {
+  #encode(chunk: Buffer): void {
+    for (let at = chunkHeaderBytes; at < chunk.length;) {
       const header = chunk.readUInt32LE(at);
       const kind = header >>> 30;
       const length = header & 0x3fff_ffff;
       at += pieceHeaderBytes;
       if (kind === Piece.longString) {
-        this.#longString = Buffer.allocUnsafeSlow(length);
-        this.#longStringBytes = 0;
+        this.#longBytes = this.#missingBytes = length;
+        this.#packedSections = [];
         continue;
       }
       if (kind === Piece.raw) this.#out.raw(chunk, at, length);
@@ -157,28 +141,52 @@ export class SnapshotEncoder {
     }
   }
 
-  #addPart(part: Uint8Array): void {
-    const whole = this.#longString;
-    whole.set(part, this.#longStringBytes);
-    this.#longStringBytes += part.length;
-    if (this.#longStringBytes < whole.length) return;
-    this.#compress(whole, 0, whole.length);
-    this.#longString = Buffer.alloc(0);
+  #addPart(part: Buffer): void {
+    let at = 0;
+    while (at < part.length && this.#packedSections !== undefined) {
+      const count = part.copy(this.#section, this.#sectionLength, at);
+      at += count;
+      this.#sectionLength += count;
+      this.#missingBytes -= count;
+      if (this.#sectionLength === sectionBytes || this.#missingBytes === 0) this.#endSection(this.#packedSections);
+    }
+    this.#out.raw(part, at, part.length - at);
+  }
+
+  #endSection(sections: Buffer[]): void {
+    const length = this.#sectionLength;
+    this.#sectionLength = 0;
+    const worthBytes = Math.min(length - savedLeastBytes, (packedBytesMax * length) / this.#longBytes);
+    const packedBytes = this.#lzf.compress(this.#section, 0, length, this.#packed, sections.length === 0 ? worthBytes : this.#packed.length);
+    if (packedBytes === 0) {
+      this.#packedSections = undefined;
+      this.#out.count(this.#longBytes);
+      this.#out.raw(this.#section, 0, length);
+      return;
+    }
+    sections.push(Buffer.from(this.#packed.subarray(0, packedBytes)));
+    if (this.#missingBytes > 0) return;
+    this.#beginCompressed(sections.reduce((sum, section) => sum + section.length, 0), this.#longBytes);
+    for (const section of sections.splice(0)) {
+      this.#out.raw(section, 0, section.length);
+      if (this.#out.length >= blockBytes) this.#emit();
+    }
   }
 
   #compress(bytes: Uint8Array, offset: number, length: number): void {
-    if (this.#packed.length < length) this.#packed = Buffer.allocUnsafeSlow(length);
     const packedBytes = this.#lzf.compress(bytes, offset, length, this.#packed, length - savedLeastBytes);
-    const out = this.#out;
     if (packedBytes === 0) {
-      out.blob(bytes, offset, length);
+      this.#out.blob(bytes, offset, length);
       return;
     }
-    out.byte(compressedMark);
-    out.count(packedBytes);
-    out.count(length);
-    out.raw(this.#packed, 0, packedBytes);
-    if (this.#packed.length > blockBytes) this.#packed = Buffer.alloc(0);
+    this.#beginCompressed(packedBytes, length);
+    this.#out.raw(this.#packed, 0, packedBytes);
+  }
+
+  #beginCompressed(packedBytes: number, length: number): void {
+    this.#out.byte(compressedMark);
+    this.#out.count(packedBytes);
+    this.#out.count(length);
   }
 
   #emit(): void {

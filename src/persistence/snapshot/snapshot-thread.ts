@@ -1,6 +1,6 @@
 /**
  * Takes in what the shards write for a snapshot, makes an RDB file of it and hands that on, to the disk or to the door. It goes
- * on taking from the shards even if the receiver is slow: only the walks through keys that do not change wait for the receiver.
+ * on taking from the shards however slow the receiver is: only the walks through keys that do not change wait for it (chunk-merger.ts).
  */
 import type { MessagePort } from 'node:worker_threads';
 import { Control } from '../../channel/control.ts';
@@ -8,9 +8,11 @@ import { EffectLog, type EffectLogHandle } from '../../effects/effect-log.ts';
 import { loseSnapshot, SnapshotLoss, SnapshotReader, SnapshotWord } from '../../effects/snapshot-logs.ts';
 import { isWalkOver } from '../../effects/tap.ts';
 import { SnapshotEncoder, type SnapshotForm } from '../rdb/snapshot-encoder.ts';
+import { ChunkMerger } from './chunk-merger.ts';
 import { FileOutput, type FilePlace } from './file-output.ts';
 import { LateFacts } from './late-facts.ts';
 import { PortOutput } from './port-output.ts';
+import { Spool } from './spool.ts';
 
 /** Everything the snapshot thread needs; plain data and shared memory. */
 export interface SnapshotTask {
@@ -23,6 +25,8 @@ export interface SnapshotTask {
   readonly lateFacts: SharedArrayBuffer | undefined;
   /** The file's destination: a place on the disk, or a port to whoever receives it. */
   readonly to: FilePlace | MessagePort;
+  /** The name that the file of the spool has for a moment. */
+  readonly spoolPath: string;
 }
 
 export interface SnapshotResult {
@@ -45,20 +49,18 @@ export interface SnapshotOutput {
   abandon(): Promise<void>;
 }
 
-const chunksAtOnce = 16;
-/** The walks wait while more bytes than this are still to be handed on. */
+/** The file does not go on while more bytes than this are still to be handed on. */
 const pausingBytes = 2 * 2 ** 20;
-/** The snapshot is given up when more bytes than this are still to be handed on. */
-const pendingBytesMax = 64 * 2 ** 20;
 const sleepMs = 100;
 const shortSleepMs = 2;
 
-export async function runSnapshotThread({ control, logs, reader, form, lateFacts, to }: SnapshotTask): Promise<SnapshotResult> {
+export async function runSnapshotThread({ control, logs, reader, form, lateFacts, to, spoolPath }: SnapshotTask): Promise<SnapshotResult> {
   const output: SnapshotOutput = 'path' in to ? new FileOutput(to) : new PortOutput(to);
   const intake = new Intake(new Control(control, logs.length), logs, new SnapshotReader(reader));
+  const spool = new Spool(spoolPath);
   try {
     const encoder = new SnapshotEncoder(form, (block) => output.put(block));
-    const loss = await Promise.race([intake.take(encoder, output), output.failed]);
+    const loss = await Promise.race([intake.take(encoder, output, spool), output.failed]);
     if (loss === SnapshotLoss.none) {
       encoder.end(lateFacts === undefined ? {} : await new LateFacts(lateFacts).read());
       await Promise.race([output.end(), output.failed]);
@@ -70,6 +72,8 @@ export async function runSnapshotThread({ control, logs, reader, form, lateFacts
     intake.lose(SnapshotLoss.cancelled);
     await output.abandon();
     throw error;
+  } finally {
+    spool.close();
   }
 }
 
@@ -89,23 +93,22 @@ class Intake {
   }
 
   /** Resolves when everything is taken in, or the snapshot is lost. */
-  async take(encoder: SnapshotEncoder, output: SnapshotOutput): Promise<SnapshotLoss> {
+  async take(encoder: SnapshotEncoder, output: SnapshotOutput, spool: Spool): Promise<SnapshotLoss> {
+    const hasRoom = (): boolean => output.pendingBytes <= pausingBytes;
+    const merger = new ChunkMerger(this.#logs, spool, { get hasRoom() { return hasRoom(); }, take: (chunk) => encoder.take(chunk) });
     for (;;) {
+      const lost = this.#logs.find((log) => log.isLost);
+      if (lost !== undefined) return this.#loseAll(lost.words[SnapshotWord.loss] as SnapshotLoss);
       // This is asked before the last look at the logs, since a walk ends only after it has written everything.
       const areOver = this.#logs.every(isWalkOver);
       const written = this.#logs.map((log) => log.written);
-      const hasTaken = this.#takeSome(encoder);
-      const lost = this.#logs.find((log) => log.isLost);
-      if (lost !== undefined) return this.#loseAll(lost.words[SnapshotWord.loss] as SnapshotLoss);
-      if (areOver && !hasTaken) return SnapshotLoss.none;
-      const { pendingBytes } = output;
-      if (pendingBytes > pendingBytesMax) return this.#loseAll(SnapshotLoss.readerBehind);
-      this.#reader.setBehind(pendingBytes > pausingBytes);
-      if (pendingBytes <= pausingBytes) this.#wakeShards();
-      if (hasTaken) await new Promise((resolve) => { setImmediate(resolve); });
-      else await this.#reader.sleep(
-        pendingBytes > pausingBytes ? shortSleepMs : sleepMs, () => this.#logs.some((log, i) => log.isLost || log.written !== written[i]),
-      );
+      const hasMoved = merger.step();
+      if (areOver && merger.isEmpty && !this.#logs.some((log) => log.isLost)) return SnapshotLoss.none;
+      this.#paceWalks(merger);
+      const hasNews = (): boolean =>
+        this.#logs.every(isWalkOver) !== areOver || this.#logs.some((log, i) => log.isLost || log.written !== written[i]);
+      if (hasMoved) await new Promise((resolve) => { setImmediate(resolve); });
+      else await this.#reader.sleep(hasRoom() ? sleepMs : shortSleepMs, hasNews);
     }
   }
 
@@ -114,18 +117,12 @@ class Intake {
     return loss;
   }
 
-  #takeSome(encoder: SnapshotEncoder): boolean {
-    let hasTaken = false;
-    for (const log of this.#logs) {
-      for (let chunks = 0; chunks < chunksAtOnce && encoder.take(log); chunks++) hasTaken = true;
-    }
-    return hasTaken;
-  }
-
-  /** Wakes shards whose logs have room again, which a sleeping shard does not see. */
-  #wakeShards(): void {
+  /** Holds the walks that have to wait. Wakes the shards of the others if their logs have room again, which a sleeping shard does not see. */
+  #paceWalks(merger: ChunkMerger): void {
     for (const [shard, log] of this.#logs.entries()) {
-      if (!isWalkOver(log) && log.freeBytes >= log.capacityBytes / 2) this.#control.wakeShard(shard);
+      const mayWalk = merger.mayWalk(shard);
+      Atomics.store(log.words, SnapshotWord.isHeld, Number(!mayWalk));
+      if (mayWalk && !isWalkOver(log) && log.freeBytes >= log.capacityBytes / 2) this.#control.wakeShard(shard);
     }
   }
 }

@@ -3,6 +3,7 @@
  * keys (shard/snapshot-share.ts), a thread for each snapshot makes the file (persistence/snapshot), and clients are served all
  * the while. Several can be under way, each with its own moment.
  */
+import { dirname, join } from 'node:path';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { v8 } from '../../base/lazy-modules.ts';
 import { Piscina } from 'piscina';
@@ -20,7 +21,7 @@ import type { Host } from '../host.ts';
 /** What is needed of the node to take snapshots. */
 export interface SnapshotsHost extends Pick<Host, 'version' | 'config' | 'clock' | 'pool' | 'logControl' | 'order'> {}
 
-/** The size of each shard's log for one snapshot. The walk through the keys fills half of it at most. Writers wait when the other half is full. */
+/** The size of each shard's log for one snapshot. The walk through the keys fills half of it at most. The rest is for keys that are about to change. */
 const logBytes = 2 * 2 ** 20;
 /** The most snapshots that can be under way. Each has a thread of its own. */
 const snapshotsMax = 16;
@@ -37,7 +38,6 @@ const lossTexts: Record<SnapshotLoss, string> = {
   [SnapshotLoss.databasesChanged]: 'a database was emptied or exchanged meanwhile',
   [SnapshotLoss.noMemory]: 'there is no memory for the keys that changed meanwhile',
   [SnapshotLoss.keyMissed]: 'a key was changed by a command that did not name it',
-  [SnapshotLoss.readerBehind]: 'what it was written to was too slow',
   [SnapshotLoss.valueUnreadable]: 'the value of a key cannot be read from cold-directory',
 };
 
@@ -108,7 +108,7 @@ export class Snapshots {
   }
 
   #begin(options: SnapshotOptions, to: FilePlace | MessagePort): RunningSnapshot {
-    const { pool, logControl } = this.#server;
+    const { config, pool, logControl } = this.#server;
     if (this.#open.size >= snapshotsMax) throw new Error(`there are ${snapshotsMax} snapshots under way already`);
     const reader = new SnapshotReader();
     const logs = createSnapshotLogs(pool.links.length, logBytes, logControl, reader);
@@ -119,6 +119,7 @@ export class Snapshots {
     };
     const task: SnapshotTask = {
       control: pool.control.buffer, logs: handle.logs, reader: reader.buffer, form: this.#form(options), lateFacts: memoryOf(options), to,
+      spoolPath: join('path' in to ? dirname(to.path) : config.values.dir, `temp-${process.pid}.${handle.id}`),
     };
     // Nothing may fail between this and `#run`, since shards would wait for somebody to read what they write from here on.
     const opened = this.#server.order(() => ({ order: 'open-tap', tap: handle }));

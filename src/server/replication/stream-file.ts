@@ -8,6 +8,8 @@ import type { StreamReader } from './stream-source.ts';
 const pieceBytes = 128 * 1024;
 /** If more bytes than this are waiting, the disk is too slow for what clients write. */
 const owedBytesMax = 256 * 2 ** 20;
+/** More bytes than this come at once only with a large command or transaction, which says nothing about the disk. */
+const burstBytes = 16 * 2 ** 20;
 
 export class StreamFile implements StreamReader {
   /** Rejects with the error if writing fails, at any time. */
@@ -17,6 +19,9 @@ export class StreamFile implements StreamReader {
   db = 0;
   #endPosition = Infinity;
   #backlog: Backlog | undefined;
+  /** The end of the stream when it was last looked at, and how many of the bytes that wait have come in bursts. */
+  #seenEnd = 0;
+  #burstBytes = 0;
   #fail!: (error: Error) => void;
   #isAbandoned = false;
   #wake: () => void = () => undefined;
@@ -33,7 +38,10 @@ export class StreamFile implements StreamReader {
 
   onProgress(backlog: Backlog): void {
     this.#backlog = backlog;
-    if (backlog.end - this.position > owedBytesMax) this.#fail(new Error('the disk is too slow for what clients write'));
+    const [owedBytes, newBytes] = [backlog.end - this.position, backlog.end - this.#seenEnd];
+    this.#seenEnd = backlog.end;
+    this.#burstBytes = Math.min(owedBytes, this.#burstBytes + (newBytes > burstBytes ? newBytes : 0));
+    if (owedBytes - this.#burstBytes > owedBytesMax) this.#fail(new Error('the disk is too slow for what clients write'));
     this.#wake();
   }
 

@@ -5,7 +5,7 @@
 import { SLOT_COUNT } from '../../base/crc16.ts';
 import { guarded } from '../../base/guarded.ts';
 import type { EffectLog } from '../../effects/effect-log.ts';
-import { createTapLogs, doorAsReader, emptyTap, isTapEmpty, isWalkOver, takeFromTap } from '../../effects/tap.ts';
+import { createTapLogs, doorAsReader, emptyTap, isTapEmpty, isWalkOver, isWritingKeys, takeFromTap } from '../../effects/tap.ts';
 import { ExportTask } from '../../cluster/migration/export-task.ts';
 import type { ExportOutput, ExportParts, ExportState } from '../../cluster/migration/export-task.ts';
 import type { MoveChange } from '../../cluster/migration/moves.ts';
@@ -39,6 +39,8 @@ export class ExportJob {
   #shown: ExportState;
   /** The number of bytes that were sent and are not applied yet. */
   #unappliedBytes = 0;
+  /** How many of these make large keys that a shard had to write at once. They do not count against the limit for changes. */
+  #keyBytes = 0;
   /** The tap's log of each shard; empty while there is no tap. */
   #taps: readonly EffectLog[] = [];
   #stream: 'none' | 'opening' | 'open' | 'closing' = 'none';
@@ -128,6 +130,7 @@ export class ExportJob {
         const piece = takeFromTap(tap, pieceBytes);
         if (piece === undefined) return;
         this.#unappliedBytes += piece.length;
+        if (isWritingKeys(tap)) this.#keyBytes += piece.length;
         this.#link.sendData(shard, piece);
       }
       if (!isWalkOver(tap) && tap.freeBytes >= tap.capacityBytes / 2) control.wakeShard(shard);
@@ -163,8 +166,9 @@ export class ExportJob {
     const { cluster } = this.#host;
     const lagBytes = this.#lagBytes;
     const { hardBytes } = this.#host.server.config.values['client-output-buffer-limit'].replica;
+    this.#keyBytes = Math.min(this.#keyBytes, this.#unappliedBytes);
     this.#run((nowMs) => {
-      if (hardBytes > 0 && lagBytes > hardBytes) this.task.broken(nowMs, 'the other node does not keep up with the changes');
+      if (hardBytes > 0 && lagBytes - this.#keyBytes > hardBytes) this.task.broken(nowMs, 'the other node does not keep up with the changes');
       if (this.#taps.every(isWalkOver)) this.task.copied(nowMs);
       this.task.progress(nowMs, lagBytes);
       if (this.#isBarrierPassed && lagBytes === 0 && !this.#isTapLost) this.task.drained(nowMs, maxEpoch(cluster.state));

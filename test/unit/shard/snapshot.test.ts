@@ -11,7 +11,7 @@ import { addValue } from '../../../src/commands/server/debug/value-digest.ts';
 import type { EffectLog } from '../../../src/effects/effect-log.ts';
 import { LogControl } from '../../../src/effects/log-control.ts';
 import { createSnapshotLogs, SnapshotLoss, SnapshotReader, SnapshotWord } from '../../../src/effects/snapshot-logs.ts';
-import { isWalkOver } from '../../../src/effects/tap.ts';
+import { isWalkOver, PartWord } from '../../../src/effects/tap.ts';
 import { keyLength, keyOffset } from '../../../src/keyspace/entry.ts';
 import { Keyspace } from '../../../src/keyspace/keyspace.ts';
 import { Arena } from '../../../src/memory/arena.ts';
@@ -20,6 +20,8 @@ import { diskFiles } from '../../../src/persistence/files.ts';
 import { RdbFile } from '../../../src/persistence/rdb/rdb-file.ts';
 import { SnapshotEncoder } from '../../../src/persistence/rdb/snapshot-encoder.ts';
 import { restorePayload } from '../../../src/persistence/rdb/value-codec.ts';
+import { ChunkMerger } from '../../../src/persistence/snapshot/chunk-merger.ts';
+import { Spool } from '../../../src/persistence/snapshot/spool.ts';
 import { AddressList } from '../../../src/structures/address-list.ts';
 import { KeyHash } from '../../../src/structures/key-hash.ts';
 import { scanEnd } from '../../../src/structures/scan-end.ts';
@@ -68,14 +70,20 @@ class Reading {
   readonly #rig: ShardRig;
   readonly #blocks: Buffer[] = [];
   readonly #encoder: SnapshotEncoder;
+  readonly #merger: ChunkMerger;
+  readonly #spool: Spool;
+  /** Whether the file takes chunks. */
+  hasRoom = true;
 
-  constructor(rig: ShardRig, id: string, compresses = true) {
+  constructor(rig: ShardRig, id: string, compresses = true, spoolPath = join(dir, `${id}.spool`)) {
     this.id = id;
     this.#rig = rig;
     this.expected = digestOf(rig.keyspace);
     const reader = new SnapshotReader();
     [this.log] = createSnapshotLogs(1, ringBytes, LogControl.create('no'), reader) as [EffectLog];
     this.#encoder = new SnapshotEncoder({ dialect: 'redis', isCommands: false, checksum: true, aux: [['a', 'b']], sizes: [{ db: 0, keyCount: 5, expiringCount: 1 }] }, (block) => void this.#blocks.push(block));
+    this.#spool = new Spool(spoolPath);
+    this.#merger = new ChunkMerger([this.log], this.#spool, this);
     const slots = new Uint8Array(16384).fill(1);
     rig.taps.open({ id, notes, slots, databases: new Uint8Array(databaseCount).fill(1), compresses, dialect: 'redis', isCommands: false, logs: [this.log.handle], reader: reader.buffer });
     rig.shard.takeOver();
@@ -85,12 +93,17 @@ class Reading {
     return isWalkOver(this.log);
   }
 
-  read(chunks = Infinity): void {
-    for (let left = chunks; left > 0 && this.#encoder.take(this.log); left--);
+  take(chunk: Buffer): void {
+    this.#encoder.take(chunk);
+  }
+
+  read(steps = Infinity): void {
+    for (let left = steps; left > 0 && this.#merger.step(); left--);
   }
 
   /** Ends the snapshot and returns the digest of the data set that its file makes. */
   finish(): string {
+    this.hasRoom = true;
     while (!this.isOver) {
       assert(!this.log.isLost, 'a snapshot that is awaited is whole');
       this.#rig.taps.step(clock, clock.now());
@@ -105,6 +118,7 @@ class Reading {
   }
 
   close(): void {
+    this.#spool.close();
     this.#rig.taps.close(this.id);
     this.#rig.shard.takeOver();
   }
@@ -170,6 +184,20 @@ class Writers {
   }
 }
 
+/** Adds a value of each type that is written in parts, two of them to the same slot. Returns a command for each that changes it. */
+function addLargeValues(rig: ShardRig): string[] {
+  for (let n = 0; n < 12; n++) {
+    const items = (each: (i: number) => string): string => Array.from({ length: 1500 }, (_, i) => each(n * 1500 + i)).join(' ');
+    execute(rig, [`RPUSH {large}list ${items((i) => (i % 2 === 0 ? `${i}` : `${i}`.repeat(20)))}`]);
+    execute(rig, [`SADD {large}set ${items((i) => (i % 2 === 0 ? `${i}` : `m${i}`))}`]);
+    execute(rig, [`HSET hash ${items((i) => `f${i} ${i}`)}`]);
+    execute(rig, [`ZADD zset ${items((i) => `${i / 3} m${i}`)}`]);
+    execute(rig, [`APPEND string ${items((i) => (i * 7919).toString(36).repeat(8)).replaceAll(' ', '')}`]);
+  }
+  execute(rig, ['PEXPIREAT string 4102444800000']);
+  return ['LPOP {large}list 500', 'SPOP {large}set 500', 'HSET hash f1 new more 1', 'ZPOPMAX zset 500', 'SETRANGE string 600000 new'];
+}
+
 describe('a snapshot', () => {
   it.each([1, 2, 3])('is the data set of its moment, with others under way and writes in between (seed %i)', (seed) => {
     const random = new Random(seed);
@@ -205,6 +233,41 @@ describe('a snapshot', () => {
       expect(reading.finish()).toBe(reading.expected);
     }
   });
+
+  it.each([1, 2])('writes large values in parts, with changes to them and to other keys in between (seed %i)', (seed) => {
+    const random = new Random(seed);
+    const rig = new ShardRig();
+    const writers = new Writers(rig, random, 300);
+    writers.write(1000);
+    const changes = addLargeValues(rig);
+    const reading = new Reading(rig, `parts-${seed}`, seed > 1);
+    let turnsWithinKeys = 0;
+    // Each step reads the clock twice before it begins, and then has time for one part.
+    let ticks = 0;
+    const ticking = { now: () => ticks++ * 0.2 } as Clock;
+    while (!reading.isOver) {
+      rig.taps.step(ticking, ticks * 0.2);
+      writers.write(random.below(10));
+      if (reading.log.words[PartWord.entry] !== 0 && ++turnsWithinKeys % 5 === 0) execute(rig, [changes[random.below(changes.length)]!]);
+      reading.read();
+    }
+    expect(turnsWithinKeys).toBeGreaterThan(10);
+    expect(reading.finish()).toBe(reading.expected);
+  });
+
+  it.each([['a file', undefined], ['memory, where no file can be made', join(dir, 'none', 'spool')]])(
+    'keeps what changes while its output takes nothing in %s', (_, spoolPath) => {
+      const rig = new ShardRig();
+      execute(rig, Array.from({ length: 40 }, (__, i) => `SETRANGE key:${i} 700000 ${i}`));
+      const reading = new Reading(rig, 'stalled', false, spoolPath);
+      reading.hasRoom = false;
+      for (let i = 0; i < 40; i++) {
+        execute(rig, [`DEL key:${i}`]);
+        reading.read();
+      }
+      expect(reading.finish()).toBe(reading.expected);
+    },
+  );
 
   it('saves few keys at once before their database is emptied, and is lost with many', () => {
     const rig = new ShardRig();

@@ -1,0 +1,60 @@
+/** Writes a large value for a snapshot part by part (keyspace/value-parts.ts). Together the parts are what `writeValue` writes at once. */
+import { typeOf, valueAddress, valueLength, valueOffset, ValueType } from '../../keyspace/entry.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { partBytes, partsEnd, readPart } from '../../keyspace/value-parts.ts';
+import { bytesOf } from '../../structures/list-chunk.ts';
+import { writeText } from './hash-codec.ts';
+import { writeChunk } from './list-codec.ts';
+import type { PieceWriter } from './piece-writer.ts';
+import { RdbType } from './rdb-types.ts';
+
+/** Writes the part at `position`, and before the first one the RDB type. Returns the position of the next part. */
+export function writeValuePart(writer: PieceWriter, keyspace: Keyspace, entry: number, position: number): number {
+  const type = typeOf(keyspace.arena, entry);
+  if (type === ValueType.string) return writeStringPart(writer, keyspace, entry, position);
+  if (type === ValueType.list) return writeListPart(writer, keyspace, entry, position);
+  if (position === 0) {
+    writer.byte(type === ValueType.set ? RdbType.set : type === ValueType.hash ? RdbType.hash : RdbType.zset2);
+    writer.count(keyspace.kindOf(entry).length(entry));
+  }
+  return readPart(keyspace, entry, position, {
+    element: (value) => writeText(writer, value),
+    member: (value, score) => {
+      writeText(writer, value);
+      writer.double(score);
+    },
+  });
+}
+
+function writeStringPart(writer: PieceWriter, { arena }: Keyspace, entry: number, position: number): number {
+  const length = valueLength(arena, entry);
+  if (position === 0) {
+    writer.byte(RdbType.string);
+    writer.beginBlob(length);
+  } else {
+    writer.resumeBlob(length);
+  }
+  const end = Math.min(length, position + partBytes);
+  writer.raw(arena.u8, valueOffset(arena, entry) + position, end - position);
+  return end < length ? end : partsEnd;
+}
+
+/** A part of a list consists of whole chunks. */
+function writeListPart(writer: PieceWriter, keyspace: Keyspace, entry: number, position: number): number {
+  const { arena, lists: { quicklists } } = keyspace;
+  const list = valueAddress(arena, entry);
+  if (position === 0) {
+    let chunkCount = 0;
+    quicklists.each(list, () => chunkCount++);
+    writer.byte(RdbType.listQuicklist2);
+    writer.count(chunkCount);
+  }
+  const count = quicklists.count(list);
+  let index = position;
+  for (let bytes = 0; index < count && bytes < partBytes; index += quicklists.size) {
+    quicklists.locate(list, index);
+    writeChunk(writer, keyspace, quicklists.chunk);
+    bytes += bytesOf(arena.i32, quicklists.chunk);
+  }
+  return index < count ? index : partsEnd;
+}

@@ -1,0 +1,175 @@
+/**
+ * The walk through a shard's keys for a tap or a snapshot, a little at a time. A large value is written in parts, one in each step. Its key
+ * counts as passed from the first part on, so whoever is about to change it has to `settle` it first, which writes the rest at once.
+ *
+ * Where the walk is stands in the log (effects/tap.ts): under a lease another thread goes on with it.
+ */
+import type { EffectLog } from '../effects/effect-log.ts';
+import { endWalk, PartWord, readWalk, setWalk, type WalkPlace } from '../effects/tap.ts';
+import { fieldExpiryFlag, keyLength, keyOffset, typeOf, valueLength, ValueType } from '../keyspace/entry.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
+import { partsEnd } from '../keyspace/value-parts.ts';
+import { mayGoCold } from '../persistence/cold-values.ts';
+import { AddressList } from '../structures/address-list.ts';
+import { scanEnd } from '../structures/scan-end.ts';
+import { touchRecords } from '../structures/touch-records.ts';
+import type { WalkPath } from './walk-path.ts';
+
+/** A step ends after so many keys or so, or with the bucket in which it has come to so many bytes. */
+const stepKeys = 64;
+const stepBytes = 64 * 1024;
+/** A value of more bytes or blocks is written in parts. */
+const [wholeBytesMax, wholeBlocksMax] = [512 * 1024, 16_384];
+
+/** What a walk does with its keys. */
+export interface KeyOutput {
+  /** The position of the log's writer. */
+  readonly position: number;
+  /** Whether some keys were written before their turn, and whether this is one of them. */
+  readonly hasEarly: boolean;
+  isEarly(db: number, slot: number, hash: number): boolean;
+  write(db: number, entry: number): void;
+  /** Writes the part of a key at `position` (keyspace/value-parts.ts). Returns the position of the next part. */
+  writePart(db: number, entry: number, position: number): number;
+  /** Called when all is written, before the reader can see that. */
+  end(): void;
+}
+
+export class KeyWalk {
+  readonly #keyspace: Keyspace;
+  readonly #log: EffectLog;
+  readonly #path: WalkPath;
+  readonly #output: KeyOutput;
+  readonly #place: WalkPlace = { database: 0, slot: 0, position: 0 };
+  /** The entries of some buckets; for each bucket where its entries end among them, and the position behind it. */
+  readonly #found = new AddressList();
+  readonly #bucketEnds = new Int32Array(stepKeys);
+  readonly #bucketPositions = new Float64Array(stepKeys);
+  #startPosition = 0;
+
+  constructor(keyspace: Keyspace, log: EffectLog, path: WalkPath, output: KeyOutput) {
+    this.#keyspace = keyspace;
+    this.#log = log;
+    this.#path = path;
+    this.#output = output;
+  }
+
+  /** Whether a key is being written in parts. */
+  get isWithinKey(): boolean {
+    return this.#log.words[PartWord.entry] !== 0;
+  }
+
+  /** Whether that is the key with this hash. */
+  isWithin(db: number, slot: number, hash: number): boolean {
+    const { words } = this.#log;
+    return this.isWithinKey && words[PartWord.hash] === (hash | 0) && words[PartWord.slot] === slot && words[PartWord.database] === db;
+  }
+
+  /** Goes on for some dozens of keys, or for a part of one. */
+  step(): void {
+    if (this.isWithinKey) return this.#writePart();
+    const place = this.#place;
+    readWalk(this.#log, place);
+    this.#startPosition = this.#output.position;
+    for (let keys = 0; keys < stepKeys && !this.#isStepOver; keys += this.#found.length + 1) {
+      if (!this.#path.findKeys(place)) {
+        this.#output.end();
+        return endWalk(this.#log);
+      }
+      place.position = this.#writeBuckets(place);
+      if (place.position === scanEnd) {
+        place.slot++;
+        place.position = 0;
+      }
+      setWalk(this.#log, place);
+    }
+    return undefined;
+  }
+
+  /** Writes the rest of the key that is being written in parts. */
+  settle(): void {
+    while (this.isWithinKey && !this.#log.isLost) this.#writePart();
+  }
+
+  get #isStepOver(): boolean {
+    return this.isWithinKey || ((this.#output.position - this.#startPosition) | 0) >= stepBytes;
+  }
+
+  #writePart(): void {
+    const { words } = this.#log;
+    const next = this.#output.writePart(words[PartWord.database]!, words[PartWord.entry]!, words[PartWord.position]! >>> 0);
+    words[PartWord.position] = next;
+    if (next === partsEnd) words[PartWord.entry] = 0;
+  }
+
+  /** Returns the position behind the keys that were written. */
+  #writeBuckets(place: WalkPlace): number {
+    const found = this.#found;
+    found.clear();
+    let next = place.position;
+    let buckets = 0;
+    while (next < scanEnd && found.length < stepKeys && buckets < stepKeys) {
+      next = this.#keyspace.scanSlot(place.database, place.slot, next, found);
+      this.#bucketEnds[buckets] = found.length;
+      this.#bucketPositions[buckets++] = next;
+    }
+    touchRecords(this.#keyspace.arena.i32, found);
+    for (let bucket = 0, from = 0; bucket < buckets; from = this.#bucketEnds[bucket++]!) {
+      this.#writeBucket(place, from, this.#bucketEnds[bucket]!);
+      if (this.isWithinKey) return (this.#log.words[PartWord.hash]! >>> 0) + 1;
+      if (this.#isStepOver) return this.#bucketPositions[bucket]!;
+    }
+    return next;
+  }
+
+  /** Writes the keys of a bucket. If one is large, it is begun, and keys with higher hashes are left for later. */
+  #writeBucket(place: WalkPlace, from: number, to: number): void {
+    const found = this.#found;
+    let large = 0;
+    for (let i = from; i < to; i++) {
+      const entry = found.at(i);
+      if (hasParts(this.#keyspace, entry) && this.#isDue(place, entry) && (large === 0 || this.#hashOf(entry) < this.#hashOf(large))) large = entry;
+    }
+    for (let i = from; i < to; i++) {
+      const entry = found.at(i);
+      if (entry === large || !this.#isDue(place, entry)) continue;
+      if (large === 0 || this.#hashOf(entry) <= this.#hashOf(large)) this.#output.write(place.database, entry);
+    }
+    if (large === 0) return;
+    const { words } = this.#log;
+    words[PartWord.entry] = large;
+    words[PartWord.position] = 0;
+    words[PartWord.database] = place.database;
+    words[PartWord.slot] = place.slot;
+    words[PartWord.hash] = this.#hashOf(large);
+  }
+
+  /** A key may come again: its table has shrunk since the step before, or that step has ended within its bucket. */
+  #isDue({ database, slot, position }: WalkPlace, entry: number): boolean {
+    if (position === 0 && !this.#output.hasEarly) return true;
+    const hash = this.#hashOf(entry);
+    return hash >= position && !this.#output.isEarly(database, slot, hash | 0);
+  }
+
+  #hashOf(entry: number): number {
+    const { arena } = this.#keyspace;
+    return this.#keyspace.hashOf(arena.u8, keyOffset(arena, entry), keyLength(arena, entry)) >>> 0;
+  }
+}
+
+/** Whether a value is written in parts. One that may go to disk is not, since nobody is told when it does. */
+export function hasParts(keyspace: Keyspace, entry: number): boolean {
+  return isLarge(keyspace, entry) && (keyspace.cold === undefined || !mayGoCold(keyspace, entry));
+}
+
+function isLarge(keyspace: Keyspace, entry: number): boolean {
+  const { arena } = keyspace;
+  const type = typeOf(arena, entry);
+  if (type === ValueType.string) return valueLength(arena, entry) > wholeBytesMax;
+  const isCollection = type === ValueType.list || type === ValueType.set || type === ValueType.hash || type === ValueType.zset;
+  if (!isCollection || (arena.i32[entry * 2]! & fieldExpiryFlag) !== 0) return false;
+  const kind = keyspace.kindOf(entry);
+  // The compact forms are one block.
+  const blockCount = kind.blockCount(entry);
+  return blockCount > wholeBlocksMax || (blockCount > 1 && kind.usedBytes(entry) > wholeBytesMax);
+}

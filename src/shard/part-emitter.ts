@@ -1,0 +1,84 @@
+/** The effects that make a large key again part by part (keyspace/value-parts.ts), whatever was there before. None of them is large. */
+import { formatDouble } from '../base/format-double.ts';
+import { emitBlessing } from '../commands/emit-entry.ts';
+import type { Effects } from '../effects/effects.ts';
+import { expiryOf, isBlessed, keyLength, keyOffset, typeOf, valueLength, valueOffset, ValueType } from '../keyspace/entry.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
+import { partBytes, partsEnd, readPart } from '../keyspace/value-parts.ts';
+
+const addingCommands: Readonly<Record<number, string>> = {
+  [ValueType.list]: 'RPUSH', [ValueType.set]: 'SADD', [ValueType.hash]: 'HSET', [ValueType.zset]: 'ZADD',
+};
+const longestInteger = 20;
+const digits = new Uint8Array(longestInteger);
+
+export class PartEmitter {
+  readonly #keyspace: Keyspace;
+  readonly #effects: Effects;
+  #db = 0;
+  #entry = 0;
+
+  constructor(keyspace: Keyspace, effects: Effects) {
+    this.#keyspace = keyspace;
+    this.#effects = effects;
+  }
+
+  /** Emits the part at `position`. Returns the position of the next part. */
+  emit(db: number, entry: number, position: number): number {
+    const { arena } = this.#keyspace;
+    this.#db = db;
+    this.#entry = entry;
+    if (position === 0) this.#begin('DEL', 0);
+    const next = typeOf(arena, entry) === ValueType.string ? this.#emitBytes(position) : this.#emitElements(position);
+    if (next !== partsEnd) return next;
+    const expiry = expiryOf(arena, entry);
+    if (expiry !== 'none') {
+      this.#begin('PEXPIREAT', 1);
+      this.#effects.text(String(expiry));
+    }
+    if (isBlessed(arena, entry)) emitBlessing(this.#effects, db, this.#keyspace, entry);
+    return next;
+  }
+
+  #emitBytes(position: number): number {
+    const length = valueLength(this.#keyspace.arena, this.#entry);
+    // With its last byte the string has its whole length, and is not moved again and again as it grows.
+    if (position === 0) this.#emitRange(length - 1, length);
+    const end = Math.min(length, position + partBytes);
+    this.#emitRange(position, end);
+    return end < length ? end : partsEnd;
+  }
+
+  #emitRange(start: number, end: number): void {
+    const { arena } = this.#keyspace;
+    this.#begin('SETRANGE', 2);
+    this.#effects.integer(start);
+    this.#effects.bytes(arena.u8, valueOffset(arena, this.#entry) + start, end - start);
+  }
+
+  /** The part is read twice, since a command begins with the number of its arguments. */
+  #emitElements(position: number): number {
+    const [keyspace, effects, entry] = [this.#keyspace, this.#effects, this.#entry];
+    let argc = 0;
+    const next = readPart(keyspace, entry, position, { element: () => { argc += 1; }, member: () => { argc += 2; } });
+    if (argc === 0) return next;
+    this.#begin(addingCommands[typeOf(keyspace.arena, entry)]!, argc);
+    return readPart(keyspace, entry, position, {
+      element(value) {
+        if (value.isInteger) effects.bytes(digits, 0, value.writeText(digits, 0));
+        else effects.bytes(value.bytes, value.offset, value.length);
+      },
+      member(value, score) {
+        effects.text(formatDouble(score));
+        effects.bytes(value.bytes, value.offset, value.length);
+      },
+    });
+  }
+
+  /** Begins an effect that has `argc` arguments behind the key. */
+  #begin(name: string, argc: number): void {
+    const { arena } = this.#keyspace;
+    this.#effects.command(this.#db, name, 1 + argc);
+    this.#effects.bytes(arena.u8, keyOffset(arena, this.#entry), keyLength(arena, this.#entry));
+  }
+}
