@@ -10,8 +10,8 @@ export interface ColdDisk {
   /** Creates an empty file without a name in `directory`, and returns its descriptor, which holds in all threads. */
   create(directory: string, name: string): number;
   close(file: number): void;
-  /** Gives the room of a file back, which stays open. */
-  empty(file: number): void;
+  /** Gives back the room behind the first `length` bytes of a file, which stays open. */
+  truncate(file: number, length: number): void;
   /** Returns the bytes read, 0 at the end of the file. */
   read(file: number, target: Uint8Array, offset: number, length: number, position: number): number;
   /** Reads so many bytes if the system has them in memory; false if not, or if it cannot tell. */
@@ -30,7 +30,7 @@ export const coldDisk: ColdDisk = {
     return file;
   },
   close: (file) => fs.closeSync(file),
-  empty: (file) => fs.ftruncateSync(file),
+  truncate: (file, length) => fs.ftruncateSync(file, length),
   read: (file, target, offset, length, position) => fs.readSync(file, target, offset, length, position),
   readAtHand,
   write: (file, source, offset, length, position) => fs.writeSync(file, source, offset, length, position),

@@ -1,10 +1,11 @@
 /**
  * Has values of a shard go to disk when memory is wanted: of those that were drawn lately the one that has not been used for longest, or
- * is used least under an LFU policy. It also writes segments anew that have large gaps, so that the disk gets its room back.
+ * is used least under an LFU policy. It also compacts segments that have large gaps, so that the disk gets its room back.
  */
 import { type Control, Setting } from '../channel/control.ts';
 import type { ColdFiles } from '../cold/cold-files.ts';
-import { type ColdPlace, type ColdRecord, isIntact } from '../cold/cold-record.ts';
+import type { ColdPlace, ColdRecord } from '../cold/cold-record.ts';
+import type { RecordOwners } from '../cold/segment-compaction.ts';
 import type { Random } from '../base/random.ts';
 import { frequencyOf, idleMinutes, idleSeconds } from '../keyspace/access-clock.ts';
 import { accessClock, isCold, readColdPlace, writeColdPlace } from '../keyspace/entry.ts';
@@ -38,6 +39,11 @@ export class ColdShift {
     this.#pool.offer(db, slot, entry);
   };
 
+  readonly #owners: RecordOwners = {
+    find: (record) => this.#ownerOf(record),
+    move: (entry, place) => writeColdPlace(this.#keyspace.arena, entry, place),
+  };
+
   constructor(keyspace: Keyspace, cold: ColdFiles, control: Control, random: Random) {
     this.#keyspace = keyspace;
     this.#cold = cold;
@@ -59,7 +65,7 @@ export class ColdShift {
     }
     if (goCold(this.#keyspace, this.#pool.db, this.#pool.slot, entry)) return true;
     if (cold.refusal === 'values') return false;
-    if (cold.refusal === 'gaps' && this.tidy(true)) return true;
+    if (this.tidy(true)) return true;
     cold.restsUntilMs = nowMs + (cold.refusal === 'disk' ? writeAgainMs : searchAgainMs);
     return false;
   }
@@ -78,9 +84,10 @@ export class ColdShift {
     }
   }
 
-  /** Goes on with a segment that has large gaps; false if there is none, no room to write it anew, or nothing to do now unless it `mayWait`. */
+  /** Goes on with a segment that has large gaps; false if there is none, the disk refuses it, or nothing to do now unless it `mayWait`. */
   tidy(mayWait = false): boolean {
-    return this.#cold.hasGaps && this.#cold.nextPart(this.#move, mayWait);
+    const { compaction } = this.#cold;
+    return compaction.hasGaps && compaction.nextPart(this.#owners, mayWait);
   }
 
   #choose(): number {
@@ -98,16 +105,6 @@ export class ColdShift {
     if (this.#settings[Setting.lfu] !== 1) return Math.floor(this.#nowMs / 1000) - idleSeconds(clock, this.#nowMs);
     return frequencyOf(clock, this.#nowMs, this.#settings[Setting.lfuDecayMinutes]!) - idleMinutes(clock, this.#nowMs) / 65_536;
   }
-
-  /** Writes a record anew if it still is a key's value. One that is damaged stays where it is, so that its key goes on answering with an error. */
-  readonly #move = (record: ColdRecord, value: Buffer): boolean => {
-    const entry = this.#ownerOf(record);
-    if (entry === 0 || !isIntact(record, value)) return true;
-    if (!this.#cold.store(record.hash, record.slot, value, true)) return false;
-    writeColdPlace(this.#keyspace.arena, entry, this.#cold.place);
-    this.#cold.release(record);
-    return true;
-  };
 
   /** Returns the entry whose value a record is, or 0. Databases may have been exchanged since it was written. */
   #ownerOf({ segment, offset, hash, slot }: ColdRecord): number {

@@ -1,10 +1,12 @@
 /** The files of cold values against a plain map, with a disk that is full, fails, or damages what it holds. */
+import { fstatSync } from 'node:fs';
 import { constants } from 'node:os';
 import { expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { ColdReadError } from '../../../src/cold/cold-files.ts';
-import { type ColdPlace, type ColdRecord, isIntact } from '../../../src/cold/cold-record.ts';
+import type { ColdPlace } from '../../../src/cold/cold-record.ts';
 import { noRun, toClose } from '../../../src/cold/read-queue.ts';
+import type { RecordOwners } from '../../../src/cold/segment-compaction.ts';
 import { makeColdFiles } from './cold-fixture.ts';
 
 interface Stored {
@@ -15,6 +17,7 @@ interface Stored {
 
 const seed = Number(process.env['TEST_SEED'] ?? 20_261);
 const mebibyte = 2 ** 20;
+const noSpace = Object.assign(new Error('full'), { errno: -constants.errno.ENOSPC });
 
 /** Stores and forgets values as a shard does, and remembers them. */
 class Model {
@@ -41,26 +44,38 @@ class Model {
     if (gone !== undefined) this.fixture.files.release(gone.place);
   }
 
-  /** Writes segments with gaps anew as long as that goes on. */
+  /** Compacts segments with gaps as long as that goes on. */
   tidy(): void {
-    const { files } = this.fixture;
-    while (files.hasGaps && files.nextPart((record, value) => this.#move(record, value), true));
+    const { compaction } = this.fixture.files;
+    if (!compaction.hasGaps) return;
+    const indexByPlace = new Map(this.stored.map(({ place }, i) => [`${place.segment} ${place.offset}`, i]));
+    const owners: RecordOwners = {
+      find: ({ segment, offset }) => (indexByPlace.get(`${segment} ${offset}`) ?? -1) + 1,
+      move: (owner, place) => {
+        const stored = this.stored[owner - 1]!;
+        indexByPlace.delete(`${stored.place.segment} ${stored.place.offset}`);
+        indexByPlace.set(`${place.segment} ${place.offset}`, owner - 1);
+        stored.place = { ...place };
+      },
+    };
+    while (compaction.hasGaps && compaction.nextPart(owners, true));
+  }
+
+  /** Has the disk refuse writes with which the files together would be longer than this. */
+  limitDisk(bytes: number): void {
+    const { fixture } = this;
+    const { write } = fixture.disk;
+    fixture.disk.write = (file, source, offset, length, position) => {
+      const growth = position + length - fstatSync(file).size;
+      if (growth > 0 && [...fixture.open].reduce((sum, each) => sum + fstatSync(each).size, growth) > bytes) throw noSpace;
+      return write(file, source, offset, length, position);
+    };
   }
 
   /** Whether the files have what was stored, and nothing else. */
   get isWhole(): boolean {
     const { files } = this.fixture;
     return files.valueCount === this.stored.length && this.stored.every(({ place, hash, value }) => files.read(place, hash).equals(value));
-  }
-
-  #move(record: ColdRecord, value: Buffer): boolean {
-    const owner = this.stored.find(({ place }) => place.segment === record.segment && place.offset === record.offset);
-    if (owner === undefined || !isIntact(record, value)) return true;
-    const { files } = this.fixture;
-    if (!files.store(record.hash, record.slot, value, true)) return false;
-    owner.place = { ...files.place };
-    files.release(record);
-    return true;
   }
 }
 
@@ -97,7 +112,7 @@ test('a full disk refuses values and keeps those it has, and takes more once the
   const { files, disk } = model.fixture;
   for (let i = 0; i < 300; i++) model.put(1000);
   const { write } = disk;
-  disk.write = () => { throw Object.assign(new Error('full'), { errno: -constants.errno.ENOSPC }); };
+  disk.write = () => { throw noSpace; };
   let taken = 0;
   while (model.put(1000)) taken++;
   // What is in the buffer needs no disk.
@@ -108,6 +123,58 @@ test('a full disk refuses values and keeps those it has, and takes more once the
   disk.write = write;
   expect(model.put(1000)).toBe(true);
   expect(files.errno).toBe(0);
+  expect(model.isWhole).toBe(true);
+});
+
+test(`a full disk takes values again when others have gone, time after time (TEST_SEED=${seed})`, () => {
+  const random = new Random(seed + 2);
+  const model = new Model(Infinity);
+  const { files } = model.fixture;
+  model.limitDisk(8 * mebibyte);
+  for (let round = 0; round < 12; round++) {
+    while (model.put(random.below(30) === 0 ? random.below(100_000) : random.below(8000)));
+    expect(files.refusal).toBe('disk');
+    expect(files.aliveBytes).toBeGreaterThan(5.5 * mebibyte);
+    for (let left = model.stored.length * (round % 2 === 0 ? 2 / 3 : 1 / 3); left > 0; left--) model.drop();
+    model.tidy();
+    expect(model.isWhole).toBe(true);
+  }
+  expect(model.fixture.open.size).toBeLessThan(24);
+});
+
+test('a write that fails in the middle harms no value of a segment that is compacted in place', () => {
+  const model = new Model(Infinity);
+  const { files, disk } = model.fixture;
+  model.limitDisk(3 * mebibyte);
+  while (model.put(1000));
+  for (let i = 0; i < 2000; i++) model.drop();
+  const { write } = disk;
+  let count = 0;
+  disk.write = (file, source, offset, length, position) => {
+    if (++count % 100 !== 0) return write(file, source, offset, length, position);
+    write(file, source, offset, length >> 1, position);
+    throw noSpace;
+  };
+  for (let i = 0; i < 20; i++) {
+    model.tidy();
+    expect(model.isWhole).toBe(true);
+  }
+  expect(count).toBeGreaterThan(100);
+  expect(files.fileBytes).toBeLessThan(2 * mebibyte);
+});
+
+test('a damaged length keeps a segment from being cut off in front of live values', () => {
+  const model = new Model(Infinity);
+  const { disk } = model.fixture;
+  model.limitDisk(3 * mebibyte);
+  while (model.put(1000));
+  const [gone] = model.stored.splice(400, 1);
+  model.fixture.files.release(gone!.place);
+  const [file] = model.fixture.open;
+  // With this length the record seems to end where a later one begins.
+  disk.write(file!, new Uint8Array(Int32Array.of(1000 + 100 * 1016).buffer), 0, 4, gone!.place.offset + 12);
+  for (const { place } of model.stored.splice(0, 300)) model.fixture.files.release(place);
+  model.tidy();
   expect(model.isWhole).toBe(true);
 });
 

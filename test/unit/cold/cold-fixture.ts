@@ -29,7 +29,7 @@ export function makeColdFiles(mostBytes = Infinity, shard = 0): ColdFixture {
   let nowMs = 0;
   const files = new ColdFiles({
     shard, directory: makeTempDir('cold'), buffer: ColdFiles.memory(), ahead: new ReadQueue(ReadQueue.memory(), () => undefined), mostBytes: () => mostBytes, clock: { now: () => nowMs++ },
-    disk: { create: (...args) => disk.create(...args), close: (file) => disk.close(file), empty: (file) => disk.empty(file), read: (...args) => disk.read(...args), readAtHand: (...args) => disk.readAtHand(...args), write: (...args) => disk.write(...args) },
+    disk: { create: (...args) => disk.create(...args), close: (file) => disk.close(file), truncate: (...args) => disk.truncate(...args), read: (...args) => disk.read(...args), readAtHand: (...args) => disk.readAtHand(...args), write: (...args) => disk.write(...args) },
   });
   return {
     files, disk,
