@@ -7,6 +7,7 @@ import { giving } from '../result-kinds.ts';
 import { LuaTable } from '../table.ts';
 import { first, none, typeName, type LuaFunction, type LuaValue } from '../value.ts';
 import { tableWith } from './library.ts';
+import { type Order, quicksort } from './quicksort.ts';
 
 const concat: LuaFunction = function concat(list, separator, from, to) {
   const table = tableArgument(list, 1, 'concat', arguments.length);
@@ -54,15 +55,20 @@ const sort: LuaFunction = function sort(list, order) {
   const table = tableArgument(list, 1, 'sort', arguments.length);
   const count = table.length;
   const isLess = order === undefined ? lessItem : byFunction(functionArgument(order, 2, 'sort', arguments.length));
-  const values = Array.from({ length: count }, (_, i) => table.get(i + 1));
-  const sorted = order === undefined && values.every((value) => typeof value === 'number' && !Number.isNaN(value))
-    ? Float64Array.from(values as number[]).toSorted()
-    : mergeSorted(values, isLess);
+  const values = order === undefined ? Array.from({ length: count }, (_, i) => table.get(i + 1)) : undefined;
+  if (values?.every(isPlainNumber) !== true) {
+    quicksort(table, 1, count, isLess);
+    return none;
+  }
+  const sorted = Float64Array.from(values as number[]).toSorted();
   for (let i = 0; i < count; i++) setRaw(table, i + 1, sorted[i]);
   return none;
 };
 
-type Order = (a: LuaValue, b: LuaValue) => boolean;
+/** Whether a value is a number that cannot be told from those that it equals, so that every way to sort has the same result. */
+function isPlainNumber(value: LuaValue): boolean {
+  return typeof value === 'number' && !Number.isNaN(value) && !Object.is(value, -0);
+}
 
 function lessItem(a: LuaValue, b: LuaValue): boolean {
   if (typeName(a) !== typeName(b) || a === undefined || typeof a === 'boolean') throw new LuaError(notComparable(a, b), placeAt(1));
@@ -71,23 +77,6 @@ function lessItem(a: LuaValue, b: LuaValue): boolean {
 
 function byFunction(order: LuaFunction): Order {
   return (a, b) => isTrue(first(order(a, b)));
-}
-
-/** Sorts by merging, so that equal elements stay in their order. */
-function mergeSorted(values: readonly LuaValue[], isLess: Order): LuaValue[] {
-  let [from, to] = [[...values], [...values]];
-  for (let width = 1; width < values.length; width *= 2) {
-    for (let low = 0; low < values.length; low += 2 * width) {
-      const [middle, high] = [Math.min(low + width, values.length), Math.min(low + 2 * width, values.length)];
-      let [left, right] = [low, middle];
-      for (let at = low; at < high; at++) {
-        const takesRight = left === middle || (right < high && isLess(from[right], from[left]));
-        to[at] = takesRight ? from[right++] : from[left++];
-      }
-    }
-    [from, to] = [to, from];
-  }
-  return from;
 }
 
 const foreach: LuaFunction = function foreach(list, visit) {
