@@ -4,6 +4,7 @@
  *   v12   a variable of the script         C[3]    a constant: what a read-only global table holds
  *   P0    a parameter of the chunk         V       the values of '...'
  *   T     the value that was looked at     t5      a temporary one
+ *   u0    an operand of an operator that stands on a later line
  *
  * A chunk that mentions coroutines is made of generators, since any call of its functions may then have to stop in the middle.
  */
@@ -72,7 +73,7 @@ export class Compiler extends ExpressionCompiler {
     out.write(`${isDeferring ? 'complete(' : ''}function(${next.join(',')}){${this.#recursive.has(body) ? countCall : ''}${label}:for(;;){let T${body.parameters.map(({ id }, i) => `,v${id}=${next[i]}`).join('')};${tick}`);
     this.#depth++;
     this.#loop = { own, next, label };
-    this.#block(body.block);
+    this.#body(body.block);
     this.#loop = outer;
     this.zero = zero;
     this.#depth--;
@@ -110,12 +111,22 @@ export class Compiler extends ExpressionCompiler {
     out.write(`let T;${tick}${this.#recursive.has(body) ? countCall : ''}`);
     if (oldArguments !== undefined) out.write(`let v${oldArguments.id}=oldArguments(V);`);
     this.#depth++;
-    this.#block(block);
+    this.#body(block);
     this.#depth--;
     this.#loop = outer;
     this.zero = zero;
     if (block.at(-1)?.kind !== 'return') out.write('return none;');
     out.write(around === '' ? '}' : '})');
+  }
+
+  /** Writes the statements of a function, and declares the variables that they need for operands. */
+  #body(block: readonly Statement[]): void {
+    const outer = this.operands;
+    const own = { used: 0, needed: 0 };
+    this.operands = own;
+    this.#block(block);
+    this.operands = outer;
+    if (own.needed > 0) this.out.write(`var ${Array.from({ length: own.needed }, (_, i) => `u${i}`).join(',')};`);
   }
 
   #block(block: readonly Statement[]): void {
@@ -132,7 +143,7 @@ export class Compiler extends ExpressionCompiler {
       }
       case 'local': return this.#local(statement);
       case 'localFunction': return this.#define(statement);
-      case 'assign': return this.#assign(statement.targets, statement.values);
+      case 'assign': return this.#assign(statement);
       case 'do': return this.#braced('', statement.block);
       case 'while': {
         out.write('while(');
@@ -194,33 +205,34 @@ export class Compiler extends ExpressionCompiler {
   }
 
   /** Writes a loop that counts. Its body has a copy of the variable if it changes it. */
-  #numericFor({ variable, from, to, step, block }: NumericFor): void {
+  #numericFor({ variable, from, to, step, block, doLine }: NumericFor): void {
     const { out } = this;
     const name = variable.isAssigned ? this.#temporary() : `v${variable.id}`;
     const [limit, by] = [this.#temporary(), this.#temporary()];
     out.write(`for(let ${name}=`);
-    this.#bound(from, 'initial value');
+    this.expression(from);
     out.write(`,${limit}=`);
-    this.#bound(to, 'limit');
+    this.expression(to);
     const constantStep = step === undefined ? 1 : step.kind === 'number' ? step.value : undefined;
     if (constantStep === undefined) {
       out.write(`,${by}=`);
-      this.#bound(step!, 'step');
-      out.write(`;${by}>0?${name}<=${limit}:${name}>=${limit};${name}+=${by}){`);
-    } else {
-      out.write(`;${name}${constantStep > 0 ? '<=' : '>='}${limit};${name}+=${constantStep}){`);
+      this.expression(step!);
     }
+    this.#checkBounds([[from, name, 'initial value'], [to, limit, 'limit'], [step, by, 'step']], doLine);
+    if (constantStep === undefined) out.write(`;${by}>0?${name}<=${limit}:${name}>=${limit};${name}+=${by}){`);
+    else out.write(`;${name}${constantStep > 0 ? '<=' : '>='}${limit};${name}+=${constantStep}){`);
     out.write(tick);
     if (variable.isAssigned) out.write(`let v${variable.id}=${name};`);
     this.#block(block);
     out.write('}');
   }
 
-  #bound(expression: Expression, what: string): void {
-    if (this.types.of(expression) === 'number') return this.expression(expression);
-    this.out.write('loopNumber(');
-    this.expression(expression);
-    this.out.write(`,"${what}")`);
+  /** Writes the checks of a loop's bounds, which come when all of them are known. */
+  #checkBounds(bounds: readonly (readonly [bound: Expression | undefined, name: string, what: string])[], line: number): void {
+    const checks = bounds.filter(([bound]) => bound !== undefined && this.types.of(bound) !== 'number').map(([, name, what]) => `${name}=loopNumber(${name},"${what}")`);
+    if (checks.length === 0) return;
+    this.out.goTo(line);
+    this.out.write(`,${this.#temporary()}=(${checks.join(',')})`);
   }
 
   #forIn({ variables, values, block }: Extract<Statement, { kind: 'forIn' }>): void {
@@ -279,21 +291,21 @@ export class Compiler extends ExpressionCompiler {
     return all;
   }
 
-  #assign(targets: readonly Target[], values: readonly Expression[]): void {
+  #assign({ targets, values, storeLine }: Extract<Statement, { kind: 'assign' }>): void {
     const { out } = this;
-    const [target] = targets as [Target];
     if (targets.length === 1 && values.length === 1) {
-      this.#store(target, () => this.expression(values[0]!));
+      this.#store(targets[0]!, values[0]!, storeLine);
       return out.write(';');
     }
     out.write('{');
     const places = targets.map((each) => this.#place(each));
     const all = this.#collect(values);
+    out.goTo(storeLine);
     for (let i = targets.length - 1; i >= 0; i--) {
-      const place = places[i];
-      if (place === undefined) this.#store(targets[i]!, () => out.write(`${all}[${i}]`));
-      else out.write(`setIndex(${place.object},${place.key},${all}[${i}],"")`);
-      out.write(';');
+      const [target, place] = [targets[i]!, places[i]];
+      if (target.kind === 'local') out.write(`v${target.variable.id}=${all}[${i}];`);
+      else if (target.kind === 'global') out.write(`setIndex(G,${this.quote(target.name)},${all}[${i}],"");`);
+      else out.write(`setIndex(${place!.object},${place!.key},${all}[${i}],${this.quote(describe(target.object))});`);
     }
     out.write('}');
   }
@@ -311,23 +323,15 @@ export class Compiler extends ExpressionCompiler {
     return { object, key };
   }
 
-  #store(target: Target, writeValue: () => void): void {
+  #store(target: Target, value: Expression, line: number): void {
     const { out } = this;
-    if (target.kind === 'local') {
-      out.write(`v${target.variable.id}=`);
-      return writeValue();
-    }
-    if (target.kind === 'global') {
-      out.write(`setIndex(G,${this.quote(target.name)},`);
-      writeValue();
-      return out.write(',"")');
-    }
-    const isLater = this.callOnTable('setIndex', target);
-    out.write(',');
-    this.expression(target.key);
-    out.write(',');
-    writeValue();
-    return out.write(`,${this.quote(describe(target.object))})${isLater ? ')' : ''}`);
+    if (target.kind === 'index') return this.operate('setIndex', line, [target.object, target.key, value], [describe(target.object)]);
+    const isLater = target.kind === 'global' && line > out.line;
+    out.write(target.kind === 'local' ? `v${target.variable.id}=` : isLater ? 'T=' : `setIndex(G,${this.quote(target.name)},`);
+    this.expression(value);
+    if (target.kind === 'local') return undefined;
+    out.goTo(line);
+    return out.write(isLater ? `,setIndex(G,${this.quote(target.name)},T,"")` : ',"")');
   }
 
   #temporary(): string {

@@ -4,7 +4,7 @@ import { describe } from './describe.ts';
 import { JavaScript, numeral, quote } from './javascript.ts';
 import { resultKindOf } from './result-kinds.ts';
 import type {
-  BinaryExpression, CallExpression, Expression, FunctionBody, IndexExpression, MethodExpression, TableField, Variable,
+  BinaryExpression, CallExpression, Expression, FunctionBody, GlobalExpression, IndexExpression, MethodExpression, TableField, Variable,
 } from './syntax-tree.ts';
 import { LuaTable } from './table.ts';
 import { Types, type KnownType } from './types.ts';
@@ -41,6 +41,8 @@ export abstract class ExpressionCompiler {
   readonly constants: LuaValue[] = [];
   /** The constant that all zeros of the function in hand are: as in Lua, it has the sign of the first. */
   protected zero: number | undefined;
+  /** How many of the variables for operands are in use, and how many the function in hand needs. */
+  protected operands = { used: 0, needed: 0 };
   readonly #constantNames = new Map<LuaValue, string>();
   /** The values of variables that are never anything but such a constant: `local call = redis.call`. */
   readonly #constantLocals = new Map<Variable, LuaValue>();
@@ -73,14 +75,49 @@ export abstract class ExpressionCompiler {
       case 'local': return out.write(this.#nameOf(expression.variable));
       case 'single': return this.expression(expression.inner);
       case 'function': return this.function(expression.body);
-      case 'global': return this.#global(expression.name);
+      case 'global': return this.#global(expression);
       case 'index': return this.#index(expression);
       case 'call': case 'method': return this.#singleCall(expression);
       case 'table': return this.#table(expression.fields);
-      case 'unary': return this.#unary(expression.operator, expression.operand);
+      case 'unary': return this.#unary(expression);
       case 'binary': return this.#binary(expression);
       default: return expression satisfies never;
     }
+  }
+
+  /**
+   * Writes a call of `helper` with `operands` and then `texts`, so that a stack trace finds it on `line`. If that is a later line, the operands
+   * come before the call, in variables.
+   */
+  protected operate(helper: string, line: number, operands: readonly Expression[], texts: readonly string[] = []): void {
+    const { out } = this;
+    const rest = texts.map((text) => `,${quote(text)}`).join('');
+    if (line > out.line) {
+      const names = this.#keep(operands.map((operand) => () => this.expression(operand)));
+      out.goTo(line);
+      return out.write(`${helper}(${names.join(',')}${rest}))`);
+    }
+    out.write(`${helper}(`);
+    for (const [i, operand] of operands.entries()) {
+      if (i > 0) out.write(',');
+      this.expression(operand);
+    }
+    return out.write(`${rest})`);
+  }
+
+  /** Opens a parenthesis in which values are put into variables. Returns their names, which hold until another operand is written. */
+  #keep(writers: readonly (() => void)[]): string[] {
+    const { out, operands } = this;
+    out.write('(');
+    const names = writers.map((write) => {
+      out.write(`u${operands.used}=`);
+      write();
+      out.write(',');
+      operands.needed = Math.max(operands.needed, operands.used + 1);
+      return `u${operands.used++}`;
+    });
+    operands.used -= names.length;
+    return names;
   }
 
   /** Writes the values for an array or a call, of which the last may be several. */
@@ -118,17 +155,20 @@ export abstract class ExpressionCompiler {
     const { out } = this;
     const isHanded = isDeferred || this.site.isResumable;
     if (!isHanded && call.kind === 'call' && this.#siteCall(call, use)) return;
-    if (isHanded) out.write(isDeferred ? '(defer(' : '(yield* invoke(');
-    if (call.kind === 'method') {
-      out.write('method(T=');
-      this.expression(call.object);
-      out.write(`,${quote(call.name)},${quote(describe(call.object))})`);
+    const writeCallee = (): void => (call.kind === 'method' ? this.#method(call) : this.#callee(call, use));
+    const hand = isDeferred ? 'defer(' : 'yield* invoke(';
+    if (!isHanded) {
+      writeCallee();
+      out.goTo(call.line);
+    } else if (call.line > out.line) {
+      const [callee] = this.#keep([writeCallee]);
+      out.goTo(call.line);
+      out.write(`${hand}${callee}`);
     } else {
-      this.#callee(call.callee, use);
+      out.write(`(${hand}`);
+      writeCallee();
     }
-    if (isHanded) out.write(',');
-    out.goTo(call.line);
-    out.write(isHanded ? '[' : '(');
+    out.write(isHanded ? ',[' : '(');
     if (call.kind === 'method') out.write(call.args.length > 0 ? 'T,' : 'T');
     this.list(call.args);
     out.write(isHanded ? ']))' : ')');
@@ -141,17 +181,26 @@ export abstract class ExpressionCompiler {
     const constant = this.#constantOf(callee);
     const site = first?.kind === 'string' && typeof constant === 'function' ? siteOf(constant, first.value, use) : undefined;
     if (site === undefined) return false;
-    out.write(this.#constant(site));
     out.goTo(line);
-    out.write('(');
+    out.write(`${this.#constant(site)}(`);
     this.list(others);
     out.write(')');
     return true;
   }
 
-  #callee(callee: Expression, use: ResultUse): void {
+  /** Writes the look-up of a method, which leaves its object in T. */
+  #method({ object, name, nameLine }: MethodExpression): void {
+    const { out } = this;
+    out.write('(T=');
+    this.expression(object);
+    out.goTo(nameLine);
+    out.write(`,method(T,${quote(name)},${quote(describe(object))}))`);
+  }
+
+  #callee({ callee, line }: CallExpression, use: ResultUse): void {
     const { out } = this;
     const constant = this.#constantOf(callee);
+    if (typeof constant === 'function' || callee.kind === 'local') out.goTo(line);
     if (typeof constant === 'function') return out.write(this.#constant(formOf(constant, use)));
     if (callee.kind === 'local' && this.functions.has(callee.variable)) return out.write(`v${callee.variable.id}`);
     const name = callee.kind === 'local' ? `v${callee.variable.id}` : 'T';
@@ -160,6 +209,7 @@ export abstract class ExpressionCompiler {
       this.expression(callee);
       out.write(')');
     }
+    out.goTo(line);
     out.write(`==="function"?${name}:callable(${name},${quote(describe(callee))}))`);
   }
 
@@ -184,10 +234,12 @@ export abstract class ExpressionCompiler {
 
   // Globals.
 
-  #global(name: string): void {
+  #global(global: GlobalExpression): void {
+    const { name, line } = global;
     const parameter = this.site.parameters.indexOf(name);
     if (parameter >= 0) return this.out.write(`P${parameter}`);
-    const constant = this.#constantOf({ kind: 'global', name, line: 0 });
+    const constant = this.#constantOf(global);
+    if (constant === undefined) this.out.goTo(line);
     this.out.write(constant === undefined ? `field(G,${quote(name)},"")` : this.#constant(constant));
   }
 
@@ -241,29 +293,11 @@ export abstract class ExpressionCompiler {
     if (constant !== undefined) return out.write(this.#constant(constant));
     const { object, key } = expression;
     if (object.kind === 'global' && key.kind === 'number' && this.site.itemReaders.includes(object.name)) {
-      this.#global(object.name);
+      this.#global(object);
       return out.write(`(${key.value})`);
     }
-    const isLater = this.callOnTable(key.kind === 'string' ? 'field' : this.types.of(key) === 'number' ? 'item' : 'index', expression);
-    out.write(',');
-    this.expression(key);
-    out.write(`,${quote(describe(object))})${isLater ? ')' : ''}`);
-  }
-
-  /**
-   * Begins a call with the table that is indexed. Returns true if that ends on an earlier line than the index stands on: then it
-   * comes before the call, whose errors are told of their own line, and one more parenthesis has to be closed.
-   */
-  protected callOnTable(helper: string, { object, line }: IndexExpression): boolean {
-    const { out } = this;
-    const isLater = line > out.line;
-    out.write(isLater ? '(T=' : `${helper}(`);
-    this.expression(object);
-    if (isLater) {
-      out.goTo(line);
-      out.write(`,${helper}(T`);
-    }
-    return isLater;
+    const helper = key.kind === 'string' ? 'field' : this.types.of(key) === 'number' ? 'item' : 'index';
+    return this.operate(helper, expression.line, [object, key], [describe(object)]);
   }
 
   /** Writes a table with a list alone, names alone, or both in the order in which they are written. */
@@ -280,13 +314,23 @@ export abstract class ExpressionCompiler {
     const last = fields.at(-1)!;
     if (last.key === undefined && this.#isMultiple(last.value)) kinds[kinds.length - 1] = 'm';
     out.write(`tableOf("${kinds.join('')}",[`);
-    this.list(fields.flatMap(({ key, value }) => (key === undefined ? [value] : [key, this.#alone(value)])));
+    for (const [i, field] of fields.entries()) {
+      if (i > 0) out.write(',');
+      if (kinds[i] === 'm') this.#spread(field.value);
+      else this.#field(field);
+    }
     out.write('])');
   }
 
-  /** Makes an expression give one value, as a named field takes one even where it is the last. */
-  #alone(value: Expression): Expression {
-    return { kind: 'single', inner: value };
+  #field({ key, value, line }: TableField): void {
+    if (key === undefined) return this.expression(value);
+    if (key.kind === 'string' || key.kind === 'number') {
+      this.expression(key);
+      this.out.write(',');
+      return this.expression(value);
+    }
+    this.out.write('...');
+    return this.operate('keyed', line, [key, value]);
   }
 
   // Numbers and operators.
@@ -295,7 +339,7 @@ export abstract class ExpressionCompiler {
     return numeral(value === 0 ? (this.zero ??= value) : value);
   }
 
-  #unary(operator: string, operand: Expression): void {
+  #unary({ operator, operand, line }: Extract<Expression, { kind: 'unary' }>): void {
     const { out } = this;
     if (operator === '-' && operand.kind === 'number' && operand.value === 0) return out.write(this.#number(-0));
     if (operator === 'not') {
@@ -308,9 +352,7 @@ export abstract class ExpressionCompiler {
       this.expression(operand);
       return out.write(')');
     }
-    out.write(operator === '-' ? 'negate(' : 'length(');
-    this.expression(operand);
-    out.write(`,${quote(describe(operand))})`);
+    return this.operate(operator === '-' ? 'negate' : 'length', line, [operand], [describe(operand)]);
   }
 
   #binary(expression: BinaryExpression): void {
@@ -327,9 +369,10 @@ export abstract class ExpressionCompiler {
       case '==': case '~=': {
         const isSimple = this.types.of(left) !== undefined || this.types.of(right) !== undefined;
         const isNegated = operator === '~=';
-        out.write(isSimple ? '(' : isNegated ? '!equals(' : 'equals(');
+        if (!isSimple) return this.operate(isNegated ? '!equals' : 'equals', expression.line, [left, right]);
+        out.write('(');
         this.expression(left);
-        out.write(isSimple ? (isNegated ? '!==' : '===') : ',');
+        out.write(isNegated ? '!==' : '===');
         this.expression(right);
         return out.write(')');
       }
@@ -338,7 +381,8 @@ export abstract class ExpressionCompiler {
   }
 
   /** Writes a calculation. Numbers are dealt with in place where that is cheap to tell. */
-  #calculate({ operator, left, right }: BinaryExpression): void {
+  #calculate(expression: BinaryExpression): void {
+    const { operator, left, right } = expression;
     const { out } = this;
     const [a, b] = [this.types.of(left), this.types.of(right)];
     const isInline = inline.has(operator);
@@ -353,12 +397,8 @@ export abstract class ExpressionCompiler {
     const tests = [a === 'number' ? '' : `typeof ${x}==="number"`, b === 'number' ? '' : `typeof ${y}==="number"`].filter((test) => test !== '');
     const isTested = isInline && x !== undefined && y !== undefined;
     out.write(isTested ? `(${tests.join('&&')}?${x} ${operator} ${y}:` : '');
-    out.write(`${operations[operator]}(`);
-    this.expression(left);
-    out.write(',');
-    this.expression(right);
-    if (!comparisons.has(operator)) out.write(`,${quote(describe(left))},${quote(describe(right))}`);
-    out.write(isTested ? '))' : ')');
+    this.operate(operations[operator]!, lineOf(expression), [left, right], comparisons.has(operator) ? [] : [describe(left), describe(right)]);
+    if (isTested) out.write(')');
   }
 
   /** Returns the text of an expression that can be written twice, or undefined. */
@@ -366,4 +406,11 @@ export abstract class ExpressionCompiler {
     if (expression.kind === 'number') return this.#number(expression.value);
     return expression.kind === 'local' ? this.#nameOf(expression.variable) : undefined;
   }
+}
+
+/** Returns the line of an operator. Lua joins `a .. (b .. c)` in one instruction, which has the line of the inner one. */
+function lineOf({ operator, right, line }: BinaryExpression): number {
+  let inner = right;
+  while (inner.kind === 'single') ({ inner } = inner);
+  return operator === '..' && inner.kind === 'binary' && inner.operator === '..' ? lineOf(inner) : line;
 }

@@ -31,7 +31,7 @@ export class Lexer {
   #line = 1;
   #ahead: Token | undefined;
   #token: Token = { type: 'eof', text: '', number: 0, raw: '<eof>', line: 1 };
-  /** The line on which the last token was. */
+  /** The line on which the last token was. As in Lua, that is the next one's if `peek` has read it. */
   lastLine = 1;
 
   constructor(source: string, chunkName: string) {
@@ -57,7 +57,7 @@ export class Lexer {
   }
 
   next(): void {
-    this.lastLine = this.#token.line;
+    this.lastLine = (this.#ahead ?? this.#token).line;
     this.#token = this.#ahead ?? this.#scan();
     this.#ahead = undefined;
   }

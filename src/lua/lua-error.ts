@@ -29,7 +29,7 @@ export class Interruption {
 const scheme = 'lua:';
 const chunkFrame = /\(?lua:([\w%]*):(\d+):\d+\)?$/;
 /** Matches frames of ours that are no function of a library: what they call is called by the script's line itself. */
-const operatorFrame = /^\s*at (?:new |async )?(?:\w+\.)*(?:indexMeta|index|item|field|method|setIndex|negate|concat|equals|less|lessOrEqual|greater|greaterOrEqual|compareMeta|arithmetic|callable|first|take|advance|next|invoke|call|<computed>)\b/;
+const operatorFrame = /^\s*at (?:new |async )?(?:\w+\.)*(?:indexMeta|index|item|field|method|setIndex|negate|concat|equals|less|lessOrEqual|greater|greaterOrEqual|compareMeta|calculate|callable|first|take|advance|next|invoke|call|<computed>)\b/;
 /** Matches the frame of a protected call. A library's function that it calls has no line of the script as its caller. */
 const protectedFrame = /^\s*at (?:\w+\.)*attempt\b/;
 const nearFrames = 12;

@@ -87,19 +87,30 @@ export function setIndex(start: LuaValue, key: LuaValue, value: LuaValue, what: 
 
 export function setRaw(table: LuaTable, key: LuaValue, value: LuaValue): void {
   if (table.isReadOnly) throw fault('Attempt to modify a readonly table');
+  checkKey(key);
+  table.set(key, value);
+}
+
+/** Returns a field of a table constructor whose key is computed. */
+export function keyed(key: LuaValue, value: LuaValue): readonly LuaValue[] {
+  checkKey(key);
+  return [key, value];
+}
+
+function checkKey(key: LuaValue): void {
   if (key === undefined) throw fault('table index is nil');
   if (Number.isNaN(key)) throw fault('table index is NaN');
-  table.set(key, value);
 }
 
 // Calls.
 
-/** Returns the function that a call of `value` calls. */
+/** Returns the function that a call of `value` calls. If there is none, the call fails, once its arguments are evaluated. */
 export function callable(value: LuaValue, what: string): LuaFunction {
   if (typeof value === 'function') return value;
   const handler = metamethod(value, '__call');
-  if (typeof handler !== 'function') throw typeFault('call', value, what);
-  return (...args) => handler(value, ...args);
+  if (typeof handler === 'function') return function call(...args) { return handler(value, ...args); };
+  const error = typeFault('call', value, what);
+  return () => { throw error; };
 }
 
 export function method(object: LuaValue, name: string, what: string): LuaFunction {
@@ -135,7 +146,7 @@ export function remainder(a: number, b: number): number {
 }
 
 function arithmetic(event: string, operate: (a: number, b: number) => number): Arithmetic {
-  return (left, right, whatLeft = '', whatRight = '') => {
+  return function calculate(left, right, whatLeft = '', whatRight = '') {
     const a = toNumber(left);
     const b = toNumber(right);
     if (a !== undefined && b !== undefined) return operate(a, b);

@@ -168,13 +168,14 @@ class Parser {
     const names = [name];
     while (this.#skip(',')) names.push(this.#name());
     this.#take('in');
+    const valuesLine = this.#lexer.line;
     const values = this.#expressions();
     this.#take('do');
     return this.#scopes.inLoop(() => this.#scopes.inBlock(() => {
       const variables = names.map((each) => this.#scopes.declare(each));
       const block = this.#block();
       this.#close('end', 'for', line);
-      return { kind: 'forIn', variables, values, block, line };
+      return { kind: 'forIn', variables, values, block, line: valuesLine };
     }));
   }
 
@@ -185,26 +186,27 @@ class Parser {
     const to = this.#expression();
     const step = this.#skip(',') ? this.#expression() : undefined;
     this.#take('do');
+    const doLine = this.#lexer.lastLine;
     return this.#scopes.inLoop(() => this.#scopes.inBlock(() => {
       const variable = this.#scopes.declare(name, []);
       const block = this.#block();
       this.#close('end', 'for', line);
-      return { kind: 'for', variable, from, to, step, block, line };
+      return { kind: 'for', variable, from, to, step, block, line, doLine };
     }));
   }
 
   #functionStatement(line: number): Statement {
     this.#lexer.next();
-    let target: Target = this.#scopes.find(this.#name(), line);
+    let target: Target = this.#scopes.find(this.#name(), this.#lexer.lastLine);
     let isMethod = false;
     while (!isMethod && (this.#lexer.type === '.' || this.#lexer.type === ':')) {
       isMethod = this.#lexer.type === ':';
       this.#lexer.next();
-      target = { kind: 'index', object: target, key: { kind: 'string', value: this.#name() }, line };
+      target = { kind: 'index', object: target, key: { kind: 'string', value: this.#name() }, line: this.#lexer.lastLine };
     }
     const value: Expression = { kind: 'function', body: this.#function(line, isMethod) };
     this.#scopes.assigned(target, value);
-    return { kind: 'assign', targets: [target], values: [value], line };
+    return { kind: 'assign', targets: [target], values: [value], line, storeLine: line };
   }
 
   #localFunction(line: number): Statement {
@@ -238,7 +240,7 @@ class Parser {
     this.#take('=');
     const values = this.#expressions();
     targets.forEach((target, i) => this.#scopes.assigned(target, definitionOf(i, targets.length, values)));
-    return { kind: 'assign', targets, values, line };
+    return { kind: 'assign', targets, values, line, storeLine: this.#lexer.lastLine };
   }
 
   #target(expression: Expression): Target {
@@ -250,8 +252,13 @@ class Parser {
 
   #expressions(): Expression[] {
     const expressions = [this.#expression()];
-    while (this.#skip(',')) expressions.push(this.#expression());
+    while (this.#skip(',')) expressions.push(this.#needed(expressions.pop()!), this.#expression());
     return expressions;
+  }
+
+  /** Returns an expression whose value Lua needs now that the last token is read. It does not look up a global or an index any earlier. */
+  #needed(expression: Expression): Expression {
+    return expression.kind === 'global' || expression.kind === 'index' ? { ...expression, line: this.#lexer.lastLine } : expression;
   }
 
   /** Reads an expression as far as its operators bind more tightly than `limit`. */
@@ -263,18 +270,17 @@ class Parser {
         const bound = binding[lexer.type];
         if (bound === undefined || bound[0] <= limit) return expression;
         const operator = lexer.type as BinaryOperator;
-        const { line } = lexer;
         lexer.next();
-        expression = { kind: 'binary', operator, left: expression, right: this.#expression(bound[1]), line };
+        expression = { kind: 'binary', operator, left: this.#needed(expression), right: this.#expression(bound[1]), line: lexer.lastLine };
       }
     });
   }
 
   #operand(): Expression {
-    const { type, line } = this.#lexer;
+    const { type } = this.#lexer;
     if (type !== 'not' && type !== '-' && type !== '#') return this.#simple();
     this.#lexer.next();
-    return { kind: 'unary', operator: type as UnaryOperator, operand: this.#expression(unaryBinding), line };
+    return { kind: 'unary', operator: type as UnaryOperator, operand: this.#expression(unaryBinding), line: this.#lexer.lastLine };
   }
 
   #simple(): Expression {
@@ -305,11 +311,11 @@ class Parser {
   #primary(): Expression {
     const lexer = this.#lexer;
     const { line } = lexer;
-    if (lexer.type === 'name') return this.#scopes.find(this.#name(), line);
+    if (lexer.type === 'name') return this.#scopes.find(this.#name(), lexer.lastLine);
     if (!this.#skip('(')) lexer.fail('unexpected symbol');
     const inner = this.#expression();
     this.#close(')', '(', line);
-    return { kind: 'single', inner };
+    return { kind: 'single', inner: this.#needed(inner) };
   }
 
   #suffixed(): Expression {
@@ -320,20 +326,22 @@ class Parser {
       switch (lexer.type) {
         case '.': {
           lexer.next();
-          expression = { kind: 'index', object: expression, key: { kind: 'string', value: this.#name() }, line };
+          expression = { kind: 'index', object: expression, key: { kind: 'string', value: this.#name() }, line: lexer.lastLine };
           break;
         }
         case '[': {
           lexer.next();
           const key = this.#expression();
           this.#take(']');
-          expression = { kind: 'index', object: expression, key, line };
+          expression = { kind: 'index', object: expression, key, line: lexer.lastLine };
           break;
         }
         case ':': {
           lexer.next();
           const name = this.#name();
-          expression = { kind: 'method', object: expression, name, args: this.#arguments(), line } satisfies MethodExpression;
+          expression = {
+            kind: 'method', object: this.#needed(expression), name, nameLine: lexer.lastLine, line: lexer.line, args: this.#arguments(),
+          } satisfies MethodExpression;
           break;
         }
         case '(': case 'string': case '{': {
@@ -355,7 +363,7 @@ class Parser {
     lexer.next();
     const args = lexer.type === ')' ? [] : this.#expressions();
     this.#close(')', '(', line);
-    return args;
+    return args.length === 0 ? args : args.with(args.length - 1, this.#needed(args.at(-1)!));
   }
 
   #table(): Expression {
@@ -363,11 +371,17 @@ class Parser {
     const { line } = lexer;
     const fields: TableField[] = [];
     this.#take('{');
+    const needLastItem = (): void => {
+      const last = fields.at(-1);
+      if (last !== undefined && last.key === undefined) fields[fields.length - 1] = { ...last, value: this.#needed(last.value) };
+    };
     while (lexer.type !== '}') {
+      needLastItem();
       fields.push(this.#field());
       if (!this.#skip(',') && !this.#skip(';')) break;
     }
     this.#close('}', '{', line);
+    needLastItem();
     return { kind: 'table', fields, line };
   }
 
@@ -379,10 +393,10 @@ class Parser {
       key = this.#expression();
       this.#take(']');
     } else {
-      return { value: this.#expression() };
+      return { value: this.#expression(), line: this.#lexer.lastLine };
     }
     this.#take('=');
-    return { key, value: this.#expression() };
+    return { key, value: this.#expression(), line: this.#lexer.lastLine };
   }
 
   #function(line: number, isMethod: boolean): FunctionBody {

@@ -1,4 +1,8 @@
-/** Lua's syntax as the parser finds it and the compiler takes it. `line` is where an error of the node is told. */
+/**
+ * Lua's syntax as the parser finds it and the compiler takes it. The `line` of an expression is the one that its errors name. Lua 5.1 gives
+ * an instruction the line of the last token that it has read when it emits it: an operator has that of its last operand's end, and a global
+ * or an index that of the token with which its value is needed. Only a call has the line on which its arguments begin.
+ */
 export type Expression =
   | { readonly kind: 'nil' | 'true' | 'false' | 'vararg' }
   | { readonly kind: 'number'; readonly value: number }
@@ -21,6 +25,7 @@ export interface IndexExpression { readonly kind: 'index'; readonly object: Expr
 export interface CallExpression { readonly kind: 'call'; readonly callee: Expression; readonly args: readonly Expression[]; readonly line: number }
 export interface MethodExpression {
   readonly kind: 'method'; readonly object: Expression; readonly name: string; readonly args: readonly Expression[]; readonly line: number;
+  readonly nameLine: number;
 }
 export interface BinaryExpression {
   readonly kind: 'binary'; readonly operator: BinaryOperator; readonly left: Expression; readonly right: Expression; readonly line: number;
@@ -31,7 +36,7 @@ export type UnaryOperator = 'not' | '-' | '#';
 export type BinaryOperator = 'or' | 'and' | '<' | '>' | '<=' | '>=' | '~=' | '==' | '..' | '+' | '-' | '*' | '/' | '%' | '^';
 
 /** A field of a table as it is written. Without a key it is the next of the list. */
-export interface TableField { readonly key?: Expression; readonly value: Expression }
+export interface TableField { readonly key?: Expression; readonly value: Expression; readonly line: number }
 
 export interface FunctionBody {
   readonly parameters: readonly Variable[];
@@ -45,7 +50,7 @@ export type Statement =
   | { readonly kind: 'callStatement'; readonly call: CallExpression | MethodExpression; readonly line: number }
   | { readonly kind: 'local'; readonly variables: readonly Variable[]; readonly values: readonly Expression[]; readonly line: number }
   | { readonly kind: 'localFunction'; readonly variable: Variable; readonly body: FunctionBody; readonly line: number }
-  | { readonly kind: 'assign'; readonly targets: readonly Target[]; readonly values: readonly Expression[]; readonly line: number }
+  | { readonly kind: 'assign'; readonly targets: readonly Target[]; readonly values: readonly Expression[]; readonly line: number; readonly storeLine: number }
   | { readonly kind: 'do'; readonly block: readonly Statement[]; readonly line: number }
   | { readonly kind: 'while'; readonly condition: Expression; readonly block: readonly Statement[]; readonly line: number }
   | { readonly kind: 'repeat'; readonly condition: Expression; readonly block: readonly Statement[]; readonly line: number }
@@ -58,7 +63,7 @@ export type Statement =
 export interface Branch { readonly condition: Expression; readonly block: readonly Statement[] }
 export interface NumericFor {
   readonly kind: 'for'; readonly variable: Variable; readonly from: Expression; readonly to: Expression; readonly step: Expression | undefined;
-  readonly block: readonly Statement[]; readonly line: number;
+  readonly block: readonly Statement[]; readonly line: number; readonly doLine: number;
 }
 
 /** A local variable. */

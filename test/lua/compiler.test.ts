@@ -12,10 +12,10 @@ import { parse } from '../../src/lua/parser.ts';
 import { evaluate, globals } from './sandbox.ts';
 
 const SCRIPTS = 20_000;
-const ours = new Set(`function let const for if else while return break continue typeof new undefined true false yield resumable spread first none look countdown
+const ours = new Set(`function var keyed let const for if else while return break continue typeof new undefined true false yield resumable spread first none look countdown
   iterate invoke LuaTable listOf tableOf oldArguments callable method field item index setIndex loopNumber negate length add subtract multiply divide
   modulo power concat less lessOrEqual greater greaterOrEqual equals advance take call state key value more e Infinity G T V`.split(/\s+/));
-const numbered = /^[vtCP]\d+$/;
+const numbered = /^[vtuCP]\d+$/;
 const hostile = [
   'process', 'globalThis', 'require', 'constructor', '__proto__', 'prototype', 'eval', 'this', 'arguments', 'import', 'var', 'let', 'class', 'T', 'V', 'G', 'C0',
   "'`${process.exit()}`'", "'\\\\'", "'*/'", "'//'", "'\\n'", "'\\226\\128\\168'", '"\\\'"', '[[`]]', '[==[ ]] ${x} ]==]', '-- */ process.exit()\n', '--[[ ` ]]',

@@ -3,8 +3,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { connect, startRedis } from '../support/start-server.ts';
 import { escapeBytes, unescapeBytes } from '../support/quoting.ts';
 import { generateJsonProgram } from './json-program-generator.ts';
+import { generateLineProgram } from './line-program-generator.ts';
 import { generateProgram } from './program-generator.ts';
 import { generateRecordProgram } from './record-program-generator.ts';
+import { generateSortProgram } from './sort-program-generator.ts';
 import { generateValueProgram } from './value-program-generator.ts';
 
 const LINE_END = '\n';
@@ -21,6 +23,8 @@ export const programSets: readonly ProgramSet[] = [
   { name: 'json-programs', count: 300, generate: generateJsonProgram },
   { name: 'record-programs', count: 300, generate: generateRecordProgram },
   { name: 'value-programs', count: 400, generate: generateValueProgram },
+  { name: 'line-programs', count: 600, generate: generateLineProgram },
+  { name: 'sort-programs', count: 200, generate: generateSortProgram },
 ];
 
 /** Returns redis-server's answers in the order of the seeds. */
