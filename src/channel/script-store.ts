@@ -6,6 +6,7 @@
  *                [4] shards held up by a long script   [5] scripts   [6] scripts that had to make room, ever
  *                [7] changes of traits   [8] 1 once a script has set options   [9] 1 once a script has been called often
  *                [16 + 2s] shard s: a ScriptState and a ScriptKind   [17 + 2s] 1 while it is held up, and its ScriptKind
+ *                [1024, 1025] the state of math.random   [1040 ..] the options of cjson for scripts   [1056 ..] for functions
  *                the last `scriptGroupCount` words: how often the scripts of each group have widened their lease
  *   then records: 40 digits of the SHA-1 | traits | length | text, up to a multiple of four bytes
  *
@@ -81,6 +82,9 @@ const changesWord = 7;
 const optionsWord = 8;
 const oftenWord = 9;
 const firstShardWord = 16;
+const randomWord = 1024;
+const firstJsonWord = 1040;
+const jsonWords = 16;
 const kindBit = ScriptKind.function;
 /** The number of groups into which scripts fall by their digests. */
 export const scriptGroupCount = 4096;
@@ -115,6 +119,17 @@ export class ScriptStore {
     const functionsAt = ScriptStore.byteLength - FunctionStore.byteLength;
     this.#records = Buffer.from(buffer, byteOffset + headBytes, functionsAt - headBytes);
     this.functions = new FunctionStore(buffer, byteOffset + functionsAt);
+  }
+
+  /** The memory for the state of `math.random`. */
+  get randomState(): BigInt64Array {
+    return new BigInt64Array(this.#words.buffer, this.#words.byteOffset + randomWord * 4, 1);
+  }
+
+  /** Returns the memory for the options of `cjson`, of which each ScriptKind has its own. */
+  jsonOptionsOf(kind: number): Uint32Array {
+    const first = firstJsonWord + (kind === ScriptKind.script ? 0 : jsonWords);
+    return new Uint32Array(this.#words.buffer, this.#words.byteOffset + first * 4, jsonWords);
   }
 
   /** A number that changes when scripts are removed. To ask takes no more than a look at memory: the rings between threads keep the order. */
@@ -195,8 +210,8 @@ export class ScriptStore {
   }
 
   /**
-   * Notes that a script has changed options that hold for all later ones. Only its thread has them, so from here on the front door begins
-   * none that it would leave to the thread.
+   * Notes that a script has changed options that hold for all later ones. They may change while a script is left to another thread, so
+   * from here on the front door begins none that it would leave.
    */
   noteOptions(): void {
     if (Atomics.exchange(this.#words, optionsWord, 1) === 0) Atomics.add(this.#words, changesWord, 1);

@@ -5,13 +5,21 @@ import { bitLibrary } from './libraries/bit.ts';
 import { cjsonLibrary } from './libraries/cjson.ts';
 import { cmsgpackLibrary } from './libraries/cmsgpack.ts';
 import { coroutineLibrary } from './libraries/coroutine.ts';
+import { SharedJsonOptions } from './libraries/json-options.ts';
 import { tableWith } from './libraries/library.ts';
 import { mathLibrary } from './libraries/math.ts';
+import { RandomNumbers } from './libraries/random-numbers.ts';
 import { stringLibrary } from './libraries/string.ts';
 import { structLibrary } from './libraries/struct.ts';
 import { tableLibrary } from './libraries/table.ts';
 import { LuaTable } from './table.ts';
 import type { LuaValue } from './value.ts';
+
+/** What outlasts a script, and is the same in all threads. */
+export interface SharedState {
+  readonly random: RandomNumbers;
+  readonly json: SharedJsonOptions;
+}
 
 export interface GlobalsOptions {
   /** The clock of os.clock: seconds of processor time, or anything that goes on as evenly. */
@@ -20,9 +28,12 @@ export interface GlobalsOptions {
   readonly shownError?: (value: LuaValue) => LuaValue;
   /** Called before a script changes what holds for later ones as well. */
   readonly onOption?: () => void;
+  /** Without it, these globals have a state of their own. */
+  readonly shared?: SharedState;
 }
 
-export function makeGlobals({ clock, shownError = (value) => value, onOption = () => undefined }: GlobalsOptions): LuaTable {
+export function makeGlobals({ clock, shownError = (value) => value, onOption = () => undefined, shared }: GlobalsOptions): LuaTable {
+  const { random, json } = shared ?? { random: new RandomNumbers(), json: new SharedJsonOptions() };
   const globals = new LuaTable();
   addBaseFunctions(globals, shownError);
   const shownClock = (): number => {
@@ -30,7 +41,7 @@ export function makeGlobals({ clock, shownError = (value) => value, onOption = (
     return clock();
   };
   const libraries: Readonly<Record<string, LuaTable>> = {
-    bit: bitLibrary(), cjson: cjsonLibrary(onOption), cmsgpack: cmsgpackLibrary(), coroutine: coroutineLibrary(), math: mathLibrary(),
+    bit: bitLibrary(), cjson: cjsonLibrary(json, onOption), cmsgpack: cmsgpackLibrary(), coroutine: coroutineLibrary(), math: mathLibrary(random),
     os: tableWith({ clock: shownClock }), string: stringLibrary, struct: structLibrary(), table: tableLibrary(),
   };
   for (const [name, library] of Object.entries(libraries)) globals.set(name, library);

@@ -4,7 +4,7 @@
  * since each thread does it for itself.
  */
 import { compileChunk } from '../lua/chunk.ts';
-import { makeGlobals } from '../lua/globals.ts';
+import { makeGlobals, type SharedState } from '../lua/globals.ts';
 import { protect, tableWith } from '../lua/libraries/library.ts';
 import { parse } from '../lua/parser.ts';
 import { LuaTable } from '../lua/table.ts';
@@ -38,11 +38,11 @@ export class FunctionEngine {
   /** Whether nothing is written to the log. A library says what it has to say when it comes, not in each thread. */
   #isMute = false;
 
-  constructor(parts: RedisLibraryParts, clock: () => number) {
+  constructor(parts: RedisLibraryParts, shared: SharedState, clock: () => number) {
     const log: RedisLibraryParts['log'] = (level, text) => { if (!this.#isMute) parts.log(level, text); };
     const fields = [...redisLibrary({ ...parts, log }).hash!].filter(([name]) => !scriptsOnly.includes(name as string)) as [string, LuaValue][];
     this.#redis = tableWith(Object.fromEntries(fields));
-    this.#globals = makeGlobals({ clock, shownError });
+    this.#globals = makeGlobals({ clock, shownError, shared });
     const redisWhileLoading = tableWith(Object.fromEntries(fields.filter(([name]) => whileLoading.test(name))));
     redisWhileLoading.set('register_function', this.#register);
     redisWhileLoading.metatable = tableWith({ __index: refuseUnknown });

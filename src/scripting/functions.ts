@@ -93,6 +93,7 @@ export class Functions implements FunctionRunner {
     if (call.argc === 3 && !call.is(2, asyncWord) && !call.is(2, syncWord)) return call.fail(errors.flushMode);
     return this.#change(call, () => {
       this.#keep([]);
+      this.#executor.functionState.json.reset();
       logFlush(call.effects, call.db);
       call.reply.ok();
     });
@@ -183,7 +184,7 @@ export class Functions implements FunctionRunner {
   }
 
   get #ownEngine(): FunctionEngine {
-    return (this.#engine ??= new FunctionEngine(this.#executor.library, () => this.#parts.clock.now() / 1000));
+    return (this.#engine ??= new FunctionEngine(this.#executor.library, this.#executor.functionState, () => this.#parts.clock.now() / 1000));
   }
 }
 

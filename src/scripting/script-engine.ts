@@ -1,6 +1,6 @@
 /** The Lua of one thread, made with its first script: globals that no script can change, and what is compiled. */
 import { ScriptKind, ScriptTrait } from '../channel/script-store.ts';
-import { makeGlobals } from '../lua/globals.ts';
+import { makeGlobals, type SharedState } from '../lua/globals.ts';
 import { compileChunk } from '../lua/chunk.ts';
 import { indexedOnly } from '../lua/indexed-only.ts';
 import { fault } from '../lua/lua-error.ts';
@@ -39,8 +39,8 @@ const parameters = ['KEYS', 'ARGV'];
 export class ScriptEngine {
   readonly #globals: LuaTable;
 
-  constructor(parts: RedisLibraryParts, clock: () => number, onOption: () => void) {
-    const globals = makeGlobals({ clock, shownError, onOption });
+  constructor(parts: RedisLibraryParts, shared: SharedState, clock: () => number, onOption: () => void) {
+    const globals = makeGlobals({ clock, shownError, onOption, shared });
     const redis = redisLibrary(parts);
     globals.set('redis', redis);
     globals.set('server', redis);

@@ -13,6 +13,9 @@ import type { Call } from '../commands/call/call.ts';
 import { CommandFlag } from '../commands/table/command.ts';
 import { redisVersion } from '../config/version.ts';
 import { considerLeaving, look, onCountdown } from '../lua/countdown.ts';
+import type { SharedState } from '../lua/globals.ts';
+import { SharedJsonOptions } from '../lua/libraries/json-options.ts';
+import { RandomNumbers } from '../lua/libraries/random-numbers.ts';
 import { asLuaError, Interruption, LuaError } from '../lua/lua-error.ts';
 import { formatNumber } from '../lua/number-text.ts';
 import { LuaTable } from '../lua/table.ts';
@@ -74,6 +77,9 @@ export class ScriptExecutor {
   readonly #caller: CommandCaller;
   /** What the library `redis` of all scripts is made of. */
   readonly library: RedisLibraryParts;
+  /** What scripts leave to later scripts, and functions to later functions. Both draw from the same random numbers. */
+  readonly scriptState: SharedState;
+  readonly functionState: SharedState;
   /** What the script in hand may do: one object for all. */
   readonly #run: ScriptRun;
   readonly #replies = new ReplyMaker();
@@ -99,6 +105,9 @@ export class ScriptExecutor {
     this.#parts = parts;
     this.#call = call;
     this.#caller = new CommandCaller(call, parts.askDoor);
+    const random = new RandomNumbers(parts.store.randomState);
+    this.scriptState = { random, json: new SharedJsonOptions(parts.store.jsonOptionsOf(ScriptKind.script)) };
+    this.functionState = { random, json: new SharedJsonOptions(parts.store.jsonOptionsOf(ScriptKind.function)) };
     this.#run = {
       isReadOnly: true, allowsOom: false, isStale: false, isMonitored: false, resp: 2, hasWritten: false,
       beginWriting: () => parts.store.beginWriting(this.#shard),
@@ -159,6 +168,8 @@ export class ScriptExecutor {
     const { db } = call;
     let result: LuaValue;
     let failure = '';
+    const { json, random } = runnable.kind === ScriptKind.script ? this.scriptState : this.functionState;
+    json.beginScript();
     this.#begin(runnable, begun);
     try {
       result = first(runnable.run(
@@ -170,6 +181,8 @@ export class ScriptExecutor {
     } finally {
       call.db = db;
       given.end();
+      json.endScript();
+      random.endScript();
       this.#end();
     }
     if (failure !== '') this.#fail(call, failure);

@@ -39,7 +39,7 @@ export class Scripts implements ScriptRunner {
   constructor(parts: ScriptsParts, call: Call) {
     this.#parts = parts;
     this.#executor = new ScriptExecutor(parts, call);
-    this.#engine = new ScriptEngine(this.#executor.library, () => parts.clock.now() / 1000, () => {
+    this.#engine = new ScriptEngine(this.#executor.library, this.#executor.scriptState, () => parts.clock.now() / 1000, () => {
       considerLeaving();
       parts.store.noteOptions();
     });
@@ -76,6 +76,7 @@ export class Scripts implements ScriptRunner {
   flush(call: Call): void {
     if (call.argc > 3 || (call.argc === 3 && !call.is(2, asyncWord) && !call.is(2, syncWord))) return call.fail(scriptErrors.flushMode);
     this.#parts.store.clear();
+    this.#executor.scriptState.json.reset();
     call.reply.ok();
   }
 

@@ -1,32 +1,15 @@
 /** The library `cjson`: tables to JSON and back, with the options of the library of that name. */
 import { badArgument, integerArgument, textArgument } from '../arguments.ts';
 import { giving } from '../result-kinds.ts';
-import { LuaTable } from '../table.ts';
+import type { LuaTable } from '../table.ts';
 import { Userdata, type LuaFunction, type LuaValue } from '../value.ts';
 import { JsonDecoder } from './json-decoder.ts';
 import { JsonEncoder } from './json-encoder.ts';
-import { protect, tableWith } from './library.ts';
+import { type JsonOptions, type JsonValues, SharedJsonOptions } from './json-options.ts';
+import { tableWith } from './library.ts';
 
 /** JSON's null, which a table can hold. */
 export const jsonNull = new Userdata('userdata: (nil)');
-
-export interface JsonOptions {
-  /** Sparse arrays become objects; otherwise they are an error. */
-  convertsSparse: boolean;
-  /** An array is sparse if its greatest index is above `sparseSafe`, and more than `sparseRatio` times the number of its elements; 0: never. */
-  sparseRatio: number;
-  sparseSafe: number;
-  encodeDepthMax: number;
-  decodeDepthMax: number;
-  precision: number;
-  keepsBuffer: boolean;
-  /** What becomes of numbers that JSON does not have. */
-  encodesInvalid: boolean | 'null';
-  decodesInvalid: boolean;
-  /** Arrays that are decoded get `arrayMetatable`, with which a table is an array again even if it is empty. */
-  marksArrays: boolean;
-  readonly arrayMetatable: LuaTable;
-}
 
 const integerMax = 2 ** 31 - 1;
 
@@ -36,16 +19,14 @@ type SwitchOption = 'convertsSparse' | 'keepsBuffer' | 'decodesInvalid' | 'encod
 /** Reads and sets options by the functions that are named after them. */
 class Settings {
   readonly #onChange: () => void;
-  readonly options: JsonOptions = {
-    convertsSparse: false, sparseRatio: 2, sparseSafe: 10, encodeDepthMax: 1000, decodeDepthMax: 1000, precision: 14,
-    keepsBuffer: true, encodesInvalid: false, decodesInvalid: true, marksArrays: false, arrayMetatable: new LuaTable(),
-  };
+  readonly #shared: SharedJsonOptions;
+  readonly options: JsonOptions;
 
   /** `onChange` is called before an option gets another value. */
-  constructor(onChange: () => void) {
+  constructor(shared: SharedJsonOptions, onChange: () => void) {
+    this.#shared = shared;
     this.#onChange = onChange;
-    // Options outlive a script, and with them the metatable.
-    protect(this.options.arrayMetatable);
+    this.options = shared.options;
   }
 
   number(option: NumberOption, value: LuaValue, i: number, name: string, [least, most]: readonly [number, number]): LuaValue {
@@ -69,10 +50,10 @@ class Settings {
     return this.options[option];
   }
 
-  #set<Option extends NumberOption | SwitchOption>(option: Option, value: JsonOptions[Option]): void {
+  #set<Option extends NumberOption | SwitchOption>(option: Option, value: JsonValues[Option]): void {
     if (this.options[option] === value) return;
     this.#onChange();
-    this.options[option] = value;
+    this.#shared.set(option, value);
   }
 }
 
@@ -81,8 +62,8 @@ function checkCount(args: readonly LuaValue[], most: number, name: string): void
 }
 
 /** `onOption` is called before a script changes how the library works for all scripts. */
-export function cjsonLibrary(onOption: () => void): LuaTable {
-  const settings = new Settings(onOption);
+export function cjsonLibrary(shared: SharedJsonOptions, onOption: () => void): LuaTable {
+  const settings = new Settings(shared, onOption);
   const { options } = settings;
   const encoder = new JsonEncoder(options, jsonNull);
   const decoder = new JsonDecoder(options, jsonNull);
@@ -121,7 +102,7 @@ export function cjsonLibrary(onOption: () => void): LuaTable {
     encode_invalid_numbers: switchOption('encode_invalid_numbers', 'encodesInvalid'),
     decode_invalid_numbers: switchOption('decode_invalid_numbers', 'decodesInvalid'),
     decode_array_with_array_mt: switchOption('decode_array_with_array_mt', 'marksArrays'),
-    new: () => cjsonLibrary(() => undefined),
+    new: () => cjsonLibrary(new SharedJsonOptions(), () => undefined),
     null: jsonNull,
     _NAME: 'cjson',
     _VERSION: '2.1.0',

@@ -6,7 +6,7 @@ import { parseNumber } from '../number-text.ts';
 import { LuaTable } from '../table.ts';
 import { putText } from '../text-bytes.ts';
 import type { LuaValue, Userdata } from '../value.ts';
-import type { JsonOptions } from './cjson.ts';
+import type { JsonOptions } from './json-options.ts';
 
 const [tab, lineFeed, carriageReturn, space, quote, backslash, zero, minus, point] = [9, 10, 13, 32, 34, 92, 48, 45, 46];
 const [comma, colon, arrayBegin, arrayEnd, objectBegin, objectEnd] = [44, 58, 91, 93, 123, 125];

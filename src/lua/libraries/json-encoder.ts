@@ -5,7 +5,7 @@ import { fault } from '../lua-error.ts';
 import { formatGeneral, formatNumber } from '../number-text.ts';
 import { LuaTable } from '../table.ts';
 import { typeName, type LuaValue, type Userdata } from '../value.ts';
-import type { JsonOptions } from './cjson.ts';
+import type { JsonOptions } from './json-options.ts';
 import { integerEnd, JsonText } from './json-text.ts';
 
 const [comma, colon, arrayBegin, arrayEnd, objectBegin, objectEnd] = [44, 58, 91, 93, 123, 125];

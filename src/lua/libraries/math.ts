@@ -1,4 +1,4 @@
-/** The library `math`. Its random numbers are those of the C library's lrand48, so that a seed gives the numbers it gives in Redis. */
+/** The library `math`. */
 import { badArgument, integerArgument, numberArgument } from '../arguments.ts';
 import { considerLeaving } from '../countdown.ts';
 import { fault } from '../lua-error.ts';
@@ -6,36 +6,28 @@ import { giving } from '../result-kinds.ts';
 import type { LuaTable } from '../table.ts';
 import type { LuaFunction } from '../value.ts';
 import { tableWith } from './library.ts';
+import type { RandomNumbers } from './random-numbers.ts';
 
-const multiplier = 0x5deece66dn;
-const increment = 0xbn;
-const stateMask = 2n ** 48n - 1n;
-const seedEnd = 0x330en;
-const greatest = 2 ** 31 - 1;
-/** The state of the generator, which begins as that of a program that sets no seed. */
-let state = 0x1234abcd330en;
-
-/** Returns a number from 0 up to, but not including, 1. */
-function random(): number {
-  considerLeaving();
-  state = (state * multiplier + increment) & stateMask;
-  return (Number(state >> 17n) % greatest) / greatest;
+function randomOf(numbers: RandomNumbers): LuaFunction {
+  return (...args) => {
+    considerLeaving();
+    const fraction = numbers.next();
+    if (args.length === 0) return fraction;
+    if (args.length > 2) throw fault('wrong number of arguments');
+    const low = args.length === 1 ? 1 : integerArgument(args[0], 1, 'random', args.length);
+    const high = integerArgument(args.at(-1), args.length, 'random', args.length);
+    if (low > high) throw badArgument(args.length, 'random', 'interval is empty');
+    return Math.floor(fraction * (high - low + 1)) + low;
+  };
 }
 
-const randomFunction: LuaFunction = (...args) => {
-  const fraction = random();
-  if (args.length === 0) return fraction;
-  if (args.length > 2) throw fault('wrong number of arguments');
-  const low = args.length === 1 ? 1 : integerArgument(args[0], 1, 'random', args.length);
-  const high = integerArgument(args.at(-1), args.length, 'random', args.length);
-  if (low > high) throw badArgument(args.length, 'random', 'interval is empty');
-  return Math.floor(fraction * (high - low + 1)) + low;
-};
-
-const randomseed: LuaFunction = (...args) => {
-  state = (BigInt.asUintN(32, BigInt(integerArgument(args[0], 1, 'randomseed', args.length))) << 16n) | seedEnd;
-  return [];
-};
+function randomseedOf(numbers: RandomNumbers): LuaFunction {
+  return (...args) => {
+    considerLeaving();
+    numbers.seed(integerArgument(args[0], 1, 'randomseed', args.length));
+    return [];
+  };
+}
 
 function unary(name: string, operate: (x: number) => number): LuaFunction {
   return giving('number', function unaryFunction(x) {
@@ -79,7 +71,7 @@ const modf: LuaFunction = (...args) => {
   return Number.isFinite(x) ? [Math.trunc(x), x - Math.trunc(x)] : [x, Number.isNaN(x) ? x : 0];
 };
 
-export function mathLibrary(): LuaTable {
+export function mathLibrary(numbers: RandomNumbers): LuaTable {
   const fmod = binary('fmod', (x, y) => x % y);
   const names = ['abs', 'acos', 'asin', 'atan', 'ceil', 'cos', 'cosh', 'exp', 'floor', 'log', 'log10', 'sin', 'sinh', 'sqrt', 'tan', 'tanh'] as const;
   return tableWith({
@@ -93,7 +85,7 @@ export function mathLibrary(): LuaTable {
     mod: fmod,
     max: chosen('max', (x, best) => x > best),
     min: chosen('min', (x, best) => x < best),
-    frexp, modf, random: giving('one', randomFunction), randomseed,
+    frexp, modf, random: giving('one', randomOf(numbers)), randomseed: randomseedOf(numbers),
     pi: Math.PI,
     huge: Infinity,
   });
