@@ -101,6 +101,13 @@ export class AofReader {
     return latin1(this.bytes, this.index[0]!, this.index[1]!);
   }
 
+  /** Whether the annotation last read begins with `prefix`. */
+  annotationBegins(prefix: string): boolean {
+    if (this.index[1]! < prefix.length) return false;
+    for (let at = 0; at < prefix.length; at++) if (this.bytes[this.index[0]! + at] !== prefix.charCodeAt(at)) return false;
+    return true;
+  }
+
   /** Argument `i` of the command last read is `word` in ASCII capitals, whatever its case. */
   argumentIs(i: number, word: string): boolean {
     const length = this.index[i * 2 + 1]!;

@@ -42,6 +42,8 @@ export interface StreamOptions {
   readonly chunkBytes?: number;
   /** Where what is left out of parts in RDB format is noted. */
   readonly leftOut?: LeftOut;
+  /** Annotations other than `#TX` are passed on too, with `argc` 0 and their text as the first pair of `index`. */
+  readonly passesAnnotations?: boolean;
 }
 
 export class AofStream {
@@ -59,6 +61,8 @@ export class AofStream {
   #reader: AofReader;
   /** File offset behind the EXEC of the transaction being passed on, 0 outside. */
   #transactionEnd = 0;
+  /** The database that is selected at that EXEC. */
+  #dbAtEnd = 0;
   #finishedBytes = 0;
 
   /** `paths` are at least one file, in order. */
@@ -139,18 +143,24 @@ export class AofStream {
     this.#transactionEnd = 0;
   }
 
+  /** Skips the rest of the transaction to which the command last read belongs, if there is one. */
+  skipTransaction(): void {
+    if (this.#transactionEnd !== 0) this.seek(this.fileIndex, this.#transactionEnd, this.#dbAtEnd);
+  }
+
   /** Reads the next command; false at the end of the last file. */
   next(): boolean {
     for (;;) {
       const start = this.#reader.offset;
       const item = this.#reader.next();
       if (item === 'command') {
-        if (this.#reader.argumentIs(0, 'SELECT')) this.#select();
+        if (this.#reader.argumentIs(0, 'SELECT')) this.db = this.#selected();
         else if (this.#reader.argumentIs(0, 'MULTI')) this.#multi(start, undefined);
         else if (this.#reader.argumentIs(0, 'EXEC')) this.#exec();
         else return true;
       } else if (item === 'annotation') {
-        this.#annotation(start);
+        if (this.#reader.annotationBegins('TX:')) this.#sharedTransaction(start);
+        else if (this.#options.passesAnnotations === true) return true;
       } else if (item === 'torn') {
         this.#tear(start);
       } else if (!this.#nextFile()) {
@@ -159,10 +169,11 @@ export class AofStream {
     }
   }
 
-  #select(): void {
+  /** Returns the database of the SELECT that was just read. */
+  #selected(): number {
     const db = this.#reader.argc === 2 ? Number(this.#reader.argument(1)) : -1;
     if (!Number.isInteger(db) || db < 0) throw this.corrupt('SELECT names no database');
-    this.db = db;
+    return db;
   }
 
   /**
@@ -173,6 +184,7 @@ export class AofStream {
     if (this.#transactionEnd !== 0) throw this.corrupt('MULTI inside a transaction');
     const reader = this.#reader;
     const bodyOffset = reader.offset;
+    this.#dbAtEnd = this.db;
     for (;;) {
       const item = reader.next();
       if (item === 'end' || item === 'torn') {
@@ -181,6 +193,7 @@ export class AofStream {
       }
       if (item === 'command' && reader.argumentIs(0, 'EXEC')) break;
       if (item === 'command' && reader.argumentIs(0, 'MULTI')) throw this.corrupt('MULTI inside a transaction');
+      if (item === 'command' && reader.argumentIs(0, 'SELECT')) this.#dbAtEnd = this.#selected();
     }
     this.#transactionEnd = reader.offset;
     if (shared !== undefined) {
@@ -197,10 +210,9 @@ export class AofStream {
     this.transaction = undefined;
   }
 
-  /** Handles an annotation: `#TX:<id>:<shard>,<shard>…` belongs to the MULTI that follows, others mean nothing here. */
-  #annotation(start: number): void {
+  /** Handles the annotation `#TX:<id>:<shard>,<shard>…`, which belongs to the MULTI that follows. */
+  #sharedTransaction(start: number): void {
     const text = this.#reader.annotation;
-    if (!text.startsWith('TX:')) return;
     const match = /^TX:([1-9]\d*):(\d+(?:,\d+)*)$/.exec(text);
     const id = Number(match?.[1]);
     if (match === null || !Number.isSafeInteger(id)) throw this.corrupt('a transaction annotation is malformed');

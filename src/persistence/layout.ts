@@ -1,7 +1,7 @@
 /**
  * The layout file `tessera.layout` in appenddirname says which files are the data:
  *
- *   format 1
+ *   format 2                  1 is the same without batches in the logs (batch-cut.ts)
  *   generation 3              directory gen-3 holds the data; 0: none does yet
  *   shards 2                  gen-3/shard-0 and gen-3/shard-1, each a multi-part append-only file
  *   preparing 4               gen-4 is being written and does not count: removed at the next start
@@ -17,6 +17,8 @@ import { editedLines } from './edited-lines.ts';
 import type { Files } from './files.ts';
 import { PersistenceError } from './persistence-error.ts';
 import { readTextFile, replaceTextFile } from './text-file.ts';
+import { withFile } from './with-file.ts';
+import { writeFully } from './write-fully.ts';
 
 export interface Layout {
   readonly generation: number;
@@ -28,7 +30,8 @@ export interface Layout {
 export const emptyLayout: Layout = { generation: 0, shardCount: 0, preparing: 0, obsolete: [] };
 
 const layoutName = 'tessera.layout';
-const format = 1;
+const format = 2;
+const readableFormats = [1, format];
 
 export function generationDirectory(root: string, generation: number): string {
   return `${root}/gen-${generation}`;
@@ -49,6 +52,20 @@ export function writeLayout(files: Files, root: string, layout: Layout): void {
   replaceTextFile(files, `${root}/${layoutName}`, `${root}/temp-${layoutName}`, formatLayout(layout));
 }
 
+/**
+ * Keeps versions that know only format 1 away from logs that are about to get batches. Only the digit is written, which needs no room on
+ * the disk and which a crash cannot tear.
+ */
+export function raiseFormat(files: Files, root: string): void {
+  const path = `${root}/${layoutName}`;
+  const upToDigit = /^\s*format 0*1\b/.exec(readTextFile(files, path) ?? '')?.[0];
+  if (upToDigit === undefined) return;
+  withFile(files, path, 'write', (file) => {
+    writeFully(files, file, Buffer.from(String(format)), Buffer.byteLength(upToDigit) - 1);
+    files.sync(file);
+  });
+}
+
 export function formatLayout(layout: Layout): string {
   const lines = [`format ${format}`, `generation ${layout.generation}`, `shards ${layout.shardCount}`];
   if (layout.preparing > 0) lines.push(`preparing ${layout.preparing}`);
@@ -67,8 +84,8 @@ export function parseLayout(text: string, path: string): Layout {
   if (lines.length === 0) throw new PersistenceError(`${path}, which says where the data is, is empty: take it from a backup`);
   // The format comes first, since only versions that know a format know its lines.
   const found = /^format (\d+)\s*$/.exec(lines[0]!)?.[1];
-  if (found !== undefined && Number(found) !== format) {
-    throw new PersistenceError(`${path} has format ${found}, and this version reads format ${format}: start the version that wrote it, or a newer one`);
+  if (found !== undefined && !readableFormats.includes(Number(found))) {
+    throw new PersistenceError(`${path} has format ${found}, and this version reads formats ${readableFormats.join(' and ')}: start the version that wrote it, or a newer one`);
   }
   for (const line of lines) {
     const [key, value] = splitOnce(line);
@@ -77,7 +94,7 @@ export function parseLayout(text: string, path: string): Layout {
     else if (Object.hasOwn(numbers, key) && /^\d+\s*$/.test(value)) numbers[key as keyof typeof numbers] = Number(value);
     else throw new PersistenceError(`Bad layout file ${path}: "${line}"`);
   }
-  if (numbers.format !== format) throw new PersistenceError(`Bad layout file ${path}: it does not begin with "format ${format}"`);
+  if (!readableFormats.includes(numbers.format)) throw new PersistenceError(`Bad layout file ${path}: it does not begin with "format ${format}"`);
   return { generation: numbers.generation, shardCount: numbers.shards, preparing: numbers.preparing, obsolete };
 }
 

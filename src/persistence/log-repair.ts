@@ -40,16 +40,16 @@ function append(files: Files, logs: readonly LogPlan[], missing: readonly Missin
   }
 }
 
-/** Copies a transaction from the log at `path` to `target`. Returns the number of bytes copied. */
-function copyRange(
-  files: Files, path: string, { offset: start, endOffset: end }: MissingTransaction['transaction'], target: number, position: number,
+/** Copies a range of the file at `path` to `target`. Returns the number of bytes copied. */
+export function copyRange(
+  files: Files, path: string, { offset: start, endOffset: end }: { offset: number; endOffset: number }, target: number, position: number,
 ): number {
   const source = files.open(path, 'read');
   try {
     const buffer = new Uint8Array(Math.min(copyBytes, end - start));
     for (let at = start; at < end;) {
       const count = files.read(source, buffer, 0, Math.min(buffer.length, end - at), at);
-      assert(count > 0, 'a transaction that has been read is still there');
+      assert(count > 0, 'what has been read is still there');
       writeFully(files, target, buffer.subarray(0, count), position + (at - start));
       at += count;
     }

@@ -3,10 +3,11 @@
  *
  * A transaction over several shards lies complete in the log of each participant. A crash cuts the
  * end off some of the logs, so a transaction may be whole in one and missing in another. It is then
- * completed where it is missing; in no log whole, it never happened. Why that is right:
+ * completed where it is missing; in no log whole, it never happened. Batches that are not whole have been cut
+ * by then, with all transactions in and after them (batch-cut.ts). Why completion is right:
  *
- * 1. Ids ascend in every log: the door numbers leases in the order in which it puts them into the
- *    rings, and a shard executes its ring in order. What a cut takes is the end of a log. So a shard
+ * 1. Ids ascend in every log: they are places in the one order in which all shards execute.
+ *    What a cut takes is the end of a log. So a shard
  *    has exactly its transactions up to the highest id found in its log or folded into its base, and
  *    lacks exactly those above it that name it as a participant: no list of ids is needed.
  * 2. Whole in one log is enough: each copy holds the effects of all participants.

@@ -18,6 +18,7 @@ import type { Layout } from './layout.ts';
 import { manifestName, readManifest } from './manifest.ts';
 import type { Manifest } from './manifest.ts';
 import { PersistenceError } from './persistence-error.ts';
+import { sizeOfFile } from './with-file.ts';
 
 export interface RecoveryOptions {
   /** `<dir>/<appenddirname>`. */
@@ -26,15 +27,19 @@ export interface RecoveryOptions {
   readonly shardCount: number;
   /** The directive aof-load-truncated. */
   readonly loadTruncated: boolean;
+  /** The directive aof-load-incomplete. */
+  readonly loadIncomplete?: boolean;
 }
 
 /** One shard's log as it lies on disk. */
 export interface LogPlan {
-  /** The paths of the base, if there is one, and of the increments, in order. */
+  /** The paths of the base, if there is one, and of the increments, in order, without later increments that are still empty. */
   readonly paths: readonly string[];
+  /** The index of the first increment in `paths`. */
+  readonly firstIncrement: number;
   /** The sequence number of the last increment, to which writing goes on. */
   readonly lastSequence: number;
-  /** Transactions with an id up to this one are in the base. */
+  /** Batches and transactions with an id up to this one are in the base. */
   readonly foldedId: number;
 }
 
@@ -117,7 +122,10 @@ function logPlan(files: Files, directory: string, manifest: Manifest): LogPlan {
   if (last === undefined) throw new PersistenceError(`The manifest in ${directory} names no increment`);
   const paths = partPaths(directory, manifest);
   refuseMissingParts(files, directory, paths);
-  return { paths, lastSequence: last.sequence, foldedId: manifest.foldedId };
+  const firstIncrement = manifest.base === undefined ? 0 : 1;
+  // A compaction adds an increment before the shard goes over to it, so a crash may have torn the one before.
+  while (paths.length > firstIncrement + 1 && sizeOfFile(files, paths.at(-1)!) === 0) paths.pop();
+  return { paths, firstIncrement, lastSequence: last.sequence, foldedId: manifest.foldedId };
 }
 
 function refuseMissingParts(files: Files, directory: string, paths: readonly string[]): void {

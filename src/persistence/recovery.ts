@@ -1,5 +1,6 @@
 /**
- * Loads a shard from the logs on disk, in two steps, each in all shard threads at once:
+ * Loads a shard from the logs on disk, once incomplete batches have been cut from them (batch-cut.ts). There are two steps, each in all
+ * shard threads at once:
  *
  *   loadShard       reads logs, applies what the shard owns, reports what transactions it saw
  *   completeShard   with the reports of all logs: applies the transactions that a log lacks (why that

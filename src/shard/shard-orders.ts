@@ -18,6 +18,8 @@ import { firstKeyOf, lookup, lookupSubcommand, Place, placeOf, rows } from '../c
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { slotCount } from '../keyspace/keyspace.ts';
 import { Arrival, filesWith } from '../persistence/arrival.ts';
+import { type BatchCut, cutIncomplete } from '../persistence/batch-cut.ts';
+import { type BatchSurvey, surveyShard } from '../persistence/batch-survey.ts';
 import { readableError } from '../persistence/file-error.ts';
 import { diskFiles } from '../persistence/files.ts';
 import { createShardLog, type LogTarget } from '../persistence/generation.ts';
@@ -50,6 +52,10 @@ export type ShardOrder =
   /** Begins to write effects for replicas, marks a moment in them, or ends them with it (effects/stream-log.ts). */
   | { readonly order: 'open-stream'; readonly stream: StreamHandle }
   | { readonly order: 'mark-stream' | 'close-stream'; readonly joint: number }
+  /** Looks for batches in the shard's share of the logs. Answers with BatchSurveys. */
+  | { readonly order: 'survey'; readonly plan: OwnPlan }
+  /** Cuts incomplete batches from all logs, so one shard is given it. Answers with a BatchCut if there are any. */
+  | { readonly order: 'cut'; readonly plan: OwnPlan; readonly surveys: readonly BatchSurvey[] }
   /** Reads the shard's share of the logs; answers with reports. */
   | { readonly order: 'load'; readonly plan: OwnPlan }
   /** Takes the shard's keys from dump.rdb. Answers with a DumpReport. */
@@ -86,7 +92,7 @@ export type NumberedOrder = ShardOrder & { readonly number: number };
 export interface OrderAnswer {
   readonly kind: 'order';
   readonly number: number;
-  readonly result: LogReport[] | DumpReport | Completion | LogTarget | SlotMeasures | HotKeyFigures | KeyWindow | undefined;
+  readonly result: BatchSurvey[] | BatchCut | LogReport[] | DumpReport | Completion | LogTarget | SlotMeasures | HotKeyFigures | KeyWindow | undefined;
   /** Undefined if all went well. */
   readonly failure: string | undefined;
   /** A defect of ours that has harmed nothing. */
@@ -149,6 +155,10 @@ export class ShardOrders {
         this.#taps.stream.markMoment(order.joint);
         if (order.order === 'close-stream') this.#taps.stream.close();
         return undefined;
+      case 'survey':
+        return surveyShard(diskFiles, order.plan, shard);
+      case 'cut':
+        return cutIncomplete(diskFiles, order.plan, order.surveys);
       case 'load':
         return loadShard(diskFiles, order.plan, shard, this.#replayTarget(true));
       case 'load-dump':

@@ -8,6 +8,7 @@ import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
+import { keyOf } from '../unit/persistence/batch-history.ts';
 import { describeData } from './describe-data.ts';
 import { ask, newerTypes } from './newer-types.ts';
 
@@ -35,6 +36,7 @@ describe.each(formats)('%s', (format) => {
       expect(await client.pipeline([['SELECT', 9], ['MSET', 'a', 1, 'b', 2, 'c', 3], ['INCR', 'b']])).toEqual(['OK', 'OK', 3]);
       return found;
     })).toBe(contents);
+    expect(readFileSync(join(dir, 'appendonlydir/tessera.layout'), 'utf8')).toMatch(/^format 2\n/);
     if (then === 'takes writes') return;
     expect(await use(dir, shards, async (client) => {
       await client.call('SELECT', 9);
@@ -80,6 +82,20 @@ test.each(Object.keys(newerTypes).flatMap((name) => [2, 3].map((shards) => [name
     expect(await use(dir, shards, (client) => ask(client, questions))).toBe(answers);
   },
 );
+
+test.each([3, 2])('the files in batches open with %i shards as they were before the incomplete batch, and take writes', async (shards) => {
+  const dir = makeTempDir('format');
+  cpSync(join(import.meta.dirname, 'batches'), dir, { recursive: true });
+  const keys = [0, 1, 2].map((shard) => keyOf(shard, 3));
+  expect(await use(dir, shards, (client) => client.pipeline([['MGET', ...keys], ['MSET', keys[0]!, 'new', keys[1]!, 'new', 'a', 1, 'b', 2]])))
+    .toEqual([['base 10 30', 'base 10+ 21', 'base 21 30'], 'OK']);
+  expect(server!.log).toMatch(/is not whole in \S*shard-0\/appendonly\.aof\.1\.incr\.aof\./);
+  expect(server!.log).toMatch(/"writeCount":2,.*Dropped the end of \S*shard-2\/appendonly\.aof\.1\.incr\.aof/);
+  const written = readFileSync(join(dir, `appendonlydir/gen-${shards === 3 ? 1 : 2}/shard-0/appendonly.aof.1.incr.aof`), 'latin1');
+  expect(Number([...written.matchAll(/#TX:(\d+)/g)].at(-1)![1])).toBeGreaterThan(50);
+  expect(await use(dir, shards, (client) => client.call('MGET', ...keys))).toEqual(['new', 'new', 'base 21 30']);
+  expect(server!.log).not.toContain('Dropped');
+});
 
 async function use<T>(dir: string, shards: number, action: (client: RespClient) => Promise<T>): Promise<T> {
   server = await startTessera({ dir, shards, config: { appendonly: 'yes' } });

@@ -11,6 +11,7 @@ export const persistenceOptions = {
   appenddirname: text('appendonlydir', { ...atStart, check: (name) => baseNameReason('appenddirname', 'dirname', name) }),
   appendfilename: text('appendonly.aof', { ...atStart, check: (name) => baseNameReason('appendfilename', 'filename', name) }),
   'aof-load-truncated': yesNo(true),
+  'aof-load-incomplete': yesNo(false),
   'aof-load-corrupt-tail-max-size': memory(0, 0, int64Max, foreign('a corrupt record never loads')),
   'aof-use-rdb-preamble': yesNo(true),
   'aof-timestamp-enabled': yesNo(false),

@@ -3,7 +3,7 @@
  * `appendonly` changes. The shards and the log thread do the reading and writing; this class decides who does what, and when.
  *
  *   start, nothing there       every shard takes its keys from dump.rdb if there is one, and begins a log
- *   start, our own logs        all shards load, complete transactions, and go on with their logs;
+ *   start, our own logs        incomplete batches are cut; all shards load, complete transactions, and go on with their logs;
  *                              with another number of shards they begin new ones
  *   start, redis-server's      the commands go through the door like a client's; then as if nothing was there
  *
@@ -19,12 +19,15 @@ import { threadEntry } from '../../base/thread-entry.ts';
 import { threadLimits } from '../../base/thread-limits.ts';
 import { Setting } from '../../channel/control.ts';
 import type { DumpReload } from '../../commands/call/node.ts';
+import { type BatchCut, highestBatchId } from '../../persistence/batch-cut.ts';
+import type { BatchSurvey } from '../../persistence/batch-survey.ts';
 import { DirectoryLock } from '../../persistence/directory-lock.ts';
 import { readableError } from '../../persistence/file-error.ts';
 import { diskFiles } from '../../persistence/files.ts';
 import { errnoOf } from '../../persistence/errno-of.ts';
-import { fullDiskErrno } from '../../persistence/full-disk.ts';
+import { fullDiskErrno, ifThereIsRoom } from '../../persistence/full-disk.ts';
 import { beginGeneration, commitGeneration, removeLeftovers } from '../../persistence/generation.ts';
+import { raiseFormat } from '../../persistence/layout.ts';
 import type { LogTask } from '../../persistence/log-thread.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
 import { LoadProgress } from '../../persistence/load-progress.ts';
@@ -270,6 +273,7 @@ export class Persistence {
       appendFilename: values.appendfilename,
       shardCount: this.#server.pool.links.length,
       loadTruncated: values['aof-load-truncated'],
+      loadIncomplete: values['aof-load-incomplete'],
     });
   }
 
@@ -279,7 +283,7 @@ export class Persistence {
    */
   async #loadOwn(plan: OwnPlan): Promise<void> {
     const targets = await this.#replay(plan);
-    if (targets.every((target) => target !== undefined)) {
+    if (targets.every((target) => target !== undefined) && ifThereIsRoom(() => raiseFormat(diskFiles, this.root))) {
       await this.#order((shard) => ({ order: 'log-to', ...targets[shard]! }));
       this.generation = plan.generation;
     } else {
@@ -299,8 +303,10 @@ export class Persistence {
   async #read(plan: OwnPlan): Promise<Completion['logTarget'][]> {
     const progress = LoadProgress.create(plan.shardCount);
     const readerCount = keepsCount(plan) ? 1 : plan.shardCount;
-    const perShard = await this.#watch.during(plan.logs.flatMap(({ paths }) => paths), () => progress.readBytes / readerCount, () =>
-      this.#order(() => ({ order: 'load', plan: { ...plan, progress: progress.buffer } }))) as LogReport[][];
+    const [batchId, perShard] = await this.#watch.during(plan.logs.flatMap(({ paths }) => paths), () => progress.readBytes / readerCount, async () => [
+      await this.#cutIncomplete(plan),
+      await this.#order(() => ({ order: 'load', plan: { ...plan, progress: progress.buffer } })) as LogReport[][],
+    ] as const);
     const reports = mergeReports(plan, perShard);
     for (const { torn } of reports) {
       if (torn !== undefined) this.#logger.warning(`Truncated the end of ${torn.path}, which was not written to its end`, { ...torn });
@@ -312,8 +318,21 @@ export class Persistence {
     const completions = await this.#order(() => ({ order: 'complete', plan, reports })) as Completion[];
     const completedCount = completions.reduce((sum, completion) => sum + completion.completedCount, 0);
     if (completedCount > 0) this.#logger.notice('Completed transactions that some logs lacked', { completedCount });
-    this.#server.setting(Setting.transactionBase, highestTransactionId(reports) - this.#server.door.links.leaseCount);
+    this.#server.setting(Setting.transactionBase, Math.max(batchId, highestTransactionId(reports)) - this.#server.door.links.leaseCount);
     return completions.map(({ logTarget }) => logTarget);
+  }
+
+  /** Has the logs cut before their first incomplete batch. Returns an id that no batch in them is above. */
+  async #cutIncomplete(plan: OwnPlan): Promise<number> {
+    const surveys = (await this.#order(() => ({ order: 'survey', plan })) as BatchSurvey[][]).flat();
+    const [cut] = await this.#order((shard) => (shard === 0 ? { order: 'cut', plan, surveys } : { order: 'hello' })) as (BatchCut | undefined)[];
+    if (cut !== undefined) {
+      const outcome = cut.dropped.length > 0 ? 'The files of all shards go back to before that batch'
+        : 'aof-load-incomplete is set, so what the files of other shards have is loaded all the same';
+      this.#logger.warning(`A batch of writes to several shards is not whole in ${cut.shortPaths.join(' and ')}. ${outcome}`);
+      for (const { path, ...facts } of cut.dropped) this.#logger.warning(`Dropped the end of ${path}`, facts);
+    }
+    return highestBatchId(surveys, cut);
   }
 
   async #takeOver(plan: ForeignPlan): Promise<void> {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { emptyLayout, formatLayout, parseLayout, readLayout, writeLayout } from '../../../src/persistence/layout.ts';
+import { emptyLayout, formatLayout, parseLayout, raiseFormat, readLayout, writeLayout } from '../../../src/persistence/layout.ts';
 import { FaultyFiles } from './faulty-files.ts';
 
 const path = '/data/tessera.layout';
@@ -15,7 +15,7 @@ describe('a layout', () => {
   });
 
   test('of a later format is refused, whatever its lines say', () => {
-    expect(() => parseLayout('format 2\npieces 1\n', path)).toThrow(`${path} has format 2, and this version reads format 1: start the version that wrote it`);
+    expect(() => parseLayout('format 3\npieces 1\n', path)).toThrow(`${path} has format 3, and this version reads formats 1 and 2: start the version that wrote it`);
   });
 
   test('that an editor has saved reads alike', () => {
@@ -25,9 +25,17 @@ describe('a layout', () => {
     }
   });
 
+  test.each(['', '\uFEFF', '\r\n'])('of format 1 behind %j becomes format 2 on a full disk', (before) => {
+    const files = new FaultyFiles(1);
+    files.put(path, Buffer.from(`${before}format 1\r\ngeneration 1\r\nshards 1\r\n`));
+    files.settle().faults = { capacityBytes: files.usedBytes };
+    raiseFormat(files, '/data');
+    expect(files.afterCrash(1, true).content(path).toString()).toBe(`${before}format 2\r\ngeneration 1\r\nshards 1\r\n`);
+  });
+
   test('that is empty or damaged is refused', () => {
     expect(() => parseLayout('', path)).toThrow(`${path}, which says where the data is, is empty`);
-    expect(() => parseLayout('generation 1\n', path)).toThrow(`Bad layout file ${path}: it does not begin with "format 1"`);
+    expect(() => parseLayout('generation 1\n', path)).toThrow(`Bad layout file ${path}: it does not begin with "format 2"`);
     expect(() => parseLayout('format 1\ngeneration x\n', path)).toThrow(`Bad layout file ${path}: "generation x"`);
   });
 

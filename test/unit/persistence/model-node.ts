@@ -4,6 +4,8 @@
  */
 import { keySlot } from '../../../src/base/crc16.ts';
 import type { Effects } from '../../../src/effects/effects.ts';
+import { type BatchCut, cutIncomplete, highestBatchId } from '../../../src/persistence/batch-cut.ts';
+import { surveyShard } from '../../../src/persistence/batch-survey.ts';
 import type { Files } from '../../../src/persistence/files.ts';
 import { beginGeneration, commitGeneration, createShardLog } from '../../../src/persistence/generation.ts';
 import type { LogTarget } from '../../../src/persistence/generation.ts';
@@ -73,11 +75,12 @@ export interface ModelNode {
   readonly targets: readonly LogTarget[];
   readonly highestId: number;
   readonly completedCount: number;
+  readonly cut?: BatchCut | undefined;
 }
 
 /** All that happens between the start of the process and the first client. */
-export function startNode(files: Files, shardCount: number, loadTruncated = true): ModelNode {
-  const plan = planRecovery(files, { root, appendFilename, shardCount, loadTruncated });
+export function startNode(files: Files, shardCount: number, loadTruncated = true, loadIncomplete = false): ModelNode {
+  const plan = planRecovery(files, { root, appendFilename, shardCount, loadTruncated, loadIncomplete });
   const shards = Array.from({ length: shardCount }, () => new ModelShard());
   if (plan.kind === 'own') return startOwn(files, plan, shards);
   if (plan.kind === 'foreign') {
@@ -103,12 +106,14 @@ export function slotOf(key: string): number {
 }
 
 function startOwn(files: Files, plan: OwnPlan, shards: readonly ModelShard[]): ModelNode {
+  const surveys = shards.flatMap((_, shard) => surveyShard(files, plan, shard));
+  const cut = cutIncomplete(files, plan, surveys);
   const reports = mergeReports(plan, shards.map((target, shard) => loadShard(files, plan, shard, target)));
   const completions = shards.map((target, shard) => completeShard(files, plan, reports, shard, target));
-  const highestId = highestTransactionId(reports);
+  const highestId = Math.max(highestTransactionId(reports), highestBatchId(surveys, cut));
   const targets = keepsCount(plan) ? completions.map(({ logTarget }) => logTarget!) : writeGeneration(files, shards, highestId);
   const completedCount = completions.reduce((sum, completion) => sum + completion.completedCount, 0);
-  return { plan, shards, targets, highestId, completedCount };
+  return { plan, shards, targets, highestId, completedCount, cut };
 }
 
 export function writeGeneration(

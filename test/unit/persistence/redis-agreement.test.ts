@@ -21,7 +21,7 @@ import { makeTempDir } from '../../support/temp-dir.ts';
 const appendFilename = 'append only.aof';
 const appendOnly = { appendonly: 'yes', 'aof-use-rdb-preamble': 'no', appendfilename: appendFilename, appenddirname: 'aof' };
 
-/** Two shards' logs on disk: bases, single effects, transactions, a value of some size, several databases. */
+/** Two shards' logs on disk: bases, single effects, transactions, a batch, a value of some size, several databases. */
 function writeLogs(): { root: string; shard: (shard: number) => string } {
   const root = join(makeTempDir('aof'), 'aof');
   const generation = beginGeneration(diskFiles, root);
@@ -40,6 +40,7 @@ function writeLogs(): { root: string; shard: (shard: number) => string } {
     return log;
   });
   const writers = logs.map((log) => new EffectWriter(log));
+  for (const writer of writers) writer.beginBatch(4, [0, 1]);
   writers[0]!.beginTransaction();
   for (const key of ['a', 'b']) {
     writers[0]!.command(0, 'SET', 2);
@@ -47,14 +48,15 @@ function writeLogs(): { root: string; shard: (shard: number) => string } {
     writers[0]!.bytes(new Uint8Array(100_000).fill(120), 0, 100_000);
   }
   writers[0]!.endTransaction();
-  const lease = new LeaseEffects([0, 1], writers, 4);
+  const lease = new LeaseEffects([0, 1], writers, 5);
   for (const db of [0, 5]) {
     lease.command(db, 'SET', 2);
     lease.text(`shared-${db}`);
     lease.integer(-42);
   }
   lease.end();
-  for (const { log } of writers) log.save();
+  for (const writer of writers) writer.endBatch();
+  writers[1]!.publish();
   writers[0]!.command(0, 'DEL', 1);
   writers[0]!.text('b');
   writers[0]!.publish();
@@ -77,13 +79,13 @@ describe.runIf(hasRedis())('agreement with Redis', () => {
     const { root, shard } = writeLogs();
     const path = join(shard(1), `${appendFilename}.1.incr.aof`);
     const whole = readFileSync(path);
-    appendFileSync(path, '#TX:5:0,1\r\n*1\r\n$5\r\nMULTI\r\n*2\r\n$3\r\nDEL\r\n$1\r\na\r\n');
+    appendFileSync(path, '#TX:6:0,1\r\n*1\r\n$5\r\nMULTI\r\n*2\r\n$3\r\nDEL\r\n$1\r\na\r\n');
     const fixed = spawnSync('redis-check-aof', ['--fix', path], { encoding: 'utf8', input: 'y\n' });
     expect(fixed.stdout).toContain('Successfully truncated AOF');
     const kept = readFileSync(path);
     // redis-check-aof leaves the annotation, which then stands before nothing.
     expect(kept.subarray(0, whole.length).equals(whole)).toBe(true);
-    expect(kept.subarray(whole.length).toString()).toBe('#TX:5:0,1\r\n');
+    expect(kept.subarray(whole.length).toString()).toBe('#TX:6:0,1\r\n');
     expect(planRecovery(diskFiles, { root, appendFilename, shardCount: 2, loadTruncated: true })).toMatchObject({ kind: 'own' });
   });
 

@@ -1,0 +1,160 @@
+/**
+ * Takes all logs back to before the first batch that is not whole in all of its logs, before they are loaded. Each log is cut at its
+ * first batch or transaction with that id or a higher one. Why that is right:
+ *
+ * 1. No reply to that batch, or to anything after it on any shard, leaves before the batch is whole. So nothing that is cut was
+ *    acknowledged, unless the power has failed under a policy that may lose that.
+ * 2. What stays of a log is a beginning of it, and no batch or transaction stays in one log and is cut from another. So a transaction that
+ *    is completed afterwards (log-report.ts) depends on nothing that was cut.
+ * 3. The logs in which that batch begins are cut last, and each cut is synced. So a start after a crash in between finds the same batch.
+ *
+ * A log that was damaged and then shortened looks like one after a crash, but takes far more of the others with it. So what is cut is
+ * kept aside, and beyond a limit nothing is cut.
+ */
+import { selectCommand } from '../effects/effect-writer.ts';
+import type { BatchSurvey } from './batch-survey.ts';
+import { errnoOf } from './errno-of.ts';
+import type { Files } from './files.ts';
+import { copyRange } from './log-repair.ts';
+import { type LogPosition, MarkStream } from './mark-stream.ts';
+import { PersistenceError } from './persistence-error.ts';
+import type { OwnPlan } from './recovery-plan.ts';
+import { sizeOfFile, withFile } from './with-file.ts';
+import { writeFully } from './write-fully.ts';
+
+/** What was done to the logs. Plain data. */
+export interface BatchCut {
+  /** The last files of the logs that lack their part of the first incomplete batch. */
+  readonly shortPaths: readonly string[];
+  /** Empty if the logs were left as they are, because of aof-load-incomplete. */
+  readonly dropped: readonly DroppedTail[];
+}
+
+export interface DroppedTail {
+  readonly path: string;
+  readonly offset: number;
+  readonly writeCount: number;
+  /** Undefined if there were no writes, or the disk did not take the copy. */
+  readonly keptIn: string | undefined;
+}
+
+/** The part of a log from the batch or transaction `id` on. */
+interface Tail extends LogPosition {
+  readonly log: number;
+  readonly id: number;
+  readonly writeCount: number;
+}
+
+/** Far more writes than wait for their replies at any moment. A MULTI block counts as one. */
+export const droppedWritesMax = 1_000_000;
+
+/** Returns undefined if all batches are whole. `surveys` are those of all logs. Throws PersistenceError. */
+export function cutIncomplete(files: Files, plan: OwnPlan, surveys: readonly BatchSurvey[]): BatchCut | undefined {
+  const byLog = surveys.toSorted((a, b) => a.log - b.log);
+  const lacking = (named: Float64Array): BatchSurvey[] => byLog.filter(({ log, wholeId }) => named[log]! > wholeId);
+  const [first] = byLog.flatMap((survey) => firstIncomplete(files, plan, survey, lacking) ?? []).toSorted((a, b) => a.id - b.id);
+  if (first === undefined) return undefined;
+  const shortPaths = first.short.map(({ log }) => plan.logs[log]!.paths.at(-1)!);
+  const tails = byLog.flatMap((survey) => tailFrom(files, plan, survey, first.id) ?? []);
+  if (tails.reduce((sum, { writeCount }) => sum + writeCount, 0) <= droppedWritesMax) {
+    return { shortPaths, dropped: tails.toSorted((a, b) => b.id - a.id).map((tail) => drop(files, plan, tail)) };
+  }
+  if (plan.loadIncomplete !== true) {
+    throw new PersistenceError(
+      `The append only files of other shards go on for more than ${droppedWritesMax} writes after the end of ${shortPaths.join(' and ')}: `
+      + 'bring back what was cut off there, or set the \'aof-load-incomplete\' option to yes to load all that is left');
+  }
+  // As with the cuts, the logs that show the first incomplete batch come last.
+  const others = new Set(byLog.flatMap(({ named }) => lacking(named)).filter((survey) => !first.short.includes(survey)));
+  for (const survey of [...others, ...first.short]) declareWhole(files, plan, survey, highestSurveyedId(surveys) + 1);
+  return { shortPaths, dropped: [] };
+}
+
+/** Returns an id that is at least that of any batch in the logs, before or after `cutIncomplete`. */
+export function highestBatchId(surveys: readonly BatchSurvey[], cut: BatchCut | undefined): number {
+  return highestSurveyedId(surveys) + (cut === undefined ? 0 : 1);
+}
+
+function highestSurveyedId(surveys: readonly BatchSurvey[]): number {
+  return Math.max(0, ...surveys.map(({ highestId }) => highestId));
+}
+
+/** Returns the first batch that begins in a log and that some logs lack, with these logs. */
+function firstIncomplete(
+  files: Files, plan: OwnPlan, survey: BatchSurvey, lacking: (named: Float64Array) => BatchSurvey[],
+): { id: number; short: BatchSurvey[] } | undefined {
+  if (lacking(survey.named).length === 0) return undefined;
+  const start = survey.landmarks.findLast(({ named }) => lacking(named).length === 0) ?? survey.landmarks[0];
+  const marks = new MarkStream(files, plan, survey.log, start);
+  try {
+    for (let mark = marks.next(); mark !== undefined; mark = marks.next()) {
+      if (mark === 'begin' && lacking(marks.named).length > 0) return { id: marks.id, short: lacking(marks.named) };
+    }
+    return undefined;
+  } finally {
+    marks.stream.close();
+  }
+}
+
+/** Returns what a log has from `id` on, if anything. Its writes are counted only until they are too many. */
+function tailFrom(files: Files, plan: OwnPlan, { log, highestId, landmarks }: BatchSurvey, id: number): Tail | undefined {
+  if (highestId < id) return undefined;
+  const marks = new MarkStream(files, plan, log, landmarks.findLast(({ idBefore }) => idBefore < id));
+  try {
+    let mark = marks.next();
+    while (mark !== undefined && marks.id < id) mark = marks.next();
+    const tail = { ...marks.position, log, id: marks.id, writeCount: 0 };
+    for (; mark !== undefined && tail.writeCount <= droppedWritesMax; mark = marks.next()) {
+      if (mark === 'write' || mark === 'transaction') tail.writeCount++;
+    }
+    return tail;
+  } finally {
+    marks.stream.close();
+  }
+}
+
+/** Cuts a tail off its log, from the last file backwards, so that no crash leaves a gap. */
+function drop(files: Files, plan: OwnPlan, tail: Tail): DroppedTail {
+  const { offset, writeCount } = tail;
+  const paths = plan.logs[tail.log]!.paths.slice(tail.fileIndex);
+  const keptIn = writeCount === 0 ? undefined : keepAside(files, plan.root, paths, tail);
+  for (const [i, path] of [...paths.entries()].toReversed()) {
+    withFile(files, path, 'write', (file) => {
+      files.truncate(file, i === 0 ? offset : 0);
+      files.sync(file);
+    });
+  }
+  return { path: paths[0]!, offset, writeCount, keptIn };
+}
+
+/** Copies a tail into a file that takes the place of the shard's last such copy. Returns its path, or undefined if the disk does not take it. */
+function keepAside(files: Files, root: string, paths: readonly string[], { log, offset, db }: Tail): string | undefined {
+  const directory = `${root}/dropped`;
+  const target = `${directory}/shard-${log}.aof`;
+  const errno = errnoOf(() => {
+    files.makeDirectory(directory);
+    withFile(files, target, 'create', (file) => {
+      const select = selectCommand(db);
+      writeFully(files, file, select, 0);
+      let position = select.length;
+      for (const [i, path] of paths.entries()) {
+        position += copyRange(files, path, { offset: i === 0 ? offset : 0, endOffset: sizeOfFile(files, path) }, file, position);
+      }
+      files.sync(file);
+    });
+    files.syncDirectory(directory);
+    files.syncDirectory(root);
+  });
+  if (errno === 0) return target;
+  errnoOf(() => files.remove(target));
+  return undefined;
+}
+
+/** Ends a log with an empty batch of its own, so that no later start misses the parts before `id`. */
+function declareWhole(files: Files, plan: OwnPlan, { log, endOffset }: BatchSurvey, id: number): void {
+  withFile(files, plan.logs[log]!.paths.at(-1)!, 'write', (file) => {
+    files.truncate(file, endOffset);
+    writeFully(files, file, Buffer.from(`#B:${id}:${(1n << BigInt(log)).toString(16)}\r\n#E\r\n`), endOffset);
+    files.sync(file);
+  });
+}
