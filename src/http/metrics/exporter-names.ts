@@ -15,6 +15,7 @@ export const gauges = namesOf(`
   used_memory_overhead=memory_used_overhead_bytes used_memory_startup=memory_used_startup_bytes used_memory_dataset=memory_used_dataset_bytes
   used_memory_vm_functions=memory_used_vm_functions_bytes used_memory_scripts=memory_used_scripts_bytes
   used_memory_functions=memory_used_functions_bytes used_memory_vm_total=memory_used_vm_total maxmemory=memory_max_bytes
+  total_system_memory=total_system_memory_bytes
   number_of_cached_scripts number_of_functions number_of_libraries
   mem_fragmentation_ratio mem_fragmentation_bytes mem_clients_slaves mem_clients_normal mem_cluster_links=mem_cluster_links_bytes
   mem_aof_buffer=mem_aof_buffer_bytes mem_replication_backlog=mem_replication_backlog_bytes
@@ -57,6 +58,7 @@ export const counters = namesOf(`
   reply_buffer_shrinks=reply_buffer_shrinks_total reply_buffer_expands=reply_buffer_expands_total
   acl_access_denied_auth=acl_access_denied_auth_total acl_access_denied_cmd=acl_access_denied_cmd_total
   acl_access_denied_key=acl_access_denied_key_total acl_access_denied_channel=acl_access_denied_channel_total
+  dump_payload_sanitizations
 `);
 
 function namesOf(text: string): ReadonlyMap<string, string> {

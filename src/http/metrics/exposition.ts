@@ -1,22 +1,31 @@
-/** Collects figures and writes them in the text format of Prometheus, in which all lines of a name stand together. */
+/**
+ * Collects figures and writes them in the text format of Prometheus, in which all lines of a name stand together. Prometheus drops a whole
+ * scrape for one invalid name, so names are made valid here, whatever they come from.
+ */
+import { helpOf } from './help-texts.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 type Kind = 'counter' | 'gauge' | 'summary' | 'histogram';
 
 export class Exposition {
-  readonly #families = new Map<string, { readonly kind: Kind; readonly lines: string[] }>();
+  readonly #families = new Map<string, { readonly kind: Kind; readonly series: Map<string, number> }>();
 
-  /** Adds a figure. `part` is what a summary or histogram puts behind its name, such as `_sum`. */
-  add(kind: Kind, name: string, value: number, labels: Labels = {}, part = ''): void {
+  /** Adds a figure, unless its series has one. `part` is what a summary or histogram puts behind its name, such as `_sum`. */
+  add(kind: Kind, rawName: string, value: number, labels: Labels = {}, part = ''): void {
     if (Number.isNaN(value)) return;
+    const name = rawName.replaceAll(/\W/g, '_');
     let family = this.#families.get(name);
-    if (family === undefined) this.#families.set(name, family = { kind, lines: [] });
+    if (family === undefined) this.#families.set(name, family = { kind, series: new Map() });
     const pairs = Object.entries(labels).map(([label, text]) => `${label}="${escaped(text)}"`).join(',');
-    family.lines.push(`${name}${part}${pairs === '' ? '' : `{${pairs}}`} ${value === Infinity ? '+Inf' : value}\n`);
+    const series = `${name}${part}${pairs === '' ? '' : `{${pairs}}`}`;
+    if (!family.series.has(series)) family.series.set(series, value);
   }
 
   toString(): string {
-    return [...this.#families].map(([name, { kind, lines }]) => `# TYPE ${name} ${kind}\n${lines.join('')}`).join('');
+    return [...this.#families].flatMap(([name, { kind, series }]) => [
+      `# HELP ${name} ${helpOf(name) ?? 'A field of INFO or CLUSTER INFO.'}\n# TYPE ${name} ${kind}\n`,
+      ...Array.from(series, ([text, value]) => `${text} ${value === Infinity ? '+Inf' : value}\n`),
+    ]).join('');
   }
 }
 

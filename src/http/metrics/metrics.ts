@@ -2,6 +2,7 @@
  * Answers a scrape of Prometheus. Everything comes from commands that the scraper's own user executes. That user has to have INFO; what
  * comes from other commands is left out if they are not allowed.
  */
+import type { ConfigValues } from '../../config/options.ts';
 import type { HttpClient } from '../http-client.ts';
 import { HttpError } from '../http-error.ts';
 import type { HttpHost, Words } from '../http-host.ts';
@@ -11,6 +12,8 @@ import { addClusterInfo, addInfo, fieldsOf, pairsOf } from './info-metrics.ts';
 
 /** The number of slots whose figures are told, those with the most keys first. All 16384 would be too much for a scrape. */
 const slotsShown = '16';
+/** Databases from this number on are shown only while they have keys, since `databases` may be very large. */
+const emptyDatabasesShown = 256;
 
 /** What is told beside INFO, where the user may execute it. */
 const lengthOfSlowLog = ['SLOWLOG', 'LEN'];
@@ -32,9 +35,8 @@ export async function scrape(host: HttpHost, client: HttpClient): Promise<string
   metrics.add('gauge', 'redis_up', 1);
   metrics.add('gauge', 'redis_exporter_last_scrape_error', 0, { err: '' });
   addInfo(metrics, String(info), host.clock.now() / 1000);
-  metrics.add('gauge', 'redis_config_maxclients', values.maxclients);
-  metrics.add('gauge', 'redis_config_maxmemory', values.maxmemory);
-  metrics.add('gauge', 'redis_config_io_threads', values['io-threads']);
+  addEmptyDatabases(metrics, values['cluster-enabled'] ? 1 : values.databases);
+  addConfig(metrics, values);
   addSlowLog(metrics, replyTo(lengthOfSlowLog), replyTo(latestSlowCommand));
   for (const [event, at, ms] of rowsOf(replyTo(latencySpikes))) {
     metrics.add('gauge', 'redis_latency_spike_last', Number(at), { event_name: String(event) });
@@ -45,10 +47,31 @@ export async function scrape(host: HttpHost, client: HttpClient): Promise<string
   if (clusterInfo instanceof Uint8Array) addClusterInfo(metrics, String(clusterInfo));
   for (const [slot, figures] of rowsOf(replyTo(fullestSlots))) {
     for (const [name, figure] of namedOf(figures)) {
-      metrics.add('gauge', `tessera_slot_${name.replaceAll('-', '_')}`, Number(figure), { slot: String(slot) });
+      metrics.add('gauge', `tessera_slot_${name}`, Number(figure), { slot: String(slot) });
     }
   }
   return metrics.toString();
+}
+
+/** INFO leaves out empty databases. Without their zeros a graph would end where the last key goes. Figures that INFO has given stay. */
+function addEmptyDatabases(metrics: Exposition, databaseCount: number): void {
+  for (let db = 0; db < Math.min(databaseCount, emptyDatabasesShown); db++) {
+    metrics.add('gauge', 'redis_db_keys', 0, { db: `db${db}` });
+    metrics.add('gauge', 'redis_db_keys_expiring', 0, { db: `db${db}` });
+  }
+}
+
+function addConfig(metrics: Exposition, values: ConfigValues): void {
+  metrics.add('gauge', 'redis_config_maxclients', values.maxclients);
+  metrics.add('gauge', 'redis_config_maxmemory', values.maxmemory);
+  metrics.add('gauge', 'redis_config_io_threads', values['io-threads']);
+  metrics.add('gauge', 'redis_config_repl_backlog_size', values['repl-backlog-size']);
+  for (const [name, { hardBytes, softBytes, softSeconds }] of Object.entries(values['client-output-buffer-limit'])) {
+    const labels = { class: name === 'replica' ? 'slave' : name };
+    metrics.add('gauge', 'redis_config_client_output_buffer_limit_bytes', hardBytes, { ...labels, limit: 'hard' });
+    metrics.add('gauge', 'redis_config_client_output_buffer_limit_bytes', softBytes, { ...labels, limit: 'soft' });
+    metrics.add('gauge', 'redis_config_client_output_buffer_limit_overcome_seconds', softSeconds, { ...labels, limit: 'soft' });
+  }
 }
 
 function addSlowLog(metrics: Exposition, count: unknown, latest: unknown): void {

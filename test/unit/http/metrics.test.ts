@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
+import { counters, gauges } from '../../../src/http/metrics/exporter-names.ts';
 import { Exposition } from '../../../src/http/metrics/exposition.ts';
+import { helpOf } from '../../../src/http/metrics/help-texts.ts';
 import { addInfo } from '../../../src/http/metrics/info-metrics.ts';
 
 function metricsOf(...lines: string[]): string[] {
@@ -14,7 +16,21 @@ test('lines of a name stand together below its kind, and labels cannot break out
   metrics.add('counter', 'b', 2.5);
   metrics.add('gauge', 'a', Infinity);
   metrics.add('gauge', 'a', Number.NaN);
-  expect(metrics.toString()).toBe('# TYPE a gauge\na{name="x\\"\\n\\\\"} 1\na +Inf\n# TYPE b counter\nb 2.5\n');
+  expect(metrics.toString().replaceAll(/^# HELP [ab] .+\n/gm, '')).toBe('# TYPE a gauge\na{name="x\\"\\n\\\\"} 1\na +Inf\n# TYPE b counter\nb 2.5\n');
+});
+
+test('a name is made valid, and a series is there once', () => {
+  const metrics = new Exposition();
+  metrics.add('gauge', 'redis_cluster_stats_messages_auth-req_sent', 1);
+  metrics.add('gauge', 'redis_cluster_stats_messages_auth_req_sent', 2);
+  expect(metrics.toString().split('\n')).toEqual([
+    '# HELP redis_cluster_stats_messages_auth_req_sent Messages of type auth_req sent on the cluster bus.',
+    '# TYPE redis_cluster_stats_messages_auth_req_sent gauge', 'redis_cluster_stats_messages_auth_req_sent 1', '',
+  ]);
+});
+
+test('every name of redis_exporter has a help text of its own', () => {
+  expect([...gauges.values(), ...counters.values()].filter((name) => helpOf(name) === undefined)).toEqual([]);
 });
 
 test('a replica tells of its primary, and a primary of its replicas', () => {
