@@ -41,8 +41,11 @@ export class FoundKeys {
     return count;
   }
 
-  /** Answers with the keys that match the pattern in argument `match` (0: all), and whose values have the type in argument `type` (0: any). */
-  reply(match: number, type: number): void {
+  /**
+   * Answers with the keys that match the pattern in argument `match` (0: all), and whose values have the type in argument `type` (0: any).
+   * With `withTypes` each key is followed by its type.
+   */
+  reply(match: number, type: number, withTypes = false): void {
     const call = this.#call;
     const deferred = call.reply.arrayDeferred();
     const wantedType = type === 0 ? undefined : call.latin1(type).toLowerCase();
@@ -54,9 +57,10 @@ export class FoundKeys {
         return false;
       }
       replyKey(call, keyspace, entry);
+      if (withTypes) call.reply.bulkLatin1(typeNames[typeOfKey(keyspace.arena, entry)]!);
       return true;
     });
-    call.reply.closeArray(deferred, count);
+    call.reply.closeArray(deferred, withTypes ? count * 2 : count);
   }
 }
 

@@ -6,6 +6,7 @@
  * there throughout, whatever is added, removed or resized in between. 0 is the beginning and the end.
  */
 import { slotCount, type Keyspace } from '../../keyspace/keyspace.ts';
+import { scanWithType } from '../../protocol/private-options.ts';
 import { scanEnd } from '../../structures/scan-end.ts';
 import type { Call } from '../call/call.ts';
 import { isStar, readCursor, ScanOptions } from '../call/scan-arguments.ts';
@@ -14,6 +15,7 @@ import { shardRow } from './family.ts';
 
 const options = new ScanOptions();
 const type = options.valued('type');
+const withType = options.flag(scanWithType);
 
 export const scan = shardRow('scan', {
   arity: -2, flags: ['readonly'],
@@ -27,7 +29,7 @@ export const scan = shardRow('scan', {
     walk.collect(options.count);
     call.reply.array(2);
     call.reply.bulkInteger(walk.cursor);
-    walk.found.reply(options.match, type.at);
+    walk.found.reply(options.match, type.at, withType.at !== 0);
   },
 });
 
