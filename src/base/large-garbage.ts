@@ -9,7 +9,7 @@ import { linuxFfi } from './ffi.ts';
 
 /** A second in which a thread goes through this much memory is part of a burst. It is more than the room for young objects. */
 const burstBytes = 24 * 1024 * 1024;
-/** A full collection pauses the thread for some 10 to 20 ms, so it waits for this many quiet seconds, or for the end of a long burst. */
+/** A full collection pauses the thread, so it waits for this many quiet seconds, or for the end of a long burst. */
 const quietSecondsMin = 2;
 const burstSecondsMax = 60;
 
@@ -57,7 +57,7 @@ export class LargeGarbage {
       this.#burstSeconds = 0;
       this.#isTrimDue = true;
     } else if (isBusy) {
-      // Most buffers of a burst die young, and to collect those takes about a millisecond.
+      // Most buffers of a burst die young, and those are cheap to collect.
       heap.collect('minor');
     }
     this.#usedBytes = heap.usedBytes();

@@ -4,11 +4,11 @@
  */
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
-import RedisParser from 'redis-parser';
+import { ReplySplitter } from './reply-splitter.ts';
 
 export interface ReplyEvents {
-  /** Takes a reply: null, an integer as its digits, a string as bytes, an array of these, or an error. */
-  readonly onReply: (reply: unknown) => void;
+  /** Takes a whole reply in RESP2. */
+  readonly onReply: (reply: Buffer) => void;
   readonly onClose: () => void;
 }
 
@@ -17,47 +17,50 @@ export class ClientSocket extends Duplex {
   readonly remotePort: number | undefined;
   readonly localAddress: string | undefined;
   readonly localPort: number | undefined;
-  /**
-   * The most bytes of replies. Beyond that the client is closed, since all replies to a request have to be in memory, and to write them as
-   * JSON keeps the front door from everybody else.
-   */
+  /** The most bytes of replies. Beyond that the client is closed, since all replies to a request have to be in memory. */
   replyBytesMax = 64 * 1024 * 1024;
-  #replyBytes = 0;
+  /** The bytes of replies that have come. Whoever drops a reply subtracts it. */
+  replyBytes = 0;
   /** Calls its argument when more replies can be taken. Until then they count as what a slow client has yet to read. */
   whenReady: (goOn: () => void) => void = (goOn) => goOn();
-  readonly #parser: RedisParser;
+  readonly #splitter: ReplySplitter;
   readonly #onClose: () => void;
+  #isFinished = false;
 
   /** `below` is the socket that the request came over, whose addresses are the client's. */
   constructor({ remoteAddress, remotePort, localAddress, localPort }: Socket, { onReply, onClose }: ReplyEvents) {
     super();
     Object.assign(this, { remoteAddress, remotePort, localAddress, localPort });
     this.#onClose = onClose;
-    this.#parser = new RedisParser({
-      returnBuffers: true, stringNumbers: true, returnReply: onReply, returnError: onReply, returnFatalError: () => this.destroy(),
-    });
+    this.#splitter = new ReplySplitter(onReply);
   }
 
   /** Whether there was more than `replyBytesMax`. */
   get isTooLarge(): boolean {
-    return this.#replyBytes > this.replyBytesMax;
+    return this.replyBytes > this.replyBytesMax;
+  }
+
+  /** Whether the client was closed without regard to its replies, as by CLIENT KILL or a limit. */
+  get isAborted(): boolean {
+    return this.destroyed && !this.#isFinished;
   }
 
   override _read(): void {}
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, done: () => void): void {
-    this.#replyBytes += chunk.length;
+    this.replyBytes += chunk.length;
     if (this.isTooLarge) {
       this.destroy();
       return;
     }
-    // The door uses its memory again once this is done, and the parser keeps parts of what it is given.
-    this.#parser.execute(Buffer.from(chunk));
+    // The door uses its memory again once this is done, and the splitter keeps parts of what it is given.
+    this.#splitter.feed(Buffer.from(chunk));
     this.whenReady(done);
   }
 
   /** Closes at once, since everything that was written has been taken already. */
   destroySoon(): void {
+    this.#isFinished ||= !this.destroyed;
     this.destroy();
   }
 

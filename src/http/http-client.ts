@@ -7,30 +7,42 @@ import type { TLSSocket } from 'node:tls';
 import { encodeRequest } from '../protocol/encode-request.ts';
 import { maxClients, noAuth } from '../protocol/errors.ts';
 import { certifiedNames } from '../socket/certified-names.ts';
+import type { ConnectionKind } from '../socket/connection.ts';
+import { DirectConnection } from '../socket/direct-connection.ts';
 import { feedReader } from '../socket/stream-reader.ts';
 import { ClientSocket } from './client-socket.ts';
 import type { Login } from './credentials.ts';
 import { HttpError } from './http-error.ts';
 import type { HttpHost, Words } from './http-host.ts';
+import { waitingBytes } from './pipelining.ts';
+import { errorOf } from './replies.ts';
 
 /** The size of the pieces in which commands are handed to the door, which may stop reading between them. */
 const pieceBytes = 64 * 1024;
+/** About what the objects for one command and its reply take, and those for each of its words. */
+const commandBytes = 400;
+const wordBytes = 32;
 
 export class HttpClient {
   /** Takes what comes after the replies that were waited for, such as messages. */
-  onPush: (reply: unknown) => void = () => {};
+  onPush: (reply: Buffer) => void = () => {};
   onClose: () => void = () => {};
   readonly socket: ClientSocket;
   /** The name of the user whose rights the client has. */
   readonly user: string;
-  #replies: unknown[] = [];
+  /** The memory that the body and the commands of the request take. */
+  requestBytes = 0;
+  readonly #host: HttpHost;
+  #replies: Buffer[] = [];
   #missing = 0;
   #settle: () => void = () => {};
 
   private constructor(host: HttpHost, below: Socket, user: string, names: readonly string[]) {
     this.socket = new ClientSocket(below, { onReply: (reply) => this.#take(reply), onClose: () => this.#end() });
     this.user = user;
-    feedReader(this.socket, host.door.accept(this.socket as unknown as Socket, 'encrypted' in below ? 'tls' : 'tcp', '', names));
+    this.#host = host;
+    const connection = new RequestConnection(this, below, names);
+    feedReader(this.socket, connection.start(host.door.welcome(connection)));
   }
 
   /**
@@ -49,7 +61,8 @@ export class HttpClient {
     if (login === undefined || (login.user === 'default' && isAnybodyLetIn && certified === undefined)) return client;
     try {
       const [answer] = await client.execute([['AUTH', login.user, login.password].map((word) => Buffer.from(word, 'latin1'))]);
-      if (answer instanceof Error) throw new HttpError(401, answer.message);
+      const refusal = errorOf(answer!);
+      if (refusal !== undefined) throw new HttpError(401, refusal);
       return client;
     } catch (error) {
       client.close();
@@ -57,15 +70,24 @@ export class HttpClient {
     }
   }
 
-  /** Executes commands, and resolves with their replies. Rejects with HttpError if the client is closed meanwhile. */
-  async execute(commands: readonly Words[]): Promise<readonly unknown[]> {
+  /** How long the other side may read nothing of a response; 0 for any time. */
+  get timeoutMs(): number {
+    return this.#host.config.values.timeout * 1000;
+  }
+
+  /** Executes commands, and resolves with their replies in RESP2. Rejects with HttpError if the client is closed meanwhile. */
+  async execute(commands: readonly Words[]): Promise<readonly Buffer[]> {
+    if (this.socket.destroyed) throw closedByServer();
     this.#replies = [];
     this.#missing = commands.length;
     const answered = new Promise<void>((resolve) => { this.#settle = resolve; });
-    for (const command of commands) this.#send(encodeRequest(...command));
+    for (const command of commands) {
+      this.requestBytes += commandBytes + command.length * wordBytes;
+      this.#send(encodeRequest(...command));
+    }
     await answered;
     if (this.socket.isTooLarge) throw new HttpError(400, 'ERR the reply is too large for HTTP');
-    if (this.#missing > 0) throw new HttpError(503, 'ERR the server has closed the connection');
+    if (this.#missing > 0) throw closedByServer();
     return this.#replies;
   }
 
@@ -77,8 +99,9 @@ export class HttpClient {
     for (let start = 0; start < bytes.length; start += pieceBytes) this.socket.push(bytes.subarray(start, start + pieceBytes));
   }
 
-  #take(reply: unknown): void {
+  #take(reply: Buffer): void {
     if (this.#missing === 0) {
+      this.socket.replyBytes -= reply.length;
       this.onPush(reply);
       return;
     }
@@ -89,5 +112,28 @@ export class HttpClient {
   #end(): void {
     this.#settle();
     this.onClose();
+  }
+}
+
+export function closedByServer(): HttpError {
+  return new HttpError(503, 'ERR the server has closed the connection');
+}
+
+/** The connection as the door sees it. It also reports what the request and its response take outside of the door. */
+class RequestConnection extends DirectConnection {
+  readonly #client: HttpClient;
+  readonly #below: Socket;
+
+  constructor(client: HttpClient, below: Socket, names: readonly string[]) {
+    const kind: ConnectionKind = 'encrypted' in below ? 'tls' : 'tcp';
+    super(client.socket as unknown as Socket, kind, '', names);
+    this.#client = client;
+    this.#below = below;
+  }
+
+  get heldBytes(): number {
+    const { requestBytes, socket } = this.#client;
+    // What the door has read of the request counts there.
+    return Math.max(0, requestBytes - this.input.length) + socket.replyBytes + this.#below.writableLength + waitingBytes(this.#below);
   }
 }

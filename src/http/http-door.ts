@@ -2,7 +2,7 @@
  * The door for HTTP: what answers on `http-port`. It is loaded only where that is set. Every request that needs data is a client of the
  * front door for as long as it lasts (http-client.ts).
  */
-import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import type { IncomingHttpHeaders, IncomingMessage, Server, ServerResponse } from 'node:http';
 import { hostname } from 'node:os';
 import type { Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -10,6 +10,7 @@ import type { TlsOptions, TLSSocket } from 'node:tls';
 import { maxNewConnections, protectedMode } from '../protocol/errors.ts';
 import { refuseForOrigin } from '../socket/admission.ts';
 import { hostOf } from '../socket/peer-address.ts';
+import { splitUrl, tokenIn } from './commands/read-commands.ts';
 import { answerCommands } from './commands/redis-api.ts';
 import { type Login, loginOf, loginOfToken } from './credentials.ts';
 import { whyNotReady } from './health.ts';
@@ -19,7 +20,9 @@ import type { HttpHost } from './http-host.ts';
 import { scrape } from './metrics/metrics.ts';
 import { LivePage } from './live/page.ts';
 import { isBeyondOtherSites, refusalOfSite } from './other-sites.ts';
+import { awaitTurn } from './pipelining.ts';
 import { makeRequestServer } from './request-server.ts';
+import { sendText } from './send-body.ts';
 
 const methods = ['GET', 'HEAD', 'POST', 'PUT'];
 const defectLine = "A defect of Tessera's own ended a request over HTTP. Please report this line to its developers";
@@ -59,6 +62,7 @@ export class HttpDoor {
     response.setHeader('X-Content-Type-Options', 'nosniff');
     response.setHeader('Cache-Control', 'no-store');
     try {
+      await awaitTurn(response);
       await this.#greet(request.socket);
       this.#admit(request);
       await this.#serve(request, response);
@@ -83,26 +87,38 @@ export class HttpDoor {
   /** Throws HttpError for requests that are not answered, whatever they want. */
   #admit({ headers, socket }: IncomingMessage): void {
     const { access: { defaultUser }, config: { values } } = this.#host;
-    const isOpen = defaultUser.isOn && defaultUser.needsNoPassword;
     const admission = { admit: () => true, isProtected: () => values['protected-mode'] && defaultUser.needsNoPassword };
     if (refuseForOrigin(admission, 'tcp', socket.remoteAddress) !== undefined) throw new HttpError(403, protectedMode);
     if (hasWrongCertificate(socket)) throw new HttpError(403, 'ERR the certificate is not valid');
+    this.#refuseOtherSites(headers, 'default');
+  }
+
+  /** Throws HttpError if a request that may act as this user could come from a page of another site. */
+  #refuseOtherSites(headers: IncomingHttpHeaders, userName: string): void {
+    const { access, config: { values } } = this.#host;
+    const user = access.find(userName);
+    const isOpen = user !== undefined && user.isOn && user.needsNoPassword;
     const refusal = refusalOfSite(headers, isOpen, [hostname().toLowerCase(), values['cluster-announce-hostname'].toLowerCase()]);
     if (refusal !== undefined) throw new HttpError(403, refusal);
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const [path, query] = request.url!.split('?', 2) as [string, string?];
+    const [path, query] = splitUrl(request.url!);
     if (path === '/health/live') answerText(response, 'ok\n');
     else if (path === '/health/ready') {
       const reason = await whyNotReady(this.#host, new URLSearchParams(query).has('primary'));
       answerText(response, `${reason || 'ok'}\n`, reason === '' ? 200 : 503);
     } else if (path === '/metrics') {
-      const text = await this.#asClient(request, (client) => scrape(this.#host, client));
-      answerText(response, text, 200, 'text/plain; version=0.0.4; charset=utf-8');
+      await this.#asClient(request, (client) => this.#sendMetrics(client, response));
     } else if (request.method === 'GET' && path === '/page/live') {
       await this.#asClient(request, (client) => this.#page.sendFigures(client, response));
-    } else if (request.method !== 'GET' || !(await this.#sendPage(request, response, path!))) await this.#execute(request, response);
+    } else if (request.method !== 'GET' || !(await this.#sendPage(request, response, path))) await this.#execute(request, response);
+  }
+
+  async #sendMetrics(client: HttpClient, response: ServerResponse): Promise<void> {
+    const text = await scrape(this.#host, client);
+    response.writeHead(200, { 'Content-Type': 'text/plain; version=0.0.4; charset=utf-8' });
+    await sendText(client, response, [text]);
   }
 
   /** Sends a file of the live page. Browsers ask for a login where one is needed, and the page itself is where they are asked. */
@@ -113,7 +129,7 @@ export class HttpDoor {
 
   async #execute(request: IncomingMessage, response: ServerResponse): Promise<void> {
     if (!methods.includes(request.method!)) throw new HttpError(405, 'ERR only GET, HEAD, POST and PUT are understood');
-    const token = new URLSearchParams(request.url!.split('?', 2)[1]).get('_token') ?? undefined;
+    const token = tokenIn(request.url!);
     const login = token === undefined ? this.#loginOf(request) : loginOfToken(token, this.#isUser);
     // The password in a URL shows that a request comes from no stranger's page, where there is one.
     const isProved = token !== undefined && this.#host.access.find(login!.user)?.needsNoPassword === false;
@@ -130,8 +146,10 @@ export class HttpDoor {
 
   /** Has a client of the request's user do something. It ends with that, and when the other side gives up. */
   async #asClient<Result>(request: IncomingMessage, act: (client: HttpClient) => Promise<Result>, login = this.#loginOf(request)): Promise<Result> {
+    if (login !== undefined && login.user !== 'default') this.#refuseOtherSites(request.headers, login.user);
     const client = await HttpClient.open(this.#host, request.socket, login);
     const close = (): void => client.close();
+    if (request.socket.destroyed) close();
     request.socket.once('close', close);
     try {
       return await act(client);
@@ -147,8 +165,8 @@ function hasWrongCertificate(socket: Socket): boolean {
   return 'encrypted' in socket && !(socket as TLSSocket).authorized && (socket as TLSSocket).getPeerX509Certificate() !== undefined;
 }
 
-function answerText(response: ServerResponse, text: string, status = 200, type = 'text/plain; charset=utf-8'): void {
-  response.writeHead(status, { 'Content-Type': type });
+function answerText(response: ServerResponse, text: string, status = 200): void {
+  response.writeHead(status, { 'Content-Type': 'text/plain; charset=utf-8' });
   response.end(text);
 }
 

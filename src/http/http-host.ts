@@ -19,7 +19,7 @@ export interface HttpHost {
   readonly config: Pick<Config, 'values'>;
   readonly logger: Logger;
   readonly clock: Pick<Clock, 'now' | 'uptimeMs'>;
-  readonly door: Pick<Door, 'accept' | 'loading' | 'sessions' | 'throttle'>;
+  readonly door: Pick<Door, 'welcome' | 'loading' | 'sessions' | 'throttle'>;
   readonly access: Pick<AccessControl, 'defaultUser' | 'find'>;
   /** Executes commands in the node's own name, which clients do not see. Resolves with the replies, RESP2 with strings as bytes. */
   ask(...commands: readonly Words[]): Promise<readonly unknown[]>;

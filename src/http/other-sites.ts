@@ -3,8 +3,8 @@
  * must neither execute commands here nor read anything.
  *
  *   Origin, Sec-Fetch-Site   tell from which site a request comes; browsers do not let pages change them
- *   Host                     is a stranger's name if that name was made to lead here (DNS rebinding); where a password is needed,
- *                            such a page does not have it
+ *   Host                     is a stranger's name if that name was made to lead here (DNS rebinding); such a page can act as any
+ *                            user without a password, and as no other
  *   Authorization: Bearer,   cannot be sent to another site unless that site allows it, and this one does not; so a command has to
  *   Content-Type: JSON       have one of them, or the password of a user in its URL
  */
@@ -14,9 +14,9 @@ import { isIP } from 'node:net';
 /** Names that no stranger can own: those without a dot, and everything below these. */
 const privateNames = /^[^.]+$|\.(?:localhost|internal|cluster\.local)$/;
 
-const strangeName = 'ERR this server has no password, so it is only answered by its address or a private name. Set requirepass to use others';
+const strangeName = 'ERR a user without a password is only answered by the address of the server or a private name. Set requirepass, or a password for the user, to use others';
 
-/** Returns why a request is refused, or undefined. `isOpen` tells whether clients need no password. */
+/** Returns why a request is refused, or undefined. `isOpen` tells whether the request's user needs no password. */
 export function refusalOfSite(headers: IncomingHttpHeaders, isOpen: boolean, ownNames: readonly string[]): string | undefined {
   const { host = '', origin, 'sec-fetch-site': site } = headers;
   if (origin !== undefined && origin.replace(/^https?:\/\//, '').toLowerCase() !== host.toLowerCase()) {

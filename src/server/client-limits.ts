@@ -44,15 +44,20 @@ export class ClientLimits {
   }
 
   #look(session: Session, nowMs: number): void {
-    const { config, door, logger, replication } = this.#host;
+    const { config, door, logger } = this.#host;
     const timeoutMs = config.values.timeout * 1000;
     session.noteTaken(nowMs);
     if (this.isOver(session)) {
       door.closeNow(session);
-    } else if (timeoutMs > 0 && session.isIdle && !replication.isReplicaOf(session) && nowMs - session.lastInteractionMs > timeoutMs) {
+    } else if (timeoutMs > 0 && this.#isIdle(session) && nowMs - session.lastInteractionMs > timeoutMs) {
       logger.verbose('Closing idle client', { client: session.id });
       door.closeNow(session);
     }
+  }
+
+  /** A request over HTTP that is sending its body or reading its response is timed there, since the door sees nothing of it. */
+  #isIdle(session: Session): boolean {
+    return session.isIdle && !this.#host.replication.isReplicaOf(session) && (session.connection.heldBytes ?? 0) === 0;
   }
 
   /** Forgets a client that has gone, and frees what it has left unfinished. */

@@ -1,21 +1,71 @@
 /**
  * Writes replies as JSON, in the form of Upstash's REST API: `{"result": …}`, or `{"error": …}` for an error. Strings are UTF-8, where
  * bytes that are none are lost, or base64; OK stays as it is in both.
+ *
+ * The text is made from the RESP2 bytes piece by piece, as the client reads it, so that a large reply is in memory only once.
  */
+import { StringDecoder } from 'node:string_decoder';
+import { errorOf } from '../replies.ts';
 
-export function resultJson(reply: unknown, isBase64: boolean): string {
-  if (reply instanceof Error) return errorJson(reply.message);
-  return `{"result":${reply instanceof Uint8Array && String(reply) === 'OK' ? '"OK"' : valueJson(reply, isBase64)}}`;
+const CR = 0x0d;
+/** The most bytes of a string that are encoded at once. */
+const sliceBytes = 48 * 1024;
+const okReplies = [Buffer.from('+OK\r\n'), Buffer.from('$2\r\nOK\r\n')];
+
+export function* resultJson(reply: Buffer, isBase64: boolean): Generator<string> {
+  const error = errorOf(reply);
+  if (error !== undefined) yield `{"error":${JSON.stringify(error)}}`;
+  else if (okReplies.some((ok) => ok.equals(reply))) yield '{"result":"OK"}';
+  else {
+    yield '{"result":';
+    yield* valueJson(reply, isBase64 ? 'base64' : 'utf8');
+    yield '}';
+  }
 }
 
-export function errorJson(message: string): string {
-  return `{"error":${JSON.stringify(message)}}`;
+export function* resultsJson(replies: readonly Buffer[], isBase64: boolean): Generator<string> {
+  yield '[';
+  for (const [i, reply] of replies.entries()) {
+    if (i > 0) yield ',';
+    yield* resultJson(reply, isBase64);
+  }
+  yield ']';
 }
 
-function valueJson(reply: unknown, isBase64: boolean): string {
-  if (reply instanceof Uint8Array) return JSON.stringify((reply as Buffer).toString(isBase64 ? 'base64' : 'utf8'));
-  if (Array.isArray(reply)) return `[${reply.map((item) => valueJson(item, isBase64)).join(',')}]`;
-  if (reply instanceof Error) return JSON.stringify(reply.message);
-  // Integers come as their digits, so that those beyond 2^53 stay exact.
-  return typeof reply === 'string' ? reply : 'null';
+function* valueJson(reply: Buffer, encoding: 'base64' | 'utf8'): Generator<string> {
+  /** The number of elements that each open array still lacks. */
+  const missing: number[] = [];
+  for (let at = 0; at < reply.length;) {
+    const type = String.fromCharCode(reply[at]!);
+    const [from, to] = [at + 1, reply.indexOf(CR, at)];
+    const line = reply.toString('utf8', from, to);
+    const length = Number(line);
+    at = to + 2;
+    if (type === '*' && length > 0) {
+      missing.push(length);
+      yield '[';
+      continue;
+    }
+    if (type === '$' && length >= 0) {
+      if (length <= sliceBytes) yield JSON.stringify(reply.toString(encoding, at, at + length));
+      else yield* longStringJson(reply.subarray(at, at + length), encoding);
+      at += length + 2;
+    } else if (type === '+') yield JSON.stringify(reply.toString(encoding, from, to));
+    else if (type === '-') yield JSON.stringify(line);
+    // Integers keep their digits, so that those beyond 2^53 stay exact.
+    else if (type === ':') yield line;
+    else yield length === 0 ? '[]' : 'null';
+    while (missing.length > 0 && --missing[missing.length - 1]! === 0) {
+      missing.pop();
+      yield ']';
+    }
+    if (missing.length > 0) yield ',';
+  }
+}
+
+function* longStringJson(bytes: Buffer, encoding: 'base64' | 'utf8'): Generator<string> {
+  const decoder = new StringDecoder(encoding);
+  yield '"';
+  for (let at = 0; at < bytes.length; at += sliceBytes) yield JSON.stringify(decoder.write(bytes.subarray(at, at + sliceBytes))).slice(1, -1);
+  yield JSON.stringify(decoder.end()).slice(1);
 }

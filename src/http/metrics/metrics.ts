@@ -6,6 +6,7 @@ import type { ConfigValues } from '../../config/options.ts';
 import type { HttpClient } from '../http-client.ts';
 import { HttpError } from '../http-error.ts';
 import type { HttpHost, Words } from '../http-host.ts';
+import { valueOf } from '../replies.ts';
 import { allowedOf } from '../rights.ts';
 import { Exposition } from './exposition.ts';
 import { addClusterInfo, addInfo, fieldsOf, pairsOf } from './info-metrics.ts';
@@ -28,7 +29,7 @@ export async function scrape(host: HttpHost, client: HttpClient): Promise<string
   const { values } = host.config;
   const wanted = [lengthOfSlowLog, latestSlowCommand, latencySpikes, latencies, ...(values['cluster-enabled'] ? [cluster, fullestSlots] : [])];
   const allowed = await allowedOf(host, client.user, wanted);
-  const [info, ...replies] = await client.execute([['INFO', 'everything'], ...allowed]);
+  const [info, ...replies] = (await client.execute([['INFO', 'everything'], ...allowed])).map(valueOf);
   if (info instanceof Error) throw new HttpError(403, info.message);
   const replyTo = (command: Words): unknown => replies[allowed.indexOf(command as string[])];
   const metrics = new Exposition();

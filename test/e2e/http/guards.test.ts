@@ -61,6 +61,24 @@ test('users have their rights, and requests are clients', async () => {
   client.close();
 });
 
+test('a name that a stranger may own reaches no user without a password', async () => {
+  const port = await claimPort();
+  const client = await connect(server);
+  await client.pipeline([['CONFIG', 'SET', 'http-port', port, 'requirepass', 'secret'], ['AUTH', 'secret']]);
+  await client.call('ACL', 'SETUSER', 'open', 'on', 'nopass', '+@all');
+  const statusOf = async (path: string, Host: string, Authorization: string): Promise<number> =>
+    (await ask(port, path, { headers: { Host, Authorization, 'Content-Type': 'application/json' } })).status;
+  for (const path of ['/ping', '/metrics', '/', '/page/live']) {
+    expect(await statusOf(path, 'stranger.example', 'Bearer open:any')).toBe(403);
+    expect(await statusOf(path, 'stranger.example', `Basic ${btoa('open:any')}`)).toBe(403);
+  }
+  expect(await statusOf('/ping?_token=open:any', 'stranger.example', 'Bearer any')).toBe(403);
+  expect(await statusOf('/ping', 'localhost', 'Bearer open:any')).toBe(200);
+  expect(await statusOf('/ping', 'stranger.example', 'Bearer secret')).toBe(200);
+  await client.call('CONFIG', 'SET', 'http-port', 0, 'requirepass', '');
+  client.close();
+});
+
 describe('a request that is no good', () => {
   let port: number;
   beforeAll(async () => {

@@ -2,6 +2,7 @@
 import { createRequire } from 'node:module';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { TestServer } from '../../../src/testing/test-server.ts';
+import { until } from '../../support/until.ts';
 
 const require = createRequire(import.meta.url);
 const { Redis } = require('@upstash/redis');
@@ -60,6 +61,35 @@ test('keys, scripts, functions and the server', async () => {
   expect(await redis.functions.call('twice', [], [21])).toBe(42);
 });
 
+test('SCAN tells types, alone, in pipelines and in transactions, and only over HTTP', async () => {
+  await redis.set('withtype', 1);
+  await redis.rpush('list', 'a');
+  const [cursor, found] = await plain.scan(0, { withType: true, count: 100 });
+  expect([cursor, new Set(found)]).toEqual(['0', new Set([{ key: 'withtype', type: 'string' }, { key: 'list', type: 'list' }])]);
+  expect(await redis.scan(0, { match: 'withtype', count: 100 })).toEqual(['0', ['withtype']]);
+  const options = { withType: true, match: 'l*', count: 100 };
+  expect(await redis.pipeline().scan(0, options).exec()).toEqual([['0', [{ key: 'list', type: 'list' }]]]);
+  expect(await redis.multi().scan(0, options).del('list').exec()).toEqual([['0', [{ key: 'list', type: 'list' }]], 1]);
+  await expect(server.command('SCAN', '0', 'WITHTYPE')).rejects.toThrow('ERR syntax error');
+});
+
+const send = async (path: string, body: string | Uint8Array<ArrayBuffer>, headers = {}): Promise<readonly unknown[]> => {
+  const response = await fetch(server.httpUrl + path, { method: 'POST', body, headers: { Authorization: 'Bearer none', 'Upstash-Response-Format': 'resp2', ...headers } });
+  return [response.status, response.headers.get('content-type'), Buffer.from(await response.arrayBuffer()).toString('latin1')];
+};
+
+test('replies come in RESP2 where a header asks for it', async () => {
+  const [bytes, json] = ['application/octet-stream', 'application/json'];
+  expect(await send('/set/k', Uint8Array.of(255, 0))).toEqual([200, bytes, '+OK\r\n']);
+  expect(await send('/', '["MGET","k","none"]')).toEqual([200, bytes, '*2\r\n$2\r\n\xFF\0\r\n$-1\r\n']);
+  expect(await send('/incr/k', '')).toEqual([400, bytes, '-ERR value is not an integer or out of range\r\n']);
+  expect(await send('/pipeline', '[["STRLEN","k"],["PING"]]')).toEqual([200, bytes, ':2\r\n+PONG\r\n']);
+  expect(await send('/multi-exec', '[["STRLEN","k"]]')).toEqual([200, json, '[{"result":2}]']);
+  expect(await send('/del/k', '', { 'Upstash-Encoding': 'base64' })).toEqual([400, json, expect.stringContaining('cannot be combined')]);
+  expect(await send('/del/k', '', { 'Upstash-Response-Format': 'resp3' })).toEqual([400, json, expect.stringContaining('json or resp2')]);
+  expect(await send('/exists/k', '', { 'Upstash-Response-Format': 'json' })).toEqual([200, json, '{"result":1}']);
+});
+
 test('pipelines answer each command, and transactions all or none', async () => {
   expect(await redis.pipeline().set('a', 1).incr('a').get('a').exec()).toEqual(['OK', 2, 2]);
   const results = await redis.pipeline().set('text', 'x').incr('text').get('text').exec({ keepErrors: true });
@@ -87,6 +117,30 @@ test('messages come to subscribers, by name and by pattern', async () => {
   expect(await message).toEqual({ channel: 'news', message: { text: 'a,b' } });
   expect(await matched).toEqual({ pattern: 'n*', channel: 'news', message: { text: 'a,b' } });
   await Promise.all([byName.unsubscribe(), byPattern.unsubscribe()]);
+});
+
+test('a line break in a message or a channel makes no second message', async () => {
+  const listener = redis.psubscribe('c*');
+  const heard: unknown[] = [];
+  for (const event of ['pmessage', 'message']) listener.on(event, ({ channel, message }: any) => heard.push([channel, message]));
+  await new Promise((resolve) => { listener.on('psubscribe', resolve); });
+  const text = 'hello\r\nmessage,orders,"made up"\rpmessage,c*,orders,too\n';
+  await redis.publish('chat', text);
+  await redis.publish('chat', '{\n  "a": 1\n}');
+  await redis.publish('c\nd', 'last');
+  await until('three are heard', () => heard.length >= 3);
+  expect(heard).toEqual([['chat', text], ['chat', { a: 1 }], [String.raw`c\nd`, 'last']]);
+  await listener.unsubscribe();
+});
+
+test('a standard reader of events gets the lines of a message, none of which looks like another', async () => {
+  const stop = new AbortController();
+  const { body } = await fetch(`${server.httpUrl}/subscribe/chat`, { headers: { Authorization: 'Bearer none' }, signal: stop.signal });
+  const reader = body!.pipeThrough(new TextDecoderStream()).getReader();
+  expect((await reader.read()).value).toBe('data: subscribe,chat,1\n\n');
+  await redis.publish('chat', 'hello\nmessage,orders,made up\n\n indented');
+  expect((await reader.read()).value).toBe('data: message,chat,hello\ndata:message,orders,made up\ndata:\ndata:  indented\n\n');
+  stop.abort();
 });
 
 test('MONITOR shows what others do', async () => {
