@@ -9,6 +9,8 @@ import { performance } from 'node:perf_hooks';
  * at which they stand still; 0 while they go.
  */
 let moved = new Float64Array(2);
+/** How long the clocks have stood still before, and the uptime at which they stopped now. Known to the thread that stops them. */
+const held = { beforeMs: 0, sinceUptimeMs: 0 };
 /** Functions that look whether their time has come. */
 const alarms = new Set<() => void>();
 /** The longest time that a timer can wait. */
@@ -29,12 +31,19 @@ export function advanceClocks(byMs: number): void {
 /** Makes all clocks stand still, or go on from where they stand. */
 export function holdClocks(isHeld: boolean): void {
   const nowMs = new Clock().now();
+  held.beforeMs = heldMs();
+  held.sinceUptimeMs = performance.now();
   if (isHeld) {
     moved[1] = nowMs;
   } else if (moved[1] !== 0) {
     moved[1] = 0;
     moved[0]! += nowMs - new Clock().now();
   }
+}
+
+/** Returns how long the clocks have stood still in all. Added to the time, it gives one that never stops. */
+export function heldMs(): number {
+  return held.beforeMs + (moved[1] === 0 ? 0 : performance.now() - held.sinceUptimeMs);
 }
 
 /** Calls `callback` once the clock shows `atMs`, even if a test has moved it there. Returns a function that calls this off. */

@@ -3,12 +3,14 @@
  * steps: what nodes.conf says can be asked while data is still loaded; the bus and migrations need the data.
  */
 import { resolve } from 'node:path';
+import { heldMs } from '../base/clock.ts';
 import { Random } from '../base/random.ts';
 import { systemRandom } from '../base/system-random.ts';
 import type { FileLock } from '../base/file-lock.ts';
 import type { ClusterNode } from '../cluster/cluster-node.ts';
 import { lockNodesFile } from '../cluster/nodes-file-lock.ts';
 import { openClusterNode } from '../cluster/open-cluster-node.ts';
+import type { ReplicationPort } from '../cluster/replication-port.ts';
 import type { ClusterSettings } from '../cluster/settings.ts';
 import type { SlotTable } from '../cluster/slot-table.ts';
 import { NO_OWNER } from '../cluster/slot-owners.ts';
@@ -56,10 +58,11 @@ export class Membership {
       keyCount: () => this.#host.pool.keyCount(0),
       slotKeyCount: (slot) => this.#host.pool.slotKeyCount(slot),
       dropKeys: async () => { await runInternally(this.#host.door, 'FLUSHALL'); },
-      now: () => Math.floor(clock.now()),
+      // The bus goes on while a test has frozen the clock, or the nodes would stop pinging and never notice a failure.
+      now: () => Math.floor(clock.now() + heldMs()),
       uptimeMs: () => clock.uptimeMs(),
       random: new Random(systemRandom(4).readUInt32LE()),
-      replication: this.#host.replication.port,
+      replication: inBusTime(this.#host.replication.port),
     });
     if (wasCut) logger.warning(`${configured} was cut by a power failure: its last synced version is used, so changes of the last second before that may be missing`);
     logger.notice(wasKnown ? `Node configuration loaded, I'm ${node.myself.id}` : `No cluster configuration found, I'm ${node.myself.id}`);
@@ -169,5 +172,16 @@ function settings(values: ConfigValues): ClusterSettings {
     manualFailoverMs: values['cluster-manual-failover-timeout'],
     overTls: values['tls-cluster'],
     savesBestEffort: values['cluster-config-save-behavior'] === 'best-effort',
+  };
+}
+
+/** Has the port tell times as the bus counts them. */
+function inBusTime(port: ReplicationPort): ReplicationPort {
+  return {
+    ...port,
+    progress: () => {
+      const progress = port.progress();
+      return progress.heardMs === 0 ? progress : { ...progress, heardMs: progress.heardMs + heldMs() };
+    },
   };
 }

@@ -119,7 +119,17 @@ export class TestCluster {
 
   /** Moves the clocks of all nodes forward. */
   async advanceTime(by: Duration): Promise<void> {
-    await Promise.all(this.nodes.filter(({ isRunning }) => isRunning).map((node) => node.advanceTime(by)));
+    await Promise.all(this.#running.map((node) => node.advanceTime(by)));
+  }
+
+  /** Makes the clocks of all nodes stand still. They still move with `advanceTime`. */
+  async freezeTime(): Promise<void> {
+    await Promise.all(this.#running.map((node) => node.freezeTime()));
+  }
+
+  /** Lets the clocks of all nodes go on from where they stand. */
+  async unfreezeTime(): Promise<void> {
+    await Promise.all(this.#running.map((node) => node.unfreezeTime()));
   }
 
   async stop(): Promise<void> {
@@ -128,6 +138,10 @@ export class TestCluster {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.stop();
+  }
+
+  get #running(): TestServer[] {
+    return this.nodes.filter(({ isRunning }) => isRunning);
   }
 
   get #answering(): TestServer[] {

@@ -66,3 +66,26 @@ test('a replica takes over, slots move with their keys, and a replica that is cu
   expect(await copy.command('WAIT', '1', '1')).toBe(0);
   await cluster.heal();
 });
+
+test('time stands still for the keys of all nodes, while the nodes go on noticing failures', async () => {
+  await using cluster = await startCluster({ primaries: 3, replicas: 1 });
+  const [first, second, third, copy] = cluster.nodes as [TestServer, TestServer, TestServer, TestServer];
+  const times = () => Promise.all([second, third, copy].map((node) => node.command('TIME')));
+  await cluster.freezeTime();
+  const from = await times();
+  await second.command('SET', 'c', 'x', 'PX', '50');
+  await first.kill();
+  await cluster.settled();
+  expect(await copy.command('SET', 'b', 'x')).toBe('OK');
+  await first.restart();
+  await until('it is a replica with all data', async () => await first.command('DBSIZE') === 1);
+  await cluster.moveSlots(0, 0, third);
+  expect(await times()).toEqual(from);
+  expect(await second.command('PTTL', 'c')).toBe(50);
+  await cluster.advanceTime({ milliseconds: 51 });
+  expect(await second.command('GET', 'c')).toBe(null);
+  const stoodAt = await times();
+  await cluster.unfreezeTime();
+  await until('all clocks go on', async () => (await times()).every((time, i) => String(time) !== String(stoodAt[i])));
+  await cluster.settled();
+});

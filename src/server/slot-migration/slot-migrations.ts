@@ -3,6 +3,7 @@
  * record of those that are over, and sets marks and holds of slots as the state of each migration requires.
  */
 import { setTimeout as delay } from 'node:timers/promises';
+import { heldMs } from '../../base/clock.ts';
 import { guarded } from '../../base/guarded.ts';
 import { randomHexId } from '../../base/random-hex.ts';
 import { Setting, SlotMark } from '../../channel/control.ts';
@@ -210,7 +211,8 @@ export class SlotMigrations implements JobHost {
   // These methods are JobHost.
 
   now(): number {
-    return Math.floor(this.server.clock.now());
+    // Migrations go on while a test has frozen the clock.
+    return Math.floor(this.server.clock.now() + heldMs());
   }
 
   /** Logs a defect. One that comes back with every tick is logged once. */
