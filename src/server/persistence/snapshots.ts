@@ -10,6 +10,7 @@ import { Piscina } from 'piscina';
 import { SLOT_COUNT } from '../../base/crc16.ts';
 import { evictionPolicies } from '../../base/eviction-policy.ts';
 import { threadEntry } from '../../base/thread-entry.ts';
+import { threadLimits } from '../../base/thread-limits.ts';
 import { Setting } from '../../channel/control.ts';
 import type { EffectLog } from '../../effects/effect-log.ts';
 import { createSnapshotLogs, loseSnapshot, type SnapshotHandle, SnapshotLoss, SnapshotReader, type UseNotes } from '../../effects/snapshot-logs.ts';
@@ -149,7 +150,7 @@ export class Snapshots {
     if (this.#pool === undefined) {
       v8().setFlagsFromString(youngObjects);
       this.#pool = new Piscina({
-        filename: threadEntry('snapshot'), minThreads: 0, maxThreads: snapshotsMax, idleTimeout: idleThreadMs, atomics: 'disabled',
+        filename: threadEntry('snapshot'), minThreads: 0, maxThreads: snapshotsMax, idleTimeout: idleThreadMs, atomics: 'disabled', resourceLimits: threadLimits(),
       });
     }
     return this.#pool;
