@@ -1,6 +1,6 @@
 /**
  * Calls functions of the system and of Node's event loop that Node does not offer, through `node:ffi`, which Node has from
- * version 26 on. Each is declared here, with its signature. Calls cost 20 to 50 nanoseconds with up to three arguments, and some 200 with more.
+ * version 26.9 on. Each is declared here, with its signature. Calls cost 20 to 50 nanoseconds with up to three arguments, and some 200 with more.
  * They cost as much if a thread has called another function with as many, since both share a wrapper of Node's. So each of those that
  * are called all the time has a number of its own, and the others have four or more, some of which mean nothing to them.
  */

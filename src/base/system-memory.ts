@@ -1,5 +1,5 @@
 /**
- * Advises the system about memory with `madvise`. Node can call that from version 26 on (`node:ffi`), and only on Linux does the
+ * Advises the system about memory with `madvise`. Node can call that from version 26.9 on (`node:ffi`), and only on Linux does the
  * call mean what is needed here. Elsewhere, memory that was used once stays with the process.
  */
 import { linuxFfi } from './ffi.ts';

@@ -5,7 +5,7 @@ const [doNotWait, noSignal] = [0x40, 0x4000];
 /** Sends `text` to the socket at `path`; a leading `@` marks an abstract socket. Throws an error that says what did not work. */
 export function sendDatagram(path: string, text: string): void {
   const ffi = process.getBuiltinModule('node:ffi') as typeof import('node:ffi') | undefined;
-  if (ffi === undefined) throw new Error(`Node ${process.version} cannot send datagrams; Node 26 can`);
+  if (ffi === undefined) throw new Error(`Node ${process.version} cannot send datagrams; Node 26.9 and newer can`);
   using library = ffi.dlopen(null, {
     socket: { arguments: ['int32', 'int32', 'int32'], return: 'int32' },
     sendto: { arguments: ['int32', 'buffer', 'uint64', 'int32', 'buffer', 'uint32'], return: 'int64' },

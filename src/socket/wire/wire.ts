@@ -52,7 +52,7 @@ export class Wire implements ConnectionWire {
   /** Returns the wire of this thread over the driver of that name, or why there can be none. */
   static open(name: SocketDriver['name']): Wire | string {
     const ffi = linuxFfi();
-    if (ffi === undefined) return 'it needs Linux and Node 26 or newer';
+    if (ffi === undefined) return 'it needs Linux and Node 26.9 or newer';
     let driver: SocketDriver | undefined;
     try {
       driver = name === 'epoll' ? new Epoll(ffi) : new Uring(ffi);
