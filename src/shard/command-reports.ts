@@ -56,5 +56,5 @@ function reported(call: Call): ReportedCommand {
     args.push(call.bytes.slice(call.offset(i), call.offset(i) + Math.min(call.length(i), maxArgumentBytes)));
     lengths.push(call.length(i));
   }
-  return { id: call.id, atMs: call.nowMs, args, lengths, argc: call.argc, connection: call.connection };
+  return { id: call.id, atMs: call.countedFromMs, args, lengths, argc: call.argc, connection: call.connection };
 }

@@ -66,7 +66,7 @@ it('counts and shows the commands of the primary', async () => {
   await until('the message is counted', async () => (await fieldOf(client, 'cmdstat_publish')).startsWith('calls=1,'), waitMs);
   const shown = await until('the monitor is shown one', async () => /\[.*"INCRBY".*/.exec(String(await monitor.readReply()))?.[0], waitMs);
   expect(shown).toBe(`[0 127.0.0.1:${primary.address.port}] "INCRBY" "n" "2"`);
-  expect(String(await client.call('SLOWLOG', 'GET', -1))).toContain(`INCRBY,n,2,127.0.0.1:${primary.address.port}`);
+  expect(String(await client.call('SLOWLOG', 'GET', -1))).toMatch(new RegExp(`,\\d{10},\\d+,INCRBY,n,2,127.0.0.1:${primary.address.port}`));
   await client.call('CONFIG', 'SET', 'slowlog-log-slower-than', 10_000);
   expect(await fieldOf(writer, 'connected_clients')).toBe('1');
   for (const each of [writer, monitor]) each.close();
