@@ -51,6 +51,8 @@ export class Deliveries {
       case ReplyKind.cut:
         return this.#cutOff(reply);
       case ReplyKind.wait:
+        // The shard has copied what it needs of the command, and may never answer it.
+        this.#parts.lentMemory.takeBack(reply.connection, reply.run);
         return this.#tell(reply, () => keyWaits.onWait(reply));
       case ReplyKind.call:
         return this.#tell(reply, () => keyWaits.onCall(reply));

@@ -20,10 +20,11 @@ afterAll(() => server.stop());
 /** Waits until less is left than a single large request takes. */
 const untilSmall = (): Promise<boolean> => until('the system has the memory back', () => server.residentBytes() < atStartBytes + 60 * MB);
 
-test('after large requests, transactions, and replies that were read late', async () => {
+test('after large requests, transactions, waits that timed out, and replies that were read late', async () => {
   const [asker, queuer, reader] = [await connect(server), await connect(server), await connect(server)];
   expect(await asker.call('EXISTS', large)).toBe(0);
   expect(await queuer.pipeline([['MULTI'], ['EXISTS', large], ['EXEC']])).toEqual(['OK', 'QUEUED', [0]]);
+  expect(await asker.call('BLPOP', large, '0.01')).toBeNull();
   await asker.call('SET', 'k', large.subarray(0, MB));
   reader.socket.pause();
   reader.write('GET k\r\n'.repeat(150));
