@@ -101,6 +101,12 @@ describe('a batch that a log lacks', () => {
     expect(files.content(`${root}/dropped/shard-1.aof`)).toEqual(Buffer.concat([aof('SELECT 0'), tail]));
   });
 
+  test('is kept aside with the database that a MULTI block before it has selected', () => {
+    const files = diskWith(aof(), Buffer.concat([aof('MULTI', `SET ${b} 1`, 'SELECT 2', `SET ${b} 1`, 'EXEC'), tail]));
+    startNode(files, 3);
+    expect(files.content(`${root}/dropped/shard-1.aof`)).toEqual(Buffer.concat([aof('SELECT 2'), tail]));
+  });
+
   test('takes later batches of other shards with it', () => {
     const files = diskWith(aof('#B:1:3'), aof('#B:1:3', '#E', '#B:2:6', '#E'), aof(`SET ${c} 1`, '#B:2:6', `SET ${c} 2`, '#E'));
     expect(allKeys(startNode(files, 3))).toEqual({ [`0 ${c}`]: '1' });
