@@ -267,6 +267,7 @@ function services(): DoorServices {
     slotInput: () => 0,
     endpointOf: () => '',
     countPresent: () => Promise.resolve(0),
+    whenFreed: () => undefined,
     isOutOfMemory: () => false,
     noteArrival: () => performance.timeOrigin + performance.now(),
     beforeTurn: () => undefined,

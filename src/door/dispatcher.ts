@@ -151,7 +151,7 @@ export class Dispatcher {
   /** Sends a command to the shards of its keys, with what these have to know besides. The client's own request is kept if it has to wait. */
   #sendByKeys(session: Session, request: Request, outcome: Outcome): void {
     const { shards, keys, mayBeNarrow } = this.#judge.verdict.homes;
-    const { sessionArgument, mayWait, mayTakeLong, leavesWatches } = rows[request.id] as ShardCommand;
+    const { sessionArgument, mayWait, mayTakeLong, leavesWatches, awaitsFreeing } = rows[request.id] as ShardCommand;
     const { isSilent } = session.modes;
     const waits = mayWait !== undefined && mayWait(request);
     let sent = request;
@@ -161,12 +161,28 @@ export class Dispatcher {
     const flags = (waits ? RequestFlag.mayWait : 0) | (isLong ? RequestFlag.long : 0);
     const isApart = flags !== 0 || sent !== request;
     if (shards.length > 1 && this.#fetches(session, request)) return this.#hold(session, request, Wait.replies);
+    if (awaitsFreeing !== undefined && !session.who.isInternal) this.#answerWhenFreed(session, request);
     const hasRoom = isApart ? this.#send.apart(session, sent, shards, flags) : this.#send.toShards(session, sent, shards, mayBeNarrow);
     if (!hasRoom) return this.#hold(session, request, Wait.room);
     if (isLong) session.noteLong(request.id);
     if (leavesWatches === true) noteWatches(session, shards, keys, request);
     this.#endOneCommand(session, request);
     if (waits) this.#parts.keyWaits.begin(session, request, shards, isSilent);
+  }
+
+  /** Keeps back the reply to a command that is about to be sent, if shards will free in steps what it removes. */
+  #answerWhenFreed(session: Session, request: Request): void {
+    const freed = this.#parts.services.whenFreed(request);
+    if (freed === undefined) return;
+    this.#send.closeRun(session);
+    const release = session.replies.holdBack();
+    const answer = async (): Promise<void> => {
+      await freed;
+      if (session.connection.isClosed) return;
+      release();
+      this.#parts.agenda.resume(session);
+    };
+    answer().catch((error: unknown) => this.#parts.onDefect(session, error));
   }
 
   /** Whether a command over several shards has to wait, since these first look whether its values are at hand. */

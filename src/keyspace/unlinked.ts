@@ -25,6 +25,8 @@ const freedWord = 4;
 const databaseWords = 4;
 /** The most blocks of a value that is freed at once, as in Redis. */
 const blocksAtOnce = 64;
+/** Up to so much data in all shards, FLUSHALL and FLUSHDB free it at once, which takes some milliseconds. */
+export const emptiedAtOnceBytesMax = 8 * 2 ** 20;
 const budgetOfAll = 65_536;
 const elsewhereFlags = outsideFlag | coldFlag;
 

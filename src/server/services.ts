@@ -3,11 +3,15 @@ import { canFree, evictionPolicies } from '../base/eviction-policy.ts';
 import { Setting } from '../channel/control.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import type { DoorCall } from '../commands/call/door-call.ts';
+import type { ShardCommand } from '../commands/table/command.ts';
+import { rows } from '../commands/table/table.ts';
 import type { Session } from '../door/clients/session.ts';
 import type { DoorServices } from '../door/door-services.ts';
 import { SlotAnswer, slotInputOf } from '../door/slot-decision.ts';
+import type { Request } from '../protocol/request.ts';
 import type { ClientLimits } from './client-limits.ts';
 import type { CommandRecords } from './command-records.ts';
+import { whenFreed } from './freed-memory.ts';
 import type { Guard } from './guard.ts';
 import type { Host } from './host.ts';
 import { runInternally } from './internal-client.ts';
@@ -105,6 +109,11 @@ export class Services implements DoorServices {
 
   async countPresent(keys: readonly Uint8Array[]): Promise<number> {
     return Number(await runInternally(this.node.door, 'EXISTS', ...keys));
+  }
+
+  whenFreed(request: Request): Promise<void> | undefined {
+    const isLazyByDefault = this.node.config.values['lazyfree-lazy-user-flush'];
+    return (rows[request.id] as ShardCommand).awaitsFreeing!(request, isLazyByDefault) ? whenFreed(this.node) : undefined;
   }
 
   isOutOfMemory(): boolean {

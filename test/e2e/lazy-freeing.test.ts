@@ -56,6 +56,15 @@ test.each([['FLUSHALL', 'ASYNC'], ['FLUSHDB', 'ASYNC'], ['FLUSHALL']])('%s %s gi
   expect(await usedBytes()).toBe(before);
 });
 
+test.each([['FLUSHALL'], ['FLUSHDB', 'SYNC']])('%s of many keys frees them in steps, and answers when all memory is back', async (...command) => {
+  const before = await usedBytes();
+  await client.call('DEBUG', 'POPULATE', 300_000);
+  const replies = await client.pipeline([['EXISTS', 'key:1'], command, ['EXISTS', 'key:1'], ['INFO', 'memory']]);
+  expect(replies.slice(0, 3)).toEqual([1, 'OK', 0]);
+  expect(replies[3]).toContain(`used_memory:${before}\r\n`);
+  expect(await info('lazyfreed_objects')).toBe(300_000);
+});
+
 test('a write finds the memory of what was deleted just before, however little is allowed', async () => {
   await addMembers('large');
   await client.call('CONFIG', 'SET', 'maxmemory', await usedBytes() + 1000);

@@ -3,11 +3,13 @@ import { keySlot } from '../../base/crc16.ts';
 import { Setting } from '../../channel/control.ts';
 import { keyLength, keyOffset } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { emptiedAtOnceBytesMax } from '../../keyspace/unlinked.ts';
 import { wordBytes } from '../../protocol/ascii.ts';
 import * as clusterErrors from '../../protocol/cluster-errors.ts';
 import * as errors from '../../protocol/errors.ts';
 import { AddressList } from '../../structures/address-list.ts';
 import type { Call } from '../call/call.ts';
+import type { RequestArguments } from '../table/command.ts';
 import { shardRow } from './family.ts';
 
 const asyncWord = wordBytes('async');
@@ -28,7 +30,7 @@ export const flushdb = shardRow('flushdb', {
   arity: -1, flags: ['write'], acl: ['keyspace', 'dangerous'],
   group: 'server', since: '1.0.0', summary: 'Removes all keys of the database.', syntax: 'FLUSHDB [ASYNC | SYNC]',
   complexity: 'O(N) with N keys',
-  tips: ['request_policy:all_shards', 'response_policy:all_succeeded'], place: 'every-shard',
+  tips: ['request_policy:all_shards', 'response_policy:all_succeeded'], place: 'every-shard', awaitsFreeing,
   execute(call) {
     const isLazy = readMode(call);
     if (isLazy === undefined) return;
@@ -45,7 +47,7 @@ export const flushall = shardRow('flushall', {
   arity: -1, flags: ['write'], acl: ['keyspace', 'dangerous'], databases: 'all',
   group: 'server', since: '1.0.0', summary: 'Removes all keys of all databases.', syntax: 'FLUSHALL [ASYNC | SYNC]',
   complexity: 'O(N) with N keys',
-  tips: ['request_policy:all_shards', 'response_policy:all_succeeded'], place: 'every-shard',
+  tips: ['request_policy:all_shards', 'response_policy:all_succeeded'], place: 'every-shard', awaitsFreeing,
   execute(call) {
     const isLazy = readMode(call);
     if (isLazy === undefined) return;
@@ -146,11 +148,16 @@ function drawKeyspace(call: Call): Keyspace {
   return call.keyspaceOfSlot(call.participants[0]!);
 }
 
-/** Reads whether the memory may come back later. Returns undefined after an error reply. */
+function awaitsFreeing(request: RequestArguments, isLazyByDefault: boolean): boolean {
+  return request.argc === 1 ? !isLazyByDefault : request.text(1).toLowerCase() === 'sync';
+}
+
+/** Reads whether the memory comes back in steps, as it does with SYNC too where there is much of it. Returns undefined after an error reply. */
 function readMode(call: Call): boolean | undefined {
-  if (call.argc === 1) return call.control.settings[Setting.lazyUserFlush] === 1;
+  const isMuch = call.heldKeyspaces().reduce((sum, { arena }) => sum + arena.usedBytes, 0) > emptiedAtOnceBytesMax;
+  if (call.argc === 1) return isMuch || call.control.settings[Setting.lazyUserFlush] === 1;
   if (call.argc === 2 && call.is(1, asyncWord)) return true;
-  if (call.argc === 2 && call.is(1, syncWord)) return false;
+  if (call.argc === 2 && call.is(1, syncWord)) return isMuch;
   call.fail(errors.syntax);
   return undefined;
 }

@@ -172,6 +172,8 @@ export interface ShardCommand extends RowBase {
   readonly mayWait?: (request: RequestArguments) => boolean;
   /** Whether the command may take so long that others have to be served in between (shard/long-runs.ts, call/long-tasks.ts). */
   readonly mayTakeLong?: true;
+  /** Whether the reply to this call waits until the memory of what it has removed is free. Nobody else waits for that. */
+  readonly awaitsFreeing?: (request: RequestArguments, isLazyByDefault: boolean) => boolean;
   /** Whether the command may change its keys in another database than the client's. */
   readonly changesOtherDatabases?: true;
   /** Does what is still to be done when the command is redirected because its keys are not here. */

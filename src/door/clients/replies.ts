@@ -125,6 +125,12 @@ export class Replies {
     if (this.#early !== undefined && !this.#early.isEmpty) this.#deliverEarly(this.#early);
   }
 
+  /** Keeps back the replies to all later commands, until the function that is returned is called. */
+  holdBack(): () => void {
+    const run = this.#takeRun();
+    return () => this.deliver(run, new Uint8Array(0), 0, 0, true);
+  }
+
   /** Delivers a reply of the door's own, which is due when all runs so far have been answered. */
   deliverLocal(bytes: Uint8Array, length: number): void {
     this.#localBytes += length;

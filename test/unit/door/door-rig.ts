@@ -162,6 +162,7 @@ export class DoorRig {
       slotInput: () => 0,
       endpointOf: () => '',
       countPresent: () => Promise.resolve(0),
+      whenFreed: () => undefined,
       isOutOfMemory: () => false,
       noteArrival: () => this.nowMs,
       beforeTurn: () => undefined,
