@@ -22,12 +22,6 @@ export class ShardUsers {
     return this.#users.get(number) ?? this.#stranger;
   }
 
-  /** Returns the user whom another thread has had, by the line that describes them there. */
-  fromLine(line: string): User {
-    const [, name, ...rules] = line.split(' ');
-    return name === '' ? this.#stranger : readUser([name!, ...rules], false);
-  }
-
   #read(): void {
     this.#version = this.#rules.version;
     this.#users.clear();

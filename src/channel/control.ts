@@ -1,14 +1,12 @@
 /**
- * The node's shared control block: wake-ups, leases and the settings that shards read.
+ * The node's shared control block: what doors and workers know of each other, and the settings that shards read.
  *
  *   int32 words, each group on its own cache line (16 words):
- *     line 0            door: [0] signal, [1] 1 while the door sleeps, [2] the bell that wakes it instead of the signal; 0 for none
- *     line 1            node: [16] 1 = shards must stop, [17] the number of the narrow lease that has ended last
- *     line 2 + s        shard s: [0] signal, [1] 1 while it sleeps, 2 while another thread has borrowed it, [2] 1 if its thread is to
- *                       have it next, [3] how often it went to sleep or was given back, [4] how many threads wait for that,
- *                       [5] 1 while the door has reserved what is in its ring
- *   then float64 settings (see `Setting`), two bytes for each slot (see `SlotMark` and `SlotAccess`), two for each client, the scripts, who is
- *   subscribed, two words for each client (see `claims` and `userRules`), the rules of users, and each shard's hot keys
+ *     line 0            node: [0] 1 = workers must stop, [1] the number of doors
+ *     line 1 + d        door d: [0] signal, [1] 1 while it sleeps, [2] the bell that wakes it instead of the signal; 0 for none
+ *   then the shards' locks, the sequence, float64 settings (see `Setting`), two bytes for each slot (see `SlotMark` and `SlotAccess`), two for
+ *   each client, the scripts, who is subscribed, three words for each client (see `claims`, `pendingReads` and `userRules`), the rules of users,
+ *   and each shard's hot keys
  *
  * Sleeping is announced before the last look at the work, and work is published before the look at
  * the announcement, so no wake-up is lost and an awake thread is never notified.
@@ -20,6 +18,8 @@ import { Audience } from './audience.ts';
 import { HotKeys, hotKeyUsers } from './hot-keys.ts';
 import { KeyAccesses } from './key-accesses.ts';
 import { ScriptStore } from './script-store.ts';
+import { Sequence } from './sequence.ts';
+import { ShardLocks } from './shard-locks.ts';
 import { UserRules } from './user-rules.ts';
 
 export const Setting = {
@@ -36,7 +36,7 @@ export const Setting = {
   largeReplyBytes: 11,
   /** The value of proto-max-bulk-len in bytes. */
   maxBulkBytes: 4,
-  /** The number that is added to a lease's to make a transaction id which no earlier run of the node has used. */
+  /** The number that is added to a place in the sequence to make a transaction id which no earlier run of the node has used. */
   transactionBase: 5,
   /** 1 if latency-tracking is on. */
   latencyTracking: 6,
@@ -133,16 +133,11 @@ export const SlotAccess = {
 } as const;
 
 const lineWords = 16;
+const stopWord = 0;
+const doorCountWord = 1;
 const doorSignal = 0;
 const doorSleeping = 1;
 const doorBell = 2;
-const stopWord = 16;
-const narrowWord = 17;
-const firstShardLine = 2;
-/** States of a shard's thread. */
-const awake = 0;
-const asleep = 1;
-const borrowed = 2;
 const settingCount = 64;
 /** The most clients. A process may have so many files open where nobody has changed Linux's limit. */
 const clientCount = 1 << 20;
@@ -150,6 +145,9 @@ const clientCount = 1 << 20;
 export class Control {
   readonly buffer: SharedArrayBuffer;
   readonly shardCount: number;
+  readonly doorCount: number;
+  readonly locks: ShardLocks;
+  readonly sequence: Sequence;
   readonly i32: Int32Array;
   readonly settings: Float64Array;
   /** Holds SlotMark bits for each slot. */
@@ -168,19 +166,28 @@ export class Control {
    * that has gone.
    */
   readonly claims: Int32Array;
+  /** Holds at a client's position the number of values that are being read from disk for it (door/prefetch.ts). */
+  readonly pendingReads: Int32Array;
   readonly userRules: UserRules;
 
-  static create(shardCount: number): Control {
-    const control = new Control(new SharedArrayBuffer(placesOf(shardCount).end), shardCount);
+  static create(shardCount: number, doorCount = 1): Control {
+    const buffer = new SharedArrayBuffer(placesOf(shardCount, doorCount).end);
+    new Int32Array(buffer)[doorCountWord] = doorCount;
+    const control = new Control(buffer, shardCount);
+    control.sequence.format();
     control.settings[Setting.largeRequestBytes] = control.settings[Setting.largeReplyBytes] = Infinity;
     return control;
   }
 
   constructor(buffer: SharedArrayBuffer, shardCount: number) {
-    const places = placesOf(shardCount);
+    const doorCount = new Int32Array(buffer)[doorCountWord]!;
+    const places = placesOf(shardCount, doorCount);
     this.buffer = buffer;
     this.shardCount = shardCount;
-    this.i32 = new Int32Array(buffer, 0, places.settings / 4);
+    this.doorCount = doorCount;
+    this.i32 = new Int32Array(buffer, 0, places.locks / 4);
+    this.locks = new ShardLocks(buffer, places.locks, shardCount);
+    this.sequence = new Sequence(buffer, places.sequence, shardCount, doorCount);
     this.settings = new Float64Array(buffer, places.settings, settingCount);
     shareMovedTime(this.settings.subarray(Setting.timeAheadMs, Setting.timeHeldAtMs + 1));
     this.slotMarks = new Uint8Array(buffer, places.slotMarks, SLOT_COUNT);
@@ -190,6 +197,7 @@ export class Control {
     this.scripts = new ScriptStore(buffer, places.scripts);
     this.audience = new Audience(buffer, places.audience);
     this.claims = new Int32Array(buffer, places.claims, clientCount);
+    this.pendingReads = new Int32Array(buffer, places.pendingReads, clientCount);
     this.userRules = new UserRules(buffer, places.userRules, new Uint32Array(buffer, places.restrictedUsers, clientCount));
   }
 
@@ -200,176 +208,60 @@ export class Control {
 
   /** Returns where a shard's hot keys are counted, in the order of `hotKeyUsers`. */
   hotKeysOf(shard: number): readonly HotKeys[] {
-    const first = placesOf(this.shardCount).hotKeys + shard * hotKeyUsers.length * HotKeys.byteLength;
+    const first = placesOf(this.shardCount, this.doorCount).hotKeys + shard * hotKeyUsers.length * HotKeys.byteLength;
     return hotKeyUsers.map((_, i) => new HotKeys(this.buffer, first + i * HotKeys.byteLength));
   }
 
   /** Returns where a shard counts how often its keys are used. */
   keyAccessesOf(shard: number): KeyAccesses {
-    return new KeyAccesses(this.buffer, placesOf(this.shardCount).keyAccesses + shard * KeyAccesses.byteLength);
+    return new KeyAccesses(this.buffer, placesOf(this.shardCount, this.doorCount).keyAccesses + shard * KeyAccesses.byteLength);
   }
 
   isHidden(slot: number): boolean {
     return (this.slotMarks[slot]! & SlotMark.hidden) !== 0;
   }
 
-  // The door.
+  // Doors.
 
-  /** Wakes the door. Shards and the log thread call this after they have published something for it. */
-  wakeDoor(): void {
-    if (Atomics.load(this.i32, doorSleeping) === 0 || Atomics.exchange(this.i32, doorSleeping, 0) === 0) return;
-    const bell = this.i32[doorBell]!;
+  /** Returns the door of the client at a position. */
+  doorOf(client: number): number {
+    return client % this.doorCount;
+  }
+
+  /** Wakes a door, which is the main thread's unless another is named. Whoever has published something for it calls this. */
+  wakeDoor(door = 0): void {
+    const line = doorLine(door);
+    if (Atomics.load(this.i32, line + doorSleeping) === 0 || Atomics.exchange(this.i32, line + doorSleeping, 0) === 0) return;
+    const bell = this.i32[line + doorBell]!;
     if (bell !== 0) return ringBell(bell);
-    Atomics.add(this.i32, doorSignal, 1);
-    Atomics.notify(this.i32, doorSignal);
+    Atomics.add(this.i32, line + doorSignal, 1);
+    Atomics.notify(this.i32, line + doorSignal);
   }
 
-  /** Has the door woken by a bell (base/bell.ts) from now on, since it sleeps where the signal would reach it late. */
-  set doorBell(bell: number) {
-    Atomics.store(this.i32, doorBell, bell);
+  wakeDoors(): void {
+    for (let door = 0; door < this.doorCount; door++) this.wakeDoor(door);
   }
 
-  doorSleeps(sleeping: boolean): void {
-    Atomics.store(this.i32, doorSleeping, sleeping ? 1 : 0);
+  /** Has a door woken by a bell (base/bell.ts) from now on, since it sleeps where the signal would reach it late. */
+  setDoorBell(door: number, bell: number): void {
+    Atomics.store(this.i32, doorLine(door) + doorBell, bell);
   }
 
-  doorSignal(): number {
-    return Atomics.load(this.i32, doorSignal);
+  doorSleeps(door: number, sleeping: boolean): void {
+    Atomics.store(this.i32, doorLine(door) + doorSleeping, sleeping ? 1 : 0);
   }
 
-  /** Resolves at the next wake-up after `seen` was read with `doorSignal`. */
-  waitForDoorSignal(seen: number): Promise<unknown> | undefined {
-    const outcome = Atomics.waitAsync(this.i32, doorSignal, seen);
+  /** Resolves at the door's next wake-up; undefined if one has just come. */
+  nextWakeUp(door: number): Promise<unknown> | undefined {
+    const signal = doorLine(door) + doorSignal;
+    const outcome = Atomics.waitAsync(this.i32, signal, Atomics.load(this.i32, signal));
     return outcome.async ? outcome.value : undefined;
   }
 
-  // Shards.
+  // Workers.
 
   wakeShard(shard: number): void {
-    const at = shardLine(shard);
-    if (Atomics.load(this.i32, at + 1) === awake) return;
-    Atomics.add(this.i32, at, 1);
-    Atomics.notify(this.i32, at);
-  }
-
-  /**
-   * Lets a shard sleep for at most `timeoutMs`, unless `hasWork` finds something once the sleep is announced. Another thread may
-   * borrow the shard meanwhile. Returns whether the time has run out.
-   */
-  shardSleep(shard: number, timeoutMs: number, hasWork: () => boolean): boolean {
-    const seen = this.#announceSleep(shard, false);
-    const isOver = !hasWork() && !this.stopping && Atomics.wait(this.i32, shardLine(shard), seen, timeoutMs) === 'timed-out';
-    this.#endSleep(shard);
-    return isOver;
-  }
-
-  /**
-   * Lets the door borrow a shard that has no thread yet. Resolves when there is work that the door leaves to one: the shard then
-   * belongs to the thread that is to be started.
-   */
-  async untilThreadNeeded(shard: number): Promise<void> {
-    const seen = this.#announceSleep(shard, false);
-    await Atomics.waitAsync(this.i32, shardLine(shard), seen).value;
-    this.#endSleep(shard);
-  }
-
-  /**
-   * Sleeps with the record of a lease before it, for whose coordinator to borrow the shard. `hasMore`: the thread has something to
-   * do besides its ring, for which it is to be woken behind the lease. `narrow` is the lease's number among narrow ones, or 0.
-   * Returns whether the time has run out.
-   */
-  shardSleepBeforeLease(shard: number, timeoutMs: number, hasMore: boolean, narrow: number): boolean {
-    const seen = this.#announceSleep(shard, hasMore);
-    const isOver = !this.hasNarrowEnded(narrow) && Atomics.wait(this.i32, shardLine(shard), seen, timeoutMs) === 'timed-out';
-    this.#endSleep(shard);
-    return isOver;
-  }
-
-  /** Notes that a narrow lease has ended. They end in the order of their numbers, since each has a record in every ring. */
-  endNarrow(narrow: number): void {
-    Atomics.store(this.i32, narrowWord, narrow);
-  }
-
-  /** Whether the narrow lease of this number has ended; false for 0, which other leases have. */
-  hasNarrowEnded(narrow: number): boolean {
-    return narrow !== 0 && ((Atomics.load(this.i32, narrowWord) - narrow) | 0) >= 0;
-  }
-
-  /** Returns the signal that a wake-up will change. */
-  #announceSleep(shard: number, hasMore: boolean): number {
-    const at = shardLine(shard);
-    const seen = Atomics.load(this.i32, at);
-    Atomics.store(this.i32, at + 2, hasMore ? 1 : 0);
-    Atomics.store(this.i32, at + 1, asleep);
-    this.#noteLoan(at);
-    if (this.isReserved(shard)) this.wakeDoor();
-    return seen;
-  }
-
-  /** Whoever has borrowed the shard hands it to the thread that waits here, and not to the next who would borrow it. */
-  #endSleep(shard: number): void {
-    const at = shardLine(shard);
-    while (Atomics.compareExchange(this.i32, at + 1, asleep, awake) === borrowed) {
-      Atomics.store(this.i32, at + 2, 1);
-      Atomics.wait(this.i32, at + 1, borrowed);
-    }
-  }
-
-  /**
-   * Says whether the door means to execute what is in a shard's ring. If so, a thread that has woken by itself leaves the ring alone, and
-   * wakes the door when it sleeps again. A thread that does not leave it ends the reservation.
-   */
-  reserve(shard: number, isReserved: boolean): void {
-    Atomics.store(this.i32, shardLine(shard) + 5, isReserved ? 1 : 0);
-  }
-
-  isReserved(shard: number): boolean {
-    return Atomics.load(this.i32, shardLine(shard) + 5) === 1;
-  }
-
-  isAwake(shard: number): boolean {
-    return Atomics.load(this.i32, shardLine(shard) + 1) === awake;
-  }
-
-  /** Makes a sleeping shard the caller's until `giveBack`: its thread does not wake before. Returns false if it is awake. */
-  tryBorrow(shard: number): boolean {
-    return Atomics.compareExchange(this.i32, shardLine(shard) + 1, asleep, borrowed) === asleep;
-  }
-
-  /** Ends a loan. The shard's thread sleeps on, unless there is work for it, or it wants to wake. */
-  giveBack(shard: number, hasWork = false): void {
-    const at = shardLine(shard);
-    if (hasWork) Atomics.store(this.i32, at + 2, 1);
-    this.giveBackUnused(shard);
-    this.#noteLoan(at);
-  }
-
-  /** Ends a loan that has changed nothing, so that others who wait for the shard need not look again. */
-  giveBackUnused(shard: number): void {
-    const at = shardLine(shard);
-    Atomics.store(this.i32, at + 1, asleep);
-    if (Atomics.load(this.i32, at + 2) === 0 || Atomics.compareExchange(this.i32, at + 1, asleep, awake) !== asleep) return;
-    Atomics.add(this.i32, at, 1);
-    Atomics.notify(this.i32, at);
-    Atomics.notify(this.i32, at + 1);
-  }
-
-  /** Changes whenever a shard that could not be borrowed, or not for a lease, may have got on. */
-  loans(shard: number): number {
-    return Atomics.load(this.i32, shardLine(shard) + 3);
-  }
-
-  /** Blocks the calling thread until `loans` is no longer `seen`, `timeoutMs` at most. */
-  awaitLoan(shard: number, seen: number, timeoutMs: number): void {
-    const at = shardLine(shard);
-    Atomics.add(this.i32, at + 4, 1);
-    Atomics.wait(this.i32, at + 3, seen, timeoutMs);
-    Atomics.sub(this.i32, at + 4, 1);
-  }
-
-  #noteLoan(line: number): void {
-    Atomics.add(this.i32, line + 3, 1);
-    if (Atomics.load(this.i32, line + 4) !== 0) Atomics.notify(this.i32, line + 3);
+    this.locks.wake(shard);
   }
 
   get stopping(): boolean {
@@ -378,16 +270,15 @@ export class Control {
 
   stop(): void {
     Atomics.store(this.i32, stopWord, 1);
-    for (let shard = 0; shard < this.shardCount; shard++) {
-      Atomics.add(this.i32, shardLine(shard), 1);
-      Atomics.notify(this.i32, shardLine(shard));
-    }
+    for (let shard = 0; shard < this.shardCount; shard++) this.wakeShard(shard);
   }
 }
 
 /** The offset of each part, in bytes. */
-function placesOf(shardCount: number) {
-  const settings = (firstShardLine + shardCount) * lineWords * 4;
+function placesOf(shardCount: number, doorCount: number) {
+  const locks = doorLine(doorCount) * 4;
+  const sequence = locks + ShardLocks.byteLength(shardCount);
+  const settings = sequence + Sequence.byteLength(shardCount, doorCount);
   const slotMarks = settings + settingCount * 8;
   const slotAccess = slotMarks + SLOT_COUNT;
   const brokenWatches = slotAccess + SLOT_COUNT;
@@ -395,18 +286,19 @@ function placesOf(shardCount: number) {
   const scripts = goneClients + clientCount;
   const audience = scripts + ScriptStore.byteLength;
   const claims = audience + Audience.byteLength;
-  const restrictedUsers = claims + clientCount * 4;
+  const pendingReads = claims + clientCount * 4;
+  const restrictedUsers = pendingReads + clientCount * 4;
   const userRules = restrictedUsers + clientCount * 4;
   const hotKeys = userRules + UserRules.byteLength;
   const keyAccesses = hotKeys + shardCount * hotKeyUsers.length * HotKeys.byteLength;
   return {
-    settings, slotMarks, slotAccess, brokenWatches, goneClients, scripts, audience, claims, restrictedUsers, userRules,
+    locks, sequence, settings, slotMarks, slotAccess, brokenWatches, goneClients, scripts, audience, claims, pendingReads, restrictedUsers, userRules,
     hotKeys, keyAccesses, end: keyAccesses + shardCount * KeyAccesses.byteLength,
   };
 }
 
-function shardLine(shard: number): number {
-  return (firstShardLine + shard) * lineWords;
+function doorLine(door: number): number {
+  return (1 + door) * lineWords;
 }
 
 /** Returns the claim of a client that waits for the answer to `run`. */

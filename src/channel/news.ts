@@ -26,15 +26,9 @@ export const NewsKind = {
   read: 6,
   /** A script has called a command, which is the first text as MONITOR shows it. */
   scriptCall: 7,
-  /**
-   * These news are about several shards, and must not overtake what each has answered before. The entry comes first, and has pairs
-   * of shard and position in its reply ring.
-   */
-  behind: 5,
 } as const;
 
 const byScript = 1 << 7;
-const noPositions: readonly number[] = [];
 const headBytes = 12;
 const colon = 0x3a;
 const comma = 0x2c;
@@ -45,8 +39,6 @@ const retainedBytes = 64 * 1024;
 export class NewsWriter {
   #bytes = new Uint8Array(firstBytes);
   #words = new Int32Array(this.#bytes.buffer);
-  /** The positions that are still to be written, before the first entry. */
-  #positions: readonly number[] = noPositions;
   length = 0;
   /** Whether `field` may follow: the last entry is an event, and subscribers want to know its fields. */
   takesFields = false;
@@ -94,40 +86,15 @@ export class NewsWriter {
     this.#open(NewsKind.databases, 0, 0);
   }
 
-  /**
-   * Notes that the news up to the next `clear` are about several shards. `positions` are pairs of shard and position in its reply
-   * ring.
-   */
-  beginBehind(positions: readonly number[]): void {
-    this.#positions = positions;
-  }
-
   message(channel: Uint8Array, message: Uint8Array, isSharded: boolean): void {
     const at = this.#open(isSharded ? NewsKind.shardMessage : NewsKind.message, channel.length, message.length);
     copyBytes(this.#bytes, at, channel, 0, channel.length);
     copyBytes(this.#bytes, at + channel.length, message, 0, message.length);
   }
 
-  /** Gives up what there is, for another thread to go on with. */
-  leave(): Uint8Array {
-    const left = this.#bytes.slice(0, this.length);
-    this.clear();
-    return left;
-  }
-
-  /** Goes on with what another thread has left. If that is about several shards, it now comes behind the positions given here. */
-  goOnWith(left: Uint8Array): void {
-    if (left.length === 0) return;
-    if (this.#positions.length > 0) this.#putPositions();
-    if (left.length > this.#bytes.length) this.#grow(left.length);
-    this.#bytes.set(left.subarray(this.length), this.length);
-    this.length = left.length;
-  }
-
   clear(): void {
     this.length = 0;
     this.takesFields = false;
-    this.#positions = noPositions;
     if (this.#bytes.length <= retainedBytes) return;
     this.#bytes = new Uint8Array(firstBytes);
     this.#words = new Int32Array(this.#bytes.buffer);
@@ -135,7 +102,6 @@ export class NewsWriter {
 
   /** Makes room for an entry and writes its head. Returns where the first text goes. */
   #open(head: number, first: number, second: number): number {
-    if (this.#positions.length > 0) this.#putPositions();
     const at = this.length;
     const end = at + headBytes + ((first + second + 3) & ~3);
     if (end > this.#bytes.length) this.#grow(end);
@@ -147,13 +113,6 @@ export class NewsWriter {
     this.#last = at;
     this.length = end;
     return at + headBytes;
-  }
-
-  #putPositions(): void {
-    const positions = this.#positions;
-    this.#positions = noPositions;
-    const at = this.#open(NewsKind.behind, positions.length * 4, 0);
-    this.#words.set(positions, at >> 2);
   }
 
   #grow(least: number): void {
@@ -191,17 +150,6 @@ export class NewsReader {
     this.#words = words;
     this.#next = offset;
     this.#end = offset + length;
-  }
-
-  /** Whether the first entry names what these news must not overtake. */
-  get isBehind(): boolean {
-    return (this.#words[this.#next >> 2]! & 0xff) === NewsKind.behind;
-  }
-
-  /** Returns the pairs of shard and position in its reply ring that the first entry names. */
-  positions(): Int32Array {
-    const at = (this.#next >> 2) + headBytes / 4;
-    return this.#words.slice(at, at + this.#words[(this.#next >> 2) + 1]! / 4);
   }
 
   /** Steps to the next entry. Returns false behind the last. */

@@ -1,58 +1,71 @@
 /**
- * Every record that crosses between the door and a shard, word by word (int32; word 0 is the
- * ring's own length). The contract between threads is this file, `control.ts` and `effect-log.ts`.
+ * Every record that crosses between a door and a shard, word by word (int32; word 0 is the ring's own length). Each door has a lane to each
+ * shard: one ring for requests and one for replies. docs/execution.md explains batches, parts and runs.
  *
- * Request (door -> shard)
- *   1  kind
- *   2  connection index, given back in the reply
- *   3  run sequence of that connection, given back in the reply
- *   4  database | RESP version << 16 | flags << 20
- *   5  number of commands (kind run: 1 or more; leased: 1; park: 0)
- *   6  byte offset of the argument bytes from the record's start
- *   leased and park only (park has words 2 and 4 too):
- *   7  lease number, low 32 bits
- *   8  lease number, high bits
- *   9  of a narrow lease its number among those, which is never 0; else 0
- *  10  number of participants (leased), then their shard indexes
- *   .. per command (from word 7 on for kind run): command id | argc << 16, slot of the first key, then argc pairs (offset, length)
- *      into the argument bytes; when argc does not fit 16 bits the command travels as `big`
- *   .. the argument bytes, as they came from the client
+ * Request: one shard's part of a batch
+ *   1  PartState
+ *   2  Trait bits
+ *   3  the batch's number in its door, given back in the reply
+ *   4  float64: the batch's place in the sequence
+ *   6  number of runs
+ *   7  offset of the argument bytes from the record's start
+ *   8  offset of the first run from the record's start, in words
+ *   9  joint batches: the coordinator's shard,  10  where its record is,  11  in that record, how many shards have come to the batch
+ *  12  number of shards: all of a joint batch, else those that write in a marked one
+ *  13  the coordinator's record: number of runs in all parts
+ *  14… the shards in ascending order; in the coordinator's record the shard of each run; the runs; the argument bytes
  *
- * With flag `big` the commands and bytes are absent: index and bytes are the next message on the shard's port,
- * { index: Int32Array, bytes: Uint8Array } over a SharedArrayBuffer of their own.
+ * Run: consecutive commands of one client
+ *   0  the client's position
+ *   1  database | RESP version << 16 | RequestFlag bits << 20
+ *   2  number of commands
+ *   3  offset of its bytes among the argument bytes
+ *   4  its number. A door numbers all runs in the order in which it has read them
+ *   5  its length in words
+ *   6  number of shards if it is one command over several, else 0
+ *   7… those shards, its own first; then for each command: id | argc << 16, slot of the first key, argc pairs of offset and length
  *
- * Reply (shard -> door)
- *   1  kind: end (the run is answered), part (more of the same run follows), cut (it ends in the middle of a reply), wait (the
- *      client waits for keys, at most so many milliseconds as the payload says; the run is answered later), call (it could be
- *      served by whoever holds the shards of all its keys), news or newsPart (no reply: word 2 is the client whose commands it
- *      comes from, or -1; words 3 and 8 say nothing)
- *   2  connection index
- *   3  run sequence
- *   4  position in the shard's effect log that must be kept before this leaves (reply-gate.ts)
- *   5  payload bytes (RESP)
- *   6  number of (shard, position) pairs that must be kept too (leased commands; of a part: ignore)
- *   7  1 if the run has left effects so far, else 0
- *   8  number of commands of the run (kind end)
- *   .. the pairs, then the payload
+ * Reply
+ *   1  ReplyKind
+ *   2  replies: the batch's number; else the client's position, or -1
+ *   3  replies: ReplyFlag bits; else the number of the run that has caused the record
+ *   4  float64: place in the sequence
+ *   6  position in the shard's effect log that has to be saved before this leaves
+ *   7  payload bytes
+ *   8  number of runs whose replies end in the payload
+ *  10… the payload; then, from a whole word on, for each of those runs: where it ends << 3 | RunEnd bits
  */
-export const RequestKind = {
-  /** Commands of one connection for this shard alone. */
-  run: 1,
-  /** The shard takes part in a lease, whose coordinator borrows it (shard/held-shards.ts). */
-  park: 2,
-  /** One command over the memories of all participants, which its shard holds meanwhile. */
-  leased: 3,
-  /** The next message on the port is an order (shard-orders.ts), answered on the port. */
-  order: 4,
-  /** A run behind a script that takes long: the door may refuse it as long as the shard has not come to it (shard/held-runs.ts). */
-  held: 5,
-  /** The door has refused the run. */
-  refused: 6,
-  /** The door has begun the run on a borrowed shard, and leaves the rest to the shard's thread (shard/begun-run.ts). */
-  begun: 7,
+
+export const PartState = {
+  queued: 0,
+  /** The shard has begun with the part. */
+  taken: 1,
+  /** The door is marking runs as rejected. The shard waits for that. */
+  editing: 2,
+} as const;
+
+export const Trait = {
+  /** Some command is not known to be short, so a worker executes the part. */
+  slow: 1,
+  /** The time of some command depends on the size of a value. */
+  weighed: 2,
+  /** Some command may write. */
+  writes: 4,
+  /** The batch has a command over several shards. One thread executes all its parts, with all their locks. */
+  joint: 8,
+  /** The batch counts only as a whole in the AOF, and replicas get its runs in the order of their numbers. */
+  marked: 16,
+  /** The part has no runs. The next message on the port is a control message (shard/shard-orders.ts). */
+  order: 32,
+  /** The part is one command that the worker executes in steps, while the shard serves others (shard/long-runs.ts). */
+  long: 64,
+  /** The part waits for all long commands before it, or for those that write. */
+  behindLong: 128,
+  behindLongWrites: 256,
 } as const;
 
 export const RequestFlag = {
+  /** The command is not in the ring: it is the next message on the port, a BigRequest. */
   big: 1,
   /** The commands are executed and answered with an empty payload, as CLIENT REPLY OFF and SKIP ask for. */
   silent: 2,
@@ -60,69 +73,95 @@ export const RequestFlag = {
   noTouch: 4,
   /** The commands were logged by another node: nothing expires in them, and hidden slots are seen. */
   replay: 8,
-  /** The time of some command goes with the value that it reads. */
-  weighed: 16,
+  /** The door has answered the commands with BUSY, and they are not executed. */
+  rejected: 16,
   /** The commands are the node's own, and do not count as use of their slots. */
   internal: 32,
   /** The keys that are read are told behind the reply (news.ts). */
   tracked: 64,
-  /** The command, which is alone in its run, may have its client wait for keys. */
+  /** The command, which is alone in its run, may block its client. */
   mayWait: 128,
   /** The commands are the stream of the node's primary. */
   stream: 256,
-  /** The commands are not executed: the run is answered with nothing once the values of their keys are at hand (shard/cold-runs.ts). */
+  /** The commands are not executed. Their values are read from disk instead (door/prefetch.ts). */
   fetch: 512,
-  /** The command, which is alone in its run, may take long. Others are served meanwhile (shard/long-runs.ts). */
+  /** The command may take long, and can be executed in steps. */
   long: 1024,
+  /** The values that the commands name have been read from disk, so the system has them in memory even if it cannot tell. */
+  prefetched: 2048,
 } as const;
 
 export const ReplyKind = {
-  end: 1,
-  part: 2,
-  cut: 3,
-  /** The client waits for keys, and the run is answered later. */
-  wait: 4,
-  /** The client, which waits, could be served by whoever holds the shards of all its keys. */
-  call: 5,
-  /** The record is no reply: its payload is news (news.ts). */
-  news: 6,
-  /** The record has news that are continued in the next one. */
-  newsPart: 7,
+  /** The replies to runs of a part, or a piece of them. */
+  replies: 1,
+  /** The reply to a blocked client that has been served. */
+  served: 2,
+  /** A blocked client could be served by whoever holds the shards of all its keys. */
+  call: 3,
+  /** The payload is news (news.ts). */
+  news: 4,
+  /** The payload is the beginning of the next record's. */
+  piece: 5,
 } as const;
+
+export const ReplyFlag = {
+  /** The shard has done with the part. */
+  last: 1,
+  /** Messages of the part follow, and then its last record. */
+  beforeNews: 2,
+} as const;
+
+export const RunEnd = {
+  /** The run has left effects. */
+  wrote: 1,
+  /** The replies end in the middle of one. */
+  cut: 2,
+  /** The client is blocked. The reply is an integer: for how many milliseconds at most, or 0. */
+  blocked: 4,
+} as const;
+export const runEndBits = 3;
 
 export const requestWord = {
-  kind: 1,
-  connection: 2,
-  run: 3,
-  context: 4,
-  commands: 5,
-  bytesOffset: 6,
-  lease: 7,
-  leaseHigh: 8,
-  narrow: 9,
-  participants: 10,
-  runBody: 7,
+  state: 1,
+  traits: 2,
+  batch: 3,
+  place: 4,
+  runs: 6,
+  bytesOffset: 7,
+  firstRun: 8,
+  coordinator: 9,
+  coordinatorRecord: 10,
+  arrivals: 11,
+  shardCount: 12,
+  jointRuns: 13,
+  shards: 14,
 } as const;
 
-/** The numbers of a lease, as its records have them. */
-export interface LeaseNumbers {
-  readonly lease: number;
-  readonly narrow: number;
-}
+export const runWord = {
+  connection: 0,
+  context: 1,
+  commands: 2,
+  base: 3,
+  number: 4,
+  words: 5,
+  shardCount: 6,
+  shards: 7,
+} as const;
 
 export const replyWord = {
   kind: 1,
+  batch: 2,
   connection: 2,
+  flags: 3,
   run: 3,
-  effectPosition: 4,
-  payloadBytes: 5,
-  waits: 6,
-  wrote: 7,
-  commands: 8,
-  body: 9,
+  place: 4,
+  effectPosition: 6,
+  payloadBytes: 7,
+  ends: 8,
+  body: 10,
 } as const;
 
-/** What accompanies a request with flag `big`. Both arrays lie in shared memory. `index`: id, slot, argc, pairs. */
+/** What accompanies a run with flag `big`. Both arrays lie in shared memory. `index`: id, slot, argc, pairs. */
 export interface BigRequest {
   readonly index: Int32Array;
   readonly bytes: Uint8Array;
@@ -139,13 +178,16 @@ export const contextFlags = (context: number): number => context >> 20;
 export const commandId = (head: number): number => head & 0xffff;
 export const commandArgc = (head: number): number => head >>> 16;
 
+/** Returns the index of the first command of the run at `run`. */
+export const firstCommandOf = (i32: Int32Array, run: number): number => run + runWord.shards + i32[run + runWord.shardCount]!;
+
 /**
- * A command with more arguments or bytes than these does not go through the ring in place: from about 256 KB on it is cheaper
- * to hand its memory over than to copy it. With the words that say where its arguments lie, and a run of small commands before
- * it, the largest takes less than a quarter of a request ring: in one half of it there is room for that wherever the ring
- * begins anew.
+ * A command with more arguments or bytes than these does not go through the ring: from about 256 KB on it is cheaper to hand its memory over
+ * than to copy it.
  */
 export const maxRingArguments = 0x7fff;
 export const maxRingCommandBytes = 256 * 1024;
-/** A run is closed when it has reached this size, so that shard and door overlap. */
-export const maxRunBytes = 32 * 1024;
+/** The most runs in a batch. A part's marks for the replication stream have to fit into half of their ring (effects/stream-log.ts). */
+export const maxBatchRuns = 4000;
+/** The most parts that a door has in a lane. */
+export const maxLaneParts = 8192;

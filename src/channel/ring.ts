@@ -6,6 +6,7 @@
  * filler record (negative length) and starts at the beginning.
  *
  *   int32 word   0        tail, stored by the producer
+ *                1        shift, stored by the producer: position p lies at granule `(p + shift) & mask`
  *               16        head, stored by the consumer          (own cache lines)
  *               32        1 while the producer waits for room
  *               64...     data, `capacityBytes`
@@ -14,12 +15,12 @@
  *                1...     see records.ts
  *
  * Neither side allocates. The producer writes in place between `reserve` and `commit`, and
- * nothing is seen by the consumer before `publish`. A record that is only prepared is not part of the
- * ring yet: unless `complete` follows, the next one is written over it.
+ * nothing is seen by the consumer before `publish`.
  */
 import { assert } from '../base/assert.ts';
 
 const tailWord = 0;
+const shiftWord = 1;
 const headWord = 16;
 const waitingWord = 32;
 const dataWord = 64;
@@ -28,6 +29,7 @@ export class Ring {
   readonly buffer: SharedArrayBuffer;
   readonly i32: Int32Array;
   readonly u8: Uint8Array;
+  readonly f64: Float64Array;
   readonly capacityBytes: number = 0;
   readonly #mask: number = 0;
   readonly #side: 'producer' | 'consumer';
@@ -35,8 +37,7 @@ export class Ring {
   #position: number = 0;
   /** The other side's position as last seen. */
   #seen: number = 0;
-  /** The size in granules of the record that is prepared. */
-  #prepared: number = 0;
+  #shift: number = 0;
 
   static create(capacityBytes: number): Ring {
     assert(capacityBytes >= 4096 && (capacityBytes & (capacityBytes - 1)) === 0, 'a ring holds a power of two of bytes');
@@ -49,16 +50,17 @@ export class Ring {
     this.buffer = buffer;
     this.i32 = new Int32Array(buffer);
     this.u8 = new Uint8Array(buffer);
+    this.f64 = new Float64Array(buffer);
     this.capacityBytes = buffer.byteLength - dataWord * 4;
     this.#mask = (this.capacityBytes >> 3) - 1;
-    this.#position = Atomics.load(this.i32, side === 'producer' ? tailWord : headWord);
-    this.#seen = Atomics.load(this.i32, side === 'producer' ? headWord : tailWord);
+    this.takeOver();
   }
 
   /** Takes this side over from another thread, which has published or released all it did. */
   takeOver(): void {
     this.#position = Atomics.load(this.i32, this.#side === 'producer' ? tailWord : headWord);
     this.#seen = Atomics.load(this.i32, this.#side === 'producer' ? headWord : tailWord);
+    this.#shift = this.i32[shiftWord]!;
   }
 
   /** Whether the consumer has released all that was published. */
@@ -73,11 +75,17 @@ export class Ring {
 
   // Producer side.
 
+  /** Writes at the beginning again if the ring is empty. So only as much of it takes memory as was ever in flight, and that stays in the caches. */
+  startOver(): void {
+    this.#seen = Atomics.load(this.i32, headWord);
+    if (this.#seen === this.#position) this.i32[shiftWord] = this.#shift = -this.#position & this.#mask;
+  }
+
   /** Int32 index of `bytes` contiguous bytes to write, or -1 while the consumer is too far behind. */
   reserve(bytes: number): number {
     const granules = (bytes + 7) >> 3;
     const size = this.#mask + 1;
-    const at = this.#position & this.#mask;
+    const at = (this.#position + this.#shift) & this.#mask;
     const filler = at + granules > size ? size - at : 0;
     if (((this.#position + filler + granules - this.#seen) | 0) > size) {
       this.#seen = Atomics.load(this.i32, headWord);
@@ -91,27 +99,16 @@ export class Ring {
 
   /** Contiguous bytes that can be written right now from where `reserve` would answer for `bytes`. */
   roomAfterReserve(): number {
-    const at = this.#position & this.#mask;
+    const at = (this.#position + this.#shift) & this.#mask;
     const free = this.#mask + 1 - ((this.#position - this.#seen) | 0);
     return Math.min(this.#mask + 1 - at, free) * 8;
   }
 
   /** Ends the record begun at `index`; `bytes` is rounded up to a granule. */
   commit(index: number, bytes: number): void {
-    this.prepare(index, bytes);
-    this.complete();
-  }
-
-  /** Ends the writing of the record begun at `index`, which is a part of the ring once `complete` is called. */
-  prepare(index: number, bytes: number): void {
     const rounded = (bytes + 7) & ~7;
     this.i32[index] = rounded;
-    this.#prepared = rounded >> 3;
-  }
-
-  complete(): void {
-    this.#position = (this.#position + this.#prepared) | 0;
-    this.#prepared = 0;
+    this.#position = (this.#position + (rounded >> 3)) | 0;
   }
 
   publish(): void {
@@ -121,22 +118,6 @@ export class Ring {
   /** The position of the record in hand, or of the next one. */
   get position(): number {
     return this.#position;
-  }
-
-  /** The position of the oldest record that the consumer has not released. */
-  get released(): number {
-    return Atomics.load(this.i32, headWord);
-  }
-
-  /** The indexes of all published records from a position on that is not before `released`. */
-  *records(from: number): Generator<number> {
-    const end = Atomics.load(this.i32, tailWord);
-    for (let position = from; position !== end;) {
-      const index = dataWord + (position & this.#mask) * 2;
-      const bytes = this.i32[index]!;
-      if (bytes > 0) yield index;
-      position = (position + (Math.abs(bytes) >> 3)) | 0;
-    }
   }
 
   /** Bytes written and not yet released by the consumer, an upper bound. */
@@ -149,7 +130,7 @@ export class Ring {
     return ((Atomics.load(this.i32, tailWord) - Atomics.load(this.i32, headWord)) | 0) * 8;
   }
 
-  /** Blocks this thread until the consumer has released something. The door never waits like this. */
+  /** Blocks this thread until the consumer has released something. */
   waitForRoom(timeoutMs: number): void {
     Atomics.store(this.i32, waitingWord, 1);
     if (Atomics.load(this.i32, headWord) === this.#seen) Atomics.wait(this.i32, headWord, this.#seen, timeoutMs);
@@ -164,17 +145,13 @@ export class Ring {
       if (this.#position === this.#seen) {
         this.#seen = Atomics.load(this.i32, tailWord);
         if (this.#position === this.#seen) return -1;
+        this.#shift = this.i32[shiftWord]!;
       }
-      const index = dataWord + (this.#position & this.#mask) * 2;
+      const index = dataWord + ((this.#position + this.#shift) & this.#mask) * 2;
       const bytes = this.i32[index]!;
       if (bytes > 0) return index;
       this.#position = (this.#position + (-bytes >> 3)) | 0;
     }
-  }
-
-  /** Whether everything before `position` has been stepped over. */
-  hasPassed(position: number): boolean {
-    return ((this.#position - position) | 0) >= 0;
   }
 
   /** Steps over the record at `index`. Its bytes stay valid until `release`. */
@@ -186,16 +163,6 @@ export class Ring {
   release(): void {
     Atomics.store(this.i32, headWord, this.#position);
     if (Atomics.load(this.i32, waitingWord) === 1) Atomics.notify(this.i32, headWord);
-  }
-
-  /** Moves what is published and not yet stepped over to a ring of its own, with the same positions, and gives its room back. */
-  moveOut(): Ring {
-    this.release();
-    const moved = new Ring(this.buffer.slice(0), 'consumer');
-    this.#seen = Atomics.load(moved.i32, tailWord);
-    this.#position = this.#seen;
-    this.release();
-    return moved;
   }
 
   /** Whether the producer has published more than this side has stepped over. */

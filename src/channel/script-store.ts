@@ -4,10 +4,9 @@
  *
  *   int32 words: [0] lock   [1] generation   [2] bytes of records   [3] scripts that were only evaluated
  *                [4] shards held up by a long script   [5] scripts   [6] scripts that had to make room, ever
- *                [7] changes of traits   [8] 1 once a script has set options   [9] 1 once a script has been called often
+ *                [7] changes of traits
  *                [16 + 2s] shard s: a ScriptState and a ScriptKind   [17 + 2s] 1 while it is held up, and its ScriptKind
  *                [1024, 1025] the state of math.random   [1040 ..] the options of cjson for scripts   [1056 ..] for functions
- *                the last `scriptGroupCount` words: how often the scripts of each group have widened their lease
  *   then records: 40 digits of the SHA-1 | traits | length | text, up to a multiple of four bytes
  *
  * Records are only added. When they fill the room, or there are too many that nobody asked to keep, the older ones of
@@ -60,8 +59,6 @@ export const ScriptTrait = {
   readsValues: 128,
   /** The script is quick where it has few keys and arguments. */
   walksArguments: 256,
-  /** The script is called often. The front door may begin it, and leaves it to the shard's thread if it takes long. */
-  isOftenCalled: 512,
   /** Each key that the script uses begins with one of those that it is called with. */
   keysBeginWithGiven: 1024,
 } as const;
@@ -79,17 +76,13 @@ const heldUpWord = 4;
 const countWord = 5;
 const evictedWord = 6;
 const changesWord = 7;
-const optionsWord = 8;
-const oftenWord = 9;
 const firstShardWord = 16;
 const randomWord = 1024;
 const firstJsonWord = 1040;
 const jsonWords = 16;
 const kindBit = ScriptKind.function;
-/** The number of groups into which scripts fall by their digests. */
-export const scriptGroupCount = 4096;
-const firstGroupWord = 4096;
-const headBytes = (firstGroupWord + scriptGroupCount) * 4;
+const headWords = 4096;
+const headBytes = headWords * 4;
 const digestBytes = 40;
 const traitsAt = 40;
 const lengthAt = 44;
@@ -195,36 +188,12 @@ export class ScriptStore {
     });
   }
 
-  /** Whether any script has been called often, so that the front door has a Lua of its own. */
-  get hasOftenCalled(): boolean {
-    return this.#words[oftenWord] === 1;
-  }
-
   /** Gives a script, which may be gone, the traits of one that is called often. */
   noteOftenCalled(digest: string, traits: number): void {
-    this.#words[oftenWord] = 1;
     this.#locked(() => {
       const known = this.#index.get(digest);
       if (known !== undefined) this.#addTraits(known, traits);
     });
-  }
-
-  /**
-   * Notes that a script has changed options that hold for all later ones. They may change while a script is left to another thread, so
-   * from here on the front door begins none that it would leave.
-   */
-  noteOptions(): void {
-    if (Atomics.exchange(this.#words, optionsWord, 1) === 0) Atomics.add(this.#words, changesWord, 1);
-  }
-
-  /** Notes that a call of a script has widened its narrow lease. */
-  noteWidened(digest: string): void {
-    Atomics.add(this.#words, firstGroupWord + scriptGroupOf(Buffer.from(digest, 'latin1'), 0), 1);
-  }
-
-  /** Returns a number that changes whenever a script of the group widens its lease. */
-  wideningsOf(group: number): number {
-    return this.#words[firstGroupWord + group]!;
   }
 
   clear(): void {
@@ -236,9 +205,9 @@ export class ScriptStore {
 
   // Scripts that run.
 
-  /** The shard calls this when a script begins, or goes on. `hasWritten`: so it goes on to its end. */
-  begin(shard: number, kind: number, hasWritten: boolean): void {
-    Atomics.store(this.#words, firstShardWord + 2 * shard, (hasWritten ? ScriptState.writing : ScriptState.running) | kind);
+  /** The shard calls this when a script begins. */
+  begin(shard: number, kind: number): void {
+    Atomics.store(this.#words, firstShardWord + 2 * shard, ScriptState.running | kind);
   }
 
   /** The shard calls this when a script has ended. */
@@ -291,7 +260,7 @@ export class ScriptStore {
 
   /** The kind of what holds any shard up. */
   get kindHoldingUp(): number {
-    for (let at = firstShardWord + 1; at < firstGroupWord; at += 2) if (this.#words[at] !== 0) return this.#words[at]! & kindBit;
+    for (let at = firstShardWord + 1; at < randomWord; at += 2) if (this.#words[at] !== 0) return this.#words[at]! & kindBit;
     return ScriptKind.script;
   }
 
@@ -321,8 +290,7 @@ export class ScriptStore {
   #traitsIfKnown(digest: string): number | undefined {
     return this.#locked(() => {
       const at = this.#index.get(digest);
-      const hidden = this.#words[optionsWord] === 0 ? 0 : ScriptTrait.isOftenCalled;
-      return at === undefined ? undefined : this.#records.readInt32LE(at + traitsAt) & ~hidden;
+      return at === undefined ? undefined : this.#records.readInt32LE(at + traitsAt);
     });
   }
 
@@ -386,13 +354,6 @@ export class ScriptStore {
   #beginGeneration(): void {
     Atomics.add(this.#words, generationWord, 1);
   }
-}
-
-/** Returns the group of the script whose digest begins at `offset`: the value of its first three digits, in either letter case. */
-export function scriptGroupOf(bytes: Uint8Array, offset: number): number {
-  let group = 0;
-  for (let at = offset; at < offset + 3; at++) group = group * 16 + (bytes[at]! & 15) + (bytes[at]! >> 6) * 9;
-  return group;
 }
 
 function latin1Of(bytes: Uint8Array, offset: number, length: number): string {

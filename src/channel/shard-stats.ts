@@ -56,9 +56,6 @@ export const Counter = {
   activelyExpiredFields: 33,
   /** What clients have given to RESTORE, each of which is checked whole. */
   checkedPayloads: 34,
-  /** Scripts under narrow leases that have ended on their own shard, and those that have widened, which count as leases too. */
-  narrowScripts: 35,
-  widenedScripts: 36,
 } as const;
 
 /** The prefixes of our own errors. Others, which scripts make, are counted by name as far as there is room, and behind that as the last. */

@@ -5,7 +5,7 @@
  *
  * Whoever has the shard asks, and the door takes in that order. Positions count on and wrap as int32.
  *
- *   words      see `Word`; then what was asked for: file, offset, length and run
+ *   words      see `Word`; then what was asked for: file, offset, length and client
  */
 const queueLength = 4096;
 /** The others are for files to be closed. */
@@ -18,7 +18,7 @@ export interface ReadRequest {
   file: number;
   offset: number;
   length: number;
-  /** The number of the run that waits for the bytes (shard/runs-aside.ts), or `noRun`. */
+  /** The position of the client that waits for the bytes (door/prefetch.ts), or `noRun`. */
   number: number;
 }
 

@@ -1,37 +1,47 @@
-/**
- * Tells clients whose commands wait for a script that takes long. The shards say which these are (shard/held-runs.ts); what
- * comes later the judge refuses.
- */
-import type { Control } from '../channel/control.ts';
-import { commandArgc, commandId, requestWord } from '../channel/records.ts';
-import type { Ring } from '../channel/ring.ts';
+/** Answers the commands with BUSY that are queued behind a script which takes long. What comes later the judge rejects. */
+import type { ScriptStore } from '../channel/script-store.ts';
+import { commandArgc, commandId, contextFlags, firstCommandOf, PartState, RequestFlag, requestWord, runWord, Trait } from '../channel/records.ts';
 import type { ShardStats } from '../channel/shard-stats.ts';
+import { execId } from '../commands/table/table.ts';
 import { busyWith } from '../protocol/script-errors.ts';
-import { refuseRuns } from '../shard/held-runs.ts';
-import type { ShardReply } from './shards/reply-rings.ts';
+import type { Batch } from './shards/batch.ts';
+import type { ShardLinks } from './shards/shard-links.ts';
 
-export function refuseHeldRuns(ringOf: (shard: number) => Ring, { scripts, shardCount }: Control, stats: ShardStats, answer: (reply: Omit<ShardReply, 'kind'>) => void): void {
+/** Such runs wait: they are more than their record, or no client's. */
+const waitingFlags = RequestFlag.big | RequestFlag.silent | RequestFlag.replay | RequestFlag.internal | RequestFlag.mayWait;
+
+/** Has to be called right after the reply rings were read, so that the record of each part that is not answered is still in its lane. */
+export function rejectQueuedRuns(links: ShardLinks, scripts: ScriptStore, stats: ShardStats): void {
   const text = busyWith(scripts.kindHoldingUp !== 0);
-  for (let shard = 0; shard < shardCount; shard++) {
-    if (!scripts.isHeldUp(shard)) continue;
-    const requests = ringOf(shard);
-    for (const index of refuseRuns(requests)) {
-      const commands = requests.i32[index + requestWord.commands]!;
-      countRefused(requests, index, text, stats);
-      const bytes = Buffer.from(`-${text}\r\n`.repeat(commands), 'latin1');
-      answer({
-        connection: requests.i32[index + requestWord.connection]!, run: requests.i32[index + requestWord.run]!,
-        commands, ended: true, bytes, offset: 0, length: bytes.length,
-      });
+  for (const batch of links.batches.queued) {
+    if (batch.isJoint || (batch.traits & Trait.long) !== 0) continue;
+    for (const shard of batch.shards) {
+      const part = batch.replies[shard]!;
+      if (part.isAnswered || part.isInspected || !scripts.isHeldUp(shard)) continue;
+      part.isInspected = true;
+      const { i32 } = links.linkOf(shard).requests;
+      const state = part.record + requestWord.state;
+      if (Atomics.compareExchange(i32, state, PartState.queued, PartState.editing) !== PartState.queued) continue;
+      try {
+        rejectRuns(batch, shard, i32, text, stats);
+      } finally {
+        Atomics.store(i32, state, PartState.queued);
+      }
     }
   }
 }
 
-function countRefused({ i32 }: Ring, index: number, text: string, stats: ShardStats): void {
-  let at = index + requestWord.runBody;
-  for (let left = i32[index + requestWord.commands]!; left > 0; left--) {
-    stats.countError(text);
-    stats.countRejected(commandId(i32[at]!));
-    at += 2 + commandArgc(i32[at]!) * 2;
+function rejectRuns(batch: Batch, shard: number, i32: Int32Array, text: string, stats: ShardStats): void {
+  const { record } = batch.replies[shard]!;
+  for (let index = 0, run = record + i32[record + requestWord.firstRun]!; index < i32[record + requestWord.runs]!; index++, run += i32[run + runWord.words]!) {
+    let at = firstCommandOf(i32, run);
+    if ((contextFlags(i32[run + runWord.context]!) & waitingFlags) !== 0 || commandId(i32[at]!) === execId) continue;
+    const commands = i32[run + runWord.commands]!;
+    batch.replace(shard, index, Buffer.from(`-${text}\r\n`.repeat(commands), 'latin1'));
+    i32[run + runWord.context]! |= RequestFlag.rejected << 20;
+    for (let left = commands; left > 0; left--, at += 2 + commandArgc(i32[at]!) * 2) {
+      stats.countError(text);
+      stats.countRejected(commandId(i32[at]!));
+    }
   }
 }

@@ -1,23 +1,30 @@
-/** Hands what shards answer, and what they have others told, to the clients that it is for. */
+/**
+ * Hands what shards answer, and what they have others told, to the clients that it is for. Batches are gone through in the order of their
+ * places. Within one, each client gets its replies as far as they have come, whatever the others still wait for.
+ */
 import type { Control } from '../channel/control.ts';
+import { NewsReader } from '../channel/news.ts';
 import { ReplyKind } from '../channel/records.ts';
-import type { Ring } from '../channel/ring.ts';
+import { Horizon } from '../channel/sequence.ts';
 import type { ShardStats } from '../channel/shard-stats.ts';
+import { parseInteger } from '../protocol/ascii.ts';
 import type { Agenda } from './agenda.ts';
-import { refuseHeldRuns } from './busy-replies.ts';
+import { rejectQueuedRuns } from './busy-replies.ts';
 import type { ClientDefects } from './client-defects.ts';
 import type { KeyWaits } from './clients/key-waits.ts';
 import type { Session } from './clients/session.ts';
 import type { Sessions } from './clients/sessions.ts';
 import type { DoorServices } from './door-services.ts';
-import type { LentMemory } from './shards/lent-memory.ts';
-import type { ReplyRings, ShardReply } from './shards/reply-rings.ts';
+import { type Batch, Progress } from './shards/batch.ts';
+import type { Receiver } from './shards/part-replies.ts';
+import { Verdict } from './shards/reply-gate.ts';
+import type { ShardMessage } from './shards/reply-rings.ts';
+import type { ShardLinks } from './shards/shard-links.ts';
+
+const nobody: Receiver = { append: () => undefined };
 
 export interface DeliveryParts {
-  readonly replies: ReplyRings;
-  /** Returns the ring with what a shard has yet to execute. */
-  readonly ringOf: (shard: number) => Ring;
-  readonly lentMemory: LentMemory;
+  readonly links: ShardLinks;
   readonly sessions: Sessions;
   readonly keyWaits: KeyWaits;
   readonly agenda: Agenda;
@@ -30,66 +37,142 @@ export interface DeliveryParts {
 
 export class Deliveries {
   readonly #parts: DeliveryParts;
+  readonly #news = new NewsReader();
 
   constructor(parts: DeliveryParts) {
     this.#parts = parts;
   }
 
+  /** Whether `deliverAll` has something to do. */
+  get hasMore(): boolean {
+    const { links: { replies, batches: { queued }, gate }, control } = this.#parts;
+    if (replies.hasMore) return true;
+    const horizon = control.sequence.horizon(Horizon.executed);
+    let stop = Infinity;
+    for (let i = 0; i < queued.length; i++) {
+      const batch = queued[i]!;
+      if (gate.isNewlySaved(batch)) return true;
+      if (!batch.isDirty || stop !== Infinity) continue;
+      const verdict = gate.ofBatch(batch, horizon);
+      if (verdict === Verdict.waits) stop = batch.place;
+      else if (verdict !== Verdict.later) return true;
+    }
+    return replies.messages.length > 0 && this.#verdictOf(replies.messages[0]!, horizon, stop) !== undefined;
+  }
+
   /** Delivers everything that may leave. */
   deliverAll(): void {
-    const { replies, control, stats, ringOf } = this.#parts;
-    for (let reply = replies.next(); reply !== undefined; reply = replies.next()) this.#deliver(reply);
-    if (control.scripts.hasHeldUp) refuseHeldRuns(ringOf, control, stats, this.#answer);
+    const { links, control, stats } = this.#parts;
+    const { replies, batches, gate } = links;
+    const { queued } = batches;
+    // Other doors' batches before their horizons have all their messages in the rings by now.
+    let horizon = control.sequence.horizonOfOthers(links.door, Horizon.executed);
+    horizon = Math.min(horizon, replies.take());
+    if (control.scripts.hasHeldUp) rejectQueuedRuns(links, control.scripts, stats);
+    gate.moveHorizons(queued);
+    horizon = Math.min(horizon, control.sequence.horizon(Horizon.executed));
+    let stop = Infinity;
+    for (let i = 0; i < queued.length; i++) {
+      const batch = queued[i]!;
+      if (!batch.isDirty) continue;
+      const verdict = stop === Infinity ? gate.ofBatch(batch, horizon) : Verdict.later;
+      if (verdict === Verdict.waits) stop = batch.place;
+      else if (verdict !== Verdict.later) this.#deliverBatch(batch, verdict === Verdict.unsaved);
+      batch.hasWaited = true;
+    }
+    replies.release();
+    batches.retire();
+    if (replies.messages.length > 0) this.#deliverMessages(horizon, stop);
   }
 
-  #deliver(reply: ShardReply): void {
-    const { replies, services, keyWaits } = this.#parts;
-    switch (reply.kind) {
-      case ReplyKind.end:
-      case ReplyKind.part:
-        return this.#answer(reply);
-      case ReplyKind.cut:
-        return this.#cutOff(reply);
-      case ReplyKind.wait:
-        // The shard has copied what it needs of the command, and may never answer it.
-        this.#parts.lentMemory.takeBack(reply.connection, reply.run);
-        return this.#tell(reply, () => keyWaits.onWait(reply));
-      case ReplyKind.call:
-        return this.#tell(reply, () => keyWaits.onCall(reply));
-      default:
-        return services.node.tell(replies.news);
+  #deliverBatch(batch: Batch, isUnsaved: boolean): void {
+    const { sessions } = this.#parts;
+    batch.isDirty = false;
+    for (let client = 0; client < batch.clientCount; client++) {
+      const position = batch.positionOf(client);
+      if (position < 0) continue;
+      const session = sessions.at(position);
+      const known = session ?? sessions.departures.at(position);
+      const isAsked = batch.unaskedFor < 0;
+      if (isAsked && known !== undefined && known.replies.heldBack > 0) continue;
+      let progress = this.#deliverTo(batch, client, isAsked ? session : undefined, isUnsaved);
+      for (; progress === Progress.cut; progress = batch.deliver(client, nobody, false)) {
+        if (session !== undefined && isAsked) this.#cutOff(session);
+        batch.skip(client);
+      }
+      if (progress === Progress.waiting || progress === Progress.midway) continue;
+      batch.finish(client);
+      if (known === undefined) continue;
+      if (isAsked) this.#finish(known, batch, client, progress);
+      sessions.answered(known);
     }
   }
 
-  /** Has a client told by `action` what has become of its wait for keys. */
-  #tell({ connection }: ShardReply, action: () => void): void {
-    const { sessions, defects } = this.#parts;
-    const session = sessions.at(connection);
-    if (session === undefined) action();
-    else defects.attempt(session, action);
-  }
-
-  readonly #answer = ({ connection, run, commands, bytes, offset, length, ended }: Omit<ShardReply, 'kind'>): void => {
-    const { sessions, lentMemory } = this.#parts;
-    if (ended && !lentMemory.isEmpty) lentMemory.takeBack(connection, run);
-    const session = sessions.at(connection);
-    if (session === undefined) return sessions.departures.answered(connection, ended);
+  #deliverTo(batch: Batch, client: number, session: Session | undefined, isUnsaved: boolean): Progress {
+    if (session === undefined || session.connection.isClosed) return batch.deliver(client, nobody, false);
     try {
-      session.replies.deliver(run, bytes, offset, length, ended);
+      const progress = batch.deliver(client, session.replies, isUnsaved);
+      session.replies.setMidway(progress === Progress.midway);
+      this.#parts.agenda.touch(session);
+      return progress;
     } catch (error) {
       this.#parts.defects.ofReply(session, error);
+      return batch.deliver(client, nobody, false);
     }
-    session.replies.answered(commands, length, ended);
-    return this.#parts.agenda.touch(session);
-  };
+  }
+
+  /** Ends a client's part in a batch. */
+  #finish(session: Session, batch: Batch, client: number, progress: Progress): void {
+    const { keyWaits, defects, sessions, agenda } = this.#parts;
+    try {
+      session.replies.leave();
+      if (progress === Progress.blocked) {
+        batch.deliverTimeout(client, { append: (bytes, offset, length) => keyWaits.onWait(session, parseInteger(bytes, offset + 1, length - 3)) });
+      }
+      if (sessions.at(session.index) === session) agenda.touch(session);
+    } catch (error) {
+      defects.ofReply(session, error);
+    }
+  }
+
+  #deliverMessages(horizon: number, stop: number): void {
+    const { messages } = this.#parts.links.replies;
+    let count = 0;
+    for (let verdict; count < messages.length && (verdict = this.#verdictOf(messages[count]!, horizon, stop)) !== undefined; count++) {
+      this.#deliverMessage(messages[count]!, verdict === Verdict.unsaved);
+    }
+    messages.splice(0, count);
+  }
+
+  /** Returns undefined if the message has to wait. Batches from place `stop` on do. */
+  #verdictOf(message: ShardMessage, horizon: number, stop: number): Verdict | undefined {
+    const verdict = message.place < stop ? this.#parts.links.gate.ofMessage(message, horizon) : Verdict.later;
+    return verdict === Verdict.waits || verdict === Verdict.later ? undefined : verdict;
+  }
+
+  #deliverMessage({ kind, connection, bytes, words, offset, length }: ShardMessage, isUnsaved: boolean): void {
+    const { sessions, services, keyWaits, defects, agenda } = this.#parts;
+    if (kind === ReplyKind.news) {
+      this.#news.connection = connection;
+      this.#news.start(words, bytes, offset, length);
+      return services.node.tell(this.#news);
+    }
+    const session = sessions.at(connection);
+    if (kind === ReplyKind.call) return session === undefined ? undefined : defects.attempt(session, () => keyWaits.onCall(session));
+    if (session !== undefined) {
+      if (isUnsaved && length > 0) this.#cutOff(session);
+      else defects.attempt(session, () => session.replies.unblock(bytes, offset, length));
+      agenda.touch(session);
+    }
+    const known = session ?? sessions.departures.at(connection);
+    return known === undefined ? undefined : sessions.answered(known);
+  }
 
   /**
-   * Closes the client. One whose write took effect and cannot be saved learns nothing of it, as after a crash: an error would
-   * say that it did not.
+   * Closes a client. One whose write took effect and cannot be saved learns nothing of it, as after a crash: an error would say that it
+   * did not.
    */
-  #cutOff(reply: ShardReply): void {
-    const session = this.#parts.sessions.at(reply.connection);
-    if (session !== undefined) this.#parts.defects.attempt(session, this.#parts.close);
-    this.#answer(reply);
+  #cutOff(session: Session): void {
+    this.#parts.defects.attempt(session, this.#parts.close);
   }
 }

@@ -9,8 +9,8 @@
 import { assert } from '../base/assert.ts';
 import { RequestFlag } from '../channel/records.ts';
 import type { ScriptStore } from '../channel/script-store.ts';
-import { type DoorCommand, leavesValues, type ShardCommand } from '../commands/table/command.ts';
-import { execId, flagsOf, Place, placeOf, rows } from '../commands/table/table.ts';
+import { type DoorCommand, type ShardCommand } from '../commands/table/command.ts';
+import { execId, rows } from '../commands/table/table.ts';
 import * as errors from '../protocol/errors.ts';
 import type { Request } from '../protocol/request.ts';
 import { ParseStatus } from '../protocol/request-parser.ts';
@@ -23,6 +23,7 @@ import type { DoorServices } from './door-services.ts';
 import type { Judge } from './judge/judge.ts';
 import { Outcome } from './judge/outcome.ts';
 import type { LocalCommands } from './local-commands.ts';
+import type { Prefetch } from './prefetch.ts';
 import { copyKeys, flagsOfCall, noteWatches } from './requests.ts';
 import type { Send } from './send.ts';
 import { presencePolicy, SlotAnswer, slotErrorText } from './slot-decision.ts';
@@ -39,6 +40,7 @@ export interface DispatcherParts {
   readonly waiting: Waiting;
   readonly keyWaits: KeyWaits;
   readonly throttle: Throttle;
+  readonly prefetch: Prefetch;
   readonly alone: LoneTransaction;
   readonly upkeep: Upkeep;
   readonly agenda: Agenda;
@@ -75,8 +77,10 @@ export class Dispatcher {
     if (!session.isOrdinary) session.judgeOrdinary();
     if (!session.isOrdinary && !session.who.authenticated) parser.authenticated = !this.#parts.services.authenticationRequired();
     const throttle = this.#parts.throttle.concerns(session) ? this.#parts.throttle : undefined;
+    const prefetch = this.#parts.prefetch.concerns(session) ? this.#parts.prefetch : undefined;
     // A large command takes the input's memory along if it lies there, and nothing is to be read in that any more.
     while (at < end && input.bytes === inputBytes && this.mayExecute(session) && throttle?.holds(session) !== true) {
+      if (prefetch?.holds(session, bytes, at, end) === true) break;
       const status = parser.parseNext(bytes, at, end);
       if (status === ParseStatus.Incomplete) break;
       if (status === ParseStatus.Failed) {
@@ -86,12 +90,13 @@ export class Dispatcher {
         break;
       }
       at = request.next;
+      if (session.wait.prefetched > 0) session.wait.prefetched--;
       if (status === ParseStatus.Empty) this.#endOneCommand(session);
       if (status !== ParseStatus.Complete) continue;
       if (throttle?.refuses(session) === true) this.#carryOut(session, request, this.#judge.verdict.refuse(-1, errors.maxCommands));
       else this.#execute(session, request);
     }
-    this.#send.closeRun(session);
+    this.#send.closeRun();
     request.release();
     return at;
   }
@@ -102,10 +107,7 @@ export class Dispatcher {
     this.#parts.waiting.end(session);
     this.#send.begin(session);
     this.#execute(session, held);
-    this.#send.closeRun(session);
-    if (session.wait.held !== undefined) return;
-    session.wait.room = undefined;
-    session.wait.hasFetched = false;
+    this.#send.closeRun();
   }
 
   /** Executes a step of a transaction that has the door to itself. */
@@ -113,14 +115,14 @@ export class Dispatcher {
     this.#send.begin(session, context);
     if (exec !== undefined) this.#sendExec(session, exec, exec.request, this.#judge.ofPart(session, exec));
     if (command !== undefined) this.#execute(session, command);
-    this.#send.closeRun(session);
+    this.#send.closeRun();
   }
 
   #execute(session: Session, request: Request): void {
     const outcome = this.#judge.judge(session, request);
-    if (outcome !== Outcome.shard) this.#carryOut(session, request, outcome);
-    else if (this.#send.toShard(session, request, this.#judge.verdict.shard)) this.#endOneCommand(session, request);
-    else this.#hold(session, request, Wait.room);
+    if (outcome !== Outcome.shard) return this.#carryOut(session, request, outcome);
+    const wait = this.#send.toShard(request, this.#judge.verdict.shard);
+    return wait === Wait.nothing ? this.#endOneCommand(session, request) : this.#hold(session, request, wait);
   }
 
   /** Does what the judge says, if that is more than to hand the command to a shard. */
@@ -150,7 +152,7 @@ export class Dispatcher {
 
   /** Sends a command to the shards of its keys, with what these have to know besides. The client's own request is kept if it has to wait. */
   #sendByKeys(session: Session, request: Request, outcome: Outcome): void {
-    const { shards, keys, mayBeNarrow } = this.#judge.verdict.homes;
+    const { shards, keys } = this.#judge.verdict.homes;
     const { sessionArgument, mayWait, mayTakeLong, leavesWatches, awaitsFreeing } = rows[request.id] as ShardCommand;
     const { isSilent } = session.modes;
     const waits = mayWait !== undefined && mayWait(request);
@@ -159,40 +161,27 @@ export class Dispatcher {
     if (outcome === Outcome.shardsDecide) sent = this.#withRedirect(session, sent);
     const isLong = mayTakeLong === true && session.mayPutOff;
     const flags = (waits ? RequestFlag.mayWait : 0) | (isLong ? RequestFlag.long : 0);
-    const isApart = flags !== 0 || sent !== request;
-    if (shards.length > 1 && this.#fetches(session, request)) return this.#hold(session, request, Wait.replies);
+    const isApart = flags !== 0 || sent !== request || shards.length > 1;
+    const wait = isApart ? this.#send.apart(sent, shards, flags) : this.#send.toShard(sent, shards[0]!);
+    if (wait !== Wait.nothing) return this.#hold(session, request, wait);
     if (awaitsFreeing !== undefined && !session.who.isInternal) this.#answerWhenFreed(session, request);
-    const hasRoom = isApart ? this.#send.apart(session, sent, shards, flags) : this.#send.toShards(session, sent, shards, mayBeNarrow);
-    if (!hasRoom) return this.#hold(session, request, Wait.room);
-    if (isLong) session.noteLong(request.id);
     if (leavesWatches === true) noteWatches(session, shards, keys, request);
     this.#endOneCommand(session, request);
-    if (waits) this.#parts.keyWaits.begin(session, request, shards, isSilent);
+    if (waits) this.#parts.keyWaits.begin(session, request, shards, this.#send.lastRun, isSilent);
   }
 
-  /** Keeps back the reply to a command that is about to be sent, if shards will free in steps what it removes. */
+  /** Keeps back the reply to a command that has just been sent, if shards will free in steps what it removes. */
   #answerWhenFreed(session: Session, request: Request): void {
     const freed = this.#parts.services.whenFreed(request);
     if (freed === undefined) return;
-    this.#send.closeRun(session);
-    const release = session.replies.holdBack();
-    const answer = async (): Promise<void> => {
-      await freed;
-      if (session.connection.isClosed) return;
-      release();
+    const { replies } = session;
+    replies.heldBack++;
+    const release = (): void => {
+      replies.heldBack--;
+      if (replies.batch !== undefined) replies.batch.isDirty = true;
       this.#parts.agenda.resume(session);
     };
-    answer().catch((error: unknown) => this.#parts.onDefect(session, error));
-  }
-
-  /** Whether a command over several shards has to wait, since these first look whether its values are at hand. */
-  #fetches(session: Session, request: Request): boolean {
-    const { wait, who } = session;
-    const { keys, shards } = this.#judge.verdict.homes;
-    const needsValues = placeOf[request.id] === Place.shard && (flagsOf[request.id]! & leavesValues) === 0 && keys.length > 0;
-    if (!needsValues || wait.hasFetched || wait.isAlone || who.isInternal) return false;
-    wait.hasFetched = this.#send.fetch(session, request, shards);
-    return wait.hasFetched;
+    freed.finally(release).catch((error: unknown) => this.#parts.onDefect(session, error));
   }
 
   /** Adds the redirect's text as a last argument, with which the shard answers if it does not find the keys. */
@@ -206,7 +195,7 @@ export class Dispatcher {
 
   /** Executes a command of the door, mostly behind the replies to the client's earlier commands. */
   #executeHere(session: Session, request: Request): void {
-    this.#send.closeRun(session);
+    this.#send.closeRun();
     if (!session.replies.isSettled && (rows[request.id] as DoorCommand).isImmediate !== true) return this.#hold(session, request, Wait.replies);
     this.#parts.local.execute(session, request);
     return this.#send.begin(session);
@@ -215,6 +204,8 @@ export class Dispatcher {
   #executeTransaction(session: Session, request: Request): void {
     const transaction = session.transaction!;
     const exec = transaction.whole();
+    // No command that was taken up before may come between its steps.
+    if (transaction.needsDoor) this.#send.barrier();
     if (!this.#sendExec(session, exec, request, this.#judge.ofTransaction(session, transaction, exec))) return;
     session.endTransaction();
     this.#send.begin(session);
@@ -229,14 +220,10 @@ export class Dispatcher {
     else if (outcome === Outcome.wait) this.#hold(session, held, this.#judge.verdict.reason);
     if (outcome > Outcome.shardsDecide) return false;
     const sent = outcome === Outcome.shardsDecide ? this.#withRedirect(session, exec.request) : exec.request;
-    if (this.#judge.verdict.homes.shards.length > 1 && this.#fetches(session, exec.request)) {
-      this.#hold(session, held, Wait.replies);
-      return false;
-    }
-    const hasRoom = this.#send.apart(session, sent, this.#judge.verdict.homes.shards, 0, exec.isQuick);
-    if (hasRoom) this.#endOneCommand(session, exec.request);
-    else this.#hold(session, held, Wait.room);
-    return hasRoom;
+    const wait = this.#send.apart(sent, this.#judge.verdict.homes.shards, 0, exec.isQuick);
+    if (wait === Wait.nothing) this.#endOneCommand(session, exec.request);
+    else this.#hold(session, held, wait);
+    return wait === Wait.nothing;
   }
 
   /** Adds a command to the client's transaction, or answers what has no place in one. */
@@ -268,7 +255,7 @@ export class Dispatcher {
 
   /** Makes the client wait with the command. */
   #hold(session: Session, request: Request, reason: Wait): void {
-    this.#send.closeRun(session);
+    this.#send.closeRun();
     this.#parts.waiting.begin(session, reason, request.copy());
   }
 
@@ -277,7 +264,7 @@ export class Dispatcher {
     const { id, text, isCalled } = this.#judge.verdict;
     const { local, services, upkeep } = this.#parts;
     assert(text !== '', 'an error has a text');
-    this.#send.closeRun(session);
+    this.#send.closeRun();
     if (isCalled && session.modes.isMonitored) services.node.monitors.noteExec(session);
     if (session.transaction === undefined) {
       for (let left = count; left > 0; left--) local.refuse(session, id, text, isCalled);
@@ -294,7 +281,7 @@ export class Dispatcher {
     session.modes.asking = false;
     if (!session.modes.hasPassingMode) return;
     if (session.modes.isMonitored && sent !== undefined) this.#parts.services.node.monitors.note(session, sent);
-    this.#send.closeRun(session);
+    this.#send.closeRun();
     session.endCommand();
     this.#send.begin(session);
   }

@@ -28,6 +28,7 @@ import { Judge } from './judge/judge.ts';
 import { KeyLocks } from './key-locks.ts';
 import { LocalCommands } from './local-commands.ts';
 import type { OtherSockets } from './other-sockets.ts';
+import { Prefetch } from './prefetch.ts';
 import { Refusals } from './refusals.ts';
 import { Send } from './send.ts';
 import type { ColdReads } from './shards/cold-reads.ts';
@@ -91,7 +92,7 @@ export class Door {
     const goOn = (session: Session): void => agenda.resume(session);
     const resume = (session: Session): void => attempt(session, goOn);
     const close = (session: Session): void => this.closeNow(session);
-    const send = new Send(links);
+    const send = new Send(links, scripts);
     const upkeep = new Upkeep(send);
     const sessions = new Sessions(limits, control);
     const pause = new ClientPause(clock, control, whenOver(Wait.pause));
@@ -99,7 +100,9 @@ export class Door {
       this.#turn.putRepliesFirst();
       whenOver(Wait.locks)();
     });
-    const waiting = new Waiting(links.room, attempt, goOn);
+    const waiting = new Waiting({
+      admits: (shards) => links.batches.admits(shards), isReadingFor: (position) => Atomics.load(control.pendingReads, position) > 0,
+    }, attempt, goOn);
     const throttle = new Throttle(clock, waiting, resume);
     const local = new LocalCommands({
       services, stats, clock, control, waiting, onEnd: resume, onUnanswered: (session, error) => defects.ofReply(session, error),
@@ -110,19 +113,18 @@ export class Door {
       onEnd: (session, isLeft) => this.#endTransaction(session, isLeft),
     });
     const defects = new ClientDefects({ clock, send, waiting, alone, agenda, services, close });
-    const judge = new Judge({ shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone, batches: links });
+    const judge = new Judge({ shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone });
     const keyWaits = new KeyWaits({
-      sessions, waiting, agenda, upkeep, judge, patience: local.patience, clock, control, stats, attempt,
+      waiting, agenda, upkeep, judge, patience: local.patience, clock, control, stats, attempt,
     });
     const dispatcher = new Dispatcher({
-      judge, send, local, waiting, keyWaits, throttle, alone, upkeep, agenda, services, scripts, shardCount, onDefect: (session, error) => defects.ofReply(session, error),
+      judge, send, local, waiting, keyWaits, throttle, alone, upkeep, agenda, services, scripts, shardCount, prefetch: new Prefetch(send, waiting, limits),
+      onDefect: (session, error) => defects.ofReply(session, error),
     });
     const intake = new Intake(dispatcher, services);
-    const deliveries = new Deliveries({
-      replies: links.replies, ringOf: (shard) => links.ringOf(shard), lentMemory: send.lentMemory, sessions, keyWaits, agenda, defects, services, control, stats, close,
-    });
+    const deliveries = new Deliveries({ links, sessions, keyWaits, agenda, defects, services, control, stats, close });
     const turn = new Turn({
-      agenda, intake, dispatcher, send, deliveries, defects, departures: sessions.departures, waiting, keyWaits, alone, local, upkeep, services, control, stats,
+      agenda, intake, dispatcher, links, deliveries, defects, departures: sessions.departures, waiting, keyWaits, alone, local, upkeep, services, control, stats,
       soon: given.soon, close,
     });
     this.sessions = sessions;
@@ -210,7 +212,10 @@ export class Door {
   /** Has files read for shards that have values on disk. */
   readFor(reads: ColdReads): void {
     this.#turn.coldReads = reads;
-    reads.onReady = () => this.planTurn();
+    reads.onReady = (position) => {
+      const session = this.sessions.at(position);
+      if (session !== undefined) this.resume(session);
+    };
   }
 
   /** Ends a client for which something could not be done because of a defect of ours. */
@@ -290,7 +295,7 @@ export class Door {
       () => this.waiting.end(session),
     );
     // Shards may still name the client's position, so it is never another's.
-    if (this.#defects.hasMet(session)) session.replies.runsOut = Infinity;
+    if (this.#defects.hasMet(session)) session.replies.owed = Infinity;
     this.#defects.takeAll(session, () => this.sessions.forget(session));
     if (this.sessions.departures.hasWatchers) this.planTurn();
   }

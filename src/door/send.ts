@@ -1,207 +1,268 @@
 /**
- * Sends clients' commands to the shards: consecutive ones for one shard as a run, one over several shards under a lease, a large one in
- * shared memory. Nothing else in the door knows the links to the shards.
+ * Puts clients' commands into batches. A client has commands in one batch at a time. What that batch does not take waits until it has been
+ * answered, so a client's commands take effect in the order sent, for every observer.
  *
- * A full ring stops nobody here: what finds no room is not sent, and the client's `roomWait` says for what it has to wait.
+ * A client's batch takes no further command
+ *   - that is not known to be short, or is over several shards, if the batch is shared with commands that are neither
+ *   - for a busy shard, nor for another shard behind one for a busy shard
+ *   - before or behind one that is large, or may take long
  *
- * A defect stops nobody else either: a record is written, then counted, and only then completed (shard-links.ts).
+ * A defect stops nobody else: a run counts only once it is closed.
  */
-import { maxRingArguments, maxRingCommandBytes, RequestFlag } from '../channel/records.ts';
+import { maxBatchRuns, maxRingArguments, maxRingCommandBytes, RequestFlag, Trait } from '../channel/records.ts';
+import { type ScriptStore, ScriptTrait } from '../channel/script-store.ts';
+import { traitsOfScript } from '../commands/call/extent.ts';
+import { Extent } from '../commands/call/extent-kinds.ts';
+import { CommandFlag } from '../commands/table/command.ts';
+import { extentOf, flagsOf, quickArgcOf } from '../commands/table/table.ts';
 import type { Request } from '../protocol/request.ts';
 import type { Session } from './clients/session.ts';
-import { LentMemory } from './shards/lent-memory.ts';
-import type { RingRoom } from './shards/ring-room.ts';
-import { RunBuilder, type Sender, toBigRequest } from './shards/run-builder.ts';
+import { Wait } from './clients/wait.ts';
+import { anyShard, type Batch, noShard } from './shards/batch.ts';
+import type { Batches } from './shards/batches.ts';
+import { toBigRequest } from './shards/big-request.ts';
+import type { PartBuilder, Sender } from './shards/part-builder.ts';
 import type { ShardLinks } from './shards/shard-links.ts';
+
+/** Holds Trait.writes for each command that is not known to only read. */
+const writesOf = Uint8Array.from(flagsOf, (flags) => ((flags & CommandFlag.readonly) === 0 ? Trait.writes : 0));
 
 export class Send {
   readonly links: ShardLinks;
-  /** The memory of large commands that shards have not answered. */
-  readonly lentMemory = new LentMemory();
-  readonly #room: RingRoom;
-  readonly #run = new RunBuilder();
-  readonly #sender: Sender = { connection: 0, run: 0, context: 0 };
-  /** How the commands of the client in hand are executed and answered. */
+  readonly #batches: Batches;
+  readonly #scripts: ScriptStore;
+  readonly #sender: Sender = { connection: 0, context: 0, number: 0 };
+  /** The client in hand, and how its commands are executed and answered. */
+  #session: Session | undefined;
   #context = 0;
+  /** The open run: its batch, part and shard, and its Trait bits. The shard is -1 while there is none. */
+  #batch: Batch | undefined;
+  #part: PartBuilder | undefined;
+  #shard = -1;
+  #traits = 0;
 
-  constructor(links: ShardLinks) {
+  constructor(links: ShardLinks, scripts: ScriptStore) {
     this.links = links;
-    this.#room = links.room;
+    this.#batches = links.batches;
+    this.#scripts = scripts;
   }
 
-  /** Whether records wait to be published. */
-  get hasUnpublished(): boolean {
-    return this.links.hasUnpublished;
+  /** The number of the newest run. */
+  get lastRun(): number {
+    return this.#sender.number;
   }
 
-  /** Whether shards have answered, or a ring has room again. */
-  get hasNews(): boolean {
-    return this.links.hasNews;
-  }
-
-  /** Whether there is room for a few words in each ring, as upkeep needs them. */
-  get takesWords(): boolean {
-    return this.links.room.takesWordsEverywhere;
-  }
-
-  /** Has the shards begin with what was sent. */
-  publish(): void {
-    this.links.publish();
-  }
-
-  /** Does so after a client was read, if there is enough for the shards. Returns whether it did. */
-  publishSoon(): boolean {
-    return this.links.publishSoon();
-  }
-
-  /** Lets commands into full rings whose shards have got on. Returns whether there are any. */
-  openRings(): boolean {
-    return this.#room.open();
+  /** The number of commands in the open run. */
+  get unsentCount(): number {
+    return this.#shard < 0 ? 0 : this.#part!.commands;
   }
 
   /** Takes over the modes of the client whose commands follow. Has to be called again when they change. */
   begin(session: Session, context = session.context): void {
+    this.closeRun();
+    this.#session = session;
     this.#context = context;
   }
 
-  /** The number of commands that wait for others to leave with them. */
-  get unsentCount(): number {
-    return this.#run.commands;
-  }
-
-  /** Sends a command to a shard, together with those before and behind it. Returns false if there is no room. */
-  toShard(session: Session, request: Request, shard: number): boolean {
-    if (isLarge(request)) return this.#largeToShard(session, request, shard);
-    const run = this.#run;
-    if (run.shard !== shard || run.isFull) {
-      this.closeRun(session);
-      if (this.#room.closedCount !== 0 && !this.#hasRoom(session, [shard])) return false;
-      run.open(shard, request);
-    }
-    run.add(request);
-    return true;
+  /** Sends a command to a shard. Returns what its client has to wait for instead, or `Wait.nothing`. */
+  toShard(request: Request, shard: number): Wait {
+    const traits = this.#traitsOf(request);
+    if (isLarge(request)) return this.#large(request, [shard]);
+    const isTaken = shard === this.#shard && this.#part!.continues(request) && ((traits & Trait.slow) === 0 || this.#batch!.isPrivate);
+    const wait = isTaken ? Wait.nothing : this.#openRun(request, shard, undefined, traits);
+    if (wait !== Wait.nothing) return wait;
+    this.#part!.add(request);
+    this.#traits |= traits;
+    return Wait.nothing;
   }
 
   /**
-   * Sends a command to the first of several shards, which executes it while it holds them all, or under a lease that `mayBeNarrow` as many as
-   * it needs. Returns false if there is no room.
+   * Sends a command in a run of its own to the first of `shards`, which executes it with the locks of all. `flags` are bits of RequestFlag that
+   * hold for it alone. Without `isQuick` it is slow whatever its row says.
    */
-  toShards(session: Session, request: Request, shards: readonly number[], mayBeNarrow = false): boolean {
-    if (shards.length === 1) return this.toShard(session, request, shards[0]!);
-    this.closeRun(session);
-    if (this.#room.closedCount !== 0 && !this.#hasRoom(session, shards)) return false;
-    this.#lease(session, request, shards, this.#context, mayBeNarrow);
-    return true;
-  }
-
-  /**
-   * Has each of these shards see to it that the values are at hand which a command names, so that they need not wait for the disk while
-   * they are held for it. Returns false if that is not worth it, or there is no room.
-   */
-  fetch(session: Session, request: Request, shards: readonly number[]): boolean {
-    if (!this.links.haveColdValues(shards) || isLarge(request)) return false;
-    this.closeRun(session);
-    if (this.#room.closedCount !== 0 && shards.some((shard) => this.#room.isClosed(shard))) return false;
-    const { commandCount } = session;
-    for (const shard of shards) this.#alone(session, request, shard, session.context | ((RequestFlag.silent | RequestFlag.fetch) << 20), true);
-    // The command has yet to be executed.
-    session.commandCount = commandCount;
-    return true;
-  }
-
-  /** Sends a command as `toShards` does, but apart from others. `flags` are bits of RequestFlag that hold for it alone. */
-  apart(session: Session, request: Request, shards: readonly number[], flags: number, isQuick = true): boolean {
+  apart(request: Request, shards: readonly number[], flags: number, isQuick = true): Wait {
     const context = this.#context;
-    this.closeRun(session);
+    let traits = this.#traitsOf(request) | (isQuick ? 0 : Trait.slow);
+    // Only a script, or a move of a list's element, is weighed by all its keys.
+    if (shards.length > 1 && (traits & Trait.weighed) !== 0 && extentOf[request.id] !== Extent.end && extentOf[request.id]! < Extent.script) traits |= Trait.slow;
+    if ((flags & RequestFlag.long) !== 0 && shards.length === 1) traits |= Trait.long | Trait.slow;
+    this.closeRun();
     this.#context |= flags << 20;
-    const isSent = this.toShards(session, request, shards);
-    if (!isQuick) this.#run.isQuick = false;
-    this.closeRun(session);
+    try {
+      return isLarge(request) ? this.#large(request, shards) : this.#alone(request, shards, traits);
+    } finally {
+      this.#context = context;
+    }
+  }
+
+  /** Has a shard read the values of a command from disk, without executing it. */
+  fetch(request: Request, shard: number): Wait {
+    const context = this.#context;
+    this.closeRun();
+    this.#context |= (RequestFlag.fetch | RequestFlag.silent) << 20;
+    const wait = this.#openRun(request, shard, undefined, 0);
     this.#context = context;
-    return isSent;
+    if (wait !== Wait.nothing) return wait;
+    this.#part!.add(request);
+    this.closeRun();
+    // The command has yet to be executed.
+    this.#session!.commandCount--;
+    return wait;
   }
 
-  /** Has shards do something for a client that it has not asked for and gets no reply to. It is a few words, for which there is room. */
+  /**
+   * Has shards do something for a client that it has not asked for and gets no reply to, behind its commands so far. It is a few words, for
+   * which there is room.
+   */
   unasked(session: Session, request: Request, shards: readonly number[]): void {
-    const context = session.context | (RequestFlag.silent << 20);
-    if (shards.length > 1) return this.#lease(session, request, shards, context);
-    return this.#alone(session, request, shards[0]!, context);
+    this.barrier();
+    const batch = this.links.privateBatch();
+    const part = this.#openIn(batch, request, shards[0]!, shards.length > 1 ? shards : undefined, this.#senderOf(session, session.context | (RequestFlag.silent << 20)));
+    part.add(request);
+    batch.join(session.index);
+    this.#closeIn(batch, shards[0]!, this.#traitsOf(request));
+    batch.unaskedFor = session.index;
+    session.replies.owed++;
+    this.links.enqueue();
   }
 
-  /** Sends the commands that have waited for others. */
-  closeRun(session: Session): void {
-    const run = this.#run;
-    const { shard, commands, isQuick } = run;
-    if (shard === -1) return;
-    run.close(this.links.ringOf(shard), this.#senderOf(session, this.#context));
-    this.links.written(shard, isQuick ? commands : Infinity);
-    countSent(session, commands);
-    this.links.completeOne(shard);
+  /** Has whatever is sent from here on come behind all commands so far, of all clients. */
+  barrier(): void {
+    this.closeRun();
+    this.links.enqueue();
   }
 
-  /** Forgets the commands that have waited for others, since their client ends. */
+  /** Ends the open run, if there is one. */
+  closeRun(): void {
+    const shard = this.#shard;
+    if (shard < 0) return;
+    const session = this.#session!;
+    const { commands } = this.#part!;
+    this.#shard = -1;
+    this.#closeIn(this.#batch!, shard, this.#traits);
+    session.replies.commands += commands;
+    session.commandCount += commands;
+  }
+
+  /** Forgets the open run, since its client ends. */
   dropRun(): void {
-    this.#run.drop();
+    this.#shard = -1;
   }
 
-  /** Sends a small command to a shard in a record of its own. It is quick if `isQuick` or its row says so. */
-  #alone(session: Session, request: Request, shard: number, context: number, isQuick = false): void {
-    this.links.writeOne(shard, this.#senderOf(session, context), request, isQuick);
-    countSent(session, 1);
-    this.links.completeOne(shard);
+  #traitsOf(request: Request): number {
+    const { id } = request;
+    if (request.argc <= quickArgcOf[id]!) return writesOf[id]!;
+    const extent = extentOf[id]!;
+    const isWeighed = extent < Extent.script ? extent !== Extent.unknown
+      : (traitsOfScript(this.#scripts, extent, request.bytes, request.offset(1), request.length(1)) & ScriptTrait.isQuick) !== 0;
+    return writesOf[id]! | (isWeighed ? Trait.weighed : Trait.slow);
   }
 
-  #lease(session: Session, request: Request, shards: readonly number[], context: number, mayBeNarrow = false): void {
-    const big = isLarge(request) ? toBigRequest(request, takeMemory(session, request)) : undefined;
-    this.links.writeLeased(shards, this.#senderOf(session, context), request, big, mayBeNarrow);
-    countSent(session, 1);
-    this.links.complete(shards);
-    this.#lend(big?.bytes);
+  #alone(request: Request, shards: readonly number[], traits: number): Wait {
+    const wait = this.#openRun(request, shards[0]!, shards.length > 1 ? shards : undefined, traits);
+    if (wait !== Wait.nothing) return wait;
+    this.#part!.add(request);
+    this.closeRun();
+    return wait;
   }
 
-  #largeToShard(session: Session, request: Request, shard: number): boolean {
-    this.closeRun(session);
-    if (this.#room.closedCount !== 0 && !this.#room.takesWords(shard) && !this.#hasRoom(session, [shard])) return false;
-    const big = toBigRequest(request, takeMemory(session, request));
-    this.links.writeBig(shard, this.#senderOf(session, this.#context), request, big);
-    countSent(session, 1);
-    this.links.completeOne(shard);
-    this.#lend(big.bytes);
-    return true;
+  /** Sends a command that is too large for a ring. Its memory is the batch's until that is answered. */
+  #large(request: Request, shards: readonly number[]): Wait {
+    const session = this.#session!;
+    const context = this.#context;
+    this.closeRun();
+    if (session.replies.batch !== undefined) return Wait.replies;
+    this.#context |= RequestFlag.big << 20;
+    const wait = this.#openRun(request, shards[0]!, shards.length > 1 ? shards : undefined, writesOf[request.id]! | Trait.slow);
+    this.#context = context;
+    if (wait !== Wait.nothing) return wait;
+    const big = toBigRequest(request, session.connection.input);
+    this.#batch!.onlyShard = noShard;
+    this.#batch!.lent = big.bytes.buffer as SharedArrayBuffer;
+    this.links.postBig(shards[0]!, big);
+    this.closeRun();
+    session.replies.commands++;
+    session.commandCount++;
+    return wait;
   }
 
-  /** Keeps the memory of the large command that was sent last, until the shard has answered it. */
-  #lend(memory: Uint8Array | undefined): void {
-    const { connection, run } = this.#sender;
-    if (memory !== undefined) this.lentMemory.lend(connection, run, memory.buffer as SharedArrayBuffer);
+  /** Opens a run for a command with these Trait bits. `shards` are all of its shards if it has several. */
+  #openRun(request: Request, shard: number, shards: readonly number[] | undefined, traits: number): Wait {
+    this.closeRun();
+    const session = this.#session!;
+    const { replies, who } = session;
+    if (replies.batch !== undefined && !this.#takes(replies.batch, shard, shards, traits)) return Wait.replies;
+    if (!(shards === undefined ? this.#batches.hasRoom(shard) : this.#batches.admits(shards))) {
+      session.wait.room = shards === undefined ? [shard] : [...shards];
+      return Wait.room;
+    }
+    if (replies.batch === undefined) replies.join(this.#choose(shard, shards, traits), session.index);
+    this.#batch = replies.batch;
+    this.#part = this.#openIn(replies.batch!, request, shard, shards, this.#senderOf(session, this.#context));
+    // The node's own commands rely on it that all before them have been executed. The stream of a primary only has to come behind writes.
+    this.#traits = traits | (!who.isInternal ? 0 : who.isPrimary ? Trait.behindLongWrites : Trait.behindLong);
+    this.#shard = shard;
+    return Wait.nothing;
   }
 
-  /** Whether these shards have room for a command, or had it while the client waited for that. */
-  #hasRoom(session: Session, shards: readonly number[]): boolean {
-    if (session.wait.room !== undefined && !this.#room.isClosed(shards[0]!)) return true;
-    session.wait.room = this.#room.waitFor(shards);
-    return session.wait.room === undefined;
+  /** Whether the batch in which the client has commands takes a further one. */
+  #takes(batch: Batch, shard: number, shards: readonly number[] | undefined, traits: number): boolean {
+    if (batch.current !== this.#session!.index || batch.runs >= maxBatchRuns || (batch.builders[shard]?.size ?? 0) >= this.#batches.partBytesMax) return false;
+    if ((traits & Trait.slow) !== 0 && (!batch.isPrivate || (traits & Trait.long) !== 0)) return false;
+    if (batch.onlyShard !== anyShard) return shards === undefined && shard === batch.onlyShard;
+    return (shards === undefined || batch.isJoint || batch.isPrivate) && !this.#isBusy(shard, shards);
   }
 
-  #senderOf({ index, replies }: Session, context: number): Sender {
+  /** Returns the batch for a client's first command. */
+  #choose(shard: number, shards: readonly number[] | undefined, traits: number): Batch {
+    const { who, modes } = this.#session!;
+    const { links } = this;
+    if (who.isInternal) links.enqueue();
+    links.lookForBusy();
+    const isBusy = this.#isBusy(shard, shards);
+    // Private batches keep the order in which they were begun, which is what MONITOR shows.
+    if ((traits & Trait.slow) === 0 && !isBusy && !who.isInternal && !modes.isMonitored) return links.sharedBatch(shards !== undefined);
+    const batch = links.privateBatch();
+    if (isBusy) batch.onlyShard = shards === undefined ? shard : noShard;
+    if ((traits & Trait.long) !== 0) batch.onlyShard = noShard;
+    return batch;
+  }
+
+  #isBusy(shard: number, shards: readonly number[] | undefined): boolean {
+    const { isBusy } = this.links;
+    if (shards !== undefined) for (let i = 1; i < shards.length; i++) if (isBusy[shards[i]!] === 1) return true;
+    return isBusy[shard] === 1;
+  }
+
+  #openIn(batch: Batch, request: Request, shard: number, shards: readonly number[] | undefined, sender: Sender): PartBuilder {
+    const part = this.#batches.partOf(batch, shard);
+    part.openRun(sender, request, shards);
+    if (shards === undefined) return part;
+    for (let i = 1; i < shards.length; i++) this.#batches.partOf(batch, shards[i]!);
+    if (!batch.isJoint) batch.coordinator = shard;
+    batch.transactions++;
+    return part;
+  }
+
+  #closeIn(batch: Batch, shard: number, traits: number): void {
+    const part = batch.builders[shard]!;
+    const bytes = part.closeRun();
+    part.traits |= traits;
+    batch.addRun(shard, part.runs - 1, traits);
+    batch.commands += part.commands;
+    batch.size += bytes;
+    this.#batches.take(batch, shard, bytes);
+  }
+
+  #senderOf({ index }: Session, context: number): Sender {
     const sender = this.#sender;
     sender.connection = index;
-    sender.run = replies.nextRun;
     sender.context = context;
+    sender.number = (sender.number + 1) | 0;
     return sender;
   }
 }
 
-/** Takes the memory in which a large command lies from the client's input, if it is shared; what is behind the command stays there. */
-function takeMemory({ connection: { input } }: Session, { bytes, next }: Request): Uint8Array | undefined {
-  return bytes === input.bytes ? input.takeShared(next) : undefined;
-}
-
 function isLarge({ at, next, argc }: Request): boolean {
   return next - at > maxRingCommandBytes || argc > maxRingArguments;
-}
-
-function countSent(session: Session, commands: number): void {
-  session.replies.sent(commands);
-  session.commandCount += commands;
 }

@@ -4,7 +4,7 @@
  *   readable socket -> read -> judge -> send
  *   end of turn     -> publish, take replies, settle: write each socket once, let waiting clients go on
  *
- * A wake-up from a shard or the log thread starts a turn of its own.
+ * A wake-up from a worker or the log thread starts a turn of its own.
  */
 import type { Control } from '../channel/control.ts';
 import { Counter, type ShardStats } from '../channel/shard-stats.ts';
@@ -21,8 +21,8 @@ import type { DoorServices } from './door-services.ts';
 import type { Intake } from './intake.ts';
 import type { LocalCommands } from './local-commands.ts';
 import type { OtherSockets } from './other-sockets.ts';
-import type { Send } from './send.ts';
 import type { ColdReads } from './shards/cold-reads.ts';
+import type { ShardLinks } from './shards/shard-links.ts';
 import type { LoneTransaction } from './transactions/lone-transaction.ts';
 import type { Upkeep } from './upkeep.ts';
 
@@ -36,7 +36,7 @@ export interface TurnParts {
   readonly agenda: Agenda;
   readonly intake: Intake;
   readonly dispatcher: Dispatcher;
-  readonly send: Send;
+  readonly links: ShardLinks;
   readonly deliveries: Deliveries;
   readonly defects: ClientDefects;
   readonly departures: Departures;
@@ -60,7 +60,7 @@ export class Turn {
   /** What shards need of their values on disk; undefined where all are in memory. */
   coldReads: ColdReads | undefined;
   readonly #parts: TurnParts;
-  readonly #send: Send;
+  readonly #links: ShardLinks;
   readonly #intake: Intake;
   readonly #dispatcher: Dispatcher;
   readonly #stats: ShardStats;
@@ -70,7 +70,7 @@ export class Turn {
 
   constructor(parts: TurnParts) {
     this.#parts = parts;
-    this.#send = parts.send;
+    this.#links = parts.links;
     this.#intake = parts.intake;
     this.#dispatcher = parts.dispatcher;
     this.#stats = parts.stats;
@@ -81,7 +81,7 @@ export class Turn {
     if (this.#isPlanned || this.#isRunning) return;
     this.#parts.soon(this.#onPlanned);
     this.#isPlanned = true;
-    this.#parts.control.doorSleeps(false);
+    this.#parts.control.doorSleeps(this.#links.door, false);
   }
 
   /**
@@ -96,10 +96,10 @@ export class Turn {
   async listen(): Promise<void> {
     const { control } = this.#parts;
     for (;;) {
-      const wakeUp = control.waitForDoorSignal(control.doorSignal());
+      const wakeUp = control.nextWakeUp(this.#links.door);
       this.#rest();
       if (wakeUp !== undefined) await wakeUp;
-      control.doorSleeps(false);
+      control.doorSleeps(this.#links.door, false);
       this.#runAll();
     }
   }
@@ -122,14 +122,13 @@ export class Turn {
     } catch (error) {
       this.#parts.defects.ofRequest(session, error);
     }
-    if (this.#send.hasUnpublished) this.plan();
+    if (this.#links.hasUnpublished) this.plan();
   }
 
-  /** Notes that a client has stopped sending. It is not kept waiting for the end of a pause, or for keys, as in Redis. */
+  /** Notes that a client has stopped sending. */
   end(session: Session): void {
     session.ended = true;
-    if (session.wait.reason === Wait.pause || session.wait.keys !== undefined || session.wait.isPatient) this.#parts.close(session);
-    else this.#goOn(session);
+    this.#goOn(session);
     this.plan();
   }
 
@@ -144,7 +143,7 @@ export class Turn {
     this.#run();
     const { otherSockets } = this;
     if (otherSockets === undefined) return;
-    for (let left = turnsInARow; left > 0 && (otherSockets.hasNews || this.#send.hasNews); left--) this.#run();
+    for (let left = turnsInARow; left > 0 && (otherSockets.hasNews || this.#parts.deliveries.hasMore); left--) this.#run();
   }
 
   #run(): void {
@@ -154,14 +153,14 @@ export class Turn {
     this.#putsRepliesFirst = false;
     services.beforeTurn();
     this.otherSockets?.takeAll();
-    if (!putsOff) this.#send.publish();
+    if (!putsOff) this.#links.publish();
     this.#takeReplies();
     services.afterReplies();
-    while (departures.hasWatchers && this.#send.takesWords) defects.attempt(departures.takeWatcher(), this.#unwatch);
+    while (departures.hasWatchers && this.#links.batches.takesWordsEverywhere) defects.attempt(departures.takeWatcher(), this.#unwatch);
     if (alone.session !== undefined) agenda.touch(alone.session);
     agenda.work(this.#goOn);
-    if (keyWaits.hasErrands && this.#send.takesWords) keyWaits.runErrands();
-    if (!putsOff) this.#send.publish();
+    if (keyWaits.hasErrands && this.#links.batches.takesWordsEverywhere) keyWaits.runErrands();
+    if (!putsOff) this.#links.publish();
     this.otherSockets?.publish();
     this.coldReads?.begin();
     this.#isRunning = false;
@@ -173,8 +172,9 @@ export class Turn {
   /** Announces that the door may sleep, unless there is something to do. */
   #rest(): void {
     if (this.#isPlanned) return;
-    this.#parts.control.doorSleeps(true);
-    if (this.#send.hasNews || this.otherSockets?.hasNews === true || this.coldReads?.hasNews === true) this.plan();
+    this.#parts.control.doorSleeps(this.#links.door, true);
+    const hasWork = this.#links.hasUnpublished || this.#parts.deliveries.hasMore;
+    if (hasWork || this.otherSockets?.hasNews === true || this.coldReads?.hasNews === true) this.plan();
   }
 
   /**
@@ -182,7 +182,8 @@ export class Turn {
    * here: they send in the middle of others' commands, which must not be gone on with there.
    */
   #publishSoon(): void {
-    if (!this.#send.publishSoon()) return;
+    if (!this.#links.hasEnough) return;
+    this.#links.publish();
     this.#takeReplies();
     this.#parts.agenda.work(this.#goOn);
     this.plan();
@@ -190,10 +191,10 @@ export class Turn {
 
   #takeReplies(): void {
     this.#parts.deliveries.deliverAll();
-    if (this.#send.openRings()) this.#goOnWaiting();
+    if (this.#parts.waiting.for(Wait.room).size > 0) this.#goOnWaiting();
   }
 
-  /** Lets clients go on that have waited for room in a ring. When there is some, the longest waiting go first, before all others. */
+  /** Lets clients go on that have waited for room in a lane. When there is some, the longest waiting go first, before all others. */
   #goOnWaiting(): void {
     const { waiting } = this.#parts;
     const clients = waiting.for(Wait.room);
@@ -222,6 +223,7 @@ export class Turn {
     if (session.connection.isClosed) return;
     // A command that has waited for the replies before it is answered together with them.
     if (session.wait.reason === Wait.replies) this.#retry(session);
+    else if (session.wait.reason === Wait.disk && this.#parts.waiting.isOver(session)) this.#parts.waiting.end(session);
     else if (session.wait.keys !== undefined) this.#parts.keyWaits.goOn(session);
     this.#write(session);
     session.replies.beginTurn();
@@ -238,6 +240,7 @@ export class Turn {
   /** Decides how a session that was worked on goes on. */
   #settle(session: Session): void {
     const { connection, replies } = session;
+    if (session.ended && isWaitGivenUp(session)) return this.#leave(session);
     if (session.failure !== undefined && replies.isSettled) this.#failProtocol(session, session.failure);
     if (session.ended && replies.isSettled && this.#dispatcher.mayExecute(session)) session.closing = true;
     if (session.closing && replies.isSettled && session.wait.reason !== Wait.command && !session.wait.isAlone) {
@@ -249,8 +252,13 @@ export class Turn {
     connection.reading = this.#dispatcher.mayExecute(session) || waitsForOthers(session) || connection.input.length < maxWaitingInputBytes;
     if (this.#parts.services.outputLimitReached(session)) this.#parts.close(session);
     // What shards answer in this turn leaves with it.
-    else if (replies.runsOut > 0 && connection.output.hasNews) this.#parts.agenda.resume(session);
+    else if (replies.batch !== undefined && connection.output.hasNews) this.#parts.agenda.resume(session);
     else this.#write(session);
+  }
+
+  #leave(session: Session): void {
+    this.#write(session);
+    this.#parts.close(session);
   }
 
   readonly #resume = (session: Session): void => {
@@ -277,4 +285,9 @@ export class Turn {
  */
 function waitsForOthers({ wait: { reason } }: Session): boolean {
   return reason >= Wait.command;
+}
+
+/** Whether a client that sends no more is closed instead of being kept waiting, as in Redis: for the end of a pause, for keys, or for others. */
+function isWaitGivenUp({ wait }: Session): boolean {
+  return wait.reason === Wait.pause || wait.reason === Wait.keys || wait.isPatient;
 }

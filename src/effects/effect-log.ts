@@ -204,13 +204,6 @@ export class EffectLog {
     return head;
   }
 
-  /** Publishes only what is written before `end`, if that has not been done. */
-  publishBefore(end: number): void {
-    if (((end - this.words[LogWord.written]!) | 0) <= 0) return;
-    Atomics.store(this.words, LogWord.written, end);
-    this.save();
-  }
-
   /** The first half of `publish`: from here on the log thread may take what is written so far. */
   announce(): void {
     Atomics.store(this.words, LogWord.written, this.words[LogWord.head]!);

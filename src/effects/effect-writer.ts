@@ -32,15 +32,6 @@ const hexDigits = Buffer.from('0123456789abcdef');
 /** A batch's first line is put together here, from its end. redis-server and redis-check-aof read no longer line. */
 const batchLine = new Uint8Array(1023);
 
-/** Effects that are RESP already. They select each database but the first. Plain data. */
-export interface WrittenEffects {
-  readonly firstDb: number;
-  readonly lastDb: number;
-  /** The effects are the first `length` bytes of `buffer`. */
-  readonly buffer: Uint8Array;
-  readonly length: number;
-}
-
 export class EffectWriter implements Effects {
   readonly log: EffectLog;
   readonly #words: Int32Array;
@@ -135,13 +126,6 @@ export class EffectWriter implements Effects {
     if (this.#words[LogWord.enabled] === 0) return;
     const bytes = Buffer.from(s, 'latin1');
     this.bytes(bytes, 0, bytes.length);
-  }
-
-  append({ firstDb, lastDb, buffer, length }: WrittenEffects): void {
-    if (this.#words[LogWord.enabled] === 0) return;
-    this.#prepare(firstDb);
-    this.#put(buffer, 0, length);
-    this.#words[LogWord.selectedDb] = lastDb;
   }
 
   /** Bytes as they are, for logs that hold something else than commands. */

@@ -8,7 +8,7 @@
  * written for a command without an effect.
  */
 import { assert } from '../base/assert.ts';
-import type { EffectWriter, WrittenEffects } from './effect-writer.ts';
+import type { EffectWriter } from './effect-writer.ts';
 import type { Effects } from './effects.ts';
 
 /** redis-check-aof and redis-server read an annotation line into 1024 bytes. */
@@ -18,15 +18,14 @@ export class LeaseEffects implements Effects {
   readonly #shards: readonly number[];
   readonly #writers: readonly EffectWriter[];
   readonly #transactionId: number;
-  #opened: boolean;
+  #opened = false;
   #ended = false;
 
   /**
    * Takes the effects of one command or MULTI block over `shards`, all held; `writers` are this thread's writers for
-   * their logs, in the same order. `transactionId` is above all ids before it, below 2^53. With `isOpen` another thread has begun it.
+   * their logs, in the same order. `transactionId` is above all ids before it, below 2^53.
    */
-  constructor(shards: readonly number[], writers: readonly EffectWriter[], transactionId: number, isOpen = false) {
-    this.#opened = isOpen;
+  constructor(shards: readonly number[], writers: readonly EffectWriter[], transactionId: number) {
     assert(Number.isSafeInteger(transactionId) && transactionId > 0, 'transaction ids are positive integers');
     assert(shards.length === writers.length && shards.length > 0, 'each participant has a writer');
     this.#shards = shards;
@@ -52,13 +51,6 @@ export class LeaseEffects implements Effects {
     for (const { log } of this.#writers) log.announce();
     control.endPublication();
     return true;
-  }
-
-  /** Adds what a script has written before it held the other shards. */
-  append(effects: WrittenEffects): void {
-    if (effects.length === 0) return;
-    if (!this.#opened) this.#open();
-    for (const writer of this.#writers) writer.append(effects);
   }
 
   change(): void {}

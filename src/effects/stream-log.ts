@@ -3,11 +3,10 @@
  * cut it. Between two marks lie whole commands and transactions.
  *
  *   int32 word  0   marks written           1   position of the last one       16   marks taken
- *              32…  the marks, a ring: position behind it, database selected there, joint, shards
+ *              32…  the marks, a ring: position behind it, database selected there, number of its run, moment, float64 place in the sequence
  *
- * What has happened on several shards at once, a command under a lease or a moment that is to be found again, has a joint mark
- * in the log of each, with the same number; its effects lie in one of them. A reader takes them all together, so that everything
- * before and behind it stays there.
+ * Places and runs tell the reader in which order the logs of all shards belong together. A moment that is to be found again has a mark in the
+ * log of each shard, with the same number.
  */
 import type { Control } from '../channel/control.ts';
 import { EffectLog, LogWord } from './effect-log.ts';
@@ -18,8 +17,8 @@ const writtenWord = 0;
 const positionWord = 1;
 const takenWord = 16;
 const firstMark = 32;
-const markWords = 4;
-const markCount = 8192;
+const markWords = 6;
+const marksMax = 8192;
 const waitMs = 20;
 
 /** Plain data and shared memory. */
@@ -33,10 +32,10 @@ export interface Mark {
   position: number;
   /** -1 before the first command. */
   db: number;
-  /** 0 for a mark that concerns this shard alone. */
-  joint: number;
-  /** How many shards have the joint mark. */
-  shards: number;
+  place: number;
+  run: number;
+  /** Below 0 if all shards have this mark; else 0. */
+  moment: number;
 }
 
 /** The door reads; whoever is faster waits for it. */
@@ -48,12 +47,13 @@ export function doorAsStreamReader(control: Control): LogReader {
 export class StreamLog {
   readonly log: EffectLog;
   readonly #marks: Int32Array;
+  readonly #places: Float64Array;
   readonly #reader: LogReader;
 
   static create(capacityBytes: number, logControl: LogControl, reader: LogReader): StreamLog {
     const log = EffectLog.create(capacityBytes, logControl, reader);
     log.words[LogWord.enabled] = 1;
-    return new StreamLog(log, new SharedArrayBuffer((firstMark + markCount * markWords) * 4), reader);
+    return new StreamLog(log, new SharedArrayBuffer((firstMark + marksMax * markWords) * 4), reader);
   }
 
   static attach({ log, marks }: StreamLogHandle, reader: LogReader): StreamLog {
@@ -63,6 +63,7 @@ export class StreamLog {
   private constructor(log: EffectLog, marks: SharedArrayBuffer, reader: LogReader) {
     this.log = log;
     this.#marks = new Int32Array(marks);
+    this.#places = new Float64Array(marks);
     this.#reader = reader;
   }
 
@@ -70,59 +71,63 @@ export class StreamLog {
     return { log: this.log.handle, marks: this.#marks.buffer as SharedArrayBuffer };
   }
 
-  // The writer.
-
-  /** Whether something was written since the last mark. */
-  get hasNews(): boolean {
-    return this.log.words[LogWord.head] !== this.#marks[positionWord];
+  /** The number of marks that the reader has not taken. */
+  get markCount(): number {
+    return (Atomics.load(this.#marks, writtenWord) - Atomics.load(this.#marks, takenWord)) | 0;
   }
 
+  // The writer.
+
   /** Sets a mark behind what was written since the last one; false if that was nothing. */
-  mark(): boolean {
-    if (!this.hasNews) return false;
-    this.markJointly(0, 1);
+  mark(place: number, run: number): boolean {
+    if (this.log.words[LogWord.head] === this.#marks[positionWord]) return false;
+    this.#put(place, run, 0);
     return true;
   }
 
-  markJointly(joint: number, shards: number): void {
+  markMoment(place: number, moment: number): void {
+    this.#put(place, 0, moment);
+  }
+
+  #put(place: number, run: number, moment: number): void {
     const marks = this.#marks;
     const { words } = this.log;
     const written = marks[writtenWord]!;
-    while (written - Atomics.load(marks, takenWord) >= markCount) this.#waitForRoom();
+    while (this.markCount >= marksMax) this.#waitForRoom();
     this.log.announce();
-    const at = firstMark + (written % markCount) * markWords;
+    const at = firstMark + (written & (marksMax - 1)) * markWords;
     marks[at] = words[LogWord.head]!;
     marks[at + 1] = words[LogWord.selectedDb]!;
-    marks[at + 2] = joint;
-    marks[at + 3] = shards;
+    marks[at + 2] = run;
+    marks[at + 3] = moment;
+    this.#places[(at >> 1) + 2] = place;
     marks[positionWord] = words[LogWord.head]!;
     Atomics.store(marks, writtenWord, written + 1);
   }
 
   /** Whether so many bytes of effects can be written without waiting for the reader. */
   hasRoom(bytes: number): boolean {
-    return this.log.freeBytes > bytes && this.#marks[writtenWord]! - Atomics.load(this.#marks, takenWord) < markCount / 2;
+    return this.log.freeBytes > bytes && this.markCount < marksMax / 2;
   }
 
   // The reader.
 
-  /** Reads the next mark; false if there is none. */
-  next(into: Mark): boolean {
+  /** Reads the mark that has `before` others before it that are not taken. */
+  read(before: number, into: Mark): void {
     const marks = this.#marks;
-    const taken = marks[takenWord]!;
-    if (Atomics.load(marks, writtenWord) === taken) return false;
-    const at = firstMark + (taken % markCount) * markWords;
+    const at = firstMark + ((marks[takenWord]! + before) & (marksMax - 1)) * markWords;
     into.position = marks[at]!;
     into.db = marks[at + 1]!;
-    into.joint = marks[at + 2]!;
-    into.shards = marks[at + 3]!;
-    return true;
+    into.run = marks[at + 2]!;
+    into.moment = marks[at + 3]!;
+    into.place = this.#places[(at >> 1) + 2]!;
   }
 
-  /** The next mark is the one behind it. */
-  advance(): void {
-    Atomics.add(this.#marks, takenWord, 1);
-    Atomics.notify(this.#marks, takenWord);
+  /** Gives the room of the first `count` marks back. */
+  take(count: number): void {
+    const wasFull = this.markCount >= marksMax;
+    Atomics.add(this.#marks, takenWord, count);
+    if (wasFull) Atomics.notify(this.#marks, takenWord);
   }
 
   #waitForRoom(): void {

@@ -21,16 +21,6 @@ export class WholeEffects implements Effects {
     this.#inner = noEffects;
   }
 
-  /** Leaves the transaction open, for another thread to go on with. */
-  leave(): void {
-    this.#inner = noEffects;
-  }
-
-  /** Goes on with a transaction that another thread has left open. */
-  goOn(inner: Effects): void {
-    this.#inner = inner;
-  }
-
   change(event: KeyEvent, key: ChangedKey): void {
     this.#inner.change(event, key);
   }

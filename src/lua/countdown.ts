@@ -3,7 +3,7 @@
  * that does not end can be stopped, and one that takes more and more memory gets an error before the process has none left.
  */
 import { getHeapStatistics } from './heap.ts';
-import { asLuaError, LuaError, placeAt } from './lua-error.ts';
+import { LuaError, placeAt } from './lua-error.ts';
 
 const turnsPerLook = 10_000;
 const bytesPerTurn = 8;
@@ -27,32 +27,12 @@ export const countdown = new Int32Array([turnsPerLook, 0, 0, 0]);
 let looksLeft = looksPerMeasurement;
 let hasLongTexts = false;
 let bytesLeft = bytesPerMeasurement;
-const doNothing = (): void => {};
-let lookAround: () => void = doNothing;
-let leaveHere: () => void = doNothing;
+let lookAround: () => void = () => {};
 
-/**
- * Sets what is called some hundred times a second while a script runs, and what `considerLeaving` does. Both may end the script by
- * throwing what no script can catch.
- */
-export function onCountdown(callback: () => void, leaving = doNothing): void {
+/** Sets what is called some hundred times a second while a script runs. It may end the script by throwing what no script can catch. */
+export function onCountdown(callback: () => void): void {
   lookAround = callback;
-  leaveHere = leaving;
   hasLongTexts = false;
-}
-
-/**
- * Has to be called before a script learns what it would not learn if it ran again with the same answers to its commands, such as a random
- * number or the time, and before it does what takes long. A thread that leaves scripts to another does so then.
- */
-export function considerLeaving(): void {
-  leaveHere();
-}
-
-/** Returns what a script may catch of `thrown`, as `asLuaError` does. Where the stack or the memory ends differs from run to run. */
-export function caughtError(thrown: unknown): LuaError | undefined {
-  if (!(thrown instanceof LuaError)) considerLeaving();
-  return asLuaError(thrown);
 }
 
 export function look(): void {
@@ -91,7 +71,6 @@ export function settled(text: string): string {
   charge(text.length);
   if (text.length >= longText) hasLongTexts = true;
   if (text.length < wholeText) return text;
-  considerLeaving();
   countdown[1] = text.charCodeAt(0);
   return text;
 }
@@ -101,7 +80,6 @@ function measure(bytes: number): void {
   // Much of it may be what earlier scripts have left. Node gives the means if it was started with --expose-gc.
   globalThis.gc?.();
   if (!isTooLarge(bytes)) return;
-  considerLeaving();
   throw new LuaError('not enough memory', placeAt(1));
 }
 

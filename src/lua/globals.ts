@@ -1,5 +1,4 @@
 /** The globals of a script: everything that Lua has, as far as it cannot leave the sandbox. */
-import { considerLeaving } from './countdown.ts';
 import { addBaseFunctions } from './libraries/base.ts';
 import { bitLibrary } from './libraries/bit.ts';
 import { cjsonLibrary } from './libraries/cjson.ts';
@@ -26,23 +25,17 @@ export interface GlobalsOptions {
   readonly clock: () => number;
   /** What a script gets of an error that it catches, in place of the error's value. */
   readonly shownError?: (value: LuaValue) => LuaValue;
-  /** Called before a script changes what holds for later ones as well. */
-  readonly onOption?: () => void;
   /** Without it, these globals have a state of their own. */
   readonly shared?: SharedState;
 }
 
-export function makeGlobals({ clock, shownError = (value) => value, onOption = () => undefined, shared }: GlobalsOptions): LuaTable {
+export function makeGlobals({ clock, shownError = (value) => value, shared }: GlobalsOptions): LuaTable {
   const { random, json } = shared ?? { random: new RandomNumbers(), json: new SharedJsonOptions() };
   const globals = new LuaTable();
   addBaseFunctions(globals, shownError);
-  const shownClock = (): number => {
-    considerLeaving();
-    return clock();
-  };
   const libraries: Readonly<Record<string, LuaTable>> = {
-    bit: bitLibrary(), cjson: cjsonLibrary(json, onOption), cmsgpack: cmsgpackLibrary(), coroutine: coroutineLibrary(), math: mathLibrary(random),
-    os: tableWith({ clock: shownClock }), string: stringLibrary, struct: structLibrary(), table: tableLibrary(),
+    bit: bitLibrary(), cjson: cjsonLibrary(json), cmsgpack: cmsgpackLibrary(), coroutine: coroutineLibrary(), math: mathLibrary(random),
+    os: tableWith({ clock }), string: stringLibrary, struct: structLibrary(), table: tableLibrary(),
   };
   for (const [name, library] of Object.entries(libraries)) globals.set(name, library);
   return globals;

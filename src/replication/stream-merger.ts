@@ -1,9 +1,9 @@
 /**
- * Merges the logs of all shards into one stream. The commands of different shards may be in any order that keeps the order of
- * each shard, as long as commands that were executed on several shards stay together: at those the logs wait for each other.
+ * Merges the logs of all shards into one stream, in the order of the sequence: by place, and within a batch by run. So each client's writes
+ * reach replicas in the order in which it has sent them.
  *
- * If a client got an answer before it sent its next command, both are in this order in the stream. That holds because a shard
- * sets its mark before it answers, and because the thread that hands on commands is also the one that takes the marks.
+ * A batch that has a client's writes on several shards is taken only once it is whole, which the horizon tells. Any other that is still being
+ * executed has had no answer, so nobody can tell that later ones are taken before it.
  */
 import { selectCommand } from '../effects/effect-writer.ts';
 import type { Mark, StreamLog } from '../effects/stream-log.ts';
@@ -12,8 +12,8 @@ export interface StreamSink {
   /** The database that the last command selected; -1 if that is not known. */
   db: number;
   append(source: Uint8Array, offset: number, length: number): void;
-  /** Called when all logs have come to a joint mark without effects. */
-  moment(joint: number): void;
+  /** Called when all logs have come to the mark of a moment. */
+  moment(moment: number): void;
 }
 
 /** A shard's log, with what had to be taken out of it when it was full and it was not its turn yet. */
@@ -22,6 +22,12 @@ interface Held {
   readonly pieces: Buffer[];
   /** The database at the last mark. */
   db: number;
+  /** The next mark, while `taken` is below `seen`. */
+  readonly mark: Mark;
+  /** The number of marks that were there at the first look of a round and at the second, and of those taken since. */
+  ripe: number;
+  seen: number;
+  taken: number;
 }
 
 const selectPrefix = Buffer.from('*2\r\n$6\r\nSELECT\r\n');
@@ -29,10 +35,9 @@ const selectPrefix = Buffer.from('*2\r\n$6\r\nSELECT\r\n');
 export class StreamMerger {
   readonly #shards: readonly Held[];
   readonly #sink: StreamSink;
-  readonly #mark: Mark = { position: 0, db: 0, joint: 0, shards: 0 };
 
   constructor(logs: readonly StreamLog[], sink: StreamSink) {
-    this.#shards = logs.map((log) => ({ log, pieces: [], db: -1 }));
+    this.#shards = logs.map((log) => ({ log, pieces: [], db: -1, mark: { position: 0, db: 0, place: 0, run: 0, moment: 0 }, ripe: 0, seen: 0, taken: 0 }));
     this.#sink = sink;
   }
 
@@ -41,65 +46,79 @@ export class StreamMerger {
     makeRoom(this.#shards[shard]!);
   }
 
-  /** Takes everything whose turn it is. */
-  pump(): void {
-    let joint = 0;
-    do {
-      joint = 0;
-      for (const shard of this.#shards) joint = this.#takeUpToJoint(shard) || joint;
-    } while (joint !== 0 && this.#takeJoint());
-    for (const shard of this.#shards) if (!shard.log.next(this.#mark)) makeRoom(shard);
+  /** Takes everything whose turn it is. `horizon` returns the first place that is not whole. */
+  pump(horizon: () => number): void {
+    while (this.#takeRound(horizon));
+    for (const shard of this.#shards) makeRoom(shard);
   }
 
-  /** Takes what concerns only this shard. Returns the joint mark at which its log waits, or 0. */
-  #takeUpToJoint(shard: Held): number {
-    const mark = this.#mark;
-    while (shard.log.next(mark)) {
-      if (mark.joint !== 0) return mark.joint;
-      this.#take(shard);
+  /**
+   * The logs cannot be looked at in one instant, so a mark may be seen while an earlier one of another shard is not. That one is there at a
+   * second look. So only marks of the first look are taken, in the order of all that the second has shown. Returns true if a new mark was in the way.
+   */
+  #takeRound(horizonNow: () => number): boolean {
+    const shards = this.#shards;
+    let ripe = 0;
+    for (const shard of shards) ripe += shard.ripe = shard.log.markCount;
+    if (ripe === 0) return false;
+    const horizon = horizonNow();
+    for (const shard of shards) {
+      shard.seen = shard.log.markCount;
+      if (shard.seen > 0) shard.log.read(0, shard.mark);
     }
-    return 0;
+    let isInTheWay = false;
+    for (let next = this.#earliest(); next !== undefined && next.mark.place < horizon; next = this.#earliest()) {
+      if (next.taken >= next.ripe) {
+        isInTheWay = shards.some((shard) => shard.taken < shard.ripe);
+        break;
+      }
+      if (next.mark.moment === 0) this.#take(next);
+      else if (!this.#takeMoment(next.mark.moment)) break;
+    }
+    for (const shard of shards) {
+      if (shard.taken > 0) shard.log.take(shard.taken);
+      shard.taken = 0;
+    }
+    return isInTheWay;
   }
 
-  /** Takes commands of several shards for which all of their logs are ready. Returns false if there are none. */
-  #takeJoint(): boolean {
-    const mark = this.#mark;
-    const waiting = new Map<number, Held[]>();
-    let hasTaken = false;
+  /** Returns the shard whose next mark comes first in the sequence. */
+  #earliest(): Held | undefined {
+    let earliest: Held | undefined;
     for (const shard of this.#shards) {
-      if (!shard.log.next(mark)) continue;
-      const { joint, shards } = mark;
-      const there = waiting.get(joint) ?? [];
-      there.push(shard);
-      waiting.set(joint, there);
-      if (there.length < shards) continue;
-      hasTaken = true;
-      const isEmpty = there.map((each) => this.#take(each)).every((byteCount) => byteCount === 0);
-      if (isEmpty) this.#sink.moment(joint);
+      if (shard.taken === shard.seen) continue;
+      const order = earliest === undefined ? -1 : shard.mark.place - earliest.mark.place || (shard.mark.run - earliest.mark.run) | 0;
+      if (order < 0) earliest = shard;
     }
-    return hasTaken;
+    return earliest;
   }
 
-  /** Takes the shard's bytes up to its next mark. Returns how many there were. */
-  #take(shard: Held): number {
-    const mark = this.#mark;
-    const { log } = shard;
-    log.next(mark);
-    const { position, db } = mark;
+  /** Takes a moment from all logs. Returns false if some shard has not come to it. */
+  #takeMoment(moment: number): boolean {
+    if (!this.#shards.every(({ taken, seen, mark }) => taken < seen && mark.moment === moment)) return false;
+    for (const shard of this.#shards) this.#take(shard);
+    this.#sink.moment(moment);
+    return true;
+  }
+
+  /** Takes the shard's bytes up to its next mark. */
+  #take(shard: Held): void {
+    const { log, pieces, mark: { position, db } } = shard;
     const from = log.log.consumed;
     // It is below 0 if the mark is among what was taken out of the log.
     const length = (position - from) | 0;
-    const heldBytes = shard.pieces.reduce((sum, piece) => sum + piece.length, 0);
+    const heldBytes = pieces.length === 0 ? 0 : pieces.reduce((sum, piece) => sum + piece.length, 0);
     if (length + heldBytes > 0) {
       this.#select(shard);
-      for (const piece of takeOut(shard.pieces, heldBytes + Math.min(0, length))) this.#sink.append(piece, 0, piece.length);
-      eachPiece(log, from, length, (at, count) => this.#sink.append(log.log.ring, at, count));
-      if (length > 0) log.log.setConsumed(position);
+      if (heldBytes > 0) for (const piece of takeOut(pieces, heldBytes + Math.min(0, length))) this.#sink.append(piece, 0, piece.length);
+      if (length > 0) {
+        copyOut(log, from, length, this.#sink);
+        log.log.setConsumed(position);
+      }
       this.#sink.db = db;
     }
     shard.db = db;
-    log.advance();
-    return length + heldBytes;
+    if (++shard.taken < shard.seen) log.read(shard.taken, shard.mark);
   }
 
   /** Selects the database that the shard's next command needs, unless that command does so itself. */
@@ -113,13 +132,13 @@ export class StreamMerger {
   }
 }
 
-/** Makes room in a full log. This is needed for a transaction larger than the log, whose writer has to go on before it can set a mark. */
+/** Makes room in a full log. This is needed for a batch larger than the log, whose writer has to go on before any of it can be taken. */
 function makeRoom(shard: Held): void {
   const { log } = shard.log;
   const from = log.consumed;
   const length = (log.written - from) | 0;
   if (length < log.capacityBytes / 2) return;
-  eachPiece(shard.log, from, length, (at, count) => shard.pieces.push(Buffer.from(log.ring.subarray(at, at + count))));
+  copyOut(shard.log, from, length, { append: (ring, at, count) => { shard.pieces.push(Buffer.from(ring.subarray(at, at + count))); } });
   log.setConsumed((from + length) | 0);
 }
 
@@ -134,10 +153,10 @@ function takeOut(pieces: Buffer[], length: number): Buffer[] {
   return taken;
 }
 
-function eachPiece({ log }: StreamLog, from: number, length: number, use: (at: number, count: number) => void): void {
+function copyOut({ log }: StreamLog, from: number, length: number, to: Pick<StreamSink, 'append'>): void {
   const at = log.placeOf(from);
   const first = Math.min(length, log.capacityBytes - at);
-  if (first > 0) use(at, first);
-  if (length > first) use(0, length - first);
+  if (first > 0) to.append(log.ring, at, first);
+  if (length > first) to.append(log.ring, 0, length - first);
 }
 

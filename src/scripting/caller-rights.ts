@@ -4,7 +4,6 @@ import { ShardUsers } from '../acl/shard-users.ts';
 import { refusalText } from '../acl/refusal-text.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import type { User } from '../acl/user.ts';
-import type { BegunScript } from '../commands/call/begun-script.ts';
 import type { Call } from '../commands/call/call.ts';
 import { fullNames } from '../commands/table/table.ts';
 import type { Request } from '../protocol/request.ts';
@@ -28,15 +27,9 @@ export class CallerRights {
     this.#users = new ShardUsers(call.control.userRules);
   }
 
-  /** Has to be called when a script begins, or goes on: rights do not change while it runs. */
-  begin(begun: BegunScript | undefined): void {
-    if (begun === undefined) this.#user = this.#users.of(this.call.connection);
-    else this.#user = begun.caller === undefined ? undefined : this.#users.fromLine(begun.caller);
-  }
-
-  /** The line of the script's caller; undefined for one who may do everything. */
-  get caller(): string | undefined {
-    return this.#user?.lineWithoutRoles;
+  /** Has to be called when a script begins: rights do not change while it runs. */
+  begin(): void {
+    this.#user = this.#users.of(this.call.connection);
   }
 
   /** Returns why the caller may not execute the command; '' if they may. */

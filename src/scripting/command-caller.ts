@@ -5,7 +5,6 @@
 import { assert } from '../base/assert.ts';
 import { Setting } from '../channel/control.ts';
 import { type Question, Questioner } from '../channel/question.ts';
-import type { BegunScript } from '../commands/call/begun-script.ts';
 import type { Call } from '../commands/call/call.ts';
 import { CommandFlag, mayWrite } from '../commands/table/command.ts';
 import { arityOf, flagsOf, lookupForClient, lookupSubcommand, Place, placeOf, singleKeyOf } from '../commands/table/table.ts';
@@ -22,11 +21,9 @@ import { CallerRights } from './caller-rights.ts';
 import { type CommandSite, hasArity, isBarred, isForShard } from './command-site.ts';
 import { errorTable } from './error-table.ts';
 import { KeyJudge, type ScriptSlots } from './key-judge.ts';
-import { leftToThread } from './left-to-thread.ts';
 import { executeLocally, isLocal } from './local-commands.ts';
 import { MadeCommand } from './made-command.ts';
 import { ScriptReplies } from './script-replies.ts';
-import { isShort } from './short-command.ts';
 
 /** What a script may do, and has done so far. */
 export interface ScriptRun {
@@ -76,38 +73,17 @@ export class CommandCaller {
     this.#call = this.#rights.call = this.#keys.call = call;
   }
 
-  /** Has to be called when a script begins, and `end` or `leave` when it is over. With `mayLeave` it may be left to another thread. */
-  begin(run: ScriptRun, mayLeave: boolean, begun: BegunScript | undefined): void {
-    this.#rights.begin(begun);
-    this.#replies.begin(mayLeave, begun);
-    if (begun?.hasWritten !== true) return;
-    run.hasWritten = true;
-    this.#outer = this.#call.effects;
-    this.#whole.goOn(this.#outer);
-    this.#call.effects = this.#whole;
-  }
-
-  /** Gives the script up in the middle, for another thread to go on with. Returns what has become of its commands so far. */
-  leave(run: ScriptRun): Omit<BegunScript, 'name' | 'text' | 'logLines'> {
-    const { hasWritten } = run;
-    if (hasWritten) {
-      run.hasWritten = false;
-      this.#call.effects = this.#outer!;
-      this.#whole.leave();
-    }
-    return { ...this.#replies.leave(), hasWritten, caller: this.#rights.caller, isStale: run.isStale, db: this.#call.db, onlySlot: run.slots.only };
+  /** Has to be called when a script begins, and `end` when it is over. */
+  begin(): void {
+    this.#rights.begin();
   }
 
   /** Executes a command of any kind. Returns the value of its reply, as `ScriptReplies` does. */
   execute(args: readonly LuaValue[], run: ScriptRun, use: ResultUse): LuaValue {
-    if (this.#replies.isRepeating) {
-      this.#repeat(run);
-    } else {
-      try {
-        this.#execute(args, run);
-      } catch (thrown) {
-        return this.#refused(thrown);
-      }
+    try {
+      this.#execute(args, run);
+    } catch (thrown) {
+      return this.#refused(thrown);
     }
     return this.#valueFor(use);
   }
@@ -129,28 +105,16 @@ export class CommandCaller {
 
   /** Executes the command that was put together. `key`: the value of its only key, if it has just one. */
   close(site: CommandSite, key: LuaValue, run: ScriptRun, use: ResultUse): LuaValue {
-    if (this.#replies.isRepeating) {
-      this.#repeat(run);
-    } else {
-      const flags = flagsOf[site.id]!;
-      this.#made.end();
-      this.#request.id = site.id;
-      try {
-        this.#judge(flags, run);
-        this.#executeInShard(key, flags, run, site);
-      } catch (thrown) {
-        return this.#refused(thrown);
-      }
+    const flags = flagsOf[site.id]!;
+    this.#made.end();
+    this.#request.id = site.id;
+    try {
+      this.#judge(flags, run);
+      this.#executeInShard(key, flags, run, site);
+    } catch (thrown) {
+      return this.#refused(thrown);
     }
     return this.#valueFor(use);
-  }
-
-  /** Takes the next reply that the script has had in another thread. Behind the last one all is as it was there. */
-  #repeat({ slots }: ScriptRun): void {
-    const begun = this.#replies.repeat();
-    if (begun === undefined) return;
-    this.#call.db = begun.db;
-    slots.only = begun.onlySlot;
   }
 
   #valueFor(use: ResultUse): LuaValue {
@@ -164,7 +128,6 @@ export class CommandCaller {
     this.hasFailed = true;
     this.#call.stats.countError(thrown.text);
     if (this.#request.id >= 0) this.#call.stats.countRejected(this.#request.id);
-    this.#replies.noteError(thrown.text);
     return errorTable(thrown.text);
   }
 
@@ -204,12 +167,11 @@ export class CommandCaller {
 
   /** Has the front door execute the command. */
   #askDoor(run: ScriptRun): void {
-    if (this.#replies.areKept) throw leftToThread;
     if (this.#questioner === undefined) throw new CallRefusal(errors.notAllowed);
     const { id, argc, bytes } = this.#request;
     const words = Array.from({ length: argc }, (_, i) => bytes.slice(this.#request.offset(i), this.#request.offset(i) + this.#request.length(i)));
     const reply = this.#questioner.ask({ id, words, connection: this.#call.connection, resp: run.resp });
-    this.#replies.note(reply, 0, reply.length);
+    this.#replies.note(reply, reply.length);
     if (run.isMonitored) this.#show();
   }
 
@@ -229,7 +191,6 @@ export class CommandCaller {
     if (isWrite) this.#judgeWrite(flags, run);
     else if (run.isReadOnly && (flags & mayWrite) !== 0) throw new CallRefusal(errors.readOnly);
     this.#request.slot = this.#keys.slotOf(this.#request, key, run.slots, site);
-    if (this.#replies.areKept && (this.#replies.areTooMany || !isShort(this.#call, this.#request))) throw leftToThread;
     if (isWrite && !run.hasWritten) this.#beginWriting(run);
     return this.#answer(run, true);
   }
@@ -257,16 +218,15 @@ export class CommandCaller {
     const call = this.#call;
     const { reply } = call;
     const { bytes, pos, end, sink, resp } = reply;
-    const from = this.#replies.next;
     reply.bytes = this.#replies.bytes;
-    reply.pos = from;
+    reply.pos = 0;
     reply.end = reply.bytes.length;
     reply.sink = replySink;
     reply.resp = run.resp;
     try {
       if (isInShard) call.executeMade(this.#request);
       else executeLocally(call, this.#request);
-      this.#replies.note(reply.bytes, from, reply.pos);
+      this.#replies.note(reply.bytes, reply.pos);
     } catch (thrown) {
       this.fatal = thrown;
       throw thrown;

@@ -14,7 +14,6 @@ import type { Request } from '../protocol/request.ts';
 import * as errors from '../protocol/script-errors.ts';
 import { CallRefusal } from './call-refusal.ts';
 import type { CommandSite } from './command-site.ts';
-import { leftToThread } from './left-to-thread.ts';
 
 /** The longest key that is kept with its slot. */
 const keptBytes = 64;
@@ -49,7 +48,7 @@ export class KeyJudge {
   slotOf(request: Request, value: LuaValue, slots: ScriptSlots, site?: CommandSite): number {
     const key = singleKeyOf[request.id]!;
     if (key !== 0 && value === slots.judgedKey) return slots.judgedSlot;
-    if (placeOf[request.id] === Place.everyShard && !this.#holdsAll()) this.#lackShards(errors.notAllowed);
+    if (placeOf[request.id] === Place.everyShard && !this.#holdsAll()) throw new CallRefusal(errors.notAllowed);
     if (key === 0) return this.#slotOfKeys(request, slots);
     const slot = site === undefined ? keySlot(request.bytes, request.offset(key), request.length(key)) : slotAt(site, value, request);
     if (this.#isCluster()) this.#judge(slot, flagsOf[request.id]!, slots);
@@ -93,12 +92,7 @@ export class KeyJudge {
 
   #requireSlot(slot: number, { areGivenOnly, given }: ScriptSlots): void {
     if (areGivenOnly && slot !== given) throw new CallRefusal(errors.otherSlot);
-    if (!this.#holdsAll() && !this.call.participants.includes(slot % this.call.shardCount)) this.#lackShards(errors.notLocalKey);
-  }
-
-  /** Leaves the script if it gets the other shards by that, and else refuses the command. */
-  #lackShards(error: string): never {
-    throw this.call.mayWiden ? leftToThread : new CallRefusal(error);
+    if (!this.#holdsAll() && !this.call.participants.includes(slot % this.call.shardCount)) throw new CallRefusal(errors.notLocalKey);
   }
 
   #isCluster(): boolean {

@@ -30,8 +30,6 @@ export interface CompiledScript extends Runnable {
  * door, which pays for scripts that are called all the time.
  */
 export const callsOfOften = 1000;
-/** The same once the door has that engine. Each call that is left to a shard's thread takes along all that is behind it in the ring. */
-export const callsBesideOften = 16;
 
 const chunkName = 'user_script';
 const parameters = ['KEYS', 'ARGV'];
@@ -39,8 +37,8 @@ const parameters = ['KEYS', 'ARGV'];
 export class ScriptEngine {
   readonly #globals: LuaTable;
 
-  constructor(parts: RedisLibraryParts, shared: SharedState, clock: () => number, onOption: () => void) {
-    const globals = makeGlobals({ clock, shownError, onOption, shared });
+  constructor(parts: RedisLibraryParts, shared: SharedState, clock: () => number) {
+    const globals = makeGlobals({ clock, shownError, shared });
     const redis = redisLibrary(parts);
     globals.set('redis', redis);
     globals.set('server', redis);
@@ -63,8 +61,8 @@ export class ScriptEngine {
     const quick = quickTraits(chunk.body, usesGiven);
     const keyTrait = usesGiven ? ScriptTrait.usesOnlyGivenKeys : keysBeginWithGiven(chunk.body) ? ScriptTrait.keysBeginWithGiven : 0;
     return {
-      name: digest, kind: ScriptKind.script, flags, text: quick === 0 ? text : undefined,
-      usesOnlyGivenKeys: usesGiven, traits: traitsOfFlags(flags) | keyTrait, traitsOfOften: quick || ScriptTrait.isOftenCalled, calls: 0,
+      name: digest, kind: ScriptKind.script, flags,
+      usesOnlyGivenKeys: usesGiven, traits: traitsOfFlags(flags) | keyTrait, traitsOfOften: quick, calls: 0,
       given: new GivenTexts(), readsKeysOnly: itemReaders.includes('KEYS'), readsArgumentsOnly: itemReaders.includes('ARGV'),
       run: seesGlobals ? this.#withGlobals(run) : run,
     };

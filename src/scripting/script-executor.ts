@@ -8,11 +8,10 @@ import { sourceStack } from '../base/source-stack.ts';
 import { Setting } from '../channel/control.ts';
 import { ScriptKind, type ScriptStore } from '../channel/script-store.ts';
 import type { Question } from '../channel/question.ts';
-import type { BegunScript } from '../commands/call/begun-script.ts';
 import type { Call } from '../commands/call/call.ts';
 import { CommandFlag } from '../commands/table/command.ts';
 import { redisVersion } from '../config/version.ts';
-import { considerLeaving, look, onCountdown } from '../lua/countdown.ts';
+import { look, onCountdown } from '../lua/countdown.ts';
 import type { SharedState } from '../lua/globals.ts';
 import { SharedJsonOptions } from '../lua/libraries/json-options.ts';
 import { RandomNumbers } from '../lua/libraries/random-numbers.ts';
@@ -25,7 +24,6 @@ import { primaryDown, readOnlyReplica, writeRefusals, writerOnReplica } from '..
 import * as errors from '../protocol/script-errors.ts';
 import { CommandCaller, type ScriptRun } from './command-caller.ts';
 import type { GivenTexts } from './given-texts.ts';
-import { leftToThread } from './left-to-thread.ts';
 import { passedReply } from './passed-reply.ts';
 import type { RedisLibraryParts } from './redis-library.ts';
 import { ReplyMaker } from './reply-maker.ts';
@@ -37,8 +35,6 @@ export interface ScriptsParts {
   readonly store: ScriptStore;
   readonly askDoor: ((question: Question) => void) | undefined;
   readonly log: (level: LogLevel, text: string) => void;
-  /** The number of commands after which a script is left to the shard's own thread; undefined in that. */
-  readonly leavesAfter: number | undefined;
 }
 
 export interface Runnable {
@@ -47,8 +43,6 @@ export interface Runnable {
   /** A ScriptKind. */
   readonly kind: number;
   readonly flags: ScriptFlags;
-  /** Its text, if the front door may leave it to the shard's thread. */
-  readonly text?: string | undefined;
   readonly given: GivenTexts;
   /** Whether it can be seen to use no keys but those that it is called with. */
   readonly usesOnlyGivenKeys: boolean;
@@ -84,17 +78,11 @@ export class ScriptExecutor {
   readonly #run: ScriptRun;
   readonly #replies = new ReplyMaker();
   readonly #lookAround = (): void => this.#look();
-  readonly #leaveHere = (): void => { if (this.#mayLeave) throw leftToThread; };
   #runnable: Runnable | undefined;
   /** The time at which the script in hand was first looked at; 0 before. */
   #fromMs = 0;
   #isHoldingUp = false;
   #commandsLeft = commandsPerLook;
-  /** Whether another thread may go on with the script in hand. */
-  #mayLeave = false;
-  /** The lines for the log that the script has written, and how many of them it has written in another thread. */
-  #logLines = 0;
-  #writtenLines = 0;
   #isKeptFromReplicas = false;
   /** Whether others can see the function in hand. */
   #isLong = false;
@@ -123,31 +111,28 @@ export class ScriptExecutor {
         this.#prepare();
         return this.#caller.close(site, key, this.#run, use);
       },
-      allows: (args) => {
-        considerLeaving();
-        return this.#caller.allows(args);
-      },
+      allows: (args) => this.#caller.allows(args),
       hasFailed: () => this.#caller.hasFailed,
       setResp: (resp) => { this.#run.resp = resp; },
       keepFromReplicas: (isKept) => {
         this.#isKeptFromReplicas = isKept;
         this.#call.host.keepFromReplicas(isKept);
       },
-      log: (level, text) => { if (++this.#logLines > this.#writtenLines) parts.log(level, text); },
+      log: parts.log,
       version: redisVersion,
     };
   }
 
   /**
    * Runs a script or a function with `keyCount` keys and the arguments behind them. `isReadOnly`: the command that calls it must
-   * not write. `begun`: where the front door has left it.
+   * not write.
    */
-  run(call: Call, runnable: Runnable, keyCount: number, isReadOnly: boolean, begun?: BegunScript): void {
+  run(call: Call, runnable: Runnable, keyCount: number, isReadOnly: boolean): void {
     if (call !== this.#call) this.#caller.turnTo((this.#call = call));
     this.#shard = call.participants[0]!;
     const { flags } = runnable;
-    const isStale = begun?.isStale ?? call.control.settings[Setting.isStale] === 1;
-    const refusal = begun !== undefined ? '' : isStale && !flags.allowsStale ? primaryDown : flags.areDeclared ? refusalOf(call, flags, isReadOnly) : '';
+    const isStale = call.control.settings[Setting.isStale] === 1;
+    const refusal = isStale && !flags.allowsStale ? primaryDown : flags.areDeclared ? refusalOf(call, flags, isReadOnly) : '';
     if (refusal !== '') return call.fail(refusal);
     const run = this.#run;
     run.isStale = isStale;
@@ -162,7 +147,7 @@ export class ScriptExecutor {
     slots.given = slots.only = keyCount === 0 ? -1 : call.slot;
     slots.crossesSlots = flags.crossesSlots;
     slots.areGivenOnly = call.control.settings[Setting.scriptsStayInSlot] === 1 && call.participants.length < call.shardCount &&
-      !call.mayWiden && !runnable.usesOnlyGivenKeys;
+      !runnable.usesOnlyGivenKeys;
     slots.judgedKey = first(given.key(1));
     slots.judgedSlot = call.slot;
     const { db } = call;
@@ -170,13 +155,12 @@ export class ScriptExecutor {
     let failure = '';
     const { json, random } = runnable.kind === ScriptKind.script ? this.scriptState : this.functionState;
     json.beginScript();
-    this.#begin(runnable, begun);
+    this.#begin(runnable);
     try {
       result = first(runnable.run(
         runnable.readsKeysOnly ? given.key : given.keys(), runnable.readsArgumentsOnly ? given.argument : given.arguments(),
       ));
     } catch (thrown) {
-      if (this.#isToLeave(thrown)) return this.#leave(runnable);
       failure = this.#failureOf(thrown, runnable.name);
     } finally {
       call.db = db;
@@ -203,19 +187,9 @@ export class ScriptExecutor {
     return error === undefined ? this.#defect(thrown) : textOfError(error);
   }
 
-  /** Whether another thread is to go on with the script, which may end otherwise there unless the error is its own. */
-  #isToLeave(thrown: unknown): boolean {
-    return this.#mayLeave && (thrown === leftToThread || (!(thrown instanceof LuaError) && thrown !== this.#caller.fatal));
-  }
-
-  #leave({ name, text }: Runnable): void {
-    this.#call.host.leaveScript({ name, text: text!, logLines: this.#logLines, ...this.#caller.leave(this.#run) });
-  }
-
   /** Has to be done before each command. */
   #prepare(): void {
     if (--this.#commandsLeft < 0) {
-      if (this.#mayLeave) throw leftToThread;
       this.#commandsLeft = commandsPerLook;
       look();
     }
@@ -244,20 +218,16 @@ export class ScriptExecutor {
     return errors.scriptDefect;
   }
 
-  #begin(runnable: Runnable, begun: BegunScript | undefined): void {
-    const { store, leavesAfter } = this.#parts;
+  #begin(runnable: Runnable): void {
+    const { store } = this.#parts;
     const call = this.#call;
     if (call.news !== undefined) call.news.isByScript = true;
     this.#runnable = runnable;
-    this.#mayLeave = (leavesAfter !== undefined || call.mayWiden) && runnable.text !== undefined;
-    if (this.#mayLeave) this.#commandsLeft = leavesAfter ?? commandsPerLook;
-    this.#logLines = 0;
-    this.#writtenLines = begun?.logLines ?? 0;
-    this.#caller.begin(this.#run, this.#mayLeave, begun);
+    this.#caller.begin();
     this.#fromMs = 0;
     this.#isCounted = false;
-    store.begin(this.#shard, runnable.kind, this.#run.hasWritten);
-    onCountdown(this.#lookAround, this.#leaveHere);
+    store.begin(this.#shard, runnable.kind);
+    onCountdown(this.#lookAround);
     noteRoom();
   }
 
@@ -265,7 +235,6 @@ export class ScriptExecutor {
     const { store } = this.#parts;
     const call = this.#call;
     if (call.news !== undefined) call.news.isByScript = false;
-    this.#mayLeave = false;
     store.end(this.#shard);
     this.#caller.end(this.#run);
     if (this.#isKeptFromReplicas) this.library.keepFromReplicas(false);
@@ -280,22 +249,21 @@ export class ScriptExecutor {
     const { kind, name } = this.#runnable!;
     const nowMs = clock.now();
     if (this.#fromMs === 0) this.#fromMs = nowMs;
-    else if (this.#mayLeave) throw leftToThread;
     if (store.isKilled(this.#shard)) throw new Interruption(kind === ScriptKind.function ? errors.functionKilled : errors.killed);
     if (kind === ScriptKind.function && !this.#isLong) {
       this.#isLong = true;
       store.functions.setRunning(this.#shard, { name: name.slice(0, shownNameBytes), command: shownCommand(call), fromMs: this.#fromMs });
     }
     const thresholdMs = call.control.settings[Setting.busyReplyThresholdMs]!;
-    const isFirst = !this.#isHoldingUp && thresholdMs > 0 && nowMs - this.#fromMs >= thresholdMs;
-    if (isFirst) this.#holdUp(kind);
-    if (this.#isHoldingUp) call.host.holdOthers(isFirst);
+    if (!this.#isHoldingUp && thresholdMs > 0 && nowMs - this.#fromMs >= thresholdMs) this.#holdUp(kind);
   }
 
   /** Notes that all shards which take part in the script are held up by it. */
   #holdUp(kind: number): void {
     this.#isHoldingUp = true;
     for (const shard of this.#call.participants) this.#parts.store.holdUp(shard, kind);
+    // They answer the commands that are queued behind the script with BUSY.
+    this.#call.control.wakeDoors();
   }
 
   #letGo(): void {

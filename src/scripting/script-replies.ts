@@ -1,9 +1,4 @@
-/**
- * What the commands of the script in hand were answered, in a buffer that serves them all. Where another thread may have to go on with the script
- * (commands/call/begun-script.ts), all replies are kept, and there they are given once more.
- */
-import { empty } from '../base/empty.ts';
-import type { BegunScript } from '../commands/call/begun-script.ts';
+/** The reply to the newest command of the script in hand, in a buffer that serves all commands. */
 import type { ResultUse } from '../lua/call-forms.ts';
 import type { LuaValue } from '../lua/value.ts';
 import type { ReplyWriter } from '../protocol/reply-writer.ts';
@@ -19,32 +14,13 @@ const passedIntegerBytes = 19;
 const firstBytes = 16 * 1024;
 /** The size beyond which the buffer is given back. */
 const retainedBytes = 1024 * 1024;
-/** The most bytes of replies that are kept: beyond them a script is left to the other thread. */
-const keptBytesMax = 256 * 1024;
 
 export class ScriptReplies {
   bytes: Uint8Array = new Uint8Array(firstBytes);
-  /** Where the newest reply begins and ends. */
-  #from = 0;
-  #to = 0;
-  /** Whether all replies are kept. */
-  areKept = false;
-  /** Where each reply ends that is kept. */
-  readonly #ends: number[] = [];
-  /** What another thread has left, as long as there are replies in it that the script has not been given again. */
-  #begun: BegunScript | undefined;
-  #repeated = 0;
+  #length = 0;
   #reader = new ReplyReader();
 
-  /** Has to be called when a script begins, and `end` when it is over. */
-  begin(areKept: boolean, begun: BegunScript | undefined): void {
-    this.areKept = areKept;
-    this.#to = 0;
-    this.#begun = begun === undefined || begun.ends.length === 0 ? undefined : begun;
-    this.#repeated = 0;
-    empty(this.#ends);
-  }
-
+  /** Has to be called when a script is over. */
   end(): void {
     if (this.bytes.length <= retainedBytes) return;
     this.bytes = new Uint8Array(firstBytes);
@@ -52,78 +28,33 @@ export class ScriptReplies {
     this.#reader = new ReplyReader();
   }
 
-  /** Returns all that was kept. */
-  leave(): Pick<BegunScript, 'answers' | 'ends'> {
-    return { answers: this.bytes.slice(0, this.#to), ends: [...this.#ends] };
-  }
-
-  /** Whether the script is to be left before its next command, as far as that depends on its replies. */
-  get areTooMany(): boolean {
-    return this.#to > keptBytesMax;
-  }
-
-  /** Whether replies are left that the script has had in another thread. */
-  get isRepeating(): boolean {
-    return this.#begun !== undefined;
-  }
-
-  /** Makes the next of those replies the newest. With the last one it returns what the other thread has left. */
-  repeat(): BegunScript | undefined {
-    const begun = this.#begun!;
-    const { answers, ends } = begun;
-    this.bytes = answers;
-    this.#from = this.#repeated === 0 ? 0 : ends[this.#repeated - 1]!;
-    this.#to = ends[this.#repeated++]!;
-    if (this.#repeated < ends.length) return undefined;
-    this.#begun = undefined;
-    return begun;
-  }
-
-  /** Where the next reply is to begin in `bytes`. */
-  get next(): number {
-    return this.areKept ? this.#to : 0;
-  }
-
-  /** Notes a reply that was written from `from` to `to`. */
-  note(bytes: Uint8Array, from: number, to: number): void {
+  /** Notes a reply that is the first `length` of these bytes. */
+  note(bytes: Uint8Array, length: number): void {
     this.bytes = bytes;
-    this.#from = from;
-    this.#to = to;
-    if (this.areKept) this.#ends.push(to);
-  }
-
-  /** Notes an error that no command has written. It is needed only where replies are kept. */
-  noteError(text: string): void {
-    if (!this.areKept) return;
-    const kept = this.bytes.subarray(0, this.#to);
-    const line = Buffer.from(`-${text}\r\n`, 'latin1');
-    const to = this.#to + line.length;
-    if (to <= this.bytes.length) this.bytes.set(line, this.#to);
-    this.note(to <= this.bytes.length ? this.bytes : Buffer.concat([kept, line]), this.#to, to);
+    this.#length = length;
   }
 
   /** Whether the newest reply is an error. */
   get isError(): boolean {
-    return this.bytes[this.#from] === MINUS;
+    return this.bytes[0] === MINUS;
   }
 
   /** Returns the value of the newest reply. If it is the script's own result, this may be `passedReply`; errors are tables in any case. */
   valueFor(use: ResultUse): LuaValue {
     if (use === 'nothing' && !this.isError) return undefined;
-    return use === 'chunk' && this.#canPass() ? passedReply : this.#reader.read(this.bytes, this.#from);
+    return use === 'chunk' && this.#canPass() ? passedReply : this.#reader.read(this.bytes, 0);
   }
 
   /** Writes the reply for which a script has given `passedReply`. */
   pass(reply: ReplyWriter): void {
-    reply.raw(this.bytes, this.#from, this.#to - this.#from);
+    reply.raw(this.bytes, 0, this.#length);
   }
 
   /** Whether the script's client would get the same bytes of the reply's value: those of a text, or of an integer that Lua's numbers hold. */
   #canPass(): boolean {
     const { bytes } = this;
-    const from = this.#from;
-    const type = bytes[from];
+    const type = bytes[0];
     if (bytes.length > retainedBytes) return false;
-    return type === PLUS || (type === DOLLAR && bytes[from + 1] !== MINUS) || (type === COLON && this.#to - from <= passedIntegerBytes);
+    return type === PLUS || (type === DOLLAR && bytes[1] !== MINUS) || (type === COLON && this.#length <= passedIntegerBytes);
   }
 }

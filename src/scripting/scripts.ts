@@ -2,16 +2,14 @@
 import { crypto } from '../base/lazy-modules.ts';
 import { ArgumentCache } from '../channel/argument-cache.ts';
 import { ScriptTrait } from '../channel/script-store.ts';
-import type { BegunScript } from '../commands/call/begun-script.ts';
 import type { Call } from '../commands/call/call.ts';
 import type { ScriptMode, ScriptRunner } from '../commands/call/command-host.ts';
-import { considerLeaving } from '../lua/countdown.ts';
 import { wordBytes } from '../protocol/ascii.ts';
 import * as errors from '../protocol/errors.ts';
 import * as scriptErrors from '../protocol/script-errors.ts';
 import { Functions } from './functions.ts';
 import { firstKeyArgument } from './given-texts.ts';
-import { callsBesideOften, callsOfOften, type CompiledScript, ScriptEngine } from './script-engine.ts';
+import { callsOfOften, type CompiledScript, ScriptEngine } from './script-engine.ts';
 import { ScriptRefusal } from '../commands/scripting/script-flags.ts';
 import { ScriptExecutor, type ScriptsParts } from './script-executor.ts';
 
@@ -32,17 +30,12 @@ export class Scripts implements ScriptRunner {
   /** The scripts that were evaluated, by their texts. */
   readonly #byText = new Map<string, CompiledScript>();
   #generation = 0;
-  /** What the next script has done in the front door. */
-  #begun: BegunScript | undefined;
 
   /** `call` is that of the first command that needs scripts. */
   constructor(parts: ScriptsParts, call: Call) {
     this.#parts = parts;
     this.#executor = new ScriptExecutor(parts, call);
-    this.#engine = new ScriptEngine(this.#executor.library, this.#executor.scriptState, () => parts.clock.now() / 1000, () => {
-      considerLeaving();
-      parts.store.noteOptions();
-    });
+    this.#engine = new ScriptEngine(this.#executor.library, this.#executor.scriptState, () => parts.clock.now() / 1000);
     this.functions = new Functions(parts, this.#executor);
   }
 
@@ -51,16 +44,10 @@ export class Scripts implements ScriptRunner {
     if (Number.isNaN(keyCount)) return call.fail(errors.notInteger);
     if (keyCount > call.argc - firstKeyArgument) return call.fail(scriptErrors.tooManyKeys);
     if (keyCount < 0) return call.fail(scriptErrors.negativeKeys);
-    const begun = this.#begun;
-    this.#begun = undefined;
-    const script = begun !== undefined ? this.#ofBegun(begun) : isDigest ? this.#ofDigest(call) : this.#ofEvaluated(call);
+    const script = isDigest ? this.#ofDigest(call) : this.#ofEvaluated(call);
     if (script === undefined) return isDigest ? call.fail(scriptErrors.noScript) : undefined;
-    if (script.calls < callsOfOften) this.#countCall(script);
-    return this.#executor.run(call, script, keyCount, isReadOnly, begun);
-  }
-
-  goOnWith(begun: BegunScript): void {
-    this.#begun = begun;
+    if (script.calls < callsOfOften && ++script.calls === callsOfOften) this.#parts.store.noteOftenCalled(script.name, script.traitsOfOften);
+    return this.#executor.run(call, script, keyCount, isReadOnly);
   }
 
   load(call: Call): void {
@@ -84,19 +71,6 @@ export class Scripts implements ScriptRunner {
     const script = this.#parts.store.find(call.latin1(2).toLowerCase());
     if (script === undefined) call.fail(scriptErrors.noScriptToShow);
     else call.reply.bulkLatin1(script.text);
-  }
-
-  #countCall(script: CompiledScript): void {
-    const { store } = this.#parts;
-    if (++script.calls < (store.hasOftenCalled ? callsBesideOften : callsOfOften)) return;
-    script.calls = callsOfOften;
-    store.noteOftenCalled(script.name, script.traitsOfOften);
-  }
-
-  /** Returns a script that has begun. Others may have had it removed meanwhile. */
-  #ofBegun({ name, text }: BegunScript): CompiledScript {
-    this.#forgetRemoved();
-    return this.#byDigest.get(name) ?? this.#compiled(name, text);
   }
 
   #ofDigest(call: Call): CompiledScript | undefined {

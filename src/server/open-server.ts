@@ -120,7 +120,7 @@ export async function openServer(
   const everySecond = setInterval(() => {
     const nowMs = clock.now();
     clock.synchronise();
-    door.links.borrowing.leavesQuickCommands = spareProcessors.judge();
+    door.links.shortWork.leavesAll = spareProcessors.judge();
     server.keyMigrations.everySecond(nowMs);
     replication.everySecond(nowMs);
     door.throttle.tidy();

@@ -39,5 +39,5 @@ function openFirst(names: readonly SocketDriver['name'][]): { readonly wire?: Wi
 export function listenToBell(wire: Wire | undefined, { pool, door }: Pick<Host, 'pool' | 'door'>): void {
   if (wire === undefined) return;
   wire.onBell = () => door.planTurn();
-  pool.control.doorBell = wire.bell;
+  pool.control.setDoorBell(0, wire.bell);
 }

@@ -158,11 +158,12 @@ export function makeServer({ config, logger, clock, pool, logControl, readBuffer
   const records = new CommandRecords(node);
   const questions = new ScriptQuestions(node, records);
 
-  const links = new ShardLinks(pool.links, control, logControl, pool.forDoor(clock, (report) => {
+  const makeShard = pool.forDoor(clock, (report) => {
     // What shards have reported before comes first, so that logs keep the order.
     ports.takeReports();
     records.note(report);
-  }));
+  });
+  const links = new ShardLinks({ links: pool.links, control, clock, logControl, makeShard });
   const ports = new ShardPorts({
     pool, links, onReport: (report) => { if (report.kind === 'question') questions.answer(report); else records.note(report); },
   });

@@ -36,6 +36,11 @@ export class Accounting {
     this.nowMs = this.#quickParts.fromMs = this.#parts.clock.now();
   }
 
+  /** Goes on from another shard's last reading, which this thread has just taken. */
+  continueFrom(other: Accounting): void {
+    this.nowMs = this.#quickParts.fromMs = other.nowMs;
+  }
+
   /** Whether each command of the run in hand has its time read by itself. */
   get timesEach(): boolean {
     return (this.extras & countsKeys) !== 0 || this.#parts.control.settings[Setting.slowerThanUs] === 0;

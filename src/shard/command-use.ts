@@ -33,6 +33,11 @@ export class CommandUse {
     this.#keys = new KeyUse(hotKeys, control.keyAccessesOf(index), keyspaces[index]!, clock);
   }
 
+  /** Whether keys are counted for a sample of the runs, which `begin` draws. */
+  get takesSamples(): boolean {
+    return this.#control.settings[Setting.hotKeys] !== 0;
+  }
+
   /** Begins a run of clients' commands. Returns what is counted of it, as bits of SlotMetric and `countsKeys`. */
   begin(): number {
     const { settings } = this.#control;

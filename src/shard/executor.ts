@@ -5,7 +5,6 @@
 import { Setting } from '../channel/control.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import { ColdReadError } from '../cold/cold-files.ts';
-import type { BegunScript } from '../commands/call/begun-script.ts';
 import type { Call } from '../commands/call/call.ts';
 import { UndeclaredKeyError } from '../commands/call/undeclared-key.ts';
 import { CommandFlag, mayWrite, type ShardCommand } from '../commands/table/command.ts';
@@ -91,15 +90,10 @@ export class Executor {
     return this.executeAllowed();
   }
 
-  /**
-   * Executes a command, does what there is to do beside it, and serves those who have waited for it. `begun`: the script that it goes on with,
-   * which nothing speaks against.
-   */
-  executeWithExtras(begun?: BegunScript): void {
+  /** Executes a command, does what there is to do beside it, and serves those who have waited for it. */
+  executeWithExtras(): void {
     const before = this.#stream.written(this.#reply);
-    if (begun === undefined) this.execute();
-    else this.executeAllowed(begun.hasWritten);
-    if (this.#call.isLeft) return;
+    this.execute();
     const { extras } = this.#accounting;
     if ((extras & countsTraffic) !== 0) this.#parts.use.countTraffic(this.#stream.written(this.#reply) - before);
     if ((extras & Extra.reads) !== 0) this.#parts.readKeys.note(this.#call);
@@ -124,22 +118,18 @@ export class Executor {
     return undefined;
   }
 
-  /**
-   * Executes a command that nothing speaks against. If memory runs out, it is tried again for as long as there is some to free. `hasWritten`:
-   * commands that it carries have changed keys in another thread.
-   */
-  executeAllowed(hasWritten = false): void {
+  /** Executes a command that nothing speaks against. If memory runs out, it is tried again for as long as there is some to free. */
+  executeAllowed(): void {
     const call = this.#call;
     const { opened } = this.#stream;
     const position = this.#reply.pos;
     const written = this.#stream.written(this.#reply);
-    changeMark.isSet = this.#hasParts = hasWritten;
+    changeMark.isSet = this.#hasParts = false;
     while (!this.#callHandler(opened, position)) {
       if (this.#stream.opened === opened && freeAllUnlinked(call.heldKeyspaces())) continue;
       call.fail(errors.oom);
       break;
     }
-    if (call.isLeft) return;
     const { stats } = this.#shard;
     if (call.failed) stats.countFailed(call.id);
     if (changeMark.isSet && !this.#hasParts) stats.f64[Counter.changes]! += call.changes || 1;

@@ -13,12 +13,6 @@ interface HeldKey {
   readonly key: Uint8Array;
 }
 
-/** What a thread holds of a transaction that it leaves to another. Plain data. */
-export interface LeftMarks {
-  readonly keys: ReadonlyMap<string, HeldKey>;
-  readonly areElsewhere: boolean;
-}
-
 export class HeldMarks {
   /** The keyspaces of all shards. */
   readonly #keyspaces: readonly Keyspace[];
@@ -38,19 +32,6 @@ export class HeldMarks {
 
   exchangeDatabases(): void {
     this.#areElsewhere = this.#keys.size > 0;
-  }
-
-  /** Gives up what is held, for the thread that goes on with the transaction. */
-  leave(): LeftMarks {
-    const left = { keys: this.#keys, areElsewhere: this.#areElsewhere };
-    this.#keys = new Map();
-    this.#areElsewhere = false;
-    return left;
-  }
-
-  goOnWith({ keys, areElsewhere }: LeftMarks): void {
-    this.#keys = new Map(keys);
-    this.#areElsewhere = areElsewhere;
   }
 
   /** Leaves effects that bless the keys which are blessed now, and take that from the others. */

@@ -1,96 +1,73 @@
 /**
- * Commands that may take long, each alone in its run, and how a shard serves others meanwhile. Where many come at once, most are set aside
- * (runs-aside.ts) and executed in later turns, which so stay short.
+ * Commands that may take long, each alone in its batch, and how a worker serves others meanwhile. It takes them out of the queue and executes
+ * them between other parts, for about a millisecond at a time. Their clients have had no answer, so each counts as if it had come then.
  *
- * A command that can be interrupted (call/long-tasks.ts) is put off when it is not done after a moment: the shard does a part of it in each
+ * A command that can be interrupted (call/long-tasks.ts) is put off when it is not done after a moment: the worker does a step of it in each
  * turn, and executes it again when it is done. It does so with one at a time. Another that turns out to be long begins anew after it.
  *
- *   executed -> answered
- *       └ put off -> done in parts -> executed again, answered
+ *   tried -> answered
+ *     └ put off -> done in steps -> executed again, answered
  */
-import { commandId, contextFlags, RequestFlag, RequestKind, requestWord } from '../channel/records.ts';
-import type { Ring } from '../channel/ring.ts';
+import { runWord, Trait } from '../channel/records.ts';
 import type { LongTask, LongTasks } from '../commands/call/long-tasks.ts';
-import { CommandFlag } from '../commands/table/command.ts';
-import { flagsOf } from '../commands/table/table.ts';
 import type { Accounting } from './accounting.ts';
-import { takeUpRun } from './held-runs.ts';
-import type { RunsAside } from './runs-aside.ts';
 import type { ShardParts } from './shard-parts.ts';
+import type { Part } from './shard-queue.ts';
 
-/** How long a command is tried, which is also about how long those of one turn take together, and the length of a part of one that was put off. */
-const [trialMs, partMs] = [1, 0.5];
-/** How many runs are called in a turn, for which there may be time. */
-const calledMax = 16;
-/** Stands for a run that has not been set aside. */
-const noNumber = -1;
+/** How long a command is tried, which is also about how long those of one turn take together, and the length of a step of one that was put off. */
+const [trialMs, stepMs] = [1, 0.5];
 
 export class LongRuns implements LongTasks {
   done: LongTask | undefined;
-  readonly #aside: RunsAside;
+  /** Whether the command in hand has been put off. */
+  isPutOff = false;
+
+  readonly #shard: ShardParts;
   readonly #accounting: Accounting;
-  readonly #clock: { now(): number };
-  readonly #goneClients: Uint8Array;
-  /** The runs that wait to be tried, and those that were too long for that, by their numbers among all that are set aside. */
-  readonly #untried: number[] = [];
-  readonly #long: number[] = [];
-  /** What the first of the long ones is about, once it has begun, for which client, and how long that has taken. */
+  readonly #execute: (part: Part) => boolean;
+  /** The commands that wait to be tried, and those that were too long for that. */
+  readonly #untried: Part[] = [];
+  readonly #long: Part[] = [];
+  /** What the first of the long ones is about, once it has begun, and how long that has taken. */
   #task: LongTask | undefined;
-  #client = 0;
   #tookMs = 0;
-  /** Whether the first of the long ones is to be executed next. */
-  #isFirstCalled = false;
-  /** How many of those that were called in this turn had no time, and come first in the next one. */
-  #heldCount = 0;
-  /** The time that such commands have taken in this turn, and the newest part of one that can be interrupted. */
-  #spentMs = 0;
-  #partMs = 0;
-  /** The run in hand, whether its command may be put off, and whether it has been. */
-  #ring: Ring | undefined;
-  #index = 0;
-  #number = noNumber;
+  #stepMs = 0;
+  #current: Part | undefined;
   #mayPutOff = false;
-  #isPutOff = false;
-  #fromMs = 0;
 
-  constructor({ aside, clock, control: { goneClients } }: ShardParts, accounting: Accounting) {
-    this.#aside = aside;
+  /** `execute` executes a command, and returns false if that has been put off. */
+  constructor(shard: ShardParts, accounting: Accounting, execute: (part: Part) => boolean) {
+    this.#shard = shard;
     this.#accounting = accounting;
-    this.#clock = clock;
-    this.#goneClients = goneClients;
+    this.#execute = execute;
   }
 
-  /** Sets the record at `index` of the shard's ring aside if it is a run that has to wait: for earlier ones of its client, or until it is tried. */
-  take(requests: Ring, index: number): boolean {
-    const { i32 } = requests;
-    const isLong = mayTakeLong(requests, index);
-    if (!isLong && this.#aside.count === 0) return false;
-    const isBehind = this.#aside.hasOf(i32[index + requestWord.connection]!);
-    if (!isBehind && !(isLong && (this.#untried.length > 0 || this.#spentMs >= trialMs))) return false;
-    const kind = i32[index + requestWord.kind]!;
-    if (kind !== RequestKind.run && (kind !== RequestKind.held || !takeUpRun(i32, index))) return false;
-    const number = this.#aside.add(requests, index, isBehind ? 0 : 1, mayWriteIn(requests, index));
-    if (number >= 0 && !isBehind) this.#untried.push(number);
-    return number >= 0;
+  add(part: Part): void {
+    this.#untried.push(part);
+    this.#count(part, 1);
   }
 
-  /** Whether a run set aside, which could be executed now, has to wait for another turn. */
-  holds(ring: Ring, index: number, number: number): boolean {
-    if (this.#spentMs < trialMs || number === this.#long[0] || !mayTakeLong(ring, index)) return false;
-    this.#untried.splice(this.#heldCount++, 0, number);
+  /** Does a turn's share of the work. Returns false if there is none. */
+  goOn(): boolean {
+    const [first] = this.#long;
+    if (first === undefined && this.#untried.length === 0) return false;
+    if (first !== undefined && this.#isTaskOver(first) && this.#try(first)) {
+      this.#closeTask();
+      this.#long.shift();
+    }
+    const { clock } = this.#shard;
+    for (const endMs = clock.now() + trialMs; this.#untried.length > 0;) {
+      this.#try(this.#untried.shift()!);
+      if (clock.now() >= endMs) break;
+    }
     return true;
   }
 
-  /** Begins the execution of a run whose command may take long. `number` is that of one set aside. */
-  begin(ring: Ring, index: number, number = noNumber): void {
-    this.#ring = ring;
-    this.#index = index;
-    this.#number = number;
+  /** Has to be called right before the command in hand is executed, once the clock has been read for it. */
+  begin(): void {
     this.#mayPutOff = true;
-    this.#isPutOff = false;
-    this.#fromMs = this.#accounting.nowMs;
-    if (!this.#isFirst) return;
-    this.#isFirstCalled = false;
+    this.isPutOff = false;
+    if (this.#current !== this.#long[0]) return;
     if (this.#task?.isLost === true) {
       // The command begins anew, and is not interrupted again.
       this.#mayPutOff = false;
@@ -101,86 +78,60 @@ export class LongRuns implements LongTasks {
   }
 
   finish(task: LongTask): boolean {
+    if (task === this.done) return true;
+    if (!this.#mayPutOff) {
+      while (task.goOn());
+      return true;
+    }
     // Without a client the answer does not matter.
-    if (task === this.done || (this.#mayPutOff && this.#goneClients[this.#clientInHand] === 1)) return true;
-    if (this.#mayPutOff && this.#doPart(task, trialMs)) return true;
-    if (this.#mayPutOff && this.#putOff(task)) return false;
-    while (task.goOn());
-    return true;
+    if (this.#isGone(this.#current!) || this.#step(task, trialMs)) return true;
+    this.#putOff(task);
+    return false;
   }
 
-  /** Ends the execution of the run. Returns false if its command has been put off. */
-  end(): boolean {
+  /** Returns whether the command has been answered. */
+  #try(part: Part): boolean {
+    this.#current = part;
+    const isAnswered = this.#execute(part);
     this.#mayPutOff = false;
-    this.done = undefined;
-    this.#spentMs += this.#accounting.nowMs - this.#fromMs;
-    if (!this.#isPutOff && this.#isFirst) {
-      this.#closeTask();
-      this.#long.shift();
-    }
-    return !this.#isPutOff;
+    this.#current = this.done = undefined;
+    if (isAnswered) this.#count(part, -1);
+    return isAnswered;
   }
 
-  /** Does a turn's part of what was put off. Returns false if there is nothing to do. */
-  goOn(): boolean {
-    this.#spentMs = 0;
-    const [first] = this.#long;
-    if (first !== undefined && !this.#isFirstCalled && this.#isTaskOver()) {
-      this.#isFirstCalled = true;
-      this.#aside.endOne(first);
-    }
-    const called = this.#untried.splice(0, calledMax);
-    for (const number of called) this.#aside.endOne(number);
-    this.#heldCount = 0;
-    return first !== undefined || called.length > 0;
-  }
-
-  /** Whether the run in hand is the first of the long ones. */
-  get #isFirst(): boolean {
-    return this.#number !== noNumber && this.#long[0] === this.#number;
-  }
-
-  get #clientInHand(): number {
-    return this.#ring!.i32[this.#index + requestWord.connection]!;
-  }
-
-  /** Does a part of the first long command's task. Returns whether the command is to be executed now. */
-  #isTaskOver(): boolean {
+  /** Does a step of the first long command's task. Returns whether the command is to be executed now. */
+  #isTaskOver(first: Part): boolean {
     const task = this.#task;
-    if (task === undefined || task.isLost || this.#goneClients[this.#client] === 1) return true;
-    const isOver = this.#doPart(task, partMs);
-    this.#tookMs += this.#partMs;
+    if (task === undefined || task.isLost || this.#isGone(first)) return true;
+    const isOver = this.#step(task, stepMs);
+    this.#tookMs += this.#stepMs;
     return isOver;
   }
 
   /** Goes on with a task for about so long. Returns whether it is done. */
-  #doPart(task: LongTask, mostMs: number): boolean {
-    const fromMs = this.#clock.now();
+  #step(task: LongTask, mostMs: number): boolean {
+    const { clock } = this.#shard;
+    const fromMs = clock.now();
     let hasMore = true;
-    this.#partMs = 0;
-    while (hasMore && this.#partMs < mostMs) {
+    this.#stepMs = 0;
+    while (hasMore && this.#stepMs < mostMs) {
       hasMore = task.goOn();
-      this.#partMs = this.#clock.now() - fromMs;
+      this.#stepMs = clock.now() - fromMs;
     }
     return !hasMore;
   }
 
-  /** Returns false if there is no room for the run. */
-  #putOff(task: LongTask): boolean {
-    if (this.#number === noNumber) this.#number = this.#aside.add(this.#ring!, this.#index, 1, false);
-    if (this.#number === noNumber) return false;
-    if (!this.#isFirst) this.#long.push(this.#number);
-    if (this.#isFirst) {
+  #putOff(task: LongTask): void {
+    if (this.#current !== this.#long[0]) this.#long.push(this.#current!);
+    if (this.#current === this.#long[0]) {
       task.interrupt();
       this.#task = task;
-      this.#client = this.#clientInHand;
-      this.#tookMs = this.#partMs;
+      this.#tookMs = this.#stepMs;
     }
-    this.#isPutOff = true;
+    this.isPutOff = true;
     // The command counts when it is answered.
     this.#accounting.uncalled++;
     this.#accounting.extras = 0;
-    return true;
   }
 
   #closeTask(): void {
@@ -188,14 +139,12 @@ export class LongRuns implements LongTasks {
     this.#task = undefined;
     this.#tookMs = 0;
   }
-}
 
-/** Whether the command of a run, which is its only one, may take long. Large ones are done at once: there is no room to set them aside. */
-export function mayTakeLong({ i32 }: Ring, index: number): boolean {
-  return (contextFlags(i32[index + requestWord.context]!) & (RequestFlag.long | RequestFlag.big)) === RequestFlag.long;
-}
+  #isGone({ i32, firstRun }: Part): boolean {
+    return this.#shard.control.goneClients[i32[firstRun + runWord.connection]!] === 1;
+  }
 
-function mayWriteIn({ i32 }: Ring, index: number): boolean {
-  const commands = i32[index + requestWord.commands]!;
-  return commands > 1 || (flagsOf[commandId(i32[index + requestWord.runBody]!)]! & CommandFlag.readonly) === 0;
+  #count({ traits }: Part, change: number): void {
+    this.#shard.control.locks.countLong(this.#shard.index, (traits & Trait.writes) !== 0, change);
+  }
 }

@@ -51,7 +51,7 @@ export type ShardOrder =
   | { readonly order: 'close-tap'; readonly id: string }
   /** Begins to write effects for replicas, marks a moment in them, or ends them with it (effects/stream-log.ts). */
   | { readonly order: 'open-stream'; readonly stream: StreamHandle }
-  | { readonly order: 'mark-stream' | 'close-stream'; readonly joint: number }
+  | { readonly order: 'mark-stream' | 'close-stream'; readonly moment: number }
   /** Looks for batches in the shard's share of the logs. Answers with BatchSurveys. */
   | { readonly order: 'survey'; readonly plan: OwnPlan }
   /** Cuts incomplete batches from all logs, so one shard is given it. Answers with a BatchCut if there are any. */
@@ -152,7 +152,7 @@ export class ShardOrders {
         return undefined;
       case 'mark-stream':
       case 'close-stream':
-        this.#taps.stream.markMoment(order.joint);
+        this.#taps.stream.markMoment(order.moment);
         if (order.order === 'close-stream') this.#taps.stream.close();
         return undefined;
       case 'survey':
@@ -316,8 +316,8 @@ export class ShardOrders {
 
 /** No effect is refused, carries others or is counted. */
 const replayHost: Omit<CommandHost, 'scripts'> = {
-  refusalOfWrite: () => '', executePart: () => undefined, watchesChanged: () => undefined, noteUncalled: () => undefined, holdOthers: () => undefined,
-  keepFromReplicas: () => undefined, leaveScript: () => undefined,
+  refusalOfWrite: () => '', executePart: () => undefined, watchesChanged: () => undefined, noteUncalled: () => undefined,
+  keepFromReplicas: () => undefined,
   waits: noKeyWaits,
   tasks: tasksAtOnce,
 };

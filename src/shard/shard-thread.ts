@@ -1,6 +1,6 @@
 /**
- * What a shard's thread does from start to end: attaches to the shared memory it is given, loads
- * its log, then drains its ring, expires keys in between, and sleeps when there is nothing to do.
+ * What a shard's worker does from start to end: attaches to the shared memory it is given, executes what doors leave to it, expires keys and
+ * sees to snapshots in between, and sleeps when there is nothing to do.
  *
  * The loop gives the thread's event loop some turns now and then, for the garbage collector's
  * statistics; nothing else of it is used.
@@ -11,14 +11,12 @@ import { BusyShare } from '../base/busy-share.ts';
 import { Clock } from '../base/clock.ts';
 import { LargeGarbage, noteGarbage } from '../base/large-garbage.ts';
 import { Random } from '../base/random.ts';
-import { isForLong, settleAfterMs, settleYoungObjects } from '../base/settle-young-objects.ts';
+import { settleAfterMs, settleYoungObjects } from '../base/settle-young-objects.ts';
 import { Control, Setting } from '../channel/control.ts';
 import { EffectLog, type EffectLogHandle } from '../effects/effect-log.ts';
 import { EffectWriter } from '../effects/effect-writer.ts';
-import type { LogControl } from '../effects/log-control.ts';
 import { watchGarbageCollection } from '../channel/gc-watch.ts';
-import { type BigRequest, requestWord } from '../channel/records.ts';
-import { Ring } from '../channel/ring.ts';
+import type { BigRequest } from '../channel/records.ts';
 import { Counter, ShardStats } from '../channel/shard-stats.ts';
 import { flagsOf, renameForClients, rows } from '../commands/table/table.ts';
 import { Keyspace } from '../keyspace/keyspace.ts';
@@ -26,13 +24,11 @@ import { Arena } from '../memory/arena.ts';
 import { PageReturn } from '../memory/page-return.ts';
 import type { WasmMemory } from '../memory/wasm-memory.ts';
 import { KeyHash } from '../structures/key-hash.ts';
-import type { BegunRun } from './begun-run.ts';
 import { ExpiryCycle } from './expiry-cycle.ts';
-import type { ShardRings } from './held-shards.ts';
-import { awaitedLease, leavesToDoor } from './next-record.ts';
-import { Rehearsal } from './rehearsal.ts';
+import { Runner } from './runner.ts';
 import { type NumberedOrder, ShardOrders } from './shard-orders.ts';
-import { type AsideMemory, RunsAside } from './runs-aside.ts';
+import { attachLanes, type LaneMemory } from './shard-queue.ts';
+import { scriptsOf } from './shard-scripts.ts';
 import { Shard } from './shard.ts';
 import { type ColdPlaces, sharedCold, tellOfUnreadable } from './shared-cold.ts';
 import { sharedLimits } from './shared-limits.ts';
@@ -49,14 +45,12 @@ export interface ShardTask {
   readonly hashSeeds: readonly [number, number];
   readonly randomSeed: number;
   readonly control: SharedArrayBuffer;
-  /** The rings of all shards, in order. */
-  readonly rings: readonly { readonly requests: SharedArrayBuffer; readonly replies: SharedArrayBuffer }[];
+  /** For each shard, the lane of each door. */
+  readonly lanes: readonly (readonly LaneMemory[])[];
   /** The arenas of all shards, in order. */
   readonly arenas: readonly WasmMemory[];
   readonly effectLogs: readonly EffectLogHandle[];
-  readonly stats: SharedArrayBuffer;
-  /** Where the runs of each shard lie that are set aside, in order. */
-  readonly asides: readonly AsideMemory[];
+  readonly stats: readonly SharedArrayBuffer[];
   /** Where values lie that are not in memory; absent where all are. */
   readonly cold: ColdPlaces | undefined;
   readonly port: MessagePort;
@@ -79,8 +73,6 @@ const pauseMs = 1;
 const recentMs = 10;
 const statisticsPeriodMs = 1000;
 const messageWaitMs = 10;
-/** The time from a thread's start to its rehearsal. A node that runs for a moment only does without, and so does the server of a test. */
-const rehearseAfterMs = 3000;
 /** The shortest time for which a shard frees what is unlinked before it looks at its ring again. */
 const freeingMs = 0.2;
 /** The clock is read once for so many blocks freed. */
@@ -99,23 +91,18 @@ export class ShardThread {
   readonly #orders: ShardOrders;
   readonly #taps: Taps;
   readonly #pageReturn: PageReturn;
-  readonly #rings: ShardRings;
+  readonly #runner: Runner;
   #statisticsDueMs = 0;
-  readonly #logControl: LogControl;
   #settleAtMs = this.#clock.uptimeMs() + settleAfterMs;
-  #rehearseAtMs = isForLong ? this.#clock.uptimeMs() + rehearseAfterMs : Infinity;
-  #rehearsal: Rehearsal | undefined;
-  /** The place in the ring at the last pause, and when commands were last seen to have come behind it. */
-  #seenPosition = 0;
+  /** The shard's place in the sequence at the last pause, and when commands were last seen to have come behind it. */
+  #seenPlace = 0;
   #commandsMs = 0;
-  /** Whether the thread has just slept until its time ran out. */
-  #isIdle = false;
 
   constructor(task: ShardTask) {
     this.#task = task;
     renameForClients(task.commandNames);
     this.#control = new Control(task.control, task.shardCount);
-    this.#stats = new ShardStats(task.stats, rows.length, task.databaseCount);
+    this.#stats = new ShardStats(task.stats[task.index]!, rows.length, task.databaseCount);
     const hash = new KeyHash(...task.hashSeeds);
     const limits = sharedLimits(this.#control);
     const keyspaces = task.arenas.map((memory, shard) =>
@@ -124,107 +111,84 @@ export class ShardThread {
     this.keyspace = keyspaces[task.index]!;
     this.#pageReturn = new PageReturn(this.keyspace.arena);
     const logs = task.effectLogs.map((handle) => EffectLog.attach(handle));
-    this.#logControl = logs[task.index]!.control;
     const random = new Random(task.randomSeed);
     this.#taps = new Taps(keyspaces, task.index, logs[task.index]!, this.#control);
     this.#orders = new ShardOrders(this.keyspace, logs[task.index]!, this.#taps, {
       keyspaces, own: task.index, stats: this.#stats, control: this.#control, random, flagsOf,
     }, this.#clock);
-    const rings = task.rings.map(({ requests, replies }, shard) => ({
-      requests: new Ring(requests, 'consumer'), replies: new Ring(replies, 'producer'), aside: new RunsAside(task.asides[shard]!, this.#control),
-    }));
-    this.#rings = rings[task.index]!;
-    this.shard = new Shard({
-      index: task.index,
+    const effectWriters = logs.map((log) => new EffectWriter(log));
+    const post = (message: unknown): void => task.port.postMessage(message);
+    const scripts = scriptsOf({ clock: this.#clock, control: this.#control, askDoor: post, onLog: post });
+    const worker = { takeBig: () => this.#takeBig(), executeOrder: () => post(this.#orders.execute(this.#takeMessage() as NumberedOrder)) };
+    // The worker executes on other shards in the joint batches that it coordinates.
+    const shards: (Shard | undefined)[] = task.arenas.map(() => undefined);
+    const shardAt = (index: number): Shard => shards[index] ??= new Shard({
+      index, keyspaces, effectWriters, random, scripts, worker,
       control: this.#control,
-      ...this.#rings,
-      rings,
-      keyspaces,
-      effectWriters: logs.map((log) => new EffectWriter(log)),
+      lanes: attachLanes(task.lanes[index]!),
       taps: this.#taps,
-      stream: this.#taps.stream,
-      stats: this.#stats,
-      hotKeys: this.#control.hotKeysOf(task.index),
+      stream: index === task.index ? this.#taps.stream : this.#taps.stream.forShard(index, logs[index]!),
+      stats: index === task.index ? this.#stats : new ShardStats(task.stats[index]!, rows.length, task.databaseCount),
+      hotKeys: this.#control.hotKeysOf(index),
       clock: this.#clock,
-      random,
-      takeBig: () => this.#takeBig(),
-      takeBegun: () => this.#takeMessage() as BegunRun,
-      onOrder: () => task.port.postMessage(this.#orders.execute(this.#takeMessage() as NumberedOrder)),
-      onSlow: (call, us) => task.port.postMessage(slowCommand(call, us)),
-      onLarge: (command) => task.port.postMessage(command),
-      onDefect: (defect) => task.port.postMessage(defect),
-      askDoor: (question) => task.port.postMessage(question),
-      onLog: (line) => task.port.postMessage(line),
+      onSlow: (call, us) => post(slowCommand(call, us)),
+      onLarge: post,
+      onDefect: post,
     });
+    this.shard = shardAt(task.index);
+    this.#runner = new Runner({ control: this.#control, shardAt });
     this.#expiry = new ExpiryCycle(this.shard.call, this.keyspace, this.#control, this.#stats, this.#clock);
   }
 
   /** Serves until the node stops. */
   async run(): Promise<void> {
     watchGarbageCollection(this.#stats);
-    // The door may have served clients on the shard before it had a thread.
-    this.shard.takeOver();
-    while (!this.#control.stopping || !this.shard.isDone) {
-      const fromMs = this.#clock.now();
-      const worked = !leavesToDoor(this.#task.index, this.#rings, this.#control, this.#isIdle) && this.shard.drain();
-      this.#isIdle = false;
-      if (this.#expiry.isDue) this.#expire();
-      if (this.#clock.uptimeMs() >= this.#statisticsDueMs) await this.#publishStatistics();
-      const evicted = this.shard.evict();
-      // Those who wait have to know of keys whose time was over, or that were evicted.
-      this.shard.serveWaiters();
-      const walked = this.#taps.step(this.#clock, fromMs);
-      const returned = this.#pageReturn.step(fromMs);
-      const tidied = this.keyspace.cold !== undefined && this.shard.tidy();
-      const hasToFree = this.keyspace.unlinked.hasAny;
-      if (hasToFree) this.#freeUnlinked(fromMs);
-      const hasLong = this.shard.goOn();
-      const hasMore = hasLong || hasToFree || evicted || walked || returned || tidied || this.#rings.aside.hasReady;
-      const awaited = awaitedLease(this.#rings, this.#control);
-      if (awaited >= 0) this.#sleepBeforeLease(awaited, hasMore);
-      else if (!worked && !hasMore) this.#rest();
-      else if (this.#taps.isSaving && !hasToFree) this.#pause(fromMs);
-    }
-  }
-
-  /** Sleeps for a moment if clients are sending commands. The front door may execute them meanwhile. */
-  #pause(nowMs: number): void {
-    const { position } = this.#rings.requests;
-    if (position !== this.#seenPosition) this.#commandsMs = nowMs;
-    this.#seenPosition = position;
-    if (nowMs - this.#commandsMs < recentMs) this.#sleep(pauseMs);
-  }
-
-  /** When there is nothing to do once the start is over, young objects are settled, and later writes beside snapshots are rehearsed. */
-  #rest(): void {
-    const now = this.#clock.uptimeMs();
-    if (now >= this.#settleAtMs) {
-      this.#settleAtMs = Infinity;
-      settleYoungObjects();
-    } else if (now < this.#rehearseAtMs) {
-      this.#sleep();
-    } else {
-      this.#rehearsal ??= new Rehearsal(this.#control, this.#logControl, this.#clock);
-      if (this.#rehearsal.step()) return;
-      this.#rehearsal = undefined;
-      this.#rehearseAtMs = Infinity;
-      this.#settleAtMs = now;
-    }
-  }
-
-  /** The door may have borrowed the shard in the meantime. */
-  #sleep(timeoutMs = idleSleepMs): void {
     const { index } = this.#task;
-    const hasWork = (): boolean => (this.#control.isReserved(index) ? this.shard.hasReadyAside : this.shard.hasWork);
-    this.#isIdle = this.#control.shardSleep(index, timeoutMs, hasWork);
-    this.shard.takeOver();
+    const { locks } = this.#control;
+    while (!this.#control.stopping || !this.shard.queue.isEmpty || locks.longCount(index, false) > 0) {
+      if (this.#clock.uptimeMs() >= this.#statisticsDueMs) await this.#publishStatistics();
+      const fromMs = this.#clock.now();
+      if (!this.#runner.acquire(index)) {
+        locks.sleep(index, idleSleepMs, this.#isMyTurn);
+        continue;
+      }
+      const hasMore = this.#tend(fromMs);
+      const pauses = this.#taps.isSaving && !this.keyspace.unlinked.hasAny;
+      this.#runner.release(index);
+      if (!hasMore) this.#rest();
+      else if (pauses) this.#pause(fromMs);
+    }
   }
 
-  /** `index` is that of the lease's record. */
-  #sleepBeforeLease(index: number, hasMore: boolean): void {
-    const narrow = this.#rings.requests.i32[index + requestWord.narrow]!;
-    this.#isIdle = this.#control.shardSleepBeforeLease(this.#task.index, idleSleepMs, hasMore || this.#control.stopping, narrow);
-    this.shard.takeOver();
+  /** Does a step of all that is the worker's beside commands, after those that began at `fromMs`. Returns whether there is more. */
+  #tend(fromMs: number): boolean {
+    if (this.#expiry.isDue) this.#expire();
+    const evicted = this.shard.evict();
+    // Those who wait have to know of keys whose time was over, or that were evicted.
+    this.shard.serveWaiters();
+    const walked = this.#taps.step(this.#clock, fromMs);
+    const returned = this.#pageReturn.step(fromMs);
+    const tidied = this.keyspace.cold !== undefined && this.shard.tidy();
+    const hasToFree = this.keyspace.unlinked.hasAny;
+    if (hasToFree) this.#freeUnlinked(fromMs);
+    return this.shard.goOn() || hasToFree || evicted || walked || returned || tidied;
+  }
+
+  readonly #isMyTurn = (): boolean => this.#control.locks.isWorkersTurn(this.#task.index, this.#control.stopping || !this.shard.queue.isEmpty);
+
+  /** Sleeps for a moment if clients are sending commands. */
+  #pause(nowMs: number): void {
+    const place = this.#control.sequence.placeBetween(this.#task.index);
+    if (place !== this.#seenPlace) this.#commandsMs = nowMs;
+    this.#seenPlace = place;
+    if (nowMs - this.#commandsMs < recentMs) this.#control.locks.sleep(this.#task.index, pauseMs, this.#isMyTurn);
+  }
+
+  /** Sleeps until there is work. The first time after the start is over, young objects are settled instead. */
+  #rest(): void {
+    if (this.#clock.uptimeMs() < this.#settleAtMs || this.#isMyTurn()) return this.#control.locks.sleep(this.#task.index, idleSleepMs, this.#isMyTurn);
+    this.#settleAtMs = Infinity;
+    return settleYoungObjects();
   }
 
   /** Frees for as long as the batch took that began at `fromMs`, so that freeing keeps up with whoever fills and deletes. */

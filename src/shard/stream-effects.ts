@@ -7,7 +7,7 @@ import { noEffects } from '../effects/effects.ts';
 import type { Effects } from '../effects/effects.ts';
 import { KeyEvent } from '../effects/key-events.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { HeldMarks, type LeftMarks } from './held-marks.ts';
+import { HeldMarks } from './held-marks.ts';
 
 /** What nobody has asked for, so that replicas are always told. */
 const unasked: readonly KeyEvent[] = [KeyEvent.expired, KeyEvent.hexpired, KeyEvent.evicted];
@@ -98,19 +98,6 @@ export class StreamEffects implements Effects {
   endTransaction(): void {
     this.#log.endTransaction();
     if (!this.#isJoint) this.#end();
-  }
-
-  /** Leaves the transaction in hand open, for another thread to go on with. */
-  leaveTransaction(): LeftMarks {
-    this.#isInTransaction = this.#isJoint = false;
-    return this.#marks.leave();
-  }
-
-  /** Goes on with a transaction that another thread has left open. `isJoint`: it is one of several shards. */
-  goOnWith(marks: LeftMarks, isJoint: boolean): void {
-    this.#isInTransaction = true;
-    this.#isJoint = isJoint;
-    this.#marks.goOnWith(marks);
   }
 
   /** What the stream takes until `endJoint` is one transaction. */

@@ -8,7 +8,6 @@ import { EffectWriter } from '../effects/effect-writer.ts';
 import type { Effects } from '../effects/effects.ts';
 import { doorAsStreamReader, StreamLog, type StreamLogHandle } from '../effects/stream-log.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import type { LeftMarks } from './held-marks.ts';
 import { StreamEffects } from './stream-effects.ts';
 
 export interface StreamHandle {
@@ -19,29 +18,42 @@ export interface StreamHandle {
 }
 
 export class StreamOutput {
+  readonly #keyspaces: readonly Keyspace[];
   readonly #own: number;
   readonly #shardLog: EffectLog;
   readonly #control: Control;
   readonly #effects: StreamEffects;
-  /** The newest stream that this thread knows. */
-  #number = -1;
-  #logs: readonly StreamLog[] = [];
+  /** What the same thread writes for other shards. */
+  readonly #others: StreamOutput[] = [];
+  /** The newest stream that this thread knows, and the shard's log in it. */
+  #handle: StreamHandle | undefined;
+  #log: StreamLog | undefined;
   #isOpen = false;
 
   /** `keyspaces` are those of all shards, `shardLog` is the log of the shard `own`. */
   constructor(keyspaces: readonly Keyspace[], own: number, shardLog: EffectLog, control: Control) {
+    this.#keyspaces = keyspaces;
     this.#effects = new StreamEffects(keyspaces);
     this.#own = own;
     this.#shardLog = shardLog;
     this.#control = control;
   }
 
+  /** Returns the output of another shard, which gets to know all streams that this one does. */
+  forShard(shard: number, shardLog: EffectLog): StreamOutput {
+    const other = new StreamOutput(this.#keyspaces, shard, shardLog, this.#control);
+    if (this.#handle !== undefined) other.prepare(this.#handle);
+    this.#others.push(other);
+    return other;
+  }
+
   /** Gets to know a stream that may be opened later, by another thread. `makeRoom`: for a log that is full, if this thread reads it as well. */
-  prepare({ number, logs }: StreamHandle, makeRoom?: () => void): void {
-    this.#number = number;
-    this.#logs = logs.map((handle) => StreamLog.attach(handle, doorAsStreamReader(this.#control)));
-    this.#logs[this.#own]!.log.onFull = makeRoom;
-    this.#effects.writeTo(new EffectWriter(this.#logs[this.#own]!.log));
+  prepare(handle: StreamHandle, makeRoom?: () => void): void {
+    this.#handle = handle;
+    this.#log = StreamLog.attach(handle.logs[this.#own]!, doorAsStreamReader(this.#control));
+    this.#log.log.onFull = makeRoom;
+    this.#effects.writeTo(new EffectWriter(this.#log.log));
+    for (const other of this.#others) other.prepare(handle);
   }
 
   open(handle: StreamHandle): void {
@@ -55,19 +67,16 @@ export class StreamOutput {
     this.takeOver();
   }
 
-  /** Another thread has had the shard. */
+  /** Another thread has had the shard. The log is used from its beginning again if the door has read all of it. */
   takeOver(): void {
-    this.#isOpen = this.#shardLog.streamNumber === this.#number;
+    this.#isOpen = this.#shardLog.streamNumber === this.#handle?.number;
+    if (this.#isOpen) this.#log!.log.startOver();
   }
 
-  /** Uses the log from its beginning again if the door has read all of it. */
-  startOver(): void {
-    if (this.#isOpen) this.#logs[this.#own]!.log.startOver();
-  }
-
-  /** Whether so many bytes of effects can be written without waiting for the door. */
+  /** Whether a part with so many bytes of effects can be written without waiting for the door. */
   hasRoom(bytes: number): boolean {
-    return this.#shardLog.streamNumber === 0 || this.#logs[this.#own]!.hasRoom(bytes);
+    const number = this.#shardLog.streamNumber;
+    return number === 0 || (number === this.#handle?.number && this.#log!.hasRoom(bytes));
   }
 
   /** `effects`, and the stream if it is open. */
@@ -80,39 +89,22 @@ export class StreamOutput {
     this.#effects.withhold(isWithheld);
   }
 
-  /** Lets the door have what was written; false if that is nothing. To be called between commands. */
-  publish(): boolean {
-    return this.#isOpen && this.#logs[this.#own]!.mark();
-  }
-
-  /** Leaves the transaction in hand to the shard's own thread. Returns what that needs to go on with it; undefined while the stream is closed. */
-  leaveTransaction(): LeftMarks | undefined {
-    return this.#isOpen ? this.#effects.leaveTransaction() : undefined;
-  }
-
-  goOnWith(marks: LeftMarks, isJoint: boolean): void {
-    this.#effects.goOnWith(marks, isJoint);
-  }
-
-  /** What is written until `endRun` may happen on several shards at once, and is one transaction. */
+  /** What is written until `endJoint` may happen on several shards at once, and is one transaction. */
   beginJoint(): void {
     if (this.#isOpen) this.#effects.beginJoint();
   }
 
-  /**
-   * Marks the end of the commands in hand, before they are answered. `shards` are held by this thread; `joint` is a number that no
-   * others of this time have.
-   */
-  endRun(shards: readonly number[], joint: number): void {
-    if (!this.#isOpen) return;
+  endJoint(): void {
     this.#effects.endJoint();
-    if (shards.length === 1) return void this.#logs[this.#own]!.mark();
-    if (!this.#logs[this.#own]!.hasNews) return;
-    for (const shard of shards) this.#logs[shard]!.markJointly((joint & 0x3fff_ffff) + 1, shards.length);
+  }
+
+  /** Lets the door have what was written up to the end of a run, at a place in the sequence. Returns false if that is nothing. */
+  mark(place: number, run: number): boolean {
+    return this.#isOpen && this.#log!.mark(place, run);
   }
 
   /** Marks a moment that every shard marks with the same number, below 0. */
-  markMoment(joint: number): void {
-    if (this.#isOpen) this.#logs[this.#own]!.markJointly(joint, this.#logs.length);
+  markMoment(moment: number): void {
+    if (this.#isOpen) this.#log!.markMoment(this.#control.sequence.placeBetween(this.#own), moment);
   }
 }

@@ -2,7 +2,7 @@
  * Serves clients that wait for keys, right after the command, transaction or script that has made a key ready, and before
  * any other: so a client that looks finds the same as with Redis. Those who wait for a key stand in a line in the memory of
  * its shard (keyspace/waits.ts). The command of the first client that the key can serve is executed here, as if it came now, and
- * its answer is kept until the run in hand has been answered.
+ * its answer is kept until the part in hand has been answered.
  *
  * A client is served once, though it may wait for keys of several shards: whoever serves it has to claim it first. One whose
  * command also writes to a key of a shard that is not held, or to keys that are locked, is left to the door, which sends for
@@ -20,9 +20,9 @@ import type { Keyspace } from '../keyspace/keyspace.ts';
 import { WaitWord, type Waits } from '../keyspace/waits.ts';
 import { latin1 } from '../protocol/ascii.ts';
 import { growBuffer } from '../protocol/buffer-sink.ts';
-import type { ReplySink, ReplyWriter } from '../protocol/reply-writer.ts';
+import type { ReplySink } from '../protocol/reply-writer.ts';
 import { Request } from '../protocol/request.ts';
-import type { ReplyStream } from './reply-stream.ts';
+import type { Message, ReplyStream } from './reply-stream.ts';
 
 /** How the command in hand stands to waiting. */
 const State = {
@@ -43,21 +43,6 @@ const State = {
 const noType = -1;
 const keptBytes = 64 * 1024;
 const buffer: ReplySink = { makeRoom: growBuffer };
-
-/** What another client than the run's is told: so many bytes of those that are kept. */
-interface Message {
-  readonly connection: number;
-  readonly run: number;
-  readonly kind: number;
-  readonly start: number;
-  readonly length: number;
-}
-
-/** What there is to tell such clients, for another thread to do so. Plain data. */
-export interface LeftMessages {
-  readonly messages: readonly Message[];
-  readonly bytes: Uint8Array;
-}
 
 export class Waiters implements KeyWaits {
   readonly #call: Call;
@@ -148,30 +133,12 @@ export class Waiters implements KeyWaits {
     return this.#messages.length > 0;
   }
 
-  /** Tells the clients that were served, once the run's reply has ended. `end` ends each. */
-  tell(reply: ReplyWriter, end: () => void): void {
-    for (const { connection, run, kind, start, length } of this.#messages) {
-      this.#stream.answer(reply, connection, run, kind);
-      reply.raw(this.#bytes, start, length);
-      end();
-    }
+  /** Tells the clients that were served, once the replies of the part have ended. */
+  tell(): void {
+    for (const message of this.#messages) this.#stream.tell(this.#control.doorOf(message.connection), message, this.#bytes);
     empty(this.#messages);
     this.#used = 0;
     if (this.#bytes.length > keptBytes) this.#bytes = new Uint8Array(0);
-  }
-
-  /** Gives up what there is to tell, for the thread that goes on with the run. */
-  leave(): LeftMessages {
-    const left = { messages: [...this.#messages], bytes: this.#bytes.slice(0, this.#used) };
-    empty(this.#messages);
-    this.#used = 0;
-    return left;
-  }
-
-  goOnWith({ messages, bytes }: LeftMessages): void {
-    this.#messages.push(...messages);
-    this.#bytes = bytes;
-    this.#used = bytes.length;
   }
 
   #standInLine(waits: readonly KeyWait[]): void {
@@ -251,7 +218,7 @@ export class Waiters implements KeyWaits {
     const isServed = this.#stateAfter() === State.claimed;
     if (isServed) {
       const length = (contextFlags(context) & RequestFlag.silent) === 0 ? this.#used - start : 0;
-      this.#messages.push({ connection: call.connection, run: waits.word(wait, WaitWord.run), kind: ReplyKind.end, start, length });
+      this.#messages.push({ connection: call.connection, run: waits.word(wait, WaitWord.run), kind: ReplyKind.served, start, length });
     } else {
       this.#used = start;
     }

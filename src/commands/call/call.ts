@@ -3,12 +3,13 @@
  * and the effects. A shard owns a single Call and refills it per command; a handler must not keep
  * it or any offset. Handlers never see a socket, a clock or Math.random.
  *
- * Keys: argument `i` may live on another shard when the command runs under a lease, so a handler
+ * Keys: argument `i` may live on another shard when the command has keys of several, so a handler
  * always asks `keyspaceOf(i)` and `slotOf(i)`. A key of a shard that is not held, because the row did
  * not declare it, is an error of the command.
  */
 import { assert } from '../../base/assert.ts';
 import { keySlot } from '../../base/crc16.ts';
+import { empty } from '../../base/empty.ts';
 import { Random } from '../../base/random.ts';
 import { ChangedKey } from '../../effects/changed-key.ts';
 import type { Effects } from '../../effects/effect-writer.ts';
@@ -65,9 +66,10 @@ export class Call {
   readonly #own: number = 0;
   readonly #flagsOf: Int32Array;
   readonly #ownKeyspaces: readonly Keyspace[];
-  /** The shards of the last lease that has asked for its keyspaces, and those. */
-  #leasedShards: readonly number[] = [];
-  #leasedKeyspaces: readonly Keyspace[] = [];
+  readonly #ownShards: readonly number[];
+  /** The shards of a command over several, and their keyspaces. Both are filled anew for each such command. */
+  readonly #heldShards: number[] = [];
+  readonly #heldKeyspaces: Keyspace[] = [];
 
   /** The bytes that argument offsets point into: the ring, a big request, or a log being loaded. */
   bytes: Uint8Array = new Uint8Array(0);
@@ -104,14 +106,10 @@ export class Call {
   host!: CommandHost;
   /** Shards whose memory this command may use; its own first. */
   participants: readonly number[];
-  /** Whether the command is a script that gets all other shards if it is left in the middle. */
-  mayWiden = false;
   /** Whether the command was made by another one, such as a script. */
   isMade = false;
   /** Becomes true when the handler answers with an error. */
   failed = false;
-  /** Whether the shard's own thread goes on with the command. */
-  isLeft = false;
   /** Number of changes to the keyspace that the command has made. */
   changes = 0;
 
@@ -126,10 +124,10 @@ export class Call {
     this.news = context.news;
     this.#ownKeyspaces = [context.keyspaces[context.own]!];
     this.effects = effects;
-    this.participants = [context.own];
+    this.participants = this.#ownShards = [context.own];
   }
 
-  /** Milliseconds since 1970, the same for the whole batch; 0 while a log is loaded. */
+  /** Milliseconds since 1970, the same throughout a command; 0 while a log is loaded. */
   get nowMs(): number {
     return this.#nowMs;
   }
@@ -323,13 +321,20 @@ export class Call {
     return this.#keyspaces[shard]!;
   }
 
+  /** Makes the `count` shards from `index[at]` on the participants. With 0 the call's own shard is the only one. */
+  hold(index: Int32Array, at: number, count: number): void {
+    this.participants = count === 0 ? this.#ownShards : this.#heldShards;
+    empty(this.#heldShards);
+    empty(this.#heldKeyspaces);
+    for (let i = 0; i < count; i++) this.#heldShards.push(index[at + i]!);
+  }
+
   /** The keyspaces this command may use, its own first. */
   heldKeyspaces(): readonly Keyspace[] {
     const { participants } = this;
     if (participants.length === 1) return this.#ownKeyspaces;
-    if (participants !== this.#leasedShards) this.#leasedKeyspaces = participants.map((shard) => this.#keyspaces[shard]!);
-    this.#leasedShards = participants;
-    return this.#leasedKeyspaces;
+    for (let i = this.#heldKeyspaces.length; i < participants.length; i++) this.#heldKeyspaces.push(this.#keyspaces[participants[i]!]!);
+    return this.#heldKeyspaces;
   }
 
   /** The live entry of key argument `i` for reading (counts a hit or a miss, touches the access clock), or 0. */

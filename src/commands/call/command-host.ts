@@ -1,5 +1,4 @@
 /** What a command that carries others, or runs a script, needs of its shard. */
-import type { BegunScript } from './begun-script.ts';
 import type { Call } from './call.ts';
 import type { KeyWaits } from './key-waits.ts';
 import type { LongTasks } from './long-tasks.ts';
@@ -30,8 +29,6 @@ export interface ScriptRunner {
   exists(call: Call): void;
   flush(call: Call): void;
   show(call: Call): void;
-  /** Has the next script that is evaluated go on where the front door has left it. */
-  goOnWith(begun: BegunScript): void;
   readonly functions: FunctionRunner;
 }
 
@@ -45,12 +42,8 @@ export interface CommandHost {
   watchesChanged(): void;
   /** Tells the shard, at the end of a command that no client has called, that it does not count as a call. */
   noteUncalled(): void;
-  /** Tells the clients whose commands wait for the script in hand that it takes long. `isFirst`: nobody has been told yet. */
-  holdOthers(isFirst: boolean): void;
   /** Keeps what commands change from replicas until it is called with false. */
   keepFromReplicas(isKept: boolean): void;
-  /** Has the shard's own thread go on with the command that the call points at, which is a script, and with all behind it. */
-  leaveScript(begun: BegunScript): void;
   readonly scripts: ScriptRunner;
   readonly waits: KeyWaits;
   readonly tasks: LongTasks;

@@ -1,9 +1,9 @@
 /**
- * Tells how much of a value a command is going to read, before it does. This decides whether the door may execute it on a borrowed
- * shard.
+ * Tells how much of a value a command is going to read, before it does. This decides whether the door may execute it
+ * itself.
  */
 import { isCold, typeOf, ValueType } from '../../keyspace/entry.ts';
-import { ScriptTrait } from '../../channel/script-store.ts';
+import { type ScriptStore, ScriptTrait } from '../../channel/script-store.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { wordBytes } from '../../protocol/ascii.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
@@ -18,8 +18,6 @@ const element = new ListpackValue();
 /** The argument that is a script's first key, behind their number. */
 const firstKeyOfScript = 3;
 const elementsOfQuickScript = 32;
-/** What a script counts as that may be left to the shard's thread. So the front door begins some hundred of them at once at most. */
-export const elementsOfLongerScript = 256;
 /** What an element counts as that a script reads, since it makes a Lua value of it. */
 const elementsOfValue = 8;
 /** The most keys and other arguments of scripts that are quick with few of them. */
@@ -40,6 +38,12 @@ export function elementsToRead(call: Call, extent: number): number {
   if (extent === Extent.end) return typeOf(keyspace.arena, entry) === ValueType.list ? elementsOfEnds(keyspace, entry) : 0;
   if (extent === Extent.excess) return Math.max(0, keyspace.kindOf(entry).length(entry) - keptEntries(call));
   return askedElements(call, extent === Extent.range, keyspace.kindOf(entry).length(entry));
+}
+
+/** Returns the ScriptTrait bits of the script or function that these bytes name, in the way that `extent` says. */
+export function traitsOfScript(scripts: ScriptStore, extent: number, bytes: Uint8Array, offset: number, length: number): number {
+  if (extent === Extent.script) return scripts.traitsAt(bytes, offset, length);
+  return extent === Extent.scriptText ? scripts.traitsOfText(bytes, offset, length) : scripts.functions.traitsAt(bytes, offset, length);
 }
 
 function elementsOfBytes(keyspace: Keyspace, entry: number): number {
@@ -64,15 +68,9 @@ function keptEntries(call: Call): number {
   return Number.isNaN(threshold) ? 0 : threshold;
 }
 
-/** Returns a small number if the script is known to be quick, and a larger one if it may be left in the middle. */
+/** Returns a small number if the script is known to be quick, and else Infinity. */
 function elementsOfScript(call: Call, extent: number): number {
-  const { bytes, control: { scripts } } = call;
-  const [offset, length] = [call.offset(1), call.length(1)];
-  const traits = extent === Extent.script ? scripts.traitsAt(bytes, offset, length)
-    : extent === Extent.scriptText ? scripts.traitsOfText(bytes, offset, length)
-      : scripts.functions.traitsAt(bytes, offset, length);
-  // Any of its keys may be on disk, for which the front door must not wait.
-  if ((traits & ScriptTrait.isOftenCalled) !== 0) return call.keyspaceOf(1).cold === undefined ? elementsOfLongerScript : Infinity;
+  const traits = traitsOfScript(call.control.scripts, extent, call.bytes, call.offset(1), call.length(1));
   if ((traits & ScriptTrait.isQuick) === 0) return Infinity;
   if ((traits & ScriptTrait.walksArguments) !== 0 && call.argc - firstKeyOfScript > fewArguments) return Infinity;
   return elementsOfQuickScript + ((traits & ScriptTrait.readsValues) === 0 ? 0 : elementsOfKeys(call) * elementsOfValue);

@@ -26,7 +26,7 @@ export class Departures {
 
   add(session: Session): void {
     if (session.watchedShards.size > 0) this.#watchers.push(session);
-    else if (session.replies.runsOut === 0) return this.#onOver(session.index);
+    else if (session.replies.owed === 0) return this.#onOver(session.index);
     this.#sessions.set(session.index, session);
   }
 
@@ -34,18 +34,15 @@ export class Departures {
     return this.#watchers.pop()!;
   }
 
-  /** Notes that a shard has made a client wait that is gone: nobody else answers it, unless it has been served since. */
-  told(index: number): void {
-    if (this.#sessions.get(index)?.wait.keys?.isOver === true) this.answered(index, true);
+  /** Returns the client that has gone from a position which is not free yet. */
+  at(index: number): Session | undefined {
+    return this.#sessions.get(index);
   }
 
-  /** Notes that a shard has answered a client that is gone, or a part of it. */
-  answered(index: number, ended: boolean): void {
-    const session = this.#sessions.get(index);
-    if (session === undefined) return;
-    if (ended) session.replies.runsOut--;
-    if (session.replies.runsOut > 0 || session.watchedShards.size > 0) return;
-    this.#sessions.delete(index);
-    this.#onOver(index);
+  /** Frees the position of a client that has gone, if shards have done with it. */
+  look(session: Session): void {
+    if (session.replies.owed > 0 || session.watchedShards.size > 0 || this.#sessions.get(session.index) !== session) return;
+    this.#sessions.delete(session.index);
+    this.#onOver(session.index);
   }
 }

@@ -8,18 +8,15 @@
 import { callAt, type Clock } from '../../base/clock.ts';
 import { claimOf, type Control } from '../../channel/control.ts';
 import type { ShardStats } from '../../channel/shard-stats.ts';
-import { parseInteger } from '../../protocol/ascii.ts';
 import { BufferSink } from '../../protocol/buffer-sink.ts';
 import { ReplyWriter } from '../../protocol/reply-writer.ts';
 import type { Request } from '../../protocol/request.ts';
 import type { Agenda } from '../agenda.ts';
 import type { Judge } from '../judge/judge.ts';
-import type { ShardReply } from '../shards/reply-rings.ts';
 import type { KeyWait } from './key-wait.ts';
 import type { Session } from './session.ts';
 import type { Upkeep } from '../upkeep.ts';
 import type { Patience } from './patience.ts';
-import type { Sessions } from './sessions.ts';
 import { Wait } from './wait.ts';
 import type { Waiting } from './waiting.ts';
 
@@ -32,7 +29,6 @@ interface Errand {
 }
 
 export interface KeyWaitParts {
-  readonly sessions: Sessions;
   readonly waiting: Waiting;
   readonly agenda: Agenda;
   readonly upkeep: Upkeep;
@@ -54,9 +50,8 @@ export class KeyWaits {
     this.#parts = parts;
   }
 
-  /** Notes that the command is on its way to `shards`, in the client's newest run. */
-  begin(session: Session, { id, slot }: Request, shards: readonly number[], isSilent: boolean): void {
-    const run = (session.replies.nextRun - 1) | 0;
+  /** Notes that the command is on its way to `shards`, in run `run`. */
+  begin(session: Session, { id, slot }: Request, shards: readonly number[], run: number, isSilent: boolean): void {
     session.wait.keys = {
       run, command: id, slot, shards: [...shards], isSilent, untilMs: 0, stopTimer: undefined, decision: undefined, isLeft: false, isOver: false,
     };
@@ -64,13 +59,11 @@ export class KeyWaits {
     this.#parts.waiting.begin(session, Wait.answer);
   }
 
-  /** Notes that a shard has made the client wait. The reply is an integer, which tells for how many milliseconds; 0 is for ever. */
-  onWait({ connection, bytes, offset, length }: ShardReply): void {
-    const session = this.#parts.sessions.at(connection);
-    if (session === undefined) return this.#parts.sessions.departures.told(connection);
-    const timeoutMs = parseInteger(bytes, offset + 1, length - 3);
+  /** Notes that a shard has blocked a client, which may have gone, for so many milliseconds; 0 is for ever. */
+  onWait(session: Session, timeoutMs: number): void {
     const wait = session.wait.keys!;
-    if (wait.isOver) session.replies.runsOut--;
+    session.replies.isBlocked = true;
+    if (!wait.isOver) session.replies.owed++;
     if (wait.isLeft) return;
     this.#parts.waiting.begin(session, Wait.keys);
     wait.decision?.resolve();
@@ -82,7 +75,7 @@ export class KeyWaits {
   /** Lets the client go on if it has been answered. */
   goOn(session: Session): void {
     const keyWait = session.wait.keys!;
-    if (!keyWait.isLeft && ((session.replies.nextReply - keyWait.run) | 0) > 0) this.#end(session, keyWait, keyWait.shards.length > 1);
+    if (!keyWait.isLeft && session.replies.isSettled) this.#end(session, keyWait, keyWait.shards.length > 1);
   }
 
   /**
@@ -107,9 +100,8 @@ export class KeyWaits {
     } else {
       reply.nilArray();
     }
-    const length = keyWait.isSilent ? 0 : reply.pos;
-    session.replies.deliver(keyWait.run, reply.bytes, 0, length, true);
-    session.replies.answered(1, length);
+    session.replies.unblock(reply.bytes, 0, keyWait.isSilent ? 0 : reply.pos);
+    session.replies.owed--;
     (reply.sink as BufferSink).clear();
     this.#end(session, keyWait, true);
     this.#parts.agenda.resume(session);
@@ -143,13 +135,12 @@ export class KeyWaits {
     // The shards forget the client's waits together with its watches.
     session.watchShards(keyWait.shards);
     keyWait.isOver = this.#claim(session, keyWait);
-    if (keyWait.isOver && session.wait.reason === Wait.keys) session.replies.runsOut--;
+    if (keyWait.isOver && session.wait.reason === Wait.keys) session.replies.owed--;
   }
 
   /** Notes that the client could be served by whoever holds the shards of all its keys. */
-  onCall({ connection }: ShardReply): void {
-    const session = this.#parts.sessions.at(connection);
-    if (session?.wait.keys === undefined) return;
+  onCall(session: Session): void {
+    if (session.wait.keys === undefined) return;
     const { shards, isLeft } = session.wait.keys;
     if (!isLeft) this.#addErrand({ session, shards, isCall: true });
   }

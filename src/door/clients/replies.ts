@@ -1,81 +1,67 @@
 /**
- * The state of one client's replies.
- *
- * Runs (batches of consecutive commands for one shard, or one reply of the door's own) are numbered in the order of the
- * commands. Replies leave in that order; one that comes too early is kept until its turn. What no run asks for is pushed: it
- * leaves behind the replies that have come before it, and never in the middle of one.
+ * The state of one client's replies. They leave in the order of its commands, which are in one batch at a time (shards/batch.ts). A push
+ * message is no reply to a command: it leaves at once, but never in the middle of a reply.
  */
 import { copyOf } from '../../base/copy-bytes.ts';
-import { EarlyReplies, EarlyState, type EarlyReceiver } from './early-replies.ts';
+import type { Batch } from '../shards/batch.ts';
+import type { Receiver } from '../shards/part-replies.ts';
 
-/**
- * The most bytes of a client's replies that may wait because they came before their turn, and the most with which the door itself
- * may answer in one turn of its loop, before the client's further commands are put off. Neither depends on whether the client
- * reads.
- */
-const maxEarlyBytes = 1024 * 1024;
+/** The most bytes with which the door itself may answer in one turn, before the client's further commands are put off. */
 const maxLocalBytes = 1024 * 1024;
-/** The average size of replies above which a client's window of commands in flight becomes narrower. */
+/** The size of a batch's replies above which a client's window becomes narrower. */
 const windowBytes = 1024 * 1024;
-/** How many commands of one client may be in flight: at first, and at most. The number doubles with each reply that is small enough. */
+/**
+ * How many commands of one client a batch takes: at first, and at most. The door does not know how long replies will be, so the number doubles
+ * with each batch whose replies were small enough. So a client that never reads costs bounded memory.
+ */
 const initialWindow = 64;
 const maxWindow = 1024;
 
-interface Push {
-  /** The run behind which the push leaves. */
-  readonly behind: number;
-  readonly bytes: Uint8Array;
-}
-
-/** What waits for a client for which nothing waits, which is one array for all of them. Nothing is put into these. */
-const noPushes: Push[] = [];
-const noneHeld: Uint8Array[] = [];
-
-export class Replies {
-  /** The number of the next run, and that of the next run to be answered. */
-  nextRun = 0;
-  nextReply = 0;
-  /** The number of runs that shards have not answered. */
-  runsOut = 0;
-  /** The number of commands sent to shards and not yet answered, and how many may be. */
-  inFlight = 0;
+export class Replies implements Receiver {
+  /** The batch in which the client has commands that are not answered, and their number. */
+  batch: Batch | undefined;
+  commands = 0;
   window = initialWindow;
-  readonly #output: EarlyReceiver;
-  #early: EarlyReplies | undefined;
-  #pushes = noPushes;
-  /** Bytes that wait in `#pushes`. */
-  #pushedBytes = 0;
-  /** Pushes are kept back while this is not 0: a reply is being made, or has left in part. */
-  #holds = 0;
-  #held = noneHeld;
-  /** The newest run of which a part has come before the run could leave as a whole. */
-  #newestPart = -1;
-  /** The newest run whose command may take long, and that command. */
-  #longRun = -1;
-  #longCommand = -1;
-  /** Bytes of the replies since the last one that ended. */
+  /** Whether a shard has blocked the client's last command. */
+  isBlocked = false;
+  /** The number of commands in the batch whose replies wait for more than their shards. All its replies to the client wait with them. */
+  heldBack = 0;
+  /** The number of answers that shards still owe under the client's position, also after it has gone. */
+  owed = 0;
+
+  readonly #output: Receiver;
+  /** The client's position, and its index in the batch. */
+  #position = 0;
+  #client = 0;
+  /** Bytes of the batch's replies so far. */
   #replyBytes = 0;
   /** Bytes with which the door itself has answered in this turn. */
   #localBytes = 0;
+  /** Replies of the door that follow those of a batch which has been queued. */
+  #trailing: Uint8Array[] | undefined;
+  /** Push messages are kept back while this is not 0: a reply is being made, or has left in part. */
+  #holds = 0;
+  #isMidway = false;
+  #held: Uint8Array[] | undefined;
+  #heldBytes = 0;
 
-  constructor(output: EarlyReceiver) {
+  constructor(output: Receiver) {
     this.#output = output;
   }
 
-  /** Whether every run has been answered. */
+  /** Whether every command has been answered. */
   get isSettled(): boolean {
-    return this.nextRun === this.nextReply;
+    return this.batch === undefined && !this.isBlocked;
   }
 
-  /** The bytes of replies, and of what is pushed, that came before their turn. */
+  /** The bytes of replies and push messages that have come and wait for others. */
   get earlyBytes(): number {
-    return this.#pushedBytes + (this.#early === undefined ? 0 : this.#early.waitingBytes);
+    return this.#heldBytes + (this.batch === undefined ? 0 : this.batch.waitingBytes(this.#client));
   }
 
-  /** Whether a further command may be sent while `unsent` ones are about to be. */
+  /** Whether a further command may be taken up, beside `unsent` ones that are not counted yet. */
   admits(unsent: number): boolean {
-    return this.inFlight + unsent < this.window && this.#localBytes < maxLocalBytes &&
-      (this.#early === undefined || this.#early.waitingBytes < maxEarlyBytes);
+    return (this.batch === undefined || (this.batch.current === this.#position && this.commands + unsent < this.window)) && this.#localBytes < maxLocalBytes;
   }
 
   /** Whether the door has answered so much in this turn that the rest is for the next one. */
@@ -88,74 +74,59 @@ export class Replies {
     this.#localBytes = 0;
   }
 
-  /** Counts a run of `commands` commands that has been sent to a shard. */
-  sent(commands: number): void {
-    this.nextRun = (this.nextRun + 1) | 0;
-    this.runsOut++;
-    this.inFlight += commands;
+  /** Has the client at `position` add its commands to an open batch. */
+  join(batch: Batch, position: number): void {
+    this.#client = batch.join(position);
+    this.#position = position;
+    this.batch = batch;
+    this.owed++;
   }
 
-  /** Notes that the command of the newest run may take long. */
-  noteLong(command: number): void {
-    this.#longRun = (this.nextRun - 1) | 0;
-    this.#longCommand = command;
+  /** Takes replies of the batch. */
+  append(bytes: Uint8Array, offset: number, length: number): void {
+    this.#replyBytes += length;
+    this.#output.append(bytes, offset, length);
   }
 
-  /** The newest command that may take long, while it has not been answered; -1 without one. */
-  get longCommand(): number {
-    return this.#longCommand !== -1 && this.#isOwed(this.#longRun) ? this.#longCommand : -1;
+  /** Notes whether a reply has left in part. */
+  setMidway(isMidway: boolean): void {
+    if (isMidway === this.#isMidway) return;
+    this.#isMidway = isMidway;
+    if (isMidway) this.holdPushes();
+    else this.releasePushes();
   }
 
-  /**
-   * Delivers (a part of) the reply of `run`: straight to the output if it is its turn, else it is
-   * kept. `ended` is true with the last part.
-   */
-  deliver(run: number, bytes: Uint8Array, offset: number, length: number, ended: boolean): void {
-    if (run !== this.nextReply) {
-      this.#early ??= new EarlyReplies();
-      this.#early.keep(run, this.nextReply, bytes, offset, length);
-      if (ended) this.#early.end(run);
-      this.#notePart(run);
-      return;
-    }
+  /** Notes that the client has all replies of its batch. */
+  leave(): void {
+    const fitting = Math.max(1, Math.floor((windowBytes * this.commands) / Math.max(1, this.#replyBytes)));
+    this.window = Math.min(fitting, maxWindow, this.window * 2);
+    this.batch = undefined;
+    this.commands = this.#replyBytes = 0;
+    if (this.#trailing === undefined) return;
+    for (const bytes of this.#trailing) this.#output.append(bytes, 0, bytes.length);
+    this.#trailing = undefined;
+  }
+
+  /** Delivers the reply to the command that has blocked the client. */
+  unblock(bytes: Uint8Array, offset: number, length: number): void {
+    this.isBlocked = false;
     if (length > 0) this.#output.append(bytes, offset, length);
-    if (!ended) return this.#notePart(run);
-    this.nextReply = (run + 1) | 0;
-    if (this.#pushes.length > 0) this.#deliverPushes();
-    if (this.#early !== undefined && !this.#early.isEmpty) this.#deliverEarly(this.#early);
   }
 
-  /** Keeps back the replies to all later commands, until the function that is returned is called. */
-  holdBack(): () => void {
-    const run = this.#takeRun();
-    return () => this.deliver(run, new Uint8Array(0), 0, 0, true);
-  }
-
-  /** Delivers a reply of the door's own, which is due when all runs so far have been answered. */
+  /** Delivers a reply of the door's own, behind those to the client's earlier commands. */
   deliverLocal(bytes: Uint8Array, length: number): void {
     this.#localBytes += length;
-    const last = (this.nextRun - 1) | 0;
-    if (this.isSettled) this.#output.append(bytes, 0, length);
-    else if (this.#pushes.length === 0 && this.#early?.stateOf(last, this.nextReply) === EarlyState.ended) this.#early.extend(last, this.nextReply, bytes, 0, length);
-    else this.deliver(this.#takeRun(), bytes, 0, length, true);
+    if (this.batch === undefined) this.#output.append(bytes, 0, length);
+    else if (this.batch.current === this.#position) this.batch.addLocal(bytes, length);
+    else (this.#trailing ??= []).push(copyOf(bytes, 0, length));
   }
 
-  /**
-   * Delivers what the client is told without having asked in this moment. It waits for no run that is still out, only for
-   * replies that have come, or begun to come, before it.
-   */
+  /** Delivers what the client is told without having asked in this moment. */
   push(bytes: Uint8Array, length = bytes.length): void {
-    if (this.#holds > 0) {
-      if (this.#held === noneHeld) this.#held = [];
-      this.#held.push(copyOf(bytes, 0, length));
-      this.#pushedBytes += length;
-      return;
-    }
-    const behind = this.#newestPart;
-    if (!this.#isOwed(behind)) return this.#output.append(bytes, 0, length);
-    if (this.#pushes === noPushes) this.#pushes = [];
-    this.#pushes.push({ behind, bytes: copyOf(bytes, 0, length) });
-    this.#pushedBytes += length;
+    if (this.#holds === 0) return this.#output.append(bytes, 0, length);
+    (this.#held ??= []).push(copyOf(bytes, 0, length));
+    this.#heldBytes += length;
+    return undefined;
   }
 
   /** Keeps what is pushed until `releasePushes` has been called as often as this. */
@@ -164,55 +135,10 @@ export class Replies {
   }
 
   releasePushes(): void {
-    if (--this.#holds > 0 || this.#held.length === 0) return;
-    for (const bytes of this.#held.splice(0)) {
-      this.#pushedBytes -= bytes.length;
-      this.push(bytes);
-    }
-  }
-
-  /**
-   * Notes (a part of) a shard's reply of `bytes` to `commands` commands. The window follows the size
-   * of the replies, so that a client that never reads costs bounded memory.
-   */
-  answered(commands: number, bytes: number, ended = true): void {
-    this.#replyBytes += bytes;
-    if (!ended) return;
-    const replyBytes = this.#replyBytes;
-    this.#replyBytes = 0;
-    this.runsOut--;
-    this.inFlight -= commands;
-    const fitting = Math.max(1, Math.floor((windowBytes * commands) / Math.max(1, replyBytes)));
-    this.window = Math.min(fitting, maxWindow, this.window * 2);
-  }
-
-  #takeRun(): number {
-    const run = this.nextRun;
-    this.nextRun = (run + 1) | 0;
-    return run;
-  }
-
-  /** Whether the reply of `run` has yet to leave, or to leave as a whole. */
-  #isOwed(run: number): boolean {
-    return ((run - this.nextReply) >>> 0) < ((this.nextRun - this.nextReply) >>> 0);
-  }
-
-  #notePart(run: number): void {
-    if (!this.#isOwed(this.#newestPart) || ((run - this.#newestPart) | 0) > 0) this.#newestPart = run;
-  }
-
-  #deliverEarly(early: EarlyReplies): void {
-    while (early.deliver(this.nextReply, this.#output) === EarlyState.ended) {
-      this.nextReply = (this.nextReply + 1) | 0;
-      if (this.#pushes.length > 0) this.#deliverPushes();
-    }
-  }
-
-  #deliverPushes(): void {
-    while (this.#pushes.length > 0 && !this.#isOwed(this.#pushes[0]!.behind)) {
-      const { bytes } = this.#pushes.shift()!;
-      this.#pushedBytes -= bytes.length;
-      this.#output.append(bytes, 0, bytes.length);
-    }
+    const held = this.#held;
+    if (--this.#holds > 0 || held === undefined) return;
+    this.#held = undefined;
+    this.#heldBytes = 0;
+    for (const bytes of held) this.#output.append(bytes, 0, bytes.length);
   }
 }

@@ -46,7 +46,7 @@ export class Session implements Client {
 
   /**
    * Whether the client's commands are taken as they come: it is neither a stranger, nor restricted, nor in a transaction, nor
-   * subscribed to anything, nor waiting for the answer to a command that may take long.
+   * subscribed to anything.
    */
   isOrdinary: boolean;
   /** What the client has queued, from MULTI to EXEC or DISCARD. */
@@ -96,7 +96,8 @@ export class Session implements Client {
     const { who, modes } = this;
     return packContext(modes.db, modes.resp,
       (modes.isSilent ? RequestFlag.silent : 0) | (modes.noTouch ? RequestFlag.noTouch : 0) | (modes.tracksReads ? RequestFlag.tracked : 0) |
-      (who.isReplaying ? RequestFlag.replay : 0) | (who.isInternal ? RequestFlag.internal : 0) | (who.isPrimary ? RequestFlag.stream : 0));
+      (who.isReplaying ? RequestFlag.replay : 0) | (who.isInternal ? RequestFlag.internal : 0) | (who.isPrimary ? RequestFlag.stream : 0) |
+      (this.wait.isPrefetched ? RequestFlag.prefetched : 0));
   }
 
   /** Whether the client waits for nothing, so that `timeout` counts. */
@@ -215,14 +216,7 @@ export class Session implements Client {
     return !who.isInternal && !who.isReplaying && !who.isPrimary && !modes.tracksReads;
   }
 
-  /** Notes that a command was sent that may be put off. */
-  noteLong(command: number): void {
-    this.replies.noteLong(command);
-    this.isOrdinary = false;
-  }
-
   judgeOrdinary(): void {
-    this.isOrdinary = this.who.authenticated && !this.who.isRestricted && this.transaction === undefined && this.#subscriptions === undefined &&
-      this.replies.longCommand === -1;
+    this.isOrdinary = this.who.authenticated && !this.who.isRestricted && this.transaction === undefined && this.#subscriptions === undefined;
   }
 }

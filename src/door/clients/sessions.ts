@@ -76,6 +76,11 @@ export class Sessions {
     for (const session of this) if (!session.who.isInternal && !session.who.isReplica) session.closing = true;
   }
 
+  /** Notes that shards have given one of the answers that they owed a client, which may have gone. */
+  answered(session: Session): void {
+    if (--session.replies.owed === 0 && this.#sessions[session.index] !== session) this.departures.look(session);
+  }
+
   /** Tells the shards that the client is gone, so that they need not make its replies to their end. */
   noteGone({ index }: Session): void {
     Atomics.store(this.#control.goneClients, index, 1);

@@ -1,7 +1,6 @@
 /** What a client waits for. `Waiting` begins and ends it, and finds clients by it. */
 import type { Request } from '../../protocol/request.ts';
 import type { KeyWait } from './key-wait.ts';
-import type { RoomWait } from './room-wait.ts';
 import { Wait } from './wait.ts';
 
 export class WaitState {
@@ -9,10 +8,12 @@ export class WaitState {
   reason: Wait = Wait.nothing;
   /** The client's command that has to wait. */
   held: Request | undefined;
-  /** The rings in which there was no room for the command in hand, which may have waited for them already. */
-  room: RoomWait | undefined;
-  /** Whether shards have been asked to have the values at hand for the command in hand. */
-  hasFetched = false;
+  /** The shards of the command in hand, if there was no room for it. */
+  room: readonly number[] | undefined;
+  /** The number of the client's next commands whose values have been asked for. */
+  prefetched = 0;
+  /** Whether that holds for the command in hand. */
+  isPrefetched = false;
   /** The client's wait for keys, or what is known of a command that may lead to one. */
   keys: KeyWait | undefined;
   /** Whether the client's command, which the door executes, waits for something outside (patience.ts). */

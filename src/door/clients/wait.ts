@@ -4,25 +4,27 @@ export const Wait = {
   nothing: 0,
   /** What the client waited for is over, and the door comes to it in this turn. */
   turn: 1,
-  /** The client waits for its own earlier replies, behind which commands of the door and protocol errors come. */
+  /** The client waits for its own earlier replies, behind which come commands of the door, protocol errors, and what its batch does not take. */
   replies: 2,
-  /** The client waits for room in the rings of shards (ring-room.ts). */
+  /** The client waits for room in the lanes to shards (shards/batches.ts). */
   room: 3,
+  /** The client waits until values have been read from disk (prefetch.ts). */
+  disk: 4,
   /** The client waits for the answer to its own command, which may have it wait for keys. */
-  answer: 4,
+  answer: 5,
   /** The client waits for its turn, since its address or its user sends commands too fast (throttle.ts). */
-  rate: 5,
+  rate: 6,
   /** The client waits for the end of its own command, which the door executes and which takes its time. */
-  command: 6,
+  command: 7,
   /** The client waits until keys, or the writes to a slot, are unlocked. */
-  locks: 7,
+  locks: 8,
   /** The client waits until a slot has been handed over to another node. */
-  slot: 8,
+  slot: 9,
   /** The client waits for the end of CLIENT PAUSE. */
-  pause: 9,
+  pause: 10,
   /** The client waits for the end of another's transaction, which has the door to itself. */
-  door: 10,
+  door: 11,
   /** The client waits for keys that hold something for its command (key-waits.ts). */
-  keys: 11,
+  keys: 12,
 } as const;
 export type Wait = (typeof Wait)[keyof typeof Wait];

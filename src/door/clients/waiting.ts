@@ -3,24 +3,26 @@
  * client waits for one thing at a time; once that is over its command is tried again, and may have to wait for the next.
  */
 import type { Request } from '../../protocol/request.ts';
-import type { RoomWait } from './room-wait.ts';
 import type { Session } from './session.ts';
 import { Wait } from './wait.ts';
 
-/** Tells whether shards have room for a command again. */
-interface Room {
-  admits(wait: RoomWait): boolean;
+/** Tells what shards have done for waiting clients. */
+interface Shards {
+  /** Whether there is room for a command of these shards. */
+  admits(shards: readonly number[]): boolean;
+  /** Whether values are being read from disk for the client at a position. */
+  isReadingFor(position: number): boolean;
 }
 
 export class Waiting {
   readonly #clients = Object.values(Wait).map(() => new Set<Session>());
-  readonly #room: Room;
+  readonly #shards: Shards;
   readonly #attempt: (session: Session, action: (session: Session) => void) => void;
   readonly #resume: (session: Session) => void;
 
   /** `resume` is called for each client whose wait others have ended. `attempt` keeps a defect in what is done for one client from the others. */
-  constructor(room: Room, attempt: (session: Session, action: (session: Session) => void) => void, resume: (session: Session) => void) {
-    this.#room = room;
+  constructor(shards: Shards, attempt: (session: Session, action: (session: Session) => void) => void, resume: (session: Session) => void) {
+    this.#shards = shards;
     this.#attempt = attempt;
     this.#resume = resume;
   }
@@ -48,9 +50,10 @@ export class Waiting {
   }
 
   /** Whether the client may go on. */
-  isOver({ replies, wait: { reason, room } }: Session): boolean {
+  isOver({ index, replies, wait: { reason, room } }: Session): boolean {
     if (reason === Wait.replies) return replies.isSettled;
-    if (reason === Wait.room) return this.#room.admits(room!);
+    if (reason === Wait.room) return this.#shards.admits(room!);
+    if (reason === Wait.disk) return replies.isSettled && !this.#shards.isReadingFor(index);
     return reason <= Wait.turn;
   }
 

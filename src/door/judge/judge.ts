@@ -62,8 +62,7 @@ export class Judge {
     return this.#ofName(session, request) ||
       this.#ofArity(request) ||
       // Most clients may do everything, and have neither subscriptions nor a transaction.
-      (session.isOrdinary ? Outcome.none : this.#ofRights(session, request) || this.#ofSubscriptions(session, request) || this.#ofOpenTransaction(session, request) ||
-        this.#ofLongCommand(session, request)) ||
+      (session.isOrdinary ? Outcome.none : this.#ofRights(session, request) || this.#ofSubscriptions(session, request) || this.#ofOpenTransaction(session, request)) ||
       (this.#alone.session === undefined ? Outcome.none : this.#ofLoneTransaction(session, request)) ||
       (this.#refusals.areSome ? this.#ofRefusals(session, request) : Outcome.none) ||
       this.#ofPlace(session, request);
@@ -144,11 +143,6 @@ export class Judge {
     const outcome = this.keys.ofQueued(session, request);
     if (outcome === Outcome.shardsDecide) return Outcome.queueIfHere;
     return outcome || this.#ofQueueing(session, request);
-  }
-
-  /** Has what follows a command that may take long wait here, so that no shard has to keep the order. More of the same may follow. */
-  #ofLongCommand({ replies: { longCommand } }: Session, { id }: Request): Outcome {
-    return longCommand === -1 || longCommand === id || isAboutData[id] === 0 ? Outcome.none : this.verdict.wait(Wait.replies);
   }
 
   #ofQueueing(session: Session, request: Request): Outcome {

@@ -12,8 +12,6 @@ export class KeyHomes {
   slot = 0;
   /** Whether there are keys of other slots. */
   isCrossed = false;
-  /** Whether the command may begin with the first shard alone. */
-  mayBeNarrow = false;
 
   find(request: Request, shardCount: number): void {
     const { keys } = this;
@@ -32,7 +30,7 @@ export class KeyHomes {
     this.slot = 0;
     this.isCrossed = false;
     this.keys.length = 0;
-    this.#forgetShards();
+    empty(this.shards);
   }
 
   add(shard: number): void {
@@ -40,25 +38,13 @@ export class KeyHomes {
   }
 
   takeOne(shard: number): void {
-    this.#forgetShards();
+    empty(this.shards);
     this.shards.push(shard);
   }
 
   /** Takes all shards, always in the same order: the first executes, and has compiled what it executes often. */
   takeAll(shardCount: number): void {
-    this.#forgetShards();
-    for (let shard = 0; shard < shardCount; shard++) this.shards.push(shard);
-  }
-
-  /** Takes all other shards behind the only one that has keys, for a narrow lease. */
-  takeOthers(shardCount: number): void {
-    const home = this.shards[0]!;
-    for (let shard = 0; shard < shardCount; shard++) if (shard !== home) this.shards.push(shard);
-    this.mayBeNarrow = true;
-  }
-
-  #forgetShards(): void {
     empty(this.shards);
-    this.mayBeNarrow = false;
+    for (let shard = 0; shard < shardCount; shard++) this.shards.push(shard);
   }
 }

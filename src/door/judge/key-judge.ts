@@ -21,7 +21,6 @@ import { flagsOfCall, haveManyKeys } from '../requests.ts';
 import { decideSlot, isHeldBack, SlotAnswer, SlotInput, slotErrorText } from '../slot-decision.ts';
 import type { ExecRequest } from '../transactions/exec-request.ts';
 import { Home, type Transaction } from '../transactions/transaction.ts';
-import { type Batches, NarrowCalls } from './narrow-calls.ts';
 import { Outcome, type Verdict } from './outcome.ts';
 
 export interface KeyJudgeParts {
@@ -33,7 +32,6 @@ export interface KeyJudgeParts {
   readonly settings: Control['settings'];
   readonly refusals: Refusals;
   readonly services: DoorServices;
-  readonly batches: Batches;
 }
 
 export class KeyJudge {
@@ -47,9 +45,8 @@ export class KeyJudge {
   readonly #settings: Control['settings'];
   readonly #refusals: Refusals;
   readonly #services: DoorServices;
-  readonly #narrowCalls: NarrowCalls;
 
-  constructor(verdict: Verdict, { shardCount, locks, pause, scripts, settings, refusals, services, batches }: KeyJudgeParts) {
+  constructor(verdict: Verdict, { shardCount, locks, pause, scripts, settings, refusals, services }: KeyJudgeParts) {
     this.#verdict = verdict;
     this.#shardCount = shardCount;
     this.#locks = locks;
@@ -58,7 +55,6 @@ export class KeyJudge {
     this.#settings = settings;
     this.#refusals = refusals;
     this.#services = services;
-    this.#narrowCalls = new NarrowCalls(scripts, batches);
   }
 
   /** Judges a command whose only key is argument `key`, as most are. */
@@ -166,11 +162,7 @@ export class KeyJudge {
   /** Judges a command that may use any keys, or all of the slot to which it keeps. */
   #ofOtherKeys(session: Session, request: Request): Outcome {
     if (this.#locks.holdAny(session, flagsOf[request.id]!)) return this.#verdict.wait(Wait.locks);
-    if (this.#staysInSlot(request)) return Outcome.shards;
-    const { homes } = this.#verdict;
-    const home = this.#shardCount > 1 && homes.keys.length > 0 && homes.shards.length === 1 ? homes.shards[0]! : -1;
-    if (this.#narrowCalls.admits(request, home)) homes.takeOthers(this.#shardCount);
-    else homes.takeAll(this.#shardCount);
+    if (!this.#staysInSlot(request)) this.#verdict.homes.takeAll(this.#shardCount);
     return Outcome.shards;
   }
 

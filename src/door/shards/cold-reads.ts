@@ -8,11 +8,9 @@
 import { close, readv } from 'node:fs';
 import type { Control } from '../../channel/control.ts';
 import { noRun, type ReadQueue, type ReadRequest, toClose } from '../../cold/read-queue.ts';
-import type { RunsAside } from '../../shard/runs-aside.ts';
 
 /** What one shard has to do with it. */
 interface ShardReads {
-  readonly aside: Pick<RunsAside, 'endOne'>;
   readonly cold?: { readonly ahead: ReadQueue } | undefined;
 }
 
@@ -26,7 +24,7 @@ export interface KernelReader {
 
 export interface ColdReadsParts {
   readonly shards: readonly ShardReads[];
-  readonly control: Pick<Control, 'wakeShard'>;
+  readonly control: Pick<Control, 'wakeShard' | 'pendingReads'>;
   readonly clock: { now(): number };
   readonly kernel: KernelReader | undefined;
 }
@@ -39,8 +37,8 @@ export class ColdReads {
   readonly #request: ReadRequest = { file: 0, offset: 0, length: 0, number: 0 };
   /** All bytes that threads read go here. */
   readonly #piece = Buffer.alloc(pieceBytes);
-  /** Called when the front door may execute a run that has waited for its values. */
-  onReady: () => void = () => undefined;
+  /** Called with the position of a client when all values have been read that it waits for. */
+  onReady: (position: number) => void = () => undefined;
 
   constructor(parts: ColdReadsParts) {
     this.#parts = parts;
@@ -82,9 +80,9 @@ export class ColdReads {
   }
 
   #tell(shard: number, number: number): void {
-    const { shards, control } = this.#parts;
-    if (number !== noRun && shards[shard]!.aside.endOne(number)) this.onReady();
-    else control.wakeShard(shard);
+    const { control } = this.#parts;
+    if (number === noRun) control.wakeShard(shard);
+    else if (Atomics.sub(control.pendingReads, number, 1) === 1) this.onReady(number);
   }
 }
 

@@ -1,52 +1,109 @@
 /**
- * Decides which replies may leave: those whose effects are in the file, where no end of the process can take them away,
- * and under `appendfsync always` on the disk. A reply to a command over several shards names a position in the log of each.
+ * Decides which replies and messages may leave: those whose effects are in the file, where no end of the process can take them away, and under
+ * `appendfsync always` on the disk. Recovery drops all that follows a marked batch which is not whole, so nothing leaves behind the horizon of
+ * such batches either.
  *
  * What cannot be saved has been executed all the same. Its reply never leaves; replies to reads do.
  */
-import { ReplyKind, replyWord } from '../../channel/records.ts';
-import type { Ring } from '../../channel/ring.ts';
-import type { EffectLog } from '../../effects/effect-log.ts';
+import type { Control } from '../../channel/control.ts';
+import { Trait } from '../../channel/records.ts';
+import { Horizon } from '../../channel/sequence.ts';
+import { LogWord } from '../../effects/effect-log.ts';
 import type { LogControl } from '../../effects/log-control.ts';
+import type { Batch } from './batch.ts';
+import type { ShardMessage } from './reply-rings.ts';
 import type { ShardLink } from './shard-link.ts';
 
 export const Verdict = {
   leaves: 0,
+  /** It waits for the files, and so does everything behind it. */
   waits: 1,
-  /** The effects cannot be saved, so that no reply would be true. */
-  unsaved: 2,
+  /** It waits for shards. What is behind it may go first. */
+  later: 2,
+  /** The effects cannot be saved, so that no reply to a write would be true. */
+  unsaved: 3,
 } as const;
+export type Verdict = (typeof Verdict)[keyof typeof Verdict];
 
 export class ReplyGate {
+  readonly #door: number = 0;
   readonly #links: readonly ShardLink[];
+  readonly #control: Control;
   readonly #logControl: LogControl | undefined;
 
-  constructor(links: readonly ShardLink[], logControl: LogControl | undefined) {
+  constructor(door: number, links: readonly ShardLink[], control: Control, logControl: LogControl | undefined) {
+    this.#door = door;
     this.#links = links;
+    this.#control = control;
     this.#logControl = logControl;
   }
 
-  /** Judges a shard's reply record at `index` of a ring; returns a Verdict. */
-  judge(shard: number, { i32 }: Ring, index: number): number {
-    if (this.#isSafe(shard, i32, index)) return Verdict.leaves;
+  /** Judges what has come of a batch. Messages from `newsHorizon` on have to wait. */
+  ofBatch(batch: Batch, newsHorizon: number): Verdict {
+    if (batch.awaitedNews > 0 || (batch.hasNews && batch.place >= newsHorizon)) return Verdict.later;
+    const writes = (batch.traits & Trait.writes) !== 0;
+    if (batch.isJoint && writes && batch.unanswered > 0 && this.#isLogging()) return Verdict.later;
+    if (this.#arePartsKept(batch) && this.#isBeforeHorizon(batch.place)) return Verdict.leaves;
     if (this.#logControl!.error === 0) return Verdict.waits;
-    return i32[index + replyWord.wrote] === 1 && i32[index + replyWord.payloadBytes]! > 0 ? Verdict.unsaved : Verdict.leaves;
+    return !writes ? Verdict.leaves : batch.unanswered > 0 ? Verdict.later : Verdict.unsaved;
   }
 
-  #isSafe(shard: number, i32: Int32Array, index: number): boolean {
-    const { effects } = this.#links[shard]!;
-    if (this.#logControl === undefined || effects === undefined) return true;
-    const isAlways = this.#logControl.policy === 'always';
-    if (!isKept(effects, i32[index + replyWord.effectPosition]!, isAlways)) return false;
-    const waits = i32[index + replyWord.kind] === ReplyKind.part ? 0 : i32[index + replyWord.waits]!;
-    for (let i = 0; i < waits; i++) {
-      const at = index + replyWord.body + i * 2;
-      if (!isKept(this.#links[i32[at]!]!.effects!, i32[at + 1]!, isAlways)) return false;
+  ofMessage({ place, shard, effectPosition }: ShardMessage, newsHorizon: number): Verdict {
+    if (place >= newsHorizon) return Verdict.later;
+    if (this.#isKept(shard, effectPosition) && this.#isBeforeHorizon(place)) return Verdict.leaves;
+    return this.#logControl!.error === 0 ? Verdict.waits : Verdict.unsaved;
+  }
+
+  /** Moves this door's horizons behind those of its batches that are executed, and saved. */
+  moveHorizons(queued: readonly Batch[]): void {
+    let executed = Infinity;
+    let saved = Infinity;
+    for (let i = queued.length - 1; i >= 0; i--) {
+      const batch = queued[i]!;
+      if (batch.isCrossed && batch.unanswered > 0) executed = batch.place;
+      if (!batch.isMarked || batch.isSaved) continue;
+      batch.isSaved = this.#isWhole(batch);
+      if (!batch.isSaved) saved = batch.place;
+    }
+    const { sequence, doorCount } = this.#control;
+    const door = this.#door;
+    if (executed === sequence.horizonOf(door, Horizon.executed) && saved === sequence.horizonOf(door, Horizon.saved)) return;
+    sequence.setHorizon(door, Horizon.executed, executed);
+    sequence.setHorizon(door, Horizon.saved, saved);
+    if (doorCount > 1) this.#control.wakeDoors();
+  }
+
+  /** Whether a batch has been saved since `moveHorizons` was called. */
+  isNewlySaved(batch: Batch): boolean {
+    return batch.isMarked && !batch.isSaved && this.#isWhole(batch);
+  }
+
+  #isWhole(batch: Batch): boolean {
+    return batch.unanswered === 0 && this.#arePartsKept(batch);
+  }
+
+  #arePartsKept({ shards, replies }: Batch): boolean {
+    for (let i = 0; i < shards.length; i++) {
+      const { hasBegun, effectPosition } = replies[shards[i]!]!;
+      if (hasBegun && !this.#isKept(shards[i]!, effectPosition)) return false;
     }
     return true;
   }
-}
 
-function isKept(log: EffectLog, position: number, isAlways: boolean): boolean {
-  return (((isAlways ? log.durable : log.consumed) - position) | 0) >= 0;
+  #isKept(shard: number, position: number): boolean {
+    const log = this.#links[shard]!.effects;
+    if (this.#logControl === undefined || log === undefined) return true;
+    return (((this.#logControl.policy === 'always' ? log.durable : log.consumed) - position) | 0) >= 0;
+  }
+
+  #isBeforeHorizon(place: number): boolean {
+    return place < this.#control.sequence.horizon(Horizon.saved) || !this.#isLogging();
+  }
+
+  /** Whether effects go into files. Shards begin and end with that each at its own time. */
+  #isLogging(): boolean {
+    if (this.#logControl === undefined) return false;
+    for (let shard = 0; shard < this.#links.length; shard++) if (this.#links[shard]!.effects?.words[LogWord.enabled] === 1) return true;
+    return false;
+  }
 }

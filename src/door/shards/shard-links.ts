@@ -1,199 +1,193 @@
 /**
- * The door's side of the rings: requests to every shard, replies from every shard.
+ * A door's way to the shards: it keeps the batches of the turn open, queues them at its end, and executes what is short.
  *
- * Requests written in one turn of the event loop are published together; a lease's records go into
- * all rings within the turn, so that all shards see leases in the same order.
- *
- * A record counts once all is done for it that may fail: it is written, a message that belongs to it is posted, and only
- * then it is completed, which changes a number in each ring. So nothing of it is left if a defect comes in between.
+ * Short commands of all clients share a batch, and so do those over several shards. Any other batch is one client's, so that nobody else has
+ * to wait for it before a reply can leave.
  */
+import type { Clock } from '../../base/clock.ts';
+import { empty } from '../../base/empty.ts';
 import type { Control } from '../../channel/control.ts';
-import { ScriptTrait } from '../../channel/script-store.ts';
+import { type BigRequest, Trait } from '../../channel/records.ts';
 import type { LogControl } from '../../effects/log-control.ts';
-import type { BigRequest } from '../../channel/records.ts';
-import type { Ring } from '../../channel/ring.ts';
-import { Extent } from '../../commands/call/extent-kinds.ts';
-import { extentOf } from '../../commands/table/table.ts';
-import type { Request } from '../../protocol/request.ts';
-import { Borrowing } from './borrowing.ts';
-import { ReplyGate } from './reply-gate.ts';
-import { ReplyRings } from './reply-rings.ts';
-import { RingRoom } from './ring-room.ts';
-import { RunBuilder, type Sender, writeOrder, writePark } from './run-builder.ts';
-import type { ShardLink } from './shard-link.ts';
+import { Runner } from '../../shard/runner.ts';
 import type { Shard } from '../../shard/shard.ts';
 import type { NumberedOrder } from '../../shard/shard-orders.ts';
+import type { Batch } from './batch.ts';
+import { Batches } from './batches.ts';
+import { ReplyGate } from './reply-gate.ts';
+import { ReplyRings } from './reply-rings.ts';
+import type { ShardLink } from './shard-link.ts';
+import { ShortWork } from './short-work.ts';
 
-/**
- * The rings are published within a turn after so many reads of clients, or so many records. With several shards a single client's
- * pipeline fills many, and to answer each client alone costs more than the records do.
- */
-const readsPerPublication = 8;
-const recordsPerPublication = 64;
+/** A shared batch takes no further client once it has so many commands or bytes, which stay in the processor's cache. */
+const sharedCommandsMax = 1024;
+const sharedBytesMax = 128 * 1024;
+/** Workers begin before the end of a turn once there are so many private batches for them. */
+const privateBatchesMax = 8;
+/** A shard counts as busy when it has been at one part for so long. */
+const busyAfterMs = 10;
+
+export interface ShardLinksParts {
+  /** The door's number; the main thread's is 0. */
+  readonly door?: number;
+  readonly links: readonly ShardLink[];
+  readonly control: Control;
+  readonly clock: Pick<Clock, 'now'>;
+  readonly logControl: LogControl | undefined;
+  /** Makes a shard as this thread executes on it, which calls back when a reply ring is full. Without it workers execute everything. */
+  readonly makeShard?: ((index: number, onFullReplies: () => void) => Shard) | undefined;
+}
 
 export class ShardLinks {
+  readonly door: number = 0;
+  readonly batches: Batches;
+  readonly replies: ReplyRings;
+  readonly gate: ReplyGate;
+  readonly shortWork: ShortWork;
+  /** Holds 1 for each shard that was busy when the first open batch was begun. */
+  readonly isBusy: Uint8Array;
+
   readonly #links: readonly ShardLink[];
   readonly #control: Control;
-  /** Holds a command that is alone in its record. */
-  readonly #single = new RunBuilder();
-  /** The numbers of the newest lease. */
-  readonly #numbers = { lease: 0, narrow: 0 };
-  #narrowLeases = 0;
-  /** The number of records that are not published, and of clients' reads since the last publication. */
-  #unpublished = 0;
-  #reads = 0;
-  /** Changes with each publication. */
-  publications = 0;
-  readonly room: RingRoom;
-  readonly replies: ReplyRings;
-  readonly borrowing: Borrowing;
+  readonly #clock: ShardLinksParts['clock'];
+  readonly #runner: Runner | undefined;
+  /** The open batches. The shared ones are queued first, so that none stands behind a slow command of the same turn. */
+  readonly #shared: Batch[] = [];
+  readonly #private: Batch[] = [];
+  /** The shared batches that further clients join: for commands of one shard, and the joint one. */
+  readonly #newest: (Batch | undefined)[] = [undefined, undefined];
+  #hasUnattended = false;
+  #knowsBusy = false;
 
-  /** `own` are the shards as this thread executes on them while theirs sleep. Without any it never does. */
-  constructor(links: readonly ShardLink[], control: Control, logControl: LogControl | undefined, own: readonly Shard[] = []) {
+  constructor({ door = 0, links, control, clock, logControl, makeShard }: ShardLinksParts) {
+    this.door = door;
     this.#links = links;
     this.#control = control;
-    this.room = new RingRoom(links.map(({ requests }) => requests));
-    this.replies = new ReplyRings(links.map(({ replies }) => replies), new ReplyGate(links, logControl));
-    this.borrowing = new Borrowing(links, control, this.replies, own);
+    this.#clock = clock;
+    this.batches = new Batches(door, control, links.map(({ requests }) => requests));
+    this.replies = new ReplyRings(links.map(({ replies }) => replies), this.batches);
+    this.gate = new ReplyGate(door, links, control, logControl);
+    this.shortWork = new ShortWork(links.length);
+    this.isBusy = new Uint8Array(links.length);
+    if (makeShard === undefined) return;
+    const shards = links.map((_, index) => makeShard(index, () => {
+      this.shortWork.noteLargeReplies(index);
+      this.replies.take();
+      this.replies.release();
+    }));
+    this.#runner = new Runner({ control, shardAt: (index) => shards[index]!, isShort: this.shortWork.isShort });
   }
 
   get count(): number {
     return this.#links.length;
   }
 
-  ringOf(shard: number): Ring {
-    return this.#links[shard]!.requests;
+  linkOf(shard: number): ShardLink {
+    return this.#links[shard]!;
   }
 
-  /**
-   * Has to be called after a record was written for a shard, and before it is completed. `quickCommands` is the number of its
-   * commands if all of them are quick.
-   */
-  written(shard: number, quickCommands = Infinity): void {
-    this.borrowing.noteCommands(shard, quickCommands);
-    this.#unpublished++;
-  }
-
-  /** Completes the records that were written last for these shards. */
-  complete(shards: readonly number[]): void {
-    for (let i = 0; i < shards.length; i++) this.#links[shards[i]!]!.requests.complete();
-    for (let i = 0; i < shards.length; i++) this.room.noteWritten(shards[i]!);
-  }
-
-  /** Does so for one shard. */
-  completeOne(shard: number): void {
-    this.#links[shard]!.requests.complete();
-    this.room.noteWritten(shard);
-  }
-
+  /** Whether there are commands that no shard knows of. */
   get hasUnpublished(): boolean {
-    return this.#unpublished > 0;
+    return this.#hasUnattended || this.#shared.length > 0 || this.#private.length > 0;
   }
 
-  /**
-   * Has to be called after a client was read. Lets shards begin while the door still reads others, once there is enough for them.
-   * Returns whether it did.
-   */
-  publishSoon(): boolean {
-    if (this.#unpublished === 0) return false;
-    this.#reads++;
-    if (this.#reads < readsPerPublication && this.#unpublished < recordsPerPublication) return false;
-    this.publish();
-    return true;
+  /** Whether there is so much that shards should begin before the door reads further clients. */
+  get hasEnough(): boolean {
+    const [ofOneShard, joint] = this.#newest;
+    return this.#private.length >= privateBatchesMax || (ofOneShard !== undefined && isLarge(ofOneShard)) || (joint !== undefined && isLarge(joint));
   }
 
-  /** Makes this turn's records visible, and has them executed. */
-  publish(): void {
-    this.#unpublished = 0;
-    this.#reads = 0;
-    this.publications = (this.publications + 1) | 0;
-    this.borrowing.publish();
+  /** The highest place that has been given to any command so far. */
+  get newestPlace(): number {
+    this.enqueue();
+    return this.#control.sequence.lastPlace;
   }
 
-  /**
-   * Writes one command that several shards take part in; the first of `shards` executes it. `mayBeNarrow`: it is a script that may begin
-   * with that shard alone, and the others are all there are.
-   */
-  writeLeased(shards: readonly number[], sender: Sender, request: Request, big: BigRequest | undefined, mayBeNarrow = false): void {
-    const mayExecute = big === undefined && this.#mayBegin(request) && !this.haveColdValues(shards);
-    const isNarrow = mayBeNarrow && mayExecute;
-    const numbers = this.#numbers;
-    numbers.lease++;
-    if (isNarrow) this.#narrowLeases = ((this.#narrowLeases + 1) | 0) || 1;
-    numbers.narrow = isNarrow ? this.#narrowLeases : 0;
-    const coordinator = shards[0]!;
-    for (let i = 1; i < shards.length; i++) writePark(this.#links[shards[i]!]!.requests, numbers, sender);
-    this.#openSingle(coordinator, request, big);
-    this.#single.closeLeased(this.#links[coordinator]!.requests, sender, numbers, shards);
-    this.written(coordinator, mayExecute ? 1 : Infinity);
-    this.#unpublished += shards.length - 1;
-    this.borrowing.noteLease(shards, isNarrow);
-    if (big !== undefined) this.#links[coordinator]!.port.postMessage(big);
-  }
-
-  /**
-   * Whether this thread may begin a command over several shards: a script, or a move of a list's element. It is weighed before they are held,
-   * so its weight may depend on no value but that of its first key.
-   */
-  #mayBegin(request: Request): boolean {
-    const extent = extentOf[request.id];
-    if (extent !== Extent.script) return extent === Extent.end;
-    const traits = this.#control.scripts.traitsAt(request.bytes, request.offset(1), request.length(1));
-    return (traits & (ScriptTrait.isQuick | ScriptTrait.isOftenCalled)) !== 0 && (traits & ScriptTrait.readsValues) === 0;
-  }
-
-  /** Whether one of these shards has values on disk. */
-  haveColdValues(shards: readonly number[]): boolean {
-    return shards.some((shard) => (this.#links[shard]!.cold?.valueCount ?? 0) > 0);
-  }
-
-  /** Writes one command. It is quick if `isQuick` or its row says so. */
-  writeOne(shard: number, sender: Sender, request: Request, isQuick: boolean): void {
-    this.#openSingle(shard, request, undefined);
-    this.#single.close(this.#links[shard]!.requests, sender);
-    this.written(shard, isQuick || this.#single.isQuick ? 1 : Infinity);
-  }
-
-  /** Writes one command that is too large for a place in the ring. */
-  writeBig(shard: number, sender: Sender, request: Request, big: BigRequest): void {
-    const { requests, port } = this.#links[shard]!;
-    this.#openSingle(shard, request, big);
-    this.#single.close(requests, sender);
-    this.written(shard);
-    port.postMessage(big);
-  }
-
-  #openSingle(shard: number, request: Request, big: BigRequest | undefined): void {
-    // A defect may have left one open.
-    this.#single.drop();
-    this.#single.open(shard, request);
-    if (big === undefined) this.#single.add(request);
-    else this.#single.addBig();
-  }
-
-  /** Sends an order to every shard, at one place among the leases. If this fails, some shards may have been sent theirs. */
-  sendOrders(orders: readonly NumberedOrder[]): void {
-    try {
-      orders.forEach((order, shard) => {
-        const { requests, port } = this.#links[shard]!;
-        writeOrder(requests);
-        this.written(shard);
-        port.postMessage(order);
-        requests.complete();
-        this.room.noteWritten(shard);
-      });
-    } finally {
-      this.publish();
+  /** Brings `isBusy` up to date, once for all batches that are open together. */
+  lookForBusy(): void {
+    if (this.#knowsBusy || this.count === 1) return;
+    this.#knowsBusy = true;
+    for (let shard = 0; shard < this.count; shard++) {
+      const sinceMs = this.#control.locks.busySinceMs(shard);
+      this.isBusy[shard] = sinceMs !== 0 && this.#clock.now() - sinceMs >= busyAfterMs ? 1 : 0;
     }
   }
 
-  /** The number of the newest lease. */
-  get leaseCount(): number {
-    return this.#numbers.lease;
+  /** Returns the shared batch for a client that has none. */
+  sharedBatch(isJoint: boolean): Batch {
+    const kind = isJoint ? 1 : 0;
+    const newest = this.#newest[kind];
+    if (newest !== undefined && !isLarge(newest)) return newest;
+    const batch = this.batches.open();
+    this.#shared.push(batch);
+    return (this.#newest[kind] = batch);
   }
 
-  /** Whether a shard has replies that could be taken now, the rings have room again, or the door has commands to go on with. */
-  get hasNews(): boolean {
-    return this.replies.hasMore || this.room.mayOpen || this.borrowing.hasMore;
+  privateBatch(): Batch {
+    const batch = this.batches.open();
+    batch.isPrivate = true;
+    this.#private.push(batch);
+    return batch;
   }
+
+  /** Gives the open batches their places, so that whatever is sent next comes behind them. */
+  enqueue(): void {
+    if (this.#shared.length === 0 && this.#private.length === 0) return;
+    this.#newest[0] = this.#newest[1] = undefined;
+    this.#hasUnattended = true;
+    this.#knowsBusy = false;
+    for (let i = 0; i < this.#shared.length; i++) this.batches.enqueue(this.#shared[i]!);
+    for (let i = 0; i < this.#private.length; i++) this.batches.enqueue(this.#private[i]!);
+    empty(this.#shared);
+    empty(this.#private);
+  }
+
+  /** Queues the open batches, and has them executed. */
+  publish(): void {
+    this.enqueue();
+    if (!this.#hasUnattended) return;
+    this.#hasUnattended = false;
+    const { unattended } = this.batches;
+    // Doors begin with different shards, so that they do not follow each other.
+    const first = Math.floor((this.door * this.count) / this.#control.doorCount);
+    for (let i = 0; i < unattended.length; i++) {
+      const shard = (first + i) % unattended.length;
+      if (unattended[shard] === 0) continue;
+      unattended[shard] = 0;
+      if (this.#runner === undefined) this.#control.wakeShard(shard);
+      else this.#runner.tryRun(shard);
+    }
+  }
+
+  /** Hands a shard's worker a large command, which the next run of a private batch announces. */
+  postBig(shard: number, big: BigRequest): void {
+    this.#links[shard]!.port.postMessage(big);
+  }
+
+  /** Sends an order to every shard, at one place behind all commands so far. If this fails, some shards may have been sent theirs. */
+  sendOrders(orders: readonly NumberedOrder[]): void {
+    this.enqueue();
+    const batch = this.privateBatch();
+    try {
+      orders.forEach((order, shard) => {
+        const part = this.batches.partOf(batch, shard);
+        this.#links[shard]!.port.postMessage(order);
+        part.traits = Trait.order | Trait.slow | Trait.behindLongWrites;
+      });
+    } finally {
+      this.enqueue();
+      // This may be in the middle of a client's command, where nothing is executed.
+      for (let shard = 0; shard < this.count; shard++) this.#control.wakeShard(shard);
+    }
+  }
+
+  /** Whether some shard has values on disk. */
+  get hasColdValues(): boolean {
+    for (let shard = 0; shard < this.count; shard++) if ((this.#links[shard]!.cold?.valueCount ?? 0) > 0) return true;
+    return false;
+  }
+}
+
+function isLarge({ commands, size }: Batch): boolean {
+  return commands >= sharedCommandsMax || size >= sharedBytesMax;
 }

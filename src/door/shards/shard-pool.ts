@@ -1,6 +1,6 @@
 /** Makes the shards: their shared memory and what runs on their threads. A shard that fails takes the node down: what it held may be half done. */
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
-import { assert, InvariantError } from '../../base/assert.ts';
+import { assert } from '../../base/assert.ts';
 import { callAt, Clock } from '../../base/clock.ts';
 import { Random } from '../../base/random.ts';
 import { systemRandom } from '../../base/system-random.ts';
@@ -13,7 +13,7 @@ import { rows } from '../../commands/table/table.ts';
 import { Keyspace, slotsOfShard } from '../../keyspace/keyspace.ts';
 import { Arena } from '../../memory/arena.ts';
 import type { Defect } from '../../shard/defects.ts';
-import { type AsideMemory, RunsAside } from '../../shard/runs-aside.ts';
+import { attachLanes, type LaneMemory } from '../../shard/shard-queue.ts';
 import { Shard } from '../../shard/shard.ts';
 import { type ColdPlaces, makeColdPlaces, sharedCold, tellOfUnreadable } from '../../shard/shared-cold.ts';
 import { sharedLimits } from '../../shard/shared-limits.ts';
@@ -26,11 +26,9 @@ import type { ShardLink } from './shard-link.ts';
 import { startShardThreads, type ShardThreads } from './shard-threads.ts';
 
 const requestRingBytes = 4 * 1024 * 1024;
-const replyRingBytes = 4 * 1024 * 1024;
+const replyRingBytes = 2 * 1024 * 1024;
 /** V8 collects garbage soon after a thread has got 64 MB of memory outside its heap. A start with up to three shards does without that. */
 const initialArenaBytes = 16 * 1024 * 1024;
-/** The door leaves a script to the shard's thread after so many commands, which take about a tenth of a millisecond. */
-const leavesScriptsAfter = 100;
 /** A shard gets its thread at the latest when clients have been served for this time. */
 const threadlessMsMax = 1000;
 
@@ -47,7 +45,6 @@ export class ShardPool {
   readonly effectLogs: readonly EffectLog[];
   readonly #databaseCount: number;
   readonly #cold: ColdPlaces | undefined;
-  readonly #asides: readonly AsideMemory[];
   #threads: ShardThreads | undefined;
   #tasks: Promise<unknown>[] = [];
   /** What the door writes for replicas, for each shard. */
@@ -70,7 +67,6 @@ export class ShardPool {
     const cold = coldDirectory === undefined ? undefined : makeColdPlaces(coldDirectory, count);
     const clock = new Clock();
     this.#cold = cold;
-    this.#asides = effectLogs.map(() => RunsAside.memory());
     this.keyspaces = effectLogs.map((_, shard) => {
       const arena = Arena.create({ initialBytes: initialArenaBytes, maxBytes: maxArenaBytes });
       const keyspace = new Keyspace(arena, hash, { shard, shardCount: count, databaseCount }, limits, sharedCold(cold, shard, this.control, clock));
@@ -85,7 +81,6 @@ export class ShardPool {
       replies: new Ring(Ring.create(replyRingBytes).buffer, 'consumer'),
       port: channels[shard]!.port1,
       effects,
-      aside: new RunsAside(this.#asides[shard]!, this.control),
       cold: this.keyspaces[shard]!.cold,
     }));
   }
@@ -117,7 +112,7 @@ export class ShardPool {
   }
 
   async #startLate(commandNames: ReadonlyMap<string, string>, onFailure: OnFailure): Promise<void> {
-    await this.control.untilThreadNeeded(0);
+    await this.control.locks.untilWorkerNeeded(0);
     if (this.control.stopping) return;
     this.#threads ??= startShardThreads(1);
     this.#run(this.#threads, commandNames, onFailure);
@@ -168,35 +163,29 @@ export class ShardPool {
     for (const [shard, output] of this.#doorStreams.entries()) output.prepare(stream, () => makeRoom(shard));
   }
 
-  /** Returns the shards as the door's thread executes on them while their own threads sleep. */
-  forDoor(clock: Clock, onReport: (report: SlowCommand | LargeCommand | Defect | ScriptLine) => void): Shard[] {
-    tellOfUnreadable(this.keyspaces, onReport);
+  /** Returns what makes the shards as the main thread executes on them. */
+  forDoor(clock: Clock, onReport: (report: SlowCommand | LargeCommand | Defect | ScriptLine) => void): (index: number, onFullReplies: () => void) => Shard {
+    const { control, keyspaces } = this;
+    tellOfUnreadable(keyspaces, onReport);
     const effectWriters = this.effectLogs.map((log) => new EffectWriter(log));
-    this.#doorStreams = this.effectLogs.map((log, index) => new StreamOutput(this.keyspaces, index, log, this.control));
-    const rings = this.links.map(({ requests, replies }, shard) => ({
-      requests: new Ring(requests.buffer, 'consumer'), replies: new Ring(replies.buffer, 'producer'), aside: new RunsAside(this.#asides[shard]!, this.control),
-    }));
-    const scripts = scriptsOf({ clock, control: this.control, onLog: onReport, leavesScriptsAfter });
-    return this.links.map((_, index) => new Shard({
-      index,
-      control: this.control,
-      ...rings[index]!,
-      rings,
-      keyspaces: this.keyspaces,
-      effectWriters,
+    this.#doorStreams = this.effectLogs.map((log, index) => new StreamOutput(keyspaces, index, log, control));
+    const scripts = scriptsOf({ clock, control, onLog: onReport });
+    const random = new Random(randomSeed());
+    return (index, onFullReplies) => new Shard({
+      index, control, keyspaces, effectWriters, clock, random, scripts, onFullReplies,
+      lanes: attachLanes(this.#lanesOf(index)),
       stream: this.#doorStreams[index]!,
       stats: this.stats[index]!,
-      hotKeys: this.control.hotKeysOf(index),
-      clock,
-      random: new Random(randomSeed()),
-      scripts,
-      onBegun: (run) => this.links[index]!.port.postMessage(run),
-      takeBig: () => { throw new InvariantError('the door does not execute large requests'); },
-      onOrder: () => { throw new InvariantError('the door does not carry out orders'); },
+      hotKeys: control.hotKeysOf(index),
       onSlow: (call, us) => onReport(slowCommand(call, us)),
       onLarge: onReport,
       onDefect: onReport,
-    }));
+    });
+  }
+
+  #lanesOf(shard: number): LaneMemory[] {
+    const { requests, replies } = this.links[shard]!;
+    return [{ requests: requests.buffer, replies: replies.buffer }];
   }
 
   #task(shard: number, commandNames: ReadonlyMap<string, string>): ShardTask {
@@ -208,11 +197,10 @@ export class ShardPool {
       hashSeeds: this.#hashSeeds,
       randomSeed: randomSeed(),
       control: this.control.buffer,
-      rings: this.links.map(({ requests, replies }) => ({ requests: requests.buffer, replies: replies.buffer })),
+      lanes: this.links.map((_, each) => this.#lanesOf(each)),
       arenas: this.keyspaces.map(({ arena }) => arena.memory),
       effectLogs: this.effectLogs.map((log) => log.handle),
-      stats: this.stats[shard]!.buffer,
-      asides: this.#asides,
+      stats: this.stats.map(({ buffer }) => buffer),
       cold: this.#cold,
       port: this.#ports[shard]!,
     };

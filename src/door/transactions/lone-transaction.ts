@@ -82,7 +82,7 @@ export class LoneTransaction {
     const { waiting, shardCount, perform } = this.#parts;
     if (this.#isGivenUp) {
       // The client's replies may be in disorder, so it counts only whether the shards have answered.
-      if (session.replies.runsOut === 0 && session.wait.reason !== Wait.command) this.#end(session);
+      if (session.replies.batch === undefined && session.wait.reason !== Wait.command) this.#end(session);
       return;
     }
     if (!waiting.isOver(session)) return;
@@ -96,7 +96,6 @@ export class LoneTransaction {
       this.#step ??= transaction.stepFrom(this.#next, session, shardCount, (command) => this.#answer(session, command));
       perform(session, this.#step);
       if (session.wait.held !== undefined) return;
-      session.wait.room = undefined;
       this.#next += this.#step.commands;
       this.#step = undefined;
     }

@@ -1,10 +1,10 @@
 /** The functions that belong to no library: `type`, `pcall`, `pairs` and their like. */
 import { anyArgument, badArgument, functionArgument, integerArgument, optionalInteger, tableArgument, textArgument } from '../arguments.ts';
-import { caughtError, charge, countdown, look, considerLeaving } from '../countdown.ts';
+import { charge, countdown, look } from '../countdown.ts';
 import { getHeapStatistics } from '../heap.ts';
 import { loadChunk } from '../chunk.ts';
 import { next, nextItem } from '../iteration.ts';
-import { fault, LuaError, placeAt } from '../lua-error.ts';
+import { asLuaError, fault, LuaError, placeAt } from '../lua-error.ts';
 import { callable, isTrue, metamethod, setRaw, stringMeta, textOf } from '../operators.ts';
 import { formatNumber, parseNumber } from '../number-text.ts';
 import { giving } from '../result-kinds.ts';
@@ -18,7 +18,6 @@ let serialCount = 0x10000;
 
 /** Returns what tostring shows of a thing without a name, which in Lua is its address. */
 function serialOf(thing: object): string {
-  considerLeaving();
   let serial = serials.get(thing);
   if (serial === undefined) serials.set(thing, (serial = serialCount += 16));
   return `0x${serial.toString(16).padStart(12, '0')}`;
@@ -91,7 +90,7 @@ function attempt(call: () => LuaResult, shown: (value: LuaValue) => LuaValue): L
   try {
     return [true, ...spread(call())];
   } catch (thrown) {
-    const caught = caughtError(thrown);
+    const caught = asLuaError(thrown);
     if (caught === undefined) throw thrown;
     return [false, shown(caught.value)];
   }
@@ -155,7 +154,6 @@ const collectors: Readonly<Record<string, () => LuaValue>> = {
 };
 
 function usedKilobytes(): number {
-  considerLeaving();
   return getHeapStatistics().used_heap_size / 1024;
 }
 
@@ -172,7 +170,7 @@ function loaders(globals: LuaTable): { readonly load: LuaFunction; readonly load
     try {
       return loadChunk(source, name, globals);
     } catch (thrown) {
-      const caught = caughtError(thrown);
+      const caught = asLuaError(thrown);
       if (caught === undefined) throw thrown;
       return [undefined, caught.value];
     }

@@ -18,14 +18,11 @@ type SwitchOption = 'convertsSparse' | 'keepsBuffer' | 'decodesInvalid' | 'encod
 
 /** Reads and sets options by the functions that are named after them. */
 class Settings {
-  readonly #onChange: () => void;
   readonly #shared: SharedJsonOptions;
   readonly options: JsonOptions;
 
-  /** `onChange` is called before an option gets another value. */
-  constructor(shared: SharedJsonOptions, onChange: () => void) {
+  constructor(shared: SharedJsonOptions) {
     this.#shared = shared;
-    this.#onChange = onChange;
     this.options = shared.options;
   }
 
@@ -52,7 +49,6 @@ class Settings {
 
   #set<Option extends NumberOption | SwitchOption>(option: Option, value: JsonValues[Option]): void {
     if (this.options[option] === value) return;
-    this.#onChange();
     this.#shared.set(option, value);
   }
 }
@@ -61,9 +57,8 @@ function checkCount(args: readonly LuaValue[], most: number, name: string): void
   if (args.length > most) throw badArgument(most + 1, name, 'found too many arguments');
 }
 
-/** `onOption` is called before a script changes how the library works for all scripts. */
-export function cjsonLibrary(shared: SharedJsonOptions, onOption: () => void): LuaTable {
-  const settings = new Settings(shared, onOption);
+export function cjsonLibrary(shared: SharedJsonOptions): LuaTable {
+  const settings = new Settings(shared);
   const { options } = settings;
   const encoder = new JsonEncoder(options, jsonNull);
   const decoder = new JsonDecoder(options, jsonNull);
@@ -102,7 +97,7 @@ export function cjsonLibrary(shared: SharedJsonOptions, onOption: () => void): L
     encode_invalid_numbers: switchOption('encode_invalid_numbers', 'encodesInvalid'),
     decode_invalid_numbers: switchOption('decode_invalid_numbers', 'decodesInvalid'),
     decode_array_with_array_mt: switchOption('decode_array_with_array_mt', 'marksArrays'),
-    new: () => cjsonLibrary(new SharedJsonOptions(), () => undefined),
+    new: () => cjsonLibrary(new SharedJsonOptions()),
     null: jsonNull,
     _NAME: 'cjson',
     _VERSION: '2.1.0',

@@ -1,6 +1,5 @@
 /** The library `math`. */
 import { badArgument, integerArgument, numberArgument } from '../arguments.ts';
-import { considerLeaving } from '../countdown.ts';
 import { fault } from '../lua-error.ts';
 import { giving } from '../result-kinds.ts';
 import type { LuaTable } from '../table.ts';
@@ -10,7 +9,6 @@ import type { RandomNumbers } from './random-numbers.ts';
 
 function randomOf(numbers: RandomNumbers): LuaFunction {
   return (...args) => {
-    considerLeaving();
     const fraction = numbers.next();
     if (args.length === 0) return fraction;
     if (args.length > 2) throw fault('wrong number of arguments');
@@ -23,7 +21,6 @@ function randomOf(numbers: RandomNumbers): LuaFunction {
 
 function randomseedOf(numbers: RandomNumbers): LuaFunction {
   return (...args) => {
-    considerLeaving();
     numbers.seed(integerArgument(args[0], 1, 'randomseed', args.length));
     return [];
   };

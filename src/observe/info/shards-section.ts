@@ -40,8 +40,9 @@ function work(stats: ShardStats, perSecond: number): Record<string, number> {
     commands: stats.get(Counter.commandsProcessed),
     batches: stats.get(Counter.batches),
     leases: stats.get(Counter.leases),
-    narrow_scripts: stats.get(Counter.narrowScripts),
-    widened_scripts: stats.get(Counter.widenedScripts),
+    // Programs may read these two fields. No script begins with fewer shards than it may need, so they stay 0.
+    narrow_scripts: 0,
+    widened_scripts: 0,
     ops_per_sec: Math.floor(perSecond),
     busy_percent: stats.get(Counter.busyPercent),
   };

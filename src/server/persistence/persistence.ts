@@ -318,7 +318,7 @@ export class Persistence {
     const completions = await this.#order(() => ({ order: 'complete', plan, reports })) as Completion[];
     const completedCount = completions.reduce((sum, completion) => sum + completion.completedCount, 0);
     if (completedCount > 0) this.#logger.notice('Completed transactions that some logs lacked', { completedCount });
-    this.#server.setting(Setting.transactionBase, Math.max(batchId, highestTransactionId(reports)) - this.#server.door.links.leaseCount);
+    this.#server.setting(Setting.transactionBase, Math.max(batchId, highestTransactionId(reports)) - this.#server.door.links.newestPlace);
     return completions.map(({ logTarget }) => logTarget);
   }
 
@@ -349,7 +349,7 @@ export class Persistence {
 
   /** The highest transaction id so far; later transactions have higher ones. */
   get newestTransactionId(): number {
-    return this.#server.pool.control.settings[Setting.transactionBase]! + this.#server.door.links.leaseCount;
+    return this.#server.pool.control.settings[Setting.transactionBase]! + this.#server.door.links.newestPlace;
   }
 
   /** Makes every shard write its content as a base, and log from there on. `obsolete` files are removed once that is safe. */

@@ -1,4 +1,5 @@
 /** The stream of what this node's own clients change. It is merged from the logs that all shards write for it. */
+import { Horizon } from '../../channel/sequence.ts';
 import { doorAsStreamReader, StreamLog } from '../../effects/stream-log.ts';
 import { StreamMerger, type StreamSink } from '../../replication/stream-merger.ts';
 import type { Host } from '../host.ts';
@@ -41,19 +42,22 @@ export class ShardStream {
     this.#sink = {
       db: -1,
       append: (source, offset, length) => target.append(source, offset, length),
-      moment: (joint) => {
+      moment: (moment) => {
         // Whoever begins to read here does not know the database, so the next command selects it anew.
         this.#sink.db = -1;
-        this.#moments.get(joint)!(target.position);
-        this.#moments.delete(joint);
+        this.#moments.get(moment)!(target.position);
+        this.#moments.delete(moment);
       },
     };
     this.#merger = new StreamMerger(logs, this.#sink);
   }
 
+  /** While the AOF cannot be written no batch is saved, and the stream must not wait for that. */
+  readonly #horizon = (): number => (this.#host.logControl.error === 0 ? this.#host.pool.control.sequence.horizon(Horizon.saved) : Infinity);
+
   /** Takes in what shards have written. */
   pump(): void {
-    this.#merger.pump();
+    this.#merger.pump(this.#horizon);
   }
 
   /**
@@ -70,9 +74,9 @@ export class ShardStream {
   }
 
   async #mark(order: 'mark-stream' | 'close-stream', atMoment: (position: number) => void): Promise<void> {
-    const joint = this.#nextMoment--;
-    this.#moments.set(joint, atMoment);
-    await this.#host.order(() => ({ order, joint }));
+    const moment = this.#nextMoment--;
+    this.#moments.set(moment, atMoment);
+    await this.#host.order(() => ({ order, moment }));
     this.pump();
   }
 }

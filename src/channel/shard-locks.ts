@@ -1,0 +1,141 @@
+/**
+ * The lock of each shard, and the sleep of its worker. Only the holder of the lock touches a shard's memory or takes parts from its queue.
+ *
+ * Nobody blocks on a lock. A door that does not get it goes on, since the holder looks at the queue again after it has unlocked. The worker
+ * says that it wants the lock and sleeps: nobody else takes the lock from then on, and the holder wakes the worker when it unlocks.
+ *
+ *   one line of int32 words a shard:
+ *     [0] Lock   [1] 1 while the worker wants it   [2] the worker's signal   [3] 1 while the worker sleeps
+ *     [4] long commands that are not done   [5] those of them that write   float64 [3] since when the worker executes its part, or 0
+ *
+ * Sleep is announced before the last look at the work, and work is published before the look at the announcement. So no wake-up is lost, and
+ * a thread that is awake is never notified.
+ */
+
+const Lock = {
+  free: 0,
+  held: 1,
+  /** All shards of a joint batch have come to it, and this shard's worker is to execute it. */
+  handedOver: 2,
+} as const;
+
+const lineWords = 16;
+const Word = { lock: 0, wanted: 1, signal: 2, sleeping: 3, long: 4, longWrites: 5 } as const;
+const busySince = 3;
+
+export class ShardLocks {
+  readonly #i32: Int32Array;
+  readonly #f64: Float64Array;
+
+  static byteLength(shardCount: number): number {
+    return shardCount * lineWords * 4;
+  }
+
+  constructor(buffer: SharedArrayBuffer, byteOffset: number, shardCount: number) {
+    this.#i32 = new Int32Array(buffer, byteOffset, shardCount * lineWords);
+    this.#f64 = new Float64Array(buffer, byteOffset, (shardCount * lineWords) / 2);
+  }
+
+  // Any thread.
+
+  /** Takes the lock, unless it is held or the shard's worker wants it. */
+  tryLock(shard: number): boolean {
+    return !this.isWanted(shard) && this.#change(shard, Lock.free);
+  }
+
+  isWanted(shard: number): boolean {
+    return Atomics.load(this.#i32, shard * lineWords + Word.wanted) === 1;
+  }
+
+  unlock(shard: number): void {
+    Atomics.store(this.#i32, shard * lineWords + Word.lock, Lock.free);
+    if (this.isWanted(shard)) this.wake(shard);
+  }
+
+  /** Unlocks a shard so that its worker has it next. */
+  leaveToWorker(shard: number): void {
+    Atomics.store(this.#i32, shard * lineWords + Word.wanted, 1);
+    this.unlock(shard);
+  }
+
+  /** Gives the coordinator's worker all locks of the joint batch that is first in its queue. */
+  handOver(coordinator: number): void {
+    Atomics.store(this.#i32, coordinator * lineWords + Word.lock, Lock.handedOver);
+    this.wake(coordinator);
+  }
+
+  wake(shard: number): void {
+    const line = shard * lineWords;
+    if (Atomics.load(this.#i32, line + Word.sleeping) === 0) return;
+    Atomics.add(this.#i32, line + Word.signal, 1);
+    Atomics.notify(this.#i32, line + Word.signal);
+  }
+
+  /** Returns the time at which the worker has begun the part that it executes; 0 if there is none. */
+  busySinceMs(shard: number): number {
+    return this.#f64[(shard * lineWords) / 2 + busySince]!;
+  }
+
+  // The holder of the lock.
+
+  setBusySince(shard: number, ms: number): void {
+    this.#f64[(shard * lineWords) / 2 + busySince] = ms;
+  }
+
+  /** Returns the number of long commands that the worker has put off, or of those among them that write. */
+  longCount(shard: number, onlyWrites: boolean): number {
+    return this.#i32[shard * lineWords + (onlyWrites ? Word.longWrites : Word.long)]!;
+  }
+
+  countLong(shard: number, writes: boolean, change: number): void {
+    this.#i32[shard * lineWords + Word.long]! += change;
+    if (writes) this.#i32[shard * lineWords + Word.longWrites]! += change;
+  }
+
+  // The shard's worker.
+
+  /** Takes the locks that were handed over, if there are any. */
+  takeHandedOver(shard: number): boolean {
+    if (!this.#change(shard, Lock.handedOver)) return false;
+    Atomics.store(this.#i32, shard * lineWords + Word.wanted, 0);
+    return true;
+  }
+
+  /** Takes the lock. If it is held, the worker is woken once it is free or handed over. */
+  tryLockOwn(shard: number): boolean {
+    const wanted = shard * lineWords + Word.wanted;
+    Atomics.store(this.#i32, wanted, 1);
+    if (!this.#change(shard, Lock.free)) return false;
+    Atomics.store(this.#i32, wanted, 0);
+    return true;
+  }
+
+  /** Whether the worker has been given the shard, or can have it and `hasWork`. */
+  isWorkersTurn(shard: number, hasWork: boolean): boolean {
+    const lock = Atomics.load(this.#i32, shard * lineWords + Word.lock);
+    return lock === Lock.handedOver || (lock === Lock.free && (hasWork || this.isWanted(shard)));
+  }
+
+  /** Sleeps for at most `timeoutMs`, unless `isNeeded` finds something once the sleep is announced. */
+  sleep(shard: number, timeoutMs: number, isNeeded: () => boolean): void {
+    const seen = this.#announceSleep(shard);
+    if (!isNeeded()) Atomics.wait(this.#i32, shard * lineWords + Word.signal, seen, timeoutMs);
+    Atomics.store(this.#i32, shard * lineWords + Word.sleeping, 0);
+  }
+
+  /** Stands in for a worker that has not been started. Resolves when it would be woken. */
+  async untilWorkerNeeded(shard: number): Promise<void> {
+    await Atomics.waitAsync(this.#i32, shard * lineWords + Word.signal, this.#announceSleep(shard)).value;
+  }
+
+  /** Returns the signal that a wake-up will change. */
+  #announceSleep(shard: number): number {
+    const seen = Atomics.load(this.#i32, shard * lineWords + Word.signal);
+    Atomics.store(this.#i32, shard * lineWords + Word.sleeping, 1);
+    return seen;
+  }
+
+  #change(shard: number, from: number): boolean {
+    return Atomics.compareExchange(this.#i32, shard * lineWords + Word.lock, from, Lock.held) === from;
+  }
+}

@@ -1,0 +1,77 @@
+/**
+ * Has values read from disk before the commands that need them are taken up, so that no shard waits for the disk and nothing is executed out of
+ * order. It looks ahead through what a client has sent, and asks the shards of the keys. They have the door read what the system's page cache
+ * lacks (shards/cold-reads.ts), all at once. The client waits meanwhile, and others go on.
+ *
+ * Nothing depends on it but time: a value that is missing after all is read in place.
+ */
+import { leavesValues } from '../commands/table/command.ts';
+import { arityOf, execId, flagsOf, lookupForClient, Place, placeOf } from '../commands/table/table.ts';
+import type { RequestLimits } from '../protocol/request-limits.ts';
+import { ParseStatus, RequestParser } from '../protocol/request-parser.ts';
+import type { Session } from './clients/session.ts';
+import { Wait } from './clients/wait.ts';
+import type { Waiting } from './clients/waiting.ts';
+import { KeyHomes } from './judge/key-homes.ts';
+import type { Send } from './send.ts';
+
+/** The most bytes that are looked through at a time. */
+const lookedBytes = 64 * 1024;
+const asterisk = 0x2a;
+
+export class Prefetch {
+  readonly #send: Send;
+  readonly #waiting: Waiting;
+  readonly #parser: RequestParser;
+  readonly #homes = new KeyHomes();
+
+  constructor(send: Send, waiting: Waiting, limits: RequestLimits) {
+    this.#send = send;
+    this.#waiting = waiting;
+    this.#parser = new RequestParser(limits);
+    this.#parser.authenticated = true;
+  }
+
+  /** Whether the client's commands are to be looked at before they are taken up. */
+  concerns({ who }: Session): boolean {
+    return who.authenticated && !who.isInternal && this.#send.links.hasColdValues;
+  }
+
+  /** Looks at the commands from `bytes[start]` on, unless that has been done. Returns whether the client has to wait for their values. */
+  holds(session: Session, bytes: Uint8Array, start: number, end: number): boolean {
+    const { wait, replies } = session;
+    if (wait.prefetched > 0) return false;
+    const parser = this.#parser;
+    const last = Math.min(end, start + lookedBytes);
+    let hasAsked = false;
+    parser.reset();
+    // The parser would change the bytes of an inline command.
+    for (let at = start; at < last && bytes[at] === asterisk && wait.prefetched < replies.window; at = parser.request.next) {
+      if (parser.parseNext(bytes, at, last) !== ParseStatus.Complete) break;
+      wait.prefetched++;
+      if (this.#ask()) hasAsked = true;
+    }
+    parser.request.release();
+    wait.isPrefetched = wait.prefetched > 0;
+    this.#send.begin(session);
+    if (hasAsked) this.#waiting.begin(session, Wait.disk);
+    return hasAsked;
+  }
+
+  /** Asks the shards of the parsed command. Returns false if none was asked. */
+  #ask(): boolean {
+    const { request } = this.#parser;
+    const { links } = this.#send;
+    const id = lookupForClient(request.bytes, request.offset(0), request.length(0));
+    if (id < 0 || id === execId || placeOf[id] !== Place.shard || (flagsOf[id]! & leavesValues) !== 0) return false;
+    if (arityOf[id]! > 0 ? request.argc !== arityOf[id] : request.argc < -arityOf[id]!) return false;
+    request.id = id;
+    this.#homes.find(request, links.count);
+    request.slot = this.#homes.slot;
+    let hasAsked = false;
+    for (const shard of this.#homes.shards) {
+      if (links.linkOf(shard).cold!.valueCount > 0 && this.#send.fetch(request, shard) === Wait.nothing) hasAsked = true;
+    }
+    return hasAsked;
+  }
+}

@@ -1,0 +1,220 @@
+/**
+ * All batches of a door, from the first command until they are used again, and the room that they take in its lanes.
+ *
+ * A lane takes commands while less than a quarter of it is taken, and records of a few words up to three eighths. So whatever has been accepted
+ * fits, wherever the ring begins anew. A full lane stops the commands for its shard and nobody else.
+ */
+import { assert } from '../../base/assert.ts';
+import { empty } from '../../base/empty.ts';
+import type { Control } from '../../channel/control.ts';
+import { maxLaneParts, PartState, requestWord, Trait } from '../../channel/records.ts';
+import type { Ring } from '../../channel/ring.ts';
+import { Horizon } from '../../channel/sequence.ts';
+import { giveSharedMemoryBack } from '../../socket/input-memory.ts';
+import { Batch } from './batch.ts';
+import { PartBuilder } from './part-builder.ts';
+import { PartReplies } from './part-replies.ts';
+
+/** The number of objects of each kind that are kept for later batches, beside those for two batches over all shards. */
+const pooledCount = 64;
+
+export class Batches {
+  /** The batches that have a place and are not done with, in the order of their places. */
+  readonly queued: Batch[] = [];
+  /** Holds 1 for each shard that has been given parts, until somebody has seen to them. */
+  readonly unattended: Uint8Array;
+  /** The bytes from which on a part takes no further run. */
+  readonly partBytesMax: number = 0;
+
+  readonly #door: number = 0;
+  readonly #control: Control;
+  readonly #rings: readonly Ring[];
+  readonly #takenBytes: Int32Array;
+  readonly #laneBytes: number = 0;
+  /** What a part counts as beside its runs, so that a lane never has more than `maxLaneParts`. */
+  readonly #partBytes: number = 0;
+  readonly #byNumber: (Batch | undefined)[] = [];
+  readonly #freeNumbers: number[] = [];
+  readonly #freeBatches: Batch[] = [];
+  readonly #freeBuilders: PartBuilder[] = [];
+  readonly #freeReplies: PartReplies[] = [];
+  /** The shards that the records of the batch in hand name. */
+  readonly #listed: number[] = [];
+
+  /** `rings` carry the door's requests to each shard. */
+  constructor(door: number, control: Control, rings: readonly Ring[]) {
+    this.#door = door;
+    this.#control = control;
+    this.#rings = rings;
+    this.#takenBytes = new Int32Array(rings.length);
+    this.unattended = new Uint8Array(rings.length);
+    this.#laneBytes = rings[0]!.capacityBytes;
+    this.#partBytes = Math.max(128, this.#laneBytes / 2 / maxLaneParts);
+    this.partBytesMax = this.#laneBytes / 16;
+  }
+
+  hasRoom(shard: number): boolean {
+    return this.#takenBytes[shard]! < this.#laneBytes >> 2;
+  }
+
+  /** Whether a record of a few words fits. */
+  takesWords(shard: number): boolean {
+    return this.#takenBytes[shard]! < (this.#laneBytes >> 3) * 3;
+  }
+
+  get takesWordsEverywhere(): boolean {
+    for (let shard = 0; shard < this.#rings.length; shard++) if (!this.takesWords(shard)) return false;
+    return true;
+  }
+
+  /** Whether there is room for a command of these shards, whose bytes go to the first. */
+  admits(shards: readonly number[]): boolean {
+    for (let i = 1; i < shards.length; i++) if (!this.takesWords(shards[i]!)) return false;
+    return this.hasRoom(shards[0]!);
+  }
+
+  open(): Batch {
+    const batch = this.#freeBatches.pop() ?? new Batch(this.#freeNumbers.pop() ?? this.#byNumber.length, this.#rings.length);
+    return (this.#byNumber[batch.number] = batch);
+  }
+
+  at(number: number): Batch {
+    return this.#byNumber[number]!;
+  }
+
+  /** Returns a shard's part of an open batch, which is added if there is none. */
+  partOf(batch: Batch, shard: number): PartBuilder {
+    return batch.builders[shard] ?? this.#addPart(batch, shard);
+  }
+
+  /** Notes that a shard's part of a batch has grown. */
+  take(batch: Batch, shard: number, bytes: number): void {
+    batch.replies[shard]!.roomBytes += bytes;
+    this.#takenBytes[shard]! += bytes;
+  }
+
+  /** Gives an open batch the next place in the sequence, and puts its parts into their shards' queues. */
+  enqueue(batch: Batch): void {
+    const { sequence } = this.#control;
+    const { shards } = batch;
+    batch.current = -1;
+    batch.unanswered = shards.length;
+    batch.isDirty = shards.length === 0;
+    this.#list(batch);
+    if (batch.isJoint) this.#write(batch, batch.coordinator);
+    for (let i = 0; i < shards.length; i++) if (shards[i] !== batch.coordinator) this.#write(batch, shards[i]!);
+    this.queued.push(batch);
+
+    const place = batch.place = sequence.begin(1 + batch.transactions);
+    try {
+      if (batch.isCrossed) this.#lower(Horizon.executed, place);
+      if (batch.isMarked) this.#lower(Horizon.saved, place);
+      for (let i = 0; i < shards.length; i++) {
+        const shard = shards[i]!;
+        const ring = this.#rings[shard]!;
+        ring.f64[(batch.replies[shard]!.record + requestWord.place) >> 1] = place;
+        ring.publish();
+        sequence.push(shard, this.#door);
+        this.unattended[shard] = 1;
+      }
+    } finally {
+      sequence.end();
+    }
+  }
+
+  /** Notes that a shard has done with its part. */
+  answered(batch: Batch, shard: number): void {
+    const part = batch.replies[shard]!;
+    part.isAnswered = true;
+    this.#takenBytes[shard]! -= part.roomBytes;
+    batch.unanswered--;
+  }
+
+  /** Takes the batches back that everybody has done with. */
+  retire(): void {
+    const { queued } = this;
+    let count = 0;
+    for (let i = 0; i < queued.length; i++) {
+      const batch = queued[i]!;
+      if (batch.unanswered > 0 || batch.clientsLeft > 0 || (batch.isMarked && !batch.isSaved)) queued[count++] = batch;
+      else this.#free(batch);
+    }
+    while (queued.length > count) queued.pop();
+  }
+
+  #addPart(batch: Batch, shard: number): PartBuilder {
+    const builder = this.#freeBuilders.pop() ?? new PartBuilder();
+    batch.replies[shard] = this.#freeReplies.pop() ?? new PartReplies();
+    batch.builders[shard] = builder;
+    batch.shards.push(shard);
+    this.take(batch, shard, this.#partBytes);
+    return builder;
+  }
+
+  /** Lists all shards of a joint batch, or those that may write in a marked one. */
+  #list(batch: Batch): void {
+    empty(this.#listed);
+    if (!batch.isJoint && !batch.isMarked) return;
+    for (let shard = 0; shard < batch.builders.length; shard++) {
+      const builder = batch.builders[shard];
+      if (builder !== undefined && (batch.isJoint || (builder.traits & Trait.writes) !== 0)) this.#listed.push(shard);
+    }
+  }
+
+  /** Writes a shard's part into its lane, but for the place. */
+  #write(batch: Batch, shard: number): void {
+    const builder = batch.builders[shard]!;
+    const ring = this.#rings[shard]!;
+    const listed = this.#listed;
+    const { i32 } = ring;
+    const jointRuns = shard === batch.coordinator ? batch.runs : 0;
+    const headWords = (requestWord.shards + listed.length + jointRuns + 1) & ~1;
+    ring.startOver();
+    const at = ring.reserve(headWords * 4 + builder.size + 4);
+    assert(at >= 0, 'a lane has room: the door looks before it adds a command');
+    const bytesAt = builder.writeTo(ring, at + headWords);
+    const isMarked = batch.isMarked && (batch.isJoint || (builder.traits & Trait.writes) !== 0);
+    const barriers = batch.isJoint ? batch.traits & (Trait.behindLong | Trait.behindLongWrites) : 0;
+    batch.replies[shard]!.record = at;
+    i32[at + requestWord.state] = PartState.queued;
+    i32[at + requestWord.traits] = builder.traits | barriers | (batch.isJoint ? Trait.joint : 0) | (isMarked ? Trait.marked : 0);
+    i32[at + requestWord.batch] = batch.number;
+    i32[at + requestWord.runs] = builder.runs;
+    i32[at + requestWord.bytesOffset] = bytesAt - at * 4;
+    i32[at + requestWord.firstRun] = headWords;
+    i32[at + requestWord.coordinator] = batch.coordinator;
+    i32[at + requestWord.coordinatorRecord] = batch.isJoint ? batch.replies[batch.coordinator]!.record : 0;
+    i32[at + requestWord.arrivals] = 0;
+    i32[at + requestWord.shardCount] = listed.length;
+    i32[at + requestWord.jointRuns] = jointRuns;
+    for (let i = 0; i < listed.length; i++) i32[at + requestWord.shards + i] = listed[i]!;
+    if (jointRuns > 0) batch.listRuns(i32, at + requestWord.shards + listed.length);
+    ring.commit(at, bytesAt - at * 4 + builder.byteCount);
+    this.take(batch, shard, (listed.length + jointRuns) * 4);
+    batch.builders[shard] = undefined;
+    if (builder.clear() && this.#isWanted(this.#freeBuilders)) this.#freeBuilders.push(builder);
+  }
+
+  #lower(horizon: Horizon, place: number): void {
+    const { sequence } = this.#control;
+    if (sequence.horizonOf(this.#door, horizon) === Infinity) sequence.setHorizon(this.#door, horizon, place);
+  }
+
+  #free(batch: Batch): void {
+    for (let i = 0; i < batch.shards.length; i++) {
+      const part = batch.replies[batch.shards[i]!]!;
+      batch.replies[batch.shards[i]!] = undefined;
+      part.clear();
+      if (this.#isWanted(this.#freeReplies)) this.#freeReplies.push(part);
+    }
+    if (batch.lent !== undefined) giveSharedMemoryBack(batch.lent);
+    batch.clear();
+    this.#byNumber[batch.number] = undefined;
+    if (this.#isWanted(this.#freeBatches)) this.#freeBatches.push(batch);
+    else this.#freeNumbers.push(batch.number);
+  }
+
+  #isWanted(pool: readonly unknown[]): boolean {
+    return pool.length < pooledCount + this.#rings.length * 2;
+  }
+}

@@ -1,0 +1,219 @@
+/**
+ * Executes the runs of one part, command by command. This is the hot loop of a shard.
+ *
+ * What costs time is shared by all runs of the part, so that a run of one command costs hardly more than a command in a long run: keys are
+ * looked up ahead across runs, and the clock is read once for a stretch of equal quick commands, whichever clients have sent them.
+ */
+import {
+  commandArgc, commandId, contextDb, contextFlags, contextResp, firstCommandOf, RequestFlag, requestWord, runWord,
+} from '../channel/records.ts';
+import type { NewsWriter } from '../channel/news.ts';
+import type { Call } from '../commands/call/call.ts';
+import { quickArgcOf, singleKeyOf } from '../commands/table/table.ts';
+import { lookAheadMax } from '../keyspace/look-ahead.ts';
+import type { Accounting } from './accounting.ts';
+import type { ColdKeys } from './cold-keys.ts';
+import type { CommandUse } from './command-use.ts';
+import type { EffectReaders } from './effect-readers.ts';
+import { type Executor, Extra } from './executor.ts';
+import type { ReplyStream } from './reply-stream.ts';
+import type { ShardParts } from './shard-parts.ts';
+import { Part } from './shard-queue.ts';
+import type { Waiters } from './waiters.ts';
+
+/** Runs with these flags have no commands in the ring that are to be executed. */
+const unusual = RequestFlag.big | RequestFlag.fetch | RequestFlag.rejected;
+
+export interface RunLoopParts {
+  readonly call: Call;
+  readonly stream: ReplyStream;
+  readonly news: NewsWriter;
+  readonly accounting: Accounting;
+  readonly use: CommandUse;
+  readonly executor: Executor;
+  readonly readers: EffectReaders;
+  readonly waiters: Waiters;
+  /** Absent where all values stay in memory. */
+  readonly cold: ColdKeys | undefined;
+}
+
+export class RunLoop {
+  /** The index of the next run, and the number of runs from there on. */
+  run = 0;
+  runsLeft = 0;
+
+  readonly #shard: ShardParts;
+  readonly #parts: RunLoopParts;
+  readonly #call: Call;
+  readonly #stream: ReplyStream;
+  readonly #accounting: Accounting;
+  readonly #executor: Executor;
+  #part = new Part();
+  #bytesOffset = 0;
+  #context = 0;
+  /** Whether a next run with the same context can go on as if it were the same run. */
+  #isPlain = false;
+  /** Whether equal commands share a reading of the clock, whatever their arguments. */
+  #isAllQuick = false;
+  #timesEach = false;
+
+  /** The commands since the clock was read: their id, their number, where the first is, and how many reply records were opened before. */
+  #stretchId = -1;
+  #stretch = 0;
+  #stretchAt = 0;
+  #opened = 0;
+
+  /** The place in the keyspace's LookAhead of each of the next commands' keys, and how many of those have been used. */
+  readonly #places = new Int32Array(lookAheadMax);
+  #placeCount = 0;
+  #nextPlace = 0;
+
+  constructor(shard: ShardParts, parts: RunLoopParts) {
+    this.#shard = shard;
+    this.#parts = parts;
+    this.#call = parts.call;
+    this.#stream = parts.stream;
+    this.#accounting = parts.accounting;
+    this.#executor = parts.executor;
+  }
+
+  begin(part: Part): void {
+    this.#part = part;
+    this.run = part.firstRun;
+    this.runsLeft = part.word(requestWord.runs);
+    this.#bytesOffset = part.bytesOffset;
+    this.#isPlain = false;
+    this.#placeCount = this.#nextPlace = 0;
+    // A door has made sure that all of the part is quick.
+    this.#isAllQuick = this.#shard.worker === undefined && this.#accounting.isSlowLogCoarse;
+  }
+
+  /** Executes the commands of the next run. `endRun` has to follow. */
+  executeRun(): void {
+    const { i32 } = this.#part;
+    const { run } = this;
+    const context = i32[run + runWord.context]!;
+    const flags = contextFlags(context);
+    const first = firstCommandOf(i32, run);
+    const isAlike = this.#isPlain && context === this.#context;
+    // While the call is still that of the stretch's last command, which the slow log may have to show.
+    if (!isAlike || this.#endsStretch(i32[first]!)) this.endStretch();
+    if (!isAlike) this.#enter(context);
+    this.#call.connection = i32[run + runWord.connection]!;
+    this.#stream.beginRun(this.#call.reply, this.#call.connection, (flags & RequestFlag.silent) !== 0);
+    if ((flags & unusual) === 0) this.#executeCommands(first, i32[run + runWord.commands]!);
+    else if ((flags & RequestFlag.big) !== 0) this.#executeBig();
+    else if ((flags & RequestFlag.rejected) === 0) this.#parts.cold?.fetch(this.#part, run);
+  }
+
+  endRun(): void {
+    const { i32 } = this.#part;
+    this.#stream.endRun(this.#call.reply, i32[this.run + runWord.number]!, this.#parts.news.length);
+    this.run += i32[this.run + runWord.words]!;
+    this.runsLeft--;
+  }
+
+  /** Reads the clock for the commands since its last reading. The next ones are executed at that time. */
+  endStretch(): void {
+    if (this.#stretch === 0) return;
+    this.#accounting.endStretch(this.#stretchId, this.#stretch, this.#part.i32, this.#stretchAt);
+    this.#stretch = 0;
+    this.#setTime();
+  }
+
+  /** Has the next run begin as the first of a part does, since other shards have executed in between. */
+  forgetContext(): void {
+    this.#isPlain = false;
+  }
+
+  #enter(context: number): void {
+    const { use, readers, waiters } = this.#parts;
+    const accounting = this.#accounting;
+    const call = this.#call;
+    const flags = contextFlags(context);
+    this.#context = context;
+    this.#setTime();
+    call.db = contextDb(context);
+    call.noTouch = (flags & RequestFlag.noTouch) !== 0;
+    call.reply.resp = contextResp(context);
+    accounting.isInternal = (flags & (RequestFlag.internal | RequestFlag.stream)) === RequestFlag.internal;
+    let extras = (flags & (RequestFlag.internal | RequestFlag.replay)) === 0 ? use.begin() : 0;
+    if ((flags & RequestFlag.tracked) !== 0) extras |= Extra.reads;
+    if (readers.hasWaiters || (flags & RequestFlag.mayWait) !== 0) extras |= Extra.waits;
+    accounting.extras = extras;
+    this.#isPlain = extras === 0 && (flags & unusual) === 0 && !use.takesSamples;
+    this.#parts.cold?.expect((flags & RequestFlag.prefetched) !== 0);
+    this.#timesEach = accounting.timesEach;
+    this.#executor.begin((flags & RequestFlag.big) !== 0);
+    if ((flags & RequestFlag.mayWait) !== 0) waiters.expect(this.#part.i32[this.run + runWord.number]!, context);
+  }
+
+  #setTime(): void {
+    const { nowMs } = this.#accounting;
+    this.#call.setTime((contextFlags(this.#context) & RequestFlag.replay) === 0 ? Math.floor(nowMs) : 0, nowMs);
+  }
+
+  /** Whether the clock has to be read before the command with this head word. A reply that fills a record has taken its time as well. */
+  #endsStretch(head: number): boolean {
+    const id = commandId(head);
+    return id !== this.#stretchId || this.#timesEach || this.#stream.opened !== this.#opened || (!this.#isAllQuick && commandArgc(head) > quickArgcOf[id]!);
+  }
+
+  #executeCommands(first: number, count: number): void {
+    const call = this.#call;
+    const executor = this.#executor;
+    const { i32, u8 } = this.#part;
+    const base = this.#bytesOffset + i32[this.run + runWord.base]!;
+    const hasExtras = this.#accounting.extras !== 0;
+    for (let left = count, at = first; left > 0; left--) {
+      if (left !== count && this.#endsStretch(i32[at]!)) this.endStretch();
+      if (this.#stretch++ === 0) {
+        this.#stretchId = commandId(i32[at]!);
+        this.#stretchAt = at;
+        this.#opened = this.#stream.opened;
+      }
+      if (this.#nextPlace === this.#placeCount) this.#lookAhead(at, left);
+      at = call.load(i32, at, u8, base);
+      call.keyAhead = this.#places[this.#nextPlace++]!;
+      if (hasExtras) executor.executeWithExtras();
+      else executor.execute();
+    }
+  }
+
+  #executeBig(): void {
+    const { index, bytes } = this.#shard.worker!.takeBig(this.#part.door);
+    this.#call.loadBig(index, bytes);
+    this.#executor.executeWithExtras();
+    this.#accounting.endOne();
+  }
+
+  /** Finds the keys of the next commands that have a single one. The first is at `first`, and its run has `count` from there on. */
+  #lookAhead(first: number, count: number): void {
+    const { i32, u8 } = this.#part;
+    const places = this.#places;
+    this.#nextPlace = 0;
+    if (count === 1 && this.runsLeft === 1) {
+      places[0] = -1;
+      this.#placeCount = 1;
+      return;
+    }
+    const { ahead } = this.#shard.keyspaces[this.#shard.index]!;
+    let found = 0;
+    for (let run = this.run, runsLeft = this.runsLeft, at = first, left = count; ;) {
+      const db = contextDb(i32[run + runWord.context]!);
+      const base = this.#bytesOffset + i32[run + runWord.base]!;
+      for (; left > 0 && found < lookAheadMax; left--) {
+        const head = i32[at]!;
+        const key = singleKeyOf[commandId(head)]! * 2;
+        places[found++] = key === 0 ? -1 : ahead.add(db, i32[at + 1]! & 0x3fff, u8, base + i32[at + 2 + key]!, i32[at + 3 + key]!);
+        at += 2 + commandArgc(head) * 2;
+      }
+      run += i32[run + runWord.words]!;
+      if (found === lookAheadMax || --runsLeft === 0 || (contextFlags(i32[run + runWord.context]!) & unusual) !== 0) break;
+      at = firstCommandOf(i32, run);
+      left = i32[run + runWord.commands]!;
+    }
+    this.#placeCount = found;
+    ahead.run();
+  }
+}

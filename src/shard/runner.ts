@@ -1,0 +1,156 @@
+/**
+ * Works through shards' queues for one thread. These are all the rules of who executes what:
+ *
+ *   1. Whoever holds a shard's lock executes the first part of its queue to its end.
+ *   2. A door does so only if the part is known to be short. Anything else it leaves to the shard's worker.
+ *   3. A shard that comes to a joint batch stays locked. Whoever brings the last shard there has all the locks: a door executes the batch if it
+ *      is short, and else the worker of its coordinator does.
+ *
+ * All queues have the batches in one order, so the oldest batch never waits for a lock that a later one holds.
+ */
+import { type Control, Setting } from '../channel/control.ts';
+import { requestWord, Trait } from '../channel/records.ts';
+import type { ShardLocks } from '../channel/shard-locks.ts';
+import type { Shard } from './shard.ts';
+import type { Part } from './shard-queue.ts';
+
+/** The most parts that a thread executes before it sees to its other work. */
+const partsMax = 256;
+
+export interface RunnerParts {
+  readonly control: Control;
+  /** Returns a shard as this thread executes on it. */
+  readonly shardAt: (index: number) => Shard;
+  /** Whether this thread, a door, may execute the first part of a shard whose lock it holds. Absent in workers. */
+  readonly isShort?: (shard: Shard) => boolean;
+}
+
+export class Runner {
+  readonly #locks: ShardLocks;
+  readonly #settings: Float64Array;
+  readonly #shardAt: RunnerParts['shardAt'];
+  readonly #isShort: RunnerParts['isShort'];
+  /** The shards whose locks this thread holds and has yet to pass on. */
+  readonly #held: number[] = [];
+  #partsLeft = 0;
+
+  constructor({ control, shardAt, isShort }: RunnerParts) {
+    this.#locks = control.locks;
+    this.#settings = control.settings;
+    this.#shardAt = shardAt;
+    this.#isShort = isShort;
+  }
+
+  /** Sees to a shard's queue, unless another thread does. Doors call this for each shard to which they have given a part. */
+  tryRun(index: number): void {
+    if (this.#locks.tryLock(index)) this.release(index);
+  }
+
+  /**
+   * Takes a shard for its worker, and executes its queue up to the next joint batch. Returns false if the worker has to wait for the lock. Else
+   * it holds the lock until it calls `release`.
+   */
+  acquire(index: number): boolean {
+    const shard = this.#shardAt(index);
+    if (this.#locks.takeHandedOver(index)) {
+      shard.queue.peek();
+      this.#executeJoint(shard, index);
+      this.#passOnAll();
+    } else if (!this.#locks.tryLockOwn(index)) {
+      return false;
+    }
+    for (let left = partsMax; left > 0 && this.#isNextAlone(shard); left--) shard.executeFirst();
+    shard.takeOver();
+    return true;
+  }
+
+  /** Gives a lock up, after this thread has done what it may for the shard's queue. */
+  release(index: number): void {
+    this.#held.push(index);
+    this.#passOnAll();
+  }
+
+  #passOnAll(): void {
+    this.#partsLeft = partsMax;
+    while (this.#held.length > 0) this.#passOn(this.#held.pop()!);
+  }
+
+  #passOn(index: number): void {
+    const locks = this.#locks;
+    const shard = this.#shardAt(index);
+    const { queue } = shard;
+    while (!locks.isWanted(index)) {
+      if (!queue.peek()) {
+        locks.unlock(index);
+        // Whoever has added a part meanwhile may have found the shard locked.
+        if (queue.isEmpty || !locks.tryLock(index)) return;
+      } else if (this.#waitsForLong(index, queue.first)) {
+        break;
+      } else if ((queue.first.traits & Trait.joint) !== 0) {
+        if (!this.#arrive(shard)) return;
+      } else if (this.#mayExecute(shard)) {
+        shard.executeFirst();
+      } else {
+        break;
+      }
+    }
+    locks.leaveToWorker(index);
+  }
+
+  #isNextAlone({ queue, index }: Shard): boolean {
+    return queue.peek() && (queue.first.traits & Trait.joint) === 0 && !this.#waitsForLong(index, queue.first);
+  }
+
+  #mayExecute(shard: Shard): boolean {
+    return this.#isShort !== undefined && this.#partsLeft-- > 0 && this.#isShort(shard);
+  }
+
+  /** Whether a part relies on it that the long commands before it are done. So does each step of an exclusive transaction. */
+  #waitsForLong(index: number, { traits }: Part): boolean {
+    if (this.#locks.longCount(index, false) === 0) return false;
+    if ((traits & Trait.behindLong) !== 0 || this.#settings[Setting.loneTransaction] === 1) return true;
+    return (traits & Trait.behindLongWrites) !== 0 && this.#locks.longCount(index, true) > 0;
+  }
+
+  /** Brings a shard to the joint batch that is first in its queue. Returns true if the batch has been executed, and the lock is still this thread's. */
+  #arrive({ queue: { first }, index }: Shard): boolean {
+    const coordinator = this.#shardAt(first.word(requestWord.coordinator));
+    const count = first.word(requestWord.shardCount);
+    const arrivals = first.word(requestWord.coordinatorRecord) + requestWord.arrivals;
+    if (Atomics.add(coordinator.queue.lanes[first.door]!.requests.i32, arrivals, 1) + 1 < count) return false;
+    for (let i = 0; i < count; i++) {
+      const shard = this.#shardAt(first.word(requestWord.shards + i));
+      shard.queue.peek();
+      if (this.#mayExecute(shard)) continue;
+      this.#locks.handOver(coordinator.index);
+      return false;
+    }
+    this.#executeJoint(coordinator, index);
+    return true;
+  }
+
+  /** Executes the runs of all parts in the order in which the door has read them. All locks but that of shard `kept` are passed on later. */
+  #executeJoint({ queue: { first } }: Shard, kept: number): void {
+    const count = first.word(requestWord.shardCount);
+    const held = this.#held;
+    const from = held.length;
+    for (let i = 0; i < count; i++) held.push(first.word(requestWord.shards + i));
+    let last: Shard | undefined;
+    for (let i = 0; i < count; i++) {
+      const shard = this.#shardAt(held[from + i]!);
+      shard.queue.peek();
+      shard.queue.take();
+      shard.begin(shard.queue.first, last);
+      last = shard;
+    }
+    for (let run = 0, transactions = 0; run < first.word(requestWord.jointRuns); run++) {
+      const shard = this.#shardAt(first.word(requestWord.shards + count + run));
+      transactions = shard.executeJointRun(last!, transactions);
+      last = shard;
+    }
+    for (let i = 0; i < count; i++) this.#shardAt(held[from + i]!).end();
+    for (let i = 0; i < count; i++) this.#shardAt(held[from + i]!).queue.pop();
+    held[held.indexOf(kept, from)] = held.at(-1)!;
+    held.pop();
+  }
+}
