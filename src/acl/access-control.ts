@@ -126,7 +126,7 @@ export class AccessControl implements Access {
   }
 
   refusalOf(client: Client, request: Request): string {
-    if (this.#areRulesNew && isScript[request.id] === 1) this.#tellShards();
+    if (isScript[request.id] === 1) this.shareRules();
     const denial = this.judge.judge(client.who.account as User, request, client.modes.db);
     if (denial === Denial.none) return '';
     const { argument } = this.judge;
@@ -191,7 +191,9 @@ export class AccessControl implements Access {
     }
   }
 
-  #tellShards(): void {
+  /** Brings the rules in shared memory up to date, by which scripts and other front doors judge. */
+  shareRules(): void {
+    if (!this.#areRulesNew) return;
     this.#areRulesNew = false;
     const restricted = [...this.#users.values()].filter(({ isRestricted }) => isRestricted);
     this.#parts.shared.write(restricted.map(({ number, lineWithoutRoles }) => `${number} ${lineWithoutRoles}`));

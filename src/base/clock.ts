@@ -13,6 +13,7 @@ let moved = new Float64Array(2);
 const held = { beforeMs: 0, sinceUptimeMs: 0 };
 /** Functions that look whether their time has come. */
 const alarms = new Set<() => void>();
+let seenAheadMs = 0;
 /** The longest time that a timer can wait. */
 const maxTimerMs = 2 ** 31 - 1;
 
@@ -25,6 +26,13 @@ export function shareMovedTime(shared: Float64Array): void {
 export function advanceClocks(byMs: number): void {
   moved[0]! += byMs;
   if (moved[1] !== 0) moved[1]! += byMs;
+  lookAtAlarms();
+}
+
+/** Has this thread's alarms look at the clocks, if a test has moved these since the last call, which it may have done in another thread. */
+export function lookAtAlarms(): void {
+  if (moved[0] === seenAheadMs) return;
+  seenAheadMs = moved[0]!;
   for (const look of alarms) look();
 }
 

@@ -3,8 +3,9 @@
  *
  *   int32 words, each group on its own cache line (16 words):
  *     line 0            node: [0] 1 = workers must stop, [1] the number of doors
- *     line 1 + d        door d: [0] signal, [1] 1 while it sleeps, [2] the bell that wakes it instead of the signal; 0 for none
- *   then the shards' locks, the sequence, float64 settings (see `Setting`), two bytes for each slot (see `SlotMark` and `SlotAccess`), two for
+ *     line 1 + d        door d: [0] signal, [1] DoorState, [2] the bell that wakes it instead of the signal, or 0, [3] 1 while it waits
+ *                       for a horizon or for the AOF
+ *   then the shards' locks, the sequence, float64 settings (see `Setting`), two bytes for each slot (see `SlotMark` and `SlotAccess`), three for
  *   each client, the scripts, who is subscribed, three words for each client (see `claims`, `pendingReads` and `userRules`), the rules of users,
  *   and each shard's hot keys
  *
@@ -104,6 +105,8 @@ export const Setting = {
   keyLocks: 39,
   /** 1 while a transaction has the door to itself. Clients that wait for its keys are served when it is over. */
   loneTransaction: 37,
+  /** The time by which the cluster bus has to have ticked again; 0 outside a cluster. Doors take up no command after it. */
+  tickDueMs: 38,
 } as const;
 
 /** What can be counted slot by slot. */
@@ -136,11 +139,18 @@ const lineWords = 16;
 const stopWord = 0;
 const doorCountWord = 1;
 const doorSignal = 0;
-const doorSleeping = 1;
+const doorState = 1;
 const doorBell = 2;
+const doorGated = 3;
+const DoorState = {
+  awake: 0,
+  asleep: 1,
+  /** Something has come for the door since it last looked. */
+  notified: 2,
+} as const;
 const settingCount = 64;
 /** The most clients. A process may have so many files open where nobody has changed Linux's limit. */
-const clientCount = 1 << 20;
+export const clientCount = 1 << 20;
 
 export class Control {
   readonly buffer: SharedArrayBuffer;
@@ -158,6 +168,8 @@ export class Control {
   readonly brokenWatches: Uint8Array;
   /** Holds 1 at the position of a client that has gone, as long as shards work for it. The door writes it. */
   readonly goneClients: Uint8Array;
+  /** Holds at the position of a client that may be blocked the door that waits for its answer. */
+  readonly doorOfClient: Uint8Array;
   readonly scripts: ScriptStore;
   readonly audience: Audience;
   /**
@@ -194,6 +206,7 @@ export class Control {
     this.slotAccess = new Uint8Array(buffer, places.slotAccess, SLOT_COUNT);
     this.brokenWatches = new Uint8Array(buffer, places.brokenWatches, clientCount);
     this.goneClients = new Uint8Array(buffer, places.goneClients, clientCount);
+    this.doorOfClient = new Uint8Array(buffer, places.doorOfClient, clientCount);
     this.scripts = new ScriptStore(buffer, places.scripts);
     this.audience = new Audience(buffer, places.audience);
     this.claims = new Int32Array(buffer, places.claims, clientCount);
@@ -223,15 +236,11 @@ export class Control {
 
   // Doors.
 
-  /** Returns the door of the client at a position. */
-  doorOf(client: number): number {
-    return client % this.doorCount;
-  }
-
   /** Wakes a door, which is the main thread's unless another is named. Whoever has published something for it calls this. */
   wakeDoor(door = 0): void {
     const line = doorLine(door);
-    if (Atomics.load(this.i32, line + doorSleeping) === 0 || Atomics.exchange(this.i32, line + doorSleeping, 0) === 0) return;
+    if (Atomics.load(this.i32, line + doorState) === DoorState.notified) return;
+    if (Atomics.exchange(this.i32, line + doorState, DoorState.notified) !== DoorState.asleep) return;
     const bell = this.i32[line + doorBell]!;
     if (bell !== 0) return ringBell(bell);
     Atomics.add(this.i32, line + doorSignal, 1);
@@ -247,8 +256,29 @@ export class Control {
     Atomics.store(this.i32, doorLine(door) + doorBell, bell);
   }
 
-  doorSleeps(door: number, sleeping: boolean): void {
-    Atomics.store(this.i32, doorLine(door) + doorSleeping, sleeping ? 1 : 0);
+  /** Says that a door is about to look at everything that it may be woken for. */
+  doorLooks(door: number): void {
+    Atomics.store(this.i32, doorLine(door) + doorState, DoorState.awake);
+  }
+
+  /** Says that a door has a turn before it, so that it need not be woken. */
+  doorPlans(door: number): void {
+    Atomics.store(this.i32, doorLine(door) + doorState, DoorState.notified);
+  }
+
+  /** Says that a door sleeps. Returns false instead if something has come since it looked. */
+  doorSleeps(door: number): boolean {
+    return Atomics.compareExchange(this.i32, doorLine(door) + doorState, DoorState.awake, DoorState.asleep) !== DoorState.notified;
+  }
+
+  /** Says whether a door has replies or messages that wait for a horizon or for the AOF. It has to look once more behind saying so. */
+  setGated(door: number, isGated: boolean): void {
+    const word = doorLine(door) + doorGated;
+    if ((this.i32[word] === 1) !== isGated) Atomics.store(this.i32, word, isGated ? 1 : 0);
+  }
+
+  wakeGatedDoors(): void {
+    for (let door = 0; door < this.doorCount; door++) if (Atomics.load(this.i32, doorLine(door) + doorGated) === 1) this.wakeDoor(door);
   }
 
   /** Resolves at the door's next wake-up; undefined if one has just come. */
@@ -283,7 +313,8 @@ function placesOf(shardCount: number, doorCount: number) {
   const slotAccess = slotMarks + SLOT_COUNT;
   const brokenWatches = slotAccess + SLOT_COUNT;
   const goneClients = brokenWatches + clientCount;
-  const scripts = goneClients + clientCount;
+  const doorOfClient = goneClients + clientCount;
+  const scripts = doorOfClient + clientCount;
   const audience = scripts + ScriptStore.byteLength;
   const claims = audience + Audience.byteLength;
   const pendingReads = claims + clientCount * 4;
@@ -292,8 +323,8 @@ function placesOf(shardCount: number, doorCount: number) {
   const hotKeys = userRules + UserRules.byteLength;
   const keyAccesses = hotKeys + shardCount * hotKeyUsers.length * HotKeys.byteLength;
   return {
-    locks, sequence, settings, slotMarks, slotAccess, brokenWatches, goneClients, scripts, audience, claims, pendingReads, restrictedUsers, userRules,
-    hotKeys, keyAccesses, end: keyAccesses + shardCount * KeyAccesses.byteLength,
+    locks, sequence, settings, slotMarks, slotAccess, brokenWatches, goneClients, doorOfClient, scripts, audience, claims, pendingReads,
+    restrictedUsers, userRules, hotKeys, keyAccesses, end: keyAccesses + shardCount * KeyAccesses.byteLength,
   };
 }
 

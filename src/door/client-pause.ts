@@ -13,12 +13,14 @@ export class ClientPause {
   readonly #clock: Clock;
   readonly #settings: Float64Array;
   readonly #onEnd: () => void;
+  readonly #onBegin: () => void;
   #stopWaiting: () => void = () => {};
   /** Whether another server says what expires. The data stands still then but for what that server sends. */
   #isFollowing = false;
 
   /** `onEnd` lets the clients try again that were held back. */
-  constructor(clock: Clock, { settings }: Control, onEnd: () => void) {
+  constructor(clock: Clock, { settings }: Pick<Control, 'settings'>, onEnd: () => void, onBegin: () => void = () => {}) {
+    this.#onBegin = onBegin;
     this.#clock = clock;
     this.#settings = settings;
     this.#onEnd = onEnd;
@@ -34,6 +36,22 @@ export class ClientPause {
       this.end(reason);
       throw error;
     }
+    this.#onBegin();
+  }
+
+  /** The moments until which writes wait, and all commands. */
+  get ends(): Pick<Pauses, 'writesUntilMs' | 'allUntilMs'> {
+    const { writesUntilMs, allUntilMs } = this.#pauses;
+    return { writesUntilMs, allUntilMs };
+  }
+
+  /** Takes over another door's pauses, whatever their reasons are. */
+  follow({ writesUntilMs, allUntilMs }: ClientPause['ends']): void {
+    for (const [reason, untilMs, holdsAll] of [['client', allUntilMs, true], ['failover', writesUntilMs, false]] as const) {
+      this.#pauses.end(reason, this.#clock.now());
+      this.#pauses.begin(reason, { untilMs, holdsAll }, this.#clock.now());
+    }
+    this.#follow();
   }
 
   /** Ends the pause for this reason, if there is one. Others go on. */

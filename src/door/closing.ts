@@ -20,9 +20,13 @@ export function endCommands(door: Door): void {
   for (const session of door.sessions) door.resume(session);
 }
 
-/** Resolves once every command that was taken up has been executed and answered. */
-export async function answerAll(door: Door): Promise<void> {
-  while (door.alone.session !== undefined || [...door.sessions].some(isOwed)) await delay(1);
+/** Resolves once every command that was taken up has been executed and answered, also by the `others`, which have threads of their own. */
+export async function answerAll(door: Door, others?: { readonly isAnswering: boolean }): Promise<void> {
+  while (isAnswering(door) || others?.isAnswering === true) await delay(1);
+}
+
+export function isAnswering(door: Door): boolean {
+  return door.alone.session !== undefined || [...door.sessions].some(isOwed);
 }
 
 /** Closes all connections once their replies are out, or those of clients that do not read after a moment. */

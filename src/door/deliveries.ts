@@ -83,6 +83,7 @@ export class Deliveries {
     replies.release();
     batches.retire();
     if (replies.messages.length > 0) this.#deliverMessages(horizon, stop);
+    control.setGated(links.door, queued.length > 0 || replies.messages.length > 0);
   }
 
   #deliverBatch(batch: Batch, isUnsaved: boolean): void {

@@ -127,6 +127,7 @@ export class Dispatcher {
 
   /** Does what the judge says, if that is more than to hand the command to a shard. */
   #carryOut(session: Session, request: Request, outcome: Outcome): void {
+    if (this.#isForMain(outcome)) return this.#hold(session, request, Wait.main);
     switch (outcome) {
       case Outcome.shards:
       case Outcome.shardsDecide:
@@ -148,6 +149,12 @@ export class Dispatcher {
       default:
         return assert(false, 'the judge says what becomes of a command');
     }
+  }
+
+  /** Whether this door leaves a command to the main thread. So it does with all that is to be rejected or may be redirected. */
+  #isForMain(outcome: Outcome): boolean {
+    return this.#parts.services.lend !== undefined &&
+      (outcome === Outcome.main || outcome === Outcome.refusal || outcome === Outcome.shardsDecide || outcome === Outcome.queueIfHere || outcome === Outcome.foreign);
   }
 
   /** Sends a command to the shards of its keys, with what these have to know besides. The client's own request is kept if it has to wait. */
@@ -204,6 +211,7 @@ export class Dispatcher {
   #executeTransaction(session: Session, request: Request): void {
     const transaction = session.transaction!;
     const exec = transaction.whole();
+    if (transaction.needsDoor && this.#isForMain(Outcome.main)) return this.#hold(session, request, Wait.main);
     // No command that was taken up before may come between its steps.
     if (transaction.needsDoor) this.#send.barrier();
     if (!this.#sendExec(session, exec, request, this.#judge.ofTransaction(session, transaction, exec))) return;
@@ -216,6 +224,10 @@ export class Dispatcher {
 
   /** Sends an EXEC with what it carries. Returns false if it is refused or has to wait, for which `held` is kept. */
   #sendExec(session: Session, exec: ExecRequest, held: Request, outcome: Outcome): boolean {
+    if (this.#isForMain(outcome)) {
+      this.#hold(session, held, Wait.main);
+      return false;
+    }
     if (outcome === Outcome.refusal) this.#refuse(session, exec.count);
     else if (outcome === Outcome.wait) this.#hold(session, held, this.#judge.verdict.reason);
     if (outcome > Outcome.shardsDecide) return false;

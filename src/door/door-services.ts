@@ -35,6 +35,8 @@ export interface DoorServices {
   beforeTurn(): void;
   /** Called in each turn when the door has taken what shards have answered, so it has to be quick. */
   afterReplies(): void;
+  /** Gives the main thread a client that waits for it (`Wait.main`). The main thread's own door lacks this. */
+  lend?(session: Session): void;
   /** Called when a client speaks HTTP: a browser was made to send to us. */
   onForeignProtocol(session: Session): void;
 }

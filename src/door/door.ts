@@ -6,9 +6,9 @@ import type { Socket } from 'node:net';
 import type { Clock } from '../base/clock.ts';
 import type { Control } from '../channel/control.ts';
 import type { ScriptStore } from '../channel/script-store.ts';
-import type { ShardStats } from '../channel/shard-stats.ts';
+import { Counter, type ShardStats } from '../channel/shard-stats.ts';
 import type { RequestLimits } from '../protocol/request-limits.ts';
-import type { Connection, ConnectionKind, ConnectionOwner } from '../socket/connection.ts';
+import type { Connection, ConnectionKind } from '../socket/connection.ts';
 import { DirectConnection } from '../socket/direct-connection.ts';
 import type { Reader } from '../socket/stream-reader.ts';
 import { Agenda } from './agenda.ts';
@@ -25,13 +25,14 @@ import { Dispatcher } from './dispatcher.ts';
 import type { DoorServices } from './door-services.ts';
 import { Intake } from './intake.ts';
 import { Judge } from './judge/judge.ts';
+import type { ThreadRules } from './judge/main-commands.ts';
 import { KeyLocks } from './key-locks.ts';
 import { LocalCommands } from './local-commands.ts';
-import type { OtherSockets } from './other-sockets.ts';
 import { Prefetch } from './prefetch.ts';
 import { Refusals } from './refusals.ts';
 import { Send } from './send.ts';
 import type { ColdReads } from './shards/cold-reads.ts';
+import type { NodeView } from './threads/node-view.ts';
 import { Throttle } from './throttle.ts';
 import { LoneTransaction } from './transactions/lone-transaction.ts';
 import { Turn } from './turn.ts';
@@ -49,6 +50,8 @@ export interface DoorParts {
   readonly services: DoorServices;
   /** Calls a function once the sockets that are readable now have been read. */
   readonly soon: (callback: () => void) => void;
+  /** Absent in the main thread's door. `onFree` is told of each position that the door has done with. */
+  readonly thread?: { readonly rules: ThreadRules; readonly onFree: (position: number) => void };
 }
 
 export class Door {
@@ -67,6 +70,8 @@ export class Door {
   readonly alone: LoneTransaction;
   readonly local: LocalCommands;
   readonly deliveries: Deliveries;
+  /** Called when `view` or the slots have changed. `isStricter`: some command may have to wait or be refused that need not before. */
+  onChange: (isStricter: boolean) => void = () => {};
   readonly #defects: ClientDefects;
   readonly #judge: Judge;
   readonly #upkeep: Upkeep;
@@ -74,19 +79,27 @@ export class Door {
   readonly #resume: (session: Session) => void;
   readonly #turn: Turn;
   readonly #events: ConnectionEvents;
+  readonly #stats: ShardStats;
+  readonly #rules: ThreadRules | undefined;
 
   constructor(given: DoorParts) {
-    const { links, control, stats, clock, limits, readBuffer, services } = given;
+    const { links, control, stats, clock, limits, readBuffer, services, thread } = given;
     const { scripts, shardCount } = control;
     this.links = links;
     this.clock = clock;
     this.services = services;
     this.scripts = scripts;
     this.shardCount = shardCount;
+    this.#stats = stats;
+    this.#rules = thread?.rules;
     const whenOver = (reason: Wait) => () => {
       this.waiting.over(reason);
       if (this.keyWaits.hasErrands) this.planTurn();
+      this.onChange(false);
     };
+    const onStricter = (): void => this.onChange(true);
+    // Only the main thread tells shards of pauses and locks.
+    const told = thread === undefined ? control : { settings: new Float64Array(control.settings.length) };
     const agenda = new Agenda(() => this.planTurn());
     const attempt = (session: Session, action: (session: Session) => void): void => defects.attempt(session, action);
     const goOn = (session: Session): void => agenda.resume(session);
@@ -94,12 +107,12 @@ export class Door {
     const close = (session: Session): void => this.closeNow(session);
     const send = new Send(links, scripts);
     const upkeep = new Upkeep(send);
-    const sessions = new Sessions(limits, control);
-    const pause = new ClientPause(clock, control, whenOver(Wait.pause));
-    const locks = new KeyLocks(control, () => {
+    const sessions = new Sessions(limits, control, thread?.onFree);
+    const pause = new ClientPause(clock, told, whenOver(Wait.pause), onStricter);
+    const locks = new KeyLocks(told, () => {
       this.#turn.putRepliesFirst();
       whenOver(Wait.locks)();
-    });
+    }, onStricter);
     const waiting = new Waiting({
       admits: (shards) => links.batches.admits(shards), isReadingFor: (position) => Atomics.load(control.pendingReads, position) > 0,
     }, attempt, goOn);
@@ -110,12 +123,13 @@ export class Door {
     const alone = new LoneTransaction({
       waiting, services, clock, control, shardCount,
       perform: (session, step) => dispatcher.perform(session, step),
+      onBegin: onStricter,
       onEnd: (session, isLeft) => this.#endTransaction(session, isLeft),
     });
     const defects = new ClientDefects({ clock, send, waiting, alone, agenda, services, close });
-    const judge = new Judge({ shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone });
+    const judge = new Judge({ shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone, rules: thread?.rules });
     const keyWaits = new KeyWaits({
-      waiting, agenda, upkeep, judge, patience: local.patience, clock, control, stats, attempt,
+      door: links.door, waiting, agenda, upkeep, judge, patience: local.patience, clock, control, stats, attempt,
     });
     const dispatcher = new Dispatcher({
       judge, send, local, waiting, keyWaits, throttle, alone, upkeep, agenda, services, scripts, shardCount, prefetch: new Prefetch(send, waiting, limits),
@@ -127,6 +141,7 @@ export class Door {
       agenda, intake, dispatcher, links, deliveries, defects, departures: sessions.departures, waiting, keyWaits, alone, local, upkeep, services, control, stats,
       soon: given.soon, close,
     });
+    sessions.onChange = throttle.onChange = this.refusals.onChange = onStricter;
     this.sessions = sessions;
     this.pause = pause;
     this.locks = locks;
@@ -161,6 +176,37 @@ export class Door {
 
   set situations(situations: Uint8Array | undefined) {
     this.#judge.keys.situations = situations;
+    this.onChange(true);
+  }
+
+  /** Whether the main thread has to see the commands of all clients. */
+  get wantsAllCommands(): boolean {
+    return this.sessions.areMonitored || this.throttle.limitsCommands;
+  }
+
+  /** Returns what other doors have to know of this one. */
+  view(): Omit<NodeView, 'values' | 'slots'> {
+    return {
+      ...this.pause.ends, locks: this.locks.locked, refusals: this.refusals.save(), isExclusive: this.alone.session !== undefined,
+      wantsAll: this.wantsAllCommands, isClosed: this.sessions.isClosed,
+    };
+  }
+
+  /** Takes over the view of the main thread's door. Clients that wait are judged anew. */
+  follow(view: NodeView): void {
+    const rules = this.#rules!;
+    const wasExclusive = rules.isExclusive;
+    rules.isExclusive = view.isExclusive;
+    this.pause.follow(view);
+    this.locks.follow(view.locks);
+    this.refusals.follow(view.refusals);
+    if (view.slots !== undefined) {
+      this.situations = view.slots.situations;
+      this.keyWaits.redirect();
+    }
+    for (const reason of [Wait.pause, Wait.locks, Wait.slot, Wait.door]) this.waiting.over(reason);
+    if (wasExclusive && !view.isExclusive) this.keyWaits.lookEverywhere();
+    this.planTurn();
   }
 
   /** Whether the data is being loaded. Only commands that allow it are served then. */
@@ -189,10 +235,29 @@ export class Door {
   }
 
   /** Opens the session of a client. What is returned has to be told what the client's connection does. */
-  welcome(connection: Connection): ConnectionOwner {
+  welcome(connection: Connection): SessionOwner {
     const session = this.sessions.open(connection, !this.services.authenticationRequired(), Math.floor(this.clock.now()));
     this.#defects.attempt(session, () => this.services.onConnect(session));
     return new SessionOwner(session, this.#events);
+  }
+
+  /** Opens this door's session of a client that the main thread has welcomed. */
+  adopt(connection: Connection, index: number, id: number, createdMs: number): SessionOwner {
+    return new SessionOwner(this.sessions.openAt({ index, id, connection, authenticated: true, nowMs: createdMs }), this.#events);
+  }
+
+  /** Takes bytes that a client has sent earlier. */
+  receive(session: Session, bytes: Uint8Array): void {
+    this.#turn.receive(session, bytes, 0, bytes.length);
+  }
+
+  /** Counts a read from, or a write to, the socket of a client that is lent. */
+  countRead(): void {
+    this.#stats.add(Counter.socketReads, 1);
+  }
+
+  countWrite(): void {
+    this.#stats.add(Counter.socketWrites, 1);
   }
 
   /** Opens the session of a client within this process, which is served while the data is loaded. */
@@ -203,18 +268,13 @@ export class Door {
     return { session, receive: (bytes) => this.#turn.receive(session, bytes, 0, bytes.length) };
   }
 
-  /** Serves clients whose sockets belong to other threads, too; `welcome` opens their sessions. */
-  serveOthers(sockets: OtherSockets): void {
-    this.#turn.otherSockets = sockets;
-    sockets.onNews = () => this.planTurn();
-  }
-
   /** Has files read for shards that have values on disk. */
   readFor(reads: ColdReads): void {
     this.#turn.coldReads = reads;
     reads.onReady = (position) => {
       const session = this.sessions.at(position);
-      if (session !== undefined) this.resume(session);
+      if (session?.home?.isAway === true) session.home.resume();
+      else if (session !== undefined) this.resume(session);
     };
   }
 
@@ -243,6 +303,16 @@ export class Door {
     this.#upkeep.unwatch(session);
   }
 
+  /**
+   * Ends a client's wait for keys or for replicas, as if its time were over or with an error. Returns whether it has waited. While its command is
+   * on its way to the shards nobody knows, and the answer comes once they have told.
+   */
+  unblock(session: Session, error: string | undefined): boolean | Promise<boolean> {
+    if (session.home?.isAway === true) return session.home.unblock(error);
+    const end = (): boolean => this.keyWaits.stop(session, error) || this.local.patience.end(session, error === undefined ? 'late' : 'unblocked');
+    return this.keyWaits.decision(session)?.then(end) ?? end();
+  }
+
   slotInput(session: Session, flags: number, slot: number): number {
     return this.#judge.keys.slotInput(session, flags, slot);
   }
@@ -267,6 +337,13 @@ export class Door {
     this.#resume(session);
   }
 
+  /** Delivers the replies and messages that have come, ahead of the next turn. */
+  catchUp(): void {
+    if (!this.deliveries.hasMore) return;
+    this.deliveries.deliverAll();
+    this.planTurn();
+  }
+
   /** Makes a turn run once the sockets that are readable now have been read. */
   planTurn(): void {
     this.#turn.plan();
@@ -279,6 +356,7 @@ export class Door {
     } finally {
       this.waiting.over(Wait.door);
       this.keyWaits.lookEverywhere();
+      this.onChange(false);
     }
   }
 

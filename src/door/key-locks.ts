@@ -2,7 +2,7 @@
  * Keys whose commands wait in the door for a moment, because what was read of them has to stay so (MIGRATE between its
  * DUMP and its DEL), and slots whose writes wait (until it is known whether they hold keys).
  *
- * A lock is set in the door, where the order of all commands is made: what was sent to the shards before it is executed
+ * Every door heeds a lock once it is set, so what was sent to the shards before it is executed
  * before anything that its holder sends. Keys are locked in all databases. The node's own clients heed no locks.
  */
 import { SLOT_COUNT, keySlot } from '../base/crc16.ts';
@@ -10,6 +10,14 @@ import { type Control, Setting } from '../channel/control.ts';
 import { mayWrite } from '../commands/table/command.ts';
 import { latin1 } from '../protocol/ascii.ts';
 import type { Session } from './clients/session.ts';
+
+/** All that is locked, as plain data. */
+export interface LockedKeys {
+  readonly held: number;
+  readonly names: readonly string[];
+  /** The slots whose writes wait. */
+  readonly slots: readonly number[];
+}
 
 export class KeyLocks {
   /** The number of locks that are held. While it is 0, nothing needs to be asked. */
@@ -19,10 +27,12 @@ export class KeyLocks {
   readonly #writesOfSlot = new Int32Array(SLOT_COUNT);
   readonly #settings: Float64Array;
   readonly #onRelease: () => void;
+  readonly #onLock: () => void;
   #waiters: (() => void)[] = [];
 
   /** `onRelease` lets the clients go on whose commands waited. */
-  constructor({ settings }: Pick<Control, 'settings'>, onRelease: () => void) {
+  constructor({ settings }: Pick<Control, 'settings'>, onRelease: () => void, onLock: () => void = () => {}) {
+    this.#onLock = onLock;
     this.#settings = settings;
     this.#onRelease = onRelease;
   }
@@ -35,6 +45,7 @@ export class KeyLocks {
     for (const name of names) this.#names.add(name);
     for (const slot of slots) this.#keysOfSlot[slot]! += 1;
     this.#count(1);
+    this.#onLock();
     return () => {
       for (const name of names) this.#names.delete(name);
       for (const slot of slots) this.#keysOfSlot[slot]! -= 1;
@@ -46,10 +57,31 @@ export class KeyLocks {
   lockWrites(slots: readonly number[]): () => void {
     for (const slot of slots) this.#writesOfSlot[slot]! += 1;
     this.#count(1);
+    this.#onLock();
     return () => {
       for (const slot of slots) this.#writesOfSlot[slot]! -= 1;
       this.#released();
     };
+  }
+
+  get locked(): LockedKeys {
+    const slots: number[] = [];
+    if (this.held > 0) for (let slot = 0; slot < SLOT_COUNT; slot++) if (this.#writesOfSlot[slot] !== 0) slots.push(slot);
+    return { held: this.held, names: [...this.#names], slots };
+  }
+
+  /** Takes over another door's locks. */
+  follow({ held, names, slots }: LockedKeys): void {
+    if (held === 0 && this.held === 0) return;
+    this.held = held;
+    this.#names.clear();
+    this.#keysOfSlot.fill(0);
+    this.#writesOfSlot.fill(0);
+    for (const name of names) {
+      this.#names.add(name);
+      this.#keysOfSlot[keySlot(Buffer.from(name, 'latin1'), 0, name.length)] = 1;
+    }
+    for (const slot of slots) this.#writesOfSlot[slot] = 1;
   }
 
   /** Whether a command with these CommandFlag bits, which may write any key, has to wait. */

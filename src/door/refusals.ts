@@ -3,7 +3,14 @@ import { CommandFlag } from '../commands/table/command.ts';
 import * as errors from '../protocol/errors.ts';
 import { primaryDown } from '../protocol/replication-errors.ts';
 
+export interface SavedRefusals {
+  readonly demands: number;
+  readonly ofWrites: string;
+}
+
 export class Refusals {
+  /** Called when other commands are refused than before. */
+  onChange: () => void = () => {};
   /** The CommandFlag bits that a client's command must have to be served now. */
   #demands = 0;
   /** Whether some writes are refused. */
@@ -29,7 +36,7 @@ export class Refusals {
   /** The answer to writes while they cannot be saved; '' while they can be. */
   set unsaved(text: string) {
     this.#unsaved = text;
-    this.#concernWrites = this.ofWrites !== '';
+    this.#noteWrites();
   }
 
   get unsaved(): string {
@@ -39,13 +46,13 @@ export class Refusals {
   /** The answer to writes by which clients know that the last snapshot could not be saved; '' if it could. */
   set unsavedSnapshot(text: string) {
     this.#unsavedSnapshot = text;
-    this.#concernWrites = this.ofWrites !== '';
+    this.#noteWrites();
   }
 
   /** The answer to clients' writes while they may not write; '' while they may. */
   set unwanted(text: string) {
     this.#unwanted = text;
-    this.#concernWrites = this.ofWrites !== '';
+    this.#noteWrites();
   }
 
   /** The answer to a client's writes; '' if they are executed. */
@@ -67,7 +74,25 @@ export class Refusals {
     return missing === 0 ? '' : errors.loading;
   }
 
+  save(): SavedRefusals {
+    return { demands: this.#demands, ofWrites: this.ofWrites };
+  }
+
+  /** Takes over what another door refuses. */
+  follow({ demands, ofWrites }: SavedRefusals): void {
+    this.#demands = demands;
+    this.unwanted = ofWrites;
+  }
+
+  #noteWrites(): void {
+    const before = this.#concernWrites;
+    this.#concernWrites = this.ofWrites !== '';
+    if (this.#concernWrites !== before) this.onChange();
+  }
+
   #demand(flag: number, isOn: boolean): void {
-    this.#demands = isOn ? this.#demands | flag : this.#demands & ~flag;
+    const before = this.#demands;
+    this.#demands = isOn ? before | flag : before & ~flag;
+    if (this.#demands !== before) this.onChange();
   }
 }

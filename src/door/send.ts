@@ -45,6 +45,8 @@ export class Send {
     this.links = links;
     this.#batches = links.batches;
     this.#scripts = scripts;
+    // A run's number also names its client's wait for keys, and a client that is lent has runs of two doors.
+    this.#sender.number = links.door === 0 ? 0 : 1 << 29;
   }
 
   /** The number of the newest run. */

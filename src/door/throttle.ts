@@ -45,6 +45,9 @@ export class Party {
 }
 
 export class Throttle {
+  /** Called when commands get a limit, or lose it. */
+  onChange: () => void = () => {};
+
   /** Whether commands have a limit. */
   #isOn = false;
   /** The numbers of connections and of commands that had to wait or were refused. */
@@ -72,6 +75,11 @@ export class Throttle {
     this.#rates = rates;
     this.#isOn = rates.commandsPerAddress > 0 || rates.commandsPerUser > 0;
     this.#step();
+    this.onChange();
+  }
+
+  get limitsCommands(): boolean {
+    return this.#isOn;
   }
 
   /** Whether there is a limit for the client's commands. */

@@ -20,7 +20,6 @@ import type { Dispatcher } from './dispatcher.ts';
 import type { DoorServices } from './door-services.ts';
 import type { Intake } from './intake.ts';
 import type { LocalCommands } from './local-commands.ts';
-import type { OtherSockets } from './other-sockets.ts';
 import type { ColdReads } from './shards/cold-reads.ts';
 import type { ShardLinks } from './shards/shard-links.ts';
 import type { LoneTransaction } from './transactions/lone-transaction.ts';
@@ -29,8 +28,6 @@ import type { Upkeep } from './upkeep.ts';
 /** The most bytes that are read of a client whose shards have work enough. */
 const maxWaitingInputBytes = 64 * 1024;
 
-/** The most turns in a row while there is always more to do. After them the event loop has its own. */
-const turnsInARow = 8;
 
 export interface TurnParts {
   readonly agenda: Agenda;
@@ -55,8 +52,6 @@ export interface TurnParts {
 }
 
 export class Turn {
-  /** The clients whose sockets belong to other threads; undefined where this thread serves all clients itself. */
-  otherSockets: OtherSockets | undefined;
   /** What shards need of their values on disk; undefined where all are in memory. */
   coldReads: ColdReads | undefined;
   readonly #parts: TurnParts;
@@ -81,7 +76,7 @@ export class Turn {
     if (this.#isPlanned || this.#isRunning) return;
     this.#parts.soon(this.#onPlanned);
     this.#isPlanned = true;
-    this.#parts.control.doorSleeps(this.#links.door, false);
+    this.#parts.control.doorPlans(this.#links.door);
   }
 
   /**
@@ -99,14 +94,13 @@ export class Turn {
       const wakeUp = control.nextWakeUp(this.#links.door);
       this.#rest();
       if (wakeUp !== undefined) await wakeUp;
-      control.doorSleeps(this.#links.door, false);
-      this.#runAll();
+      this.#run();
     }
   }
 
   /** Takes what was read from a client's socket. */
   read(session: Session, bytes: Uint8Array, start: number, end: number): void {
-    this.#stats.f64[Counter.socketReads]! += 1;
+    if (session.home === undefined) this.#stats.f64[Counter.socketReads]! += 1;
     if (session.reader !== undefined) return session.reader(bytes.subarray(start, end));
     this.receive(session, bytes, start, end);
     return this.#publishSoon();
@@ -134,17 +128,9 @@ export class Turn {
 
   readonly #onPlanned = (): void => {
     this.#isPlanned = false;
-    this.#runAll();
+    this.#run();
     this.#rest();
   };
-
-  /** Runs a turn, and further ones while other threads always have more. */
-  #runAll(): void {
-    this.#run();
-    const { otherSockets } = this;
-    if (otherSockets === undefined) return;
-    for (let left = turnsInARow; left > 0 && (otherSockets.hasNews || this.#parts.deliveries.hasMore); left--) this.#run();
-  }
 
   #run(): void {
     this.#isRunning = true;
@@ -152,8 +138,8 @@ export class Turn {
     const putsOff = this.#putsRepliesFirst;
     this.#putsRepliesFirst = false;
     services.beforeTurn();
-    this.otherSockets?.takeAll();
     if (!putsOff) this.#links.publish();
+    this.#parts.control.doorLooks(this.#links.door);
     this.#takeReplies();
     services.afterReplies();
     while (departures.hasWatchers && this.#links.batches.takesWordsEverywhere) defects.attempt(departures.takeWatcher(), this.#unwatch);
@@ -161,7 +147,6 @@ export class Turn {
     agenda.work(this.#goOn);
     if (keyWaits.hasErrands && this.#links.batches.takesWordsEverywhere) keyWaits.runErrands();
     if (!putsOff) this.#links.publish();
-    this.otherSockets?.publish();
     this.coldReads?.begin();
     this.#isRunning = false;
     if (putsOff) this.plan();
@@ -172,9 +157,8 @@ export class Turn {
   /** Announces that the door may sleep, unless there is something to do. */
   #rest(): void {
     if (this.#isPlanned) return;
-    this.#parts.control.doorSleeps(this.#links.door, true);
-    const hasWork = this.#links.hasUnpublished || this.#parts.deliveries.hasMore;
-    if (hasWork || this.otherSockets?.hasNews === true || this.coldReads?.hasNews === true) this.plan();
+    const hasWork = !this.#parts.control.doorSleeps(this.#links.door) || this.#links.hasUnpublished || this.#parts.deliveries.hasMore;
+    if (hasWork || this.coldReads?.hasNews === true) this.plan();
   }
 
   /**
@@ -228,6 +212,7 @@ export class Turn {
     this.#write(session);
     session.replies.beginTurn();
     this.#retry(session);
+    session.home?.offer();
     this.#intake.goOn(session);
     this.#settle(session);
   }
@@ -240,6 +225,8 @@ export class Turn {
   /** Decides how a session that was worked on goes on. */
   #settle(session: Session): void {
     const { connection, replies } = session;
+    if (session.wait.reason === Wait.lent || session.home?.isAway === true) return this.#write(session);
+    if (session.wait.reason === Wait.main && replies.isSettled && !session.closing) return this.#parts.services.lend!(session);
     if (session.ended && isWaitGivenUp(session)) return this.#leave(session);
     if (session.failure !== undefined && replies.isSettled) this.#failProtocol(session, session.failure);
     if (session.ended && replies.isSettled && this.#dispatcher.mayExecute(session)) session.closing = true;
@@ -254,6 +241,7 @@ export class Turn {
     // What shards answer in this turn leaves with it.
     else if (replies.batch !== undefined && connection.output.hasNews) this.#parts.agenda.resume(session);
     else this.#write(session);
+    return session.home?.offer();
   }
 
   #leave(session: Session): void {
@@ -266,9 +254,9 @@ export class Turn {
   };
 
   /** Gives the socket what was collected. */
-  #write({ connection: { output }, who: { isInternal } }: Session): void {
+  #write({ connection: { output }, who: { isInternal }, home }: Session): void {
     if (!output.hasNews) return;
-    if (!isInternal) this.#stats.f64[Counter.socketWrites]! += 1;
+    if (!isInternal && home === undefined) this.#stats.f64[Counter.socketWrites]! += 1;
     output.flush();
   }
 

@@ -1,6 +1,6 @@
 /**
- * Collects the node's statistics, samples and latencies for INFO, LATENCY and MEMORY. It asks no other thread: everything comes
- * from shared memory and the door.
+ * Collects the node's statistics, samples and latencies for INFO, LATENCY and MEMORY. It asks no shard: everything comes
+ * from shared memory and the doors.
  */
 import { resolve } from 'node:path';
 import { watchGarbageCollection } from '../channel/gc-watch.ts';
@@ -57,6 +57,7 @@ export class Observer {
 
   /** Returns the text of INFO for the wanted sections. */
   info(wanted: readonly string[], nowMs: number): string {
+    this.#source.doorThreads?.refreshFigures();
     this.#sampler.noteMemory(nowMs);
     return infoText(wanted, {
       source: this.#source, sampler: this.#sampler, traffic: this.#traffic, commands: this.commands, logSizes: this.logSizes,
@@ -95,6 +96,7 @@ export class Observer {
   /** Carries out CONFIG RESETSTAT. Shards go on counting meanwhile, so a few of their latest counts may stay. */
   reset(nowMs: number): void {
     for (const stats of allStats(this.#source)) stats.reset();
+    this.#source.doorThreads?.refreshFigures();
     this.#traffic.reset();
     this.#sampler.reset(nowMs);
     this.#source.door.throttle.resetCounts();

@@ -44,14 +44,23 @@ export class Traffic {
     let receivedBytes = this.#source.receivedBytesGone - this.#receivedBefore;
     let writtenBytes = this.#source.writtenBytesGone - this.#writtenBefore;
     let [largestInputBytes, largestOutputBytes, bufferBytes] = [0, 0, 0];
-    for (const { who: { isInternal }, connection } of this.#source.door.sessions) {
+    for (const { who: { isInternal }, connection, home } of this.#source.door.sessions) {
       if (isInternal) continue;
       const { receivedBytes: received, input, output } = connection;
-      receivedBytes += received;
-      writtenBytes += output.writtenBytes;
+      if (home === undefined) {
+        receivedBytes += received;
+        writtenBytes += output.writtenBytes;
+      }
       largestInputBytes = Math.max(largestInputBytes, input.length);
       largestOutputBytes = Math.max(largestOutputBytes, output.pendingBytes);
       bufferBytes += input.length + output.pendingBytes;
+    }
+    for (const door of this.#source.doorThreads?.figures ?? []) {
+      receivedBytes += door.receivedBytes;
+      writtenBytes += door.writtenBytes;
+      largestInputBytes = Math.max(largestInputBytes, door.largestInputBytes);
+      largestOutputBytes = Math.max(largestOutputBytes, door.largestOutputBytes);
+      bufferBytes += door.bufferBytes;
     }
     return { receivedBytes, writtenBytes, largestInputBytes, largestOutputBytes, bufferBytes };
   }

@@ -30,7 +30,10 @@ export function runLogThread(task: LogTask): void {
     root: task.root,
     appendFilename: task.appendFilename,
     nowMs: () => performance.now(),
-    onProgress: () => control.wakeDoor(),
+    onProgress: () => {
+      control.wakeDoor();
+      control.wakeGatedDoors();
+    },
     logger: threadLogger(task.loggerPort),
   }).run();
 }

@@ -3,6 +3,11 @@ import { encodeText } from '../base/text-file.ts';
 
 /** Returns a command as bytes. Texts are sent in UTF-8, and what was no text when it was read as the same bytes. */
 export function encodeRequest(...words: readonly (string | Uint8Array)[]): Buffer {
+  return encodeWords(words);
+}
+
+/** The same for more words than a call can have arguments. */
+export function encodeWords(words: readonly (string | Uint8Array)[]): Buffer {
   const parts = words.flatMap((word) => {
     const bytes = typeof word === 'string' ? bytesOf(word) : word;
     return [Buffer.from(`$${bytes.length}\r\n`), bytes, lineEnd];

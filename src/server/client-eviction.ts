@@ -4,12 +4,12 @@
  * does not.
  */
 import { Counter } from '../channel/shard-stats.ts';
-import { clientBytes } from '../commands/connection/client-line.ts';
+import { clientBytes, reportOf } from '../commands/connection/client-line.ts';
 import type { Session } from '../door/clients/session.ts';
 import type { Host } from './host.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'config' | 'door' | 'stats' | 'logger'>;
+type Surroundings = Pick<Host, 'config' | 'door' | 'stats' | 'logger' | 'doorThreads'>;
 
 export class ClientEviction {
   readonly #host: Surroundings;
@@ -24,8 +24,12 @@ export class ClientEviction {
   check(): void {
     const limitBytes = this.#limitBytes();
     if (limitBytes === 0) return;
-    const { door, stats, logger } = this.#host;
-    const taken = [...door.sessions].filter((session) => !session.who.isInternal && !session.closing && !this.#isReplica(session)).map((session) => ({ session, bytes: clientBytes(session) }));
+    const { door, doorThreads, stats, logger } = this.#host;
+    const counted = [...door.sessions].filter((session) => !session.who.isInternal && !session.closing && !this.#isReplica(session));
+    const ofDoors = (doorThreads?.figures ?? []).reduce((sum, figures) => sum + figures.clientBytes, 0);
+    if (counted.reduce((sum, session) => sum + clientBytes(session), ofDoors) <= limitBytes) return;
+    doorThreads?.refreshClients();
+    const taken = counted.map((session) => ({ session, bytes: reportOf(session)?.bytes ?? clientBytes(session) }));
     let excess = taken.reduce((sum, { bytes }) => sum + bytes, 0) - limitBytes;
     if (excess <= 0) return;
     for (const { session, bytes } of taken.filter((one) => !one.session.modes.noEvict).toSorted((a, b) => b.bytes - a.bytes)) {

@@ -1,10 +1,15 @@
 /** Closes clients that owe more than client-output-buffer-limit allows, or have been idle for longer than `timeout`. */
 import { Counter } from '../channel/shard-stats.ts';
+import type { ConfigValues } from '../config/options.ts';
 import type { Session } from '../door/clients/session.ts';
+import { Wait } from '../door/clients/wait.ts';
 import type { Host } from './host.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'config' | 'clock' | 'door' | 'stats' | 'logger' | 'replication'>;
+interface Surroundings extends Pick<Host, 'clock' | 'door' | 'stats' | 'logger'> {
+  readonly config: { readonly values: Pick<ConfigValues, 'client-output-buffer-limit' | 'timeout'> };
+  readonly replication: Pick<Host['replication'], 'isReplicaOf'>;
+}
 
 export class ClientLimits {
   readonly #host: Surroundings;
@@ -35,6 +40,8 @@ export class ClientLimits {
   everySecond(nowMs: number): void {
     const { door } = this.#host;
     for (const session of door.sessions) {
+      // Whoever serves a client sees to it.
+      if (session.home?.isAway === true || session.wait.reason === Wait.lent) continue;
       try {
         this.#look(session, nowMs);
       } catch (error) {

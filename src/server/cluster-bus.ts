@@ -3,6 +3,7 @@
  * done. A peer that sends a malformed packet loses its link, with a line in the log, and nothing else happens.
  */
 import { SLOT_COUNT } from '../base/crc16.ts';
+import { Setting } from '../channel/control.ts';
 import type { ConfigValues } from '../config/options.ts';
 import { BusFormatError } from '../cluster/bus/packet-cursor.ts';
 import { MEMBER_BYTES_MAX, PacketAssembler } from '../cluster/bus/packet-assembler.ts';
@@ -18,7 +19,7 @@ import { BusSockets } from '../socket/bus-sockets.ts';
 import type { Host } from './host.ts';
 
 /** What is needed of the node to run the cluster bus. */
-export interface BusHost extends Pick<Host, 'config' | 'clock' | 'door' | 'logger' | 'messages' | 'due' | 'settleWrites' | 'onFault'> {}
+export interface BusHost extends Pick<Host, 'config' | 'clock' | 'door' | 'logger' | 'messages' | 'due' | 'setting' | 'settleWrites' | 'onFault'> {}
 
 const tickMs = 100;
 const portDistance = 10_000;
@@ -64,6 +65,7 @@ export class ClusterBus implements BusDriver {
   async stop(): Promise<void> {
     clearInterval(this.#timer);
     this.#server.due.atMs = Infinity;
+    this.#server.setting(Setting.tickDueMs, 0);
     await this.#sockets.close();
     for (const link of this.#links.values()) link.close();
     this.#links.clear();
@@ -137,6 +139,7 @@ export class ClusterBus implements BusDriver {
     due.atMs = clock.now() + config.values['cluster-node-timeout'];
     this.#cutSlowLinks();
     this.#node.tick();
+    this.#server.setting(Setting.tickDueMs, due.atMs);
   }
 
   #cutSlowLinks(): void {

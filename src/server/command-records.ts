@@ -1,12 +1,12 @@
 /** Keeps what commands have cost and what went wrong with them: those of the door, and those of which shards report. */
 import type { Question } from '../channel/question.ts';
-import { Counter } from '../channel/shard-stats.ts';
 import type { DoorCall } from '../commands/call/door-call.ts';
 import { CommandFlag } from '../commands/table/command.ts';
 import { flagsOf } from '../commands/table/table.ts';
 import type { Session } from '../door/clients/session.ts';
 import type { CommandLogName } from '../observe/command-log.ts';
 import type { LargeCommand, SlowCommand } from '../shard/command-reports.ts';
+import { countDoorCall, logDefect } from './door-duties.ts';
 import type { Host } from './host.ts';
 import type { ShardReport } from './shard-ports.ts';
 
@@ -23,10 +23,7 @@ export class CommandRecords {
   /** Counts a command that the door has executed, and logs it if that is wanted. */
   countDoorCall(session: Session, call: DoorCall, us: number): void {
     const { stats, config, observer } = this.#host;
-    stats.countCalls(call.id, 1, us);
-    if (call.failed) stats.countFailed(call.id);
-    stats.add(Counter.commandsProcessed, 1);
-    if (config.values['latency-tracking']) stats.countLatency(call.id, us, 1);
+    countDoorCall(stats, call, us, config.values['latency-tracking']);
     observer.noteLatency(latencyEventOf(call.id), us, call.nowMs);
     if ((flagsOf[call.id]! & CommandFlag.skip_slowlog) !== 0) return;
     this.#log('slow', us, call);
@@ -45,7 +42,7 @@ export class CommandRecords {
 
   /** Logs that a defect of ours has ended a command with an error. The command has changed nothing. */
   noteDefect(command: string, error: unknown, details: object = {}): void {
-    this.#host.logger.warning(`A defect of Tessera's own ended ${command} with an error. No data was changed and the server goes on. Please report this line to its developers`, { error, ...details });
+    logDefect(this.#host.logger, command, error, details);
   }
 
   /** Logs a command of the door if its figure has reached the log's threshold. */

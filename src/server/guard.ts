@@ -101,6 +101,7 @@ export class Guard {
       if (!gone.has(user) && (subscriptions === undefined || mayHear(user, subscriptions))) session.heedRules();
       else if (session === by) session.closing = true;
       else door.closeNow(session);
+      session.home?.recall();
     };
     for (const session of door.sessions) {
       if (!changed.has(session.who.account) && !gone.has(session.who.account)) continue;

@@ -9,15 +9,24 @@ import type { LogFiles, Node, SlotStatistics } from '../commands/call/node.ts';
 import type { Door } from '../door/door.ts';
 import type { Monitors } from '../door/monitors.ts';
 import type { ShardPool } from '../door/shards/shard-pool.ts';
+import type { DoorFigures } from '../door/threads/letters.ts';
 import type { LogControl } from '../effects/log-control.ts';
 import type { LoadedDump } from '../persistence/load-dump.ts';
 import type { OrderAnswer, ShardOrder } from '../shard/shard-orders.ts';
+import type { StreamHandle } from '../shard/stream-output.ts';
 import type { StreamSource } from './replication/stream-source.ts';
 import type { Snapshots } from './persistence/snapshots.ts';
 
 export interface Host extends Node {
   readonly pool: ShardPool;
   readonly door: Door;
+  /** The front doors that have threads of their own (doors/door-threads.ts); undefined where the main thread is the only door. */
+  readonly doorThreads: {
+    readonly figures: readonly DoorFigures[];
+    refreshClients(): void;
+    prepareStream(stream: StreamHandle): void;
+    confirm(): void;
+  } | undefined;
   readonly monitors: Monitors;
   readonly logControl: LogControl;
   readonly replication: Node['replication'] & StreamSource & { readonly port: ReplicationPort };
@@ -36,6 +45,8 @@ export interface Host extends Node {
   readonly lostSlots: { readonly removed: Promise<unknown>; remove(slots: readonly number[]): Promise<void> };
   /** Makes each shard carry out an order, all at the same place among the commands. Resolves with all answers. */
   order(make: (shard: number) => ShardOrder): Promise<OrderAnswer[]>;
+  /** Ends the waits of all blocked clients with an error. */
+  stopWaits(error: string): void;
   /** Connections accepted since the start or the last CONFIG RESETSTAT. */
   connectionsReceived: number;
   /** The bytes that closed connections have received and sent. */

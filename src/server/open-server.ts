@@ -25,7 +25,6 @@ import { ClientMemory } from './client-memory.ts';
 import { listenToBell, openWire } from './open-wire.ts';
 import { makeServer, type Server } from './server.ts';
 import { followSettings } from './settings.ts';
-import { SpareProcessors } from './spare-processors.ts';
 
 /** The size of each shard's log of effects that are not written yet. A shard waits when it is full. */
 const effectLogBytes = 64 * 1024 * 1024;
@@ -76,7 +75,9 @@ export async function openServer(
   const logs = Array.from({ length: values.shards }, () => EffectLog.create(effectLogBytes, logControl));
   const coldDirectory = values['cold-directory'] === '' ? undefined : resolve(values.dir, values['cold-directory']);
   if (coldDirectory !== undefined) await attempt(`write to cold-directory ${coldDirectory}`, () => prepareColdDirectory(coldDirectory));
-  const pool = new ShardPool(threads, logs, values.databases, arenaBytes(values), coldDirectory);
+  // The main thread has a door of its own beside those with threads.
+  const doorCount = values['io-threads'] === 1 ? 1 : values['io-threads'] + 1;
+  const pool = new ShardPool(threads, logs, { databaseCount: values.databases, maxArenaBytes: arenaBytes(values), doorCount }, coldDirectory);
   pool.start(config.commandNames, (thread, error) => {
     logger.warning(`${thread} has failed`, { error });
     onFault(error);
@@ -91,6 +92,7 @@ export async function openServer(
   guard.open();
   await limitClients(config, openFilesMax(), logger);
   door.loading = true;
+  await server.doorThreads?.open();
   await listeners.open({ ...values });
   const http = new HttpPort(node, guard.access);
   await http.open();
@@ -115,12 +117,10 @@ export async function openServer(
   config.onChange([...certificateOptions, 'max-new-tls-connections-per-cycle'], (changed) => logged(listeners.renewTls({ ...changed }), logger));
   config.onChange(['http-port', 'tls-http', 'bind', 'maxclients', ...certificateOptions], () => logged(http.open(), logger));
   const certificates = new CertificateWatch(config, logger);
-  const spareProcessors = new SpareProcessors();
   const clientMemory = new ClientMemory(door);
   const everySecond = setInterval(() => {
     const nowMs = clock.now();
     clock.synchronise();
-    door.links.shortWork.leavesAll = spareProcessors.judge();
     server.keyMigrations.everySecond(nowMs);
     replication.everySecond(nowMs);
     door.throttle.tidy();
@@ -142,7 +142,7 @@ export async function openServer(
       { name: 'close the listeners', timeoutMs: 5000, run: async () => { await Promise.all([http.close(), listeners.close()]); } },
       { name: 'take up no more commands', timeoutMs: 100, run: () => endCommands(door) },
       { name: 'end what other servers are waited for', timeoutMs: 100, run: () => server.keyMigrations.stop() },
-      { name: 'answer what was asked', timeoutMs: 10_000, run: () => answerAll(door) },
+      { name: 'answer what was asked', timeoutMs: 10_000, run: () => answerAll(door, server.doorThreads) },
       { name: 'stop the timers', timeoutMs: 100, run: () => { [everySecond, sampling].forEach(clearInterval); server.keyWindows.end(); } },
       ...(values['cluster-enabled'] ? [{ name: 'leave the cluster', timeoutMs: 5000, run: () => membership.leave() }] : []),
       { name: 'leave the primary', timeoutMs: 5000, run: () => replication.stop() },
@@ -152,7 +152,7 @@ export async function openServer(
       { name: 'close the append only files', timeoutMs: 60_000, run: () => persistence.stop() },
       { name: 'keep the place in replication', timeoutMs: 5000, run: () => replication.end.keep() },
       { name: 'close the connections', timeoutMs: 5000, run: () => closeAll(door) },
-      { name: 'end the socket threads', timeoutMs: 5000, run: () => server.socketThreads?.stop() },
+      { name: 'end the front doors', timeoutMs: 5000, run: () => server.doorThreads?.stop() },
     ],
   };
 }

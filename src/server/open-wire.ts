@@ -15,8 +15,7 @@ export function openWire(values: ConfigValues, logger: Logger): Wire | undefined
   const opened = openFirst(wanted === 'auto' ? ['io_uring', 'epoll'] : [wanted]);
   const reason = opened.reasons.join(', ');
   if (opened.wire !== undefined) {
-    const use = values['io-threads'] === 1 ? 'Sockets are served' : 'Threads serve sockets through epoll, and the front door is woken';
-    logger.notice(`${use} through ${opened.wire.driverName}${reason && `: ${reason}`}`);
+    logger.notice(`Sockets are served through ${opened.wire.driverName}${reason && `: ${reason}`}`);
     return opened.wire;
   }
   if (wanted !== 'auto') throw new StartError(`Can't serve sockets as socket-driver ${wanted} asks for: ${reason}`);

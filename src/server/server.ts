@@ -16,6 +16,7 @@ import { Monitors } from '../door/monitors.ts';
 import { ColdReads } from '../door/shards/cold-reads.ts';
 import { ShardLinks } from '../door/shards/shard-links.ts';
 import type { ShardPool } from '../door/shards/shard-pool.ts';
+import type { RemoteConnection } from '../door/threads/remote-connection.ts';
 import type { LogControl } from '../effects/log-control.ts';
 import { findSupervisor } from '../lifecycle/supervisor.ts';
 import { Broker } from '../messages/broker.ts';
@@ -25,10 +26,10 @@ import { type ObservedNode, Observer } from '../observe/observer.ts';
 import type { RequestLimits } from '../protocol/request-limits.ts';
 import { Listeners } from '../socket/listeners.ts';
 import { cutOff } from '../socket/partition.ts';
-import { SocketThreads } from '../socket/threads/socket-threads.ts';
 import type { Wire } from '../socket/wire/wire.ts';
 import { ClientLimits } from './client-limits.ts';
 import { CommandRecords } from './command-records.ts';
+import { DoorThreads } from './doors/door-threads.ts';
 import { Guard } from './guard.ts';
 import type { Host } from './host.ts';
 import { HotKeySession } from './hot-keys.ts';
@@ -76,15 +77,15 @@ export interface Server {
   readonly keyMigrations: KeyMigrations;
   readonly slotStatistics: SlotStatistics;
   readonly keyWindows: KeyWindows;
-  readonly listeners: Listeners;
-  /** The threads that serve sockets; undefined where the door serves all of them itself. */
-  readonly socketThreads: SocketThreads | undefined;
+  readonly listeners: Listeners<RemoteConnection>;
+  /** The front doors that have threads of their own; undefined where the main thread is the only door. */
+  readonly doorThreads: DoorThreads | undefined;
 }
 
 type KnownNode = Host & ObservedNode;
 type LateParts = Pick<KnownNode,
   'door' | 'monitors' | 'listeners' | 'observer' | 'access' | 'cluster' | 'migrations' | 'persistence' | 'replication' | 'keyMigrations' | 'slotStatistics' | 'hotKeys' |
-  'keyWindows' | 'lostSlots'
+  'keyWindows' | 'lostSlots' | 'doorThreads'
 >;
 
 export function makeServer({ config, logger, clock, pool, logControl, readBuffer, wire, onFault, requestStop }: ServerParts): Server {
@@ -103,7 +104,6 @@ export function makeServer({ config, logger, clock, pool, logControl, readBuffer
     onScriptCall: (db, command) => monitors.noteScriptCall(db, command),
     onDefect: (error) => records.noteDefect('news of the shards', error),
   });
-  const socketThreads = values['io-threads'] === 1 ? undefined : new SocketThreads({ count: values['io-threads'], control, logger, usesWire: wire !== undefined });
 
   // The parts below know each other, so none can be the first. They find each other here, and not before they are made.
   const late: LateParts = {
@@ -120,6 +120,7 @@ export function makeServer({ config, logger, clock, pool, logControl, readBuffer
     get slotStatistics() { return slotStatistics; },
     get hotKeys() { return hotKeys; },
     get keyWindows() { return keyWindows; },
+    get doorThreads() { return doorThreads; },
     get lostSlots() { return lostSlots; },
   };
   const ready: Omit<KnownNode, keyof LateParts> = {
@@ -127,7 +128,7 @@ export function makeServer({ config, logger, clock, pool, logControl, readBuffer
     runId: randomHexId(),
     startedMs,
     supervisedBy: findSupervisor(values.supervised, process.env),
-    config, logger, clock, pool, logControl, stats, messages, socketThreads, wire, cutOff, onFault, requestStop,
+    config, logger, clock, pool, logControl, stats, messages, wire, cutOff, onFault, requestStop,
     tracking: newsDesk.tracking,
     commandIndex: new CommandIndex(config.commandNames),
     commandLogs: makeCommandLogs(values),
@@ -139,7 +140,14 @@ export function makeServer({ config, logger, clock, pool, logControl, readBuffer
     setting: (setting, value) => { control.settings[setting] = value; },
     tell: (news) => newsDesk.take(news),
     order: (make) => ports.order(make),
-    takeReports: () => ports.takeReports(),
+    takeReports: () => {
+      ports.takeReports();
+      doorThreads?.takeReports();
+    },
+    stopWaits: (error) => {
+      door.keyWaits.stopAll(error);
+      doorThreads?.stopWaits(error);
+    },
     noteDefect: (command, error, details) => records.noteDefect(command, error, details),
     settleWrites: (slots) => settleWrites(door, slots),
   };
@@ -158,9 +166,9 @@ export function makeServer({ config, logger, clock, pool, logControl, readBuffer
   const records = new CommandRecords(node);
   const questions = new ScriptQuestions(node, records);
 
-  const makeShard = pool.forDoor(clock, (report) => {
+  const { make: makeShard } = pool.forDoor(clock, (report) => {
     // What shards have reported before comes first, so that logs keep the order.
-    ports.takeReports();
+    node.takeReports();
     records.note(report);
   });
   const links = new ShardLinks({ links: pool.links, control, clock, logControl, makeShard });
@@ -171,12 +179,12 @@ export function makeServer({ config, logger, clock, pool, logControl, readBuffer
   const door = new Door({ links, control, stats, clock, limits: requestLimits, readBuffer, services, soon: wire?.soon ?? setImmediate });
   if (values['cold-directory'] !== '') door.readFor(new ColdReads({ shards: pool.links, control, clock, kernel: wire }));
   const monitors = new Monitors(door.sessions, clock, push);
+  const doorThreads = control.doorCount === 1 ? undefined : new DoorThreads({ host: node, access: () => guard.access, logger, wire, onReport: (report) => records.note(report) });
   const observer = new Observer(node, fullNames, startedMs);
-  if (socketThreads !== undefined) door.serveOthers(socketThreads);
-  const listeners = new Listeners({
+  const listeners = new Listeners<RemoteConnection>({
     readBuffer,
     logger,
-    threads: socketThreads,
+    threads: doorThreads,
     onWireConnection: wire === undefined ? undefined : (socket, kind) => {
       const connection = wire.adopt(socket, kind, values.unixsocket);
       connection?.start(door.welcome(connection));
@@ -196,6 +204,6 @@ export function makeServer({ config, logger, clock, pool, logControl, readBuffer
   }
 
   return {
-    node, guard, clientLimits, newsDesk, requestLimits, membership, persistence, replication, keyMigrations, slotStatistics, keyWindows, listeners, socketThreads,
+    node, guard, clientLimits, newsDesk, requestLimits, membership, persistence, replication, keyMigrations, slotStatistics, keyWindows, listeners, doorThreads,
   };
 }

@@ -1,7 +1,4 @@
 /** What the door asks of the rest of the node, and tells it. */
-import { canFree, evictionPolicies } from '../base/eviction-policy.ts';
-import { Setting } from '../channel/control.ts';
-import { Counter } from '../channel/shard-stats.ts';
 import type { DoorCall } from '../commands/call/door-call.ts';
 import type { ShardCommand } from '../commands/table/command.ts';
 import { rows } from '../commands/table/table.ts';
@@ -11,6 +8,7 @@ import { SlotAnswer, slotInputOf } from '../door/slot-decision.ts';
 import type { Request } from '../protocol/request.ts';
 import type { ClientLimits } from './client-limits.ts';
 import type { CommandRecords } from './command-records.ts';
+import { closeForQueryLimit, isOutOfMemory } from './door-duties.ts';
 import { whenFreed } from './freed-memory.ts';
 import type { Guard } from './guard.ts';
 import type { Host } from './host.ts';
@@ -67,11 +65,14 @@ export class Services implements DoorServices {
         this.node.noteDefect('the end of a client', error);
       }
     }
+    // A door counts the traffic of its own sockets.
+    if (session.home !== undefined) return;
     this.node.receivedBytesGone += connection.receivedBytes;
     this.node.writtenBytesGone += connection.output.writtenBytes;
   }
 
   onDoorCommand(session: Session, call: DoorCall, us: number): void {
+    this.node.doorThreads?.confirm();
     if (session.who.isInternal && !session.who.isPrimary) return;
     this.node.monitors.noteDoorCommand(session, call);
     this.#parts.records.countDoorCall(session, call, us);
@@ -82,9 +83,7 @@ export class Services implements DoorServices {
   }
 
   onQueryBufferLimit(session: Session): void {
-    this.node.stats.add(Counter.queryLimitClosures, 1);
-    this.node.logger.warning('Closing client that reached max query buffer length', { client: session.id });
-    this.node.door.closeNow(session);
+    closeForQueryLimit(this.node, session);
   }
 
   onForeignProtocol(session: Session): void {
@@ -117,11 +116,7 @@ export class Services implements DoorServices {
   }
 
   isOutOfMemory(): boolean {
-    const { config, pool, clock } = this.node;
-    const limitBytes = config.values.maxmemory;
-    if (limitBytes === 0 || pool.usedBytes <= limitBytes) return false;
-    const policy = evictionPolicies[pool.control.settings[Setting.evictionPolicy]!]!;
-    return !pool.keyspaces.some((keyspace) => canFree(policy, keyspace) || keyspace.cold?.takesMore(clock.now()));
+    return isOutOfMemory(this.node.pool, this.node.clock);
   }
 
   noteArrival(): number {

@@ -12,48 +12,31 @@ import { Clock } from '../base/clock.ts';
 import { LargeGarbage, noteGarbage } from '../base/large-garbage.ts';
 import { Random } from '../base/random.ts';
 import { settleAfterMs, settleYoungObjects } from '../base/settle-young-objects.ts';
-import { Control, Setting } from '../channel/control.ts';
-import { EffectLog, type EffectLogHandle } from '../effects/effect-log.ts';
+import { type Control, Setting } from '../channel/control.ts';
 import { EffectWriter } from '../effects/effect-writer.ts';
 import { watchGarbageCollection } from '../channel/gc-watch.ts';
 import type { BigRequest } from '../channel/records.ts';
 import { Counter, ShardStats } from '../channel/shard-stats.ts';
-import { flagsOf, renameForClients, rows } from '../commands/table/table.ts';
-import { Keyspace } from '../keyspace/keyspace.ts';
-import { Arena } from '../memory/arena.ts';
+import { flagsOf, rows } from '../commands/table/table.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
 import { PageReturn } from '../memory/page-return.ts';
-import type { WasmMemory } from '../memory/wasm-memory.ts';
-import { KeyHash } from '../structures/key-hash.ts';
 import { ExpiryCycle } from './expiry-cycle.ts';
 import { Runner } from './runner.ts';
+import { attachShards, type ShardMemory } from './shard-memory.ts';
 import { type NumberedOrder, ShardOrders } from './shard-orders.ts';
-import { attachLanes, type LaneMemory } from './shard-queue.ts';
+import { attachLanes } from './shard-queue.ts';
 import { scriptsOf } from './shard-scripts.ts';
 import { Shard } from './shard.ts';
-import { type ColdPlaces, sharedCold, tellOfUnreadable } from './shared-cold.ts';
-import { sharedLimits } from './shared-limits.ts';
+import { tellOfUnreadable } from './shared-cold.ts';
 import { slowCommand } from './command-reports.ts';
 import { Taps } from './taps.ts';
 
 /** Everything a shard's thread needs; plain data and shared memory. */
-export interface ShardTask {
+export interface ShardTask extends ShardMemory {
   readonly index: number;
-  readonly shardCount: number;
-  readonly databaseCount: number;
-  /** What rename-command calls commands, which holds in scripts, too. */
-  readonly commandNames: ReadonlyMap<string, string>;
-  readonly hashSeeds: readonly [number, number];
   readonly randomSeed: number;
-  readonly control: SharedArrayBuffer;
-  /** For each shard, the lane of each door. */
-  readonly lanes: readonly (readonly LaneMemory[])[];
-  /** The arenas of all shards, in order. */
-  readonly arenas: readonly WasmMemory[];
-  readonly effectLogs: readonly EffectLogHandle[];
-  readonly stats: readonly SharedArrayBuffer[];
-  /** Where values lie that are not in memory; absent where all are. */
-  readonly cold: ColdPlaces | undefined;
-  readonly port: MessagePort;
+  /** The port to each door. That of the main thread, the first, also carries orders and reports. */
+  readonly ports: readonly MessagePort[];
 }
 
 /** A turn of active expiry that took longer than the latency monitor's threshold. */
@@ -100,26 +83,21 @@ export class ShardThread {
 
   constructor(task: ShardTask) {
     this.#task = task;
-    renameForClients(task.commandNames);
-    this.#control = new Control(task.control, task.shardCount);
+    const { control, keyspaces, effectLogs: logs } = attachShards(task, this.#clock);
+    this.#control = control;
     this.#stats = new ShardStats(task.stats[task.index]!, rows.length, task.databaseCount);
-    const hash = new KeyHash(...task.hashSeeds);
-    const limits = sharedLimits(this.#control);
-    const keyspaces = task.arenas.map((memory, shard) =>
-      new Keyspace(Arena.attach(memory), hash, { shard, shardCount: task.shardCount, databaseCount: task.databaseCount }, limits, sharedCold(task.cold, shard, this.#control, this.#clock)));
-    tellOfUnreadable(keyspaces, (line) => task.port.postMessage(line));
+    tellOfUnreadable(keyspaces, (line) => task.ports[0]!.postMessage(line));
     this.keyspace = keyspaces[task.index]!;
     this.#pageReturn = new PageReturn(this.keyspace.arena);
-    const logs = task.effectLogs.map((handle) => EffectLog.attach(handle));
     const random = new Random(task.randomSeed);
     this.#taps = new Taps(keyspaces, task.index, logs[task.index]!, this.#control);
     this.#orders = new ShardOrders(this.keyspace, logs[task.index]!, this.#taps, {
       keyspaces, own: task.index, stats: this.#stats, control: this.#control, random, flagsOf,
     }, this.#clock);
     const effectWriters = logs.map((log) => new EffectWriter(log));
-    const post = (message: unknown): void => task.port.postMessage(message);
+    const post = (message: unknown): void => task.ports[0]!.postMessage(message);
     const scripts = scriptsOf({ clock: this.#clock, control: this.#control, askDoor: post, onLog: post });
-    const worker = { takeBig: () => this.#takeBig(), executeOrder: () => post(this.#orders.execute(this.#takeMessage() as NumberedOrder)) };
+    const worker = { takeBig: (door: number) => this.#takeBig(door), executeOrder: () => post(this.#orders.execute(this.#takeMessage(0) as NumberedOrder)) };
     // The worker executes on other shards in the joint batches that it coordinates.
     const shards: (Shard | undefined)[] = task.arenas.map(() => undefined);
     const shardAt = (index: number): Shard => shards[index] ??= new Shard({
@@ -206,7 +184,7 @@ export class ShardThread {
     const thresholdMs = this.#control.settings[Setting.latencyThresholdMs]!;
     if (thresholdMs > 0 && tookMs >= thresholdMs) {
       const slow: SlowCycle = { kind: 'cycle', atMs: fromMs, us: tookMs * 1000 };
-      this.#task.port.postMessage(slow);
+      this.#task.ports[0]!.postMessage(slow);
     }
     this.shard.publishEffects();
   }
@@ -222,16 +200,16 @@ export class ShardThread {
   }
 
   /** Shared memory is freed only when each thread that has seen it has collected its garbage. */
-  #takeBig(): BigRequest {
-    const big = this.#takeMessage() as BigRequest;
+  #takeBig(door: number): BigRequest {
+    const big = this.#takeMessage(door) as BigRequest;
     noteGarbage(big.index.byteLength + big.bytes.length);
     return big;
   }
 
   /** The message was posted before the record was published, so at most its delivery is awaited. */
-  #takeMessage(): unknown {
+  #takeMessage(door: number): unknown {
     for (let waitedMs = 0; waitedMs < 60_000; waitedMs += messageWaitMs) {
-      const received = receiveMessageOnPort(this.#task.port);
+      const received = receiveMessageOnPort(this.#task.ports[door]!);
       if (received !== undefined) return received.message;
       Atomics.wait(sleepWord, 0, 0, messageWaitMs);
     }

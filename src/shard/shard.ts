@@ -196,7 +196,9 @@ export class Shard {
     this.cold?.expect(false);
     if ((part.traits & Trait.marked) !== 0) this.#effects.endBatch();
     this.#saveEffects();
-    if ((stream?.mark(part.place, 0) === true || (part.traits & (Trait.marked | Trait.joint)) !== 0) && part.door !== 0) control.wakeDoor();
+    // The main thread reads the stream. Of a marked batch its door tells it, once that is whole.
+    const hasMarked = stream?.mark(part.place, 0) === true || ((part.traits & Trait.joint) !== 0 && stream?.isOpen === true);
+    if (hasMarked && (part.traits & Trait.marked) === 0) control.wakeDoor();
     stats.f64[Counter.batches]! += 1;
     control.locks.setBusySince(this.index, 0);
     this.#stream.end(this.call.reply, this.#news.length > 0 || this.#waiters.hasMessages ? this.#tellOthers : undefined);

@@ -79,6 +79,10 @@ export class StreamOutput {
     return number === 0 || (number === this.#handle?.number && this.#log!.hasRoom(bytes));
   }
 
+  get isOpen(): boolean {
+    return this.#isOpen;
+  }
+
   /** `effects`, and the stream if it is open. */
   along(effects: Effects): Effects {
     return this.#isOpen ? this.#effects.along(effects) : effects;

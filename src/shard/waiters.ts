@@ -135,7 +135,7 @@ export class Waiters implements KeyWaits {
 
   /** Tells the clients that were served, once the replies of the part have ended. */
   tell(): void {
-    for (const message of this.#messages) this.#stream.tell(this.#control.doorOf(message.connection), message, this.#bytes);
+    for (const message of this.#messages) this.#stream.tell(this.#control.doorOfClient[message.connection]!, message, this.#bytes);
     empty(this.#messages);
     this.#used = 0;
     if (this.#bytes.length > keptBytes) this.#bytes = new Uint8Array(0);

@@ -35,7 +35,7 @@ export function refuseForOrigin(admission: Admission, kind: ConnectionKind, peer
 }
 
 /** Sends the reason, and closes the connection without reading from it. */
-export function turnAway(socket: Socket, refusal: Refusal): void {
+export function turnAway(socket: Socket, refusal: string): void {
   socket.on('error', () => socket.destroy());
   socket.end(`-${refusal}\r\n`, () => socket.destroy());
 }

@@ -2,7 +2,7 @@
  * The sockets that clients connect to: TCP and TLS on every address of `bind`, and a unix socket.
  *
  * A connection is admitted, gets its socket options, and is passed to `onSocket`. That returns a reader, which says where bytes
- * are read into, and takes them. TLS connections are reported after their handshake. With socket threads, TCP and TLS connections
+ * are read into, and takes them. TLS connections are reported after their handshake. With several front doors, TCP and TLS connections
  * go to one of those as soon as they are admitted, and handshakes take place there. If there are no file descriptors left,
  * waiting connections are closed, and accepting never stops.
  */
@@ -25,8 +25,6 @@ import type { PlannedSocket, PlanValues } from './listen-plan.ts';
 import { hostOf } from './peer-address.ts';
 import { feedReader } from './stream-reader.ts';
 import type { Reader } from './stream-reader.ts';
-import type { SocketThreads } from './threads/socket-threads.ts';
-import type { ThreadedConnection } from './threads/threaded-connection.ts';
 import { TlsGate } from './tls-gate.ts';
 import { tlsSettings } from './tls-settings.ts';
 import type { TlsSettings, TlsValues } from './tls-settings.ts';
@@ -35,15 +33,31 @@ import { acceptOnUnixSocket } from './unix-socket.ts';
 
 export type ListenValues = PlanValues & TlsValues & Pick<ConfigValues, 'tcp-backlog' | 'tcp-keepalive' | 'unixsocketperm' | 'max-new-connections-per-cycle' | 'tcp-fast-open'>;
 
-export interface ListenerHooks extends Admission {
+/** A connection whose socket another thread has. */
+export interface HandedConnection {
+  readonly peerHost: string | undefined;
+  turnAway(reason: Refusal): void;
+}
+
+/** The threads that sockets are handed to. */
+export interface SocketTakers<Handed> {
+  readonly handshakingCount: number;
+  /** Called with each connection after its TLS handshake. */
+  onSecured: (connection: Handed) => void;
+  useTls(settings: TlsSettings | undefined): void;
+  /** Returns undefined if the socket cannot be handed over. */
+  take(socket: Socket, kind: ConnectionKind): Handed | undefined;
+}
+
+export interface ListenerHooks<Handed extends HandedConnection = HandedConnection> extends Admission {
   /** The memory into which bytes are read for a connection that has no reader yet. */
   readonly readBuffer: Uint8Array;
   /** Called with each connection of this thread. `names` are those in the client's certificate. */
   readonly onSocket: (socket: Socket | TLSSocket, kind: ConnectionKind, names?: readonly string[]) => Reader;
   readonly logger: Logger;
   /** The threads that serve sockets; undefined if this thread serves all of them. */
-  readonly threads?: SocketThreads | undefined;
-  readonly onThreadedConnection?: (connection: ThreadedConnection) => void;
+  readonly threads?: SocketTakers<Handed> | undefined;
+  readonly onThreadedConnection?: (connection: Handed) => void;
   /** Takes the plain connections of this thread where Node's sockets do not serve them. */
   readonly onWireConnection?: ((socket: Socket, kind: ConnectionKind) => void) | undefined;
 }
@@ -65,8 +79,8 @@ interface Newcomer {
   readonly kind: ConnectionKind;
 }
 
-export class Listeners {
-  readonly #hooks: ListenerHooks;
+export class Listeners<Handed extends HandedConnection = HandedConnection> {
+  readonly #hooks: ListenerHooks<Handed>;
   readonly #tlsGate: TlsGate;
   readonly #open = new Map<string, OpenSocket>();
   readonly #turnstile = new Turnstile<Newcomer>(1, ({ handle, kind }) => this.#admit(handle, kind));
@@ -77,7 +91,7 @@ export class Listeners {
   #fastOpen: FastOpenState = 'off';
   #settled: Promise<void> = Promise.resolve();
 
-  constructor(hooks: ListenerHooks) {
+  constructor(hooks: ListenerHooks<Handed>) {
     this.#hooks = hooks;
     this.#tlsGate = new TlsGate(hooks.logger, { welcome: (socket, _, names) => this.#welcomeTls(socket, names) });
     if (hooks.threads !== undefined) hooks.threads.onSecured = (connection) => this.#welcomeThreaded(connection);
@@ -228,7 +242,7 @@ export class Listeners {
 
   #begin(handle: ConnectionHandle, kind: ConnectionKind, refusal: Refusal | undefined): void {
     const { threads } = this.#hooks;
-    if (threads?.isOpen === true && kind !== 'unix') this.#handOver(threads, handle, kind, refusal);
+    if (threads !== undefined && kind !== 'unix') this.#handOver(threads, handle, kind, refusal);
     else if (kind === 'tls') this.#acceptTls(handle, refusal);
     else this.#acceptPlain(handle, kind, refusal);
   }
@@ -263,8 +277,8 @@ export class Listeners {
     this.#hooks.onWireConnection!(socket, kind);
   }
 
-  /** Hands a connection to a socket thread. A TLS client that is turned away cannot be told why, so its connection is only closed. */
-  #handOver(threads: SocketThreads, handle: ConnectionHandle, kind: ConnectionKind, early: Refusal | undefined): void {
+  /** Hands a connection to another thread. A TLS client that is turned away cannot be told why, so its connection is only closed. */
+  #handOver(threads: SocketTakers<Handed>, handle: ConnectionHandle, kind: ConnectionKind, early: Refusal | undefined): void {
     const socket = idleSocketOver(handle);
     const refusal = early ?? (kind === 'tcp' ? refuseForOrigin(this.#hooks, kind, socket.remoteAddress) : undefined);
     if (refusal !== undefined && kind === 'tcp') {
@@ -296,7 +310,7 @@ export class Listeners {
     else this.#turnAway(socket, refusal);
   }
 
-  #welcomeThreaded(connection: ThreadedConnection): void {
+  #welcomeThreaded(connection: Handed): void {
     const refusal = refuseForOrigin(this.#hooks, 'tls', connection.peerHost);
     if (refusal === undefined) {
       this.#hooks.onThreadedConnection!(connection);

@@ -89,7 +89,7 @@ export interface Clients {
   /** Whether data is being loaded. Only commands that allow it are served then. */
   loading: boolean;
   /** The clients that CLIENT LIST shows, the oldest first. */
-  readonly sessions: { clients(): readonly Client[] };
+  readonly sessions: { clients(): readonly Client[]; byId(id: number): Client | undefined };
   readonly pause: { begin(reason: 'client', untilMs: number, holdsAll: boolean): void; end(reason: 'client'): void };
   /** Locks keys. The promise resolves with a function that releases them. */
   readonly locks: { lockKeys(keys: readonly Uint8Array[]): Promise<() => void> };
@@ -99,15 +99,10 @@ export interface Clients {
     readonly patience: {
       /** Resolves when the goal is met, when the time is over, or when `end` is called. With 0 the time is never over. */
       wait(client: Client, timeoutMs: number, goal: Goal): Promise<Outcome>;
-      /** Ends the waiting of a client. Returns false if it does not wait for anything of this kind. */
-      end(client: Client, outcome: Outcome): boolean;
     };
   };
-  /** Ends the waiting of a client for keys, as if its time were over or with an error; false if it does not wait. */
-  readonly keyWaits: {
-    decision(client: Client): Promise<void> | undefined;
-    stop(client: Client, error?: string): boolean;
-  };
+  /** Ends a client's wait for keys or for replicas, as if its time were over or with an error; false if it does not wait. */
+  unblock(client: Client, error: string | undefined): boolean | Promise<boolean>;
   readonly shardCount: number;
   closeNow(client: Client): void;
   /** Sends a client something that is no reply to a command. */

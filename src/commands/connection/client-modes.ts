@@ -82,16 +82,11 @@ export function unblock(call: DoorCall): Promise<void> | void {
   if (reason !== 'timeout' && reason !== 'error') return call.fail(errors.clientUnblockReason);
   const id = call.int(2);
   if (Number.isNaN(id)) return call.fail(errors.notInteger);
-  const { sessions, keyWaits, local } = call.server.door;
-  const client = sessions.clients().find((session) => session.id === id);
-  const isError = reason === 'error';
-  const end = (): void => {
-    const waited = client !== undefined &&
-      (keyWaits.stop(client, isError ? errors.unblocked : undefined) || local.patience.end(client, isError ? 'unblocked' : 'late'));
-    call.reply.integer(waited ? 1 : 0);
-  };
-  const decision = client === undefined ? undefined : keyWaits.decision(client);
-  return decision === undefined ? end() : decision.then(end);
+  const { door } = call.server;
+  const client = door.sessions.byId(id);
+  const hasWaited = client !== undefined && door.unblock(client, reason === 'error' ? errors.unblocked : undefined);
+  const reply = (isEnded: boolean): void => call.reply.integer(isEnded ? 1 : 0);
+  return typeof hasWaited === 'boolean' ? reply(hasWaited) : hasWaited.then(reply);
 }
 
 /** Reads the argument of NO-EVICT and NO-TOUCH. Returns undefined after an error reply. */

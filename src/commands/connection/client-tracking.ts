@@ -51,7 +51,7 @@ function takeRedirect(asked: Asked, call: DoorCall, i: number): void {
   if (asked.redirect !== undefined) return call.fail(messageErrors.oneRedirect);
   const id = call.int(i);
   if (Number.isNaN(id)) return call.fail(errors.notInteger);
-  asked.redirect = call.server.door.sessions.clients().find((client) => client.id === id);
+  asked.redirect = call.server.door.sessions.byId(id);
   if (asked.redirect === undefined) call.fail(messageErrors.noRedirectTarget);
 }
 

@@ -8,7 +8,7 @@ const int32Min = -(2 ** 31);
 const int32Max = 2 ** 31 - 1;
 
 export const select = clientRow('select', {
-  arity: 2, flags: ['loading', 'stale', 'fast'], databases: [1],
+  arity: 2, flags: ['loading', 'stale', 'fast'], databases: [1], needsOnlySession: true,
   since: '1.0.0', summary: 'Changes the database of the connection.', syntax: 'SELECT index',
   execute(call) {
     const { values } = call.server.config;
@@ -47,7 +47,7 @@ export const reset = clientRow('reset', {
 });
 
 export const quit = clientRow('quit', {
-  arity: -1, flags: alwaysAllowed,
+  arity: -1, flags: alwaysAllowed, needsOnlySession: true,
   since: '1.0.0', summary: 'Closes the connection.', syntax: 'QUIT',
   inTransaction: 'runs', inSubscription: true,
   execute({ session, reply }) {

@@ -194,6 +194,8 @@ export interface DoorCommand extends RowBase {
   readonly isInternal?: true;
   /** Whether the command concerns nothing that shards answer, and so does not wait for the client's earlier commands. */
   readonly isImmediate?: true;
+  /** Whether the command needs nothing of the node but its session, so that any front door executes it, and not only the main thread. */
+  readonly needsOnlySession?: true;
   /** Whether the shard of a transaction or a script executes the command where it is one of theirs. */
   readonly isCarried?: true;
   /**

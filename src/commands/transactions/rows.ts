@@ -13,7 +13,7 @@ const watched = new WatchedKey();
 const multi = doorRow('multi', {
   arity: 1, flags: always,
   since: '1.2.0', summary: 'Begins a transaction.', syntax: 'MULTI',
-  isImmediate: true, inTransaction: { answer: errors.nestedMulti },
+  isImmediate: true, needsOnlySession: true, inTransaction: { answer: errors.nestedMulti },
   execute({ session, reply }) {
     session.beginTransaction();
     reply.ok();
@@ -33,7 +33,7 @@ const exec = shardRow('exec', {
 const discard = doorRow('discard', {
   arity: 1, flags: always,
   since: '2.0.0', summary: 'Forgets the transaction.', syntax: 'DISCARD', complexity: 'O(N), when N is the number of queued commands',
-  isImmediate: true, inTransaction: 'runs',
+  isImmediate: true, needsOnlySession: true, inTransaction: 'runs',
   execute(call) {
     if (call.session.transaction === undefined) return call.fail(errors.discardWithoutMulti);
     call.server.door.discardTransaction(call.session);
@@ -52,7 +52,7 @@ const watch = shardRow('watch', {
 const unwatch = doorRow('unwatch', {
   arity: 1, flags: always,
   since: '2.2.0', summary: 'Forgets all watched keys.', syntax: 'UNWATCH',
-  isImmediate: true, isAboutClients: true,
+  isImmediate: true, needsOnlySession: true, isAboutClients: true,
   execute({ session, server, reply }) {
     server.door.unwatch(session);
     reply.ok();

@@ -29,6 +29,8 @@ interface Errand {
 }
 
 export interface KeyWaitParts {
+  /** The number of the door. */
+  readonly door: number;
   readonly waiting: Waiting;
   readonly agenda: Agenda;
   readonly upkeep: Upkeep;
@@ -55,6 +57,7 @@ export class KeyWaits {
     session.wait.keys = {
       run, command: id, slot, shards: [...shards], isSilent, untilMs: 0, stopTimer: undefined, decision: undefined, isLeft: false, isOver: false,
     };
+    this.#parts.control.doorOfClient[session.index] = this.#parts.door;
     Atomics.store(this.#parts.control.claims, session.index, claimOf(run));
     this.#parts.waiting.begin(session, Wait.answer);
   }

@@ -4,6 +4,9 @@ import type { TrackedClient, TrackingMode } from '../../messages/tracking.ts';
 
 const ReplyMode = { on: 0, off: 1, skipNext: 2, skip: 3 } as const;
 
+/** The modes that a front door goes by, as plain data. */
+export type SavedModes = Pick<Modes, 'db' | 'resp' | 'noEvict' | 'noTouch' | 'readonlyMode' | 'asking' | 'redirects'> & { readonly replyMode: number };
+
 export class Modes {
   db = 0;
   resp: 2 | 3 = 2;
@@ -50,6 +53,17 @@ export class Modes {
     else if (this.#replyMode === ReplyMode.skip) this.#replyMode = ReplyMode.on;
     if (!keepsCaching) this.isCachingSwitched = false;
     this.hasPassingMode = this.#replyMode === ReplyMode.skip || this.isCachingSwitched || this.isMonitored;
+  }
+
+  save(): SavedModes {
+    const { db, resp, noEvict, noTouch, readonlyMode, asking, redirects } = this;
+    return { db, resp, noEvict, noTouch, readonlyMode, asking, redirects, replyMode: this.#replyMode };
+  }
+
+  restore({ replyMode, ...modes }: SavedModes): void {
+    Object.assign(this, modes);
+    this.#replyMode = replyMode;
+    this.hasPassingMode = replyMode === ReplyMode.skip || this.isMonitored;
   }
 
   /** Does what RESET asks for. What the client has told that it can do stays. */

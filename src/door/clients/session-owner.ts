@@ -12,31 +12,31 @@ export interface ConnectionEvents {
 }
 
 export class SessionOwner implements ConnectionOwner {
-  readonly #session: Session;
+  readonly session: Session;
   readonly #events: ConnectionEvents;
 
   constructor(session: Session, events: ConnectionEvents) {
-    this.#session = session;
+    this.session = session;
     this.#events = events;
   }
 
   readTarget(): Uint8Array {
-    return this.#events.readTarget(this.#session);
+    return this.#events.readTarget(this.session);
   }
 
   onBytes(bytes: Uint8Array, start: number, end: number): void {
-    this.#events.bytes(this.#session, bytes, start, end);
+    this.#events.bytes(this.session, bytes, start, end);
   }
 
   onWritable(): void {
-    this.#events.writable(this.#session);
+    this.#events.writable(this.session);
   }
 
   onEnd(): void {
-    this.#events.end(this.#session);
+    this.#events.end(this.session);
   }
 
   onClose(): void {
-    this.#events.close(this.#session);
+    this.#events.close(this.session);
   }
 }

@@ -1,7 +1,7 @@
 /** What the door knows of one client: who it is, its modes, what it waits for, and how far its connection and its transaction are. */
 import type { User } from '../../acl/user.ts';
 import { packContext, RequestFlag } from '../../channel/records.ts';
-import type { Client } from '../../commands/call/client.ts';
+import type { Client, ClientHome } from '../../commands/call/client.ts';
 import { fullNames } from '../../commands/table/table.ts';
 import type { Subscriptions } from '../../messages/subscriptions.ts';
 import type { RequestLimits } from '../../protocol/request-limits.ts';
@@ -16,6 +16,18 @@ import { WaitState } from './wait-state.ts';
 
 const noKeys: ReadonlySet<string> = new Set();
 const noShards: ReadonlySet<number> = new Set();
+
+/** The front door that has a client's socket, as the main thread knows it (door/threads/remote-connection.ts). */
+export interface HomeDoor extends ClientHome {
+  /** Hands the client back to its door, if nothing ties it to the main thread. */
+  offer(): void;
+  /** Has the door leave the client's next command to the main thread. */
+  recall(): void;
+  /** Has the door look whether the client may go on. */
+  resume(): void;
+  /** Has the door end the client's wait for keys, as `Door.unblock` does. */
+  unblock(error: string | undefined): Promise<boolean>;
+}
 
 export interface SessionParts {
   readonly id: number;
@@ -60,6 +72,10 @@ export class Session implements Client {
 
   /** A protocol error to be answered before closing, once everything before it is. */
   failure: string | undefined;
+  /** In the main thread: the door that has the client's socket, unless this thread does. */
+  home: HomeDoor | undefined;
+  /** In another door: whether the client's rights have changed, so that the main thread has to see its next command. */
+  isRecalled = false;
   /** Whether the door has the session on its list of those to look at. */
   isTouched = false;
   /** Takes what the client sends, if that is not for the door any more. */

@@ -5,7 +5,7 @@ import { type Control, Setting } from '../../channel/control.ts';
 import { internalRequestLimits, type RequestLimits } from '../../protocol/request-limits.ts';
 import type { Connection } from '../../socket/connection.ts';
 import { Departures } from './departures.ts';
-import { Session } from './session.ts';
+import { Session, type SessionParts } from './session.ts';
 
 /** The user of clients within this process. */
 const nodeItself = ordinaryUser('default');
@@ -13,27 +13,36 @@ const nodeItself = ordinaryUser('default');
 export class Sessions {
   /** The user that clients are before they say otherwise. */
   defaultUser: User = ordinaryUser('default');
-  readonly departures = new Departures((index) => {
-    this.#control.goneClients[index] = 0;
-    this.#freeIndexes.push(index);
-  });
+  readonly departures: Departures;
+  /** Called before clients are listed. */
+  beforeListing: (() => void) | undefined;
+  /** Called when `areMonitored` or `isClosed` has changed. */
+  onChange: () => void = () => {};
   readonly #limits: RequestLimits;
   readonly #control: Control;
+  readonly #restrictedUsers: Uint32Array;
   readonly #sessions: (Session | undefined)[] = [];
   readonly #freeIndexes: number[] = [];
   #nextId = 1;
-  #internalCount = 0;
+  #count = 0;
   #areMonitored = false;
   #isClosed = false;
 
-  constructor(limits: RequestLimits, control: Control) {
+  /** `onFree` is given by a door that has its positions from the main thread. It is told of each that the door has done with. */
+  constructor(limits: RequestLimits, control: Control, onFree?: (index: number) => void) {
+    this.departures = new Departures(onFree ?? ((index) => {
+      control.goneClients[index] = 0;
+      this.#freeIndexes.push(index);
+    }));
+    // Only the main thread tells shards who the clients are.
+    this.#restrictedUsers = onFree === undefined ? control.userRules.userOfClient : new Uint32Array(0);
     this.#limits = limits;
     this.#control = control;
   }
 
   /** The number of clients from outside of this process. */
   get count(): number {
-    return this.#sessions.length - this.#freeIndexes.length - this.departures.count - this.#internalCount;
+    return this.#count;
   }
 
   *[Symbol.iterator](): Iterator<Session> {
@@ -42,8 +51,12 @@ export class Sessions {
 
   /** Returns the clients that CLIENT LIST shows, the oldest first. */
   clients(): Session[] {
-    const shown = [...this].filter(({ who: { isInternal, isPrimary }, connection }) => (!isInternal || isPrimary) && !connection.isClosed);
-    return shown.toSorted((a, b) => a.id - b.id);
+    this.beforeListing?.();
+    return [...this].filter(isShown).toSorted((a, b) => a.id - b.id);
+  }
+
+  byId(id: number): Session | undefined {
+    return this.#sessions.find((session) => session?.id === id && isShown(session));
   }
 
   at(index: number): Session | undefined {
@@ -51,9 +64,16 @@ export class Sessions {
   }
 
   open(connection: Connection, authenticated: boolean, nowMs: number, limits = this.#limits): Session {
-    const index = this.#freeIndexes.pop() ?? this.#sessions.length;
-    const { brokenWatches, userRules: { userOfClient: restrictedUsers } } = this.#control;
-    const session = new Session({ id: this.#nextId++, index, connection, limits, account: this.defaultUser, authenticated, nowMs, brokenWatches, restrictedUsers });
+    return this.openAt({ index: this.#freeIndexes.pop() ?? this.#sessions.length, id: this.#nextId++, connection, authenticated, nowMs, limits });
+  }
+
+  openAt(parts: Pick<SessionParts, 'index' | 'id' | 'connection' | 'authenticated' | 'nowMs'> & { readonly limits?: RequestLimits }): Session {
+    const { index } = parts;
+    const session = new Session({
+      limits: this.#limits, ...parts, account: this.defaultUser, brokenWatches: this.#control.brokenWatches, restrictedUsers: this.#restrictedUsers,
+    });
+    while (this.#sessions.length < index) this.#sessions.push(undefined);
+    this.#count++;
     session.modes.isMonitored = session.modes.hasPassingMode = this.#areMonitored;
     session.closing = this.#isClosed;
     this.#sessions[index] = session;
@@ -66,7 +86,7 @@ export class Sessions {
     session.authenticate(nodeItself);
     session.who.isInternal = true;
     session.closing = false;
-    this.#internalCount++;
+    this.#count--;
     return session;
   }
 
@@ -74,6 +94,7 @@ export class Sessions {
   close(): void {
     this.#isClosed = true;
     for (const session of this) if (!session.who.isInternal && !session.who.isReplica) session.closing = true;
+    this.onChange();
   }
 
   /** Notes that shards have given one of the answers that they owed a client, which may have gone. */
@@ -86,6 +107,14 @@ export class Sessions {
     Atomics.store(this.#control.goneClients, index, 1);
   }
 
+  get areMonitored(): boolean {
+    return this.#areMonitored;
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
   /** Notes whether somebody is shown what clients execute. */
   setMonitored(isMonitored: boolean): void {
     this.#areMonitored = isMonitored;
@@ -94,14 +123,19 @@ export class Sessions {
       session.modes.isMonitored = isMonitored;
       session.modes.hasPassingMode ||= isMonitored;
     }
+    this.onChange();
   }
 
   forget(session: Session): void {
     assert(this.#sessions[session.index] === session, 'a session is forgotten once');
-    if (session.who.isInternal) this.#internalCount--;
+    if (!session.who.isInternal) this.#count--;
     this.#sessions[session.index] = undefined;
     this.noteGone(session);
     session.closing = true;
     this.departures.add(session);
   }
+}
+
+function isShown({ who: { isInternal, isPrimary }, connection }: Session): boolean {
+  return (!isInternal || isPrimary) && !connection.isClosed;
 }

@@ -10,21 +10,25 @@ export const Wait = {
   room: 3,
   /** The client waits until values have been read from disk (prefetch.ts). */
   disk: 4,
+  /** The client's command is for the main thread. The client is lent to that once its earlier commands are answered. */
+  main: 5,
+  /** The main thread serves the client. */
+  lent: 6,
   /** The client waits for the answer to its own command, which may have it wait for keys. */
-  answer: 5,
+  answer: 7,
   /** The client waits for its turn, since its address or its user sends commands too fast (throttle.ts). */
-  rate: 6,
+  rate: 8,
   /** The client waits for the end of its own command, which the door executes and which takes its time. */
-  command: 7,
+  command: 9,
   /** The client waits until keys, or the writes to a slot, are unlocked. */
-  locks: 8,
+  locks: 10,
   /** The client waits until a slot has been handed over to another node. */
-  slot: 9,
+  slot: 11,
   /** The client waits for the end of CLIENT PAUSE. */
-  pause: 10,
+  pause: 12,
   /** The client waits for the end of another's transaction, which has the door to itself. */
-  door: 11,
+  door: 13,
   /** The client waits for keys that hold something for its command (key-waits.ts). */
-  keys: 12,
+  keys: 14,
 } as const;
 export type Wait = (typeof Wait)[keyof typeof Wait];

@@ -22,6 +22,7 @@ import { decideSlot, SlotAnswer, SlotInput, slotErrorText } from '../slot-decisi
 import type { ExecRequest } from '../transactions/exec-request.ts';
 import { Home, type Transaction } from '../transactions/transaction.ts';
 import { KeyJudge, type KeyJudgeParts } from './key-judge.ts';
+import { doorCommandBytesMax, needsMainThread, type ThreadRules } from './main-commands.ts';
 import { Outcome, Verdict } from './outcome.ts';
 
 /** Holds 1 for each command that a client of RESP2 may send while it is subscribed to something. */
@@ -34,6 +35,8 @@ const isAboutData = Uint8Array.from(rows, (_, id) =>
 export interface JudgeParts extends KeyJudgeParts {
   /** Has the client whose transaction has the door to itself, while there is one. */
   readonly alone: { readonly session: Session | undefined };
+  /** Absent in the main thread's door. */
+  readonly rules?: ThreadRules | undefined;
 }
 
 export interface KeyPresence {
@@ -49,6 +52,7 @@ export class Judge {
   readonly #scripts: ScriptStore;
   readonly #refusals: Refusals;
   readonly #alone: JudgeParts['alone'];
+  readonly #rules: ThreadRules | undefined;
 
   constructor(parts: JudgeParts) {
     this.keys = new KeyJudge(this.verdict, parts);
@@ -56,14 +60,16 @@ export class Judge {
     this.#scripts = parts.scripts;
     this.#refusals = parts.refusals;
     this.#alone = parts.alone;
+    this.#rules = parts.rules;
   }
 
   judge(session: Session, request: Request): Outcome {
     return this.#ofName(session, request) ||
+      (this.#rules === undefined ? Outcome.none : this.#ofThread(session, request, this.#rules)) ||
       this.#ofArity(request) ||
       // Most clients may do everything, and have neither subscriptions nor a transaction.
       (session.isOrdinary ? Outcome.none : this.#ofRights(session, request) || this.#ofSubscriptions(session, request) || this.#ofOpenTransaction(session, request)) ||
-      (this.#alone.session === undefined ? Outcome.none : this.#ofLoneTransaction(session, request)) ||
+      (this.#alone.session === undefined && this.#rules?.isExclusive !== true ? Outcome.none : this.#ofLoneTransaction(session, request)) ||
       (this.#refusals.areSome ? this.#ofRefusals(session, request) : Outcome.none) ||
       this.#ofPlace(session, request);
   }
@@ -105,6 +111,7 @@ export class Judge {
     if (id < 0) return isForeign(request) ? Outcome.foreign : this.verdict.refuse(-1, unknownCommandText(request));
     if (placeOf[id] === Place.container && argc > 1) {
       const container = rows[id] as ContainerCommand;
+      if (this.#rules !== undefined && container.gate !== undefined) return Outcome.main;
       if (!passesGate(session, container, this.#services.node)) return this.verdict.refuse(id, errors.debugDisabled);
       id = lookupSubcommand(id, bytes, request.offset(1), request.length(1));
       session.lastCommand = id;
@@ -112,6 +119,14 @@ export class Judge {
     }
     request.id = id;
     return Outcome.none;
+  }
+
+  /** Leaves to the main thread what a door in a thread of its own cannot do. A transaction's PUBLISH is executed by a shard. */
+  #ofThread(session: Session, { id, at, next }: Request, rules: ThreadRules): Outcome {
+    if (rules.wantsAll || rules.isOverdue || session.isRecalled) return Outcome.main;
+    if (needsMainThread[id] === 0) return placeOf[id] === Place.door && (rules.logsDoorCommands || next - at > doorCommandBytesMax) ? Outcome.main : Outcome.none;
+    const { isCarried, refusal } = rows[id] as DoorCommand;
+    return session.transaction !== undefined && isCarried === true && refusal === undefined ? Outcome.none : Outcome.main;
   }
 
   #ofArity({ id, argc }: Request): Outcome {

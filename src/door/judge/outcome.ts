@@ -27,6 +27,8 @@ export const Outcome = {
   wait: 9,
   /** The client speaks another protocol. */
   foreign: 10,
+  /** The command is for the main thread, which judges it anew. */
+  main: 11,
 } as const;
 export type Outcome = (typeof Outcome)[keyof typeof Outcome];
 

@@ -67,10 +67,13 @@ export class ReplyGate {
     }
     const { sequence, doorCount } = this.#control;
     const door = this.#door;
-    if (executed === sequence.horizonOf(door, Horizon.executed) && saved === sequence.horizonOf(door, Horizon.saved)) return;
+    const hasSaved = saved !== sequence.horizonOf(door, Horizon.saved);
+    if (executed === sequence.horizonOf(door, Horizon.executed) && !hasSaved) return;
     sequence.setHorizon(door, Horizon.executed, executed);
     sequence.setHorizon(door, Horizon.saved, saved);
-    if (doorCount > 1) this.#control.wakeDoors();
+    if (doorCount === 1) return;
+    this.#control.wakeGatedDoors();
+    if (door !== 0 && hasSaved && (this.#links[0]!.effects?.streamNumber ?? 0) !== 0) this.#control.wakeDoor();
   }
 
   /** Whether a batch has been saved since `moveHorizons` was called. */

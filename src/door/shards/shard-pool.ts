@@ -2,26 +2,22 @@
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { assert } from '../../base/assert.ts';
 import { callAt, Clock } from '../../base/clock.ts';
-import { Random } from '../../base/random.ts';
 import { systemRandom } from '../../base/system-random.ts';
 import { Control } from '../../channel/control.ts';
 import type { EffectLog } from '../../effects/effect-log.ts';
-import { EffectWriter } from '../../effects/effect-writer.ts';
 import { Ring } from '../../channel/ring.ts';
 import { ShardStats } from '../../channel/shard-stats.ts';
 import { rows } from '../../commands/table/table.ts';
 import { Keyspace, slotsOfShard } from '../../keyspace/keyspace.ts';
 import { Arena } from '../../memory/arena.ts';
-import type { Defect } from '../../shard/defects.ts';
-import { attachLanes, type LaneMemory } from '../../shard/shard-queue.ts';
-import { Shard } from '../../shard/shard.ts';
-import { type ColdPlaces, makeColdPlaces, sharedCold, tellOfUnreadable } from '../../shard/shared-cold.ts';
+import type { ShardMemory } from '../../shard/shard-memory.ts';
+import type { LaneMemory } from '../../shard/shard-queue.ts';
+import { type ColdPlaces, makeColdPlaces, sharedCold } from '../../shard/shared-cold.ts';
 import { sharedLimits } from '../../shard/shared-limits.ts';
-import { type ScriptLine, scriptsOf } from '../../shard/shard-scripts.ts';
 import type { ShardTask } from '../../shard/shard-thread.ts';
-import { type StreamHandle, StreamOutput } from '../../shard/stream-output.ts';
-import { type LargeCommand, slowCommand, type SlowCommand } from '../../shard/command-reports.ts';
+import type { StreamHandle } from '../../shard/stream-output.ts';
 import { KeyHash } from '../../structures/key-hash.ts';
+import { type DoorReport, DoorShards } from './door-shards.ts';
 import type { ShardLink } from './shard-link.ts';
 import { startShardThreads, type ShardThreads } from './shard-threads.ts';
 
@@ -32,6 +28,13 @@ const initialArenaBytes = 16 * 1024 * 1024;
 /** A shard gets its thread at the latest when clients have been served for this time. */
 const threadlessMsMax = 1000;
 
+export interface PoolSize {
+  readonly databaseCount: number;
+  readonly maxArenaBytes: number;
+  /** The number of front doors, with that of the main thread. */
+  readonly doorCount: number;
+}
+
 type OnFailure = (thread: string, error: unknown) => void;
 
 export class ShardPool {
@@ -40,25 +43,27 @@ export class ShardPool {
   readonly stats: readonly ShardStats[];
   /** The door's own view of each keyspace, for counts; it must not read anything else. */
   readonly keyspaces: readonly Keyspace[];
-  readonly #ports: readonly MessagePort[];
+  /** For each shard, the lane of each door and the channel beside it. */
+  readonly lanes: readonly (readonly LaneMemory[])[];
+  readonly #channels: readonly (readonly MessageChannel[])[];
   readonly #hashSeeds: readonly [number, number];
   readonly effectLogs: readonly EffectLog[];
   readonly #databaseCount: number;
   readonly #cold: ColdPlaces | undefined;
   #threads: ShardThreads | undefined;
   #tasks: Promise<unknown>[] = [];
-  /** What the door writes for replicas, for each shard. */
-  #doorStreams: readonly StreamOutput[] = [];
+  #mainShards: DoorShards | undefined;
+  #makeRoom: ((shard: number) => void) | undefined;
 
   /**
    * A thread for each log. Without threads there is one shard, which gets its thread once the door does not get along alone.
    * `coldDirectory` is for values that are not in memory; without it all are.
    */
-  constructor(threads: ShardThreads | undefined, effectLogs: readonly EffectLog[], databaseCount: number, maxArenaBytes: number, coldDirectory?: string) {
+  constructor(threads: ShardThreads | undefined, effectLogs: readonly EffectLog[], { databaseCount, maxArenaBytes, doorCount }: PoolSize, coldDirectory?: string) {
     assert((threads?.length ?? 1) === effectLogs.length, 'a shard has a thread and a log');
     this.#threads = threads;
     const count = effectLogs.length;
-    this.control = Control.create(count);
+    this.control = Control.create(count, doorCount);
     this.effectLogs = effectLogs;
     this.#databaseCount = databaseCount;
     this.#hashSeeds = [randomSeed(), randomSeed()];
@@ -74,12 +79,13 @@ export class ShardPool {
       return keyspace;
     });
     this.stats = effectLogs.map((_, shard) => ShardStats.create(rows.length, databaseCount, slotsOfShard(shard, count)));
-    const channels = effectLogs.map(() => new MessageChannel());
-    this.#ports = channels.map(({ port2 }) => port2);
+    const forEachDoor = <Made>(make: () => Made): Made[][] => effectLogs.map(() => Array.from({ length: doorCount }, make));
+    this.#channels = forEachDoor(() => new MessageChannel());
+    this.lanes = forEachDoor(() => ({ requests: Ring.create(requestRingBytes).buffer, replies: Ring.create(replyRingBytes).buffer }));
     this.links = effectLogs.map((effects, shard) => ({
-      requests: Ring.create(requestRingBytes),
-      replies: new Ring(Ring.create(replyRingBytes).buffer, 'consumer'),
-      port: channels[shard]!.port1,
+      requests: new Ring(this.lanes[shard]![0]!.requests, 'producer'),
+      replies: new Ring(this.lanes[shard]![0]!.replies, 'consumer'),
+      port: this.#channels[shard]![0]!.port1,
       effects,
       cold: this.keyspaces[shard]!.cold,
     }));
@@ -120,9 +126,9 @@ export class ShardPool {
 
   #run(threads: ShardThreads, commandNames: ReadonlyMap<string, string>, onFailure: OnFailure): void {
     for (const [shard, thread] of threads.entries()) {
-      const task = this.#task(shard, commandNames);
+      const task: ShardTask = { ...this.memory(commandNames), index: shard, randomSeed: randomSeed(), ports: this.#channels[shard]!.map(({ port2 }) => port2) };
       // Piscina's types take the transfer list for the web's, which it is not.
-      const transferList: object = [task.port];
+      const transferList: object = task.ports;
       this.#tasks.push(this.#watch(shard, thread.run(task, { transferList }), onFailure));
     }
   }
@@ -158,51 +164,39 @@ export class ShardPool {
     return this.keyspaces.reduce((sum, { arena }) => sum + arena.usedBytes, 0);
   }
 
-  /** Lets the door know the stream for replicas before shards open it. */
+  /** Lets the main thread know the stream for replicas before shards open it. `makeRoom` is for a shard's log of it that is full. */
   prepareStream(stream: StreamHandle, makeRoom: (shard: number) => void): void {
-    for (const [shard, output] of this.#doorStreams.entries()) output.prepare(stream, () => makeRoom(shard));
+    this.#makeRoom = makeRoom;
+    this.#mainShards?.prepareStream(stream, makeRoom);
   }
 
-  /** Returns what makes the shards as the main thread executes on them. */
-  forDoor(clock: Clock, onReport: (report: SlowCommand | LargeCommand | Defect | ScriptLine) => void): (index: number, onFullReplies: () => void) => Shard {
-    const { control, keyspaces } = this;
-    tellOfUnreadable(keyspaces, onReport);
-    const effectWriters = this.effectLogs.map((log) => new EffectWriter(log));
-    this.#doorStreams = this.effectLogs.map((log, index) => new StreamOutput(keyspaces, index, log, control));
-    const scripts = scriptsOf({ clock, control, onLog: onReport });
-    const random = new Random(randomSeed());
-    return (index, onFullReplies) => new Shard({
-      index, control, keyspaces, effectWriters, clock, random, scripts, onFullReplies,
-      lanes: attachLanes(this.#lanesOf(index)),
-      stream: this.#doorStreams[index]!,
-      stats: this.stats[index]!,
-      hotKeys: control.hotKeysOf(index),
-      onSlow: (call, us) => onReport(slowCommand(call, us)),
-      onLarge: onReport,
-      onDefect: onReport,
-    });
+  makeRoomInStream(): void {
+    for (let shard = 0; shard < this.links.length; shard++) this.#makeRoom?.(shard);
   }
 
-  #lanesOf(shard: number): LaneMemory[] {
-    const { requests, replies } = this.links[shard]!;
-    return [{ requests: requests.buffer, replies: replies.buffer }];
+  /** Returns the shards as the main thread executes on them. */
+  forDoor(clock: Clock, onReport: (report: DoorReport) => void): DoorShards {
+    return (this.#mainShards = new DoorShards(this, clock, onReport));
   }
 
-  #task(shard: number, commandNames: ReadonlyMap<string, string>): ShardTask {
+  /** Returns a door's port to each worker, which it takes along into its thread. */
+  bigPortsOf(door: number): MessagePort[] {
+    return this.#channels.map((ofShard) => ofShard[door]!.port1);
+  }
+
+  /** Returns what other threads attach to. `commandNames` are the names that commands have for clients. */
+  memory(commandNames: ReadonlyMap<string, string>): ShardMemory {
     return {
-      index: shard,
       shardCount: this.links.length,
       databaseCount: this.#databaseCount,
       commandNames,
       hashSeeds: this.#hashSeeds,
-      randomSeed: randomSeed(),
       control: this.control.buffer,
-      lanes: this.links.map((_, each) => this.#lanesOf(each)),
+      lanes: this.lanes,
       arenas: this.keyspaces.map(({ arena }) => arena.memory),
       effectLogs: this.effectLogs.map((log) => log.handle),
       stats: this.stats.map(({ buffer }) => buffer),
       cold: this.#cold,
-      port: this.#ports[shard]!,
     };
   }
 }

@@ -19,8 +19,6 @@ const effectBytesMin = 4 * 1024 * 1024;
 const partsAfterLargeReplies = 1000;
 
 export class ShortWork {
-  /** Whether nothing counts as short, because this thread has enough to do. */
-  leavesAll = false;
   /** By shard, the number of parts that are left to its worker whatever they are. */
   readonly #leftToWorker: Int32Array;
 
@@ -35,7 +33,7 @@ export class ShortWork {
   /** Judges the first part in the queue of a shard whose lock this thread holds. */
   readonly isShort = (shard: Shard): boolean => {
     const { traits } = shard.queue.first;
-    if ((traits & Trait.slow) !== 0 || this.leavesAll) return false;
+    if ((traits & Trait.slow) !== 0) return false;
     if (this.#leftToWorker[shard.index]! > 0) {
       this.#leftToWorker[shard.index]! -= 1;
       return false;

@@ -31,6 +31,8 @@ export interface LoneTransactionParts {
   readonly shardCount: number;
   /** Executes a step. If it has to wait, the client is left with a held command. */
   readonly perform: (session: Session, step: Step) => void;
+  /** Called before the first step of each transaction is queued. */
+  readonly onBegin: () => void;
   /** Called at the end of each transaction. `isLeft` says that the client has gone meanwhile. */
   readonly onEnd: (session: Session, isLeft: boolean) => void;
 }
@@ -69,6 +71,7 @@ export class LoneTransaction {
     this.#next = 0;
     this.#isBegun = false;
     session.replies.holdPushes();
+    this.#parts.onBegin();
   }
 
   /** Begins no further step, since a defect has ended the client. The others go on once what has begun is over. */

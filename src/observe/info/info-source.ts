@@ -63,6 +63,8 @@ export interface ShardRings {
 }
 
 export interface ObservedClient {
+  /** Defined if another thread has the client's socket. */
+  readonly home?: object | undefined;
   readonly who: { readonly isInternal: boolean };
   /** The keys that the client watches, with their databases. */
   readonly watchedKeys: ReadonlySet<string>;
@@ -103,6 +105,20 @@ interface ThrottleFigures {
   resetCounts(): void;
 }
 
+/** A front door in a thread of its own. Its traffic is that of all its sockets; the rest is of the clients that it serves at the moment. */
+export interface ObservedDoor {
+  readonly connectionCount: number;
+  readonly busyPercent: number;
+  readonly receivedBytes: number;
+  readonly writtenBytes: number;
+  readonly largestInputBytes: number;
+  readonly largestOutputBytes: number;
+  readonly bufferBytes: number;
+  readonly blockedCount: number;
+  readonly timeoutCount: number;
+  readonly watchedKeys: readonly ReadonlySet<string>[];
+}
+
 export interface InfoSource {
   readonly config: { readonly values: ConfigValues; readonly filePath: string | undefined };
   readonly version: string;
@@ -127,8 +143,8 @@ export interface InfoSource {
   };
   readonly tracking: Pick<Tracking<TrackedClient>, 'clientCount' | 'keyCount' | 'itemCount' | 'prefixCount'>;
   readonly messages: Pick<Broker, 'clientCount' | 'nameCount'>;
-  /** The threads that serve sockets; undefined where the door serves all of them itself. */
-  readonly socketThreads?: { readonly loads: readonly { readonly connectionCount: number; readonly busyPercent: number }[] } | undefined;
+  /** The front doors that have threads of their own; undefined where the main thread is the only door. */
+  readonly doorThreads?: { readonly figures: readonly ObservedDoor[]; readonly stats: readonly ShardStats[]; refreshFigures(): void } | undefined;
   /** What serves sockets without Node; undefined where Node's own sockets are used. */
   readonly wire?: { readonly turnCount: number; readonly driverName: string } | undefined;
   readonly cluster: { links(): readonly { readonly waitingBytes: number }[] } | undefined;
@@ -159,12 +175,12 @@ export function usedBytesOf({ pool }: InfoSource): number {
   return pool.keyspaces.reduce((sum, { arena }) => sum + arena.usedBytes, 0);
 }
 
-/** Returns a counter summed over all shards and the door. */
-export function counted({ pool, stats }: InfoSource, counter: number): number {
-  return pool.stats.reduce((sum, shard) => sum + shard.get(counter), stats.get(counter));
+/** Returns a counter summed over all shards and doors. */
+export function counted(source: InfoSource, counter: number): number {
+  return allStats(source).reduce((sum, stats) => sum + stats.get(counter), 0);
 }
 
-/** Returns the counters of the door and of every shard. */
-export function allStats({ pool, stats }: InfoSource): readonly ShardStats[] {
-  return [stats, ...pool.stats];
+/** Returns the counters of every door and shard. */
+export function allStats({ pool, stats, doorThreads }: InfoSource): readonly ShardStats[] {
+  return [stats, ...doorThreads?.stats ?? [], ...pool.stats];
 }

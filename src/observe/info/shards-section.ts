@@ -16,7 +16,7 @@ export function shardFields({ source, sampler }: InfoContext): readonly Field[] 
     `shard${shard}`,
     pairs({ ...storage(keyspaces[shard]!), ...work(one, sampler.shardCommands[shard]!.perSecond), ...rings(links[shard]!), ...heap(one) }),
   ]);
-  const sockets = (source.socketThreads?.loads ?? []).map(({ connectionCount, busyPercent }, index): Field => [
+  const sockets = (source.doorThreads?.figures ?? []).map(({ connectionCount, busyPercent }, index): Field => [
     `sockets${index}`, pairs({ clients: connectionCount, busy_percent: busyPercent }),
   ]);
   const door = {

@@ -1,11 +1,10 @@
-/**
- * Writes the section `threads` of INFO, where Redis tells how each of its threads serves clients. The front door is the first of them.
- * Socket threads do not count what they read and write, so INFO shards alone tells of them.
- */
+/** Writes the section `threads` of INFO, where Redis tells how each of its threads serves clients. The main thread is the first of them. */
 import { Counter } from '../../channel/shard-stats.ts';
 import type { Field, InfoContext } from './section.ts';
 
-export function threadFields({ source: { socketThreads, door, stats } }: InfoContext): readonly Field[] {
-  if (socketThreads !== undefined) return [];
-  return [['io_thread_0', `clients=${door.sessions.count},reads=${stats.get(Counter.socketReads)},writes=${stats.get(Counter.socketWrites)}`]];
+export function threadFields({ source: { doorThreads, door, stats } }: InfoContext): readonly Field[] {
+  const counts = (doorThreads?.figures ?? []).map(({ connectionCount }) => connectionCount);
+  const ownCount = Math.max(0, counts.reduce((left, count) => left - count, door.sessions.count));
+  return [stats, ...doorThreads?.stats ?? []].map((one, i): Field =>
+    [`io_thread_${i}`, `clients=${i === 0 ? ownCount : counts[i - 1]},reads=${one.get(Counter.socketReads)},writes=${one.get(Counter.socketWrites)}`]);
 }

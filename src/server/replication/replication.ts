@@ -31,7 +31,7 @@ import { SyncQueue } from './sync-queue.ts';
 import { tellDoor } from './tell-door.ts';
 
 /** What is needed of the node: for following a primary, and for having replicas. */
-type Surroundings = FollowingHost & SendingHost & Pick<Host, 'messages' | 'replication' | 'settleWrites'>;
+type Surroundings = FollowingHost & SendingHost & Pick<Host, 'messages' | 'replication' | 'settleWrites' | 'stopWaits' | 'doorThreads'>;
 
 /** A change of place that is being carried out. */
 interface Change {
@@ -319,7 +319,7 @@ export class Replication implements Commands, StreamSource {
 
   async #carryOut({ before, former, follower, asksToLead }: Change): Promise<void> {
     this.#tellDoor();
-    if (follower !== undefined) this.#host.door.keyWaits.stopAll(errors.becomesReplica);
+    if (follower !== undefined) this.#host.stopWaits(errors.becomesReplica);
     await before;
     await former?.stop();
     // Replicas may go on with the data that comes, but have to connect again and ask for that.

@@ -1,0 +1,40 @@
+/** The memory of all shards as another thread is given it, and how that attaches to it. */
+import type { Clock } from '../base/clock.ts';
+import { Control } from '../channel/control.ts';
+import { EffectLog, type EffectLogHandle } from '../effects/effect-log.ts';
+import { renameForClients } from '../commands/table/table.ts';
+import { Keyspace } from '../keyspace/keyspace.ts';
+import { Arena } from '../memory/arena.ts';
+import type { WasmMemory } from '../memory/wasm-memory.ts';
+import { KeyHash } from '../structures/key-hash.ts';
+import type { LaneMemory } from './shard-queue.ts';
+import { type ColdPlaces, sharedCold } from './shared-cold.ts';
+import { sharedLimits } from './shared-limits.ts';
+
+/** Plain data and shared memory. Lists are in the order of the shards. */
+export interface ShardMemory {
+  readonly shardCount: number;
+  readonly databaseCount: number;
+  /** What rename-command calls commands, which holds in scripts, too. */
+  readonly commandNames: ReadonlyMap<string, string>;
+  readonly hashSeeds: readonly [number, number];
+  readonly control: SharedArrayBuffer;
+  /** For each shard, the lane of each door. */
+  readonly lanes: readonly (readonly LaneMemory[])[];
+  readonly arenas: readonly WasmMemory[];
+  readonly effectLogs: readonly EffectLogHandle[];
+  readonly stats: readonly SharedArrayBuffer[];
+  /** Where values lie that are not in memory; absent where all are. */
+  readonly cold: ColdPlaces | undefined;
+}
+
+export function attachShards(memory: ShardMemory, clock: Clock): { control: Control; keyspaces: Keyspace[]; effectLogs: EffectLog[] } {
+  const { shardCount, databaseCount, cold } = memory;
+  renameForClients(memory.commandNames);
+  const control = new Control(memory.control, shardCount);
+  const hash = new KeyHash(...memory.hashSeeds);
+  const limits = sharedLimits(control);
+  const keyspaces = memory.arenas.map((arena, shard) =>
+    new Keyspace(Arena.attach(arena), hash, { shard, shardCount, databaseCount }, limits, sharedCold(cold, shard, control, clock)));
+  return { control, keyspaces, effectLogs: memory.effectLogs.map((handle) => EffectLog.attach(handle)) };
+}

@@ -1,0 +1,6 @@
+/** Runs a front door. A pool with a single thread runs this as one long task. */
+import { type DoorTask, DoorThread } from '../src/server/doors/door-thread.ts';
+
+export default function run(task: DoorTask): Promise<void> {
+  return new DoorThread(task).run();
+}
