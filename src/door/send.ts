@@ -5,6 +5,7 @@
  * A client's batch takes no further command
  *   - that is not known to be short, or is over several shards, if the batch is shared with commands that are neither
  *   - for a busy shard, nor for another shard behind one for a busy shard
+ *   - that is short and would be executed beside a slow one of another shard, and so at a time before that has ended
  *   - before or behind one that is large, or may take long
  *
  * A defect stops nobody else: a run counts only once it is closed.
@@ -210,7 +211,13 @@ export class Send {
     if (batch.current !== this.#session!.index || batch.runs >= maxBatchRuns || (batch.builders[shard]?.size ?? 0) >= this.#batches.partBytesMax) return false;
     if ((traits & Trait.slow) !== 0 && (!batch.isPrivate || (traits & Trait.long) !== 0)) return false;
     if (batch.onlyShard !== anyShard) return shards === undefined && shard === batch.onlyShard;
+    if ((batch.traits & ~traits & Trait.slow) !== 0 && shards === undefined && this.#overtakes(batch, shard)) return false;
     return (shards === undefined || batch.isJoint || batch.isPrivate) && !this.#isBusy(shard, shards);
+  }
+
+  /** Whether a shard would not wait for the slow commands of a batch. The commands of the node itself do not depend on the time. */
+  #overtakes(batch: Batch, shard: number): boolean {
+    return !batch.isJoint && ((batch.builders[shard]?.traits ?? 0) & Trait.slow) === 0 && !this.#session!.who.isInternal;
   }
 
   /** Returns the batch for a client's first command. */
