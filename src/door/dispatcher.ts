@@ -156,6 +156,10 @@ export class Dispatcher {
     const { sessionArgument, mayWait, mayTakeLong, leavesWatches, awaitsFreeing } = rows[request.id] as ShardCommand;
     const { isSilent } = session.modes;
     const waits = mayWait !== undefined && mayWait(request);
+    if (waits && session.wait.isAbandoned) {
+      session.closing = true;
+      return;
+    }
     let sent = request;
     if (sessionArgument !== undefined) sent = sent.withArgument(sessionArgument(session, request));
     if (outcome === Outcome.shardsDecide) sent = this.#withRedirect(session, sent);

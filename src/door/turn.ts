@@ -127,7 +127,9 @@ export class Turn {
 
   /** Notes that a client has stopped sending. */
   end(session: Session): void {
+    const { wait, replies } = session;
     session.ended = true;
+    wait.isAbandoned = wait.reason === Wait.room || wait.reason > Wait.answer || (!replies.isSettled && this.#links.hasBusyShard);
     this.#goOn(session);
     this.plan();
   }
@@ -241,6 +243,7 @@ export class Turn {
   #settle(session: Session): void {
     const { connection, replies } = session;
     if (session.ended && isWaitGivenUp(session)) return this.#leave(session);
+    if (session.wait.isAbandoned && this.#parts.keyWaits.isUnserved(session)) return this.#leave(session);
     if (session.failure !== undefined && replies.isSettled) this.#failProtocol(session, session.failure);
     if (session.ended && replies.isSettled && this.#dispatcher.mayExecute(session)) session.closing = true;
     if (session.closing && replies.isSettled && session.wait.reason !== Wait.command && !session.wait.isAlone) {

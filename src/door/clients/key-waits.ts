@@ -88,6 +88,11 @@ export class KeyWaits {
     return keys.decision.promise;
   }
 
+  /** Whether the client has a blocking command on its way for which no shard has taken anything. */
+  isUnserved({ index, wait: { keys } }: Session): boolean {
+    return keys !== undefined && Atomics.load(this.#parts.control.claims, index) === claimOf(keys.run);
+  }
+
   /** Ends the wait as if its time were over, or with an error. Returns false if the client does not wait, or is being served. */
   stop(session: Session, error?: string): boolean {
     const keyWait = session.wait.keys;

@@ -20,6 +20,8 @@ export class WaitState {
   isPatient = false;
   /** Whether the client's transaction has the door to itself, so that nothing in it waits for others. */
   isAlone = false;
+  /** Whether the client has stopped sending while it was kept waiting. It has probably gone, so no blocking command takes anything for it. */
+  isAbandoned = false;
 
   /** Whether the client's command waits for others, which CLIENT LIST and INFO call blocked. */
   get isBlocked(): boolean {

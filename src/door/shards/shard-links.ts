@@ -107,10 +107,11 @@ export class ShardLinks {
   lookForBusy(): void {
     if (this.#knowsBusy || this.count === 1) return;
     this.#knowsBusy = true;
-    for (let shard = 0; shard < this.count; shard++) {
-      const sinceMs = this.#control.locks.busySinceMs(shard);
-      this.isBusy[shard] = sinceMs !== 0 && this.#clock.now() - sinceMs >= busyAfterMs ? 1 : 0;
-    }
+    for (let shard = 0; shard < this.count; shard++) this.isBusy[shard] = this.#isBusyNow(shard) ? 1 : 0;
+  }
+
+  get hasBusyShard(): boolean {
+    return this.#links.some((_, shard) => this.#isBusyNow(shard));
   }
 
   /** Returns the shared batch for a client that has none. */
@@ -185,6 +186,11 @@ export class ShardLinks {
   get hasColdValues(): boolean {
     for (let shard = 0; shard < this.count; shard++) if ((this.#links[shard]!.cold?.valueCount ?? 0) > 0) return true;
     return false;
+  }
+
+  #isBusyNow(shard: number): boolean {
+    const sinceMs = this.#control.locks.busySinceMs(shard);
+    return sinceMs !== 0 && this.#clock.now() - sinceMs >= busyAfterMs;
   }
 }
 
