@@ -1,6 +1,6 @@
 /**
- * Scripts that the front door begins since they are called all the time, and leaves to the shard's thread where they take long: clients,
- * subscribers, those who wait for keys, replicas and the append-only file find each whole and in its place.
+ * Scripts that are called all the time, of which the front door executes the quick ones and a worker the others: clients, subscribers, those
+ * who wait for keys, replicas and the append-only file find each whole and in its place.
  */
 import { afterEach, expect, test } from 'vitest';
 import { Random } from '../../src/base/random.ts';
@@ -13,7 +13,6 @@ import { until } from '../support/until.ts';
 
 const seed = Number(process.env['TEST_SEED'] ?? 5);
 const waitMs = 60_000;
-/** After a long call the front door leaves a hundred turns to the shard's thread, so there are many short ones in between. */
 const [callers, rounds, pipeline] = [4, 200, 8];
 /** Counts up so many times, and tells others where it has got. */
 const script = `
@@ -50,7 +49,6 @@ test.each([1, 3])(`long and short calls come one after the other for all, shards
   const call = (turns: number): Word[] => ['EVALSHA', digest, 1, 'count', turns];
   for (let left = callsOfOften; left > 0; left -= 1000) await client.pipeline(Array.from({ length: 1000 }, () => call(1)));
   await client.call('DEL', 'count', 'jobs', 'done');
-  for (let turn = 0; turn < 200; turn++) await client.call('GET', 'count');
 
   const subscriber = await open(primary);
   await subscriber.call('SUBSCRIBE', 'done');
@@ -121,8 +119,6 @@ test.each([
   await client.call('SET', 'from', 'short');
   for (let left = callsBefore; left > 0; left -= 1000) await client.pipeline(calls(1000));
   await client.call('SET', 'from', 'x'.repeat(50_000));
-  // The front door has left some turns to the shard's thread.
-  for (let turn = 0; turn < 200; turn++) await client.call('GET', 'none');
   expect(new Set(await client.pipeline([...calls(count), ['SET', 'last', 1], ...calls(1)]))).toEqual(new Set([1, 'OK']));
   const follower = await open(replica);
   await until('the replica has everything', async () => await haveSameData(client, follower), waitMs);

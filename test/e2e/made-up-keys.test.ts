@@ -1,4 +1,4 @@
-/** Scripts that make up names of keys begin with the shard of their own keys, and get the others when they turn out to need them. */
+/** Scripts that make up names of keys hold all shards. With scripts-stay-in-slot they hold only that of their keys' hash tag. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { afterEach, expect, test } from 'vitest';
 import { Random } from '../../src/base/random.ts';
@@ -57,21 +57,14 @@ async function transfers(client: RespClient): Promise<Transfer> {
   return (from, to, message = '') => ['EVALSHA', digest, 1, `${from}payments`, from, to, message];
 }
 
-/** Returns a field of INFO shards for each shard. */
-async function counts(client: RespClient, field: string): Promise<number[]> {
-  return Array.from(String(await client.call('INFO', 'shards')).matchAll(new RegExp(`\\b${field}=(\\d+)`, 'g')), ([, count]) => Number(count));
-}
-
-test('a queue with a hash tag goes on while another shard is busy, and is written into the file of its own shard only', async () => {
-  const server = await start({ config: { appendonly: 'yes', 'busy-reply-threshold': '0' } });
+test('with scripts-stay-in-slot a queue with a hash tag goes on while another shard is busy, and is written into the file of its own shard only', async () => {
+  const server = await start({ config: { appendonly: 'yes', 'busy-reply-threshold': '0', 'scripts-stay-in-slot': 'yes' } });
   const [client, looper] = [await open(server), await open(server)];
   const call = await transfers(client);
   const endless = String(await looper.call('SCRIPT', 'LOAD', "while true do redis.call('GET', KEYS[1]) end"));
   const killed = looper.callRaw('EVALSHA', endless, 1, tags[0]);
   await until('the endless script is on its way', async () => String(await client.call('CLIENT', 'LIST')).includes('cmd=evalsha'));
   for (let payments = 1; payments <= 50; payments++) expect(await client.call(...call(tags[1], tags[1]))).toEqual([payments, -1, 0]);
-  const widened = (await open(server)).call(...call(tags[1], tags[0]));
-  await until('the script has to wait for the busy shard', async () => (await counts(client, 'widened_scripts'))[1] === 1);
   const mentions = (): number[] => [0, 1, 2].map((shard) => {
     const folder = `${server.dir}/appendonlydir/gen-1/shard-${shard}`;
     return readdirSync(folder).map((name) => readFileSync(`${folder}/${name}`, 'latin1')).join('').split(`${tags[1]}payments`).length - 1;
@@ -79,9 +72,6 @@ test('a queue with a hash tag goes on while another shard is busy, and is writte
   expect(mentions()).toEqual([0, 50, 0]);
   await until('the endless script is killed', async () => await client.call('SCRIPT', 'KILL') === 'OK');
   expect(String(await killed)).toContain('Script killed by user');
-  expect(await widened).toEqual([51, -1, 1]);
-  expect(mentions()).toEqual([1, 51, 1]);
-  expect(await counts(client, 'narrow_scripts')).toEqual([0, 50, 0]);
 });
 
 test.each([
@@ -95,14 +85,6 @@ test.each([
   await client.call('SET', tags[2], 'far');
   expect(await client.call('EVALSHA', digest, 1, untagged, tags[2])).toEqual(wanted);
   expect(await client.call('LLEN', untagged)).toBe(1);
-  expect(await counts(client, 'widened_scripts')).toEqual([0, 1, 0]);
-});
-
-test('a script that always needs other shards soon holds them from the beginning', async () => {
-  const client = await open(await start({}));
-  const call = await transfers(client);
-  for (let round = 0; round < 400; round++) await client.call(...call(tags[1], tags[2]));
-  expect(await counts(client, 'widened_scripts')).toEqual([0, 4, 0]);
 });
 
 test.each(['everysec', 'always'])(`clients, subscribers, replicas and files find all calls whole and in order, appendfsync %s (TEST_SEED=${seed})`, async (appendfsync) => {
@@ -134,7 +116,6 @@ test.each(['everysec', 'always'])(`clients, subscribers, replicas and files find
   const told: string[] = [];
   while (told.length < sent.flat().length) told.push(/(\S+)\r\n$/.exec(String(await subscriber.readReply()))![1]!);
   expect(sent.map((_, index) => told.filter((message) => message.startsWith(`${index}:`)))).toEqual(sent);
-  for (const field of ['narrow_scripts', 'widened_scripts']) expect(Math.max(...await counts(client, field))).toBeGreaterThan(0);
 
   const follower = await open(replica);
   await until('the replica has everything', async () => await haveSameData(client, follower));
