@@ -1,7 +1,7 @@
 /**
  * Kills a server again and again while clients write in pipelines, and looks after every restart whether what was
- * acknowledged is there, whatever appendfsync says. kill -9 leaves the page cache, so this proves that a write is in the
- * file before it is acknowledged, not that the disk has it.
+ * acknowledged is there, whatever appendfsync says, and whether what is there of each client's other writes is a prefix of them.
+ * kill -9 leaves the page cache, so this proves that a write is in the file before it is acknowledged, not that the disk has it.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { Random } from '../../src/base/random.ts';
@@ -130,8 +130,12 @@ export async function settle(server: Server, writers: readonly Writer[], shared:
   client.close();
   const look = learns ? 'settle' : 'problemWith';
   let at = 1;
-  const problems = expectations.map((expectation) => expectation[look](found.slice(at, (at += expectation.keys.length))));
-  return [shared[look](found[0] ?? null), ...problems].filter((problem) => problem !== undefined);
+  const values = new Map(expectations.map((expectation) => [expectation, found.slice(at, (at += expectation.keys.length))]));
+  const states = new Map([...values].map(([expectation, [state]]) => [expectation, state ?? null]));
+  const ofOrder = writers.map(({ order }) => order.problemWith(states));
+  if (learns) for (const { order } of writers) order.clear();
+  const problems = expectations.map((expectation) => expectation[look](values.get(expectation)!));
+  return [shared[look](found[0] ?? null), ...problems, ...ofOrder].filter((problem) => problem !== undefined);
 }
 
 export function sumOf<T>(items: readonly T[], count: (item: T) => number): number {

@@ -8,6 +8,7 @@ import { POLICIES, runCrashes } from './crash-run.ts';
 import { prlimit, runPrimaryEnds } from './primary-run.ts';
 import { Expectation } from './expectation.ts';
 import { SharedCounter } from './shared-counter.ts';
+import { WriteOrder } from './write-order.ts';
 
 const killCount = 2;
 
@@ -55,6 +56,16 @@ test('a group that is half written is wrong even if both halves were sent', () =
   group.sent('one');
   group.sent('two');
   expect(group.settle(['one', 'two'])).toContain('half written');
+});
+
+test('a write that is found without an earlier one of its client is wrong', () => {
+  const [data, flag, order] = [new Expectation(['data']), new Expectation(['flag']), new WriteOrder()];
+  order.sent(data, 'one');
+  order.sent(flag, 'set');
+  expect(order.problemWith(new Map([[data, null], [flag, null]]))).toBeUndefined();
+  expect(order.problemWith(new Map([[data, 'one'], [flag, null]]))).toBeUndefined();
+  expect(order.problemWith(new Map([[data, 'one'], [flag, 'set']]))).toBeUndefined();
+  expect(order.problemWith(new Map([[data, null], [flag, 'set']]))).toContain('data missing, flag found');
 });
 
 test('a shared counter is between what was acknowledged and what was sent', () => {

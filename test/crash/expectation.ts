@@ -19,6 +19,11 @@ export class Expectation {
     return this.#pending.length === 0 ? this.#acknowledged : this.#pending.at(-1)!;
   }
 
+  /** The state after the last change that was answered. */
+  get known(): State {
+    return this.#acknowledged;
+  }
+
   get pendingCount(): number {
     return this.#pending.length;
   }

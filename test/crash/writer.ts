@@ -9,6 +9,7 @@ import { decodeReply, ReplyError } from '../support/resp-reply.ts';
 import type { Reply } from '../support/resp-reply.ts';
 import { Expectation } from './expectation.ts';
 import type { SharedCounter } from './shared-counter.ts';
+import { WriteOrder } from './write-order.ts';
 
 /** A command on its way, the reply that acknowledges it, and what that acknowledges. */
 interface Flight {
@@ -29,6 +30,7 @@ const waiting = ['WAIT', '1', '2000'];
 const refusals = /^(READONLY|MISCONF|MOVED|CLUSTERDOWN|UNBLOCKED|EXECABORT)/;
 
 export class Writer {
+  readonly order = new WriteOrder();
   readonly #random: Random;
   readonly #shared: SharedCounter;
   readonly #keys: readonly Expectation[];
@@ -142,14 +144,14 @@ export class Writer {
     const group = this.#pick(this.#groups);
     const token = this.#nextToken();
     const between = [[], [['PING']], [['SELECT', '0']]][this.#random.below(3)]!;
-    group.sent(token);
+    this.order.sent(group, token);
     const preceding = [['MULTI'], ...group.keys.flatMap((key) => [['SET', key, token], ...between])];
-    return { preceding, words: ['EXEC'], reply: undefined, acknowledge: () => group.acknowledged() };
+    return { preceding, words: ['EXEC'], reply: undefined, acknowledge: () => this.order.acknowledged() };
   }
 
   #flight(target: Expectation, words: readonly string[], state: string | null, reply: Reply): Flight {
-    target.sent(state);
-    return { words, reply, acknowledge: () => target.acknowledged() };
+    this.order.sent(target, state);
+    return { words, reply, acknowledge: () => this.order.acknowledged() };
   }
 
   #pick(from: readonly Expectation[]): Expectation {

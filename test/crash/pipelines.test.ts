@@ -1,0 +1,84 @@
+/**
+ * Clients count up keys of all shards in a ring, in pipelines that never run dry. So a kill always meets batches that have a client's writes on
+ * several shards. The files and a replica have to hold a prefix of each client's writes, and a replica has to show one at all times.
+ */
+import { expect, test } from 'vitest';
+import { Random } from '../../src/base/random.ts';
+import { CLOSED, encodeCommand, type RespClient, type Word } from '../support/resp-client.ts';
+import type { Server } from '../support/server.ts';
+import { connect, startTessera } from '../support/start-server.ts';
+import { until } from '../support/until.ts';
+import { seed } from '../unit/base/seed.ts';
+
+const killCount = Number(process.env['TEST_KILLS'] ?? 2);
+/** Hash tags of the shards 2, 0 and 1 of three. */
+const tags = ['{mail}', '{image}', '{video}'];
+const lapsAtOnce = 40;
+const incrementBoth = "redis.call('INCR', KEYS[1]) return redis.call('INCR', KEYS[2])";
+
+/** The ways to count each of three keys up once, in their order. */
+const laps: readonly ((keys: readonly string[]) => Word[][])[] = [
+  (keys) => keys.map((key) => ['INCR', key]),
+  (keys) => keys.flatMap((key) => [['SET', `${key}:text`, 'x'.repeat(500)], ['INCR', key]]),
+  ([first, second, third]) => [['INCR', first!], ['MULTI'], ['INCR', second!], ['INCR', third!], ['EXEC']],
+  ([first, second, third]) => [['EVAL', incrementBoth, 2, first!, second!], ['INCR', third!]],
+];
+const keysOf = (writer: number): string[] => tags.map((tag) => `${tag}${writer}`);
+
+/** Writes until the connection ends, and counts the laps that were answered. */
+async function write(client: RespClient, writer: number, answered: number[]): Promise<void> {
+  const lap = laps[writer]!(keysOf(writer));
+  const bytes = Buffer.concat(Array.from({ length: lapsAtOnce }, () => lap.map(encodeCommand)).flat());
+  for (client.write(bytes); ;) {
+    client.write(bytes);
+    for (let reply = 1; reply <= lapsAtOnce * lap.length; reply++) {
+      if (await client.readReply() === CLOSED) return;
+      if (reply % lap.length === 0) answered[writer]!++;
+    }
+  }
+}
+
+/** Returns each writer's counts, which have to be those of a prefix of its writes. */
+async function readCounts(client: RespClient, where: string): Promise<number[][]> {
+  const values = await client.call('MGET', ...laps.flatMap((_, writer) => keysOf(writer))) as (string | null)[];
+  const counts = laps.map((_, writer) => values.slice(writer * 3, writer * 3 + 3).map(Number));
+  const wrong = counts.filter(([first, second, third]) => first! < second! || second! < third! || first! > third! + 1);
+  expect({ where, wrong }).toEqual({ where, wrong: [] });
+  return counts;
+}
+
+async function follow(replica: RespClient, primary: Server, client: RespClient): Promise<void> {
+  await replica.call('REPLICAOF', '127.0.0.1', primary.address.port);
+  await client.call('FLUSHALL');
+  await until('the replica follows', async () => await client.call('WAIT', 1, 100) === 1);
+}
+
+test.each([
+  { appendfsync: 'everysec', rewrites: false }, { appendfsync: 'everysec', rewrites: true }, { appendfsync: 'always', rewrites: true },
+])(`files and replica hold a prefix after a kill, appendfsync $appendfsync, AOF rewrites: $rewrites (TEST_SEED=${seed})`, async ({ appendfsync, rewrites }) => {
+  const random = new Random(seed);
+  const options = { shards: 3, config: { appendonly: 'yes', appendfsync, 'repl-diskless-sync-delay': '0' } };
+  let primary = await startTessera(options);
+  const replica = await connect(await startTessera({ shards: 2 }));
+  for (let kill = 0; kill < killCount; kill++) {
+    const client = await connect(primary);
+    await follow(replica, primary, client);
+    const answered = laps.map(() => 0);
+    const writing = Promise.all(laps.map(async (_, writer) => await write(await connect(primary), writer, answered)));
+    const enough = 200 + random.below(400);
+    await until('the writers have been answered', async () => {
+      await readCounts(replica, 'on the running replica');
+      if (rewrites) await client.call('BGREWRITEAOF');
+      return Math.min(...answered) >= enough && (!rewrites || /aof_rewrites:([2-9]|\d\d)/.test(String(await client.call('INFO', 'persistence'))));
+    });
+    await primary.kill();
+    await writing;
+    await replica.call('REPLICAOF', 'NO', 'ONE');
+    await readCounts(replica, 'on the replica that has taken over');
+    primary = await startTessera({ ...options, dir: primary.dir, port: primary.address.port });
+    const reader = await connect(primary);
+    for (const [writer, counts] of (await readCounts(reader, 'in the files')).entries()) expect(counts.at(-1)).toBeGreaterThanOrEqual(answered[writer]!);
+    reader.close();
+  }
+  replica.close();
+});
