@@ -35,8 +35,11 @@ function rejectRuns(batch: Batch, shard: number, i32: Int32Array, text: string, 
   const { record } = batch.replies[shard]!;
   for (let index = 0, run = record + i32[record + requestWord.firstRun]!; index < i32[record + requestWord.runs]!; index++, run += i32[run + runWord.words]!) {
     let at = firstCommandOf(i32, run);
-    if ((contextFlags(i32[run + runWord.context]!) & waitingFlags) !== 0 || commandId(i32[at]!) === execId) continue;
-    const commands = i32[run + runWord.commands]!;
+    const flags = contextFlags(i32[run + runWord.context]!);
+    // A run that only has values read gets no reply. The judge rejects the commands that follow it.
+    const isFetch = (flags & RequestFlag.fetch) !== 0;
+    if (!isFetch && ((flags & waitingFlags) !== 0 || commandId(i32[at]!) === execId)) continue;
+    const commands = isFetch ? 0 : i32[run + runWord.commands]!;
     batch.replace(shard, index, Buffer.from(`-${text}\r\n`.repeat(commands), 'latin1'));
     i32[run + runWord.context]! |= RequestFlag.rejected << 20;
     for (let left = commands; left > 0; left--, at += 2 + commandArgc(i32[at]!) * 2) {

@@ -118,7 +118,8 @@ export class Door {
       waiting, agenda, upkeep, judge, patience: local.patience, clock, control, stats, attempt,
     });
     const dispatcher = new Dispatcher({
-      judge, send, local, waiting, keyWaits, throttle, alone, upkeep, agenda, services, scripts, shardCount, prefetch: new Prefetch(send, waiting, limits),
+      judge, send, local, waiting, keyWaits, throttle, alone, upkeep, agenda, services, scripts, shardCount,
+      prefetch: new Prefetch(send, waiting, limits, this.refusals),
       onDefect: (session, error) => defects.ofReply(session, error),
     });
     const intake = new Intake(dispatcher, services);

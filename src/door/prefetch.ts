@@ -13,6 +13,7 @@ import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
 import type { Waiting } from './clients/waiting.ts';
 import { KeyHomes } from './judge/key-homes.ts';
+import type { Refusals } from './refusals.ts';
 import type { Send } from './send.ts';
 
 /** The most bytes that are looked through at a time. */
@@ -22,19 +23,21 @@ const asterisk = 0x2a;
 export class Prefetch {
   readonly #send: Send;
   readonly #waiting: Waiting;
+  readonly #refusals: Refusals;
   readonly #parser: RequestParser;
   readonly #homes = new KeyHomes();
 
-  constructor(send: Send, waiting: Waiting, limits: RequestLimits) {
+  constructor(send: Send, waiting: Waiting, limits: RequestLimits, refusals: Refusals) {
     this.#send = send;
     this.#waiting = waiting;
+    this.#refusals = refusals;
     this.#parser = new RequestParser(limits);
     this.#parser.authenticated = true;
   }
 
-  /** Whether the client's commands are to be looked at before they are taken up. */
+  /** Whether the client's commands are to be looked at before they are taken up. Shards that load data would answer only at its end. */
   concerns({ who }: Session): boolean {
-    return who.authenticated && !who.isInternal && this.#send.links.hasColdValues;
+    return who.authenticated && !who.isInternal && this.#send.links.hasColdValues && !this.#refusals.isLoading;
   }
 
   /** Looks at the commands from `bytes[start]` on, unless that has been done. Returns whether the client has to wait for their values. */

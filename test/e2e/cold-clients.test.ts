@@ -7,6 +7,7 @@ import { expect, test } from 'vitest';
 import { Random } from '../../src/base/random.ts';
 import { encodeCommand, type RespClient, type Word } from '../support/resp-client.ts';
 import { connect, startTessera } from '../support/start-server.ts';
+import { until } from '../support/until.ts';
 
 const seed = Number(process.env['TEST_SEED'] ?? 20_261);
 const [clientCount, batchCount, keyCount] = [8, 40, 6];
@@ -102,3 +103,23 @@ test.each([
   await server.stop();
   for (const client of [admin, ...clients]) client.close();
 }, 120_000);
+
+test('a client whose value is on disk is told BUSY and LOADING as any other', async () => {
+  const server = await startTessera({ shards: 2, config: { ...config, 'busy-reply-threshold': '200' } });
+  const [admin, client] = [await connect(server), await connect(server)];
+  await admin.pipeline([['DEBUG', 'SET-ALL-COLD', 1], ['SET', 'a', padding], ['GET', 'a'], ['SET', '{a}other', padding], ['GET', 'a']]);
+  const digest = String(await admin.call('SCRIPT', 'LOAD', "while true do redis.call('EXISTS', KEYS[1]) end"));
+  const killed = admin.callRaw('EVALSHA', digest, 1, '{a}none');
+  await until('the script is on its way', async () => String(await client.call('CLIENT', 'LIST')).includes('cmd=evalsha'));
+  // The first has been waiting when the script becomes busy.
+  for (let i = 0; i < 2; i++) expect(String(await client.callRaw('GET', 'a'))).toMatch(/^-BUSY /);
+  expect(await client.call('SCRIPT', 'KILL')).toBe('OK');
+  await killed;
+  expect(await client.call('GET', 'a')).toBe(padding);
+
+  await admin.call('CONFIG', 'SET', 'key-load-delay', 600_000_000);
+  admin.write(encodeCommand(['DEBUG', 'RELOAD']));
+  await until('the data is being loaded', async () => String(await client.call('INFO', 'persistence')).includes('\nloading:1'));
+  expect(String(await client.callRaw('GET', 'a'))).toMatch(/^-LOADING /);
+  await server.kill();
+});
