@@ -121,7 +121,9 @@ export class Turn {
 
   /** Notes that a client has stopped sending. */
   end(session: Session): void {
+    const { wait, replies } = session;
     session.ended = true;
+    wait.isAbandoned = wait.reason === Wait.room || wait.reason > Wait.answer || (!replies.isSettled && this.#links.hasBusyShard);
     this.#goOn(session);
     this.plan();
   }
@@ -228,6 +230,7 @@ export class Turn {
     if (session.wait.reason === Wait.lent || session.home?.isAway === true) return this.#write(session);
     if (session.wait.reason === Wait.main && replies.isSettled && !session.closing) return this.#parts.services.lend!(session);
     if (session.ended && isWaitGivenUp(session)) return this.#leave(session);
+    if (session.wait.isAbandoned && this.#parts.keyWaits.isUnserved(session)) return this.#leave(session);
     if (session.failure !== undefined && replies.isSettled) this.#failProtocol(session, session.failure);
     if (session.ended && replies.isSettled && this.#dispatcher.mayExecute(session)) session.closing = true;
     if (session.closing && replies.isSettled && session.wait.reason !== Wait.command && !session.wait.isAlone) {
