@@ -7,9 +7,10 @@ import { PersistenceError } from './persistence-error.ts';
 
 const arrivedWord = 0;
 const wholeWord = 1;
-/** Readers stay this far behind the writer. If a value is larger, they wait `patienceMs` for more of it before they give up. */
+/** Readers stay this far behind the writer. Within a larger value they wait `patienceMs` for more, so many times, and then give up. */
 const distanceBytes = 8 * 2 ** 20;
 const patienceMs = 20;
+const waitsMax = 8;
 
 export class Arrival {
   readonly buffer: SharedArrayBuffer;
@@ -52,7 +53,7 @@ export class Arrival {
     const isThere = (): boolean => this.isWhole || this.arrivedBytes > position;
     while (!isThere()) {
       const outcome = Atomics.wait(this.#words, arrivedWord, BigInt(this.arrivedBytes), patienceMs);
-      if (outcome === 'timed-out' && !isThere()) throw new PersistenceError('the rest of a value has not come yet');
+      if (outcome === 'timed-out' && !isThere()) throw notYet();
     }
   }
 }
@@ -62,14 +63,22 @@ export class Arrival {
  * be read through them.
  */
 export function filesWith(arrival: Arrival, files: Files): Files {
+  let waitCount = 0;
   return {
     ...files,
     sizeBytes: (file) => (arrival.isWhole ? files.sizeBytes(file) : Infinity),
     read(file, target, offset, length, position) {
       if (arrival.isWhole) return files.read(file, target, offset, length, position);
+      if (!arrival.isNear(position)) waitCount = 0;
+      // Clients that read the old data wait as long as the shard does.
+      if (arrival.arrivedBytes <= position && ++waitCount > waitsMax) throw notYet();
       arrival.awaitBytesAt(position);
       const there = arrival.isWhole ? length : Math.min(length, arrival.arrivedBytes - position);
       return files.read(file, target, offset, there, position);
     },
   };
+}
+
+function notYet(): PersistenceError {
+  return new PersistenceError('the rest of a value has not come yet');
 }

@@ -1,6 +1,6 @@
 /**
  * The part of a file that is in memory: the item being read, from its beginning, and what was read ahead. It grows with an
- * item that is larger than a chunk, and shrinks again.
+ * item that is larger than a chunk, and shrinks again, unless its reader lets go of what it has passed.
  */
 import type { Files } from './files.ts';
 import { PersistenceError } from './persistence-error.ts';
@@ -18,6 +18,8 @@ export class FileWindow {
   /** Positions in `bytes`: `itemStart` is where the item begins, `at` is what is read next. */
   itemStart = 0;
   at = 0;
+  /** While this is set, an item does not make the window grow: its bytes are handed over once they are passed, and `itemStart` moves behind them. */
+  onPassed: ((bytes: Uint8Array, offset: number, length: number) => void) | undefined;
   readonly #files: Files;
   readonly #file: number;
   readonly #endOffset: number;
@@ -73,14 +75,33 @@ export class FileWindow {
   }
 
   skip(count: number): void {
+    if (this.onPassed !== undefined && count > chunkBytes) return this.#skipInChunks(count);
     this.need(count);
     this.at += count;
+    return undefined;
+  }
+
+  /** Copies the bytes from file offset `from` up to the current position. Those that the window has let go of are read again. */
+  copyPassed(from: number, target: Uint8Array, targetAt: number): void {
+    if (from >= this.#bufferOffset) return target.set(this.bytes.subarray(from - this.#bufferOffset, this.at), targetAt);
+    for (let position = from; position < this.offset;) {
+      const at = targetAt + position - from;
+      const piece = target.subarray(at, at + Math.min(chunkBytes, this.offset - position));
+      const read = this.#files.read(this.#file, piece, 0, piece.length, position);
+      if (read === 0) throw endOfFile;
+      position += read;
+    }
+    return undefined;
   }
 
   /** Makes `count` bytes from the current position on available, which may move the item to the front of `bytes`. Throws `endOfFile`. */
   need(count: number): void {
     if (this.#filled - this.at >= count) return;
     if (this.offset + count > this.#endOffset) throw endOfFile;
+    if (this.onPassed !== undefined && this.at - this.itemStart + count > chunkBytes) {
+      this.onPassed(this.bytes, this.itemStart, this.at - this.itemStart);
+      this.itemStart = this.at;
+    }
     const wantedBytes = this.at - this.itemStart + count;
     if (wantedBytes > maxItemBytes) {
       throw new PersistenceError(`${this.path} holds more than 2 GiB in one piece at byte ${this.#bufferOffset + this.itemStart}, which this version cannot load`);
@@ -105,6 +126,11 @@ export class FileWindow {
       at += read;
     }
     return true;
+  }
+
+  #skipInChunks(count: number): void {
+    if (this.offset + count > this.#endOffset) throw endOfFile;
+    for (let left = count; left > 0; left -= chunkBytes) this.skip(Math.min(left, chunkBytes));
   }
 
   /**

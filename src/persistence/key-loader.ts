@@ -22,6 +22,9 @@ export interface KeyLoad {
   readonly nowMs: number;
 }
 
+/** A payload of more bytes has memory of its own, which is given back at once: a thread that only loads may not collect garbage for long. */
+const largePayloadBytes = 2 ** 20;
+
 export class KeyLoader {
   keyCount = 0;
   expiredCount = 0;
@@ -81,6 +84,7 @@ export class KeyLoader {
       if (!(error instanceof BadFormatError) || !this.#file.leftOut.takesRest) throw this.#file.explainValue(error, key);
       this.#file.leftOut.noteKey('a value that is damaged');
     }
+    if (key.payload.length > largePayloadBytes) (key.payload.buffer as ArrayBuffer).transfer(0);
     return true;
   }
 }

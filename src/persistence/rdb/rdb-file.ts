@@ -95,6 +95,7 @@ export class RdbFile {
   readonly facts: Record<string, string> = {};
   #isOver = false;
   #isSealed = true;
+  readonly #addToChecksum = (bytes: Uint8Array, offset: number, length: number): void => void this.#checksum.update(bytes, offset, length);
 
   /** `window` is at the beginning of the file; after the last key it is behind the part in this format. */
   constructor(window: FileWindow, origin: RdbOrigin, leftOut = new LeftOut()) {
@@ -108,6 +109,7 @@ export class RdbFile {
     this.#isSealed = isSealed;
     this.isAtCommand = false;
     if (this.#isOver) return undefined;
+    this.#window.onPassed = this.#addToChecksum;
     try {
       if (this.#version === 0) this.#readHeader();
       for (;;) {
@@ -126,6 +128,8 @@ export class RdbFile {
       }
     } catch (error) {
       throw this.#scanner.explain(error);
+    } finally {
+      this.#window.onPassed = undefined;
     }
   }
 

@@ -34,12 +34,10 @@ export class RdbScanner implements ShapeSource {
   /** A copy of the bytes that `skip` reads past, with room before and behind them. */
   copyWith(skip: () => void, roomBefore: number, roomBehind: number): Buffer {
     const { window } = this;
-    // The offset is relative to the item, since reading more moves the item in the buffer.
-    const from = window.at - window.itemStart;
+    const from = window.offset;
     skip();
-    const start = window.itemStart + from;
-    const copied = Buffer.allocUnsafe(roomBefore + window.at - start + roomBehind);
-    copied.set(window.bytes.subarray(start, window.at), roomBefore);
+    const copied = Buffer.allocUnsafe(roomBefore + window.offset - from + roomBehind);
+    window.copyPassed(from, copied, roomBefore);
     return copied;
   }
 

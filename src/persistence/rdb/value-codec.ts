@@ -51,14 +51,16 @@ const READ_VERSION_MAX = 82;
 const FOOTER_BYTES = 10;
 const STRING_BYTES_MAX = 2 ** 29;
 
-/** Holds values that are dumped. Its memory is used again unless it has grown beyond `keptBytes`. */
-let dumped = new RdbWriter();
+/** Holds values that are dumped. A value that takes more than `keptBytes` of memory gets a writer that nobody keeps. */
+let kept = new RdbWriter();
 const keptBytes = 2 ** 23;
 
 /** Returns the value of an entry as DUMP sends it. It is valid until the next value is dumped. */
 export function dumpValue(keyspace: Keyspace, entry: number, dialect: RdbDialect = 'redis'): Buffer {
-  if (dumped.bytes.length > keptBytes) dumped = new RdbWriter();
-  const likelyBytes = keyspace.entryBytes(entry) >>> 1;
+  if (kept.bytes.length > 2 * keptBytes) kept = new RdbWriter();
+  // A payload is seldom longer than this, and what is not written to takes no memory.
+  const likelyBytes = keyspace.entryBytes(entry) + FOOTER_BYTES;
+  const dumped = likelyBytes > keptBytes ? new RdbWriter() : kept;
   if (likelyBytes > dumped.bytes.length) dumped.bytes = freshBuffer(likelyBytes);
   dumped.length = 0;
   dumped.dialect = dialect;
