@@ -1,7 +1,7 @@
 /** Data with large values. All keys share a slot. Nothing in it compresses unless its name says so. */
 import { createCipheriv } from 'node:crypto';
 import { crc32 } from 'node:zlib';
-import type { RespClient, Word } from '../support/resp-client.ts';
+import { CLOSED, encodeCommand, type RespClient, type Word } from '../support/resp-client.ts';
 
 export const tag = '{large}';
 export const mib = 2 ** 20;
@@ -94,14 +94,23 @@ export function together(name: string, sets: readonly DataSet[]): DataSet {
 }
 
 export async function fill(client: RespClient, set: DataSet): Promise<void> {
-  for (const words of set.commands()) await ask(client, ...words);
+  for (const words of set.commands()) {
+    // One text is made much faster than a buffer for each word.
+    const isText = words.every((word) => !(word instanceof Uint8Array));
+    client.write(isText ? `*${words.length}\r\n${words.map((word) => `$${String(word).length}\r\n${String(word)}\r\n`).join('')}` : encodeCommand(words));
+    accepted(words, await client.readReply());
+  }
 }
 
 /** Sends a command and returns the bytes of its reply. Throws if that is an error. */
 export async function ask(client: RespClient, ...words: readonly Word[]): Promise<Buffer> {
-  const [reply] = await client.pipelineRaw([words]);
-  if (reply![0] === 0x2d) throw new Error(`${String(words[0])} is answered with ${String(reply).trim()}`);
-  return reply!;
+  client.write(encodeCommand(words));
+  return accepted(words, await client.readReply());
+}
+
+function accepted([name]: readonly Word[], reply: Buffer | typeof CLOSED): Buffer {
+  if (reply === CLOSED || reply[0] === 0x2d) throw new Error(`${String(name)} is answered with ${String(reply).trim()}`);
+  return reply;
 }
 
 /** Returns a text that depends on the value and expiry of each key, and on the functions where there are no keys. */
@@ -117,6 +126,8 @@ async function valuePrint(client: RespClient, key: string): Promise<string> {
   const type = await client.call('TYPE', key);
   if (type !== 'string' && type !== 'list') return String(await client.call('DEBUG', 'DIGEST-VALUE', key));
   const length = Number(await client.call(type === 'string' ? 'STRLEN' : 'LLEN', key));
+  // The payload of a list depends on where its nodes end, which is the same wherever it is made by RPUSH.
+  if (type === 'list' && length > 1_000_000) return `${length} ${crc32(await ask(client, 'DUMP', key))}`;
   const step = type === 'string' ? batchBytes : Math.ceil(length / 500);
   let checksum = 0;
   for (let at = 0; at < length; at += step) checksum = crc32(await ask(client, type === 'string' ? 'GETRANGE' : 'LRANGE', key, at, at + step - 1), checksum);

@@ -4,7 +4,8 @@
  *
  *   npm run large -- [--data string,list] [--paths snapshot,sync]
  *
- *   --data    string (512 MB), list (20 million elements), strings (100 of 4 MB), collections, functions (15 MB): all these by default;
+ *   --data    string (512 MB), list (20 million elements), strings (100 of 4 MB), collections, functions (15 MB), and
+ *             keys (20 million, which are only flushed): all these by default;
  *             element (a list with one of 512 MB); huge-list (2.5 GB) and huge-shard (5 GB), which need three times their size
  *   --paths   stream, snapshot, rewrite, first-log, sync, payloads, slots, cold: all by default
  */
@@ -13,6 +14,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
 import { toolOptions } from '../support/tool-options.ts';
 import { collections, type DataSet, libraries, list, mib, strings, tag } from './data-sets.ts';
+import { flushKeys } from './flush.ts';
 import { type Node, type Observer, type PathName, pathNames, Paths } from './paths.ts';
 
 const dataSets: Readonly<Record<string, DataSet>> = {
@@ -27,7 +29,7 @@ const dataSets: Readonly<Record<string, DataSet>> = {
 };
 
 const { values } = toolOptions(import.meta.filename, {
-  options: { data: { type: 'string', default: 'string,list,strings,collections,functions' }, paths: { type: 'string', default: pathNames.join() } },
+  options: { data: { type: 'string', default: 'string,list,strings,collections,functions,keys' }, paths: { type: 'string', default: pathNames.join() } },
 });
 
 const observer: Observer = {
@@ -51,7 +53,12 @@ const observer: Observer = {
   started: (step, node, tookMs) => print(step, tookMs, [`peak ${megabytes(node, 'VmHWM')} MB`]),
 };
 
-for (const name of chosen(values.data, Object.keys(dataSets))) {
+for (const name of chosen(values.data, [...Object.keys(dataSets), 'keys'])) {
+  if (name === 'keys') {
+    console.log('20 million keys');
+    await flushKeys(20_000_000, observer);
+    continue;
+  }
   const set = dataSets[name]!;
   console.log(set.name);
   const paths = new Paths(set, observer);

@@ -11,7 +11,7 @@ import { makeTempDir, removeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
 import { ask, type DataSet, fill, fingerprint, tag } from './data-sets.ts';
 
-const patienceMs = 600_000;
+export const patienceMs = 600_000;
 const slot = keySlot(Buffer.from(tag), 0, tag.length);
 const withLogs = { appendonly: 'yes', 'auto-aof-rewrite-percentage': '0' };
 /** The payload of a value is longer than the value. */
@@ -228,7 +228,7 @@ export async function info({ client }: Node, field: string): Promise<string | un
   return new RegExp(`^${field}:(.*)\r$`, 'm').exec(String(await client.call('INFO')))?.[1];
 }
 
-async function follow(replica: Node, primary: Node): Promise<void> {
+export async function follow(replica: Node, primary: Node): Promise<void> {
   await ask(replica.client, 'REPLICAOF', '127.0.0.1', primary.server.address.port);
   await until('the replica has the data', async () => (await info(replica, 'master_link_status')) === 'up', patienceMs);
 }
