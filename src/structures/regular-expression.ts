@@ -1,8 +1,9 @@
 /**
- * Extended regular expressions of POSIX over bytes, with `\w`, `\s`, `\d` and `\b`. They only tell whether a text holds a match. All ways
+ * Extended regular expressions of POSIX over bytes, with the additions of the library TRE that Redis uses: `\w`, `\s`, `\d`, `\b`, `\<`, `\>`,
+ * `\x41`, `\Q...\E`, `(?:...)` and `(?i)`, but no approximate matching. They only tell whether a text holds a match. All ways
  * through the expression are followed at once, so a match takes time in proportion to the text and the expression, whatever they are.
  */
-const Op = { bytes: 0, fork: 1, jump: 2, start: 3, end: 4, edge: 5, inner: 6, match: 7 } as const;
+const Op = { bytes: 0, fork: 1, jump: 2, start: 3, end: 4, edge: 5, inner: 6, wordStart: 7, wordEnd: 8, match: 9 } as const;
 const instructionsMax = 20_000;
 const repeatMax = 255;
 const classes: Readonly<Record<string, RegExp>> = {
@@ -10,6 +11,7 @@ const classes: Readonly<Record<string, RegExp>> = {
   print: /[ -~]/, graph: /[!-~]/, cntrl: /[^ -~\u0080-\u00ff]/, xdigit: /[\da-f]/i,
 };
 const escapes: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', f: '\f', a: '\x07', e: '\x1b' };
+const assertions: Readonly<Record<string, number>> = { b: Op.edge, B: Op.inner, '<': Op.wordStart, '>': Op.wordEnd };
 const word = setOf((char) => /\w/.test(char));
 
 /** Says in a few words what is wrong with an expression. */
@@ -20,8 +22,13 @@ type Part = () => void;
 
 export class RegularExpression {
   readonly #text: string;
-  readonly #ignoresCase: boolean;
+  #ignoresCase: boolean;
   #at = 0;
+  /** The number of groups that have begun, and of those that are open at #at. */
+  #groupCount = 0;
+  #depth = 0;
+  /** The greatest number of a group that is referred to; -1 for none. */
+  #referenceMax = -1;
   readonly #ops: number[] = [];
   /** Where forks and jumps lead. */
   readonly #first: number[] = [];
@@ -40,9 +47,14 @@ export class RegularExpression {
     this.#text = Buffer.from(pattern.buffer, pattern.byteOffset, pattern.length).toString('latin1');
     this.#ignoresCase = ignoresCase;
     const whole = this.#alternatives();
-    if (this.#at < this.#text.length) throw new ExpressionError("Missing ')'");
+    if (this.#referenceMax > this.#groupCount) throw new ExpressionError('Invalid back reference');
     whole();
     this.#add(Op.match);
+  }
+
+  /** Such an expression is well formed, but cannot be matched. */
+  get hasBackReference(): boolean {
+    return this.#referenceMax >= 0;
   }
 
   matches(bytes: Uint8Array, offset = 0, length = bytes.length): boolean {
@@ -63,7 +75,9 @@ export class RegularExpression {
   /** Follows what needs no byte from instruction `start` on; true if that is a match. */
   #reach(start: number, at: number): boolean {
     const open = [start];
-    const isEdge = this.#isWord(at - 1) !== this.#isWord(at);
+    const [followsWord, precedesWord] = [this.#isWord(at - 1), this.#isWord(at)];
+    // As in TRE, both ends of the text are edges whatever stands there.
+    const isEdge = followsWord !== precedesWord || at === this.#from || at === this.#end;
     for (let i = open.pop(); i !== undefined; i = open.pop()) {
       if (this.#reachedAt[i] === at) continue;
       this.#reachedAt[i] = at;
@@ -75,6 +89,8 @@ export class RegularExpression {
         case Op.start: if (at === this.#from) open.push(i + 1); break;
         case Op.end: if (at === this.#end) open.push(i + 1); break;
         case Op.edge: if (isEdge) open.push(i + 1); break;
+        case Op.wordStart: if (!followsWord && precedesWord) open.push(i + 1); break;
+        case Op.wordEnd: if (followsWord && !precedesWord) open.push(i + 1); break;
         default: if (!isEdge) open.push(i + 1);
       }
     }
@@ -111,13 +127,18 @@ export class RegularExpression {
 
   #branch(): Part {
     const parts: Part[] = [];
-    while (this.#at < this.#text.length && !'|)'.includes(this.#text[this.#at]!)) parts.push(this.#repeated(this.#atom()));
+    const ends = this.#depth > 0 ? '|)' : '|';
+    while (this.#at < this.#text.length && !ends.includes(this.#text[this.#at]!)) parts.push(this.#repeated(this.#atom()));
     return () => { for (const part of parts) part(); };
   }
 
   #repeated(atom: Part): Part {
-    const [least, most] = this.#repetition();
-    if (least === 1 && most === 1) return atom;
+    const repetition = this.#repetition();
+    if (repetition === undefined) return atom;
+    const [least, most] = repetition;
+    // A question mark asks for the shortest match, which is there whenever any is.
+    if (this.#text[this.#at] === '?') this.#at++;
+    else if (this.#text[this.#at] === '*' || this.#text[this.#at] === '+') throw new ExpressionError('Invalid use of repetition operators');
     return this.#repeated(() => {
       for (let left = least; left > 0; left--) atom();
       if (most === Infinity) {
@@ -140,55 +161,102 @@ export class RegularExpression {
     });
   }
 
-  #repetition(): readonly [number, number] {
+  #repetition(): readonly [number, number] | undefined {
     const sign = this.#text[this.#at];
     if (sign === '{') return this.#bounds();
-    if (sign !== '*' && sign !== '+' && sign !== '?') return [1, 1];
+    if (sign !== '*' && sign !== '+' && sign !== '?') return undefined;
     this.#at++;
     return [sign === '+' ? 1 : 0, sign === '?' ? 1 : Infinity];
   }
 
   #bounds(): readonly [number, number] {
-    const end = this.#text.indexOf('}', this.#at);
-    if (end < 0) throw new ExpressionError("Missing '}'");
-    const match = /^(\d*)(,?)(\d*)$/.exec(this.#text.slice(this.#at + 1, end));
-    const least = Number(match?.[1] ?? Number.NaN);
-    const most = match?.[2] === '' ? least : match?.[3] === '' ? Infinity : Number(match?.[3]);
-    const isBounded = least <= repeatMax && (most === Infinity || most <= repeatMax) && most >= least;
-    if (!isBounded || match?.[0] === '' || match?.[0] === ',') throw new ExpressionError('Invalid contents of {}');
-    this.#at = end + 1;
+    const [whole = '', first = '', comma, second = ''] = /^\{(\d*)(,?)(\d*)/.exec(this.#text.slice(this.#at)) ?? [];
+    const least = Number(first);
+    const most = comma === '' ? least : second === '' ? Infinity : Number(second);
+    if (most >= least && Math.max(least, Number(second)) > repeatMax) throw new ExpressionError(`Maximum repetition in {} larger than ${repeatMax}`);
+    this.#at += whole.length;
+    if (most >= least && this.#at === this.#text.length) throw new ExpressionError("Missing '}'");
+    if (most < least || whole === '{' || this.#text[this.#at++] !== '}') throw new ExpressionError('Invalid contents of {}');
     return [least, most];
   }
 
   #atom(): Part {
     const char = this.#text[this.#at++]!;
     switch (char) {
-      case '(': {
-        const group = this.#alternatives();
-        if (this.#text[this.#at++] !== ')') throw new ExpressionError("Missing ')'");
-        return group;
-      }
+      case '(': return this.#text[this.#at] === '?' ? this.#extension() : this.#group(true);
       case '[': return this.#one(this.#bracket());
       case '.': return this.#one(setOf(() => true));
       case '^': return () => { this.#add(Op.start); };
       case '$': return () => { this.#add(Op.end); };
       case '\\': return this.#escape();
-      case '*': case '+': case '?': case '{': throw new ExpressionError('Invalid use of repetition operators');
-      default: return this.#one(setOf((other) => other === char));
+      case '*': case '+': case '?': case '{':
+        // What it repeats is empty.
+        this.#at--;
+        return nothing;
+      default: return this.#literal(char);
     }
+  }
+
+  #group(isCounted: boolean): Part {
+    const ignoredCase = this.#ignoresCase;
+    if (isCounted) this.#groupCount++;
+    this.#depth++;
+    const group = this.#alternatives();
+    if (this.#text[this.#at++] !== ')') throw new ExpressionError("Missing ')'");
+    this.#depth--;
+    this.#ignoresCase = ignoredCase;
+    return group;
+  }
+
+  /** Reads a comment `(?#...)`, options for a group `(?i:...)`, or options for the rest of the enclosing one `(?-i)`. */
+  #extension(): Part {
+    const [whole, on = '', off = '', end] = /^\?([inrU]*)([-inrU]*)(:|\)|#[^)]*\))/.exec(this.#text.slice(this.#at)) ?? [];
+    if (whole === undefined) throw new ExpressionError('Invalid regexp');
+    this.#at += whole.length;
+    const ignoredCase = this.#ignoresCase;
+    this.#ignoresCase = !off.includes('i') && (ignoredCase || on.includes('i'));
+    const part = end === ':' ? this.#group(false) : this.#alternatives();
+    this.#ignoresCase = ignoredCase;
+    return part;
   }
 
   #escape(): Part {
     const char = this.#text[this.#at++];
     if (char === undefined) throw new ExpressionError('Trailing backslash');
-    if (/[1-9]/.test(char)) throw new ExpressionError('Invalid back reference');
-    if (char === 'b' || char === 'B') return () => { this.#add(char === 'b' ? Op.edge : Op.inner); };
+    if (/\d/.test(char)) {
+      this.#referenceMax = Math.max(this.#referenceMax, Number(char));
+      return nothing;
+    }
+    if (char in assertions) return () => { this.#add(assertions[char]!); };
+    if (char === 'x') return this.#hexadecimal();
+    if (char === 'Q') return this.#quoted();
     if (/[wsd]/i.test(char)) {
       const pattern = { w: /\w/, s: classes['space']!, d: /\d/ }[char.toLowerCase()]!;
       return this.#one(setOf((other) => pattern.test(other) === (char === char.toLowerCase())));
     }
-    const meant = escapes[char] ?? char;
-    return this.#one(setOf((other) => other === meant));
+    return this.#literal(escapes[char] ?? char);
+  }
+
+  /** Reads up to two digits, or any number in braces. */
+  #hexadecimal(): Part {
+    const [whole, inBraces, plain] = /^(?:\{([\da-f]*)\}|(?!\{)([\da-f]{0,2}))/i.exec(this.#text.slice(this.#at)) ?? [];
+    if (whole === undefined) throw new ExpressionError("Missing '}'");
+    this.#at += whole.length;
+    const code = Number.parseInt(`0${inBraces ?? plain}`, 16);
+    return this.#one(setOf((_, byte) => byte === code));
+  }
+
+  /** Reads a text that stands for itself, up to `\E`. A repetition after that repeats nothing. */
+  #quoted(): Part {
+    const [text = ''] = this.#text.slice(this.#at).split('\\E', 1);
+    this.#at = Math.min(this.#text.length, this.#at + text.length + 2);
+    const parts = [...text].map((char) => this.#literal(char));
+    this.#repeated(nothing);
+    return () => { for (const part of parts) part(); };
+  }
+
+  #literal(char: string): Part {
+    return this.#one(setOf((other) => other === char));
   }
 
   #bracket(): Uint8Array {
@@ -196,10 +264,11 @@ export class RegularExpression {
     if (isNegated) this.#at++;
     const set = new Uint8Array(256);
     for (let isFirst = true; isFirst || this.#text[this.#at] !== ']'; isFirst = false) {
-      const named = /^\[:([a-z]+):\]/.exec(this.#text.slice(this.#at, this.#at + 16));
+      if (this.#text.startsWith('[.', this.#at) || this.#text.startsWith('[=', this.#at)) throw new ExpressionError('Unknown collating element');
+      const named = this.#text.startsWith('[:', this.#at) ? /^\[:([^:]*)(:.?)?/s.exec(this.#text.slice(this.#at)) : null;
       if (named !== null) {
         const pattern = Object.hasOwn(classes, named[1]!) ? classes[named[1]!] : undefined;
-        if (pattern === undefined) throw new ExpressionError('Unknown character class name');
+        if (pattern === undefined || named[2] === undefined) throw new ExpressionError('Unknown character class name');
         this.#at += named[0].length;
         for (let byte = 0; byte < 256; byte++) if (pattern.test(String.fromCharCode(byte))) set[byte] = 1;
         continue;
@@ -231,6 +300,8 @@ export class RegularExpression {
     return setOf((char, byte) => set[byte] === 1 || (/[a-z]/i.test(char) && set[byte ^ 0x20] === 1));
   }
 }
+
+function nothing(): void {}
 
 function setOf(has: (char: string, byte: number) => boolean): Uint8Array {
   return Uint8Array.from({ length: 256 }, (_, byte) => (has(String.fromCharCode(byte), byte) ? 1 : 0));

@@ -10,6 +10,8 @@ describe('a regular expression', () => {
     ['^ab+c$', 'abbbc', true], ['^ab+c$', 'xabbbc', false], ['a{2,3}b', 'xab', false], ['a{2,3}b', 'aaaab', true], ['^a{2}$', 'aaa', false],
     ['[[:digit:]]+-[^a-f]', '12-z', true], ['[[:digit:]]+-[^a-f]', '12-c', false], ['(foo|ba[rz])+$', 'xfoobaz', true], ['[]a]x', ']x', true],
     ['\\bword\\b', 'a word here', true], ['\\bword\\b', 'swords', false], ['a|', 'zzz', true], ['\\d\\.\\d', '3.1', true], ['a{0,1}b{1}', 'b', true],
+    ['a)', 'a)', true], ['*a', 'a', true], ['\\<b\\>', 'a b', true], ['\\<b', 'ab', false], ['\\x41\\x{62}', 'Ab', true], ['^\\Qa.\\E$', 'a.', true],
+    ['(?i)a(?-i)b', 'Ab', true], ['(?i:a)b', 'AB', false], ['a+?b', 'aab', true], ['a$', 'a\0b', false],
   ])('%s in %s', (pattern, text, expected) => {
     expect(holds(pattern, text)).toBe(expected);
   });
@@ -19,8 +21,8 @@ describe('a regular expression', () => {
   });
 
   test.each([
-    ['(a', "Missing ')'"], ['a)', "Missing ')'"], ['[a', "Missing ']'"], ['a{1', "Missing '}'"], ['a{2,1}', 'Invalid contents of {}'], ['*a', 'Invalid use of repetition operators'],
-    ['a\\', 'Trailing backslash'], ['(a)\\1', 'Invalid back reference'], ['[z-a]', 'Invalid character range'],
+    ['(a', "Missing ')'"], ['[a', "Missing ']'"], ['a{1', "Missing '}'"], ['a{2,1}', 'Invalid contents of {}'], ['a*+', 'Invalid use of repetition operators'],
+    ['a\\', 'Trailing backslash'], ['(a)\\2', 'Invalid back reference'], ['[z-a]', 'Invalid character range'],
     ['[[:word:]]', 'Unknown character class name'], ['[[:constructor:]]', 'Unknown character class name'], ['((a{200}){200}){200}', 'Out of memory'],
   ])('%s is refused', (pattern, reason) => {
     expect(() => holds(pattern, '')).toThrow(reason);
