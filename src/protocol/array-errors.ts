@@ -7,11 +7,11 @@ export const ringSizeNotPositive = 'ERR size must be positive';
 export const invalidItemCount = 'ERR invalid COUNT';
 export const limitNotPositive = 'ERR LIMIT must be positive';
 export const rangeTooLong = 'ERR range exceeds maximum of 1000000 items';
-export const tooManyItems = 'ERR count exceeds maximum of 1000000 items';
 export const unknownOperation = 'ERR unknown operation';
 export const matchWantsValue = 'ERR MATCH requires a value argument';
 export const tooManyPredicates = 'ERR too many predicates, maximum is 250';
 export const emptyExpression = 'ERR regular expression is empty';
+export const backReferences = 'ERR regular expression backreferences are not supported';
 export const expressionTooLong = 'ERR regular expression is too long, maximum is 2048 bytes';
 
 export function invalidExpression(reason: string): string {

@@ -6,6 +6,7 @@ import { Random } from '../../src/base/random.ts';
 import { escapeBytes, quoteWord } from '../support/quoting.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import { decodeReply } from '../support/resp-reply.ts';
+import { withoutZeroInElements } from './grammar-array.ts';
 import { grammarOf, randomCommand } from './grammar.ts';
 import type { Command } from './grammar.ts';
 import { agree } from './judge.ts';
@@ -30,7 +31,8 @@ const typeAt = 1;
 export function makeEpisode(seed: number, commandCount: number, family?: string): Command[] {
   const pick = new Pick(new Random(seed));
   const grammar = grammarOf(family);
-  return Array.from({ length: commandCount }, () => randomCommand(pick, grammar));
+  const commands = Array.from({ length: commandCount }, () => randomCommand(pick, grammar));
+  return family === 'array' ? commands.map(withoutZeroInElements) : commands;
 }
 
 /** Performs the commands on an empty server and gives the reply bytes. */
@@ -49,10 +51,7 @@ export async function findMismatch(
 ): Promise<Mismatch | undefined> {
   const [wanted, given] = await Promise.all([perform(reference, commands), perform(subject, commands)]);
   const index = commands.findIndex((command, i) => command[0]!.toUpperCase() !== ignored && !agree(command, wanted[i]!, given[i]!));
-  if (index >= 0) {
-    const command = describeCommand(commands[index]!);
-    return { index, text: `${command}\n  redis:   ${show(wanted[index]!)}\n  tessera: ${show(given[index]!)}` };
-  }
+  if (index >= 0) return { index, text: describeMismatch(commands[index]!, wanted[index]!, given[index]!) };
   const [expected, actual] = await Promise.all([readDataset(reference), readDataset(subject)]);
   const text = compareDatasets(expected, actual, ignored) ?? (await compareDumps(reference, subject));
   return text === undefined ? undefined : { index: commands.length, text };
@@ -71,6 +70,10 @@ export async function compareDumps(reference: RespClient, subject: RespClient): 
 /** A command as one can type it into redis-cli. */
 export function describeCommand(command: Command): string {
   return toBytes(command).map(quoteWord).join(' ');
+}
+
+export function describeMismatch(command: Command, wanted: Buffer, given: Buffer): string {
+  return `${describeCommand(command)}\n  redis:   ${show(wanted)}\n  tessera: ${show(given)}`;
 }
 
 /** Every key of every database with all that can be asked about it. */

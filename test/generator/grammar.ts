@@ -3,6 +3,7 @@
  * Strings and keys are the general family, below; each other family has a file of its own, grammar-NAME.ts, and a
  * line in `families`. What is never sent, and how replies may differ, is in differences.ts.
  */
+import { array } from './grammar-array.ts';
 import { bitmap } from './grammar-bitmap.ts';
 import { stream } from './grammar-stream.ts';
 import { geo } from './grammar-geo.ts';
@@ -83,9 +84,13 @@ export interface Grammar {
   readonly weightSum: number;
 }
 
-/** The grammar of everything; or that of one family, half of whose commands are general ones. */
+/**
+ * The grammar of everything; or that of one family, half of whose commands are general ones. The family `array` stands alone and is no part of
+ * everything, since the reference has no arrays (array-episode.ts).
+ */
 export function grammarOf(family?: string): Grammar {
   if (family === undefined) return grammar(Object.values(families).flat());
+  if (family === 'array') return grammar(array);
   const own = families[family];
   if (own === undefined) throw new Error(`no such family: ${family}`);
   if (own === general) return grammar(general);

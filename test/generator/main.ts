@@ -1,9 +1,11 @@
 /**
  * `npm run fuzz:commands -- [--seed S] [--count N] [--shards N] [--family NAME]`: random commands of all families,
- * or mostly of one, against redis-server and Tessera; exits with 1 and the shrunk commands when they differ.
+ * or mostly of one, against redis-server and Tessera; exits with 1 and the shrunk commands when they differ. The family `array`
+ * needs redis88-server.
  */
 import { startReference, startSubject } from '../support/start-server.ts';
 import { toolOptions } from '../support/tool-options.ts';
+import { startArrayReference } from './array-episode.ts';
 import { runCampaign } from './campaign.ts';
 
 const text = { type: 'string' } as const;
@@ -12,7 +14,7 @@ const seed = Number(values.seed ?? Math.floor(Math.random() * 1e9));
 const commandCount = Number(values.count ?? 1_000_000);
 console.log(`seed ${seed}, ${commandCount} commands`);
 
-const reference = await startReference();
+const reference = await (values.family === 'array' ? startArrayReference() : startReference());
 const subject = await startSubject({ shards: Number(values.shards ?? 3) });
 const startMs = performance.now();
 const report = await runCampaign(reference, subject, { seed, commandCount, family: values.family });

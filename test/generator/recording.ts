@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { escapeBytes, unescapeBytes } from '../support/quoting.ts';
+import { recordedEnding } from './array-episode.ts';
 import { describeCommand, makeEpisode } from './episode.ts';
 import type { Command } from './grammar.ts';
 
@@ -15,7 +16,7 @@ const COMMAND_COUNT = 2000;
 
 /** The commands of the recorded episode of a family. */
 export function recordedEpisode(family: string): Command[] {
-  return makeEpisode(SEED, COMMAND_COUNT, family);
+  return [...makeEpisode(SEED, COMMAND_COUNT, family), ...(family === 'array' ? recordedEnding() : [])];
 }
 
 export function writeRecordedReplies(family: string, replies: readonly Buffer[]): void {

@@ -36,7 +36,7 @@ async function lost(from: RespClient, to: RespClient, names: readonly Buffer[]):
 }
 
 /** Returns what a bulk reply holds. */
-function bulkBytes(reply: Buffer): Buffer {
+export function bulkBytes(reply: Buffer): Buffer {
   const start = reply.indexOf('\r\n') + 2;
   return reply.subarray(start, -2);
 }

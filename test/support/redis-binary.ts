@@ -8,7 +8,7 @@ export const withoutServers = process.env['TEST_SERVERS'] === 'none';
 export const REFERENCE_VERSION = '8.6.3';
 
 /** The names under which hosts have servers, some of them beside others of another version. */
-const commands = ['redis-server', 'redis8-server', 'valkey-server', 'valkey9-server'];
+const commands = ['redis-server', 'redis8-server', 'redis88-server', 'valkey-server', 'valkey9-server'];
 
 /** Returns the command that starts a server of a version, or undefined if this host has none. */
 export function commandOf(version: string): string | undefined {

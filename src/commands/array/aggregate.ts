@@ -3,6 +3,7 @@ import {
   addLongDoubles, compareLongDoubles, formatLongDoubleGeneral, type LongDouble, parseLongDouble, truncateLongDouble,
 } from '../../base/long-double.ts';
 import { INT64_MAX, INT64_MIN } from '../../base/int64.ts';
+import { doubleOfText } from '../../keyspace/arrays/double-elements.ts';
 import { ValueType } from '../../keyspace/entry.ts';
 import { matchWantsValue, unknownOperation } from '../../protocol/array-errors.ts';
 import { parseInteger64 } from '../../protocol/ascii.ts';
@@ -16,6 +17,9 @@ import { shardRow } from './family.ts';
 import { beginWalk, nextOfWalk } from './read.ts';
 
 const [start, end] = [new WideIndex(), new WideIndex()];
+/** With so many digits, a double is the long double that is nearest to its text. */
+const exactDigits = 25;
+const int64Max: LongDouble = { negative: false, significand: INT64_MAX << 1n, exponent: -1 };
 const operations = new WordChoice('sum', 'min', 'max', 'and', 'or', 'xor', 'match', 'used');
 
 const bitwise: Readonly<Record<string, (a: bigint, b: bigint) => bigint>> = {
@@ -71,7 +75,7 @@ function replyBits(call: Call, entry: number, combine: (a: bigint, b: bigint) =>
   let result: bigint | undefined;
   for (let word = beginWalk(call, entry, start, end); word !== 0; word = nextOfWalk(call, entry)) {
     const [offset, length] = [arrays.elementOffset(word), arrays.elementLength(word)];
-    const n = parseInteger64(u8, offset, length) ?? truncated(parseLongDouble(u8, offset, length));
+    const n = parseInteger64(u8, offset, length) ?? truncated(numberOf(u8, offset, length));
     if (n !== undefined) result = result === undefined ? n : combine(result, n);
   }
   if (result === undefined) call.reply.nil();
@@ -81,14 +85,22 @@ function replyBits(call: Call, entry: number, combine: (a: bigint, b: bigint) =>
 function truncated(number: LongDouble | undefined): bigint | undefined {
   if (number === undefined || !Number.isFinite(number.exponent)) return undefined;
   const n = truncateLongDouble(number);
-  return n >= INT64_MIN && n <= INT64_MAX ? n : undefined;
+  return n >= INT64_MIN && compareLongDoubles(number, int64Max) <= 0 ? n : undefined;
+}
+
+/** An element that Redis stores as a double counts as that double, and any other with the precision of a long double. */
+function numberOf(bytes: Uint8Array, offset: number, length: number): LongDouble | undefined {
+  const double = doubleOfText(bytes, offset, length);
+  if (double === undefined || double === 0) return parseLongDouble(bytes, offset, length);
+  const exact = Buffer.from(double.toPrecision(exactDigits));
+  return parseLongDouble(exact, 0, exact.length);
 }
 
 function replyNumber(call: Call, entry: number, combine: (a: LongDouble, b: LongDouble) => LongDouble): void {
   const { arena: { u8 }, arrays } = call.keyspaceOf(1);
   let result: LongDouble | undefined;
   for (let word = beginWalk(call, entry, start, end); word !== 0; word = nextOfWalk(call, entry)) {
-    const number = parseLongDouble(u8, arrays.elementOffset(word), arrays.elementLength(word));
+    const number = numberOf(u8, arrays.elementOffset(word), arrays.elementLength(word));
     if (number !== undefined) result = result === undefined ? number : combine(result, number);
   }
   if (result === undefined) call.reply.nil();

@@ -1,6 +1,8 @@
 /** Indexes in arguments and replies, and elements in replies. */
+import { INT64_MIN } from '../../base/int64.ts';
 import { ValueType } from '../../keyspace/entry.ts';
 import { invalidArrayIndex } from '../../protocol/array-errors.ts';
+import { latin1 } from '../../protocol/ascii.ts';
 import { WideIndex } from '../../structures/wide-index.ts';
 import type { Call } from '../call/call.ts';
 import { createCollection, findCollectionForWrite, wrongTypeEntry } from '../call/collection.ts';
@@ -10,13 +12,31 @@ export const replyItemsMax = 1_000_000;
 /** More than a new element far from all others takes beside its text. */
 const elementBytesMax = 512;
 const leastBytes = 2 ** 20;
+/** A longer argument is no index, whatever it is padded with, and is not copied to find that out. */
+const paddedIndexBytesMax = 1024;
 const checked = new WideIndex();
 
 /** Reads argument `i`; false after an error reply. The greatest number is the index of no element. */
 export function readIndex(call: Call, i: number, index: WideIndex): boolean {
-  if (index.setText(call.bytes, call.offset(i), call.length(i)) && !index.isLast) return true;
+  if (parseIndex(call, i, index) && !index.isLast) return true;
   call.fail(invalidArrayIndex);
   return false;
+}
+
+/**
+ * Reads argument `i` as Redis reads a number of 64 bits without a sign; false if it is none. What is not a plain integer goes to C's `strtoull`
+ * there, which takes leading blanks and zeros, a sign, and a zero byte as the end, and wraps a negative number around.
+ */
+export function parseIndex(call: Call, i: number, index: WideIndex): boolean {
+  if (index.setText(call.bytes, call.offset(i), call.length(i))) return true;
+  if (call.length(i) > paddedIndexBytesMax) return false;
+  const [text = ''] = latin1(call.bytes, call.offset(i), call.length(i)).split('\0', 1);
+  const [, sign, digits] = /^[\t-\r ]*([+-]?)0*(\d{1,20})$/.exec(text) ?? [];
+  if (digits === undefined) return false;
+  const n = BigInt(sign + digits);
+  if (BigInt(digits) >= 2n ** 64n || (n < 0n && n >= INT64_MIN && text === String(n))) return false;
+  index.setBig(BigInt.asUintN(64, n));
+  return true;
 }
 
 /** Whether every argument from `first` on, in steps of `step`, is an index; answers with an error if not. */
@@ -25,10 +45,12 @@ export function areIndexes(call: Call, first: number, step: number): boolean {
   return true;
 }
 
+/** The integers of RESP end below 2^63, so a greater index is a big number. */
 export function replyIndex(call: Call, index: WideIndex): void {
   const n = index.high * 2 ** 32 + index.low;
   if (Number.isSafeInteger(n)) call.reply.integer(n);
-  else call.reply.integer64(index.toBig());
+  else if (index.high < 2 ** 31) call.reply.integer64(index.toBig());
+  else call.reply.bigNumber(String(index.toBig()));
 }
 
 /** Answers with the element whose word `Arrays.find` has told, or nil for 0. */
@@ -46,7 +68,7 @@ export function openArray(call: Call, count: number): number {
   const found = findCollectionForWrite(call, 1, ValueType.array);
   if (found === wrongTypeEntry) return found;
   const keyspace = call.keyspaceOf(1);
-  if (count > 1) keyspace.assureRoom(leastBytes + count * elementBytesMax + call.spanBytes * 2);
+  keyspace.assureRoom(leastBytes + count * elementBytesMax + call.spanBytes * 2);
   if (found !== 0) return found;
   const entry = createCollection(call, 1, ValueType.array);
   try {

@@ -1,6 +1,6 @@
 /** ARGREP: the elements of an array whose text is, holds or fits what is given. */
 import { ValueType } from '../../keyspace/entry.ts';
-import { emptyExpression, expressionTooLong, invalidExpression, limitNotPositive, tooManyPredicates } from '../../protocol/array-errors.ts';
+import { backReferences, emptyExpression, expressionTooLong, invalidExpression, limitNotPositive, tooManyPredicates } from '../../protocol/array-errors.ts';
 import { lowerCase, wordBytes } from '../../protocol/ascii.ts';
 import * as errors from '../../protocol/errors.ts';
 import { Glob } from '../../structures/glob.ts';
@@ -20,13 +20,15 @@ const [minus, plus] = [wordBytes('-'), wordBytes('+')];
 
 type Test = (bytes: Uint8Array, offset: number, length: number) => boolean;
 
+/** A predicate that is not accepted. The message is the error reply. */
+class Rejection extends Error {}
+
 /** What a call asks for. */
 class Search {
   /** Makes the tests, once it is known whether case counts. */
   readonly makers: ((ignoresCase: boolean) => Test)[] = [];
   wantsAll = false;
   withValues = false;
-  hasEmptyExpression = false;
   ignoresCase = false;
   limit = Infinity;
 }
@@ -41,10 +43,11 @@ const options = new CommandOptions<Search>()
   .on('re', 1, (search, call, i) => {
     if (call.length(i) > expressionBytesMax) call.fail(expressionTooLong);
     take(search, call, (ignoresCase) => {
+      if (call.length(i) === 0) throw new Rejection(emptyExpression);
       const expression = new RegularExpression(textOf(call, i), ignoresCase);
+      if (expression.hasBackReference) throw new Rejection(backReferences);
       return (bytes, offset, length) => expression.matches(bytes, offset, length);
     });
-    search.hasEmptyExpression ||= call.length(i) === 0;
   })
   .on('limit', 1, (search, call, i) => {
     search.limit = call.int(i);
@@ -68,11 +71,13 @@ export const argrep = shardRow('argrep', {
     const search = new Search();
     if (!options.read(call, 4, search)) return;
     if (search.makers.length === 0) return call.fail(errors.syntax);
-    if (search.hasEmptyExpression) return call.fail(emptyExpression);
     const tests = testsOf(call, search);
     if (tests === undefined) return;
     const entry = findCollection(call, 1, ValueType.array);
-    if (entry !== wrongTypeEntry) answer(call, entry, search, tests);
+    if (entry === wrongTypeEntry) return;
+    if (entry !== 0 && call.is(2, plus)) call.keyspaceOf(1).arrays.seekLast(entry, start);
+    if (entry !== 0 && call.is(3, plus)) call.keyspaceOf(1).arrays.seekLast(entry, end);
+    answer(call, entry, search, tests);
   },
 });
 
@@ -81,8 +86,9 @@ function testsOf(call: Call, { makers, ignoresCase }: Search): readonly Test[] |
   try {
     return makers.map((make) => make(ignoresCase));
   } catch (error) {
-    if (!(error instanceof ExpressionError)) throw error;
-    call.fail(invalidExpression(error.message));
+    if (error instanceof Rejection) call.fail(error.message);
+    else if (error instanceof ExpressionError) call.fail(invalidExpression(error.message));
+    else throw error;
     return undefined;
   }
 }
@@ -102,11 +108,10 @@ function answer(call: Call, entry: number, { wantsAll, withValues, limit }: Sear
   call.reply.closeArray(handle, count);
 }
 
-/** `-` and `+` stand for the beginning and the end of the array. */
+/** `-` stands for index 0, and `+` for that of the last element, which is looked up later. */
 function readBound(call: Call, i: number, bound: WideIndex): boolean {
-  if (call.is(i, minus)) bound.setNumber(0);
-  else if (call.is(i, plus)) bound.set(0xffff_ffff, 0xffff_fffe);
-  else return readIndex(call, i, bound);
+  if (!call.is(i, minus) && !call.is(i, plus)) return readIndex(call, i, bound);
+  bound.setNumber(0);
   return true;
 }
 

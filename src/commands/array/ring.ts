@@ -2,9 +2,7 @@
 import { copyOf } from '../../base/copy-bytes.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
 import { ValueType } from '../../keyspace/entry.ts';
-import {
-  insertIndexOverflow, invalidArrayIndex, invalidItemCount, invalidRingSize, ringSizeNotPositive, tooManyItems,
-} from '../../protocol/array-errors.ts';
+import { insertIndexOverflow, invalidArrayIndex, invalidItemCount, invalidRingSize, ringSizeNotPositive } from '../../protocol/array-errors.ts';
 import * as errors from '../../protocol/errors.ts';
 import { wordBytes } from '../../protocol/ascii.ts';
 import { AddressList } from '../../structures/address-list.ts';
@@ -12,11 +10,13 @@ import { WideIndex } from '../../structures/wide-index.ts';
 import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
 import { logVerbatim } from '../log-change.ts';
-import { openArray, replyElement, replyIndex, replyItemsMax } from './elements.ts';
+import { openArray, parseIndex, replyElement, replyIndex } from './elements.ts';
 import { shardRow } from './family.ts';
 import { setElement } from './write.ts';
 
 const [at, last, zero] = [new WideIndex(), new WideIndex(), new WideIndex()];
+/** The size that a ring is to have, and the one that it has: the array's last index plus 1. */
+const [size, span] = [new WideIndex(), new WideIndex()];
 const revWord = wordBytes('rev');
 const words = new AddressList();
 
@@ -45,16 +45,17 @@ export const arring = shardRow('arring', {
   since: '8.8.0', summary: 'Adds elements to an array that keeps only so many: the oldest are written over.',
   syntax: 'ARRING key size value [value ...]', complexity: 'O(N) with N values, or with N elements when the size changes',
   execute(call) {
-    const size = call.int(2);
-    if (Number.isNaN(size)) return call.fail(invalidRingSize);
-    if (size <= 0) return call.fail(ringSizeNotPositive);
+    const roughSize = call.int(2);
+    if (Number.isNaN(roughSize)) return call.fail(invalidRingSize);
+    if (roughSize <= 0) return call.fail(ringSizeNotPositive);
+    parseIndex(call, 2, size);
     const entry = openArray(call, call.argc - 3);
     if (entry === wrongTypeEntry) return;
     const { arrays } = call.keyspaceOf(1);
-    if (arrays.length(entry) > 0) reshape(call, entry, size);
+    if (arrays.length(entry) > 0) reshape(call, entry);
     for (let i = 3; i < call.argc; i++) {
-      const next = arrays.readInserted(entry, at) ? at.distanceFrom(zero) + 1 : 0;
-      at.setNumber(next % size);
+      if (arrays.readInserted(entry, at)) wrapAround(at.step(1), size);
+      else at.setNumber(0);
       setElement(call, entry, at, i);
       arrays.setInserted(entry, at);
     }
@@ -81,7 +82,7 @@ export const arseek = shardRow('arseek', {
   since: '8.8.0', summary: 'Sets the index that ARINSERT and ARRING use next.', syntax: 'ARSEEK key index', complexity: 'O(1)',
   execute(call) {
     // The greatest number is an index here: it says that nothing can be inserted any more.
-    if (!at.setText(call.bytes, call.offset(2), call.length(2))) return call.fail(invalidArrayIndex);
+    if (!parseIndex(call, 2, at)) return call.fail(invalidArrayIndex);
     const entry = call.findForWrite(1);
     if (entry === 0) return call.reply.integer(0);
     if (!call.hasType(call.keyspaceOf(1), entry, ValueType.array)) return;
@@ -107,8 +108,8 @@ export const arlastitems = shardRow('arlastitems', {
     if (entry === wrongTypeEntry) return;
     if (entry === 0) return call.reply.array(0);
     const { arrays } = call.keyspaceOf(1);
-    const count = Math.min(wanted, arrays.seekLast(entry, last).distanceFrom(zero) + 1);
-    if (count > arrays.length(entry) && count > replyItemsMax) return call.fail(tooManyItems);
+    const count = Math.min(wanted, arrays.length(entry));
+    arrays.seekLast(entry, last);
     collectBackwards(call, entry, count);
     call.reply.array(count);
     for (let i = 0; i < count; i++) replyElement(call, words.at(isReversed ? i : count - 1 - i));
@@ -118,7 +119,7 @@ export const arlastitems = shardRow('arlastitems', {
 /** Puts into `words` the places from the last insertion backwards, which go on at the array's end, the index `last`. */
 function collectBackwards(call: Call, entry: number, count: number): void {
   const { arrays } = call.keyspaceOf(1);
-  if (!arrays.readInserted(entry, at) || last.isBefore(at)) at.copy(last);
+  if (!arrays.readInserted(entry, at)) at.copy(last);
   words.clear();
   for (let left = count; left > 0; left--) {
     words.push(arrays.find(entry, at));
@@ -127,20 +128,26 @@ function collectBackwards(call: Call, entry: number, count: number): void {
   }
 }
 
+/** Takes `index` modulo `length`. */
+function wrapAround(index: WideIndex, length: WideIndex): void {
+  if (index.isBefore(length)) return;
+  if (length.isBefore(index)) index.setBig(index.toBig() % length.toBig());
+  else index.setNumber(0);
+}
+
 /**
  * Gives a ring another size: its elements are put in order from index 0 on, the oldest first, and at most `size` of them stay. That is
  * needed when it shrinks, or grows after it has begun to write over its beginning. As in Redis, a gap ends what is kept, and ARSEEK 0
  * before a ring that grows means what it says.
  */
-function reshape(call: Call, entry: number, size: number): void {
+function reshape(call: Call, entry: number): void {
   const { arena, arrays } = call.keyspaceOf(1);
-  const span = arrays.seekLast(entry, last).distanceFrom(zero) + 1;
-  const isSet = arrays.readInserted(entry, at);
-  const inserted = isSet ? at.distanceFrom(zero) : span - 1;
-  if (size >= span && (size === span || !isSet || inserted + 1 >= span)) return;
+  span.copy(arrays.seekLast(entry, last)).step(1);
+  if (!arrays.readInserted(entry, at)) at.copy(last);
+  if (!size.isBefore(span) && !(span.isBefore(size) && at.isBefore(last))) return;
   const kept: Uint8Array[] = [];
-  at.setNumber(inserted % span);
-  while (kept.length < Math.min(size, span)) {
+  wrapAround(at, span);
+  while (kept.length < Math.min(size.distanceFrom(zero), span.distanceFrom(zero))) {
     const word = arrays.find(entry, at);
     if (word === 0) break;
     const offset = arrays.elementOffset(word);

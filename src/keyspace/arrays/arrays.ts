@@ -40,9 +40,10 @@ export class Arrays implements ValueKind {
   freeSome(entry: number, budget: number): boolean {
     const at = valueAddress(this.#arena, entry) * 2;
     const { i32 } = this.#arena;
-    if (i32[at] !== 0 && !this.#nodes.free(i32[at]!, i32[at + levelsWord]!, budget)) return false;
-    this.#arena.free(at / 2, Purpose.value);
-    return true;
+    const isGone = i32[at] === 0 || this.#nodes.free(i32[at]!, i32[at + levelsWord]!, budget);
+    this.#settle(at);
+    if (isGone) this.#arena.free(at / 2, Purpose.value);
+    return isGone;
   }
 
   usedBytes(entry: number): number {

@@ -1,19 +1,22 @@
 /**
  * Arrays in RDB files, in the form of Redis 8.8:
  *
- *   the number of elements; 0, or 1 and the index of the last insertion; for each element its index, its kind and its text, which is
- *   of kind 3 up to 7 bytes and otherwise of kind 0. Redis also writes integers (1) and doubles (2) in 8 bytes each
+ *   the number of elements; 0, or 1 and the index of the last insertion; for each element its index, its kind and its value: an integer
+ *   of 62 bits (1) or a double (2) in 8 bytes, a text of up to 7 bytes (3), or a longer one (0)
  */
-import { formatDouble } from '../../base/format-double.ts';
+import { doubleOfText, textOfDouble } from '../../keyspace/arrays/double-elements.ts';
 import { ValueType } from '../../keyspace/entry.ts';
+import { parseInteger64 } from '../../protocol/ascii.ts';
 import { WideIndex } from '../../structures/wide-index.ts';
 import { expectFormat } from './bad-format.ts';
 import type { RdbReader } from './rdb-reader.ts';
 import { RdbType, typeByte } from './rdb-types.ts';
+import type { RdbWriter } from './rdb-writer.ts';
 import type { TypeCodec } from './type-codec.ts';
 
 const Kind = { text: 0, integer: 1, double: 2, shortText: 3 } as const;
 const shortTextMax = 7;
+const integerBits = 62;
 const elementBytesLeast = 3;
 const index = new WideIndex();
 
@@ -30,10 +33,8 @@ export const arrayCodec: TypeCodec = {
     index.setNumber(0);
     for (let left = count; left > 0; left--, index.step(1)) {
       const word = arrays.seek(entry, index, 1);
-      const length = arrays.elementLength(word);
       writer.count64(index.toBig());
-      writer.count(length <= shortTextMax ? Kind.shortText : Kind.text);
-      writer.string(arena.u8, arrays.elementOffset(word), length);
+      writeElement(writer, arena.u8, arrays.elementOffset(word), arrays.elementLength(word));
     }
   },
   read(reader, _, { arrays }, entry) {
@@ -50,9 +51,25 @@ export const arrayCodec: TypeCodec = {
   },
 };
 
+/** Redis keeps an element in the form that it reads: a number that came as a text would take more memory, and be added up with other rounding. */
+function writeElement(writer: RdbWriter, bytes: Uint8Array, offset: number, length: number): void {
+  const integer = parseInteger64(bytes, offset, length);
+  if (integer !== undefined && BigInt.asIntN(integerBits, integer) === integer) {
+    writer.count(Kind.integer);
+    return writer.int64(integer);
+  }
+  const double = doubleOfText(bytes, offset, length);
+  if (double !== undefined) {
+    writer.count(Kind.double);
+    return writer.double(double);
+  }
+  writer.count(length <= shortTextMax ? Kind.shortText : Kind.text);
+  writer.string(bytes, offset, length);
+}
+
 function readElement(reader: RdbReader): Uint8Array {
   const kind = reader.count();
   expectFormat(kind <= Kind.shortText, 'an element has a kind that is known');
   if (kind === Kind.integer) return Buffer.from(String(reader.int64()));
-  return kind === Kind.double ? Buffer.from(formatDouble(reader.double())) : reader.string();
+  return kind === Kind.double ? Buffer.from(textOfDouble(reader.double())) : reader.string();
 }

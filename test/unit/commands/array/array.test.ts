@@ -24,7 +24,7 @@ describe('elements', () => {
       ARGET missing 4                      -> $-1
       ARMGET a 0 1 ${greatest}             -> *3 $1 x $-1 $1 y
       ARCOUNT a                            -> :4
-      ARLEN a                              -> :18446744073709551615
+      ARLEN a                              -> $20 18446744073709551615
       ARGETRANGE a 4 7                     -> *4 $-1 $1 z $5 seven $-1
       ARGETRANGE a 6 5                     -> *2 $5 seven $1 z
       ARDEL a ${greatest} 1 0              -> :2                    => ARDEL a ${greatest} 1 0
@@ -127,6 +127,20 @@ it('a large array is freed in steps', () => {
   let steps = 0;
   for (; unlinked.hasAny; steps++) unlinked.freeSome(100);
   expect(steps).toBeGreaterThan(10);
+});
+
+it('the size of an array does not depend on others that were freed before', () => {
+  bench.run('ARSET {k}a 0 one two');
+  const size = bench.read('MEMORY USAGE {k}a');
+  for (const remove of ['DEL', 'UNLINK']) {
+    bench.run(['ARSET', '{k}large', '0', ...Array.from({ length: 2000 }, () => 'x'.repeat(100))]);
+    bench.run(`${remove} {k}large`);
+    for (const { unlinked } of bench.keyspaces) unlinked.freeSome(100);
+    bench.run('ARSET {k}b 0 one two');
+    bench.run('COPY {k}a {k}c');
+    expect([bench.read('MEMORY USAGE {k}b'), bench.read('MEMORY USAGE {k}c')]).toEqual([size, size]);
+    bench.run('DEL {k}b {k}c');
+  }
 });
 
 it('arrays of Redis are read, with their numbers', () => {
