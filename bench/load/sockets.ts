@@ -7,7 +7,6 @@ import { usualShards, usualSocketThreads } from '../../src/config/thread-counts.
 import { redisVersion, valkeyVersion } from '../../test/support/redis-binary.ts';
 import type { Server } from '../../test/support/server.ts';
 import { startRedis, startTessera, startValkey } from '../../test/support/start-server.ts';
-import { fedDoorUs } from '../micro/fed-door.ts';
 import { threadTimes } from '../support/processor-time.ts';
 import { redisBenchmark } from '../support/redis-benchmark.ts';
 import type { Load } from '../support/redis-benchmark.ts';
@@ -56,16 +55,14 @@ export async function measureSockets(rounds: number, requestCount: number, repor
     }
   }
   report.table(['server', 'command', 'clients', 'over', 'main thread', 'socket threads', 'shards', 'p50 ms'], rows);
-  const fed = { get: await fedDoorUs('GET'), set: await fedDoorUs('SET') };
-  report.remark(`A front door that always has requests, fed without sockets: ${round(fed.get)} µs a GET, ${round(fed.set)} µs a SET.`);
-  model(costs.get('tessera, io-threads 2 500 get false')!, fed.get, report);
+  model(costs.get('tessera, io-threads 2 500 get false')!, report);
 }
 
-function model({ sockets }: Costs, doorUs: number, report: Report): void {
+function model({ main, sockets }: Costs, report: Report): void {
   const rows = modelledCores.map((cores) => {
     const host = { cores, memoryBytes: modelledBytes };
     const socketThreads = usualSocketThreads(host);
-    const limits = [1e6 / doorUs, (socketThreads * 1e6) / sockets];
+    const limits = [1e6 / main, (socketThreads * 1e6) / sockets];
     return [cores, socketThreads, usualShards(host, socketThreads), grouped(Math.round(Math.min(...limits) / 1000) * 1000)];
   });
   report.remark('What follows for clients on other hosts, if nothing but these threads is the limit (a model):');

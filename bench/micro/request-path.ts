@@ -1,10 +1,10 @@
 /**
  * Measures the nanoseconds of processor time of a request in our own code, and the bytes that it allocates on the JavaScript
- * heap. A request is parsed, routed, executed by the door on a sleeping shard, and answered, with sockets that take everything at
+ * heap. A request is parsed, routed, executed by the door on a shard whose lock is free, and answered, with sockets that take everything at
  * once. What redis-benchmark measures beyond that is the system's work between sockets. The flags of src/node-options.txt
  * make a difference.
  *
- *     node bench/micro/request-path.ts [--pipeline 16] [--passes 7] [--samples 7] [--logged] [--hot-keys] [--rules '~key:* +@all'] [command ...]
+ *     node bench/micro/request-path.ts [--pipeline 16] [--shards 1] [--passes 7] [--samples 7] [--logged] [--hot-keys] [--rules '~key:* +@all'] [command ...]
  *
  * As in redis-benchmark there are 50 clients. The result is the least of several passes, since others that use the machine, and
  * code that is still being compiled, can only add to it. --passes is how many of them measure the time, and --samples how many measure
@@ -35,7 +35,10 @@ import type { DoorServices } from '../../src/door/door-services.ts';
 import { Door } from '../../src/door/door.ts';
 import type { ShardLink } from '../../src/door/shards/shard-link.ts';
 import { ShardLinks } from '../../src/door/shards/shard-links.ts';
-import { RunsAside } from '../../src/shard/runs-aside.ts';
+import { Runner } from '../../src/shard/runner.ts';
+import type { ShardParts } from '../../src/shard/shard-parts.ts';
+import { attachLanes } from '../../src/shard/shard-queue.ts';
+import { scriptsOf } from '../../src/shard/shard-scripts.ts';
 import { Shard } from '../../src/shard/shard.ts';
 import { KeyHash } from '../../src/structures/key-hash.ts';
 import { toolOptions } from '../../test/support/tool-options.ts';
@@ -52,11 +55,12 @@ const samplingBytes = 256;
 const { values: options, positionals } = toolOptions(import.meta.filename, {
   options: {
     pipeline: { type: 'string', default: '16' }, passes: { type: 'string', default: '7' }, samples: { type: 'string' }, logged: { type: 'boolean', default: false }, rules: { type: 'string', default: '' },
-    'hot-keys': { type: 'boolean', default: false },
+    'hot-keys': { type: 'boolean', default: false }, shards: { type: 'string', default: '1' },
   },
   allowPositionals: true,
 });
 const pipeline = Number(options.pipeline);
+const shardCount = Number(options.shards);
 const passes = Number(options.passes);
 const samples = Number(options.samples ?? passes);
 const rules = options.rules.split(' ').filter((rule) => rule !== '');
@@ -153,13 +157,13 @@ process.exit();
 
 async function measure({ request, before }: Load): Promise<{ ns: number; bytes: number }> {
   const readBuffer = Buffer.alloc(64 * 1024);
-  const { door, shard } = openDoor(readBuffer);
+  const { door, work } = openDoor(readBuffer);
   const clients = Array.from({ length: clientCount }, () => door.accept(new SwiftSocket() as unknown as Socket, 'tcp', ''));
   const send = (client: number, bytes: Buffer): void => {
     bytes.copy(readBuffer);
     clients[client]!.target();
     clients[client]!.take(bytes.length);
-    if (client === clientCount - 1) executeRest(door, shard);
+    if (client === clientCount - 1) endTurn(door, work);
   };
   let turn = 0;
   for (const command of before?.() ?? []) send(turn++ % clientCount, encodeRequest(...command));
@@ -198,51 +202,62 @@ function sizeOf({ selfSize, children }: HeapProfiler.SamplingHeapProfileNode): n
   return children.reduce((sum, child) => sum + sizeOf(child), selfSize);
 }
 
-/** Executes what the door leaves to the shard's thread, which is this thread here. */
-function executeRest(door: Door, shard: Shard): void {
-  door.links.publish();
-  shard.takeOver();
-  if (shard.drain()) door.deliveries.deliverAll();
+/** Ends the door's turn. What it leaves to workers is executed by this thread here. */
+function endTurn({ links, deliveries }: Door, work: () => boolean): void {
+  links.publish();
+  do deliveries.deliverAll();
+  while (work());
 }
 
-function openDoor(readBuffer: Buffer): { door: Door; shard: Shard } {
-  const control = Control.create(1);
+/** `work` gives each worker a step whose turn it is, and returns false if there is none. */
+function openDoor(readBuffer: Buffer): { door: Door; work: () => boolean } {
+  const control = Control.create(shardCount);
   control.settings[Setting.slowerThanUs] = 10_000;
   control.settings[Setting.latencyTracking] = 1;
-  const hotKeys = control.hotKeysOf(0);
+  control.settings[Setting.maxBulkBytes] = defaultRequestLimits().maxBulkBytes;
+  const indexes = Array.from({ length: shardCount }, (_, shard) => shard);
   if (options['hot-keys']) {
     control.settings[Setting.hotKeys] = HotKeyUser.session;
-    hotKeys[0]!.begin({ sampleRatio: 1, slots: undefined });
+    for (const shard of indexes) control.hotKeysOf(shard)[0]!.begin({ sampleRatio: 1, slots: undefined });
   }
-  control.settings[Setting.maxBulkBytes] = defaultRequestLimits().maxBulkBytes;
   const clock = { now: () => performance.timeOrigin + performance.now(), synchronise: () => undefined } as unknown as Clock;
-  const keyspace = new Keyspace(Arena.create({ initialBytes: 1 << 27, maxBytes: 1 << 30 }), new KeyHash(1, 2), { shard: 0, shardCount: 1, databaseCount: 16 });
-  keyspace.format();
-  const [requests, replies] = [Ring.create(1 << 22), Ring.create(1 << 22)];
-  const effects = openLog();
-  const shard = new Shard({
-    index: 0, control, clock,
-    requests: new Ring(requests.buffer, 'consumer'), replies, aside: new RunsAside(RunsAside.memory(), control),
-    keyspaces: [keyspace],
-    effectWriters: [new EffectWriter(effects)],
-    stats: ShardStats.create(rows.length), hotKeys, random: new Random(1),
-    takeBig: () => { throw new Error('no big requests here'); },
-    onOrder: () => { throw new Error('no orders here'); },
+  const initialBytes = 2 ** Math.max(24, 27 - Math.floor(Math.log2(shardCount)));
+  const keyspaces = indexes.map((shard) => new Keyspace(Arena.create({ initialBytes, maxBytes: 1 << 30 }), new KeyHash(1, 2), { shard, shardCount, databaseCount: 16 }));
+  for (const keyspace of keyspaces) keyspace.format();
+  const links = indexes.map(() => ({ requests: Ring.create(1 << 22), replies: new Ring(Ring.create(1 << 22).buffer, 'consumer'), effects: openLog() }) as ShardLink);
+  const shared = {
+    control, clock, keyspaces, effectWriters: links.map(({ effects }) => new EffectWriter(effects!)), scripts: scriptsOf({ clock, control }), random: new Random(1),
     onSlow: () => undefined,
+  };
+  const shardAt = (index: number, parts: Partial<ShardParts>): Shard => new Shard({
+    ...shared, ...parts, index, stats: ShardStats.create(rows.length), hotKeys: control.hotKeysOf(index),
+    lanes: attachLanes([{ requests: links[index]!.requests.buffer, replies: links[index]!.replies.buffer }]),
   });
-  const links = [{ requests, replies: new Ring(replies.buffer, 'consumer'), effects, aside: new RunsAside(RunsAside.memory(), control) } as unknown as ShardLink];
-  // The door can take over a shard that sleeps.
-  control.giveBack(0);
   const door = new Door({
-    links: new ShardLinks(links, control, undefined, [shard]), control, stats: ShardStats.create(rows.length), clock, limits: defaultRequestLimits(), readBuffer,
-    services: services(), soon: setImmediate,
+    links: new ShardLinks({ links, control, clock, logControl: undefined, makeShard: (index, onFullReplies) => shardAt(index, { onFullReplies }) }),
+    control, stats: ShardStats.create(rows.length), clock, limits: defaultRequestLimits(), readBuffer, services: services(), soon: setImmediate,
   });
-  return { door, shard };
+  const shards = indexes.map((index) => shardAt(index, { worker: { takeBig: unasked, executeOrder: unasked }, onFullReplies: () => door.deliveries.deliverAll() }));
+  const runner = new Runner({ control, shardAt: (index) => shards[index]! });
+  const work = (): boolean => {
+    let hasWorked = false;
+    for (let shard = 0; shard < shardCount; shard++) {
+      if (!control.locks.isWorkersTurn(shard, false) || !runner.acquire(shard)) continue;
+      runner.release(shard);
+      hasWorked = true;
+    }
+    return hasWorked;
+  };
+  return { door, work };
+}
+
+function unasked(): never {
+  throw new Error('the loads have no large commands and no control messages');
 }
 
 function openLog(): EffectLog {
   const control = LogControl.create('everysec');
-  const log = EffectLog.create(1 << 20, control, new FileOutput(control, (_file, _source, _offset, length) => length));
+  const log = EffectLog.create(1 << 23, control, new FileOutput(control, (_file, _source, _offset, length) => length));
   if (options.logged) log.words[LogWord.enabled] = 1;
   control.keeper.lend();
   return log;

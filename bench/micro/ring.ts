@@ -67,12 +67,11 @@ async function roundTripUs(way: 'rings' | 'postMessage'): Promise<number> {
 async function tripByRings(control: Control, requests: Ring, replies: Ring): Promise<void> {
   const index = requests.reserve(64);
   requests.commit(index, 64);
-  const seen = control.doorSignal();
-  control.doorSleeps(true);
+  const wakeUp = control.nextWakeUp(0);
+  control.doorSleeps(0, true);
   requests.publish();
   control.wakeShard(0);
-  while (replies.next() < 0) await control.waitForDoorSignal(seen);
-  control.doorSleeps(false);
+  await wakeUp;
   replies.advance(replies.next());
   replies.release();
 }

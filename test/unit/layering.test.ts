@@ -111,8 +111,8 @@ describe('the door', () => {
     expect(importersOf(/^src\/(door\/(shards\/|send\.ts|turn\.ts|dispatcher\.ts)|channel\/ring\.ts|shard\/)/).filter((path) => path.startsWith('src/door/judge/'))).toEqual([]);
   });
 
-  it('has one file that knows the links to shards', () => {
-    expect(importersOf(/^src\/door\/shards\/shard-links\.ts/)).toEqual(['src/door/send.ts']);
+  it('keeps the links to shards from its clients and their transactions', () => {
+    expect(importersOf(/^src\/door\/shards\/shard-links\.ts/).filter((path) => /^src\/door\/(clients|transactions)\//.test(path))).toEqual([]);
   });
 });
 

@@ -35,29 +35,4 @@ describe('news', () => {
       `${NewsKind.keyEvent} 1 0 hash 1:a,0:,7:-field-,5000:${'f'.repeat(5000)}`, `${NewsKind.databases} 0 0  `, `${NewsKind.keyEvent} 2 3 k 4:last`,
     ]);
   });
-
-  it('of several shards begin with what they must not overtake, if there are any', () => {
-    const writer = new NewsWriter();
-    writer.beginBehind([1, -5, 2, 70]);
-    expect(writer.length).toBe(0);
-    writer.databases();
-    const reader = new NewsReader();
-    reader.start(new Int32Array(writer.bytes.buffer), writer.bytes, 0, writer.length);
-    expect(reader.isBehind).toBe(true);
-    expect([...reader.positions()]).toEqual([1, -5, 2, 70]);
-    writer.clear();
-    writer.databases();
-    reader.start(new Int32Array(writer.bytes.buffer), writer.bytes, 0, writer.length);
-    expect(reader.isBehind).toBe(false);
-  });
-
-  it('of a script that goes on later come behind what the other shards have answered by then', () => {
-    const [first, second, whole] = [new NewsWriter(), new NewsWriter(), new NewsWriter()];
-    first.beginBehind([1, 5]);
-    for (const writer of [second, whole]) writer.beginBehind([1, 90]);
-    for (const writer of [first, whole]) writer.message(Buffer.from('channel'), Buffer.alloc(9000, 'x'), false);
-    second.goOnWith(first.leave());
-    for (const writer of [second, whole]) writer.databases();
-    expect(second.leave()).toEqual(whole.leave());
-  });
 });

@@ -36,12 +36,11 @@ describe('Ring', () => {
     expect(read(consumer)).toEqual({ bytes: 16, values: [7, 7, 7] });
   });
 
-  it('writes the next record over one that was prepared and never completed', () => {
+  it('writes the next record over one that was reserved and never committed', () => {
     const { producer, consumer } = pair(4096);
     write(producer, 16, 1);
     const index = producer.reserve(1024);
     producer.i32.fill(9, index, index + 256);
-    producer.prepare(index, 1024);
     producer.publish();
     write(producer, 16, 2);
     producer.publish();
@@ -80,25 +79,51 @@ describe('Ring', () => {
     expect(producer.roomAfterReserve()).toBe(1024);
   });
 
-  it('hands over records of any sizes in order and unchanged, however they are batched', () => {
+  it('starts over at its beginning once it is empty, and not while a record is unread or not released', () => {
+    const { producer, consumer } = pair(4096);
+    const beginning = producer.reserve(8);
+    const nextPlace = (): number => {
+      producer.startOver();
+      return producer.reserve(8) - beginning;
+    };
+    write(producer, 3072, 1);
+    const places = [nextPlace()];
+    producer.publish();
+    read(consumer);
+    places.push(nextPlace());
+    consumer.release();
+    expect([...places, nextPlace()]).toEqual([768, 768, 0]);
+    expect(write(producer, 4096, 2)).toBe(true);
+    producer.publish();
+    expect(consumer.next()).toBe(beginning);
+  });
+
+  it('hands over records of any sizes in order and unchanged, however they are batched and whichever thread writes', () => {
     const step = fc.oneof(
       fc.record({ kind: fc.constant('write' as const), words: fc.integer({ min: 2, max: 400 }) }),
-      fc.record({ kind: fc.constant('publish' as const) }),
+      fc.record({ kind: fc.constantFrom('publish' as const, 'start over' as const, 'other producer' as const) }),
       fc.record({ kind: fc.constant('read' as const), count: fc.integer({ min: 1, max: 8 }), release: fc.boolean() }),
     );
     fc.assert(fc.property(fc.array(step, { maxLength: 300 }), (steps) => {
-      const { producer, consumer } = pair(4096);
+      const { producer: first, consumer } = pair(4096);
+      const producers = [first, new Ring(first.buffer)];
       const expected: { bytes: number; value: number }[] = [];
       const mistakes: string[] = [];
       let next = 0;
       let published = 0;
       let consumed = 0;
       for (const each of steps) {
+        const producer = producers[0]!;
         if (each.kind === 'write') {
           if (write(producer, each.words * 4, next)) expected.push({ bytes: (each.words * 4 + 7) & ~7, value: next++ });
-        } else if (each.kind === 'publish') {
+        } else if (each.kind === 'start over') {
+          producer.startOver();
+        } else if (each.kind !== 'read') {
           producer.publish();
           published = expected.length;
+          if (each.kind === 'publish') continue;
+          producers.push(producers.shift()!);
+          producers[0]!.takeOver();
         } else {
           for (let i = 0; i < each.count && consumed < published; i++) {
             const { bytes, value } = expected[consumed++]!;

@@ -55,11 +55,11 @@ test('evaluated scripts make room; what does not fit beside loaded ones is refus
 test('a script is killed before it writes or not at all', () => {
   const [shard, door] = twoStores();
   expect(door.kill(2, ScriptKind.script)).toEqual({ killed: 0, writing: 0, others: 0 });
-  shard.begin(1, ScriptKind.script, false);
+  shard.begin(1, ScriptKind.script);
   expect(shard.beginWriting(1)).toBe(true);
   expect(door.kill(2, ScriptKind.script)).toEqual({ killed: 0, writing: 1, others: 0 });
   shard.end(1);
-  shard.begin(1, ScriptKind.script, false);
+  shard.begin(1, ScriptKind.script);
   expect(door.kill(2, ScriptKind.script)).toEqual({ killed: 1, writing: 0, others: 0 });
   expect(shard.isKilled(1)).toBe(true);
   expect(shard.beginWriting(1)).toBe(false);
@@ -67,7 +67,7 @@ test('a script is killed before it writes or not at all', () => {
 
 test('scripts and functions are killed each by their own command', () => {
   const [shard, door] = twoStores();
-  shard.begin(0, ScriptKind.function, false);
+  shard.begin(0, ScriptKind.function);
   expect(door.kill(2, ScriptKind.script)).toEqual({ killed: 0, writing: 0, others: 1 });
   expect(shard.isKilled(0)).toBe(false);
   expect(door.kill(2, ScriptKind.function)).toEqual({ killed: 1, writing: 0, others: 0 });

@@ -9,6 +9,7 @@ const flags = readFileSync(`${root}/src/node-options.txt`, 'utf8').match(/--max-
 
 test.each([
   [['GET', 'SET', 'INCR'], '', []],
+  [['GET', 'SET'], ' with 16 shards', ['--shards', '16']],
   [['GET'], ' while hot keys are counted', ['--hot-keys']],
 ])('the way of %s allocates nothing on the JavaScript heap%s', (names, _, options) => {
   const args = [...flags, `${root}/bench/micro/request-path.ts`, '--pipeline', '1', '--passes', '0', '--samples', '4', ...options, ...names];

@@ -5,6 +5,7 @@ import { assert } from '../../../src/base/assert.ts';
 import type { DoorCommand } from '../../../src/commands/table/command.ts';
 import { lookup, lookupSubcommand, rows } from '../../../src/commands/table/table.ts';
 import { Agenda } from '../../../src/door/agenda.ts';
+import { PartBuilder } from '../../../src/door/shards/part-builder.ts';
 import { Transaction } from '../../../src/door/transactions/transaction.ts';
 import { DoorRig, type RigClient } from './door-rig.ts';
 
@@ -58,26 +59,25 @@ describe('a defect', () => {
     const [client, other] = [rig.connect(), rig.connect()];
     client.send('GET key');
     other.send('GET key');
-    client.session.replies.deliver = fail;
+    client.session.replies.append = fail;
     await rig.drain();
     expect([client.received, client.isClosed]).toEqual(['', true]);
     expect([other.received, other.isClosed]).toEqual(['$-1\r\n', false]);
     expect(rig.defects).toEqual(['get']);
   });
 
-  it.each<[where: string, spoil: (rig: DoorRig) => void]>([
-    ['before its record has room', (rig) => failFrom(1, rig.door.links.ringOf(1), 'reserve')],
-    ['when its record is written', (rig) => failFrom(1, rig.door.links.ringOf(1), 'prepare')],
-    ['before its records are announced', (rig) => { failFrom(1, rig.door.links, 'written'); }],
-  ])('in a command on its way to the shards, %s, leaves nothing of it there', async (_, spoil) => {
+  it.each([
+    ['before its run is opened', 'openRun'],
+    ['when it is added to its run', 'add'],
+    ['when its run is closed', 'closeRun'],
+  ])('in a command on its way to the shards, %s, has nothing of it executed', async (_, method) => {
     const rig = new DoorRig(2);
     const [client, other] = [rig.connect(), rig.connect()];
     const [a, b] = [rig.keyOf(0), rig.keyOf(1)];
-    spoil(rig);
+    failFrom(1, PartBuilder.prototype, method);
     client.send(`MSET ${a} 2 ${b} 2`, `SET ${b} 3`);
     await rig.settle();
     vi.restoreAllMocks();
-    expect(rig.requests.map((ring) => ring.next())).toEqual([-1, -1]);
     other.send(`SET ${a} 4`, `GET ${b}`, `GET ${a}`);
     for (let i = 0; i < 5; i++) await rig.drain();
     expect(other.received).toBe('+OK\r\n$-1\r\n$1\r\n4\r\n');
@@ -141,9 +141,9 @@ describe('a defect', () => {
 
   // TIME is a step of its own, between those of the keys.
   it.each<[where: string, values: string, spoil: (client: RigClient, rig: DoorRig) => void]>([
-    ['the judging of', '$-1 $-1', ({ session: { replies } }) => { failFrom(1, replies, 'deliver'); }],
+    ['the judging of', '$-1 $-1', ({ session: { replies } }) => { failFrom(1, replies, 'append'); }],
     ['the first step of', '$-1 $-1', () => { failFrom(1, Transaction.prototype, 'stepFrom'); }],
-    ['the reply to the first step of', '$1 1 $-1', ({ session: { replies } }) => { failFrom(2, replies, 'deliver'); }],
+    ['the reply to the first step of', '$1 1 $-1', ({ session: { replies } }) => { failFrom(2, replies, 'append'); }],
     ['a step of the door in', '$1 1 $-1', (_, { door: { services } }) => { vi.spyOn(services, 'onDoorCommand').mockImplementation(fail); }],
     ['a step that takes its time in', '$1 1 $-1', (_, { door: { services } }) => {
       vi.spyOn(rows[lookup(Buffer.from('time'), 0, 4)] as DoorCommand, 'execute').mockImplementation(() => delay(5));

@@ -8,14 +8,12 @@ import { until } from '../../support/until.ts';
 
 function makeReads(kernel: KernelReader | undefined) {
   const said: string[] = [];
-  const shards = [0, 1].map((shard) => ({
-    aside: { endOne: (number: number) => { said.push(`run ${number} of shard ${shard}`); return number === 7; } },
-    cold: { ahead: new ReadQueue(ReadQueue.memory(), () => undefined) },
-  }));
+  const shards = [0, 1].map(() => ({ cold: { ahead: new ReadQueue(ReadQueue.memory(), () => undefined) } }));
+  const pendingReads = new Int32Array(8);
   let nowMs = 0;
-  const reads = new ColdReads({ shards, control: { wakeShard: (shard) => said.push(`wake ${shard}`) }, clock: { now: () => nowMs++ }, kernel });
-  reads.onReady = () => said.push('turn');
-  return { reads, said, ask: shards.map(({ cold: { ahead } }) => ahead) };
+  const reads = new ColdReads({ shards, control: { wakeShard: (shard) => said.push(`wake ${shard}`), pendingReads }, clock: { now: () => nowMs++ }, kernel });
+  reads.onReady = (position) => said.push(`client ${position}`);
+  return { reads, said, pendingReads, ask: shards.map(({ cold: { ahead } }) => ahead) };
 }
 
 function openFile(): number {
@@ -28,11 +26,13 @@ test('the kernel reads what it takes, and files are closed once it has begun wit
   const given: string[] = [];
   const ends: (() => void)[] = [];
   const file = openFile();
-  const { reads, said, ask } = makeReads({
+  const { reads, said, pendingReads, ask } = makeReads({
     readFile: (_, offset, length, done) => { given.push(`${offset}+${length}`); ends.push(done); return true; },
     submit: () => { given.push('submit'); },
   });
   expect(reads.hasNews).toBe(false);
+  pendingReads[7] = 1;
+  pendingReads[3] = 2;
   ask[1]!.ask({ file, offset: 10, length: 20, number: 7 });
   ask[1]!.ask({ file, offset: 30, length: 40, number: 3 });
   ask[1]!.ask({ file, offset: 0, length: toClose, number: noRun });
@@ -42,20 +42,21 @@ test('the kernel reads what it takes, and files are closed once it has begun wit
   expect(reads.hasNews).toBe(false);
   expect(given).toEqual(['50+60', '10+20', '30+40', 'submit']);
   for (const end of ends) end();
-  expect(said).toEqual(['wake 0', 'run 7 of shard 1', 'turn', 'run 3 of shard 1', 'wake 1']);
+  expect([said, pendingReads[3]]).toEqual([['wake 0', 'client 7'], 1]);
   expect([ask[0]!.readCount, ask[1]!.readCount]).toEqual([1, 2]);
   await until('the file is closed', () => !isOpen(file));
 });
 
 test('threads read what the kernel does not take, and everything where there is no such kernel', async () => {
   for (const kernel of [undefined, { readFile: () => false, submit: () => undefined }]) {
-    const { reads, said, ask } = makeReads(kernel);
+    const { reads, said, pendingReads, ask } = makeReads(kernel);
     const file = openFile();
+    pendingReads[7] = 2;
     ask[0]!.ask({ file, offset: 100, length: 150_000, number: 7 });
     ask[0]!.ask({ file: 99_999, offset: 0, length: 10, number: 7 });
     reads.begin();
-    await until('both reads are over', () => said.length === 4);
-    expect(said).toEqual(['run 7 of shard 0', 'turn', 'run 7 of shard 0', 'turn']);
+    await until('both reads are over', () => pendingReads[7] === 0);
+    expect(said).toEqual(['client 7']);
     closeSync(file);
   }
 });

@@ -1,61 +1,42 @@
 /**
- * A door with shards in this thread and clients without sockets, for tests: a shard executes when the
- * test says so, and all clients' bytes go through one read buffer, as they do in the server. Or they go through the rings of a
- * socket thread, which runs in this thread as well.
+ * Doors with shards in this thread and clients without sockets, for tests: a worker executes when the test says so, and all clients' bytes go
+ * through their door's one read buffer, as they do in the server.
  */
 import { Duplex } from 'node:stream';
 import type { Socket } from 'node:net';
 import { setImmediate as turnOfLoop } from 'node:timers/promises';
-import { MessageChannel } from 'node:worker_threads';
 import type { Clock } from '../../../src/base/clock.ts';
-import { keySlot } from '../../../src/base/crc16.ts';
-import { Random } from '../../../src/base/random.ts';
-import { Control, Setting } from '../../../src/channel/control.ts';
-import { EffectLog } from '../../../src/effects/effect-log.ts';
-import { EffectWriter } from '../../../src/effects/effect-writer.ts';
-import { LogControl } from '../../../src/effects/log-control.ts';
-import { Ring } from '../../../src/channel/ring.ts';
+import type { Control } from '../../../src/channel/control.ts';
+import type { NewsReader } from '../../../src/channel/news.ts';
+import type { EffectLog } from '../../../src/effects/effect-log.ts';
+import type { LogControl } from '../../../src/effects/log-control.ts';
 import { ShardStats } from '../../../src/channel/shard-stats.ts';
 import type { Node } from '../../../src/commands/call/node.ts';
 import { rows } from '../../../src/commands/table/table.ts';
-import { Keyspace } from '../../../src/keyspace/keyspace.ts';
-import { Arena } from '../../../src/memory/arena.ts';
 import { defaultRequestLimits } from '../../../src/protocol/request-limits.ts';
 import type { DoorServices } from '../../../src/door/door-services.ts';
 import { Door } from '../../../src/door/door.ts';
 import type { Session } from '../../../src/door/clients/session.ts';
-import type { ShardLink } from '../../../src/door/shards/shard-link.ts';
-import { ShardLinks } from '../../../src/door/shards/shard-links.ts';
-import { RunsAside } from '../../../src/shard/runs-aside.ts';
-import { Shard } from '../../../src/shard/shard.ts';
+import type { ShardLinks } from '../../../src/door/shards/shard-links.ts';
 import type { ConnectionKind } from '../../../src/socket/connection.ts';
-import type { Reader } from '../../../src/socket/stream-reader.ts';
-import { SocketThread } from '../../../src/socket/threads/socket-thread.ts';
-import { ThreadBlock } from '../../../src/socket/threads/thread-block.ts';
-import { ThreadLink } from '../../../src/socket/threads/thread-link.ts';
-import { KeyHash } from '../../../src/structures/key-hash.ts';
+import { RigNode, type RigNodeOptions } from '../shard/rig-node.ts';
 import { DoorAccess } from './door-access.ts';
 
-const ringBytes = 1 << 20;
-/**
- * The size of the rings to a socket thread. What a test sends at once has to fit, since a full ring would have the one thread
- * wait for itself.
- */
-const threadRingBytes = 1 << 24;
 /** Turns of the event loop that cover what the door and a client's streams put off. */
 const settlingTurns = 8;
-/** The turns with a socket thread, since each way between it and the door takes a few more. */
-const threadedSettlingTurns = 16;
+
+export interface DoorRigOptions extends Omit<RigNodeOptions, 'clock'> {
+  /** Takes over when doors run their turns. It is called before they are made, and returns what stands for `setImmediate` in each. */
+  readonly schedule?: (node: RigNode) => (door: number, turn: () => void) => void;
+}
 
 export class DoorRig {
-  /** Whether the clients of rigs to come are those of a socket thread. */
-  static hasSocketThread = false;
+  readonly node: RigNode;
+  readonly doors: readonly Door[];
+  /** The first door. */
   readonly door: Door;
-  readonly shards: readonly Shard[];
   readonly control: Control;
-  /** The shards' sides of the rings that the door writes. */
-  readonly requests: readonly Ring[];
-  readonly logControl = LogControl.create('always');
+  readonly logControl: LogControl;
   readonly logs: readonly EffectLog[];
   readonly values = { requirepass: '', databases: 16, 'cluster-enabled': false, 'availability-zone': '' };
   readonly foreign: Session[] = [];
@@ -63,48 +44,27 @@ export class DoorRig {
   readonly defects: string[] = [];
   nowMs = 1_700_000_000_000;
   readonly replication = { settle: () => undefined, isReplica: false };
-  readonly #readBuffer = Buffer.alloc(64 * 1024);
-  readonly #socketThread: { readonly link: ThreadLink; readonly thread: SocketThread } | undefined;
+  /** Called with what shards have others told. */
+  onNews: (news: NewsReader) => void = () => undefined;
 
-  /** Makes a door with shards. With `logged`, effects go to logs whose thread never comes, under `appendfsync always`. */
-  constructor(shardCount = 2, { logged = false }: { readonly logged?: boolean } = {}) {
-    const control = Control.create(shardCount);
-    this.control = control;
-    control.settings[Setting.slowerThanUs] = -1;
-    control.settings[Setting.maxBulkBytes] = defaultRequestLimits().maxBulkBytes;
+  constructor(shardCount = 2, options: DoorRigOptions = {}) {
     const clock = { now: () => this.nowMs, synchronise: () => undefined } as unknown as Clock;
-    const parts = Array.from({ length: shardCount }, (_, index) => shardParts(index, shardCount, logged, this.logControl));
-    this.logs = parts.map(({ log }) => log);
-    this.requests = parts.map(({ requests }) => new Ring(requests.buffer, 'consumer'));
-    this.shards = parts.map(({ replies }, index) => new Shard({
-      index, control, clock,
-      requests: this.requests[index]!, replies, aside: new RunsAside(RunsAside.memory(), control),
-      keyspaces: parts.map(({ keyspace }) => keyspace),
-      effectWriters: parts.map(({ log }) => new EffectWriter(log)),
-      stats: ShardStats.create(rows.length), random: new Random(1),
-      takeBig: () => { throw new Error('no big requests here'); },
-      onOrder: () => { throw new Error('no orders here'); },
-      onSlow: () => undefined,
-    }));
-    const links = parts.map(({ requests, replies, log }) => ({
-      requests, replies: new Ring(replies.buffer, 'consumer'), effects: logged ? log : undefined, aside: new RunsAside(RunsAside.memory(), control),
-    }) as unknown as ShardLink);
-    const stats = ShardStats.create(rows.length);
-    const { values } = this;
-    const access = new DoorAccess(values);
-    const node = { config: { values }, stats, clock, version: '8.6.3', access, replication: this.replication, noteDefect: (command: string) => { this.defects.push(command); } };
-    const services = this.#services(node as unknown as Node);
-    this.door = new Door({
-      links: new ShardLinks(links, control, this.logControl), control, stats, clock, limits: defaultRequestLimits(), readBuffer: this.#readBuffer, services, soon: setImmediate,
-    });
-    Object.assign(node, { door: this.door });
-    this.#socketThread = DoorRig.hasSocketThread ? socketThreadOf(this.door, control) : undefined;
+    this.node = new RigNode(shardCount, { ...options, clock });
+    this.control = this.node.control;
+    this.logControl = this.node.logControl;
+    this.logs = this.node.logs;
+    const soon = options.schedule?.(this.node) ?? ((_, turn) => { setImmediate(turn); });
+    this.doors = this.node.links.map((links) => this.#openDoor(links, clock, (turn) => soon(links.door, turn)));
+    this.door = this.doors[0]!;
   }
 
-  connect(kind: ConnectionKind = 'tcp'): RigClient {
+  connect(kind: ConnectionKind = 'tcp', doorNumber = 0): RigClient {
+    const door = this.doors[doorNumber]!;
     const socket = new RigSocket();
-    const reader = this.#accept(socket as unknown as Socket, kind);
-    const session = [...this.door.sessions].reduce((newest, other) => (other.id > newest.id ? other : newest));
+    const reader = door.accept(socket as unknown as Socket, kind, '/tmp/rig.sock');
+    const session = [...door.sessions].reduce((newest, other) => (other.id > newest.id ? other : newest));
+    // Shards tell a client's door by its position.
+    if (this.control.doorOf(session.index) !== doorNumber) return this.connect(kind, doorNumber);
     return new RigClient(socket, session, (bytes) => {
       for (let at = 0; at < bytes.length;) {
         const target = reader.target();
@@ -116,36 +76,38 @@ export class DoorRig {
     });
   }
 
-  #accept(socket: Socket, kind: ConnectionKind): Reader {
-    if (this.#socketThread === undefined || kind === 'unix') return this.door.accept(socket, kind, '/tmp/rig.sock');
-    const { link, thread } = this.#socketThread;
-    const connection = link.add(socket, kind);
-    connection.start(this.door.welcome(connection));
-    return thread.serve(socket, connection, kind);
-  }
-
-  /** Lets the door, and what clients sent and received, come to rest. Shards do nothing meanwhile. */
+  /** Lets the doors, and what clients sent and received, come to rest. Workers do nothing meanwhile. */
   async settle(): Promise<void> {
-    const turns = this.#socketThread === undefined ? settlingTurns : threadedSettlingTurns;
-    for (let i = 0; i < turns; i++) await turnOfLoop();
+    for (let i = 0; i < settlingTurns; i++) await turnOfLoop();
   }
 
-  /** Lets one shard, or all, execute what has come, and the door answer. */
+  /** Lets one worker, or all, execute what has come, and the doors answer. */
   async drain(shard?: number): Promise<void> {
     await this.settle();
-    for (const [index, one] of this.shards.entries()) if (shard === undefined || shard === index) one.drain();
+    this.node.work(shard);
     await this.settle();
   }
 
-  /** A key of the given shard. */
-  keyOf(shard: number): string {
-    for (let i = 0; ; i++) {
-      const key = Buffer.from(`key${i}`);
-      if (keySlot(key, 0, key.length) % this.shards.length === shard) return String(key);
-    }
+  /** Returns a key of the given shard: its first one, or another. */
+  keyOf(shard: number, skipped = 0): string {
+    return this.node.keyOf(shard, skipped);
   }
 
-  #services(node: Node): DoorServices {
+  #openDoor(links: ShardLinks, clock: Clock, soon: (turn: () => void) => void): Door {
+    const { values, control, replication } = this;
+    const stats = ShardStats.create(rows.length);
+    const node = {
+      config: { values }, stats, clock, version: '8.6.3', access: new DoorAccess(values), replication,
+      noteDefect: (command: string) => { this.defects.push(command); },
+      tell: (news: NewsReader) => this.onNews(news),
+    };
+    const services = this.#services(node as unknown as Node, links.door);
+    const door = new Door({ links, control, stats, clock, limits: defaultRequestLimits(), readBuffer: Buffer.alloc(64 * 1024), services, soon });
+    Object.assign(node, { door });
+    return door;
+  }
+
+  #services(node: Node, door: number): DoorServices {
     return {
       node,
       authenticationRequired: () => node.access.needsPassword,
@@ -156,7 +118,7 @@ export class DoorRig {
       onQueryBufferLimit: () => undefined,
       onForeignProtocol: (session) => {
         this.foreign.push(session);
-        this.door.closeNow(session);
+        this.doors[door]!.closeNow(session);
       },
       outputLimitReached: () => false,
       slotInput: () => 0,
@@ -230,40 +192,4 @@ class RigSocket extends Duplex {
     if (this.writableFinished) this.destroy();
     else this.once('finish', () => this.destroy());
   }
-}
-
-function socketThreadOf(door: Door, control: Control): { link: ThreadLink; thread: SocketThread } {
-  const link = new ThreadLink(() => undefined, () => sockets.onNews(), threadRingBytes);
-  const { port1: port } = new MessageChannel();
-  // It runs in the door's own thread here, so a turn that it waited for would never come.
-  ThreadBlock.prototype.attendTurn = () => undefined;
-  const thread = new SocketThread({
-    control: control.buffer, shardCount: control.shardCount, block: link.block.buffer, toDoor: link.incoming.buffer, toThread: link.outgoing.buffer,
-    port, loggerPort: port, usesWire: false,
-  });
-  void thread.run();
-  port.unref();
-  const sockets = {
-    onNews: () => undefined,
-    get hasNews() { return link.hasNews; },
-    takeAll: () => link.take(),
-    publish: () => link.publish(),
-  };
-  door.serveOthers(sockets);
-  return { link, thread };
-}
-
-interface ShardSide {
-  readonly requests: Ring;
-  readonly replies: Ring;
-  readonly keyspace: Keyspace;
-  readonly log: EffectLog;
-}
-
-function shardParts(index: number, shardCount: number, logged: boolean, logControl: LogControl): ShardSide {
-  const keyspace = new Keyspace(Arena.create({ initialBytes: 1 << 20, maxBytes: 1 << 26 }), new KeyHash(1, 2), { shard: index, shardCount, databaseCount: 16 });
-  keyspace.format();
-  const log = EffectLog.create(1 << 20, logControl);
-  if (logged) log.switchFile(1, 1);
-  return { requests: Ring.create(ringBytes), replies: Ring.create(ringBytes), keyspace, log };
 }

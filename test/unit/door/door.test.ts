@@ -1,20 +1,17 @@
 /** The door with shards that execute when the test says so: order, waiting, CLIENT REPLY, pauses, leaving. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { ReplyKind } from '../../../src/channel/records.ts';
-import { Ring } from '../../../src/channel/ring.ts';
 import { SlotOpen, SlotOwner } from '../../../src/cluster/slot-table.ts';
 import { Wait } from '../../../src/door/clients/wait.ts';
-import { Deliveries } from '../../../src/door/deliveries.ts';
 import { encodeRequest } from '../../../src/protocol/encode-request.ts';
 import { slotInputOf } from '../../../src/door/slot-decision.ts';
 import { DoorRig, type RigClient } from './door-rig.ts';
 
 const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;
 
-/** Fills more than half of a ring of the rig, with six writes of 100 KB. */
-function fillRing(client: RigClient, key: string): void {
-  client.sendBytes(Buffer.concat(Array.from({ length: 6 }, () => encodeRequest('SET', key, 'x'.repeat(100_000)))));
+/** Has six clients write 100 KB each, which fills a lane of the rig. */
+function fillRing(rig: DoorRig, key: string): void {
+  for (let i = 0; i < 6; i++) rig.connect().sendBytes(encodeRequest('SET', key, 'x'.repeat(100_000)));
 }
 
 describe('order', () => {
@@ -38,15 +35,15 @@ describe('order', () => {
     expect(client.received).toBe('$-1\r\n$4\r\nmine\r\n-ERR wrong number of arguments for \'echo\' command\r\n');
   });
 
-  it('takes no more commands from a client whose kept replies are many', async () => {
+  it('takes no more commands from a client whose batch is not answered, and stops reading it', async () => {
     const rig = new DoorRig();
     const client = rig.connect();
     const refusal = "-ERR unknown command 'NOSUCH'\r\n";
     client.send(`GET ${rig.keyOf(0)}`);
+    await rig.settle();
     for (let i = 0; i < 40; i++) client.send(...Array.from({ length: 1000 }, () => 'NOSUCH'));
     await rig.settle();
-    expect(client.session.replies.earlyBytes).toBeGreaterThan(1 << 20);
-    expect(client.session.replies.earlyBytes).toBeLessThan((1 << 20) + refusal.length);
+    expect([client.session.connection.input.length, client.session.connection.reading]).toEqual([40_000 * 'NOSUCH\r\n'.length, false]);
     for (let i = 0; i < 10; i++) await rig.drain();
     expect(client.session.replies.earlyBytes).toBe(0);
     expect(client.received === `$-1\r\n${refusal.repeat(40_000)}`).toBe(true);
@@ -65,7 +62,7 @@ describe('a push', () => {
     await rig.drain(1);
     rig.door.push(client.session, Buffer.from('>2 '));
     await rig.drain(0);
-    expect(client.received).toBe('>1 $-1\r\n$-1\r\n>2 ');
+    expect(client.received).toBe('>1 >2 $-1\r\n$-1\r\n');
   });
 });
 
@@ -110,7 +107,7 @@ describe('the window', () => {
     }
     client.send('STRLEN k', 'STRLEN k', 'STRLEN k');
     await rig.settle();
-    expect(client.session.replies.inFlight).toBe(1);
+    expect(client.session.replies.commands).toBe(1);
     for (let i = 0; i < 3; i++) await rig.drain();
     expect(client.received.endsWith(':700001\r\n'.repeat(3))).toBe(true);
     expect(client.session.replies.window).toBeGreaterThan(1);
@@ -143,8 +140,8 @@ describe('full rings', () => {
   it('stop the commands for their shard, and no others', async () => {
     const rig = new DoorRig(2);
     const [full, free] = [rig.keyOf(0), rig.keyOf(1)];
-    const [sender, late, other] = [rig.connect(), rig.connect(), rig.connect()];
-    fillRing(sender, full);
+    const [late, other] = [rig.connect(), rig.connect()];
+    fillRing(rig, full);
     late.send(`GET ${free}`, `STRLEN ${full}`, `GET ${free}`, 'PING');
     other.send(`SET ${free} 1`, 'PING', `GET ${free}`, 'NOSUCH');
     for (let i = 0; i < 3; i++) await rig.drain(1);
@@ -154,31 +151,21 @@ describe('full rings', () => {
     expect(late.received).toBe('$-1\r\n:100000\r\n$1\r\n1\r\n+PONG\r\n');
   });
 
-  it('keep nobody waiting when the shard gives room back after the door has taken its last answer', async () => {
+  it('keep nobody waiting once the shard has answered', async () => {
     const rig = new DoorRig(1);
-    const [sender, waiting] = [rig.connect(), rig.connect()];
-    fillRing(sender, 'key');
+    const waiting = rig.connect();
+    fillRing(rig, 'key');
     waiting.send('STRLEN key');
     await rig.settle();
-    expect(rig.door.links.room.closedCount).toBe(1);
-    const ring = rig.requests[0]!;
-    const { deliveries } = rig.door;
-    ring.release = () => undefined;
-    deliveries.deliverAll = () => {
-      Deliveries.prototype.deliverAll.call(deliveries);
-      Ring.prototype.release.call(ring);
-      rig.control.wakeDoor();
-    };
-    await rig.drain();
-    expect(sender.received).toBe('+OK\r\n'.repeat(6));
-    await rig.drain();
+    expect(waiting.session.wait.reason).toBe(Wait.room);
+    for (let i = 0; i < 2; i++) await rig.drain();
     expect(waiting.received).toBe(':100000\r\n');
   });
 
   it('have a command wait as its client sent it, also where its slot moves away', async () => {
     const rig = new DoorRig(1);
-    const [sender, waiting] = [rig.connect(), rig.connect()];
-    fillRing(sender, 'key');
+    const waiting = rig.connect();
+    fillRing(rig, 'key');
     await rig.settle();
     rig.door.situations = new Uint8Array(16384).fill(SlotOwner.me | SlotOpen.migrating);
     Object.assign(rig.door.services, {
@@ -469,19 +456,20 @@ describe('writes that cannot be saved', () => {
   });
 
   it('close the client when a part of the reply is out already', async () => {
-    const rig = new DoorRig(1);
+    const rig = new DoorRig(1, { logged: true });
     const client = rig.connect();
-    client.send('GET k');
+    client.send('SETRANGE k 3000000 x');
+    await rig.drain();
+    rig.logs[0]!.setDurable(rig.logs[0]!.written);
+    rig.node.onFullReplies = () => rig.door.deliveries.deliverAll();
+    client.send('GETDEL k');
+    rig.door.planTurn();
+    await rig.drain();
+    rig.logControl.setError(28);
+    rig.door.planTurn();
     await rig.settle();
-    const part = Buffer.from('$9\r\nfirst');
-    const reply = { connection: client.session.index, run: 0, bytes: part, offset: 0 };
-    const replies = [
-      { ...reply, kind: ReplyKind.part, length: part.length, ended: false, commands: 0 },
-      { ...reply, kind: ReplyKind.cut, length: 0, ended: true, commands: 1 },
-    ];
-    rig.door.links.replies.next = () => replies.shift();
-    rig.door.deliveries.deliverAll();
-    await rig.settle();
+    expect(client.received.length).toBeGreaterThan(1_000_000);
+    expect(client.received.length).toBeLessThan(3_000_000);
     expect(client.isClosed).toBe(true);
   });
 });

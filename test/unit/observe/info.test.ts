@@ -168,12 +168,10 @@ describe('figures', () => {
     node.pool.stats[1]!.set(Counter.gcPauseMaxMs, 1.5);
     node.pool.stats[1]!.set(Counter.heapUsedBytes, 77);
     node.pool.stats[1]!.set(Counter.leases, 4);
-    node.pool.stats[1]!.set(Counter.narrowScripts, 9);
-    node.pool.stats[1]!.set(Counter.widenedScripts, 3);
     const { shard1, door } = fields('shards');
     expect(pairs(shard1!)).toMatchObject({
       keys: '5', used_bytes: '128', leases: '4', heap_used_bytes: '77', gc_pause_max_ms: '1.500', request_ring_bytes: '64', reply_ring_bytes: '32',
-      narrow_scripts: '9', widened_scripts: '3',
+      narrow_scripts: '0', widened_scripts: '0',
     });
     expect(Number(pairs(door!)['heap_used_bytes'])).toBeGreaterThan(1e6);
     expect(Object.keys(fields('shards'))).toEqual(['shard0', 'shard1', 'door']);

@@ -67,10 +67,10 @@ test.each([
 /** Waits as the door does. */
 async function durable(control: Control, log: EffectLog, position: number): Promise<void> {
   for (;;) {
-    const seen = control.doorSignal();
-    control.doorSleeps(true);
+    const wakeUp = control.nextWakeUp(0);
+    control.doorSleeps(0, true);
     if (((log.durable - position) | 0) >= 0) break;
-    await control.waitForDoorSignal(seen);
+    await wakeUp;
   }
-  control.doorSleeps(false);
+  control.doorSleeps(0, false);
 }

@@ -1,4 +1,4 @@
-/** Shards write in turns that are drawn by lot; whatever comes out keeps the order of each, and what happened on several together. */
+/** Shards write in turns that are drawn by lot; what comes out has the order of the sequence. */
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { EffectWriter } from '../../../src/effects/effect-writer.ts';
@@ -21,9 +21,13 @@ class Rig {
     this.merger = new StreamMerger(this.logs, {
       db: -1,
       append: (source, offset, length) => { this.text += Buffer.from(source.subarray(offset, offset + length)).toString('latin1'); },
-      moment: (joint) => { this.moments.push(joint, this.commands().length); },
+      moment: (moment) => { this.moments.push(moment, this.commands().length); },
     });
-    for (const { log } of this.logs) log.onFull = () => this.merger.pump();
+    for (const { log } of this.logs) log.onFull = () => this.pump();
+  }
+
+  pump(horizon = Infinity): void {
+    this.merger.pump(() => horizon);
   }
 
   write(shard: number, db: number, word: string): void {
@@ -46,54 +50,69 @@ class Rig {
 }
 
 describe('a merged stream', () => {
-  it.each([1, 2, 3, 4, 5])('keeps what belongs together (seed %i)', (seed) => {
+  it.each([1, 2, 3, 4, 5])('has batches in the order of their places and runs, whichever shard comes first (seed %i)', (seed) => {
     const random = new Random(seed);
     const rig = new Rig(3);
-    const written: string[][] = [[], [], []];
-    for (let i = 0; i < 2000; i++) {
+    const runs = Array.from({ length: 600 }, (_, i) => ({ place: 1 + Math.floor(i / 4), run: (2 ** 31 - 302 + i) | 0, shard: random.below(3), db: random.below(3) }));
+    const left = [...runs];
+    while (left.length > 0) {
       const shard = random.below(3);
-      const db = random.below(3);
-      if (random.below(10) === 0) {
-        const shards = [0, 1, 2].filter((each) => each === shard || random.below(2) === 0);
-        rig.writers[shard]!.beginTransaction();
-        for (const each of shards) rig.write(shard, db, `joint-${i}-${each}`);
-        rig.writers[shard]!.endTransaction();
-        for (const each of shards) {
-          rig.logs[each]!.markJointly(i + 1, shards.length);
-          written[each]!.push(`${db}:joint-${i}-${each}`);
-          if (random.below(4) === 0) rig.merger.pump();
+      const next = left.findIndex((each) => each.shard === shard);
+      if (next < 0) continue;
+      const { place, run, db } = left.splice(next, 1)[0]!;
+      rig.writers[shard]!.beginTransaction();
+      for (const word of ['a', 'b']) rig.write(shard, db, `${run}${word}`);
+      rig.writers[shard]!.endTransaction();
+      rig.logs[shard]!.mark(place, run);
+      if (random.below(5) === 0) rig.pump(left[0]?.place);
+    }
+    rig.pump();
+    expect(rig.commands()).toEqual(runs.flatMap(({ run, db }) => ['MULTI', `${db}:${run}a`, `${db}:${run}b`, 'EXEC']));
+  });
+
+  it('ends before the horizon', () => {
+    const rig = new Rig(2);
+    for (const place of [1, 2, 3]) {
+      rig.write(place % 2, 0, `${place}`);
+      rig.logs[place % 2]!.mark(place, 0);
+    }
+    rig.pump(2);
+    expect(rig.commands()).toEqual(['0:1']);
+    rig.pump();
+    expect(rig.commands()).toEqual(['0:1', '0:2', '0:3']);
+  });
+
+  it('keeps the order of marks that are set while it looks from one log to the next', () => {
+    const rig = new Rig(2);
+    const second = rig.logs[1]!;
+    Object.defineProperty(second, 'markCount', {
+      configurable: true,
+      get: () => {
+        Reflect.deleteProperty(second, 'markCount');
+        for (const shard of [0, 1]) {
+          rig.write(shard, 0, `${shard}`);
+          rig.logs[shard]!.mark(shard + 1, 0);
         }
-      } else {
-        rig.write(shard, db, `${i}`);
-        rig.logs[shard]!.mark();
-        written[shard]!.push(`${db}:${i}`);
-      }
-      if (random.below(5) === 0) rig.merger.pump();
-    }
-    rig.merger.pump();
-    const commands = rig.commands();
-    for (const own of written) {
-      const wanted = new Set(own);
-      expect(commands.filter((command) => wanted.has(command))).toEqual(own);
-    }
-    const blocks = rig.text.split('MULTI\r\n').slice(1).map((block) => block.split('EXEC')[0]!);
-    for (const block of blocks) expect(new Set(Array.from(block.matchAll(/joint-(\d+)-/g), ([, number]) => number)).size).toBe(1);
-    expect(commands.filter((command) => !/MULTI|EXEC/.test(command)).length).toBe(written.flat().length);
+        return second.markCount;
+      },
+    });
+    rig.pump();
+    expect(rig.commands()).toEqual(['0:0', '0:1']);
   });
 
   it('tells where a moment is', () => {
     const rig = new Rig(2);
     rig.write(0, 0, 'before');
-    rig.logs[0]!.mark();
-    rig.logs[0]!.markJointly(-1, 2);
+    rig.logs[0]!.mark(1, 0);
+    rig.logs[0]!.markMoment(3.5, -1);
     rig.write(0, 0, 'behind');
-    rig.logs[0]!.mark();
-    rig.merger.pump();
+    rig.logs[0]!.mark(4, 0);
+    rig.pump();
     expect(rig.moments).toEqual([]);
     rig.write(1, 0, 'before too');
-    rig.logs[1]!.mark();
-    rig.logs[1]!.markJointly(-1, 2);
-    rig.merger.pump();
+    rig.logs[1]!.mark(2, 0);
+    rig.logs[1]!.markMoment(3.5, -1);
+    rig.pump();
     expect(rig.moments).toEqual([-1, 2]);
     expect(rig.commands()).toEqual(['0:before', '0:before too', '0:behind']);
   });
@@ -101,14 +120,14 @@ describe('a merged stream', () => {
   it('takes transactions that are larger than a log', () => {
     const rig = new Rig(2);
     rig.write(1, 2, 'first');
-    rig.logs[1]!.mark();
+    rig.logs[1]!.mark(1, 0);
     rig.writers[0]!.beginTransaction();
     for (let i = 0; i < 1000; i++) rig.write(0, 1, `key-${i}`);
     rig.writers[0]!.endTransaction();
-    rig.logs[0]!.mark();
+    rig.logs[0]!.mark(2, 0);
     rig.write(1, 2, 'last');
-    rig.logs[1]!.mark();
-    rig.merger.pump();
+    rig.logs[1]!.mark(3, 0);
+    rig.pump();
     expect(rig.commands()).toEqual(['2:first', 'MULTI', ...Array.from({ length: 1000 }, (_, i) => `1:key-${i}`), 'EXEC', '2:last']);
   });
 
@@ -119,12 +138,12 @@ describe('a merged stream', () => {
     for (let i = 0; i < 1000; i++) {
       rig.write(0, i % 3, `key-${i}`);
       written.push(`${i % 3}:key-${i}`);
-      if (i % 7 === 0) rig.logs[0]!.mark();
-      if (i % 300 === 0) rig.merger.pump();
+      if (i % 7 === 0) rig.logs[0]!.mark(i + 1, 0);
+      if (i % 300 === 0) rig.pump();
     }
     expect(rig.commands().length).toBeLessThan(1000);
-    rig.logs[0]!.mark();
-    rig.merger.pump();
+    rig.logs[0]!.mark(1001, 0);
+    rig.pump();
     expect(rig.commands()).toEqual(written);
   });
 });

@@ -18,7 +18,7 @@ let rig: ShardRig;
 beforeEach(() => {
   rig = new ShardRig();
   rig.request(['SET k v']);
-  rig.shard.drain();
+  rig.drain();
   rig.take();
 });
 afterEach(() => { vi.restoreAllMocks(); });
@@ -37,7 +37,7 @@ test('a command that reads is answered with an error in its place, and the next 
     call.reply.integer(1);
   });
   rig.request(['GET k', 'STRLEN k', 'GET k']);
-  rig.shard.drain();
+  rig.drain();
   expect(rig.take()[0]!.text).toBe(`$1\r\nv\r\n${answer('strlen')}$1\r\nv\r\n`);
   expect(rig.defects).toEqual([{ kind: 'defect', command: 'strlen', error: broken }]);
 });
@@ -47,11 +47,10 @@ test('a reply of which a part has left is cut off', () => {
     for (let i = 0; i < 100_000; i++) call.reply.integer(i);
   });
   rig.request(['STRLEN k', 'GET k']);
-  rig.shard.drain();
-  const replies = rig.take();
-  expect([replies.length > 1, replies.at(-1)!.isCut, replies.slice(0, -1).some(({ isCut }) => isCut)]).toEqual([true, true, false]);
+  rig.drain();
+  expect(rig.take()).toMatchObject([{ text: expect.stringMatching(/^:0\r\n:1\r\n/), isCut: true }]);
   rig.request(['GET k']);
-  rig.shard.drain();
+  rig.drain();
   expect(rig.take()).toMatchObject([{ text: '$1\r\nv\r\n', isCut: false }]);
 });
 
@@ -61,7 +60,7 @@ test('a command that writes is answered with an error if it has changed nothing 
     call.effects.beginTransaction();
   });
   rig.request(['SET k w', 'APPEND k v', 'GET k', 'SET k x']);
-  rig.shard.drain();
+  rig.drain();
   expect(rig.take()[0]!.text).toBe(`+OK\r\n${answer('append')}$1\r\nw\r\n+OK\r\n`);
   expect(rig.defects).toEqual([{ kind: 'defect', command: 'append', error: broken }]);
 });
@@ -70,7 +69,7 @@ test('a key whose time is over is removed as a whole before a command meets a de
   rig.request(['SET k v PXAT 1']);
   breakCommand('strlen', (call) => { call.findForRead(1); });
   rig.request(['STRLEN k', 'EXISTS k']);
-  rig.shard.drain();
+  rig.drain();
   expect(rig.take().at(-1)!.text).toBe(`${answer('strlen')}:0\r\n`);
 });
 
@@ -85,7 +84,7 @@ test.each<[string, string, (call: Call) => void]>([
 ])('a command that %s ends the thread', (_, name, before) => {
   breakCommand(name, before);
   rig.request([`${name.toUpperCase()} k v`]);
-  expect(() => rig.shard.drain()).toThrow(broken);
+  expect(() => rig.drain()).toThrow(broken);
   expect(rig.defects).toEqual([]);
 });
 

@@ -32,7 +32,7 @@ function fill(rig: ShardRig, count: number, atMs: number, db = 0): void {
   for (let i = 0; i < count; i += 100) {
     rig.request(Array.from({ length: 100 }, (_, j) => `SET key:${i + j} v`), { db });
     rig.request(Array.from({ length: 100 }, (_, j) => `PEXPIREAT key:${i + j} ${atMs}`), { db });
-    rig.shard.drain();
+    rig.drain();
     rig.take();
   }
 }
@@ -46,7 +46,7 @@ function fillHash(rig: ShardRig, key: string, count: number, expiring: number): 
     rig.request([`HSET ${key} ${names.slice(i, i + 100).map((name) => `${name} v`).join(' ')}`]);
     const some = names.slice(i, Math.min(i + 100, expiring));
     if (some.length > 0) rig.request([`HPEXPIREAT ${key} ${far} FIELDS ${some.length} ${some.join(' ')}`]);
-    rig.shard.drain();
+    rig.drain();
     rig.take();
   }
 }
@@ -101,7 +101,7 @@ describe('ExpiryCycle', () => {
     fill(rig, 100, far + 10_000);
     fill(rig, 300, far + 50_000, 3);
     rig.request(['SET stays v']);
-    rig.shard.drain();
+    rig.drain();
     cycle.run();
     expect([0, 1, 3].map((db) => rig.stats.averageTtlMs(db))).toEqual([10_000, 0, 50_000]);
     expect(rig.stats.get(Counter.expiredStalePercent)).toBe(0);
@@ -174,7 +174,7 @@ describe('ExpiryCycle', () => {
     cycle.run();
     expect([rig.keyspace.expiringFieldsCount(0), rig.keyspace.keyCount(0), rig.stats.get(Counter.expiredFields)]).toEqual([0, 3, 4 + 1400 + 600]);
     rig.request(['HLEN small', 'HLEN large', 'EXISTS gone', 'HLEN other']);
-    rig.shard.drain();
+    rig.drain();
     expect(rig.take().map(({ text }) => text).join('')).toBe(':6\r\n:100\r\n:0\r\n:20\r\n');
     rig.shard.publishEffects();
     expect(rig.log.written - before).toBeGreaterThan(1404 * '$6\r\nf:0000\r\n'.length);

@@ -21,7 +21,7 @@ function rigThatCounts(wish: HotKeyWish = everything, users: number = HotKeyUser
 
 function execute(rig: ShardRig, commands: readonly string[], flags = 0): void {
   rig.request(commands, { flags });
-  rig.shard.drain();
+  rig.drain();
   rig.take();
 }
 
@@ -65,7 +65,7 @@ test('a window counts each use of a key in its database, and no more runs than i
   window(100, 0);
   execute(rig, ['MGET a b', 'GET a', 'GET nothing', 'PING']);
   rig.request(['GET a'], { db: 3 });
-  rig.shard.drain();
+  rig.drain();
   rig.take();
   expect(window(25, 1000).toSorted()).toEqual([['a', 0, 2], ['a', 3, 1], ['b', 0, 1], ['nothing', 0, 1]]);
   for (let i = 0; i < 4000; i++) execute(rig, ['GET a']);

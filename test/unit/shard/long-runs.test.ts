@@ -39,11 +39,14 @@ function nearestOf(elements: ReadonlyMap<string, Vector>, query: Vector): string
 interface Sent {
   readonly connection: number;
   readonly run: number;
+  readonly command: string;
+  readonly flags: number;
   /** What the run does to the elements, or is to answer with them. */
   readonly change?: (elements: Map<string, Vector>) => void;
   readonly answer?: (elements: ReadonlyMap<string, Vector>) => string;
   /** The number of changes before the run was sent. */
   readonly since: number;
+  isRequested?: boolean;
   reply?: string;
 }
 
@@ -71,9 +74,8 @@ class Conversation {
 
   send(connection: number, command: string, rest: Pick<Sent, 'change' | 'answer'> = {}, flags = 0): Sent {
     const run = this.sent.filter((sent) => sent.connection === connection).length;
-    const sent: Sent = { connection, run, since: this.states.length - 1, ...rest };
+    const sent: Sent = { connection, run, command, flags, since: this.states.length - 1, ...rest };
     this.sent.push(sent);
-    this.rig.request([command], { connection, run, flags });
     return sent;
   }
 
@@ -95,9 +97,24 @@ class Conversation {
     return this.send(connection, command, { answer: (elements) => nearestOf(elements, vector) }, RequestFlag.long);
   }
 
-  /** Lets the shard execute what has come, and takes its answers. */
+  /** The number of long commands that the worker has taken out of the queue and not answered. */
+  get longCount(): number {
+    return this.rig.control.locks.longCount(0, false);
+  }
+
+  /** Lets the shard execute what has come, and takes its answers. As in a door, a search shares its batch with nothing of its client. */
   drain(): void {
-    this.rig.shard.drain();
+    for (let connection = 0; connection < clientCount; connection++) {
+      const open = this.sent.filter((sent) => sent.connection === connection && sent.reply === undefined);
+      if (open[0]?.isRequested === true) continue;
+      for (const sent of open) {
+        if (sent.flags !== 0 && sent !== open[0]) break;
+        sent.isRequested = true;
+        this.rig.request([sent.command], sent);
+        if (sent.flags !== 0) break;
+      }
+    }
+    this.rig.drain();
     for (const { connection, run, text } of this.rig.take()) {
       const sent = this.sent.find((each) => each.connection === connection && each.run === run)!;
       assert(sent.reply === undefined, 'a run is answered once');
@@ -113,15 +130,15 @@ class Conversation {
     }
   }
 
-  turn(): boolean {
+  turn(): void {
     this.drain();
-    if (this.rig.aside.count > 0) turnsBetween++;
-    return this.rig.shard.goOn();
+    if (this.longCount > 0) turnsBetween++;
+    this.rig.workers[0]!.step(() => this.rig.shard.goOn());
   }
 
   finish(): void {
-    while (this.turn() || this.rig.shard.hasWork);
-    assert(this.isAnswered && this.rig.aside.count === 0, 'all are answered in the end');
+    for (let left = 100_000; left > 0 && !this.isAnswered; left--) this.turn();
+    assert(this.isAnswered && this.longCount === 0, 'all are answered in the end');
   }
 }
 
@@ -191,13 +208,10 @@ function turnsOfSearch(isClientGone: boolean): number {
   const conversation = new Conversation(4);
   const { rig } = conversation;
   conversation.search(0);
-  conversation.drain();
+  conversation.turn();
   if (isClientGone) rig.control.goneClients[0] = 1;
   let turns = 0;
-  for (; rig.aside.count > 0; turns++) {
-    rig.shard.goOn();
-    rig.shard.drain();
-  }
+  for (; conversation.longCount > 0; turns++) rig.workers[0]!.step(() => rig.shard.goOn());
   return turns;
 }
 

@@ -3,12 +3,7 @@
  * for room keeps back nothing that the door waits for.
  */
 import { expect, test } from 'vitest';
-import { Control } from '../../../src/channel/control.ts';
-import { NewsWriter } from '../../../src/channel/news.ts';
 import { RequestFlag } from '../../../src/channel/records.ts';
-import { Ring } from '../../../src/channel/ring.ts';
-import type { EffectWriter } from '../../../src/effects/effect-writer.ts';
-import { ReplyStream } from '../../../src/shard/reply-stream.ts';
 import { ShardRig } from './shard-rig.ts';
 
 /** A command whose reply would take minutes to make. */
@@ -17,7 +12,7 @@ const endless = 'HRANDFIELD h -999999999';
 function open(): ShardRig {
   const rig = new ShardRig();
   rig.request(['HSET h field value', `SADD s ${Array.from({ length: 3000 }, (_, i) => `member:${i}`).join(' ')}`]);
-  rig.shard.drain();
+  rig.drain();
   rig.take();
   return rig;
 }
@@ -27,7 +22,7 @@ test.each([['', 0], [', though it asked for none', RequestFlag.silent]])('a comm
   rig.control.goneClients[7] = 1;
   rig.request([endless, 'SET k v', endless], { connection: 7, flags });
   rig.request(['GET k']);
-  rig.shard.drain();
+  rig.drain();
   const replies = rig.take();
   expect(replies.at(-1)!.text).toBe('$1\r\nv\r\n');
   expect(replies.filter(({ connection }) => connection === 7)).toHaveLength(1);
@@ -38,22 +33,30 @@ test('a command that writes comes to its end', () => {
   rig.control.goneClients[7] = 1;
   rig.request(['SPOP s 2990'], { connection: 7 });
   rig.request(['SCARD s']);
-  rig.shard.drain();
+  rig.drain();
   expect(rig.take().at(-1)!.text).toBe(':10\r\n');
 });
 
 test('effects are handed on before the shard waits for room, since what fills the ring may wait for them', () => {
-  const ring = Ring.create(1 << 20);
-  let handedOn = 0;
-  const effects = { position: 7, publish: () => (handedOn = 7) } as unknown as EffectWriter;
-  const stream = new ReplyStream(ring, Control.create(1), effects, () => false);
-  const seen: number[] = [];
-  stream.onFull = () => {
-    seen.push(handedOn);
-    new Ring(ring.buffer, 'consumer').moveOut();
+  const rig = new ShardRig(true);
+  const { onFullReplies } = rig;
+  const handedOn: number[] = [];
+  rig.onFullReplies = () => {
+    handedOn.push(rig.log.written);
+    onFullReplies();
   };
-  const news = new NewsWriter();
-  news.message(Buffer.from('channel'), Buffer.alloc(2 << 20), false);
-  stream.tell(news, []);
-  expect(seen).toEqual([7, 7]);
+  rig.request(['SETRANGE k 3000000 x', 'GET k']);
+  rig.drain();
+  expect(rig.log.written).toBeGreaterThan(0);
+  expect(new Set(handedOn)).toEqual(new Set([rig.log.written]));
+});
+
+test('what a client that has gone leaves in a record takes nothing from the others in its part', () => {
+  const rig = open();
+  rig.control.goneClients[7] = 1;
+  rig.request(['HGET h field']);
+  rig.request([endless], { connection: 7 });
+  rig.request(['SCARD s'], { connection: 1 });
+  rig.drain();
+  expect(rig.take().filter(({ connection }) => connection !== 7).map(({ text }) => text)).toEqual(['$5\r\nvalue\r\n', ':3000\r\n']);
 });

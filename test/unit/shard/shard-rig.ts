@@ -1,38 +1,25 @@
-/** One shard with its rings in this thread, and the door's side of them, for tests. */
-import { Clock } from '../../../src/base/clock.ts';
+/** One shard in this thread, and a door's side of it without clients, for tests. */
+import type { Clock } from '../../../src/base/clock.ts';
 import { keySlot } from '../../../src/base/crc16.ts';
-import { Random } from '../../../src/base/random.ts';
-import { Control, Setting } from '../../../src/channel/control.ts';
+import { packContext, RequestFlag, RunEnd, Trait } from '../../../src/channel/records.ts';
+import type { ShardStats } from '../../../src/channel/shard-stats.ts';
 import type { ColdFiles } from '../../../src/cold/cold-files.ts';
-import { EffectLog } from '../../../src/effects/effect-log.ts';
-import { EffectWriter } from '../../../src/effects/effect-writer.ts';
-import { LogControl } from '../../../src/effects/log-control.ts';
-import { NewsReader } from '../../../src/channel/news.ts';
-import { packContext, ReplyKind, replyWord } from '../../../src/channel/records.ts';
-import { Ring } from '../../../src/channel/ring.ts';
-import { ShardStats } from '../../../src/channel/shard-stats.ts';
-import type { Call } from '../../../src/commands/call/call.ts';
-import { lookup, rows } from '../../../src/commands/table/table.ts';
-import { Keyspace } from '../../../src/keyspace/keyspace.ts';
-import { Arena } from '../../../src/memory/arena.ts';
+import { lookup } from '../../../src/commands/table/table.ts';
+import type { Batch } from '../../../src/door/shards/batch.ts';
+import type { EffectLog } from '../../../src/effects/effect-log.ts';
+import type { Keyspace } from '../../../src/keyspace/keyspace.ts';
 import { Request } from '../../../src/protocol/request.ts';
-import { RunBuilder } from '../../../src/door/shards/run-builder.ts';
-import type { BegunRun } from '../../../src/shard/begun-run.ts';
-import type { LargeCommand } from '../../../src/shard/command-reports.ts';
-import type { Defect } from '../../../src/shard/defects.ts';
-import { RunsAside } from '../../../src/shard/runs-aside.ts';
-import { Shard } from '../../../src/shard/shard.ts';
-import type { ShardParts } from '../../../src/shard/shard-parts.ts';
-import { Taps } from '../../../src/shard/taps.ts';
-import { KeyHash } from '../../../src/structures/key-hash.ts';
+import type { Shard } from '../../../src/shard/shard.ts';
+import type { Taps } from '../../../src/shard/taps.ts';
+import { RigNode } from './rig-node.ts';
 
+/** The replies to one run. */
 export interface RigReply {
   readonly connection: number;
   readonly run: number;
   readonly text: string;
   readonly wrote: boolean;
-  readonly commands: number;
-  /** Whether the record ends in the middle of a reply. */
+  /** Whether the text ends in the middle of a reply. */
   readonly isCut: boolean;
 }
 
@@ -44,73 +31,39 @@ export interface RequestOptions {
   readonly flags?: number;
 }
 
-export class ShardRig {
-  readonly control = Control.create(1);
-  readonly requests = Ring.create(1 << 20);
-  readonly replies = Ring.create(1 << 20);
-  readonly stats = ShardStats.create(rows.length, 16);
-  readonly keyspace: Keyspace;
-  readonly aside = new RunsAside(RunsAside.memory(), this.control);
-  readonly log: EffectLog;
-  readonly taps: Taps;
-  readonly shard: Shard;
-  readonly slow: { id: number; us: number }[] = [];
-  readonly large: LargeCommand[] = [];
-  readonly defects: Defect[] = [];
-  /** The runs that a borrower has left in the middle. */
-  readonly begun: BegunRun[] = [];
-  readonly #clock: Clock;
-  readonly #replyReader: Ring;
-  readonly #builder = new RunBuilder();
+/** A run that is not answered: it is run `index` of its batch. */
+interface Sent {
+  readonly connection: number;
+  readonly run: number;
+  readonly batch: Batch;
+  readonly index: number;
+}
+
+export class ShardRig extends RigNode {
+  readonly keyspace: Keyspace = this.keyspaces[0]!;
+  readonly log: EffectLog = this.logs[0]!;
+  readonly shard: Shard = this.workers[0]!.shard;
+  readonly taps: Taps = this.workers[0]!.taps;
+  readonly stats: ShardStats = this.shardStats[0]!;
+  #sent: Sent[] = [];
 
   /** With `cold` there is a place for values that are not in memory. Whoever tests it reads for the shard. */
-  constructor(effectsOn = false, cold?: ColdFiles, clock = new Clock()) {
-    this.keyspace = new Keyspace(Arena.create({ initialBytes: 1 << 20, maxBytes: 2 ** 30 }), new KeyHash(1, 2), { shard: 0, shardCount: 1, databaseCount: 16 }, undefined, cold);
-    this.keyspace.format();
-    this.control.settings[Setting.slowerThanUs] = -1;
-    this.control.settings[Setting.maxBulkBytes] = 512 * 1024 * 1024;
-    this.log = EffectLog.create(1 << 20, LogControl.create('no'));
-    if (effectsOn) this.log.switchFile(1, 1);
-    this.taps = new Taps([this.keyspace], 0, this.log, this.control);
-    this.#clock = clock;
-    this.#replyReader = new Ring(this.replies.buffer, 'consumer');
-    this.shard = new Shard({ ...this.#parts(), replies: this.replies, taps: this.taps, takeBegun: () => structuredClone(this.begun.shift()!) });
+  constructor(effectsOn = false, cold?: ColdFiles, clock?: Clock) {
+    super(1, { logged: effectsOn, laneBytes: 1 << 22, ...(cold && { cold: [cold] }), ...(clock && { clock }) });
   }
 
-  /** Returns the same shard as another thread has it that borrows it, and leaves scripts after so many commands. */
-  borrower(leavesScriptsAfter: number): Shard {
-    return new Shard({ ...this.#parts(), leavesScriptsAfter, onBegun: (run) => this.begun.push(run) });
-  }
-
-  #parts(): ShardParts {
-    return {
-      index: 0,
-      control: this.control,
-      requests: new Ring(this.requests.buffer, 'consumer'),
-      replies: new Ring(this.replies.buffer, 'producer'),
-      aside: this.aside,
-      keyspaces: [this.keyspace],
-      effectWriters: [new EffectWriter(this.log)],
-      stats: this.stats,
-      hotKeys: this.control.hotKeysOf(0),
-      clock: this.#clock,
-      random: new Random(1),
-      takeBig: () => { throw new Error('no big requests here'); },
-      onOrder: () => { throw new Error('no orders here'); },
-      onSlow: (call: Call, us: number) => this.slow.push({ id: call.id, us }),
-      onLarge: (command) => this.large.push(command),
-      onDefect: (defect) => this.defects.push(defect),
-    };
-  }
-
-  /** Puts a run of commands (words separated by spaces) into the ring, published. */
+  /** Adds a run of commands (words separated by spaces) to the open batch. */
   request(commands: readonly string[], options: RequestOptions = {}): void {
     this.requestWords(commands.map((command) => command.split(' ').map((word) => Buffer.from(word))), options);
   }
 
-  /** The same for words that may be anything. The slot is that of the key at `keyAt`. */
+  /** The same for words that may be anything. The slot is that of the key at `keyAt`. A long command gets a batch of its own. */
   requestWords(commands: readonly (readonly Buffer[])[], options: RequestOptions = {}, keyAt = 1): void {
     const { connection = 0, run = 0, db = 0, resp = 2, flags = 0 } = options;
+    const links = this.links[0]!;
+    const isLong = (flags & RequestFlag.long) !== 0;
+    const batch = isLong ? links.privateBatch() : links.sharedBatch(false);
+    const part = links.batches.partOf(batch, 0);
     const bytes = Buffer.concat(commands.flat());
     let at = 0;
     for (const words of commands) {
@@ -120,51 +73,41 @@ export class ShardRig {
       one.bytes = bytes;
       one.at = at;
       one.next += at;
-      if (at === 0) this.#builder.open(0, one);
-      this.#builder.add(one);
+      if (at === 0) part.openRun({ connection, context: packContext(db, resp, flags), number: run }, one, undefined);
+      part.add(one);
       at = one.next;
     }
-    this.#builder.close(this.requests, { connection, run, context: packContext(db, resp, flags) });
-    this.requests.complete();
-    this.requests.publish();
+    batch.size += part.closeRun();
+    batch.commands += commands.length;
+    this.#sent.push({ connection, run, batch, index: batch.join(connection) });
+    if (!isLong) return;
+    part.traits |= Trait.long | Trait.slow;
+    links.enqueue();
   }
 
-  /** All replies that the shard has published. */
+  /** Has the shard execute all that was requested. Long commands are only taken out of the queue. */
+  drain(): void {
+    this.links[0]!.publish();
+    this.work();
+  }
+
+  /** Returns the replies of all runs whose batches have been answered, in the order of the requests. */
   take(): RigReply[] {
-    return takeReplies(this.#replyReader);
+    const { replies, batches } = this.links[0]!;
+    const isAnswered = ({ batch }: Sent): boolean => batch.replies[0]!.isAnswered;
+    replies.take();
+    const taken = this.#sent.filter(isAnswered).map(replyTo);
+    this.#sent = this.#sent.filter((sent) => !isAnswered(sent));
+    replies.release();
+    batches.retire();
+    return taken;
   }
 }
 
-/** Takes all replies out of a shard's ring. */
-export function takeReplies(ring: Ring): RigReply[] {
-  const taken: RigReply[] = [];
-  for (let index = ring.next(); index >= 0; index = ring.next()) {
-    const word = (at: number): number => ring.i32[index + at]!;
-    const start = (index + replyWord.body + word(replyWord.waits) * 2) * 4;
-    const kind = word(replyWord.kind);
-    const bytes = word(replyWord.payloadBytes);
-    taken.push({
-      connection: word(replyWord.connection),
-      run: word(replyWord.run),
-      text: kind === ReplyKind.news ? newsText(ring, start, bytes) : Buffer.from(ring.u8.slice(start, start + bytes)).toString('latin1'),
-      wrote: word(replyWord.wrote) === 1,
-      commands: word(replyWord.commands),
-      isCut: kind === ReplyKind.cut,
-    });
-    ring.advance(index);
-  }
-  ring.release();
-  return taken;
-}
-
-/** Returns news with a line for each: their numbers and texts. */
-function newsText({ i32, u8 }: Ring, offset: number, length: number): string {
-  const reader = new NewsReader();
-  reader.start(i32, u8, offset, length);
+function replyTo({ connection, run, batch, index }: Sent): RigReply {
+  const part = batch.replies[0]!;
   let text = '';
-  while (reader.next()) {
-    const { kind, isByScript, event, db } = reader;
-    text += `${JSON.stringify([kind, isByScript, event, db, ...[reader.first(), reader.second()].map((bytes) => Buffer.from(bytes).toString('latin1'))])}\n`;
-  }
-  return text;
+  part.deliver(index, 0, { append: (bytes, offset, length) => { text += Buffer.from(bytes.buffer, bytes.byteOffset + offset, length).toString('latin1'); } });
+  batch.finish(index);
+  return { connection, run, text, wrote: (part.flagsOf(index) & RunEnd.wrote) !== 0, isCut: (part.flagsOf(index) & RunEnd.cut) !== 0 };
 }

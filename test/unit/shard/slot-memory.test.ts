@@ -45,7 +45,7 @@ describe('the memory of slots', () => {
       const elements = Array.from({ length: 1 + random.below(400) }, (_, n) => `e${n}`).join(' ');
       const line = [`SET ${key} ${'v'.repeat(random.below(3000))}`, `SADD s${key} ${elements}`, `RPUSH l${key} ${elements}`, `DEL s${key} l${key}`, `HSET h${key} f v`][random.below(5)]!;
       rig.request([line]);
-      rig.shard.drain();
+      rig.drain();
       rig.take();
       while (rig.keyspace.unlinked.hasAny) rig.keyspace.unlinked.freeSome(1000);
     }
@@ -58,7 +58,7 @@ describe('the memory of slots', () => {
       expect(inSteps.steps).toBeGreaterThan(10);
     }
     rig.request(['FLUSHALL']);
-    rig.shard.drain();
+    rig.drain();
     expect(measure(rig.keyspace, allSlots, Infinity).bytes.every((bytes) => bytes === 0)).toBe(true);
   });
 

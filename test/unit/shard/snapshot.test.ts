@@ -57,7 +57,7 @@ function digestOf(keyspace: Keyspace): string {
 
 function execute(rig: ShardRig, commands: readonly string[], db = 0): string {
   rig.request(commands, { db });
-  rig.shard.drain();
+  rig.drain();
   return rig.take().map(({ text }) => text).join('');
 }
 

@@ -22,7 +22,7 @@ function slotOf(key: string): number {
 
 function execute(rig: ShardRig, commands: readonly string[], db = 0): string {
   rig.request(commands, { db });
-  rig.shard.drain();
+  rig.drain();
   return rig.take().map(({ text }) => text).join('');
 }
 

@@ -1,46 +1,96 @@
-/** Tests which replies leave, by what has become of their effects. */
+/** Tests which replies leave, by what has become of their effects and of the batches before them. */
 import { describe, expect, it } from 'vitest';
-import { ReplyKind, replyWord } from '../../../../src/channel/records.ts';
-import { ReplyGate, Verdict } from '../../../../src/door/shards/reply-gate.ts';
-import type { ShardLink } from '../../../../src/door/shards/shard-link.ts';
-import { EffectLog } from '../../../../src/effects/effect-log.ts';
-import { type FsyncPolicyName, LogControl } from '../../../../src/effects/log-control.ts';
+import { Horizon } from '../../../../src/channel/sequence.ts';
+import type { FsyncPolicyName } from '../../../../src/effects/log-control.ts';
+import { DoorRig } from '../door-rig.ts';
 
 const ENOSPC = 28;
 
-/** The verdict on a reply at position 10 of log 0, and at 20 of log 1 if it is over both. */
-function verdict(policy: FsyncPolicyName, { inFile = 0, synced = 0, inOtherFile = 0, error = 0, wrote = true, isOverBoth = false }): string {
-  const control = LogControl.create(policy);
-  const links = [0, 1].map(() => ({ effects: EffectLog.create(64, control), replies: { i32: new Int32Array(16) } }) as unknown as ShardLink);
-  links[0]!.effects!.setConsumed(inFile);
-  links[0]!.effects!.setDurable(synced);
-  links[1]!.effects!.setConsumed(inOtherFile);
-  control.setError(error);
-  const { i32 } = links[0]!.replies;
-  i32[replyWord.kind] = ReplyKind.end;
-  i32[replyWord.effectPosition] = 10;
-  i32[replyWord.payloadBytes] = 5;
-  i32[replyWord.wrote] = wrote ? 1 : 0;
-  i32[replyWord.waits] = isOverBoth ? 2 : 0;
-  i32.set([0, 10, 1, 20], replyWord.body);
-  const judged = new ReplyGate(links, control).judge(0, links[0]!.replies, 0);
-  return Object.entries(Verdict).find(([, value]) => value === judged)![0];
+function open(policy: FsyncPolicyName, doorCount = 1) {
+  const rig = new DoorRig(3, { logged: true, doorCount });
+  rig.logControl.setPolicy(policy);
+  const tell = async (change: () => void): Promise<void> => {
+    change();
+    rig.control.wakeDoors();
+    await rig.settle();
+  };
+  /** Has all of a shard's log in its file, or on the disk, but for the last `missing` bytes. */
+  const write = (shard: number, missing = 0) => tell(() => rig.logs[shard]!.setConsumed(rig.logs[shard]!.written - missing));
+  const sync = (shard: number, missing = 0) => tell(() => rig.logs[shard]!.setDurable(rig.logs[shard]!.written - missing));
+  const fail = () => tell(() => rig.logControl.setError(ENOSPC));
+  return { rig, client: rig.connect(), a: rig.keyOf(0), b: rig.keyOf(1), c: rig.keyOf(2), write, sync, fail };
 }
 
 describe('a reply', () => {
-  it.each(['everysec', 'no'] as const)('leaves under %s when its effects are in the file, and not before', (policy) => {
-    expect([verdict(policy, { inFile: 9 }), verdict(policy, { inFile: 10 })]).toEqual(['waits', 'leaves']);
+  it.each(['everysec', 'no'] as const)('leaves under %s when its effects are in the file, and not before', async (policy) => {
+    const { rig, client, a, write } = open(policy);
+    client.send(`SET ${a} 1`);
+    await rig.drain();
+    await write(0, 1);
+    expect(client.received).toBe('');
+    await write(0);
+    expect(client.received).toBe('+OK\r\n');
   });
 
-  it('leaves under always when they are synced', () => {
-    expect([verdict('always', { inFile: 10, synced: 9 }), verdict('always', { inFile: 10, synced: 10 })]).toEqual(['waits', 'leaves']);
+  it('leaves under always when they are synced', async () => {
+    const { rig, client, a, write, sync } = open('always');
+    client.send(`SET ${a} 1`);
+    await rig.drain();
+    await write(0);
+    await sync(0, 1);
+    expect(client.received).toBe('');
+    await sync(0);
+    expect(client.received).toBe('+OK\r\n');
   });
 
-  it('to a command over several shards waits for all their files', () => {
-    expect([19, 20].map((inOtherFile) => verdict('everysec', { inFile: 10, inOtherFile, isOverBoth: true }))).toEqual(['waits', 'leaves']);
+  it.each([[0, 1], [1, 0]])('to a command over several shards waits for file %i and for file %i', async (first, second) => {
+    const { rig, client, a, b, write } = open('everysec');
+    client.send(`MSET ${a} 1 ${b} 1`);
+    await rig.drain();
+    await write(first);
+    await write(second, 1);
+    expect(client.received).toBe('');
+    await write(second);
+    expect(client.received).toBe('+OK\r\n');
   });
 
-  it('never leaves when the effects cannot be saved, unless it only tells what was read', () => {
-    expect([true, false].map((wrote) => verdict('everysec', { error: ENOSPC, wrote }))).toEqual(['unsaved', 'leaves']);
+  it('never leaves when the effects cannot be saved, unless it only tells what was read', async () => {
+    const { rig, client, a, fail } = open('everysec');
+    const reader = rig.connect();
+    client.send(`SET ${a} 1`);
+    reader.send(`GET ${a}`);
+    await rig.drain();
+    expect(reader.received).toBe('');
+    await fail();
+    expect([client.received, client.isClosed, reader.received, reader.isClosed]).toEqual(['', true, '$1\r\n1\r\n', false]);
+  });
+});
+
+describe.each([['the same door', 0], ['another door', 1]])("behind a batch with one client's writes on several shards, a reply of %s", (_, door) => {
+  it('waits until that batch is whole in the files, since recovery would drop both', async () => {
+    const { rig, client, a, b, c, write } = open('everysec', 2);
+    const later = rig.connect('tcp', door);
+    client.send(`SET ${a} 1`, `SET ${b} 1`);
+    await rig.settle();
+    later.send(`SET ${c} 1`);
+    for (const shard of [1, 2]) {
+      await rig.drain(shard);
+      await write(shard);
+    }
+    await rig.drain(0);
+    expect([client.received, later.received]).toEqual(['', '']);
+    await write(0);
+    expect([client.received, later.received]).toEqual(['+OK\r\n+OK\r\n', '+OK\r\n']);
+    expect([Horizon.executed, Horizon.saved].map((horizon) => rig.control.sequence.horizon(horizon))).toEqual([Infinity, Infinity]);
+  });
+
+  it('does not wait where nothing is logged', async () => {
+    const rig = new DoorRig(3, { doorCount: 2 });
+    const later = rig.connect('tcp', door);
+    rig.connect().send(`SET ${rig.keyOf(0)} 1`, `SET ${rig.keyOf(1)} 1`);
+    await rig.settle();
+    later.send(`SET ${rig.keyOf(2)} 1`);
+    await rig.drain(2);
+    expect(later.received).toBe('+OK\r\n');
   });
 });

@@ -268,7 +268,7 @@ function behaveAsWire(wire: Wire): void {
 
   it('is woken by other threads, as often as it has announced that it sleeps', async () => {
     const control = Control.create(1);
-    control.doorBell = wire.bell;
+    control.setDoorBell(0, wire.bell);
     const path = new URL('../../../../src/channel/control.ts', import.meta.url).href;
     const worker = new Worker(`
       const { workerData } = require('node:worker_threads');
@@ -279,9 +279,9 @@ function behaveAsWire(wire: Wire): void {
     let rings = 0;
     wire.onBell = () => {
       rings++;
-      control.doorSleeps(rings < 1000);
+      control.doorSleeps(0, rings < 1000);
     };
-    control.doorSleeps(true);
+    control.doorSleeps(0, true);
     await until(() => rings === 1000);
     await sleep(20);
     expect(rings).toBe(1000);
