@@ -109,7 +109,7 @@ export class Shard {
   /** Takes the shard over from the thread that had it last. */
   takeOver(): void {
     this.#keyspace.arena.refresh();
-    this.#savedPosition = this.#effects.position;
+    this.#savedPosition = this.#effects.log.written;
     this.#effects.log.startOver();
     this.#parts.stream?.takeOver();
     this.#chooseEffects(this.#effects);
