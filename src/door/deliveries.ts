@@ -47,7 +47,7 @@ export class Deliveries {
   get hasMore(): boolean {
     const { links: { replies, batches: { queued }, gate }, control } = this.#parts;
     if (replies.hasMore) return true;
-    const horizon = control.sequence.horizon(Horizon.executed);
+    let horizon = control.sequence.horizon(Horizon.executed);
     let stop = Infinity;
     for (let i = 0; i < queued.length; i++) {
       const batch = queued[i]!;
@@ -55,7 +55,8 @@ export class Deliveries {
       if (!batch.isDirty || stop !== Infinity) continue;
       const verdict = gate.ofBatch(batch, horizon);
       if (verdict === Verdict.waits) stop = batch.place;
-      else if (verdict !== Verdict.later) return true;
+      else if (verdict === Verdict.later) horizon = Math.min(horizon, batch.place);
+      else return true;
     }
     return replies.messages.length > 0 && this.#verdictOf(replies.messages[0]!, horizon, stop) !== undefined;
   }
@@ -77,7 +78,9 @@ export class Deliveries {
       if (!batch.isDirty) continue;
       const verdict = stop === Infinity ? gate.ofBatch(batch, horizon) : Verdict.later;
       if (verdict === Verdict.waits) stop = batch.place;
-      else if (verdict !== Verdict.later) this.#deliverBatch(batch, verdict === Verdict.unsaved);
+      // No message overtakes replies that have come: it may serve a client whom they block, or be about a value that they tell.
+      else if (verdict === Verdict.later) horizon = Math.min(horizon, batch.place);
+      else this.#deliverBatch(batch, verdict === Verdict.unsaved);
       batch.hasWaited = true;
     }
     replies.release();
