@@ -52,8 +52,14 @@ export class ShardStream {
     this.#merger = new StreamMerger(logs, this.#sink);
   }
 
-  /** While the AOF cannot be written no batch is saved, and the stream must not wait for that. */
-  readonly #horizon = (): number => (this.#host.logControl.error === 0 ? this.#host.pool.control.sequence.horizon(Horizon.saved) : Infinity);
+  /**
+   * A write waits for the reads before it in its pipeline, and so for the writes that those see. While the AOF cannot be written no batch is
+   * saved, and the stream must not wait for that.
+   */
+  readonly #horizon = (): number => {
+    const { pool: { control: { sequence } }, logControl } = this.#host;
+    return Math.min(sequence.horizon(Horizon.executed), logControl.error === 0 ? sequence.horizon(Horizon.saved) : Infinity);
+  };
 
   /** Takes in what shards have written. */
   pump(): void {
