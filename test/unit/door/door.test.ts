@@ -116,12 +116,13 @@ describe('the window', () => {
 
 describe('full rings', () => {
   it('keep nobody waiting longer than others who always have more to send', async () => {
-    const rig = new DoorRig(1);
+    // A lane of the server's size, whose parts take each of these pipelines whole.
+    const rig = new DoorRig(1, { laneBytes: 1 << 22 });
     const lines = Array.from({ length: 60 }, () => `SET key ${'x'.repeat(1000)}`);
     // The senders are kept in the order in which they have sent last, which is the order of the answers.
-    const senders = new Set(Array.from({ length: 24 }, () => ({ client: rig.connect(), sent: 0 })));
+    const senders = new Set(Array.from({ length: 32 }, () => ({ client: rig.connect(), sent: 0 })));
     const answered = ({ client }: { readonly client: RigClient }): number => client.received.length / '+OK\r\n'.length / lines.length;
-    for (let turn = 0; turn < 40; turn++) {
+    for (let turn = 0; turn < 25; turn++) {
       const inOrder = [...senders];
       for (const sender of inOrder) {
         if (answered(sender) < sender.sent) continue;

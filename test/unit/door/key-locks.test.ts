@@ -61,7 +61,7 @@ test('what has waited for a lock reaches its shard one turn behind the release, 
   await rig.settle();
   release();
   await turnOfLoop();
-  expect([rig.door.links.hasUnpublished, rig.requests[0]!.isDrained]).toEqual([true, true]);
+  expect([rig.door.links.hasUnpublished, rig.door.links.linkOf(0).requests.isDrained]).toEqual([true, true]);
   await rig.drain();
   expect(client.received).toBe(':1\r\n');
 });

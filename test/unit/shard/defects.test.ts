@@ -96,6 +96,6 @@ test.each(['LINDEX', 'APPEND'])('%s fails alone when it touches a key that it do
     call.findForRead(2);
   });
   client.send(`SET ${door.keyOf(0)} v`, `${name} ${door.keyOf(0)} ${door.keyOf(1)}`, `GET ${door.keyOf(0)}`);
-  await door.drain();
+  for (let i = 0; i < 2; i++) await door.drain();
   expect(client.received).toBe(`+OK\r\n-${undeclaredKey}\r\n$1\r\nv\r\n`);
 });

@@ -1,0 +1,92 @@
+/** Who executes what: a door, a shard's worker, or the worker that coordinates a joint batch. */
+import { describe, expect, it } from 'vitest';
+import { Counter } from '../../../src/channel/shard-stats.ts';
+import { DoorRig, type RigClient } from '../door/door-rig.ts';
+
+function open(doorCount = 1) {
+  const rig = new DoorRig(3, { doorsExecute: true, doorCount });
+  /** Has a new client send a pipeline, in a turn of its own. */
+  const send = async (line: string, door = 0): Promise<RigClient> => {
+    const client = rig.connect('tcp', door);
+    client.send(line);
+    await rig.settle();
+    return client;
+  };
+  const turns = (): boolean[] => rig.node.workers.map(({ isItsTurn }) => isItsTurn);
+  return { rig, send, turns, a: rig.keyOf(0), b: rig.keyOf(1), c: rig.keyOf(2) };
+}
+
+const slowSet = (value: string, ...keys: string[]): string =>
+  `EVAL "for _, key in pairs(KEYS) do redis.call('SET', key, ARGV[1]) end" ${keys.length} ${keys.join(' ')} ${value}`;
+
+describe('a part', () => {
+  it('that is short waits behind a slow one of its shard, and other shards go on', async () => {
+    const { rig, send, turns, a, b } = open();
+    await send(`SORT ${a} STORE ${a}`);
+    const [behind, other] = [await send(`GET ${a}`), await send(`GET ${b}`)];
+    expect([behind.received, other.received, turns()]).toEqual(['', '$-1\r\n', [true, false, false]]);
+    await rig.drain(0);
+    expect([behind.received, turns()]).toEqual(['$-1\r\n', [false, false, false]]);
+  });
+
+  it('that finds its shard locked is executed for its door by the door that has the lock', async () => {
+    const { rig, send, a } = open(2);
+    const [first, second] = [rig.connect('tcp', 0), rig.connect('tcp', 1)];
+    const { locks } = rig.control;
+    // The second door comes between the first one's last look at the queue and its unlocking.
+    locks.unlock = (shard) => {
+      Reflect.deleteProperty(locks, 'unlock');
+      second.send(`INCR ${a}`);
+      rig.doors[1]!.links.publish();
+      locks.unlock(shard);
+    };
+    first.send(`INCR ${a}`);
+    await rig.settle();
+    expect([first.received, second.received, (await send(`INCR ${a}`)).received]).toEqual([':1\r\n', ':2\r\n', ':3\r\n']);
+  });
+
+  it('is left to a worker that wants its shard, so that doors cannot keep it from expiring keys', async () => {
+    const { rig, send, a } = open();
+    const { locks } = rig.control;
+    locks.tryLock(0);
+    expect(rig.node.workers[0]!.runner.acquire(0)).toBe(false);
+    locks.unlock(0);
+    const client = await send(`GET ${a}`);
+    expect(client.received).toBe('');
+    await rig.drain(0);
+    expect(client.received).toBe('$-1\r\n');
+  });
+});
+
+describe('a joint batch', () => {
+  it('keeps the shards that have come to it locked until the last one has, and is executed once', async () => {
+    const { rig, send, turns, a, b, c } = open();
+    await send(`SORT ${b} STORE ${b}`);
+    const joint = await send(`MSET ${a} 1 ${b} 1`);
+    const [behind, other] = [await send(`GET ${a}`), await send(`GET ${c}`)];
+    expect([joint.received, behind.received, other.received, turns()]).toEqual(['', '', '$-1\r\n', [false, true, false]]);
+    await rig.drain(1);
+    expect([joint.received, turns()]).toEqual(['', [true, false, false]]);
+    await rig.drain(0);
+    expect([joint.received, behind.received, turns()]).toEqual(['+OK\r\n', '$1\r\n1\r\n', [false, false, false]]);
+    expect(rig.node.shardStats.map((stats) => stats.get(Counter.leases))).toEqual([1, 0, 0]);
+  });
+
+  it('of each door has the same place on all its shards, so that none waits for the other', async () => {
+    const { rig, send, a, b, c } = open(2);
+    await send(slowSet('1', a, b));
+    await send(slowSet('2', c, b), 1);
+    await send(slowSet('3', c, a));
+    const reader = await send(`MGET ${c} ${b} ${a}`, 1);
+    await rig.drain();
+    expect(reader.received.replaceAll('\r\n', ' ')).toBe('*3 $1 3 $1 2 $1 3 ');
+  });
+
+  it('executes the commands of a pipeline in their order, whichever shards they are for', async () => {
+    const { rig, a, b } = open();
+    const client = rig.connect();
+    client.send(`MSET ${a} 1 ${b} 1`, `INCR ${b}`, `COPY ${b} ${a} REPLACE`, `INCR ${a}`, `MGET ${a} ${b}`);
+    for (let i = 0; i < 3; i++) await rig.drain();
+    expect(client.received.replaceAll('\r\n', ' ')).toBe('+OK :2 :1 :3 *2 $1 3 $1 2 ');
+  });
+});
