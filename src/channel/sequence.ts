@@ -36,6 +36,7 @@ export class Sequence {
   readonly #entries: Uint8Array;
   readonly #doorCount: number = 0;
   readonly #queueLength: number = 0;
+  #isKept = false;
 
   static byteLength(shardCount: number, doorCount: number): number {
     return headBytes(shardCount, doorCount) + shardCount * queueLength(doorCount);
@@ -59,12 +60,7 @@ export class Sequence {
 
   /** Takes `count` places and returns the first. The caller has the lock until it calls `end`. */
   begin(count: number): number {
-    const i32 = this.#i32;
-    for (let spins = 0; Atomics.compareExchange(i32, lockWord, free, held) !== free; spins++) {
-      if (spins < spinsMax) continue;
-      while (Atomics.exchange(i32, lockWord, contended) !== free) Atomics.wait(i32, lockWord, contended);
-      break;
-    }
+    if (!this.#isKept) this.#lock();
     const place = this.#f64[lastPlace]! + 1;
     this.#f64[lastPlace] = place + count - 1;
     return place;
@@ -79,7 +75,21 @@ export class Sequence {
   }
 
   end(): void {
-    if (Atomics.exchange(this.#i32, lockWord, free) === contended) Atomics.notify(this.#i32, lockWord, 1);
+    if (!this.#isKept && Atomics.exchange(this.#i32, lockWord, free) === contended) Atomics.notify(this.#i32, lockWord, 1);
+  }
+
+  /** Keeps all other doors from taking places until this thread next awaits something, or calls `letGo`. */
+  keep(): void {
+    if (this.#isKept || this.#doorCount === 1) return;
+    this.#lock();
+    this.#isKept = true;
+    queueMicrotask(() => this.letGo());
+  }
+
+  letGo(): void {
+    if (!this.#isKept) return;
+    this.#isKept = false;
+    this.end();
   }
 
   get lastPlace(): number {
@@ -128,6 +138,15 @@ export class Sequence {
   /** Returns the place of what a shard does between two parts, such as to expire keys. */
   placeBetween(shard: number): number {
     return this.#f64[(this.#lineOf(shard) + headWord) / 2 + 1]! + 0.5;
+  }
+
+  #lock(): void {
+    const i32 = this.#i32;
+    for (let spins = 0; Atomics.compareExchange(i32, lockWord, free, held) !== free; spins++) {
+      if (spins < spinsMax) continue;
+      while (Atomics.exchange(i32, lockWord, contended) !== free) Atomics.wait(i32, lockWord, contended);
+      return;
+    }
   }
 
   #lineOf(shard: number): number {

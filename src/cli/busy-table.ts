@@ -34,12 +34,12 @@ function cellOf(percents: readonly number[]): Cell {
   return [isFull(percents) ? 'yellow' : 'dim', text === '' ? '-' : text];
 }
 
-/** Returns advice on what to change if threads are at their limit. When the front door is at its own limit, so is the node. */
+/** Returns advice on what to change if threads are at their limit. When the main thread is at its own limit, so is the node. */
 function hintsOf({ door, sockets, shards }: ThreadFigures): string[] {
   return [
-    ...(isFull(sockets) ? ['the socket threads are at their limit: raise io-threads, or add nodes'] : []),
+    ...(isFull(sockets) ? ['the front doors are at their limit: raise io-threads, or add nodes'] : []),
     ...(isFull(shards) ? ['the shards are at their limit: raise shards, or add nodes'] : []),
-    ...(door >= fullPercent ? [sockets.length === 0 ? 'the front door is at its limit: raise io-threads, or add nodes' : 'the front door is at its limit: add nodes'] : []),
+    ...(door >= fullPercent ? [sockets.length === 0 ? 'the main thread is at its limit: raise io-threads, or add nodes' : 'the main thread is at its limit: add nodes'] : []),
   ];
 }
 

@@ -10,7 +10,7 @@ export interface ShardFigures {
 /** The share of the last second for which each thread was busy, in percent. */
 export interface ThreadFigures {
   readonly door: number;
-  /** The socket threads; empty where the door serves the sockets itself. */
+  /** The front doors; empty where the main thread is the only one. */
   readonly sockets: readonly number[];
   readonly shards: readonly number[];
 }

@@ -19,7 +19,6 @@ import { defaultValues, findOption, isSensitive, options, optionsByName } from '
 import type { ConfigValues, NamedOption, OptionName } from './options.ts';
 import { replaceFile } from './replace-file.ts';
 import { systemReason } from './system-reason.ts';
-import { thisHost, usualShards, usualSocketThreads } from './thread-counts.ts';
 import { opensWhatIsClosed, plainPassword } from './user-lines.ts';
 import type { UserLine, WrittenUser } from './user-lines.ts';
 
@@ -269,9 +268,6 @@ function completeValues({ values: read, userLines, places }: ReadState): ConfigV
   const defaultUser = userLines.find(({ kind, name }) => kind === 'user' && name === 'default');
   const password = defaultUser === undefined ? undefined : plainPassword(defaultUser);
   if (password !== undefined && !places.has('requirepass')) read['requirepass'] = password;
-  // If only one of the two numbers of threads is given, the other one is chosen to match.
-  if (places.has('shards') && !places.has('io-threads')) read['io-threads'] = usualSocketThreads(thisHost(), read['shards'] as number);
-  if (places.has('io-threads') && !places.has('shards')) read['shards'] = usualShards(thisHost(), read['io-threads'] as number);
   const values = read as unknown as ConfigValues;
   if (defaultUser !== undefined && opensWhatIsClosed(defaultUser, values.requirepass)) {
     throw fatal('the line lets everybody in, but requirepass is set: remove one of them', defaultUser.place);

@@ -33,6 +33,9 @@ interface Held {
 const selectPrefix = Buffer.from('*2\r\n$6\r\nSELECT\r\n');
 
 export class StreamMerger {
+  /** Whether the last `pump` has left something behind that was there when it began. */
+  isBehind = false;
+
   readonly #shards: readonly Held[];
   readonly #sink: StreamSink;
 
@@ -60,6 +63,7 @@ export class StreamMerger {
     const shards = this.#shards;
     let ripe = 0;
     for (const shard of shards) ripe += shard.ripe = shard.log.markCount;
+    this.isBehind = false;
     if (ripe === 0) return false;
     const horizon = horizonNow();
     for (const shard of shards) {
@@ -76,6 +80,7 @@ export class StreamMerger {
       else if (!this.#takeMoment(next.mark.moment)) break;
     }
     for (const shard of shards) {
+      if (shard.taken < shard.ripe) this.isBehind = true;
       if (shard.taken > 0) shard.log.take(shard.taken);
       shard.taken = 0;
     }

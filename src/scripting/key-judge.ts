@@ -1,7 +1,6 @@
 /**
  * Judges which keys a script's commands may have: those of shards that it holds, in a cluster those of slots that are served here.
- * There a command has keys of a single slot, and so has the whole script unless it may cross slots. A script under a narrow lease is left
- * before a command that needs another shard.
+ * There a command has keys of a single slot, and so has the whole script unless it may cross slots.
  */
 import { keySlot } from '../base/crc16.ts';
 import { Setting, SlotAccess } from '../channel/control.ts';

@@ -16,6 +16,8 @@ const threadBytes = 420 * megabyte;
 const laterThreadCount = 3;
 /** A shard's log of effects. */
 const logBytes = 64 * megabyte;
+/** The rings between a door and a shard. */
+const laneBytes = 6 * megabyte;
 /** The share of what is left that is for data. The rest is for the buffers of clients, replicas and snapshots. */
 const dataShare = 0.5;
 const arenaBytesMin = 64 * megabyte;
@@ -42,6 +44,7 @@ export function addressSpaceWarnings(counts: ThreadCounts, limitBytes = hostLimi
   return bytes === arenaBytesMax ? [] : [`Your current 'ulimit -v' of ${limitBytes / 1024} leaves room for ${bytes / megabyte} MB of data in each shard.`];
 }
 
-function ownBytes({ shards, 'io-threads': socketThreads }: ThreadCounts): number {
-  return processBytes + shards * logBytes + threadBytes * (shards + (socketThreads === 1 ? 0 : socketThreads) + laterThreadCount);
+function ownBytes({ shards, 'io-threads': doors }: ThreadCounts): number {
+  const doorThreads = doors === 1 ? 0 : doors;
+  return processBytes + shards * (logBytes + doorThreads * laneBytes) + threadBytes * (shards + doorThreads + laterThreadCount);
 }

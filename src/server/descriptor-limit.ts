@@ -48,6 +48,6 @@ export async function limitClients(config: Config, filesMax: number, logger: Log
   });
 }
 
-function reservedFiles({ shards, 'io-threads': socketThreads, 'cold-directory': coldDirectory }: ConfigValues): number {
-  return ownFiles + (coldDirectory === '' ? 0 : coldFilesPerShard * shards) + filesPerThread * (shards + (socketThreads === 1 ? 0 : socketThreads));
+function reservedFiles({ shards, 'io-threads': doors, 'cold-directory': coldDirectory }: ConfigValues): number {
+  return ownFiles + (coldDirectory === '' ? 0 : coldFilesPerShard * shards) + filesPerThread * (shards + (doors === 1 ? 0 : doors));
 }

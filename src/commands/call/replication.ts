@@ -33,8 +33,8 @@ export interface Replication {
 
   /** Resolves when everything that was taken up so far is executed and counted in the stream; undefined if nobody counts. */
   settle(): Promise<void> | undefined;
-  /** Returns the end of everything that was executed before the call, in bytes of the stream. */
-  streamEnd(): number;
+  /** Calls back, mostly at once, with the end of everything that was executed before the call, in bytes of the stream. */
+  findEnd(found: (offset: number) => void): void;
   /** Count the replicas that have executed the stream up to `offset`, and those that have it on disk up to there. */
   acknowledged(offset: number): number;
   synced(offset: number): number;

@@ -17,8 +17,8 @@ export const wait = doorRow('wait', {
     if (Number.isNaN(wanted)) return call.fail(errors.notInteger);
     const timeoutMs = readTimeout(call, 2);
     if (timeoutMs === undefined) return;
-    const end = replication.streamEnd();
-    const count = (): number => replication.acknowledged(end);
+    const end = endOfWrites(replication);
+    const count = (): number => replication.acknowledged(end.offset);
     if (await comesAbout(call, timeoutMs, () => count() >= wanted)) call.reply.integer(count());
   },
 });
@@ -39,7 +39,7 @@ export const waitaof = doorRow('waitaof', {
     if (replication.isReplica) return call.fail(replicationErrors.waitAofOnReplica);
     const isLogged = config.values.appendonly;
     if (wantedHere === 1 && !isLogged) return call.fail(replicationErrors.waitAofWithoutAof);
-    const end = replication.streamEnd();
+    const end = endOfWrites(replication);
     let synced = 0;
     let look: (() => void) | undefined;
     const sync = async (): Promise<void> => {
@@ -49,13 +49,25 @@ export const waitaof = doorRow('waitaof', {
     };
     // A sync that fails is not told to the client, which waits until its time is over.
     if (isLogged) sync().catch(() => undefined);
-    const isMet = (): boolean => synced >= wantedHere && replication.synced(end) >= wanted;
+    const isMet = (): boolean => synced >= wantedHere && replication.synced(end.offset) >= wanted;
     if (!await comesAbout(call, timeoutMs, isMet, (changed) => { look = changed; })) return;
     call.reply.array(2);
     call.reply.integer(synced);
-    call.reply.integer(replication.synced(end));
+    call.reply.integer(replication.synced(end.offset));
   },
 });
+
+/** Returns the offset in the stream behind what the client has written. While that is not known, no replica can have reached it. */
+function endOfWrites(replication: DoorCall['server']['replication']): { offset: number } {
+  const end = { offset: Infinity };
+  let isLate = false;
+  replication.findEnd((offset) => {
+    end.offset = offset;
+    if (isLate) queueMicrotask(() => replication.askForAcks());
+  });
+  isLate = true;
+  return end;
+}
 
 /** Waits until `isMet` says so or the time is over. Resolves with false if the client has been answered with an error. */
 async function comesAbout(call: DoorCall, timeoutMs: number, isMet: Goal['isMet'], alsoWhen?: (look: () => void) => void): Promise<boolean> {

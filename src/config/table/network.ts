@@ -1,7 +1,7 @@
 /** The options for listeners, connections and their limits. */
 import { int32Max, int64Max, integer, memory, memoryOrPercent, octal, oneOf, text, uint32Max, yesNo } from '../kinds.ts';
 import { addresses, outputBufferLimits } from '../list-kinds.ts';
-import { thisHost, threadCountMax, usualSocketThreads } from '../thread-counts.ts';
+import { thisHost, threadCountMax, usualDoors } from '../thread-counts.ts';
 import { atStart, foreign } from './traits.ts';
 
 const mib = 2 ** 20;
@@ -43,7 +43,7 @@ export const networkOptions = {
   'tracking-table-max-keys': integer(1_000_000, 0, int64Max),
 
   'socket-driver': oneOf('auto', ['auto', 'io_uring', 'epoll', 'node'], atStart),
-  'io-threads': integer(usualSocketThreads(thisHost()), 1, threadCountMax, atStart),
+  'io-threads': integer(usualDoors(thisHost()), 1, threadCountMax, atStart),
   'io-threads-do-reads': yesNo(false, { ...atStart, ...foreign('threads that write to sockets read them, too') }),
   'io-threads-always-active': yesNo(false, { hidden: true, ...foreign('threads without work sleep') }),
   'events-per-io-thread': integer(2, 0, int32Max, { hidden: true, ...foreign('a client stays with its thread') }),

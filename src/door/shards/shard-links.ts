@@ -97,8 +97,9 @@ export class ShardLinks {
     return this.#private.length >= privateBatchesMax || (ofOneShard !== undefined && isLarge(ofOneShard)) || (joint !== undefined && isLarge(joint));
   }
 
-  /** The highest place that has been given to any command so far. */
+  /** The highest place that has been given to any command so far. Orders that follow without an await stand right behind it. */
   get newestPlace(): number {
+    this.#control.sequence.keep();
     this.enqueue();
     return this.#control.sequence.lastPlace;
   }
@@ -165,8 +166,12 @@ export class ShardLinks {
     this.#links[shard]!.port.postMessage(big);
   }
 
-  /** Sends an order to every shard, at one place behind all commands so far. If this fails, some shards may have been sent theirs. */
+  /**
+   * Sends an order to every shard, at one place behind all commands so far. No command of another door comes between orders that are sent
+   * without an await. If this fails, some shards may have been sent theirs.
+   */
   sendOrders(orders: readonly NumberedOrder[]): void {
+    this.#control.sequence.keep();
     this.enqueue();
     const batch = this.privateBatch();
     try {

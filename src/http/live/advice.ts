@@ -27,9 +27,9 @@ export function adviceFor(now: Snapshot): Advice[] {
     isFull && removes && memory.evictedPerSecond > 0
       && mild('Memory is full, so keys are removed for new ones. That is fine for a cache; else raise maxmemory.'),
     clients.connected >= nearlyFullShare * clients.max && severe('There is hardly room for more clients: raise maxclients.'),
-    isBusy(threads.sockets) && mild('The threads that serve sockets are at their limit: raise io-threads.'),
+    isBusy(threads.sockets) && mild('The front doors are at their limit: raise io-threads.'),
     isBusy(threads.shards) && mild('The shards are at their limit: raise shards, or look for slow commands below.'),
-    isBusy([threads.door]) && mild(`The front door is at its limit: ${threads.sockets.length === 0 ? 'raise io-threads' : 'add nodes'}.`),
+    isBusy([threads.door]) && mild(`The main thread is at its limit: ${threads.sockets.length === 0 ? 'raise io-threads' : 'add nodes'}.`),
     ...replicas.map(({ address, lagSeconds }) =>
       lagSeconds > lagSecondsMax && mild(`The replica ${address} has said nothing for ${lagSeconds} seconds.`)),
   ];

@@ -131,8 +131,8 @@ const redis = textsOf('redis_', `
   net_repl_output_bytes_total Bytes written to replicas.
   total_reads_processed Reads from sockets.
   total_writes_processed Writes to sockets.
-  io_threaded_reads_processed Reads by socket threads.
-  io_threaded_writes_processed Writes by socket threads.
+  io_threaded_reads_processed Reads by front doors beside the main thread.
+  io_threaded_writes_processed Writes by front doors beside the main thread.
   eventloop_cycles_total Iterations of the event loop.
   eventloop_duration_sum_usec_total Time spent in the event loop, in microseconds.
   eventloop_duration_cmd_sum_usec_total Time spent on commands, in microseconds.
@@ -233,7 +233,7 @@ const tessera = textsOf('tessera_', `
   shard_gc_count Garbage collections of a shard's thread.
   shard_gc_pause_max_ms Longest garbage collection of a shard's thread.
   shard_gc_pause_total_ms Time that a shard's thread has spent on garbage collection.
-  thread_clients Clients of the main thread (door) or a socket thread.
+  thread_clients Clients of the main thread (door) or another front door.
   thread_busy_percent Share of the last second in which a thread worked.
   thread_heap_used_bytes JavaScript heap of a thread.
   thread_gc_count Garbage collections of a thread.

@@ -81,7 +81,7 @@ function drawThreads({ door, sockets, shards }) {
   const rows = [door, ...sockets, ...shards].map(({ name, busyPercent }) => ({ name, share: busyPercent / 100, text: `${busyPercent}%` }));
   const helpers = sockets.length === 0
     ? 'The front door reads and answers clients'
-    : 'Socket threads read and answer clients, the front door deals out their commands';
+    : 'Front doors read and answer clients, the main thread sees to the node';
   return [bars(rows), note(`${helpers}, and shards keep the data. Directives: io-threads, shards.`)];
 }
 

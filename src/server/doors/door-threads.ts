@@ -178,6 +178,7 @@ export class DoorThreads {
   #ask(question: Question): unknown[] {
     this.#mustConfirm = false;
     if (!this.#isRunning) return [];
+    this.#parts.host.pool.control.sequence.letGo();
     for (const link of this.links) link.ask(question);
     return this.links.map((link) => link.awaitAnswer(this.#relieve));
   }

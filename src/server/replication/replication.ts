@@ -254,9 +254,9 @@ export class Replication implements Commands, StreamSource {
     return this.#stream?.mark(() => {});
   }
 
-  streamEnd(): number {
-    this.#stream?.pump();
-    return this.history.offset;
+  findEnd(found: (offset: number) => void): void {
+    if (this.#stream === undefined) found(this.history.offset);
+    else this.#stream.findEnd(() => found(this.history.offset));
   }
 
   acknowledged(offset: number): number {

@@ -1,4 +1,5 @@
 /** The stream of what this node's own clients change. It is merged from the logs that all shards write for it. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Horizon } from '../../channel/sequence.ts';
 import { doorAsStreamReader, StreamLog } from '../../effects/stream-log.ts';
 import { StreamMerger, type StreamSink } from '../../replication/stream-merger.ts';
@@ -21,6 +22,7 @@ let openedCount = 0;
 
 export class ShardStream {
   readonly #host: Surroundings;
+  readonly #target: StreamTarget;
   readonly #merger: StreamMerger;
   readonly #sink: StreamSink;
   readonly #moments = new Map<number, (position: number) => void>();
@@ -40,6 +42,7 @@ export class ShardStream {
 
   private constructor(host: Surroundings, logs: readonly StreamLog[], target: StreamTarget) {
     this.#host = host;
+    this.#target = target;
     this.#sink = {
       db: -1,
       append: (source, offset, length) => target.append(source, offset, length),
@@ -67,6 +70,13 @@ export class ShardStream {
     this.#merger.pump(this.#horizon);
   }
 
+  /** Calls back with a position that lies behind everything executed so far. That is within the call, unless an earlier batch is not whole yet. */
+  findEnd(found: (position: number) => void): void {
+    this.pump();
+    if (this.#merger.isBehind) this.mark(found).catch(() => {});
+    else found(this.#target.position);
+  }
+
   /**
    * Marks this moment in the stream. The order for that is sent within the call, so orders that are sent right after it stand at
    * the same place. `atMoment` is called with the position, before anything behind it is taken in.
@@ -84,6 +94,7 @@ export class ShardStream {
     const moment = this.#nextMoment--;
     this.#moments.set(moment, atMoment);
     await this.#host.order(() => ({ order, moment }));
-    this.pump();
+    // The door of an earlier batch may not have told yet that it is whole.
+    for (this.pump(); this.#moments.has(moment); this.pump()) await sleep(1);
   }
 }

@@ -255,7 +255,7 @@ export class SlotMigrations implements JobHost {
   async replicate(): Promise<void> {
     const { replication } = this.server;
     await replication.settle();
-    const end = replication.streamEnd();
+    const end = await new Promise<number>((resolve) => replication.findEnd(resolve));
     const isThere = (): boolean => replication.acknowledged(end) === replication.acknowledged(0);
     while (!this.#isStopped && !isThere()) {
       replication.askForAcks();
