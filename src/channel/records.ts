@@ -53,7 +53,7 @@ export const Trait = {
   writes: 4,
   /** The batch has a command over several shards. One thread executes all its parts, with all their locks. */
   joint: 8,
-  /** The batch counts only as a whole in the AOF, and replicas get its runs in the order of their numbers. */
+  /** The batch counts only as a whole in the AOF. */
   marked: 16,
   /** The part has no runs. The next message on the port is a control message (shard/shard-orders.ts). */
   order: 32,
@@ -62,6 +62,8 @@ export const Trait = {
   /** The part waits for all long commands before it, or for those that write. */
   behindLong: 128,
   behindLongWrites: 256,
+  /** The batch has a client's commands on several shards, so replicas get its runs in the order of their numbers. */
+  crossed: 512,
 } as const;
 
 export const RequestFlag = {

@@ -196,7 +196,7 @@ export class Shard {
     this.cold?.expect(false);
     if ((part.traits & Trait.marked) !== 0) this.#effects.endBatch();
     this.#saveEffects();
-    if ((stream?.mark(part.place, 0) === true || (part.traits & (Trait.marked | Trait.joint)) !== 0) && part.door !== 0) control.wakeDoor();
+    if ((stream?.mark(part.place, 0) === true || (part.traits & (Trait.crossed | Trait.joint)) !== 0) && part.door !== 0) control.wakeDoor();
     stats.f64[Counter.batches]! += 1;
     control.locks.setBusySince(this.index, 0);
     this.#stream.end(this.call.reply, this.#news.length > 0 || this.#waiters.hasMessages ? this.#tellOthers : undefined);
@@ -267,7 +267,7 @@ export class Shard {
   #endRun(): void {
     const loop = this.#loop;
     const part = this.#part;
-    if ((part.traits & (Trait.marked | Trait.joint)) !== 0) this.#parts.stream?.mark(part.place, part.i32[loop.run + runWord.number]!);
+    if ((part.traits & (Trait.crossed | Trait.joint)) !== 0) this.#parts.stream?.mark(part.place, part.i32[loop.run + runWord.number]!);
     loop.endRun();
   }
 

@@ -177,7 +177,7 @@ export class Batches {
     const barriers = batch.isJoint ? batch.traits & (Trait.behindLong | Trait.behindLongWrites) : 0;
     batch.replies[shard]!.record = at;
     i32[at + requestWord.state] = PartState.queued;
-    i32[at + requestWord.traits] = builder.traits | barriers | (batch.isJoint ? Trait.joint : 0) | (isMarked ? Trait.marked : 0);
+    i32[at + requestWord.traits] = builder.traits | barriers | (batch.isJoint ? Trait.joint : 0) | (isMarked ? Trait.marked : 0) | (batch.isCrossed ? Trait.crossed : 0);
     i32[at + requestWord.batch] = batch.number;
     i32[at + requestWord.runs] = builder.runs;
     i32[at + requestWord.bytesOffset] = bytesAt - at * 4;
