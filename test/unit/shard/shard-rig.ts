@@ -94,7 +94,6 @@ export class ShardRig extends RigNode {
   /** Returns the replies of all runs whose batches have been answered, in the order of the requests. */
   take(): RigReply[] {
     const { replies, batches } = this.links[0]!;
-    const isAnswered = ({ batch }: Sent): boolean => batch.replies[0]!.isAnswered;
     replies.take();
     const taken = this.#sent.filter(isAnswered).map(replyTo);
     this.#sent = this.#sent.filter((sent) => !isAnswered(sent));
@@ -102,6 +101,10 @@ export class ShardRig extends RigNode {
     batches.retire();
     return taken;
   }
+}
+
+function isAnswered({ batch }: Sent): boolean {
+  return batch.replies[0]!.isAnswered;
 }
 
 function replyTo({ connection, run, batch, index }: Sent): RigReply {
