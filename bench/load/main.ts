@@ -2,7 +2,7 @@
  * `npm run bench` compares Tessera with redis-server on this machine, and writes the report to bench/results/latest.md. Only
  * ratios within one run mean something, since a shared machine is never the same twice.
  *
- *     npm run bench -- [--quick] [--parts throughput,sockets,logged,types,memory,elements,complexity,replay,heap,readiness,busy,hits,cold,scripts,messages,waiting,snapshots,migration,replication,failover,fleet,rights,storm,vectors]
+ *     npm run bench -- [--quick] [--parts throughput,cores,logged,types,memory,elements,complexity,replay,heap,readiness,busy,hits,cold,scripts,messages,waiting,snapshots,migration,replication,failover,fleet,rights,storm,vectors]
  *                      [--rounds N] [--shards N] [--only set,get,incr,mset] [--pipelines 1,16,64] [--values 64,1024]
  *                      [--requests N] [--types LPUSH,...] [--keys 1000000] [--snapshot-keys 5000000] [--synced-keys 5000000] [--elements 1000000] [--vectors 100000] [--replay-elements 5000000]
  *                      [--whole COPY,SADD,...] [--whole-sizes 10000,100000,1000000] [--heap-keys 5000000] [--kills 10] [--quiet-minutes 1] [--fleet-nodes 30]
@@ -18,6 +18,7 @@ import { Report } from '../support/report.ts';
 import { measureBusyShards } from './busy-shards.ts';
 import { measureCold } from './cold.ts';
 import { measureComplexity } from './complexity.ts';
+import { measureCores } from './cores.ts';
 import { measureElements } from './elements.ts';
 import { measureFailover } from './failover.ts';
 import { measureFleet } from './fleet.ts';
@@ -34,7 +35,6 @@ import { measureReplication } from './replication.ts';
 import { measureRights } from './rights.ts';
 import { measureEndlessScripts, measureScripts } from './scripts.ts';
 import { measureSnapshots } from './snapshots.ts';
-import { measureSockets } from './sockets.ts';
 import { measureStorm } from './storm.ts';
 import { measureThroughput } from './throughput.ts';
 import { measureTypes } from './types.ts';
@@ -43,7 +43,7 @@ import { measureWaiting } from './waiting.ts';
 import { measureWholeValues } from './whole-values.ts';
 
 const resultsFile = new URL('../results/latest.md', import.meta.url).pathname;
-const allParts = 'readiness,throughput,sockets,logged,types,memory,elements,complexity,replay,heap,busy,hits,cold,scripts,messages,waiting,snapshots,migration,replication,failover,fleet,rights';
+const allParts = 'readiness,throughput,cores,logged,types,memory,elements,complexity,replay,heap,busy,hits,cold,scripts,messages,waiting,snapshots,migration,replication,failover,fleet,rights';
 
 const complexitySizes = [1000, 100_000, 1_000_000];
 
@@ -94,7 +94,7 @@ const steps: Readonly<Record<string, () => Promise<void>>> = {
     requestCount: values.requests === undefined ? undefined : Number(values.requests),
     hurry,
   }, report),
-  sockets: () => measureSockets(Number(values.rounds ?? 3), Math.ceil(40_000 / hurry), report),
+  cores: () => measureCores({ rounds: Number(values.rounds ?? 5), hurry }, report),
   logged: () => measureLogged(sideBySide(subject(shardCount())), {
     tests: ['set'], pipelines: words(values.pipelines).map(Number), valueSizes: [64],
     rounds: Number(values.rounds ?? 7), requestCount: values.requests === undefined ? undefined : Number(values.requests), hurry,

@@ -68,7 +68,8 @@ async function tripByRings(control: Control, requests: Ring, replies: Ring): Pro
   const index = requests.reserve(64);
   requests.commit(index, 64);
   const wakeUp = control.nextWakeUp(0);
-  control.doorSleeps(0, true);
+  control.doorLooks(0);
+  control.doorSleeps(0);
   requests.publish();
   control.wakeShard(0);
   await wakeUp;

@@ -35,6 +35,13 @@ export function valkeyVersion(): string | undefined {
   return versionOf('valkey-server');
 }
 
+/** Returns the newest server of a kind that this host has, with its name and version. */
+export function newestOf(kind: 'redis' | 'valkey'): { command: string; name: string } | undefined {
+  const installed = commands.filter((command) => command.startsWith(kind) && versionOf(command) !== undefined);
+  const command = installed.toSorted((a, b) => versionOf(b)!.localeCompare(versionOf(a)!, 'en', { numeric: true }))[0];
+  return command === undefined ? undefined : { command, name: `${kind}-server ${versionOf(command)!}` };
+}
+
 const versions = new Map<string, string | undefined>();
 
 function versionOf(command: string): string | undefined {

@@ -61,10 +61,10 @@ export async function startProgram(command: string, options: StartOptions = {}):
   return await launch({ program: command, words: [], environment: {} }, prepared, options);
 }
 
-/** Tessera from this source tree, ready. */
+/** Tessera from this source tree, ready. Unless the test says otherwise it has one front door, or TEST_IO_THREADS of them. */
 export async function startTessera(options: StartOptions = {}): Promise<Server> {
   const shards = options.shards === undefined ? {} : { shards: String(options.shards) };
-  const prepared = await prepare(options, { save: '', 'enable-debug-command': 'yes', ...shards });
+  const prepared = await prepare(options, { save: '', 'enable-debug-command': 'yes', 'io-threads': process.env['TEST_IO_THREADS'] ?? '1', ...shards });
   return await launch(tesseraCommand(options.asOperatorsDo), prepared, options);
 }
 

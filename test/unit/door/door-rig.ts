@@ -63,8 +63,8 @@ export class DoorRig {
     const socket = new RigSocket();
     const reader = door.accept(socket as unknown as Socket, kind, '/tmp/rig.sock');
     const session = [...door.sessions].reduce((newest, other) => (other.id > newest.id ? other : newest));
-    // Shards tell a client's door by its position.
-    if (this.control.doorOf(session.index) !== doorNumber) return this.connect(kind, doorNumber);
+    // No two clients may have the same position, and here each door numbers its own.
+    if (session.index % this.doors.length !== doorNumber) return this.connect(kind, doorNumber);
     return new RigClient(socket, session, (bytes) => {
       for (let at = 0; at < bytes.length;) {
         const target = reader.target();

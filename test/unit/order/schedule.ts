@@ -117,12 +117,14 @@ export class Schedule {
 
   /** Takes the place of the doors' event loops. */
   #takeOver({ control }: RigNode): (door: number, turn: () => void) => void {
-    const sleeps = this.#turns.map(() => false);
     control.nextWakeUp = () => Promise.withResolvers().promise;
-    control.doorSleeps = (door, isSleeping) => { sleeps[door] = isSleeping; };
+    // A door counts as woken only where the real one would have been signalled.
+    const wake = control.wakeDoor.bind(control);
     control.wakeDoor = (door = 0) => {
-      this.#isWoken[door] ||= sleeps[door]!;
-      sleeps[door] = false;
+      const signal = Atomics.notify;
+      Atomics.notify = () => Number(this.#isWoken[door] = true);
+      wake(door);
+      Atomics.notify = signal;
     };
     return (door, turn) => { this.#turns[door]!.push(turn); };
   }

@@ -68,9 +68,10 @@ test.each([
 async function durable(control: Control, log: EffectLog, position: number): Promise<void> {
   for (;;) {
     const wakeUp = control.nextWakeUp(0);
-    control.doorSleeps(0, true);
+    control.doorLooks(0);
+    const sleeps = control.doorSleeps(0);
     if (((log.durable - position) | 0) >= 0) break;
-    await wakeUp;
+    if (sleeps) await wakeUp;
   }
-  control.doorSleeps(0, false);
+  control.doorPlans(0);
 }

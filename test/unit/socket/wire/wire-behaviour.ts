@@ -277,11 +277,15 @@ function behaveAsWire(wire: Wire): void {
         while (!control.stopping) control.wakeDoor();
       });`, { eval: true, workerData: control.buffer });
     let rings = 0;
+    const rest = () => {
+      do control.doorLooks(0);
+      while (!control.doorSleeps(0));
+    };
     wire.onBell = () => {
       rings++;
-      control.doorSleeps(0, rings < 1000);
+      if (rings < 1000) rest();
     };
-    control.doorSleeps(0, true);
+    rest();
     await until(() => rings === 1000);
     await sleep(20);
     expect(rings).toBe(1000);
