@@ -46,7 +46,7 @@ test('nothing is counted while nobody wants it, nor of the node\'s own commands'
   execute(rig, ['SET a 1']);
   rig.control.settings[Setting.hotKeys] = HotKeyUser.session;
   execute(rig, ['SET b 1'], RequestFlag.internal);
-  expect(told(rig)).toEqual({ totals: [0, 0, 0, 0, 0, 0], byTime: [], byBytes: [] });
+  expect(told(rig)).toEqual({ totals: [0, 0, 0, 0, 0, 0, 0], byTime: [], byBytes: [] });
 });
 
 test('only keys of selected slots are told, and the totals tell both', () => {

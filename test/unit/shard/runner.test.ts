@@ -90,3 +90,18 @@ describe('a joint batch', () => {
     expect(client.received.replaceAll('\r\n', ' ')).toBe('+OK :2 :1 :3 *2 $1 3 $1 2 ');
   });
 });
+
+it("the node's own commands wait for a long command before them, and those of clients do not", async () => {
+  const { rig, send, a } = open();
+  const worker = rig.node.workers[0]!;
+  await send(`VADD ${a} VALUES 2 1 0 element`);
+  await rig.drain();
+  const [other, own] = [await send(`EXISTS ${a}`), rig.connect()];
+  own.session.who.isInternal = true;
+  own.send(`EXISTS ${a}`);
+  await rig.drain();
+  expect([other.received, own.received]).toEqual([':0\r\n', '']);
+  worker.step(() => worker.shard.goOn());
+  await rig.drain();
+  expect(own.received).toBe(':1\r\n');
+});
