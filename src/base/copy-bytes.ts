@@ -27,6 +27,12 @@ export function copyBytes(target: Uint8Array, targetOffset: number, source: Uint
   }
 }
 
+/** Copies between ranges that are aligned alike to eight bytes. It allocates nothing, whatever the length. */
+export function copyAligned(target: Uint8Array, targetOffset: number, source: Uint8Array, offset: number, length: number): void {
+  if (length <= LOOP_MOST_BYTES) copyBytes(target, targetOffset, source, offset, length);
+  else nativeCopy.call(source, target, targetOffset, offset, offset + length);
+}
+
 /** Returns a copy of [start, end) that shares no memory with its source, as the result of Buffer's own slice does. */
 export function copyOf(source: Uint8Array, start: number, end: number): Uint8Array {
   const copy = new Uint8Array(end - start);

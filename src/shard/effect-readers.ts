@@ -39,14 +39,15 @@ export class EffectReaders {
     const { control, keyspaces, taps } = this.#parts;
     let watches = 0;
     let waits = 0;
-    for (const shard of shards) {
-      watches += keyspaces[shard]!.watches.count;
-      waits += keyspaces[shard]!.waits.count;
+    for (let i = 0; i < shards.length; i++) {
+      const keyspace = keyspaces[shards[i]!]!;
+      watches += keyspace.watches.count;
+      waits += keyspace.waits.count;
+      keyspace.newKeys = this.#keyNews.newKeys;
     }
     this.hasWaiters = waits > 0;
     this.keepsKeys = taps?.areOpen === true;
     const tellsEvents = control.settings[Setting.eventClasses] !== 0;
-    for (const shard of shards) keyspaces[shard]!.newKeys = this.#keyNews.newKeys;
     if (watches === 0 && waits === 0 && !tellsEvents && taps?.areOpen !== true) return log;
     const shared = this.#shared;
     shared.reset(log);

@@ -2,7 +2,7 @@
  * Collects one shard's part of a batch while the door reads its clients, and then writes it into the lane as one record (channel/records.ts).
  * The bytes of a run are copied as a whole, and each command adds a few words that say where its arguments lie.
  */
-import { copyBytes } from '../../base/copy-bytes.ts';
+import { copyAligned } from '../../base/copy-bytes.ts';
 import { WordCopier } from '../../base/word-copier.ts';
 import { runWord } from '../../channel/records.ts';
 import type { Ring } from '../../channel/ring.ts';
@@ -109,9 +109,9 @@ export class PartBuilder {
   writeTo({ i32, u8 }: Ring, at: number): number {
     const count = this.#wordCount;
     const bytesAt = (at + count + (count & 1)) * 4;
-    if (count > 32) copyBytes(u8, at * 4, this.#wordBytes, 0, count * 4);
+    if (count > 32) copyAligned(u8, at * 4, this.#wordBytes, 0, count * 4);
     else for (let i = 0; i < count; i++) i32[at + i] = this.#words[i]!;
-    copyBytes(u8, bytesAt, this.#bytes, 0, this.#byteCount);
+    copyAligned(u8, bytesAt, this.#bytes, 0, this.#byteCount);
     return bytesAt;
   }
 
