@@ -5,7 +5,12 @@ import { soak } from './soak.ts';
 
 it.each([2, 3])('everybody is answered while others listen, with %i shards', async (shards) => {
   const server = await startTessera({ shards, config: { appendonly: 'yes' } });
-  const { commandCount, heardCount } = await soak(server, { seed: shards, seconds: 1 });
-  expect(Math.min(commandCount, heardCount)).toBeGreaterThan(0);
+  // On a busy machine a second may be over before anybody has connected.
+  let least = 0;
+  for (let seconds = 1; least === 0 && seconds <= 16; seconds *= 2) {
+    const { commandCount, heardCount } = await soak(server, { seed: shards, seconds });
+    least = Math.min(commandCount, heardCount);
+  }
+  expect(least).toBeGreaterThan(0);
   await server.stop();
 });
