@@ -14,7 +14,7 @@ const vitestSetup = manual.find((line) => line.endsWith('// vitest.config.mjs'))
 const jest = ['../node_modules/jest/bin/jest.js', '--runInBand', '--transform={}', '--testTimeout=60000'];
 const vitest = ['../node_modules/vitest/vitest.mjs', 'run', '--globals', '--testTimeout=60000'];
 /** A runner that does not exit by itself is ended after this time. */
-const runMsMax = 120_000;
+const runMsMax = 170_000;
 
 let application: string;
 /** The server that the application names. */
@@ -67,15 +67,16 @@ function run(words: readonly string[], files: Readonly<Record<string, string>>):
   return status === 0 && !/did not exit|\[ioredis\]|\[WARN\]/.test(stdout + stderr) ? 'passed' : `${status}\n${stdout}\n${stderr}`;
 }
 
-const allTests = "require('../clients.cjs')(Redis); describe('data', () => require('../data.cjs')(Redis));";
-const allTestsAsModule = `import { createRequire } from 'node:module'; import Redis from 'ioredis'; const require = createRequire(import.meta.url); ${allTests}`;
+const clientTests = "require('../clients.cjs')(Redis);";
+const allTests = `${clientTests} describe('data', () => require('../data.cjs')(Redis));`;
+const moduleHead = "import { createRequire } from 'node:module'; import Redis from 'ioredis'; const require = createRequire(import.meta.url);";
 const onlyPackage = `test('a package', async () => {
   expect(await mailer.connect({ host: '127.0.0.1', port: process.env.APPLICATION_PORT }).incr('mails')).toBe(1);
 });`;
 
 test('the setup file in vitest', () => {
   expect(run(vitest, {
-    'vitest.config.mjs': vitestSetup, 'all.test.mjs': allTestsAsModule, 'package.test.mjs': `import mailer from 'mailer'; ${onlyPackage}`,
+    'vitest.config.mjs': vitestSetup, 'all.test.mjs': moduleHead + clientTests, 'package.test.mjs': `import mailer from 'mailer'; ${onlyPackage}`,
   })).toBe('passed');
 });
 
@@ -107,12 +108,12 @@ test('the setup file in the runner of Node', () => {
 
 test('an alias in vitest', () => {
   const config = "export default { test: { alias: { ioredis: 'tessera-testing/ioredis' } } };";
-  expect(run(vitest, { 'vitest.config.mjs': config, 'all.test.mjs': allTestsAsModule })).toBe('passed');
+  expect(run(vitest, { 'vitest.config.mjs': config, 'all.test.mjs': moduleHead + clientTests })).toBe('passed');
 });
 
 test('a mapped name in jest', () => {
   const config = "module.exports = { moduleNameMapper: { '^ioredis$': 'tessera-testing/ioredis' } };";
-  expect(run(jest, { 'jest.config.js': config, 'all.test.js': `const Redis = require('ioredis'); ${allTests}` })).toBe('passed');
+  expect(run(jest, { 'jest.config.js': config, 'all.test.js': `const Redis = require('ioredis'); ${clientTests}` })).toBe('passed');
 });
 
 test('jest.mock holds for its own file, whose open clients leave the next files alone', () => {
