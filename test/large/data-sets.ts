@@ -49,23 +49,32 @@ export function list(count: number, elementBytes = 0): DataSet {
   };
 }
 
-/** A hash, a set, a sorted set and a stream, and a hash of numbers with a field that expires. */
+/** A hash, a set, a sorted set and a stream. */
 export function collections(count: number): DataSet {
-  const keys = ['hash', 'set', 'zset', 'stream', 'numbers'].map((name) => tag + name);
-  const [hash, set, zset, stream, numbers] = keys as [string, string, string, string, string];
+  const keys = ['hash', 'set', 'zset', 'stream'].map((name) => tag + name);
+  const [hash, set, zset, stream] = keys as [string, string, string, string];
   return {
     name: `collections of ${count.toLocaleString('en')} elements`,
     keys,
     * commands() {
       yield* batches(['HSET', hash], count, (i) => [`field:${i}`, i % 2 === 0 ? i : `value:${i}`]);
       yield* batches(['SADD', set], count, (i) => [i % 2 === 0 ? i : `member:${i}`]);
-      yield* batches(['ZADD', zset], count, (i) => [i / 7, `member:${i}`]);
+      // Servers print these scores alike for their digests.
+      yield* batches(['ZADD', zset], count, (i) => [i / 8, `member:${i}`]);
       yield ['ZADD', zset, 'inf', 'last', '-inf', 'first'];
       yield ['PEXPIREAT', zset, expiryMs];
       for (let i = 1; i <= count / 1000; i++) yield ['XADD', stream, `${i}-1`, 'field', noise(32 * 1024, i)];
-      yield* batches(['HSET', numbers], count, (i) => [1_000_000 + i, 2_000_000 + i]);
-      yield ['HPEXPIREAT', numbers, expiryMs, 'FIELDS', 1, 1_000_000];
     },
+  };
+}
+
+/** A hash of numbers alone, with a field that expires. Such a one is written at once. */
+export function expiringNumbers(count: number): DataSet {
+  const key = `${tag}numbers`;
+  return {
+    name: 'a hash with a field that expires',
+    keys: [key],
+    commands: () => [...batches(['HSET', key], count, (i) => [1_000_000 + i, 2_000_000 + i]), ['HPEXPIREAT', key, expiryMs, 'FIELDS', 1, 1_000_000]],
   };
 }
 

@@ -2,7 +2,7 @@
  * Takes values at their limits along every path that carries them, checks that they stay whole, and prints for each step its time, the peak
  * memory of the nodes, and the slowest reply to another client of the same shard. It needs Linux, 6 GB of memory and 5 GB of disk.
  *
- *   npm run large -- [--data string,list] [--paths snapshot,sync]
+ *   npm run large -- [--data string,list] [--paths snapshot,sync] [--shards 2]
  *
  *   --data    string (512 MB), list (20 million elements), strings (100 of 4 MB), collections, functions (15 MB), and
  *             keys (20 million, which are only flushed): all these by default;
@@ -13,7 +13,7 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
 import { toolOptions } from '../support/tool-options.ts';
-import { collections, type DataSet, libraries, list, mib, strings, tag } from './data-sets.ts';
+import { collections, type DataSet, expiringNumbers, libraries, list, mib, strings, tag, together } from './data-sets.ts';
 import { flushKeys } from './flush.ts';
 import { type Node, type Observer, type PathName, pathNames, Paths } from './paths.ts';
 
@@ -21,7 +21,7 @@ const dataSets: Readonly<Record<string, DataSet>> = {
   string: strings(1, 512 * mib),
   list: list(20_000_000),
   strings: strings(100, 4 * mib),
-  collections: collections(1_000_000),
+  collections: together('collections of a million elements', [collections(1_000_000), expiringNumbers(1_000_000)]),
   functions: libraries(15),
   element: list(1, 512 * mib),
   'huge-list': list(625_000, 4096),
@@ -29,7 +29,11 @@ const dataSets: Readonly<Record<string, DataSet>> = {
 };
 
 const { values } = toolOptions(import.meta.filename, {
-  options: { data: { type: 'string', default: 'string,list,strings,collections,functions,keys' }, paths: { type: 'string', default: pathNames.join() } },
+  options: {
+    data: { type: 'string', default: 'string,list,strings,collections,functions,keys' },
+    paths: { type: 'string', default: pathNames.join() },
+    shards: { type: 'string', default: '2' },
+  },
 });
 
 const observer: Observer = {
@@ -61,7 +65,7 @@ for (const name of chosen(values.data, [...Object.keys(dataSets), 'keys'])) {
   }
   const set = dataSets[name]!;
   console.log(set.name);
-  const paths = new Paths(set, observer);
+  const paths = new Paths(set, observer, Number(values.shards));
   await paths.prepare();
   for (const path of chosen(values.paths, pathNames)) {
     await paths.take(path as PathName).catch((error: Error) => {

@@ -1,10 +1,10 @@
 /** Values that are larger than every buffer on their way stay whole on each path. main.ts does the same with values at the limits. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { collections, halfEmptyString, list, mib, strings, together } from './data-sets.ts';
+import { collections, expiringNumbers, halfEmptyString, list, mib, strings, together } from './data-sets.ts';
 import { pathNames, Paths } from './paths.ts';
 
 const paths = new Paths(together('all', [
-  strings(1, 20 * mib), strings(2, 4 * mib), halfEmptyString(2 * mib), list(100_000), list(2, 3 * mib), collections(20_000),
+  strings(1, 20 * mib), strings(2, 4 * mib), halfEmptyString(2 * mib), list(100_000), list(2, 3 * mib), collections(20_000), expiringNumbers(20_000),
 ]));
 
 beforeAll(() => paths.prepare());

@@ -12,7 +12,7 @@ import { until } from '../support/until.ts';
 import { ask, type DataSet, fill, fingerprint, tag } from './data-sets.ts';
 
 export const patienceMs = 600_000;
-const slot = keySlot(Buffer.from(tag), 0, tag.length);
+export const slot = keySlot(Buffer.from(tag), 0, tag.length);
 const withLogs = { appendonly: 'yes', 'auto-aof-rewrite-percentage': '0' };
 /** The payload of a value is longer than the value. */
 const withPayloads = { 'proto-max-bulk-len': '2000mb', 'client-query-buffer-limit': '2000mb' };
@@ -31,7 +31,7 @@ export interface Observer {
   started(step: string, node: Node, tookMs: number): void;
 }
 
-export const nobody: Observer = { during: async (_step, _nodes, action) => void (await action()), started: () => undefined };
+const nobody: Observer = { during: async (_step, _nodes, action) => void (await action()), started: () => undefined };
 
 export const pathNames = ['stream', 'snapshot', 'rewrite', 'first-log', 'sync', 'payloads', 'slots', 'cold'] as const;
 export type PathName = (typeof pathNames)[number];
@@ -39,13 +39,15 @@ export type PathName = (typeof pathNames)[number];
 export class Paths {
   readonly #set: DataSet;
   readonly #observer: Observer;
+  readonly #shards: number;
   readonly #running = new Set<Node>();
   readonly #dirs: string[] = [];
   /** The directory with the snapshot from which each path begins. */
   #origin = '';
   #expected = '';
 
-  constructor(set: DataSet, observer = nobody) {
+  constructor(set: DataSet, observer = nobody, shards = 2) {
+    this.#shards = shards;
     this.#set = set;
     this.#observer = observer;
   }
@@ -206,7 +208,7 @@ export class Paths {
   }
 
   async #start(config: Config = {}, dir = this.#newDir()): Promise<Node> {
-    const server = await startTessera({ shards: 2, dir, config, readyTimeoutMs: patienceMs });
+    const server = await startTessera({ shards: this.#shards, dir, config, readyTimeoutMs: patienceMs });
     const node = { server, client: await connect(server, 'tcp', patienceMs) };
     this.#running.add(node);
     return node;
