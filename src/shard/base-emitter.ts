@@ -3,6 +3,7 @@ import type { FunctionStore } from '../channel/function-store.ts';
 import { logLibrary } from '../commands/scripting/log-functions.ts';
 import type { Effects } from '../effects/effects.ts';
 import { emitEntry } from '../commands/emit-entry.ts';
+import { typeOf, ValueType } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { partsEnd } from '../keyspace/value-parts.ts';
 import { AddressList } from '../structures/address-list.ts';
@@ -10,8 +11,8 @@ import { scanEnd } from '../structures/scan-end.ts';
 import { hasParts } from './key-walk.ts';
 import { PartEmitter } from './part-emitter.ts';
 
-/** One effect is written and replayed fastest, but has to be in memory whole. A larger value gets many. */
-const oneEffectBytesMax = 64 * 2 ** 20;
+/** A collection is written and replayed fastest as one effect, which has to be in memory whole. A larger one gets many. */
+const oneEffectBytesMax = 512 * 2 ** 20;
 
 /** Functions belong to all shards: the base of the first one has them. */
 export function emitFunctions({ libraries }: FunctionStore, effects: Effects): void {
@@ -33,7 +34,8 @@ export function emitKeyspace(keyspace: Keyspace, effects: Effects): void {
 
 /** Emits all that makes a key. */
 export function emitAtOnce(effects: Effects, db: number, keyspace: Keyspace, entry: number): void {
-  if (!hasParts(keyspace, entry) || keyspace.entryBytes(entry) <= oneEffectBytesMax) {
+  const isString = typeOf(keyspace.arena, entry) === ValueType.string;
+  if (!hasParts(keyspace, entry) || (!isString && keyspace.entryBytes(entry) <= oneEffectBytesMax)) {
     emitEntry(effects, db, keyspace, entry);
     return;
   }
