@@ -1,12 +1,13 @@
 /**
  * The libraries of functions, as all threads see them. Whoever finds that they have changed reads them anew, and compiles
- * those that it calls. Shards change them while they hold each other, so that two changes never meet.
+ * those that it calls. They are changed with the locks of all shards, so two changes never meet.
  *
  *   int32 words: [0] lock   [1] generation   [2] bytes of the libraries   [3] functions that have become called often, ever
  *                [4 .. 15] a bit for each of the first functions that is called often   [16 + s] bytes of what runs on shard s
  *   then 8192 bytes a shard: the function that it runs, as JSON; then the libraries as JSON
  */
 import { assert } from '../base/assert.ts';
+import { latin1 } from '../protocol/ascii.ts';
 import { ArgumentCache } from './argument-cache.ts';
 import { locked } from './shared-lock.ts';
 
@@ -26,6 +27,10 @@ export interface StoredLibrary {
   readonly functions: readonly StoredFunction[];
   /** Whether its functions use no keys but those that they are called with. */
   readonly usesOnlyGivenKeys: boolean;
+  /** Whether its functions may leave something in its variables for later calls. */
+  readonly keepsState: boolean;
+  /** The generation of the store when the library was loaded, which tells it from an earlier one of its name. */
+  readonly generation: number;
 }
 
 /** A function that has run long enough for somebody to ask. */
@@ -59,6 +64,9 @@ export class FunctionStore {
   #libraries: readonly StoredLibrary[] = [];
   /** Maps the names of functions, in lower case, to their libraries. */
   #owners = new Map<string, StoredLibrary>();
+  /** The names, as calls have them, for which `keepsStateAt` has been asked. */
+  readonly #keepsState = new ArgumentCache<boolean>();
+  #hasState = false;
   /** The traits of functions by their names, as calls have them, and what they were read at. */
   readonly #traits = new ArgumentCache<number>();
   #traitsGeneration = 0;
@@ -123,12 +131,23 @@ export class FunctionStore {
     this.#traitsOftenCount = oftenCount;
     const known = this.#traits.find(bytes, offset, length);
     if (known !== undefined) return known;
-    const name = Buffer.from(bytes.buffer, bytes.byteOffset + offset, length).toString('latin1');
+    const name = latin1(bytes, offset, length);
     const place = this.#placeOf(name);
     const isOften = place >= 0 && (this.#words[firstOftenWord + (place >> 5)]! & (1 << (place & 31))) !== 0;
     const traits = isOften ? this.find(name)!.quickTraits ?? 0 : 0;
     this.#traits.set(bytes, offset, length, traits);
     return traits;
+  }
+
+  /** Whether the function whose name lies in these bytes belongs to a library that keeps state. */
+  keepsStateAt(bytes: Uint8Array, offset: number, length: number): boolean {
+    this.#refresh();
+    if (!this.#hasState) return false;
+    const known = this.#keepsState.find(bytes, offset, length);
+    if (known !== undefined) return known;
+    const keepsState = this.ownerOf(latin1(bytes, offset, length))?.keepsState === true;
+    this.#keepsState.set(bytes, offset, length, keepsState);
+    return keepsState;
   }
 
   /** Returns the place of a function among those that have a bit; -1 if it is none of them. */
@@ -176,6 +195,8 @@ export class FunctionStore {
       return this.#text.toString('utf8', 0, this.usedBytes);
     });
     this.#libraries = text === '' ? [] : JSON.parse(text) as StoredLibrary[];
+    this.#hasState = this.#libraries.some(({ keepsState }) => keepsState);
+    this.#keepsState.clear();
     this.#owners = new Map(this.#libraries.flatMap((library) => library.functions.map(({ name }) => [name.toLowerCase(), library] as const)));
   }
 }

@@ -257,6 +257,8 @@ export class Send {
     const part = batch.builders[shard]!;
     const bytes = part.closeRun();
     part.traits |= traits;
+    // What is slow on the first shard may be a function whose variables are in that shard's worker.
+    if (batch.isJoint && ((batch.builders[0]?.traits ?? 0) & Trait.slow) !== 0) batch.coordinator = 0;
     batch.addRun(shard, part.runs - 1, traits);
     batch.commands += part.commands;
     batch.size += bytes;

@@ -18,7 +18,7 @@ import type { CallExpression, Expression, FunctionBody, NumericFor, Statement, T
 import { anyReturn, callsItselfLast, type OwnFunction, ownCallOf } from './tail-calls.ts';
 
 const tick = 'if(--countdown[0]<0)look();';
-const countCall = 'countdown[3]++;';
+const countCall = 'countdown[2]++;';
 
 interface Loop {
   readonly own: OwnFunction;

@@ -20,10 +20,10 @@ const heapBytesMax = 1024 * 1024 * 1024;
 const heapShareMax = 0.7;
 
 /**
- * `countdown[0]` is what is left until the next look. `countdown[1]` keeps what nobody needs from being left out, `countdown[2]` counts
- * the looks, and `countdown[3]` the calls of functions that may be called again before they end (recursion.ts).
+ * `countdown[0]` is what is left until the next look. `countdown[1]` keeps what nobody needs from being left out, and `countdown[2]`
+ * counts the calls of functions that may be called again before they end (recursion.ts).
  */
-export const countdown = new Int32Array([turnsPerLook, 0, 0, 0]);
+export const countdown = new Int32Array([turnsPerLook, 0, 0]);
 let looksLeft = looksPerMeasurement;
 let hasLongTexts = false;
 let bytesLeft = bytesPerMeasurement;
@@ -37,7 +37,6 @@ export function onCountdown(callback: () => void): void {
 
 export function look(): void {
   countdown[0] = turnsPerLook;
-  countdown[2]!++;
   lookAround();
   if (--looksLeft > 0 && !hasLongTexts) return;
   looksLeft = looksPerMeasurement;

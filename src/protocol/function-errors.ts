@@ -57,6 +57,7 @@ export const badPayload = 'ERR DUMP payload version or checksum are wrong';
 export const notLibraries = 'ERR given type is not a function';
 export const payloadNotLoaded = 'ERR failed loading the given functions payload';
 export const librariesFull = 'ERR The memory for functions is full. Use FUNCTION DELETE to remove libraries that are not needed.';
+export const libraryReplaced = 'TRYAGAIN The library was replaced while the call was waiting. The function has not been executed.';
 
 export function libraryExists(name: string): string {
   return `ERR Library '${name}' already exists`;

@@ -54,7 +54,7 @@ export class CommandCaller {
   #outer: Call['effects'] | undefined;
   readonly #rights: CallerRights;
   readonly #keys: KeyJudge;
-  /** Asks the front door; undefined where that is the thread which executes the script. */
+  /** Asks the main thread. Only workers have it: a script that a door executes calls no such command. */
   readonly #questioner: Questioner | undefined;
   /** Whether the last command has been answered with an error. */
   hasFailed = false;
@@ -165,7 +165,7 @@ export class CommandCaller {
     if (refusal !== '') throw new CallRefusal(refusal);
   }
 
-  /** Has the front door execute the command. */
+  /** Has the main thread execute the command. */
   #askDoor(run: ScriptRun): void {
     if (this.#questioner === undefined) throw new CallRefusal(errors.notAllowed);
     const { id, argc, bytes } = this.#request;

@@ -12,6 +12,7 @@ import type { LuaFunction, LuaValue } from '../lua/value.ts';
 import * as errors from '../protocol/function-errors.ts';
 import { readRegistration, refuse, type Registration } from './function-registration.ts';
 import { libraryUsesOnlyGivenKeys } from './given-keys.ts';
+import { keepsState } from './library-state.ts';
 import { quickTraitsOfFunctions } from './quick-script.ts';
 import { redisLibrary, type RedisLibraryParts } from './redis-library.ts';
 import { refuseUnknown, shownError } from './script-engine.ts';
@@ -20,6 +21,7 @@ export interface NewLibrary {
   /** Runs the library's text. Returns functions that must not be called. */
   readonly register: () => readonly Registration[];
   readonly usesOnlyGivenKeys: boolean;
+  readonly keepsState: boolean;
   /** The ScriptTrait bits of functions that are quick, by their names. */
   readonly quickTraits: ReadonlyMap<string, number>;
 }
@@ -60,7 +62,8 @@ export class FunctionEngine {
     const chunk = parse(behindHead(source), chunkName);
     const run = compileChunk(chunk, chunkName, this.#globalsWhileLoading, { mayYield: source.includes('coroutine') });
     const usesOnlyGivenKeys = libraryUsesOnlyGivenKeys(chunk.body);
-    return { register: () => this.#registeredBy(run), usesOnlyGivenKeys, quickTraits: quickTraitsOfFunctions(chunk.body, usesOnlyGivenKeys) };
+    const quickTraits = quickTraitsOfFunctions(chunk.body, usesOnlyGivenKeys);
+    return { register: () => this.#registeredBy(run), usesOnlyGivenKeys, keepsState: keepsState(chunk.body), quickTraits };
   }
 
   /** Returns the functions of a library that has been compiled before, to be called with their keys and arguments. */

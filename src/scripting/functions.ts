@@ -1,6 +1,7 @@
 /**
  * FCALL, and what changes libraries: FUNCTION LOAD, DELETE, FLUSH and RESTORE, which run while all shards are held. The
- * libraries are in shared memory (channel/function-store.ts), and each thread compiles those that it calls.
+ * libraries are in shared memory (channel/function-store.ts), and each thread compiles those that it calls. A library
+ * whose variables may change is called by the first shard's worker alone, so there is one set of them.
  */
 import { ArgumentCache } from '../channel/argument-cache.ts';
 import type { FunctionStore, StoredFunction, StoredLibrary } from '../channel/function-store.ts';
@@ -33,6 +34,7 @@ const asyncWord = wordBytes('async');
 const syncWord = wordBytes('sync');
 
 interface LibraryFunction extends Runnable {
+  readonly library: StoredLibrary;
   /** The number of calls that are left until the function counts as called often. */
   callsLeft: number;
 }
@@ -61,6 +63,8 @@ export class Functions implements FunctionRunner {
     if (Number.isNaN(keyCount)) return call.fail(errors.badKeyCount);
     if (keyCount > call.argc - firstKeyArgument) return call.fail(tooManyKeys);
     if (keyCount < 0) return call.fail(negativeKeys);
+    // The door has sent the call here for the library that another client has replaced since.
+    if (runnable.library.keepsState && this.#parts.leavesStateToOther) return call.fail(errors.libraryReplaced);
     if (--runnable.callsLeft === 0) this.#store.noteOften(runnable.name);
     return this.#executor.run(call, runnable, keyCount, isReadOnly);
   }
@@ -141,7 +145,7 @@ export class Functions implements FunctionRunner {
   #examine(source: string, others: readonly StoredLibrary[]): StoredLibrary {
     const name = nameOfLibrary(source);
     if (others.some((other) => other.name === name)) refuse(errors.libraryExists(name));
-    const { register, usesOnlyGivenKeys, quickTraits } = attempt(
+    const { register, usesOnlyGivenKeys, keepsState, quickTraits } = attempt(
       () => this.#ownEngine.compile(source), (thrown) => errors.notCompiled(this.#executor.reasonOf(thrown)),
     );
     const { clock } = this.#parts;
@@ -149,23 +153,32 @@ export class Functions implements FunctionRunner {
     onCountdown(() => { if (clock.now() - fromMs > loadingMsMax) throw new Interruption(errors.loadTimeout); });
     const functions = attempt(register, (thrown) => errors.notRegistered(this.#executor.replyTo(thrown)));
     if (functions.length === 0) refuse(errors.noFunctions);
-    return { name, source, usesOnlyGivenKeys, functions: functions.map((each) => storedOf(each, quickTraits.get(each.name))) };
+    const stored = functions.map((each) => storedOf(each, keepsState ? undefined : quickTraits.get(each.name)));
+    return { name, source, generation: this.#store.generation, usesOnlyGivenKeys, keepsState, functions: stored };
   }
 
   // Calling them.
 
   #called(call: Call): LibraryFunction | undefined {
     const { generation } = this.#store;
-    if (generation !== this.#generation) {
-      this.#runnables.clear();
-      this.#inUse.clear();
-    }
+    if (generation !== this.#generation) this.#forgetRemoved();
     this.#generation = generation;
     const known = this.#inUse.find(call.bytes, call.offset(1), call.length(1));
     if (known !== undefined) return known;
     const runnable = this.#find(call.latin1(1));
     if (runnable !== undefined) this.#inUse.set(call.bytes, call.offset(1), call.length(1), runnable);
     return runnable;
+  }
+
+  /** Forgets the functions of libraries that are gone or replaced. The others keep their variables. */
+  #forgetRemoved(): void {
+    this.#inUse.clear();
+    for (const [name, runnable] of this.#runnables) {
+      const owner = this.#store.ownerOf(name);
+      if (owner?.name !== runnable.library.name || owner.generation !== runnable.library.generation) this.#runnables.delete(name);
+      // The store counts no function as called often after a change.
+      else runnable.callsLeft = callsOfOften;
+    }
   }
 
   #find(name: string): LibraryFunction | undefined {
@@ -177,7 +190,7 @@ export class Functions implements FunctionRunner {
     if (library === undefined) return undefined;
     onCountdown(() => {});
     for (const registration of this.#ownEngine.load(library.source)) {
-      const runnable = runnableOf(registration, library.usesOnlyGivenKeys);
+      const runnable = runnableOf(registration, library);
       for (const key of [runnable.name.toLowerCase(), runnable.name]) if (!this.#runnables.has(key)) this.#runnables.set(key, runnable);
     }
     return this.#runnables.get(name.toLowerCase());
@@ -188,10 +201,11 @@ export class Functions implements FunctionRunner {
   }
 }
 
-function runnableOf({ name, flags, callback }: Registration, usesOnlyGivenKeys: boolean): LibraryFunction {
+function runnableOf({ name, flags, callback }: Registration, library: StoredLibrary): LibraryFunction {
+  const { usesOnlyGivenKeys } = library;
   return {
     name, kind: ScriptKind.function, flags: scriptFlags(flags), given: new GivenTexts(), usesOnlyGivenKeys, readsKeysOnly: false,
-    readsArgumentsOnly: false, run: callback, callsLeft: callsOfOften,
+    readsArgumentsOnly: false, run: callback, library, callsLeft: callsOfOften,
   };
 }
 

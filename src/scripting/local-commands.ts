@@ -1,4 +1,4 @@
-/** Commands that the front door executes for clients, and the shard itself for scripts. */
+/** Commands that a door executes for clients, and the shard itself for scripts. */
 import { Setting } from '../channel/control.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import type { Call } from '../commands/call/call.ts';

@@ -1,5 +1,5 @@
 /**
- * Tells whether a script takes no longer than some few quick commands, so that the door may execute it while its shard sleeps. The script
+ * Tells whether a script takes no longer than some few quick commands, so that a door may execute it instead of a worker. The script
  * has to be seen to end: its functions do not call themselves, its loops turn a number of times that is written out, or once for each of
  * its keys or arguments, and it calls quick commands by their names.
  *

@@ -26,7 +26,7 @@ export interface CompiledScript extends Runnable {
 }
 
 /**
- * The number of calls from which on a script counts as called often. It takes some hundredths of a second to make an engine in the
+ * The number of calls from which on a script counts as called often. It takes some hundredths of a second to make an engine in a
  * door, which pays for scripts that are called all the time.
  */
 export const callsOfOften = 1000;

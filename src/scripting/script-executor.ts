@@ -35,6 +35,8 @@ export interface ScriptsParts {
   readonly store: ScriptStore;
   readonly askDoor: ((question: Question) => void) | undefined;
   readonly log: (level: LogLevel, text: string) => void;
+  /** Whether another thread has the variables of libraries. */
+  readonly leavesStateToOther: boolean;
 }
 
 export interface Runnable {
@@ -65,7 +67,7 @@ const shownNameBytes = 256;
 
 export class ScriptExecutor {
   readonly #parts: ScriptsParts;
-  /** The call of the newest script, and its shard. The front door runs scripts on all shards. */
+  /** The call of the newest script, and its shard. A thread runs scripts on any shard whose lock it holds. */
   #call: Call;
   #shard = 0;
   readonly #caller: CommandCaller;

@@ -13,7 +13,7 @@ let lookedAt = 0;
 
 /** Notes that there is room for now: when a script begins too, since scripts are called from places where the stack is nearly empty. */
 export function noteRoom(): void {
-  lookedAt = countdown[3]!;
+  lookedAt = countdown[2]!;
 }
 
 /**
@@ -21,7 +21,7 @@ export function noteRoom(): void {
  * script cannot have gone deeper since the last look than that tells.
  */
 export function reserveStack(): void {
-  if (((countdown[3]! - lookedAt) | 0) < callsBetween) return;
+  if (((countdown[2]! - lookedAt) | 0) < callsBetween) return;
   descend(levels);
   noteRoom();
 }

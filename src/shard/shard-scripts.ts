@@ -23,15 +23,16 @@ interface Parts {
   readonly control: Control;
   readonly askDoor?: (question: Question) => void;
   readonly onLog?: (line: ScriptLine) => void;
+  readonly leavesStateToOther?: boolean;
 }
 
 /** Returns the thread's scripts to the call that needs them. */
 export type ThreadScripts = (call: Call) => ScriptRunner;
 
-export function scriptsOf({ clock, control, askDoor, onLog }: Parts): ThreadScripts {
+export function scriptsOf({ clock, control, askDoor, onLog, leavesStateToOther = false }: Parts): ThreadScripts {
   let scripts: ScriptRunner | undefined;
   const log = (level: LogLevel, text: string): void => onLog?.({ kind: 'script-line', level, text });
-  return (call) => (scripts ??= new (load().Scripts)({ clock, store: control.scripts, askDoor, log }, call));
+  return (call) => (scripts ??= new (load().Scripts)({ clock, store: control.scripts, askDoor, log, leavesStateToOther }, call));
 }
 
 function load(): typeof Scripting {

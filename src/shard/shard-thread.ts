@@ -96,7 +96,7 @@ export class ShardThread {
     }, this.#clock);
     const effectWriters = logs.map((log) => new EffectWriter(log));
     const post = (message: unknown): void => task.ports[0]!.postMessage(message);
-    const scripts = scriptsOf({ clock: this.#clock, control: this.#control, askDoor: post, onLog: post });
+    const scripts = scriptsOf({ clock: this.#clock, control: this.#control, askDoor: post, onLog: post, leavesStateToOther: task.index !== 0 });
     const worker = { takeBig: (door: number) => this.#takeBig(door), executeOrder: () => post(this.#orders.execute(this.#takeMessage(0) as NumberedOrder)) };
     // The worker executes on other shards in the joint batches that it coordinates.
     const shards: (Shard | undefined)[] = task.arenas.map(() => undefined);

@@ -37,6 +37,14 @@ export class KeyHomes {
     if (!this.shards.includes(shard)) this.shards.push(shard);
   }
 
+  /** Adds a shard as the one that executes the command. */
+  putFirst(shard: number): void {
+    const { shards } = this;
+    this.add(shard);
+    shards[shards.indexOf(shard)] = shards[0]!;
+    shards[0] = shard;
+  }
+
   takeOne(shard: number): void {
     empty(this.shards);
     this.shards.push(shard);

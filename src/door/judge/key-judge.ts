@@ -6,8 +6,9 @@ import { hasHashTag, keySlot } from '../../base/crc16.ts';
 import { type Control, Setting } from '../../channel/control.ts';
 import type { ScriptStore } from '../../channel/script-store.ts';
 import { HOLDS, SlotHold } from '../../cluster/slot-table.ts';
+import { Extent } from '../../commands/call/extent-kinds.ts';
 import { mayWrite, type ShardCommand } from '../../commands/table/command.ts';
-import { flagsOf, rows, singleKeyOf } from '../../commands/table/table.ts';
+import { extentOf, flagsOf, rows, singleKeyOf } from '../../commands/table/table.ts';
 import * as clusterErrors from '../../protocol/cluster-errors.ts';
 import type { Request } from '../../protocol/request.ts';
 import { busyWith } from '../../protocol/script-errors.ts';
@@ -75,6 +76,7 @@ export class KeyJudge {
   /** Judges a command with any keys, or an EXEC with what it carries. */
   ofKeys(session: Session, request: Request, exec?: ExecRequest): Outcome {
     const outcome = this.#ofRoute(session, request) || this.#ofNamedKeys(session, request, exec);
+    if (outcome <= Outcome.shardsDecide && this.#needsFirstWorker(request, exec)) this.#verdict.homes.putFirst(0);
     return this.#ofMoment(session, request, outcome);
   }
 
@@ -157,6 +159,15 @@ export class KeyJudge {
     if (exec !== undefined && !this.#joinShards(session, exec)) return this.#verdict.wait(Wait.locks);
     if (outcome === Outcome.none && this.#readsOtherKeys(session, request)) return this.#ofOtherKeys(session, request);
     return outcome || Outcome.shards;
+  }
+
+  /**
+   * Whether the command may call a library that keeps state, whose variables are in the first shard's worker. A transaction that calls any
+   * function has all shards.
+   */
+  #needsFirstWorker(request: Request, exec: ExecRequest | undefined): boolean {
+    if (exec !== undefined) return exec.shards.length === this.#shardCount;
+    return extentOf[request.id] === Extent.function && this.#scripts.functions.keepsStateAt(request.bytes, request.offset(1), request.length(1));
   }
 
   /** Judges a command that may use any keys, or all of the slot to which it keeps. */

@@ -8,7 +8,7 @@ function twoStores(): [FunctionStore, FunctionStore] {
 }
 
 function library(name: string, source: string, ...functions: readonly string[]): StoredLibrary {
-  return { name, source, usesOnlyGivenKeys: true, functions: functions.map((each) => ({ name: each, flags: ['no-writes'] })) };
+  return { name, source, usesOnlyGivenKeys: true, keepsState: false, generation: 0, functions: functions.map((each) => ({ name: each, flags: ['no-writes'] })) };
 }
 
 test('all threads find the libraries that one has set', () => {
@@ -44,7 +44,7 @@ test('the door is told of quick functions once they are called often, until the 
   const [shard, door] = twoStores();
   const traits = (name: string): number => door.traitsAt(Buffer.from(`..${name}..`), 2, name.length);
   const functions = Array.from({ length: 400 }, (_, i) => ({ name: `F${i}`, flags: [], ...(i % 2 === 0 ? { quickTraits: 4 } : {}) }));
-  const large = { name: 'a', source: '', usesOnlyGivenKeys: true, functions };
+  const large = { name: 'a', source: '', usesOnlyGivenKeys: true, keepsState: false, generation: 0, functions };
   shard.replace([large]);
   expect(['F0', 'f40', 'none'].map(traits)).toEqual([0, 0, 0]);
   for (const name of ['F0', 'F40', 'F41', 'F398', 'none']) shard.noteOften(name);
