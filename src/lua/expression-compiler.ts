@@ -253,7 +253,7 @@ export abstract class ExpressionCompiler {
     let table: LuaValue;
     let name: string;
     if (expression.kind === 'local') return this.#constantLocals.get(expression.variable);
-    if (expression.kind === 'global' && !this.site.parameters.includes(expression.name)) {
+    if (expression.kind === 'global') {
       table = this.site.globals;
       ({ name } = expression);
     } else if (expression.kind === 'index' && (expression.object.kind === 'global' || expression.object.kind === 'local') && expression.key.kind === 'string') {
@@ -262,6 +262,8 @@ export abstract class ExpressionCompiler {
     } else {
       return undefined;
     }
+    // Each run has its own parameters, also where it reads them through _G.
+    if (table === this.site.globals && this.site.parameters.includes(name)) return undefined;
     return table instanceof LuaTable && table.isReadOnly ? table.get(name) : undefined;
   }
 

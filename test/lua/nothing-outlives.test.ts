@@ -58,3 +58,12 @@ test.each([['Tessera', startTessera, true], ['redis-server', startRedis, redisVe
   expect(await low.call('GET', 'low:loot')).toBeNull();
   await server.stop();
 });
+
+test('_G.KEYS and _G.ARGV are those of the call in hand', async () => {
+  const server = await startTessera();
+  const client = await connect(server);
+  await client.call('EVAL', 'return type(_G)', '1', 'earlier', 'secret');
+  const script = 'local G = _G local keys = G.KEYS keys.calls = (keys.calls or 0) + 1 return {_G.KEYS[1], _G.ARGV[1], keys.calls}';
+  for (const word of ['first', 'second']) expect(await client.call('EVAL', script, '1', word, word)).toEqual([word, word, 1]);
+  await server.stop();
+});
