@@ -1,5 +1,6 @@
 /** The variables of a library are one for the node, whichever doors and shards its functions are called through. */
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { keySlot } from '../../src/base/crc16.ts';
 import { claimPort } from '../support/free-port.ts';
 import type { RespClient, Word } from '../support/resp-client.ts';
 import { ReplyError } from '../support/resp-reply.ts';
@@ -7,6 +8,8 @@ import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
 
+/** A key of each of three shards. */
+const keys = [2, 1, 0].map((shard) => upTo(100).map((i) => `{key${i}}`).find((key) => keySlot(Buffer.from(key), 0, key.length) % 3 === shard)!);
 const tickets = `#!lua name=tickets
 local last, seen = 0, {}
 redis.register_function('ticket', function(keys) last = last + 1 redis.call('SET', keys[1], last) return last end)
@@ -14,11 +17,9 @@ redis.register_function{function_name = 'last', callback = function() return las
 redis.register_function('see', function(keys) seen[#seen + 1] = keys[1] return #seen end)`;
 const withoutState = "#!lua name=tickets\nredis.register_function('ticket', function(keys) return redis.call('EXISTS', keys[1]) - 2 end)";
 const withOtherKeys = `#!lua name=tickets
-local function ticket() for key in ('abcdefgh'):gmatch('.') do redis.call('INCR', key) end return redis.call('INCR', 'n') end
+local function ticket() for _, key in ipairs({'${keys.join("', '")}'}) do redis.call('INCR', key) end return redis.call('INCR', 'n') end
 redis.register_function{function_name = 'ticket', flags = {'allow-cross-slot-keys'}, callback = ticket}`;
 const other = "#!lua name=other\nredis.register_function('other', function() return 1 end)";
-/** With three shards, each has some of these keys. */
-const keys = ['{a}', '{b}', '{c}', '{d}', '{e}', '{f}', '{g}', '{h}'];
 
 function ticket(i: number): Word[] {
   return ['FCALL', 'ticket', 1, keys[i % keys.length]!];
@@ -86,10 +87,12 @@ describe.each([
 
   test.skipIf(isCluster)('so have calls behind a slow command over other shards', async () => {
     const numbers: unknown[] = [];
-    for (const [i, from] of keys.entries()) {
-      for (const to of keys) numbers.push((await client.pipeline([['SORT', `${from}list`, 'STORE', `${to}list`], ticket(i + numbers.length)]))[1]);
+    for (const from of keys) {
+      for (const to of keys) {
+        for (const i of keys.keys()) numbers.push((await client.pipeline([['SORT', `${from}list`, 'STORE', `${to}list`], ticket(i)]))[1]);
+      }
     }
-    expect(numbers).toEqual(upTo(keys.length ** 2));
+    expect(numbers).toEqual(upTo(keys.length ** 3));
   });
 
   test('they outlast changes of other libraries, and begin anew with their own', async () => {

@@ -14,7 +14,7 @@ local function add(keys, args) return redis.call('INCRBY', keys[1], args[1]) end
 redis.register_function('add', add)
 redis.register_function{function_name = 'both', callback = function(keys) return {redis.call('GET', keys[1]), redis.call('GET', 'b')} end, flags = {'no-writes'}}`;
 /** Keys that are on different shards, whether there are two or three. */
-const keys = ['a', 'b', 'c', 'd'];
+const keys = ['a', 'b', '0', '1'];
 
 let server: Server | undefined;
 afterEach(async () => await server?.kill());

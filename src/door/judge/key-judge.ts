@@ -157,7 +157,7 @@ export class KeyJudge {
     const outcome = this.locate(session, request);
     if (outcome !== Outcome.none && outcome !== Outcome.shardsDecide) return outcome;
     if (exec !== undefined && !this.#joinShards(session, exec)) return this.#verdict.wait(Wait.locks);
-    if (outcome === Outcome.none && this.#readsOtherKeys(session, request)) return this.#ofOtherKeys(session, request);
+    if (outcome === Outcome.none && (this.#readsOtherKeys(session, request) || this.#mayFollowLoad(session, request))) return this.#ofOtherKeys(session, request);
     return outcome || Outcome.shards;
   }
 
@@ -216,6 +216,11 @@ export class KeyJudge {
     const { readsOtherKeys, crossesSlots } = rows[request.id] as ShardCommand;
     return readsOtherKeys !== undefined && (this.situations === undefined || crossesSlots === true || isInternal) &&
       (this.#shardCount > 1 || this.#locks.held !== 0) && readsOtherKeys(request, this.#scripts);
+  }
+
+  /** Whether the command calls a function behind a slow command over all shards, which may replace its library by one that uses any keys. */
+  #mayFollowLoad({ replies: { batch } }: Session, { id }: Request): boolean {
+    return extentOf[id] === Extent.function && batch !== undefined && batch.isPrivate && batch.isJoint && batch.shards.length === this.#shardCount;
   }
 
   /**
