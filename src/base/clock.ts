@@ -26,7 +26,7 @@ export function shareMovedTime(shared: Float64Array): void {
 export function advanceClocks(byMs: number): void {
   moved[0]! += byMs;
   if (moved[1] !== 0) moved[1]! += byMs;
-  lookAtAlarms();
+  for (const look of alarms) look();
 }
 
 /** Has this thread's alarms look at the clocks, if a test has moved these since the last call, which it may have done in another thread. */

@@ -35,20 +35,20 @@ const mayImport: Record<string, readonly string[]> = {
   door: ['acl', 'messages', 'shard', 'socket', 'cluster', 'commands', 'keyspace', 'cold', 'structures', 'memory', 'protocol', 'effects', 'channel', 'base'],
   http: ['socket', 'protocol', 'config', 'base'],
   server: [
-    'http', 'acl', 'door', 'messages', 'socket', 'cluster', 'replication', 'observe', 'lifecycle', 'persistence', 'commands', 'keyspace', 'cold', 'protocol', 'effects',
+    'http', 'acl', 'door', 'shard', 'messages', 'socket', 'cluster', 'replication', 'observe', 'lifecycle', 'persistence', 'commands', 'keyspace', 'cold', 'protocol', 'effects',
     'channel', 'config', 'base',
   ],
   cli: ['config', 'protocol', 'base'],
   testing: ['cli', 'config', 'base'],
   main: ['server', 'cli', 'socket', 'lifecycle', 'persistence', 'memory', 'config', 'base'],
-  workers: ['shard', 'persistence', 'socket'],
+  workers: ['shard', 'persistence', 'server'],
 };
 
 /** The folders of which a folder may import types only, mostly the shape of what calls it. */
 const mayKnow: Record<string, readonly string[]> = {
   main: ['workers'],
   commands: ['memory', 'cluster', 'socket', 'observe', 'config'],
-  server: ['shard'],
+  door: ['config'],
   http: ['acl', 'door'],
 };
 

@@ -107,6 +107,11 @@ export class Batch {
     return this.#hasCrossedWrites || (this.isJoint && this.runs > 1 && (this.traits & Trait.writes) !== 0);
   }
 
+  /** Whether the batch holds the horizon back until it is in all its logs. Its messages come from one shard, and could leave before that. */
+  get writesAcross(): boolean {
+    return this.#hasCrossedWrites || (this.isJoint && (this.traits & Trait.writes) !== 0);
+  }
+
   // While the batch is open.
 
   /** Makes a client the one who adds commands. Returns its index in the batch. */

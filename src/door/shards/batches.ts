@@ -108,7 +108,7 @@ export class Batches {
     const place = batch.place = sequence.begin(1 + batch.transactions);
     try {
       if (batch.isCrossed) this.#lower(Horizon.executed, place);
-      if (batch.isMarked) this.#lower(Horizon.saved, place);
+      if (batch.writesAcross) this.#lower(Horizon.saved, place);
       for (let i = 0; i < shards.length; i++) {
         const shard = shards[i]!;
         const ring = this.#rings[shard]!;
@@ -136,7 +136,7 @@ export class Batches {
     let count = 0;
     for (let i = 0; i < queued.length; i++) {
       const batch = queued[i]!;
-      if (batch.unanswered > 0 || batch.clientsLeft > 0 || (batch.isMarked && !batch.isSaved)) queued[count++] = batch;
+      if (batch.unanswered > 0 || batch.clientsLeft > 0 || (batch.writesAcross && !batch.isSaved)) queued[count++] = batch;
       else this.#free(batch);
     }
     while (queued.length > count) queued.pop();

@@ -61,7 +61,7 @@ export class ReplyGate {
     for (let i = queued.length - 1; i >= 0; i--) {
       const batch = queued[i]!;
       if (batch.isCrossed && batch.unanswered > 0) executed = batch.place;
-      if (!batch.isMarked || batch.isSaved) continue;
+      if (!batch.writesAcross || batch.isSaved) continue;
       batch.isSaved = this.#isWhole(batch);
       if (!batch.isSaved) saved = batch.place;
     }
@@ -77,7 +77,7 @@ export class ReplyGate {
 
   /** Whether a batch has been saved since `moveHorizons` was called. */
   isNewlySaved(batch: Batch): boolean {
-    return batch.isMarked && !batch.isSaved && this.#isWhole(batch);
+    return batch.writesAcross && !batch.isSaved && this.#isWhole(batch);
   }
 
   #isWhole(batch: Batch): boolean {

@@ -27,7 +27,7 @@ test.each([
   ['nothing', [], []],
   ['a full memory', ['maxmemory:100', 'used_memory:95'], ['Memory is nearly used up, and then writes fail: raise maxmemory, or choose keys that may go by maxmemory-policy.']],
   ['a lost primary', ['role:slave', 'master_host:db', 'master_port:1', 'master_link_status:down'], ['This replica has lost its primary db:1, so its data is getting old.']],
-  ['busy shards', ['shard0:busy_percent=95', 'door:busy_percent=99'], ['The shards are at their limit: raise shards, or look for slow commands below.', 'The front door is at its limit: raise io-threads.']],
+  ['busy shards', ['shard0:busy_percent=95', 'door:busy_percent=99'], ['The shards are at their limit: raise shards, or look for slow commands below.', 'The main thread is at its limit: raise io-threads.']],
   ['files that cannot be written', ['aof_last_write_status:err'], ['Writes are refused, since the append-only files cannot be written. The log of the server says why.']],
 ])('%s is said in words', (_, lines, texts) => {
   expect(adviceFor(snapshot(lines)).map(({ text }) => text)).toEqual(texts);
