@@ -7,7 +7,6 @@
  *   then 8192 bytes a shard: the function that it runs, as JSON; then the libraries as JSON
  */
 import { assert } from '../base/assert.ts';
-import { latin1 } from '../protocol/ascii.ts';
 import { ArgumentCache } from './argument-cache.ts';
 import { locked } from './shared-lock.ts';
 
@@ -131,7 +130,7 @@ export class FunctionStore {
     this.#traitsOftenCount = oftenCount;
     const known = this.#traits.find(bytes, offset, length);
     if (known !== undefined) return known;
-    const name = latin1(bytes, offset, length);
+    const name = latin1Of(bytes, offset, length);
     const place = this.#placeOf(name);
     const isOften = place >= 0 && (this.#words[firstOftenWord + (place >> 5)]! & (1 << (place & 31))) !== 0;
     const traits = isOften ? this.find(name)!.quickTraits ?? 0 : 0;
@@ -145,7 +144,7 @@ export class FunctionStore {
     if (!this.#hasState) return false;
     const known = this.#keepsState.find(bytes, offset, length);
     if (known !== undefined) return known;
-    const keepsState = this.ownerOf(latin1(bytes, offset, length))?.keepsState === true;
+    const keepsState = this.ownerOf(latin1Of(bytes, offset, length))?.keepsState === true;
     this.#keepsState.set(bytes, offset, length, keepsState);
     return keepsState;
   }
@@ -199,4 +198,8 @@ export class FunctionStore {
     this.#keepsState.clear();
     this.#owners = new Map(this.#libraries.flatMap((library) => library.functions.map(({ name }) => [name.toLowerCase(), library] as const)));
   }
+}
+
+export function latin1Of(bytes: Uint8Array, offset: number, length: number): string {
+  return Buffer.from(bytes.buffer, bytes.byteOffset + offset, length).toString('latin1');
 }

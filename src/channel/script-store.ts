@@ -16,7 +16,7 @@ import { assert } from '../base/assert.ts';
 import { copyOf } from '../base/copy-bytes.ts';
 import { crypto } from '../base/lazy-modules.ts';
 import { ArgumentCache } from './argument-cache.ts';
-import { FunctionStore } from './function-store.ts';
+import { FunctionStore, latin1Of } from './function-store.ts';
 import { locked } from './shared-lock.ts';
 
 export const ScriptState = {
@@ -354,8 +354,4 @@ export class ScriptStore {
   #beginGeneration(): void {
     Atomics.add(this.#words, generationWord, 1);
   }
-}
-
-function latin1Of(bytes: Uint8Array, offset: number, length: number): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset + offset, length).toString('latin1');
 }
