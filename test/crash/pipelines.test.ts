@@ -2,6 +2,7 @@
  * Clients count up keys of all shards in a ring, in pipelines that never run dry. So a kill always meets batches that have a client's writes on
  * several shards. The files and a replica have to hold a prefix of each client's writes, and a replica has to show one at all times.
  */
+import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { Random } from '../../src/base/random.ts';
 import { CLOSED, encodeCommand, type RespClient, type Word } from '../support/resp-client.ts';
@@ -81,4 +82,23 @@ test.each([
     reader.close();
   }
   replica.close();
+});
+
+test('a write that has reached its file is dropped if the one before it has not', async () => {
+  const options = { shards: 3, config: { appendonly: 'yes', 'repl-diskless-sync-delay': '0' } };
+  const primary = await startTessera(options);
+  const [client, replica] = [await connect(primary), await connect(await startTessera({ shards: 2 }))];
+  await follow(replica, primary, client);
+  const [data, flag, answered] = [`${tags[0]}data`, `${tags[1]}flag`, `${tags[1]}answered`];
+  const endless = String(await client.call('SCRIPT', 'LOAD', "redis.call('SET', KEYS[1], 1) while true do end"));
+  const short = String(await client.call('SCRIPT', 'LOAD', "redis.call('SET', KEYS[1], 1)"));
+  await client.pipeline([['SET', answered, 1], ['WAIT', 1, 0]]);
+  // The workers of two shards execute these side by side.
+  client.write(Buffer.concat([['EVALSHA', endless, 1, data], ['EVALSHA', short, 1, flag]].map(encodeCommand)));
+  const folder = `${primary.dir}/appendonlydir/gen-1/shard-0`;
+  await until('the flag is in its file', () => readdirSync(folder).some((name) => readFileSync(`${folder}/${name}`, 'latin1').includes(flag)));
+  await primary.kill();
+  await replica.call('REPLICAOF', 'NO', 'ONE');
+  const restarted = await connect(await startTessera({ ...options, dir: primary.dir }));
+  for (const reader of [restarted, replica]) expect(await reader.call('MGET', answered, data, flag)).toEqual(['1', null, null]);
 });

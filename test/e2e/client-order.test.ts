@@ -4,6 +4,7 @@ import { encodeCommand, type RespClient, type Word } from '../support/resp-clien
 import { decodeReply } from '../support/resp-reply.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
+import { until } from '../support/until.ts';
 
 /** Keys of the shards 2, 0 and 1 of three. */
 const keys = ['{mail}', '{image}', '{video}'];
@@ -45,12 +46,12 @@ test('a write to a value on disk is done before a worker gets the job that was p
   for (let round = 0; round < rounds; round++) {
     await client.call('SET', document, 'x'.repeat(8000));
     other.write(Buffer.concat([['BLPOP', queue, 0], ['SET', document, 'done']].map(encodeCommand)));
-    await client.call('PING');
+    await until('the value is on disk', async () => /cold_keys:[1-9]/.test(String(await client.call('INFO', 'memory'))));
     expect(await client.pipeline([['APPEND', document, ' older'], ['RPUSH', queue, 'job']])).toEqual([8006, 1]);
     expect([await read(other), await read(other)]).toEqual([[queue, 'job'], 'OK']);
     expect(await other.call('GET', document)).toBe('done');
   }
-  expect(Number(/cold_reads_from_disk:(\d+)/.exec(String(await client.call('INFO', 'memory')))![1])).toBeGreaterThan(rounds / 2);
+  expect(Number(/cold_reads_from_disk:(\d+)/.exec(String(await client.call('INFO', 'memory')))![1])).toBeGreaterThanOrEqual(rounds);
 });
 
 test.each([['its', keys[0]!], ['another', keys[1]!]])('the clock has moved on behind a slow command on %s shard', async (_, slowKey) => {
