@@ -58,7 +58,6 @@ export async function measureCores({ rounds, hurry }: CoresOptions, report: Repo
     report.table(['', ...loads.map(({ name }) => name)], subjects.map(({ name }, i) => [name, ...costs[i]!.map(cell)]));
     return costs;
   };
-  const cpu = ({ us }: Cost): string => round(us);
 
   report.section('Cores: CPU µs a request by the number of shards');
   await table(byShards, [...[1, 16, 64].flatMap((pipeline) => [load('get', pipeline), load('set', pipeline)]), load('mget', 16), transactions(hurry)], cpu);
@@ -174,6 +173,10 @@ function flooded(name: string, depth: number, pipelines: number, replyBytes: num
   const prepared = Array.from({ length: clientCount }, () => Buffer.concat(Array.from({ length: depth }, () => request(key)).flat().map((words) => encodeRequest(...words))));
   const load = { clientCount, pipelineCount: Math.ceil(pipelines), pipeline: (client: number) => prepared[client]!, replyBytes: replyBytes * depth };
   return { name, run: (port) => flood(port, load).then(() => clientCount * load.pipelineCount * depth) };
+}
+
+function cpu({ us }: Cost): string {
+  return round(us);
 }
 
 function thousands(count: number): string {

@@ -22,7 +22,8 @@ export function endCommands(door: Door): void {
 
 /** Resolves once every command that was taken up has been executed and answered, also by the `others`, which have threads of their own. */
 export async function answerAll(door: Door, others?: { readonly isAnswering: boolean }): Promise<void> {
-  while (isAnswering(door) || others?.isAnswering === true) await delay(1);
+  const isOver = (): boolean => !isAnswering(door) && others?.isAnswering !== true;
+  while (!isOver()) await delay(1);
 }
 
 export function isAnswering(door: Door): boolean {

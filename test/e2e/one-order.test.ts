@@ -38,7 +38,7 @@ async function follow({ address }: Server): Promise<() => string> {
 
 /** Returns the changes of each shard's own keys in its files. */
 function logsIn(dir: string): Change[][] {
-  const paths = readdirSync(dir, { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith('.incr.aof')).sort();
+  const paths = readdirSync(dir, { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith('.incr.aof')).toSorted();
   return paths.map((path, shard) => changesIn(readFileSync(join(dir, path), 'latin1')).filter(({ key }) => shardOf(key) === shard));
 }
 
@@ -61,7 +61,7 @@ test.each([firstSeed, firstSeed + 1])('all observers see one serial order, with 
   };
   const clients = await Promise.all(Array.from({ length: clientCount }, () => connect(server)));
   onTestFinished(() => clients.forEach((client) => client.close()));
-  let running = clientCount - 1;
+  const running = new Set(clients.slice(1));
   await Promise.all(clients.map(async (client, number) => {
     while (operations.all.length < operationCount) {
       await send(client, Array.from({ length: 1 + random.below(6) }, () => operations.next(number, number > 0)));
@@ -69,8 +69,8 @@ test.each([firstSeed, firstSeed + 1])('all observers see one serial order, with 
       if (random.below(8) === 0) await client.call('CLIENT', 'INFO');
     }
     // The first client never blocks, and serves those who still wait.
-    if (number > 0) running--;
-    else while (running > 0) await send(client, lists.map((list) => operations.push(0, list)));
+    if (number > 0) running.delete(client);
+    else while (running.size > 0) await send(client, lists.map((list) => operations.push(0, list)));
   }));
 
   const { all } = operations;

@@ -222,8 +222,8 @@ const tessera = textsOf('tessera_', `
   shard_commands Commands that a shard has executed.
   shard_batches Batches that a shard has executed.
   shard_leases Commands over several shards that a shard has coordinated.
-  shard_narrow_scripts Scripts that may use any key and began with this shard alone.
-  shard_widened_scripts Scripts that began with this shard alone and needed the others.
+  shard_narrow_scripts Always 0; kept for existing dashboards.
+  shard_widened_scripts Always 0; kept for existing dashboards.
   shard_ops_per_sec Recent commands a second of a shard.
   shard_busy_percent Share of the last second in which a shard's thread worked.
   shard_request_ring_bytes Requests that wait for a shard.

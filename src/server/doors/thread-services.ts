@@ -75,7 +75,6 @@ export class ThreadServices implements DoorServices {
   follow(view: NodeView): void {
     const door = this.#parts.door();
     const { values } = view;
-    const isLogged = (threshold: number, most: number): boolean => threshold >= 0 && threshold <= most;
     this.hasView = true;
     this.config.values = values;
     this.requestLimits.maxBulkBytes = values['proto-max-bulk-len'];
@@ -150,6 +149,11 @@ export class ThreadServices implements DoorServices {
   #mayExecute({ who, modes }: Client, request: Request): boolean {
     return this.#judge.judge(who.account as User, request, modes.db) === Denial.none;
   }
+}
+
+/** Whether a log with this threshold takes something of at most this size or time. */
+function isLogged(threshold: number, most: number): boolean {
+  return threshold >= 0 && threshold <= most;
 }
 
 function leftToMain(): never {
