@@ -49,7 +49,7 @@ fi
 # The C library reserves 64 MB of address space for each thread that allocates, which src/server/address-space.ts does not count.
 [ "$(ulimit -v)" = unlimited ] || export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-2}"
 # The options give room for young objects: the start of a thread makes 8 MB of them, and what the front door makes in a turn is
-# gone before it would be moved to the old ones. A thread has them moved at a quiet moment itself, for which it needs gc().
+# gone before it would be moved to the old ones. A thread frees the garbage of its start itself, for which it needs gc().
 # And room for inlining: a request passes through many small functions, which as calls took a fifth of its time.
 # And fewer threads for V8's own work than there are processors (0 means one less): Node's default of four can take all of them
 # from the threads that execute commands. They compile a function for good only after ten thousand calls: before, much of it would

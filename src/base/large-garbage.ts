@@ -74,7 +74,7 @@ const threadHeap: Heap = {
 };
 
 /** glibc keeps free pages that lie below used ones until it is asked for them. Other C libraries have no such function. */
-function trimAllocator(): void {
+export function trimAllocator(): void {
   try {
     using library = linuxFfi()?.dlopen(null, { malloc_trim: { arguments: ['uint64', 'int32', 'int32', 'int32'], return: 'int32' } });
     library?.functions.malloc_trim(0n, 0, 0, 0);

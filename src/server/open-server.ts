@@ -6,6 +6,7 @@ import { join, resolve } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Clock } from '../base/clock.ts';
 import type { ServerLogger } from '../base/server-logger.ts';
+import { freeStartGarbage } from '../base/thread-start.ts';
 import { EffectLog } from '../effects/effect-log.ts';
 import { LogControl } from '../effects/log-control.ts';
 import { prepareColdDirectory } from '../cold/cold-disk.ts';
@@ -84,6 +85,7 @@ export async function openServer(
   });
   const readBuffer = Buffer.alloc(readBufferBytes);
   const wire = openWire(values, logger);
+  freeStartGarbage();
   const server = makeServer({ config, logger, clock, pool, logControl, readBuffer, wire, onFault, requestStop });
   const { node, guard, listeners, membership, persistence, replication } = server;
   const { door } = node;

@@ -1,7 +1,7 @@
 /** Runs a node from its first log line to its ordered stop: the log, the supervisor, signals and the pid file. */
 import { resolve } from 'node:path';
+import { trimAllocator } from '../base/large-garbage.ts';
 import { ServerLogger } from '../base/server-logger.ts';
-import { settleAfterMs, settleYoungObjects } from '../base/settle-young-objects.ts';
 import { NodesConfError } from '../cluster/nodes-conf.ts';
 import { NodesFileInUseError } from '../cluster/nodes-file-lock.ts';
 import type { Config } from '../config/config.ts';
@@ -70,7 +70,8 @@ class NodeProcess {
     this.#logger.notice(process.env['TESSERA_CONTAINER'] === 'yes' ? containerReadyLine(values.port) : readyLine);
     this.#supervisor.ready();
     leash?.ready();
-    setTimeout(settleYoungObjects, settleAfterMs).unref();
+    // Threads have freed the garbage of their start by now (base/thread-start.ts).
+    trimAllocator();
   }
 
   #notePid(): void {

@@ -11,7 +11,7 @@ import { BusyShare } from '../base/busy-share.ts';
 import { Clock } from '../base/clock.ts';
 import { LargeGarbage, noteGarbage } from '../base/large-garbage.ts';
 import { Random } from '../base/random.ts';
-import { settleAfterMs, settleYoungObjects } from '../base/settle-young-objects.ts';
+import { freeStartGarbage } from '../base/thread-start.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import { EffectWriter } from '../effects/effect-writer.ts';
 import { watchGarbageCollection } from '../channel/gc-watch.ts';
@@ -76,7 +76,6 @@ export class ShardThread {
   readonly #pageReturn: PageReturn;
   readonly #runner: Runner;
   #statisticsDueMs = 0;
-  #settleAtMs = this.#clock.uptimeMs() + settleAfterMs;
   /** The shard's place in the sequence at the last pause, and when commands were last seen to have come behind it. */
   #seenPlace = 0;
   #commandsMs = 0;
@@ -120,6 +119,7 @@ export class ShardThread {
 
   /** Serves until the node stops. */
   async run(): Promise<void> {
+    freeStartGarbage();
     watchGarbageCollection(this.#stats);
     const { index } = this.#task;
     const { locks } = this.#control;
@@ -133,7 +133,7 @@ export class ShardThread {
       const hasMore = this.#tend(fromMs);
       const pauses = this.#taps.isSaving && !this.keyspace.unlinked.hasAny;
       this.#runner.release(index);
-      if (!hasMore) this.#rest();
+      if (!hasMore) locks.sleep(index, idleSleepMs, this.#isMyTurn);
       else if (pauses) this.#pause(fromMs);
     }
   }
@@ -160,13 +160,6 @@ export class ShardThread {
     if (place !== this.#seenPlace) this.#commandsMs = nowMs;
     this.#seenPlace = place;
     if (nowMs - this.#commandsMs < recentMs) this.#control.locks.sleep(this.#task.index, pauseMs, this.#isMyTurn);
-  }
-
-  /** Sleeps until there is work. The first time after the start is over, young objects are settled instead. */
-  #rest(): void {
-    if (this.#clock.uptimeMs() < this.#settleAtMs || this.#isMyTurn()) return this.#control.locks.sleep(this.#task.index, idleSleepMs, this.#isMyTurn);
-    this.#settleAtMs = Infinity;
-    return settleYoungObjects();
   }
 
   /** Frees for as long as the batch took that began at `fromMs`, so that freeing keeps up with whoever fills and deletes. */

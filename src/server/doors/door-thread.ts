@@ -6,6 +6,7 @@ import type { MessagePort } from 'node:worker_threads';
 import { BusyShare } from '../../base/busy-share.ts';
 import { Clock, lookAtAlarms } from '../../base/clock.ts';
 import { threadLogger } from '../../base/logger.ts';
+import { freeStartGarbage } from '../../base/thread-start.ts';
 import { watchGarbageCollection } from '../../channel/gc-watch.ts';
 import { Ring } from '../../channel/ring.ts';
 import { ShardStats } from '../../channel/shard-stats.ts';
@@ -109,6 +110,7 @@ export class DoorThread {
       wire.onBell = () => door.planTurn();
       control.setDoorBell(task.door, wire.bell);
     }
+    freeStartGarbage();
     watchGarbageCollection(stats);
     // The main thread may be waiting for an answer, where it hears of nothing else.
     process.on('exit', () => {
