@@ -48,8 +48,8 @@ if [ -w "$root" ]; then
 fi
 # The C library reserves 64 MB of address space for each thread that allocates, which src/server/address-space.ts does not count.
 [ "$(ulimit -v)" = unlimited ] || export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-2}"
-# The options give room for young objects: the start of a thread makes 8 MB of them, and what the front door makes in a turn is
-# gone before it would be moved to the old ones. A thread frees the garbage of its start itself, for which it needs gc().
+# The options keep the room for young objects small, since even an idle thread goes through all of it; V8 enlarges it under load.
+# A thread frees the garbage of its start and of bursts itself, for which it needs gc().
 # And room for inlining: a request passes through many small functions, which as calls took a fifth of its time.
 # And fewer threads for V8's own work than there are processors (0 means one less): Node's default of four can take all of them
 # from the threads that execute commands. They compile a function for good only after ten thousand calls: before, much of it would
