@@ -108,7 +108,11 @@ export class Door {
     const send = new Send(links, scripts);
     const upkeep = new Upkeep(send);
     const sessions = new Sessions(limits, control, thread?.onFree);
-    const pause = new ClientPause(clock, told, whenOver(Wait.pause), onStricter);
+    const pause = new ClientPause(clock, told, whenOver(Wait.pause), () => {
+      // Whoever reads during the pause sees all writes that were taken up before it.
+      send.barrier();
+      onStricter();
+    });
     const locks = new KeyLocks(told, () => {
       this.#turn.putRepliesFirst();
       whenOver(Wait.locks)();
