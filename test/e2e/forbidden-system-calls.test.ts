@@ -11,7 +11,7 @@ const ioSetup = process.arch === 'x64' ? 206 : 0;
 describe.skipIf(!canForbidCalls)('a server to which the kernel refuses system calls (left out without node:ffi)', () => {
   test.each([
     { what: 'io_uring', calls: uringCalls, threads: '1', driver: 'epoll', line: /Sockets are served through epoll: .*io_uring/ },
-    { what: 'io_uring, with threads for sockets', calls: uringCalls, threads: '2', driver: 'epoll', line: /the front door is woken through epoll: .*io_uring/ },
+    { what: 'io_uring, with several doors', calls: uringCalls, threads: '2', driver: 'epoll', line: /Sockets are served through epoll: .*io_uring/ },
     { what: 'io_uring and io_submit', calls: [...uringCalls, ioSetup], threads: '1', driver: 'node', line: /Sockets are served through Node: .*io_uring.*io_submit/ },
   ])('serves clients without $what', async ({ calls, threads, driver, line }) => {
     const server = await startTessera({ shards: 2, forbiddenCalls: calls, config: { 'io-threads': threads } });
