@@ -147,7 +147,7 @@ function tessera(shards: number, doors: number): Subject {
 
 function benchmark(test: string, pipeline: number, clientCount: number, hurry: number): Load {
   const isMany = test === 'mget';
-  const requestCount = Math.ceil((pipeline === 1 ? 60_000 : isMany ? 160_000 : 50_000 * Math.min(pipeline, 24)) / hurry);
+  const requestCount = Math.ceil((pipeline === 1 ? 30_000 + clientCount * 100 : isMany ? 80_000 : 25_000 * Math.min(pipeline, 32)) / hurry);
   const words = isMany ? ['MGET', ...Array<string>(10).fill('key:__rand_int__')] : test;
   return {
     name: `${isMany ? 'MGET of 10' : test.toUpperCase()}, -P ${pipeline}${clientCount === 50 ? '' : `, -c ${clientCount}`}`,
@@ -157,13 +157,13 @@ function benchmark(test: string, pipeline: number, clientCount: number, hurry: n
 
 function transactions(hurry: number): Load {
   const replies = '+OK\r\n+QUEUED\r\n+QUEUED\r\n+QUEUED\r\n*3\r\n+OK\r\n+OK\r\n+OK\r\n';
-  return flooded('MULTI of 3 SETs, 4 at once', 4, 500 / hurry, replies.length, (key) => [['MULTI'], ...[0, 1, 2].map(() => ['SET', key(), 'x'.repeat(valueBytes)]), ['EXEC']]);
+  return flooded('MULTI of 3 SETs, 4 at once', 4, 300 / hurry, replies.length, (key) => [['MULTI'], ...[0, 1, 2].map(() => ['SET', key(), 'x'.repeat(valueBytes)]), ['EXEC']]);
 }
 
 function longPipelines(command: 'GET' | 'SET', hurry: number): Load {
   const name = `${command}, -P 512`;
   // GET asks for keys that are not there, so that the kernel has little to copy.
-  return flooded(name, 512, 150 / hurry, 5, (key) => [command === 'GET' ? ['GET', `no${key()}`] : ['SET', key(), 'x'.repeat(valueBytes)]]);
+  return flooded(name, 512, 100 / hurry, 5, (key) => [command === 'GET' ? ['GET', `no${key()}`] : ['SET', key(), 'x'.repeat(valueBytes)]]);
 }
 
 function flooded(name: string, depth: number, pipelines: number, replyBytes: number, request: (key: () => string) => string[][]): Load {
