@@ -90,6 +90,14 @@ export class Guard {
     return { kind: 'user', name: fromBytes(name), line: quoted(line), isNeeded: line !== usual.line };
   }
 
+  /** Ends the wait of a client whose blocking command is no longer allowed. */
+  #judgeBlocked(session: Session): void {
+    const request = session.home?.isAway === true ? session.home.blockedBy : session.wait.keys?.request;
+    if (request === undefined || session.connection.isClosed || !session.who.isRestricted) return;
+    const refusal = this.access.refusalOf(session, request);
+    if (refusal !== '') void this.#host.door.unblock(session, refusal);
+  }
+
   /**
    * Applies changed rules of users to their clients. They are closed if the user is gone, or may no longer hear what they have
    * subscribed to. The client `by`, which has made the change, gets its reply first.
@@ -102,7 +110,9 @@ export class Guard {
       else if (session === by) session.closing = true;
       else door.closeNow(session);
       session.home?.recall();
+      this.#judgeBlocked(session);
     };
+    door.sessions.beforeListing?.();
     for (const session of door.sessions) {
       if (!changed.has(session.who.account) && !gone.has(session.who.account)) continue;
       try {

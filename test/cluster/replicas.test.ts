@@ -76,8 +76,13 @@ describe.runIf(hasRedis())('in a cluster of redis-server and Tessera', () => {
 
   test.each([['redis-server', 0, 3], ['Tessera', 1, 4]])('a %s gets its place back when it asks for it', async (_, former, next) => {
     const [asking, leading] = [members[former]!, members[next]!];
-    await asking.when('it may fail over', async () => (await asking.client.callRaw('CLUSTER', 'FAILOVER')).toString() === '+OK\r\n');
-    await asking.sees(asking.port, primary);
+    // A failover is given up after five seconds, which a busy machine may need. So it is asked for again after that.
+    let askedMs = -Infinity;
+    await asking.when('it is the primary', async () => {
+      const mayAsk = performance.now() - askedMs > 12_000;
+      if (mayAsk && (await asking.client.callRaw('CLUSTER', 'FAILOVER')).toString() === '+OK\r\n') askedMs = performance.now();
+      return (await asking.nodes()).some(({ port, flags }) => port === asking.port && primary.test(flags));
+    });
     await leading.sees(leading.port, replica);
     expect(await valuesOf(asking, tags[former]!)).toEqual(values);
   }, 120_000);

@@ -1,11 +1,11 @@
+import type { Request } from '../../protocol/request.ts';
+
 /** What the door knows of a client that waits for keys, or may have to (key-waits.ts). */
 export interface KeyWait {
   /** The run that is to be answered. */
   readonly run: number;
-  /** The command's row in the table. */
-  readonly command: number;
-  /** The slot of the command's first key. */
-  readonly slot: number;
+  /** The command, which is judged anew when its slot moves or its user's rights change. */
+  readonly request: Request;
   readonly shards: readonly number[];
   /** Whether the client is told nothing, as CLIENT REPLY asks for. */
   readonly isSilent: boolean;

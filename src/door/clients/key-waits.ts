@@ -53,9 +53,9 @@ export class KeyWaits {
   }
 
   /** Notes that the command is on its way to `shards`, in run `run`. */
-  begin(session: Session, { id, slot }: Request, shards: readonly number[], run: number, isSilent: boolean): void {
+  begin(session: Session, request: Request, shards: readonly number[], run: number, isSilent: boolean): void {
     session.wait.keys = {
-      run, command: id, slot, shards: [...shards], isSilent, untilMs: 0, stopTimer: undefined, decision: undefined, isLeft: false, isOver: false,
+      run, request: request.copy(), shards: [...shards], isSilent, untilMs: 0, stopTimer: undefined, decision: undefined, isLeft: false, isOver: false,
     };
     this.#parts.control.doorOfClient[session.index] = this.#parts.door;
     Atomics.store(this.#parts.control.claims, session.index, claimOf(run));
@@ -116,17 +116,17 @@ export class KeyWaits {
     return true;
   }
 
-  /** Ends all waits with an error. */
+  /** Ends all waits with an error, and closes those clients behind it. */
   stopAll(error: string): void {
-    for (const session of this.#parts.waiting.for(Wait.keys)) this.#parts.attempt(session, () => { this.stop(session, error); });
+    for (const session of this.#parts.waiting.for(Wait.keys)) this.#parts.attempt(session, () => { if (this.stop(session, error)) session.closing = true; });
   }
 
   /** Tells the clients whose keys are another node's by now, or are not served any more. */
   redirect(): void {
     for (const session of this.#parts.waiting.for(Wait.keys)) {
       this.#parts.attempt(session, () => {
-        const { slot, command } = session.wait.keys!;
-        const redirect = this.#parts.judge.redirectOf(session, command, slot);
+        const { id, slot } = session.wait.keys!.request;
+        const redirect = this.#parts.judge.redirectOf(session, id, slot);
         if (redirect !== '') this.stop(session, redirect);
       });
     }

@@ -6,6 +6,7 @@ import { fullNames } from '../../commands/table/table.ts';
 import type { Subscriptions } from '../../messages/subscriptions.ts';
 import type { RequestLimits } from '../../protocol/request-limits.ts';
 import { RequestParser } from '../../protocol/request-parser.ts';
+import type { Request } from '../../protocol/request.ts';
 import type { Connection } from '../../socket/connection.ts';
 import { Transaction } from '../transactions/transaction.ts';
 import { Identity } from './identity.ts';
@@ -19,6 +20,8 @@ const noShards: ReadonlySet<number> = new Set();
 
 /** The front door that has a client's socket, as the main thread knows it (door/threads/remote-connection.ts). */
 export interface HomeDoor extends ClientHome {
+  /** The command that blocked the client when clients were last listed. */
+  readonly blockedBy: Request | undefined;
   /** Hands the client back to its door, if nothing ties it to the main thread. */
   offer(): void;
   /** Has the door leave the client's next command to the main thread. */

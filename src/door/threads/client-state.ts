@@ -14,7 +14,8 @@ export interface KnownClient {
   readonly libVersion: string;
 }
 
-type QueuedCommand = Pick<Request, 'id' | 'slot' | 'argc' | 'args' | 'bytes'>;
+/** What is left of a request in another thread. */
+export type RequestData = Pick<Request, 'id' | 'slot' | 'argc' | 'args' | 'bytes'>;
 
 export interface ClientState {
   readonly modes: SavedModes;
@@ -24,7 +25,7 @@ export interface ClientState {
   readonly watchedShards: ReadonlySet<number>;
   readonly watchedKeys: ReadonlySet<string>;
   /** The commands since MULTI, and the CommandFlag bits of all of them. */
-  readonly transaction: { readonly commands: readonly QueuedCommand[]; readonly flags: number; readonly isBroken: boolean } | undefined;
+  readonly transaction: { readonly commands: readonly RequestData[]; readonly flags: number; readonly isBroken: boolean } | undefined;
 }
 
 export function identityOf({ id, who: { createdMs, user, name, libName, libVersion } }: Session): KnownClient {

@@ -9,7 +9,7 @@ import type { ClientReport } from '../../commands/call/client.ts';
 import type { StreamHandle } from '../../shard/stream-output.ts';
 import type { ConnectionKind } from '../../socket/connection.ts';
 import type { TlsSettings } from '../../socket/tls-settings.ts';
-import type { ClientState, KnownClient } from './client-state.ts';
+import type { ClientState, KnownClient, RequestData } from './client-state.ts';
 import type { NodeView } from './node-view.ts';
 
 export type ClientLetter = { readonly client: number } & (
@@ -82,8 +82,8 @@ export interface DoorFigures {
   readonly watchedKeys: readonly ReadonlySet<string>[];
 }
 
-/** The answer to `clients`: pairs of a serial number and what CLIENT LIST tells of that client. */
-export type ClientReports = readonly (readonly [client: number, report: ClientReport])[];
+/** The answer to `clients`: a serial number, what CLIENT LIST tells of that client, and the command that blocks it. */
+export type ClientReports = readonly (readonly [client: number, report: ClientReport, blockedBy: RequestData | undefined])[];
 
 /**
  * A door tells in shared memory how far lent clients have read, with two numbers at each position: the bytes from the main thread that the

@@ -5,6 +5,7 @@
 import type { Socket } from 'node:net';
 import { copyOf } from '../../base/copy-bytes.ts';
 import type { ClientReport } from '../../commands/call/client.ts';
+import type { Request } from '../../protocol/request.ts';
 import type { Connection, ConnectionKind } from '../../socket/connection.ts';
 import { InputBuffer } from '../../socket/input-buffer.ts';
 import { hostOf, printableAddress } from '../../socket/peer-address.ts';
@@ -45,6 +46,7 @@ export class RemoteConnection implements Connection, HomeDoor {
   isClosed = false;
   isAway = false;
   report: ClientReport | undefined;
+  blockedBy: Request | undefined;
   /** Undefined before the TLS handshake is over. */
   session: Session | undefined;
 
@@ -148,7 +150,7 @@ export class RemoteConnection implements Connection, HomeDoor {
     session.parser.reset();
     session.wait.prefetched = 0;
     this.isAway = this.#isReading = true;
-    this.report = undefined;
+    this.report = this.blockedBy = undefined;
     this.#post({ kind: 'hand-back', client: this.#client, who: identityOf(session), state: takeState(session), input, seenBytes: this.#seenBytes });
   }
 

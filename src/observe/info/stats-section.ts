@@ -77,10 +77,9 @@ function otherFields(context: InfoContext): readonly Field[] {
     ['dump_payload_sanitizations', counted(source, Counter.checkedPayloads)],
     ['total_reads_processed', counted(source, Counter.socketReads)],
     ['total_writes_processed', counted(source, Counter.socketWrites)],
-    ...nothingOf(
-      'io_threaded_reads_processed', 'io_threaded_writes_processed', 'io_threaded_total_prefetch_batches',
-      'io_threaded_total_prefetch_entries',
-    ),
+    ['io_threaded_reads_processed', counted(source, Counter.socketReads) - source.stats.get(Counter.socketReads)],
+    ['io_threaded_writes_processed', counted(source, Counter.socketWrites) - source.stats.get(Counter.socketWrites)],
+    ...nothingOf('io_threaded_total_prefetch_batches', 'io_threaded_total_prefetch_entries'),
     ['client_query_buffer_limit_disconnections', counted(source, Counter.queryLimitClosures)],
     ['client_output_buffer_limit_disconnections', counted(source, Counter.outputLimitClosures)],
     ...nothingOf('reply_buffer_shrinks', 'reply_buffer_expands'),

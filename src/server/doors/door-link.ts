@@ -1,6 +1,7 @@
 /** The main thread's side of one front door: its thread, its mailbox and its clients. */
 import type { Socket } from 'node:net';
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
+import { Request } from '../../protocol/request.ts';
 import { Piscina } from 'piscina';
 import { assert } from '../../base/assert.ts';
 import { threadEntry } from '../../base/thread-entry.ts';
@@ -111,10 +112,11 @@ export class DoorLink {
 
   /** Brings the clients that the door serves up to date. */
   putReports(reports: ClientReports): void {
-    for (const [client, report] of reports) {
+    for (const [client, report, blockedBy] of reports) {
       const connection = this.#connections.get(client)!;
       if (!connection.isAway) continue;
       connection.report = report;
+      connection.blockedBy = blockedBy && Object.assign(new Request(), blockedBy);
       connection.session!.modes.db = report.db;
       connection.session!.lastInteractionMs = report.lastInteractionMs;
     }
