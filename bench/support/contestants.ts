@@ -1,5 +1,6 @@
 /** The two servers that are compared, on free ports of this host and with nothing kept on disk. */
 import { cpus, loadavg } from 'node:os';
+import { thisHost, usualDoors } from '../../src/config/thread-counts.ts';
 import { redisVersion, valkeyVersion } from '../../test/support/redis-binary.ts';
 import type { RespClient } from '../../test/support/resp-client.ts';
 import type { Server } from '../../test/support/server.ts';
@@ -17,7 +18,7 @@ const readyTimeoutMs = 300_000;
 
 /** Returns Tessera. If `shards` is undefined, it has its default. */
 export function tessera(shards: number | undefined): Contestant {
-  return { name: 'tessera', start: (config, port) => startTessera(startOptions(config, port, shards)) };
+  return { name: 'tessera', start: (config, port) => startTessera(startOptions({ 'io-threads': String(usualDoors(thisHost())), ...config }, port, shards)) };
 }
 
 /** Returns the redis-server of this host, or undefined if there is none. */
