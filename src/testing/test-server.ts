@@ -22,7 +22,7 @@ interface Place {
   readonly owner?: number;
 }
 
-const usual: Directives = { bind: host, save: '', appendonly: false, shards: 1, loglevel: 'warning', 'enable-debug-command': 'local' };
+const usual: Directives = { bind: host, save: '', appendonly: false, shards: 1, 'io-threads': 1, loglevel: 'warning', 'enable-debug-command': 'local' };
 
 export class TestServer {
   readonly host = host;
