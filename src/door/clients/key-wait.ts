@@ -1,6 +1,6 @@
+/** What the door knows of a client that waits for keys, or may have to (key-waits.ts). */
 import type { Request } from '../../protocol/request.ts';
 
-/** What the door knows of a client that waits for keys, or may have to (key-waits.ts). */
 export interface KeyWait {
   /** The run that is to be answered. */
   readonly run: number;
