@@ -23,7 +23,7 @@ import { ListenError, listenError, listenFailureLine } from './listen-error.ts';
 import { collide, listenPlan } from './listen-plan.ts';
 import type { PlannedSocket, PlanValues } from './listen-plan.ts';
 import { hostOf } from './peer-address.ts';
-import { feedReader } from './stream-reader.ts';
+import { feedReader, readingFor } from './stream-reader.ts';
 import type { Reader } from './stream-reader.ts';
 import { TlsGate } from './tls-gate.ts';
 import { tlsSettings } from './tls-settings.ts';
@@ -253,10 +253,7 @@ export class Listeners<Handed extends HandedConnection = HandedConnection> {
       return;
     }
     let reader: Reader | undefined;
-    const socket = socketOver(handle, {
-      buffer: () => (reader === undefined ? this.#hooks.readBuffer : reader.target()),
-      callback: (byteCount) => reader === undefined || reader.take(byteCount),
-    });
+    const socket = socketOver(handle, readingFor(() => reader, this.#hooks.readBuffer));
     const refusal = early ?? refuseForOrigin(this.#hooks, kind, socket.remoteAddress);
     if (refusal !== undefined) {
       this.#turnAway(socket, refusal);

@@ -2,6 +2,7 @@
  * Reads connections whose bytes come in chunks of their own, as with TLS. The bytes are copied to where those of a plain
  * connection are read into, so that whoever parses them sees no difference.
  */
+import type { OnReadOpts } from 'node:net';
 import type { Duplex } from 'node:stream';
 
 export interface Reader {
@@ -21,4 +22,23 @@ export function feedReader(stream: Duplex, reader: Reader): void {
       start = end;
     }
   });
+}
+
+/**
+ * Has a plain socket read for a reader, and drop what comes while there is none. Node 26.15 throws when a socket reads into shared memory,
+ * where large commands are collected. So those bytes go through `readBuffer`.
+ */
+export function readingFor(readerNow: () => Reader | undefined, readBuffer: Uint8Array): OnReadOpts {
+  let shared: Uint8Array | undefined;
+  return {
+    buffer: () => {
+      const target = readerNow()?.target() ?? readBuffer;
+      shared = target !== readBuffer && target.buffer instanceof SharedArrayBuffer ? target : undefined;
+      return shared === undefined ? target : readBuffer.subarray(0, target.length);
+    },
+    callback: (byteCount) => {
+      shared?.set(readBuffer.subarray(0, byteCount));
+      return readerNow()?.take(byteCount) ?? true;
+    },
+  };
 }

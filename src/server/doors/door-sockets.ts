@@ -9,7 +9,7 @@ import { socketOver, takeHandle } from '../../socket/accept.ts';
 import { turnAway } from '../../socket/admission.ts';
 import type { ConnectionKind } from '../../socket/connection.ts';
 import { DirectConnection } from '../../socket/direct-connection.ts';
-import { feedReader, type Reader } from '../../socket/stream-reader.ts';
+import { feedReader, type Reader, readingFor } from '../../socket/stream-reader.ts';
 import { TlsGate } from '../../socket/tls-gate.ts';
 import type { TlsSettings } from '../../socket/tls-settings.ts';
 import type { Wire } from '../../socket/wire/wire.ts';
@@ -135,8 +135,7 @@ export class DoorSockets {
       return connection === undefined ? this.#lose(serial) : connection.start(this.#add(new DoorClient(serial, position, connection, this.#parts)));
     }
     let reader: Reader | undefined;
-    const onread = { buffer: () => reader?.target() ?? this.#parts.readBuffer, callback: (byteCount: number) => reader!.take(byteCount) };
-    const served = kind === 'tls' ? socket : socketOver(takeHandle(socket), onread);
+    const served = kind === 'tls' ? socket : socketOver(takeHandle(socket), readingFor(() => reader, this.#parts.readBuffer));
     const connection = new DirectConnection(served, kind, '');
     const client = this.#add(new DoorClient(serial, position, connection, this.#parts));
     served.on('drain', () => client.noteProgress());
