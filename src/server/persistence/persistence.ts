@@ -193,7 +193,7 @@ export class Persistence {
     try {
       await this.compaction.end();
       await this.#beginGeneration();
-      this.#server.logControl.setStale(0);
+      this.#setStale(0);
     } catch (error) {
       this.#refuseWrites(error);
       throw error;
@@ -208,11 +208,17 @@ export class Persistence {
     this.#isRetrying = false;
   }
 
+  /** The door learns of this in its next turn, and an idle one has none unless it is asked to. */
+  #setStale(errno: number): void {
+    this.#server.logControl.setStale(errno);
+    this.#server.door.planTurn();
+  }
+
   /** Has writes refused until `rebase` succeeds. */
   #refuseWrites(error: unknown): void {
     const { logControl } = this.#server;
     if (logControl.staleError !== 0) return;
-    logControl.setStale(fullDiskErrno(error) ?? Math.abs((error as NodeJS.ErrnoException).errno ?? constants.errno.EIO));
+    this.#setStale(fullDiskErrno(error) ?? Math.abs((error as NodeJS.ErrnoException).errno ?? constants.errno.EIO));
     const { message } = readableError(error) as Error;
     this.#logger.warning(`The append only files could not be begun anew with the data in memory. Writes are refused until they are: ${message}`, isDefect(error) ? { error } : {});
   }
@@ -386,7 +392,7 @@ export class Persistence {
     else await this.#endLogs();
     if (!isWanted) this.#unlock();
     this.isOn = isWanted;
-    this.#server.logControl.setStale(0);
+    this.#setStale(0);
   }
 
   async #switchOn(): Promise<void> {
