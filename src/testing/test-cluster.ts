@@ -1,5 +1,6 @@
 /** A cluster of real nodes for tests. It is formed over their ports, in the same way as `tessera cluster create` does it. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { slotOfKey } from '../base/slot-of-key.ts';
 import { formCluster } from '../cli/form-cluster.ts';
 import type { LocalNode } from '../cli/local-nodes.ts';
 import type { Directives } from './directives.ts';
@@ -65,6 +66,22 @@ export class TestCluster {
   /** The URL of the first node, for clients that take only one. */
   get url(): string {
     return this.nodes[0]!.url;
+  }
+
+  /** Returns the hash slot of a key. */
+  slotOf(key: string | Buffer): number {
+    return slotOfKey(key);
+  }
+
+  /** Resolves with the primary that serves a key, once the cluster has settled. */
+  async primaryOf(key: string | Buffer): Promise<TestServer> {
+    const slot = slotOfKey(key);
+    await this.settled();
+    const views = await Promise.all(this.#answering.map(viewOf));
+    const owner = views.find(({ isServing }) => isServing)?.lines.find(({ slots }) => slots.some(({ start, end }) => start <= slot && slot <= end));
+    const primary = this.nodes.find(({ port }) => port === owner?.port);
+    if (primary === undefined) throw new Error(`No node serves slot ${slot}`);
+    return primary;
   }
 
   /**

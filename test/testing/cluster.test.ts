@@ -18,6 +18,8 @@ test('the others notice when a node dies, hangs, is cut off, and comes back', as
   expect(await info(first)).toContain('cluster_state:ok');
   await cluster.advanceTime({ hours: 1 });
   await cluster.settled();
+  expect(cluster.slotOf('foo')).toBe(await first.command('CLUSTER', 'KEYSLOT', 'foo'));
+  expect(await (await cluster.primaryOf('foo')).command('SET', 'foo', '1')).toBe('OK');
 
   await third.kill();
   expect(await flagsOf(third, first)).toBe('master,fail');

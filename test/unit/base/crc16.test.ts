@@ -1,7 +1,7 @@
-import packageSlot from 'cluster-key-slot';
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { keySlot } from '../../../src/base/crc16.ts';
+import { slotOfKey } from '../../../src/base/slot-of-key.ts';
 import { hasRedis } from '../../support/redis-binary.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
@@ -41,11 +41,10 @@ describe('keySlot', () => {
     );
   });
 
-  it('agrees with the package cluster-key-slot wherever the first braces are not empty', () => {
+  it('agrees with slotOfKey, which uses the package cluster-key-slot', () => {
     fc.assert(
       fc.property(fc.oneof(bytes, bracedBytes), (key) => {
-        fc.pre(!/^[^{]*\{\}/.test(Buffer.from(key).toString('latin1')));
-        expect(keySlot(key, 0, key.length)).toBe(packageSlot(Buffer.from(key)));
+        expect(keySlot(key, 0, key.length)).toBe(slotOfKey(Buffer.from(key)));
       }),
       { seed, numRuns: 2000 },
     );
