@@ -1,34 +1,37 @@
 /**
- * Prints a double as C's printf does with "%.17g": 17 significant digits without the zeros at their end, and an exponent if it is
- * below -4 or above 16. An exact tie is rounded to the even digit, which toPrecision does not do.
+ * Prints a double as C's printf does with "%.Pg": P significant digits without the zeros at their end, and an exponent if it is
+ * below -4 or at least P. An exact tie is rounded to the even digit, which toPrecision does not do.
  */
-const DIGITS = 17;
-/** The number of digits that are looked at for rounding. An exact tie, which ends with the 18th digit, has fewer. */
+/** The number of digits that are looked at for rounding. An exact tie, which ends with the 18th digit at the latest, has fewer. */
 const LOOKED_AT_DIGITS = 60;
 
 export function formatGeneral17(value: number): string {
+  return formatGeneral(value, 17);
+}
+
+export function formatGeneral(value: number, precision: number): string {
   if (Number.isNaN(value)) return 'nan';
   if (!Number.isFinite(value)) return value > 0 ? 'inf' : '-inf';
   const sign = value < 0 || Object.is(value, -0) ? '-' : '';
   if (value === 0) return `${sign}0`;
-  const [digits, exponent] = roundedDigits(Math.abs(value));
-  return sign + layOut(digits.replace(/0+$/, ''), exponent);
+  const [digits, exponent] = roundedDigits(Math.abs(value), precision);
+  return sign + layOut(digits.replace(/0+$/, ''), exponent, precision);
 }
 
-/** Returns the 17 digits of a magnitude, and the exponent of the first one. */
-function roundedDigits(magnitude: number): [digits: string, exponent: number] {
+/** Returns the first digits of a magnitude, and the exponent of the first one. */
+function roundedDigits(magnitude: number, precision: number): [digits: string, exponent: number] {
   const [mantissa, exponent] = magnitude.toExponential(LOOKED_AT_DIGITS).split('e') as [string, string];
   const all = mantissa.replace('.', '');
-  const rest = all.slice(DIGITS);
+  const rest = all.slice(precision);
   const half = `5${'0'.repeat(rest.length - 1)}`;
-  const kept = BigInt(all.slice(0, DIGITS));
+  const kept = BigInt(all.slice(0, precision));
   const isUp = rest > half || (rest === half && kept % 2n === 1n);
   const rounded = String(isUp ? kept + 1n : kept);
-  return [rounded, Number(exponent) + rounded.length - DIGITS];
+  return [rounded, Number(exponent) + rounded.length - precision];
 }
 
-function layOut(digits: string, exponent: number): string {
-  if (exponent < -4 || exponent >= DIGITS) {
+function layOut(digits: string, exponent: number, precision: number): string {
+  if (exponent < -4 || exponent >= precision) {
     const fraction = digits.length > 1 ? `.${digits.slice(1)}` : '';
     return `${digits[0]}${fraction}e${exponent < 0 ? '-' : '+'}${String(Math.abs(exponent)).padStart(2, '0')}`;
   }
