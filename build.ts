@@ -48,6 +48,7 @@ async function bundle({ rolldown }: typeof import('rolldown')): Promise<void> {
   const build = await rolldown({
     input: {
       'src/main': `${root}/src/main.ts`, 'src/node-check': `${root}/src/node-check.ts`, 'src/scripting/scripts': `${root}/src/scripting/scripts.ts`, ...threadEntries(),
+      ...Object.fromEntries(familyNames().map((name) => [`src/families/${name}/code`, `${root}/src/families/${name}/code.ts`])),
       // Piscina begins its threads with the file of this name beside itself.
       'src/shared/worker': `${root}/node_modules/piscina/dist/worker.js`,
     },
@@ -117,7 +118,13 @@ async function writeStart(rolldown: typeof import('rolldown').rolldown, entry: s
  * Has a module import at once what it would load late. In files of their own, such modules would come with a second copy of all that they
  * import; and within one file the bundler has everything that they import loaded late too, which makes each variable slower.
  */
-function importAtOnce(code: string): string {
+function importAtOnce(code: string, path: string): string {
+  if (path === `${root}/src/families/load.ts`) {
+    const names = familyNames();
+    return `${names.map((name, i) => `import { code as code${i} } from './${name}/code.ts';\n`).join('')}
+      const codes = { ${names.map((name, i) => `'${name}': code${i}`).join(', ')} };
+      export const loadCode = ({ name }) => codes[name];`;
+  }
   const imports: string[] = [];
   const changed = code.replaceAll(/await import\('(\.[^']*)'\)|createRequire\(import\.meta\.url\)\(`(\.[^`$]*)\$\{.*?\}`\)/g, (_, module: string | undefined, sources: string | undefined) => {
     imports.push(`import * as late${imports.length} from '${module ?? `${sources}ts`}';\n`);
@@ -188,7 +195,7 @@ function makeTestingPackage(): void {
 
 /** Removes the program that operators start, and what nobody else imports. */
 function removeOperatorsProgram(folder: string): void {
-  for (const path of ['src/main.js', 'src/node-check.js', 'src/scripting', 'workers/shard.js']) rmSync(`${folder}/${path}`, { recursive: true });
+  for (const path of ['src/main.js', 'src/node-check.js', 'src/scripting', 'src/families', 'workers/shard.js']) rmSync(`${folder}/${path}`, { recursive: true, force: true });
   const shared = `${folder}/src/shared`;
   for (;;) {
     const parts = readdirSync(shared).filter((name) => name.endsWith('.js'));
@@ -199,6 +206,10 @@ function removeOperatorsProgram(folder: string): void {
     if (unused.length === 0) return;
     for (const name of unused) rmSync(`${shared}/${name}`);
   }
+}
+
+function familyNames(): string[] {
+  return readdirSync(`${root}/src/families`).filter((name) => existsSync(`${root}/src/families/${name}/code.ts`));
 }
 
 /** Every file of `workers` is where a thread begins. */

@@ -92,6 +92,8 @@ export const Setting = {
   lfuDecayMinutes: 33,
   /** The first of the limits of compact values, which follow in the order of keyspace/value-limits.ts. */
   valueLimits: 48,
+  /** The first of the families' directives, which follow in the order of families/list.ts. */
+  familyDirectives: 64,
   /** The value of DEBUG QUICKLIST-PACKED-THRESHOLD in bytes; 0 for none. */
   listPlainBytes: 26,
   /** The value of busy-reply-threshold in milliseconds. With 0 clients are never told that a script takes long. */
@@ -148,7 +150,7 @@ const DoorState = {
   /** Something has come for the door since it last looked. */
   notified: 2,
 } as const;
-const settingCount = 64;
+export const settingCount = 96;
 /** The most clients. A process may have so many files open where nobody has changed Linux's limit. */
 export const clientCount = 1 << 20;
 

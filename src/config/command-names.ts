@@ -2,7 +2,9 @@
  * The names of all commands of Redis 8 and Valkey 9, whether or not this server has them. They are the names that rename-command
  * may use. The configuration is read before the program's own table of commands is loaded.
  */
-export const commandNames: readonly string[] = `
+import { families } from '../families/list.ts';
+
+const coreNames = `
   acl append arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext
   arop arring arscan arseek arset asking auth backup bgrewriteaof bgsave bitcount bitfield bitfield_ro bitop bitpos
   bitrangeintarray bless blmove blmovem blmpop blpop brpop brpoplpush bzmove bzmpop bzpopmax bzpopmin client cluster
@@ -28,3 +30,7 @@ export const commandNames: readonly string[] = `
   zremrangebylex zremrangebyrank zremrangebyscore zrevrange zrevrangebylex zrevrangebyscore zrevrank zscan zscore
   zunion zunionstore
 `.trim().split(/\s+/);
+
+export const commandNames: readonly string[] = [
+  ...coreNames, ...families.flatMap(({ commands }) => commands.flatMap(({ rows }) => Object.keys(rows))),
+].toSorted();

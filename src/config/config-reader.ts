@@ -9,7 +9,7 @@ import { textLines } from '../base/text-file.ts';
 import { CommandRenames } from './command-renames.ts';
 import { ConfigFileError } from './config-error.ts';
 import type { Place } from './config-error.ts';
-import { readForeign } from './foreign-directives.ts';
+import { checkModule, readForeign } from './foreign-directives.ts';
 import { OptionError } from './option.ts';
 import { findOption } from './options.ts';
 import type { ConfigValues, OptionName } from './options.ts';
@@ -106,6 +106,8 @@ function readLine(place: Place, state: ReadState, depth: number): void {
     else state.ignored.set(found.name, reason);
   } else if (name === 'include' && args.length === 1) {
     include(args[0]!, state, depth);
+  } else if (name === 'loadmodule' && args.length > 0) {
+    checkModule(args[0]!, args.slice(1));
   } else if (name === 'rename-command' && args.length === 2) {
     state.renames.rename(args[0]!, args[1]!);
   } else if ((name === 'user' || name === 'role') && args.length > 0) {

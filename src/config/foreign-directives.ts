@@ -1,4 +1,6 @@
 /** Directives of Redis that are not options, and that have nothing to act on in this server. */
+import { basename } from 'node:path';
+import { families } from '../families/list.ts';
 import { nearestName } from './nearest-name.ts';
 import { OptionError } from './option.ts';
 import { optionsByName } from './options.ts';
@@ -15,11 +17,19 @@ const moduleOption = /^(bf|cf|search|ts|json)-|\./;
 /** Directives that are no options. */
 const otherDirectives: readonly string[] = ['include', 'rename-command', 'user', 'role', 'loadmodule'];
 
+/** Throws OptionError unless a `loadmodule` line names a module that is built in, and asks nothing more of it. */
+export function checkModule(path: string, args: readonly string[]): void {
+  const file = basename(path).toLowerCase().replace(/\.so$/, '');
+  if (!families.some(({ module }) => module?.files.includes(file))) {
+    throw new OptionError('this module is not built in, and none can be loaded: remove the line if nothing needs this one');
+  }
+  if (args.length > 0) throw new OptionError('this module is built in and takes no arguments: set its directives instead');
+}
+
 /** Returns why the directive has no effect. Throws OptionError if there is no such directive, or if somebody may rely on its effect. */
 export function readForeign(name: string, args: readonly string[]): string {
-  const reason = reasons.get(name) ?? (moduleOption.test(name) ? 'there are no modules' : undefined);
+  const reason = reasons.get(name) ?? (moduleOption.test(name) ? 'no module that is built in has this directive' : undefined);
   if (reason !== undefined && args.length === 1) return reason;
-  if (name === 'loadmodule' && args.length > 0) throw new OptionError('this version has no modules: remove the line if nothing needs this one');
   if (name === 'sentinel') throw new OptionError('sentinel directive while not in sentinel mode');
   if (reason !== undefined || otherDirectives.includes(name)) throw new OptionError('Bad directive or wrong number of arguments');
   const meant = nearestName(name, [...optionsByName.keys(), ...otherDirectives]);

@@ -4,6 +4,7 @@
  */
 import type { Option } from './option.ts';
 import { clusterOptions } from './table/cluster.ts';
+import { familyOptions } from './table/families.ts';
 import { memoryOptions } from './table/memory.ts';
 import { networkOptions } from './table/network.ts';
 import { observeOptions } from './table/observe.ts';
@@ -19,6 +20,7 @@ export const options = {
   ...persistenceOptions,
   ...clusterOptions,
   ...observeOptions,
+  ...familyOptions,
 };
 
 export type OptionName = keyof typeof options;

@@ -1,4 +1,6 @@
 /** What can happen to a key, by the names and classes of Redis's keyspace notifications. */
+import { families } from '../families/list.ts';
+
 export interface KeyEvent {
   /** Position among `keyEvents`, by which threads name it. */
   readonly index: number;
@@ -134,6 +136,8 @@ export const KeyEvent = {
   xgroupSetId: groupEvent('xgroup-setid'),
   xsetid: groupEvent('xsetid'),
 } as const satisfies Record<string, KeyEvent>;
+
+for (const { events } of families) for (const name of events?.names ?? []) change(events!.letter, name);
 
 function change(letter: string, name: string, overwritten: KeyEvent['overwritten'] = 'never'): KeyEvent {
   return event(letter, name, true, overwritten);

@@ -2,7 +2,7 @@
  * The record of one key in shard memory. It is a keyed record as table.ts wants it.
  *
  *   word 0   bits 0-15 key length (0xffff: long, see below), 16-18 header words, 19-22 type,
- *            23 value is on disk, 24-27 encoding, 28 has expiry, 29 value lives outside,
+ *            23 value is on disk, 24-27 encoding, or the subtype of a module value, 28 has expiry, 29 value lives outside,
  *            30 fields that expire (hashes), 31 the expiry is this node's own affair (ownExpiryFlag)
  *   word 1   length of the inline value in bytes, the address of the value, or the first half of its place on disk
  *   word 2   bits 0-23 access clock (seconds, or LFU minutes and counter), 24 the key is blessed (blessings.ts), 25-31 free
@@ -25,7 +25,11 @@ import { storeBytes } from '../base/store-bytes.ts';
 import { uint32Range } from '../base/uint32-range.ts';
 import { type Arena, Purpose } from '../memory/arena.ts';
 
-export const ValueType = { string: 0, list: 1, set: 2, zset: 3, hash: 4, vectorSet: 5, stream: 6, array: 7, gcra: 8, pathHash: 9 } as const;
+export const ValueType = { string: 0, list: 1, set: 2, zset: 3, hash: 4, vectorSet: 5, stream: 6, array: 7, gcra: 8, pathHash: 9, module: 10 } as const;
+
+/** The types of families are subtypes of `module` (family-types.ts). The subtype stays in the entry, so it is known of a value on disk. */
+export const subtypeCount = 16;
+const subtypeShift = 5;
 
 /** The encodings of strings that OBJECT ENCODING distinguishes. All strings are kept as text. */
 export const StringEncoding = { int: 0, embstr: 1, raw: 2 } as const;
@@ -95,12 +99,23 @@ export function keyOffset(arena: Arena, entry: number): number {
 
 /** Returns the type of a value in memory. For one on disk that is no type at all, so that nobody takes its place for the value. */
 export function typeOf(arena: Arena, entry: number): number {
-  return (arena.i32[entry * 2]! >>> typeShift) & 31;
+  const bits = arena.i32[entry * 2]! >>> typeShift;
+  return (bits & 31) === ValueType.module ? bits & 0x1ff : bits & 31;
 }
 
 /** Returns the type of a value, wherever it is. */
 export function typeOfKey(arena: Arena, entry: number): number {
-  return (arena.i32[entry * 2]! >>> typeShift) & 15;
+  const bits = arena.i32[entry * 2]! >>> typeShift;
+  return (bits & 15) === ValueType.module ? bits & 0x1ef : bits & 15;
+}
+
+/** Returns the number of a family's type: the bits of word 0 from the type up to the subtype. */
+export function moduleType(subtype: number): number {
+  return ValueType.module | (subtype << subtypeShift);
+}
+
+export function subtypeOf(type: number): number {
+  return type >>> subtypeShift;
 }
 
 export function isCold(arena: Arena, entry: number): boolean {

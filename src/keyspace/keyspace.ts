@@ -21,6 +21,7 @@ import {
   readColdPlace, sizeBits, typeOf, typeOfKey, typeShift, ValueType, writeExpiry, writeKey,
 } from './entry.ts';
 import { Arrays } from './arrays/arrays.ts';
+import { Kinds } from './kinds.ts';
 import { KeptValues } from './kept-values.ts';
 import { Lists } from './lists.ts';
 import { LookAhead } from './look-ahead.ts';
@@ -63,8 +64,6 @@ export class Keyspace {
   readonly databaseCount: number;
   readonly limits: ValueLimits;
   readonly strings: Strings;
-  /** The kinds of values, by ValueType; strings are none, they live in and beside their entries. */
-  readonly kinds: (ValueKind | undefined)[] = [];
   readonly sortedSets: SortedSets;
   readonly lists: Lists;
   readonly sets: Sets;
@@ -85,6 +84,7 @@ export class Keyspace {
   readonly cold: ColdFiles | undefined;
   /** Called with the key of a value that cannot be read from disk, and the reason. */
   onUnreadable: (key: Uint8Array, reason: string) => void = () => undefined;
+  readonly #kinds = new Kinds(this);
   readonly #hash: KeyHash;
   readonly #roots: SlotRoots;
   readonly #scratch = new AddressList();
@@ -98,18 +98,18 @@ export class Keyspace {
     this.limits = limits;
     this.cold = cold;
     this.strings = new Strings(this);
-    this.kinds[ValueType.list] = this.lists = new Lists(arena, limits);
-    this.kinds[ValueType.set] = this.sets = new Sets(arena, hash, limits);
+    this.lists = this.#kinds.add(ValueType.list, new Lists(arena, limits));
+    this.sets = this.#kinds.add(ValueType.set, new Sets(arena, hash, limits));
     this.#hash = hash;
     this.#roots = new SlotRoots(arena, shard, shardCount, databaseCount);
-    this.kinds[ValueType.zset] = this.sortedSets = new SortedSets(arena, hash, limits);
-    this.kinds[ValueType.stream] = this.streams = new Streams(arena, limits);
-    this.kinds[ValueType.vectorSet] = this.vectorSets = new VectorSets(arena);
-    this.kinds[ValueType.hash] = this.hashes = new Hashes(arena, hash, limits);
-    this.kinds[ValueType.array] = this.arrays = new Arrays(arena);
-    this.kinds[ValueType.pathHash] = this.pathHashes = new PathHashes(arena, this.hashes);
-    this.kinds[ValueType.gcra] = this.kept = new KeptValues(arena);
-    this.unlinked = new Unlinked(arena, this.table, this.kinds, this.#roots.slotsHere, cold);
+    this.sortedSets = this.#kinds.add(ValueType.zset, new SortedSets(arena, hash, limits));
+    this.streams = this.#kinds.add(ValueType.stream, new Streams(arena, limits));
+    this.vectorSets = this.#kinds.add(ValueType.vectorSet, new VectorSets(arena));
+    this.hashes = this.#kinds.add(ValueType.hash, new Hashes(arena, hash, limits));
+    this.arrays = this.#kinds.add(ValueType.array, new Arrays(arena));
+    this.pathHashes = this.#kinds.add(ValueType.pathHash, new PathHashes(arena, this.hashes));
+    this.kept = this.#kinds.add(ValueType.gcra, new KeptValues(arena));
+    this.unlinked = new Unlinked(arena, this.table, this.#kinds, this.#roots.slotsHere, cold);
     this.watches = new Watches(arena);
     this.waits = new Waits(arena);
     this.blessings = new Blessings(arena, this.#roots);
@@ -192,14 +192,12 @@ export class Keyspace {
   }
 
   /**
-   * Gives a prepared entry a copy of the value that `source`, of the same type, has in `from`. Strings, streams and vector sets are not
-   * copied so. Throws ArenaFullError.
+   * Gives a prepared entry a copy of the value that `source`, of the same type, has in `from`. Its kind has `copyFrom`.
+   * Throws ArenaFullError.
    */
   copyValue(from: Keyspace, source: number, entry: number): void {
     const type = typeOf(from.arena, source);
-    const kind = this.kinds[type];
-    assert(kind?.copyFrom !== undefined, 'a value that is copied is no string, no stream and no vector set');
-    kind.copyFrom(from.kinds[type]!, source, entry);
+    this.kindOfType(type).copyFrom!(from.kindOfType(type), source, entry);
     this.arena.i32[entry * 2]! |= from.arena.i32[source * 2]! & fieldExpiryFlag;
   }
 
@@ -333,9 +331,11 @@ export class Keyspace {
 
   /** Returns the kind of an entry's value, which is no string. */
   kindOf(entry: number): ValueKind {
-    const kind = this.kinds[typeOf(this.arena, entry)];
-    assert(kind !== undefined, 'an entry is of a type that is known');
-    return kind;
+    return this.#kinds.of(typeOf(this.arena, entry));
+  }
+
+  kindOfType(type: number): ValueKind {
+    return this.#kinds.of(type);
   }
 
   /** Returns a value that is on disk, as `writeValue` wrote it. It is valid until the next one is read. Throws ColdReadError. */

@@ -14,9 +14,9 @@ import { Purpose, type Arena } from '../memory/arena.ts';
 import { AddressList } from '../structures/address-list.ts';
 import type { Table } from '../structures/table.ts';
 import { scanEnd } from '../structures/scan-end.ts';
-import { coldFlag, outsideFlag, readColdPlace, setFreeingPosition, typeOf } from './entry.ts';
+import { coldFlag, outsideFlag, readColdPlace, setFreeingPosition, typeOf, ValueType } from './entry.ts';
+import type { Kinds } from './kinds.ts';
 import { rootWords } from './slot-roots.ts';
-import type { ValueKind } from './value-kind.ts';
 
 const entriesWord = 1;
 const databasesWord = 2;
@@ -33,14 +33,14 @@ const elsewhereFlags = outsideFlag | coldFlag;
 export class Unlinked {
   readonly #arena: Arena;
   readonly #table: Table;
-  readonly #kinds: readonly (ValueKind | undefined)[];
+  readonly #kinds: Kinds;
   readonly #slotsHere: number;
   /** Where the values are that are not in memory; absent where all are. */
   readonly #cold: ColdFiles | undefined;
   readonly #place: ColdPlace = { segment: 0, offset: 0, length: 0 };
   readonly #found = new AddressList();
 
-  constructor(arena: Arena, table: Table, kinds: readonly (ValueKind | undefined)[], slotsHere: number, cold?: ColdFiles) {
+  constructor(arena: Arena, table: Table, kinds: Kinds, slotsHere: number, cold?: ColdFiles) {
     this.#arena = arena;
     this.#table = table;
     this.#kinds = kinds;
@@ -69,7 +69,8 @@ export class Unlinked {
     const value = i32[entry * 2 + 1]!;
     if ((elsewhere & coldFlag) !== 0) return this.#freeCold(entry);
     if (elsewhere !== 0 && value !== 0) {
-      const kind = this.#kinds[typeOf(this.#arena, entry)];
+      const type = typeOf(this.#arena, entry);
+      const kind = type === ValueType.string ? undefined : this.#kinds.of(type);
       if (kind === undefined) {
         this.#arena.free(value, Purpose.value);
       } else if (kind.blockCount(entry) > blocksAtOnce) {
@@ -122,7 +123,7 @@ export class Unlinked {
   /** Frees some of the value of the list's first entry, and the entry with the last of it. Returns about how many blocks. */
   #freeValue(entry: number, budget: number): number {
     const { i32, rootIndex } = this.#arena;
-    if (!this.#kinds[typeOf(this.#arena, entry)]!.freeSome(entry, budget)) return budget;
+    if (!this.#kinds.of(typeOf(this.#arena, entry)).freeSome(entry, budget)) return budget;
     i32[rootIndex + entriesWord] = i32[entry * 2 + 2]!;
     this.#arena.free(entry, Purpose.entry);
     this.#count(1);

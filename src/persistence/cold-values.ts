@@ -7,6 +7,7 @@ import {
   ownExpiryFlag, setEncoding, sizeBits, typeOf, valueLength, ValueType, writeColdPlace, writeKey,
 } from '../keyspace/entry.ts';
 import { changeMark, replacement } from '../keyspace/change-mark.ts';
+import { familyTypeOf } from '../keyspace/family-types.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { ArenaFullError } from '../memory/arena.ts';
 import { activeTimesOf, setActiveTimes, splitColdRecord, writeActiveTimes } from './rdb/active-times.ts';
@@ -30,7 +31,7 @@ export function mayGoCold(keyspace: Keyspace, entry: number, fromBytes = leastBy
   const { arena } = keyspace;
   if ((arena.i32[entry * 2]! & (coldFlag | fieldExpiryFlag)) !== 0 || isBlessed(arena, entry)) return false;
   if (typeOf(arena, entry) === ValueType.string) return isWorthIt(valueLength(arena, entry), fromBytes);
-  if (typeOf(arena, entry) === ValueType.vectorSet) return false;
+  if (typeOf(arena, entry) === ValueType.vectorSet || familyTypeOf(typeOf(arena, entry))?.facts.staysInMemory === true) return false;
   const kind = keyspace.kindOf(entry);
   return kind.blockCount(entry) <= mostBlocks && isWorthIt(kind.usedBytes(entry), fromBytes);
 }

@@ -4,6 +4,7 @@ import type { ServerLogger } from '../base/server-logger.ts';
 import { Setting, SlotMetric } from '../channel/control.ts';
 import { renameForClients } from '../commands/table/table.ts';
 import type { ConfigValues, OptionName } from '../config/options.ts';
+import { familyDirectives } from '../families/list.ts';
 import { valueLimits } from '../keyspace/value-limits.ts';
 import type { Host } from './host.ts';
 import type { Server } from './server.ts';
@@ -43,6 +44,11 @@ export function followSettings({ node, newsDesk, requestLimits, slotStatistics, 
   for (const [name, setting] of shardNumbers) follow([name], (values) => node.setting(setting, values[name]));
   for (const [i, { directive }] of Object.values(valueLimits).entries()) {
     follow([directive], (values) => node.setting(Setting.valueLimits + i, values[directive]));
+  }
+  for (const [i, directive] of familyDirectives.entries()) {
+    const name = directive.name as OptionName;
+    follow([name], ({ [name]: value }) =>
+      node.setting(Setting.familyDirectives + i, directive.kind === 'choice' ? directive.choices.indexOf(value as string) : value as number));
   }
   follow(['lazyfree-lazy-user-flush'], (values) => node.setting(Setting.lazyUserFlush, values['lazyfree-lazy-user-flush'] ? 1 : 0));
   follow(['notify-keyspace-events'], (values) => newsDesk.notifyOf(values['notify-keyspace-events']));

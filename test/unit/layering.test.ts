@@ -12,19 +12,22 @@ import type { Import, SourceFile } from './source-tree.ts';
 /** The folders from which the files of a folder may import, beside their own. */
 const mayImport: Record<string, readonly string[]> = {
   base: [],
-  config: ['base'],
+  'row-facts': [],
+  'family-facts': ['base'],
+  config: ['family-facts', 'base'],
   channel: ['base'],
   cold: ['base'],
-  effects: ['channel', 'base'],
+  effects: ['family-facts', 'channel', 'base'],
   protocol: ['base'],
   memory: ['base'],
   structures: ['memory', 'base'],
   messages: ['structures', 'protocol', 'effects', 'channel', 'base'],
-  keyspace: ['cold', 'structures', 'memory', 'base'],
+  keyspace: ['family-facts', 'cold', 'structures', 'memory', 'base'],
   lua: [],
   scripting: ['lua', 'acl', 'commands', 'protocol', 'effects', 'channel', 'config', 'base'],
   acl: ['commands', 'structures', 'protocol', 'channel', 'config', 'base'],
-  commands: ['messages', 'persistence', 'keyspace', 'structures', 'protocol', 'effects', 'channel', 'base'],
+  families: ['family-facts', 'commands', 'persistence', 'keyspace', 'structures', 'memory', 'protocol', 'effects', 'channel', 'base'],
+  commands: ['family-facts', 'messages', 'persistence', 'keyspace', 'structures', 'protocol', 'effects', 'channel', 'base'],
   shard: ['scripting', 'persistence', 'commands', 'keyspace', 'cold', 'structures', 'memory', 'protocol', 'effects', 'channel', 'base'],
   persistence: ['keyspace', 'cold', 'structures', 'memory', 'protocol', 'effects', 'channel', 'config', 'base'],
   lifecycle: ['config', 'base'],
@@ -36,7 +39,7 @@ const mayImport: Record<string, readonly string[]> = {
   http: ['socket', 'protocol', 'config', 'base'],
   server: [
     'http', 'acl', 'door', 'shard', 'messages', 'socket', 'cluster', 'replication', 'observe', 'lifecycle', 'persistence', 'commands', 'keyspace', 'cold', 'protocol', 'effects',
-    'channel', 'config', 'base',
+    'channel', 'config', 'family-facts', 'base',
   ],
   cli: ['config', 'protocol', 'base'],
   testing: ['cli', 'config', 'base'],
@@ -69,7 +72,7 @@ describe('imports', () => {
   it('point down the table of layers', () => {
     const wrong = eachImport((file, { target, isTypeOnly }) => {
       const [from, to] = [layerOf(file.path), layerOf(target)];
-      const isFine = from === to || mayImport[from]!.includes(to) || (isTypeOnly && (mayKnow[from] ?? []).includes(to));
+      const isFine = from === to || to === 'row-facts' || mayImport[from]!.includes(to) || (isTypeOnly && (mayKnow[from] ?? []).includes(to));
       return isFine ? undefined : `${file.path} -> ${target}${isTypeOnly ? ' (type)' : ''}`;
     });
     expect(wrong).toEqual([]);
@@ -94,8 +97,16 @@ describe('imports', () => {
   it('use every file but the entries', () => {
     const used = new Set(sources.flatMap(({ imports }) => imports.map(({ target }) => target)));
     const unused = sources.map(({ path }) => path)
-      .filter((path) => !used.has(path) && !['src/main.ts', 'src/node-check.ts', 'src/quick-main.ts', 'src/quick-shard.ts', 'src/quick-start.ts', 'src/testing/library.ts', 'src/testing/vitest.ts', 'src/testing/jest.ts', 'src/testing/started-ioredis.ts', 'src/testing/started-ioredis-setup.ts'].includes(path) && !path.startsWith('workers/'));
+      .filter((path) => !used.has(path) && !['src/main.ts', 'src/node-check.ts', 'src/quick-main.ts', 'src/quick-shard.ts', 'src/quick-start.ts', 'src/testing/library.ts', 'src/testing/vitest.ts', 'src/testing/jest.ts', 'src/testing/started-ioredis.ts', 'src/testing/started-ioredis-setup.ts'].includes(path) && !path.startsWith('workers/'))
+      .filter((path) => !/^src\/families\/([\w-]+\/code|family-code)\.ts$/.test(path));
     expect(unused).toEqual([]);
+  });
+});
+
+describe('families', () => {
+  it('are named by the list alone', () => {
+    expect(eachImport(({ path }, { target }) =>
+      (folderOf(target) === undefined || folderOf(target) === folderOf(path) || path === 'src/families/list.ts' ? undefined : `${path} -> ${target}`))).toEqual([]);
   });
 });
 
@@ -196,10 +207,17 @@ describe('style', () => {
   });
 });
 
+/** What families declare is read at every start and lies below all else, as do the types that they declare it with. Their code lies above. */
 function layerOf(path: string): string {
+  if (/^src\/families\/(list|load|family|[\w-]+\/(family|[\w-]*rows))\.ts$/.test(path)) return 'family-facts';
+  if (/^src\/commands\/(table\/(row-facts|key-specs)|call\/extent-kinds)\.ts$/.test(path)) return 'row-facts';
   if (path.split('/').length === 2 && path.startsWith('src/')) return 'main';
   const [top, second] = path.split('/');
   return top === 'src' ? second! : top!;
+}
+
+function folderOf(path: string): string | undefined {
+  return /^src\/families\/([\w-]+)\//.exec(path)?.[1];
 }
 
 /** Asks `judge` about each import of one of our own files, and returns what it objects to. */

@@ -8,7 +8,7 @@
 import { keySlot, SLOT_COUNT } from '../../base/crc16.ts';
 import { slotTag } from '../../base/slot-tags.ts';
 import { Setting, SlotAccess } from '../../channel/control.ts';
-import { typeNames } from '../../keyspace/entry.ts';
+import { findType } from '../../keyspace/family-types.ts';
 import * as clusterErrors from '../../protocol/cluster-errors.ts';
 import * as errors from '../../protocol/errors.ts';
 import { scanEnd } from '../../structures/scan-end.ts';
@@ -38,7 +38,7 @@ export const clusterscan = shardRow('clusterscan', {
     const { at: type } = typeOption;
     const onlySlot = slotOption.at === 0 ? undefined : call.int(slotOption.at);
     if (onlySlot !== undefined && !(onlySlot >= 0 && onlySlot < SLOT_COUNT)) return call.fail(clusterErrors.invalidSlotArgument);
-    if (type !== 0 && !typeNames.includes(call.latin1(type).toLowerCase())) return call.fail(errors.unknownTypeName(call.latin1(type)));
+    if (type !== 0 && findType(call.latin1(type)) < 0) return call.fail(errors.unknownTypeName(call.latin1(type)));
     const found = new FoundKeys(call);
     const next = call.latin1(1) === '0' ? beginningOf(onlySlot ?? 0) : walk(call, found, onlySlot, options.count);
     if (next === undefined) return undefined;

@@ -70,8 +70,7 @@ function placeString(call: Call, source: number, target: number, db: number): nu
 
 function placeCopy(call: Call, source: number, target: number, db: number): number {
   const from = call.keyspaceOf(1);
-  const type = typeOf(from.arena, source);
-  if (type !== ValueType.stream && type !== ValueType.vectorSet) return placeCollection(call, source, target, db);
+  if (from.kindOf(source).copyFrom !== undefined) return placeCollection(call, source, target, db);
   const payload = dumpValue(from, source);
   const times = activeTimesOf(from, source);
   const placed = restorePayload(payload, 0, payload.length, {

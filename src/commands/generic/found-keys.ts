@@ -1,5 +1,6 @@
 /** The keys that a walk has come to, and the reply with those of them that are wanted. */
-import { keyLength, keyOffset, typeNames, typeOfKey } from '../../keyspace/entry.ts';
+import { keyLength, keyOffset, typeOfKey } from '../../keyspace/entry.ts';
+import { findType, typeName } from '../../keyspace/family-types.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { AddressList } from '../../structures/address-list.ts';
 import type { Call } from '../call/call.ts';
@@ -48,16 +49,16 @@ export class FoundKeys {
   reply(match: number, type: number, withTypes = false): void {
     const call = this.#call;
     const deferred = call.reply.arrayDeferred();
-    const wantedType = type === 0 ? undefined : call.latin1(type).toLowerCase();
+    const wantedType = type === 0 ? undefined : findType(call.latin1(type));
     const count = this.each((keyspace, entry, slot) => {
       if (match !== 0 && !matches(call, match, keyspace, entry)) return false;
-      if (wantedType !== undefined && typeNames[typeOfKey(keyspace.arena, entry)] !== wantedType) return false;
+      if (wantedType !== undefined && typeOfKey(keyspace.arena, entry) !== wantedType) return false;
       if (call.isExpired(keyspace, entry)) {
         call.expire(keyspace, slot, entry);
         return false;
       }
       replyKey(call, keyspace, entry);
-      if (withTypes) call.reply.bulkLatin1(typeNames[typeOfKey(keyspace.arena, entry)]!);
+      if (withTypes) call.reply.bulkLatin1(typeName(typeOfKey(keyspace.arena, entry)));
       return true;
     });
     call.reply.closeArray(deferred, withTypes ? count * 2 : count);

@@ -55,7 +55,7 @@ function row(name: string, since: string, summary: string, answer: (call: Call, 
 export function encodingName(keyspace: Keyspace, entry: number): string {
   const { arena } = keyspace;
   const type = typeOfKey(arena, entry);
-  if (type !== ValueType.string) return keyspace.kinds[type]!.encodingName(entry);
+  if (type !== ValueType.string) return keyspace.kindOfType(type).encodingName(entry);
   const encoding = encodingOf(arena, entry);
   // The length of a text on disk is not known here, but only long ones are there.
   const isLong = typeOf(arena, entry) !== ValueType.string || keyLength(arena, entry) + valueLength(arena, entry) > embeddedBytesMax;

@@ -1,5 +1,6 @@
 /** DEL, UNLINK, EXISTS, TOUCH, TYPE. */
-import { typeNames, typeOfKey } from '../../keyspace/entry.ts';
+import { typeOfKey } from '../../keyspace/entry.ts';
+import { typeName } from '../../keyspace/family-types.ts';
 import { logDelete } from '../log-change.ts';
 import type { Call } from '../call/call.ts';
 import { allKeys } from '../table/key-specs.ts';
@@ -62,7 +63,7 @@ export const type = shardRow('type', {
   leavesValues: true,
   execute(call) {
     const entry = call.findUntouched(1);
-    call.reply.simple(entry === 0 ? 'none' : typeNames[typeOfKey(call.keyspaceOf(1).arena, entry)]!);
+    call.reply.simple(entry === 0 ? 'none' : typeName(typeOfKey(call.keyspaceOf(1).arena, entry)));
   },
 });
 

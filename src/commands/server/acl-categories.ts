@@ -1,11 +1,13 @@
 /** The ACL categories of a command: those its row names, and those that follow from its flags as in Redis. */
+import { families } from '../../families/list.ts';
 import type { CommandRow, FlagName } from '../table/command.ts';
 
 /** All categories, in the order in which COMMAND INFO lists them. */
-export const aclCategories = [
+export const aclCategories: readonly string[] = [
   'keyspace', 'read', 'write', 'set', 'sortedset', 'list', 'hash', 'string', 'bitmap', 'hyperloglog', 'geo', 'stream',
   'pubsub', 'admin', 'fast', 'slow', 'blocking', 'dangerous', 'connection', 'transaction', 'scripting', 'vectorset', 'array', 'pathhash',
-] as const;
+  ...families.flatMap(({ commands }) => commands.map(({ aclCategory }) => aclCategory)),
+];
 
 const implied: readonly (readonly [flag: FlagName, categories: readonly string[]])[] = [
   ['write', ['write']],

@@ -1,19 +1,21 @@
 /** The modules that Redis 8 lists though they are built in, which tell clients what there is. None can be loaded beside them. */
+import { families } from '../../families/list.ts';
 import type { ReplyWriter } from '../../protocol/reply-writer.ts';
 
-const name = 'vectorset';
-const version = 1;
+const versions = new Map([['vectorset', 1], ...families.flatMap(({ module }) => (module === undefined ? [] : [[module.name, module.version] as const]))]);
 
 /** Answers with the list that MODULE LIST and HELLO have. */
 export function replyModules(reply: ReplyWriter): void {
-  reply.array(1);
-  reply.map(4);
-  reply.bulkString('name');
-  reply.bulkString(name);
-  reply.bulkString('ver');
-  reply.integer(version);
-  reply.bulkString('path');
-  reply.bulkString('');
-  reply.bulkString('args');
-  reply.array(0);
+  reply.array(versions.size);
+  for (const [name, version] of versions) {
+    reply.map(4);
+    reply.bulkString('name');
+    reply.bulkString(name);
+    reply.bulkString('ver');
+    reply.integer(version);
+    reply.bulkString('path');
+    reply.bulkString('');
+    reply.bulkString('args');
+    reply.array(0);
+  }
 }

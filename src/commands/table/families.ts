@@ -1,5 +1,6 @@
 /** The families of commands that make up the table. */
 import type { CommandRow } from './command.ts';
+import { familyCommands } from './family-rows.ts';
 import { arrayCommands } from '../array/rows.ts';
 import { bitmapCommands } from '../bitmap/rows.ts';
 import { connectionCommands } from '../connection/rows.ts';
@@ -42,4 +43,5 @@ export const families: readonly (readonly CommandRow[])[] = [
   vectorSetCommands,
   arrayCommands,
   pathHashCommands,
+  familyCommands,
 ];

@@ -1,5 +1,5 @@
 /** The key specifications that most rows share. */
-import type { KeySpec } from './command.ts';
+import type { KeySpec } from './row-facts.ts';
 
 /** One key at argument `index` (default 1). */
 export function oneKey(flags: string, index = 1): readonly KeySpec[] {

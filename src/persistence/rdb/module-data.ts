@@ -8,6 +8,7 @@ import type { ShapePart } from './value-shapes.ts';
 
 /** The numbers before values of modules. */
 export const numberMark = 2;
+export const doubleMark = 4;
 export const stringMark = 5;
 /** The id of `vectorset`, version 0, which is the one module that we know. */
 export const vectorSetId = 0xbde7_2da2_bb1e_b400n;
@@ -19,6 +20,14 @@ const shapes: readonly (readonly ShapePart[])[] = [[], ['count'], ['count'], [4]
 
 export function readModuleId(scanner: RdbScanner): bigint {
   return scanner.decode(scanner.copy(['count']), (reader) => reader.count64());
+}
+
+export function moduleId(name: string, version: number): bigint {
+  return ([...name].reduce((id, letter) => (id << 6n) | BigInt(letters.indexOf(letter)), 0n) << 10n) | BigInt(version);
+}
+
+export function moduleVersion(id: bigint): number {
+  return Number(id & 1023n);
 }
 
 export function moduleName(id: bigint): string {

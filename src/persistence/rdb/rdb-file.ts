@@ -10,6 +10,7 @@
 import { quoteWord } from '../../base/words.ts';
 import type { FileWindow } from '../file-window.ts';
 import { Crc64 } from './crc64.ts';
+import { codecOfModule } from './family-codec.ts';
 import { BadFormatError } from './bad-format.ts';
 import { HashTemplateReferences, PACKED_REFERENCE, STRINGS_REFERENCE } from './hash-template-references.ts';
 import { LeftOut } from './left-out.ts';
@@ -271,7 +272,7 @@ export class RdbFile {
   #readModuleValue(name: RdbKeyName, isWanted: (name: RdbKeyName) => boolean): RdbKey | undefined {
     const scanner = this.#scanner;
     const id = readModuleId(scanner);
-    if (id !== vectorSetId) return this.#leaveOutModuleValue(id, name, isWanted);
+    if (id !== vectorSetId && codecOfModule(id) === undefined) return this.#leaveOutModuleValue(id, name, isWanted);
     const payload = scanner.copyWith(() => skipModuleData(scanner), 1 + moduleIdBytes, FOOTER_BYTES);
     payload[0] = RdbType.module;
     payload[1] = LONG_COUNT;

@@ -16,6 +16,7 @@ import { BadFormatError, expectFormat } from './bad-format.ts';
 import { Crc64 } from './crc64.ts';
 import { splitColdRecord } from './active-times.ts';
 import { arrayCodec } from './array-codec.ts';
+import { codecOfNextModule, familyCodecs } from './family-codec.ts';
 import { keptCodecs } from './kept-codec.ts';
 import { listCodec } from './list-codec.ts';
 import { hashCodec } from './hash-codec.ts';
@@ -40,6 +41,7 @@ const codecs: readonly TypeCodec[] = [
   pathHashCodec,
   ...keptCodecs,
   vectorSetCodec,
+  ...familyCodecs,
 ];
 const writers = new Map(codecs.map((codec) => [codec.type, codec]));
 const readers = new Map(codecs.flatMap((codec) => codec.rdbTypes.map((rdbType) => [rdbType, codec] as const)));
@@ -153,7 +155,7 @@ function readValue(reader: RdbReader, rdbType: number, target: RestoreTarget): n
     const encoding = encodingOfBytes(value, 0, value.length);
     return keyspace.strings.put(restored.into(db, slot, old).under(key, keyAt, keyBytes).of(value, 0, value.length, encoding, expiry));
   }
-  const codec = readers.get(rdbType);
+  const codec = (rdbType === RdbType.module ? codecOfNextModule(reader) : undefined) ?? readers.get(rdbType);
   if (codec === undefined) throw new BadFormatError('the type of a value is known');
   const entry = keyspace.prepare(key, keyAt, keyBytes, codec.type, expiry);
   try {

@@ -106,7 +106,7 @@ argument must be a memory value`);
     ['unixsocketperm 8', "argument couldn't be parsed as an octal number"],
     ['unixsocketperm 1000', 'argument must be between 0 and 777 inclusive'],
     ['maxmemory-policy lru', 'argument(s) must be one of the following: volatile-lru, volatile-lfu, volatile-random, volatile-ttl, volatile-lrm, allkeys-lru, allkeys-lfu, allkeys-random, allkeys-lrm, noeviction'],
-    ['loadmodule auth.so', 'this version has no modules: remove the line if nothing needs this one'],
+    ['loadmodule auth.so', 'this module is not built in, and none can be loaded: remove the line if nothing needs this one'],
     ['appendfilename a/b', "appendfilename can't be a path, just a filename"],
     ['appenddirname ""', "appenddirname can't be empty"],
     ['dir /nonexistent', 'No such file or directory'],
@@ -152,7 +152,7 @@ describe('directives without effect', () => {
   it('include those of Redis that are no options, and bear the name that the file gives', () => {
     const { warnings } = loadText('search-timeout 5\nmy.option 1\nlist-max-ziplist-value 1\nLua-Enable-Deprecated-Api yes\n');
     expect(warnings.map((warning) => warning.split(' (')[0])).toEqual([
-      "'search-timeout' and 'my.option' are accepted without effect: there are no modules",
+      "'search-timeout' and 'my.option' are accepted without effect: no module that is built in has this directive",
       "'list-max-ziplist-value' is accepted without effect: replaced by list-max-listpack-size",
       "'lua-enable-deprecated-api' is accepted without effect: scripts have what Redis gives them without it",
     ]);

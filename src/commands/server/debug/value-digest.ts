@@ -7,8 +7,10 @@ import { copyOf } from '../../../base/copy-bytes.ts';
 import { formatGeneral17 } from '../../../base/format-general.ts';
 import { Sha1Digest } from '../../../base/sha1-digest.ts';
 import { expiryFlag, typeOf, valueLength, valueOffset, ValueType } from '../../../keyspace/entry.ts';
+import { familyTypeOf } from '../../../keyspace/family-types.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { SetCursor } from '../../../keyspace/sets/set-cursor.ts';
+import { familyKind } from '../../../persistence/rdb/family-codec.ts';
 import { elementBytesAt, readElement } from '../../../structures/listpack-encoding.ts';
 import { ListpackValue } from '../../../structures/listpack-value.ts';
 import type { StreamEntry } from '../../../structures/stream-entry.ts';
@@ -31,6 +33,8 @@ const contentsOf: Readonly<Record<number, Contents>> = {
   [ValueType.pathHash]: addPathHash,
   [ValueType.vectorSet]: addVectorSet,
 };
+/** The number that Redis has for the values of all modules. */
+const moduleDigestType = 5;
 /** The text that a field with an expiry adds to the digest since Redis 7.4. */
 const fieldExpiryMark = Buffer.from('!!hexpire!!');
 
@@ -38,8 +42,14 @@ const fieldExpiryMark = Buffer.from('!!hexpire!!');
 export function addValue(digest: Sha1Digest, keyspace: Keyspace, entry: number): Sha1Digest {
   const { arena } = keyspace;
   const type = typeOf(arena, entry);
-  digest.mixType(type);
-  contentsOf[type]!(digest, keyspace, entry);
+  const facts = familyTypeOf(type)?.facts;
+  if (facts === undefined) {
+    digest.mixType(type);
+    contentsOf[type]!(digest, keyspace, entry);
+  } else {
+    digest.mixType('digestType' in facts ? facts.digestType : moduleDigestType);
+    familyKind(keyspace, type).digest(digest, entry);
+  }
   return digest.xorExpiry((arena.i32[entry * 2]! & expiryFlag) !== 0);
 }
 

@@ -72,7 +72,7 @@ describe('EXISTS and TOUCH', () => {
 });
 
 test('TYPE names the type', () => {
-  const types = Object.entries(ValueType);
+  const types = Object.entries(ValueType).filter(([name]) => name !== 'module');
   for (const [name, type] of types) {
     bench.run(`SET ${name}key v`);
     bench.pretendType(`${name}key`, type);

@@ -1,0 +1,38 @@
+/** What a family's `code.ts` exports as `code`, and how that code finds what its `family.ts` has declared. */
+import { assert } from '../base/assert.ts';
+import { Setting } from '../channel/control.ts';
+import type { Call } from '../commands/call/call.ts';
+import { type KeyEvent, keyEvents } from '../effects/key-events.ts';
+import { familyTypes } from '../keyspace/family-types.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
+import type { FamilyKind } from '../persistence/rdb/family-codec.ts';
+import { familyDirectives } from './list.ts';
+
+export type Handler = (call: Call) => void;
+
+export interface FamilyCode {
+  /** The handlers by the names of their rows. */
+  readonly handlers: Readonly<Record<string, Handler>>;
+  /** Makes the kind of each type, by the type's name. That happens once for each keyspace and thread. */
+  readonly kinds: Readonly<Record<string, (keyspace: Keyspace) => FamilyKind>>;
+}
+
+/** Returns the number of a type, as `findCollection`, `Keyspace.prepare` and `Keyspace.kindOfType` take it. */
+export function typeNamed(name: string): number {
+  const found = familyTypes.find(({ facts }) => facts.name === name);
+  assert(found !== undefined, 'a type is declared by a family of the list');
+  return found.type;
+}
+
+export function eventNamed(name: string): KeyEvent {
+  const found = keyEvents.find((event) => event.name === name);
+  assert(found !== undefined, 'an event is declared by a family of the list');
+  return found;
+}
+
+/** Returns a function that reads the current value of a directive. */
+export function directiveValue(name: string): (call: Call) => number {
+  const index = familyDirectives.findIndex((directive) => directive.name === name);
+  assert(index >= 0, 'a directive is declared by a family of the list');
+  return (call) => call.control.settings[Setting.familyDirectives + index]!;
+}

@@ -1,0 +1,91 @@
+/**
+ * What the server knows of a family of data types without loading its code. Every thread reads these facts at its start, so a
+ * `family.ts` holds data only. The code is in `code.ts` beside it (family-code.ts), and is loaded at a thread's first command or
+ * value of the family.
+ */
+import type { Extent } from '../commands/call/extent-kinds.ts';
+import type { CommandText, KeySpec, RowBase } from '../commands/table/row-facts.ts';
+
+export interface Family {
+  /** The name of its folder. */
+  readonly name: string;
+  /** The module that has these types in Redis, if they are not built into it. */
+  readonly module?: BuiltInModule;
+  readonly types: readonly FamilyType[];
+  readonly commands: readonly CommandGroup[];
+  /** The names of its keyspace events, and the letter of their class in `notify-keyspace-events`. */
+  readonly events?: { readonly letter: string; readonly names: readonly string[] };
+  readonly directives?: readonly Directive[];
+}
+
+export interface BuiltInModule {
+  /** The name and version in MODULE LIST. */
+  readonly name: string;
+  readonly version: number;
+  /** The names of its shared library, without folder and `.so`, for which `loadmodule` is accepted. */
+  readonly files: readonly string[];
+}
+
+export type FamilyType = ModuleType | NativeType;
+
+interface TypeFacts {
+  /** The name that TYPE answers. */
+  readonly name: string;
+  /** Whether values never go to disk with `cold-directory`. */
+  readonly staysInMemory?: true;
+}
+
+/** A type that RDB files hold as a module's value. Its name has the nine characters of the module id. */
+export interface ModuleType extends TypeFacts {
+  /** The version of the encoding that is written, and the oldest and newest that are read. */
+  readonly versions: { readonly written: number; readonly oldest: number; readonly newest: number };
+}
+
+/** A type with a number of its own in RDB files (persistence/rdb/rdb-types.ts) and in DEBUG DIGEST. */
+export interface NativeType extends TypeFacts {
+  readonly rdbType: number;
+  readonly digestType: number;
+}
+
+/** Commands that share an ACL category. */
+export interface CommandGroup {
+  readonly aclCategory: string;
+  /** The group in COMMAND DOCS. With `module` errors and statistics name the commands in upper case, as in Redis. */
+  readonly group: string;
+  /** The rows by the commands' names in lower case. */
+  readonly rows: Readonly<Record<string, FamilyRow>>;
+}
+
+/** A row of the command table without its handler. commands/table/command.ts describes the fields. */
+export interface FamilyRow extends Omit<RowBase, 'name' | 'acl' | 'keys' | 'text'>, Omit<CommandText, 'group' | 'complexity'> {
+  readonly complexity?: string;
+  /** The flags of the one key, which is argument 1, or whole specifications. Without `keys` the command has none. */
+  readonly keys?: string | readonly KeySpec[];
+  readonly place?: 'every-shard';
+  readonly quickArgc?: number;
+  readonly extent?: Extent;
+  readonly mayTakeLong?: true;
+  readonly movesValue?: true;
+  readonly leavesValues?: true;
+  /** The subcommands, which clients see as one command. Their handlers are named `command|subcommand`. */
+  readonly subcommands?: Readonly<Record<string, FamilyRow>>;
+}
+
+/** A directive that handlers read with `directiveValue` (family-code.ts). CONFIG SET may change it. */
+export type Directive = NumberDirective | ChoiceDirective;
+
+export interface NumberDirective {
+  readonly name: string;
+  readonly kind: 'integer' | 'real';
+  readonly usual: number;
+  readonly min: number;
+  readonly max: number;
+}
+
+/** Handlers get the index of the choice. */
+export interface ChoiceDirective {
+  readonly name: string;
+  readonly kind: 'choice';
+  readonly usual: string;
+  readonly choices: readonly string[];
+}

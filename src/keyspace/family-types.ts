@@ -1,0 +1,33 @@
+/** The types of the families (src/families). Each is a subtype of `ValueType.module`, numbered by its place in the list. */
+import { assert } from '../base/assert.ts';
+import type { Family, FamilyType } from '../families/family.ts';
+import { families } from '../families/list.ts';
+import { moduleType, subtypeCount, subtypeOf, typeNames, ValueType } from './entry.ts';
+
+export interface NumberedType {
+  /** The number that `typeOf` returns. */
+  readonly type: number;
+  readonly facts: FamilyType;
+  readonly family: Family;
+}
+
+export const familyTypes: readonly NumberedType[] = families
+  .flatMap((family) => family.types.map((facts) => ({ facts, family })))
+  .map((declared, subtype) => ({ ...declared, type: moduleType(subtype) }));
+assert(familyTypes.length <= subtypeCount, 'the subtypes fit into an entry');
+
+/** Returns undefined for a type of the core. */
+export function familyTypeOf(type: number): NumberedType | undefined {
+  return (type & 15) === ValueType.module ? familyTypes[subtypeOf(type)] : undefined;
+}
+
+/** Returns the name that TYPE answers. */
+export function typeName(type: number): string {
+  return familyTypeOf(type)?.facts.name ?? typeNames[type]!;
+}
+
+/** Returns the type with this name in any letter case, or -1. */
+export function findType(name: string): number {
+  const wanted = name.toLowerCase();
+  return familyTypes.find(({ facts }) => facts.name.toLowerCase() === wanted)?.type ?? (wanted === '' ? -1 : typeNames.indexOf(wanted));
+}
