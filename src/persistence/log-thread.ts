@@ -1,6 +1,7 @@
 /** The log thread from start to end: joins its work (log-writer.ts) with the clock, the disk and the door. */
 import type { MessagePort } from 'node:worker_threads';
 import { threadLogger } from '../base/logger.ts';
+import { runLoop } from '../base/loop.ts';
 import { Control } from '../channel/control.ts';
 import { EffectLog, type EffectLogHandle } from '../effects/effect-log.ts';
 import { LogControl } from '../effects/log-control.ts';
@@ -20,10 +21,10 @@ export interface LogTask {
   readonly loggerPort: MessagePort;
 }
 
-/** Runs the log thread. Returns when the log control block says stop and all is written, or cannot be. */
-export function runLogThread(task: LogTask): void {
+/** Runs the log thread. Resolves when the log control block says stop and all is written, or cannot be. */
+export function runLogThread(task: LogTask): Promise<void> {
   const control = new Control(task.control, task.effectLogs.length);
-  new LogWriter({
+  return runLoop(new LogWriter({
     files: diskFiles,
     control: new LogControl(task.logControl),
     logs: task.effectLogs.map((handle) => EffectLog.attach(handle)),
@@ -35,5 +36,5 @@ export function runLogThread(task: LogTask): void {
       control.wakeGatedDoors();
     },
     logger: threadLogger(task.loggerPort),
-  }).run();
+  }));
 }

@@ -12,6 +12,7 @@
  * that succeeds after one that failed is believed, as Redis does.
  */
 import type { Logger } from '../base/logger.ts';
+import { type Loop, loopEnd } from '../base/loop.ts';
 import type { EffectLog } from '../effects/effect-log.ts';
 import type { LogControl } from '../effects/log-control.ts';
 import { errnoOf } from './errno-of.ts';
@@ -51,7 +52,7 @@ const stopPatienceMs = 2000;
 const spinLooks = 1000;
 const sleepLooks = 100;
 
-export class LogWriter {
+export class LogWriter implements Loop {
   readonly #parts: LogWriterParts;
   readonly #files: readonly LogFile[];
   readonly #looks: Int32Array;
@@ -69,16 +70,20 @@ export class LogWriter {
     this.#lastSyncMs = parts.nowMs();
   }
 
-  /** Works and sleeps in turns until the control block says stop; then all is durable, or the error stands. */
-  run(): void {
+  /** Does a round. Once the control block says stop, it ends the loop instead; then all is durable, or the error stands. */
+  step(): number {
     const { control } = this.#parts;
-    const hasWork = (): boolean => this.#hasWork();
-    while (!control.stopping) {
-      this.round();
-      control.sleep(this.#sleepMs(), hasWork);
+    if (control.stopping) {
+      this.#finish();
+      control.markEnded();
+      return loopEnd;
     }
-    this.#finish();
-    control.markEnded();
+    this.round();
+    return this.#sleepMs();
+  }
+
+  sleep(timeoutMs: number): void {
+    this.#parts.control.sleep(timeoutMs, () => this.#hasWork());
   }
 
   /** Does one round: writes if that is this thread's task at the moment, and syncs if it is time. */

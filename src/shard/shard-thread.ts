@@ -10,6 +10,7 @@ import { assert } from '../base/assert.ts';
 import { BusyShare } from '../base/busy-share.ts';
 import { Clock } from '../base/clock.ts';
 import { LargeGarbage, noteGarbage } from '../base/large-garbage.ts';
+import { type Loop, loopEnd, runLoop } from '../base/loop.ts';
 import { Random } from '../base/random.ts';
 import { freeStartGarbage } from '../base/thread-start.ts';
 import { type Control, Setting } from '../channel/control.ts';
@@ -61,7 +62,7 @@ const freeingMs = 0.2;
 /** The clock is read once for so many blocks freed. */
 const blocksPerReading = 256;
 
-export class ShardThread {
+export class ShardThread implements Loop {
   readonly shard: Shard;
   readonly keyspace: Keyspace;
   readonly #task: ShardTask;
@@ -121,21 +122,31 @@ export class ShardThread {
   async run(): Promise<void> {
     freeStartGarbage();
     watchGarbageCollection(this.#stats);
-    const { index } = this.#task;
-    const { locks } = this.#control;
-    while (!this.#control.stopping || !this.shard.queue.isEmpty || locks.longCount(index, false) > 0) {
-      if (this.#clock.uptimeMs() >= this.#statisticsDueMs) await this.#publishStatistics();
-      const fromMs = this.#clock.now();
-      if (!this.#runner.acquire(index)) {
-        locks.sleep(index, idleSleepMs, this.#isMyTurn);
-        continue;
-      }
-      const hasMore = this.#tend(fromMs);
-      const pauses = this.#taps.isSaving && !this.keyspace.unlinked.hasAny;
-      this.#runner.release(index);
-      if (!hasMore) locks.sleep(index, idleSleepMs, this.#isMyTurn);
-      else if (pauses) this.#pause(fromMs);
+    while (!this.#isDone()) {
+      await this.#publishStatistics();
+      await runLoop(this);
     }
+  }
+
+  /** Executes what is queued, and does a step of the other work. The loop ends when statistics are due. */
+  step(): number {
+    if (this.#isDone() || this.#clock.uptimeMs() >= this.#statisticsDueMs) return loopEnd;
+    const { index } = this.#task;
+    const fromMs = this.#clock.now();
+    if (!this.#runner.acquire(index)) return idleSleepMs;
+    const hasMore = this.#tend(fromMs);
+    const pauses = this.#taps.isSaving && !this.keyspace.unlinked.hasAny;
+    this.#runner.release(index);
+    if (!hasMore) return idleSleepMs;
+    return pauses && this.#hasRecentCommands(fromMs) ? pauseMs : 0;
+  }
+
+  sleep(timeoutMs: number): void {
+    this.#control.locks.sleep(this.#task.index, timeoutMs, this.#isMyTurn);
+  }
+
+  #isDone(): boolean {
+    return this.#control.stopping && this.shard.queue.isEmpty && this.#control.locks.longCount(this.#task.index, false) === 0;
   }
 
   /** Does a step of all that is the worker's beside commands, after those that began at `fromMs`. Returns whether there is more. */
@@ -154,12 +165,11 @@ export class ShardThread {
 
   readonly #isMyTurn = (): boolean => this.#control.locks.isWorkersTurn(this.#task.index, this.#control.stopping || !this.shard.queue.isEmpty);
 
-  /** Sleeps for a moment if clients are sending commands. */
-  #pause(nowMs: number): void {
+  #hasRecentCommands(nowMs: number): boolean {
     const place = this.#control.sequence.placeBetween(this.#task.index);
     if (place !== this.#seenPlace) this.#commandsMs = nowMs;
     this.#seenPlace = place;
-    if (nowMs - this.#commandsMs < recentMs) this.#control.locks.sleep(this.#task.index, pauseMs, this.#isMyTurn);
+    return nowMs - this.#commandsMs < recentMs;
   }
 
   /** Frees for as long as the batch took that began at `fromMs`, so that freeing keeps up with whoever fills and deletes. */

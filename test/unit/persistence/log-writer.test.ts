@@ -1,5 +1,6 @@
 import { constants } from 'node:os';
 import { describe, expect, test } from 'vitest';
+import { loopEnd } from '../../../src/base/loop.ts';
 import { LogWord } from '../../../src/effects/effect-log.ts';
 import type { EffectLog } from '../../../src/effects/effect-log.ts';
 import { aof } from './aof-text.ts';
@@ -89,7 +90,7 @@ describe('a log writer', () => {
     expect(rig.content(0)).toBe(aof('SELECT 0', 'SET a 1').toString());
     expect(syncs.count).toBe(0);
     rig.control.stop();
-    rig.logWriter.run();
+    expect(rig.logWriter.step()).toBe(loopEnd);
     expect(syncs.count).toBe(1);
     expect(rig.logs[0]!.durable).toBe(rig.logs[0]!.written);
     expect(rig.control.ended).toBe(true);
@@ -194,7 +195,7 @@ describe('a log writer whose disk fails', () => {
     };
     rig.set(0, 'a', '1');
     rig.control.stop();
-    rig.logWriter.run();
+    expect(rig.logWriter.step()).toBe(loopEnd);
     expect(rig.control.error).toBe(ENOSPC);
     expect(rig.control.ended).toBe(true);
     expect(rig.lines.at(-1)).toBe('warning: The AOF files lack the last writes: the disk does not take them');

@@ -1,6 +1,7 @@
 /** A log thread on a disk whose every sync takes `syncMs`. */
 import { workerData } from 'node:worker_threads';
 import { makeLogger } from '../../../src/base/logger.ts';
+import { runLoop } from '../../../src/base/loop.ts';
 import { EffectLog, type EffectLogHandle } from '../../../src/effects/effect-log.ts';
 import { diskFiles } from '../../../src/persistence/files.ts';
 import { LogWriter } from '../../../src/persistence/log-writer.ts';
@@ -8,7 +9,7 @@ import { LogWriter } from '../../../src/persistence/log-writer.ts';
 const { handle, root, appendFilename, syncMs } = workerData as { handle: EffectLogHandle; root: string; appendFilename: string; syncMs: number };
 const log = EffectLog.attach(handle);
 const sleeper = new Int32Array(new SharedArrayBuffer(4));
-new LogWriter({
+await runLoop(new LogWriter({
   files: {
     ...diskFiles,
     sync: (file) => {
@@ -23,4 +24,4 @@ new LogWriter({
   nowMs: () => performance.now(),
   onProgress: () => undefined,
   logger: makeLogger(() => undefined),
-}).run();
+}));
