@@ -113,19 +113,6 @@ export const KeyEvent = {
   zremrangebyscore: change('z', 'zremrangebyscore'),
   zunionstore: change('z', 'zunionstore', 'before'),
 
-  ardel: change('a', 'ardel'),
-  ardelrange: change('a', 'ardelrange'),
-  arinsert: change('a', 'arinsert'),
-  armset: change('a', 'armset'),
-  arring: change('a', 'arring'),
-  arseek: change('a', 'arseek'),
-  arset: change('a', 'arset'),
-
-  phdel: change('p', 'phdel'),
-  phmset: change('p', 'phmset'),
-  phpathdel: change('p', 'phpathdel'),
-  phset: change('p', 'phset'),
-
   xadd: change('t', 'xadd'),
   xdel: change('t', 'xdel'),
   xtrim: change('t', 'xtrim'),

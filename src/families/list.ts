@@ -2,9 +2,15 @@
  * The families of data types. Commands, ACL categories, events, directives, type numbers and RDB codecs follow from this list.
  * Its order is stored nowhere, so a line may go anywhere.
  */
+import { array } from './array/family.ts';
 import type { Directive, Family } from './family.ts';
+import { pathHash } from './path-hash/family.ts';
+import { vectorSet } from './vector-set/family.ts';
 
 export const families: readonly Family[] = [
+  vectorSet,
+  array,
+  pathHash,
 ];
 
 export const familyDirectives: readonly Directive[] = families.flatMap(({ directives = [] }) => directives);

@@ -25,7 +25,8 @@ import { storeBytes } from '../base/store-bytes.ts';
 import { uint32Range } from '../base/uint32-range.ts';
 import { type Arena, Purpose } from '../memory/arena.ts';
 
-export const ValueType = { string: 0, list: 1, set: 2, zset: 3, hash: 4, vectorSet: 5, stream: 6, array: 7, gcra: 8, pathHash: 9, module: 10 } as const;
+/** The numbers are Redis's, which DEBUG DIGEST depends on. */
+export const ValueType = { string: 0, list: 1, set: 2, zset: 3, hash: 4, module: 5, stream: 6, gcra: 8 } as const;
 
 /** The types of families are subtypes of `module` (family-types.ts). The subtype stays in the entry, so it is known of a value on disk. */
 export const subtypeCount = 16;
@@ -33,8 +34,6 @@ const subtypeShift = 5;
 
 /** The encodings of strings that OBJECT ENCODING distinguishes. All strings are kept as text. */
 export const StringEncoding = { int: 0, embstr: 1, raw: 2 } as const;
-
-export const typeNames: readonly string[] = ['string', 'list', 'set', 'zset', 'hash', 'vectorset', 'stream', 'array', 'gcra', 'pathhash'];
 
 export const longKey = 0xffff;
 export const typeShift = 19;

@@ -2,7 +2,7 @@
 import { assert } from '../base/assert.ts';
 import type { Family, FamilyType } from '../families/family.ts';
 import { families } from '../families/list.ts';
-import { moduleType, subtypeCount, subtypeOf, typeNames, ValueType } from './entry.ts';
+import { moduleType, subtypeCount, subtypeOf, ValueType } from './entry.ts';
 
 export interface NumberedType {
   /** The number that `typeOf` returns. */
@@ -21,13 +21,17 @@ export function familyTypeOf(type: number): NumberedType | undefined {
   return (type & 15) === ValueType.module ? familyTypes[subtypeOf(type)] : undefined;
 }
 
+const names: ReadonlyMap<number, string> = new Map([
+  ...Object.entries(ValueType).filter(([, type]) => type !== ValueType.module).map(([name, type]) => [type, name] as const),
+  ...familyTypes.map(({ type, facts }) => [type, facts.name] as const),
+]);
+
 /** Returns the name that TYPE answers. */
 export function typeName(type: number): string {
-  return familyTypeOf(type)?.facts.name ?? typeNames[type]!;
+  return names.get(type)!;
 }
 
 /** Returns the type with this name in any letter case, or -1. */
 export function findType(name: string): number {
-  const wanted = name.toLowerCase();
-  return familyTypes.find(({ facts }) => facts.name.toLowerCase() === wanted)?.type ?? (wanted === '' ? -1 : typeNames.indexOf(wanted));
+  return [...names].find(([, own]) => own.toLowerCase() === name.toLowerCase())?.[0] ?? -1;
 }

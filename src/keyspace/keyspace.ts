@@ -20,21 +20,18 @@ import {
   coldPlaceBytes, expiryFlag, expiryOwner, fieldExpiryFlag, hasExpiryRoom, isCold, keyLength, keyOffset, newEntry, type NextExpiry, outsideFlag, ownExpiryFlag,
   readColdPlace, sizeBits, typeOf, typeOfKey, typeShift, ValueType, writeExpiry, writeKey,
 } from './entry.ts';
-import { Arrays } from './arrays/arrays.ts';
 import { Kinds } from './kinds.ts';
 import { KeptValues } from './kept-values.ts';
 import { Lists } from './lists.ts';
 import { LookAhead } from './look-ahead.ts';
 import { Sets } from './sets/sets.ts';
 import { Hashes } from './hashes/hashes.ts';
-import { PathHashes } from './path-hashes/path-hashes.ts';
 import { addEntry, rootWords, type SlotCounts, SlotRoots } from './slot-roots.ts';
 import { SortedSets } from './sorted-sets/sorted-sets.ts';
 import { Streams } from './streams/streams.ts';
 import { Strings } from './strings.ts';
 import { Unlinked } from './unlinked.ts';
 import type { ExpiringKind, ValueKind } from './value-kind.ts';
-import { VectorSets } from './vector-sets/vector-sets.ts';
 import { defaultLimits, type ValueLimits } from './value-limits.ts';
 import { Waits } from './waits.ts';
 import { Watches } from './watches.ts';
@@ -69,10 +66,7 @@ export class Keyspace {
   readonly sets: Sets;
   readonly streams: Streams;
   readonly hashes: Hashes;
-  readonly arrays: Arrays;
-  readonly pathHashes: PathHashes;
   readonly kept: KeptValues;
-  readonly vectorSets: VectorSets;
   /** The values and databases that were removed and are freed in steps. */
   readonly unlinked: Unlinked;
   readonly watches: Watches;
@@ -104,10 +98,7 @@ export class Keyspace {
     this.#roots = new SlotRoots(arena, shard, shardCount, databaseCount);
     this.sortedSets = this.#kinds.add(ValueType.zset, new SortedSets(arena, hash, limits));
     this.streams = this.#kinds.add(ValueType.stream, new Streams(arena, limits));
-    this.vectorSets = this.#kinds.add(ValueType.vectorSet, new VectorSets(arena));
     this.hashes = this.#kinds.add(ValueType.hash, new Hashes(arena, hash, limits));
-    this.arrays = this.#kinds.add(ValueType.array, new Arrays(arena));
-    this.pathHashes = this.#kinds.add(ValueType.pathHash, new PathHashes(arena, this.hashes));
     this.kept = this.#kinds.add(ValueType.gcra, new KeptValues(arena));
     this.unlinked = new Unlinked(arena, this.table, this.#kinds, this.#roots.slotsHere, cold);
     this.watches = new Watches(arena);

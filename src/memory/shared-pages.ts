@@ -1,7 +1,7 @@
 /**
  * Pages of one growable SharedArrayBuffer, handed out in runs. The buffer reserves its whole range
  * at once and grows in steps; shared pages that nobody touched cost nothing. It is the memory of
- * WebAssembly code, too, which compares vectors where they lie (structures/vectors).
+ * WebAssembly code, too, which compares vectors where they lie (families/vector-set/graph).
  *
  * Views have a fixed length and are made again after the buffer has grown, since a length-tracking view of a growable buffer is
  * 70 times slower. An older view still shows the same memory but ends earlier, so `u8`, `i32`, ... have to be read again after

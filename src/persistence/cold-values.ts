@@ -25,13 +25,13 @@ let writer = new RdbWriter();
 
 /**
  * Whether a value of at least `fromBytes` may go to disk. Collections with elements that expire stay, since those are looked at all the
- * time, and so do vector sets, whose index would have to be built anew, and the values of blessed keys.
+ * time, and so do the types whose families say so, and the values of blessed keys.
  */
 export function mayGoCold(keyspace: Keyspace, entry: number, fromBytes = leastBytes): boolean {
   const { arena } = keyspace;
   if ((arena.i32[entry * 2]! & (coldFlag | fieldExpiryFlag)) !== 0 || isBlessed(arena, entry)) return false;
   if (typeOf(arena, entry) === ValueType.string) return isWorthIt(valueLength(arena, entry), fromBytes);
-  if (typeOf(arena, entry) === ValueType.vectorSet || familyTypeOf(typeOf(arena, entry))?.facts.staysInMemory === true) return false;
+  if (familyTypeOf(typeOf(arena, entry))?.facts.staysInMemory === true) return false;
   const kind = keyspace.kindOf(entry);
   return kind.blockCount(entry) <= mostBlocks && isWorthIt(kind.usedBytes(entry), fromBytes);
 }

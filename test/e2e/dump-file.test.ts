@@ -111,7 +111,7 @@ describe('dump.rdb', () => {
     ['is another file', logging, Buffer.from('something else that nobody knows'), /does not begin with REDIS or VALKEY/],
     ['is empty', memoryOnly, Buffer.alloc(0), /at byte 0 it ends too early/],
     ['holds functions that are none', logging, fileOf('\xf5\x0d#!lua name=f\n'), /holds a library of functions that cannot be loaded: /],
-    ['holds a value of a module', memoryOnly, fileOf('\x07\x03doc\x81\x45\xe2\x52\x38\xdf\x91\x2c\x03\0'), /the key .+doc.+ of database 0 has the type ReJSON-RL of a module/],
+    ['holds a value of a module', memoryOnly, fileOf('\x07\x03doc\x81\x41\xe2\x52\x38\xdf\x91\x2c\x03\0'), /the key .+doc.+ of database 0 has the type QeJSON-RL of a module/],
     ['holds a key twice', logging, fileOf('\0\x01a\x01b\0\x01a\x01c'), /it holds a key twice, so it is damaged/],
     ['needs more databases', memoryOnly, fileOf('\xfe\x14\0\x01a\x01b'), /holds keys of database 20, and there are only 16: set databases to 21 or more/],
   ])('that %s stops the start with the reason, and stays as it is', async (_, config, dump, reason) => {

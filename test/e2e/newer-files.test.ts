@@ -26,8 +26,8 @@ async function startWith(dump: Buffer, config: Record<string, string> = {}): Pro
   return [server, await connect(server, 'tcp', startMs)];
 }
 
-/** A key with a value of the type `ReJSON-RL`, whose content is one integer and one text. */
-const moduleValue = '\x07\x03doc\x81\x45\xe2\x52\x38\xdf\x91\x2c\x03\x02\x09\x05\x03abc\x00';
+/** A key with a value of the type `QeJSON-RL`, whose content is one integer and one text. */
+const moduleValue = '\x07\x03doc\x81\x41\xe2\x52\x38\xdf\x91\x2c\x03\x02\x09\x05\x03abc\x00';
 
 test('values of newer types are there after a restart from every kind of file, and on a replica', async () => {
   const [server, client] = await startWith(file('REDIS0017', record('gcra', gcraPayload), '\xf1', record('bits', bitmapPayload(2, roaring([1, 9], false)))));
@@ -73,12 +73,12 @@ test('a value of a module keeps a file from being loaded, unless it may be left 
   writeFileSync(join(dir, 'dump.rdb'), dump);
   const refused = await startTessera({ dir, awaitReady: false });
   expect(await refused.exited).toBe(1);
-  expect(refused.log.replaceAll('\\"', '"')).toContain('the key "doc" of database 0 has the type ReJSON-RL of a module');
+  expect(refused.log.replaceAll('\\"', '"')).toContain('the key "doc" of database 0 has the type QeJSON-RL of a module');
   expect(refused.log).toContain('Or set skip-unreadable-keys to yes');
 
   const [server, client] = await startWith(dump, { 'skip-unreadable-keys': 'yes' });
   expect(await client.call('KEYS', '*')).toEqual(['a']);
-  expect(server.log).toContain('holds 1 key whose values cannot be read, and skip-unreadable-keys is set, so they are left out: 1 with the type ReJSON-RL of a module');
+  expect(server.log).toContain('holds 1 key whose values cannot be read, and skip-unreadable-keys is set, so they are left out: 1 with the type QeJSON-RL of a module');
   client.close();
   await server.stop();
 }, timeoutMs);

@@ -5,7 +5,7 @@ import type { CommandRow, FlagName } from '../table/command.ts';
 /** All categories, in the order in which COMMAND INFO lists them. */
 export const aclCategories: readonly string[] = [
   'keyspace', 'read', 'write', 'set', 'sortedset', 'list', 'hash', 'string', 'bitmap', 'hyperloglog', 'geo', 'stream',
-  'pubsub', 'admin', 'fast', 'slow', 'blocking', 'dangerous', 'connection', 'transaction', 'scripting', 'vectorset', 'array', 'pathhash',
+  'pubsub', 'admin', 'fast', 'slow', 'blocking', 'dangerous', 'connection', 'transaction', 'scripting',
   ...families.flatMap(({ commands }) => commands.map(({ aclCategory }) => aclCategory)),
 ];
 

@@ -2,7 +2,7 @@
 import { families } from '../../families/list.ts';
 import type { ReplyWriter } from '../../protocol/reply-writer.ts';
 
-const versions = new Map([['vectorset', 1], ...families.flatMap(({ module }) => (module === undefined ? [] : [[module.name, module.version] as const]))]);
+const versions = new Map(families.flatMap(({ module }) => (module === undefined ? [] : [[module.name, module.version] as const])));
 
 /** Answers with the list that MODULE LIST and HELLO have. */
 export function replyModules(reply: ReplyWriter): void {

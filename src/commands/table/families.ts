@@ -1,7 +1,6 @@
 /** The families of commands that make up the table. */
 import type { CommandRow } from './command.ts';
 import { familyCommands } from './family-rows.ts';
-import { arrayCommands } from '../array/rows.ts';
 import { bitmapCommands } from '../bitmap/rows.ts';
 import { connectionCommands } from '../connection/rows.ts';
 import { clusterCommands } from '../cluster/rows.ts';
@@ -10,7 +9,6 @@ import { genericCommands } from '../generic/rows.ts';
 import { listCommands } from '../list/rows.ts';
 import { hashCommands } from '../hash/rows.ts';
 import { hyperLogLogCommands } from '../hyperloglog/rows.ts';
-import { pathHashCommands } from '../path-hash/rows.ts';
 import { replicationCommands } from '../replication/rows.ts';
 import { scriptingCommands } from '../scripting/rows.ts';
 import { serverCommands } from '../server/rows.ts';
@@ -20,7 +18,6 @@ import { setCommands } from '../set/rows.ts';
 import { streamCommands } from '../stream/rows.ts';
 import { stringCommands } from '../string/rows.ts';
 import { transactionCommands } from '../transactions/rows.ts';
-import { vectorSetCommands } from '../vector-set/rows.ts';
 
 export const families: readonly (readonly CommandRow[])[] = [
   connectionCommands,
@@ -40,8 +37,5 @@ export const families: readonly (readonly CommandRow[])[] = [
   streamCommands,
   transactionCommands,
   pubsubCommands,
-  vectorSetCommands,
-  arrayCommands,
-  pathHashCommands,
   familyCommands,
 ];

@@ -7,7 +7,7 @@ import { expectFormat } from './bad-format.ts';
 import { moduleId, moduleName, moduleVersion } from './module-data.ts';
 import { ModuleReader, ModuleWriter } from './module-items.ts';
 import type { RdbReader } from './rdb-reader.ts';
-import { RdbType } from './rdb-types.ts';
+import { RdbType, typeByte } from './rdb-types.ts';
 import type { TypeCodec } from './type-codec.ts';
 
 /**
@@ -48,7 +48,10 @@ function codecOf({ type, facts }: NumberedType): TypeCodec {
     return {
       type,
       rdbTypes: [facts.rdbType],
-      write: (writer, keyspace, entry) => familyKind(keyspace, type).write(new ModuleWriter(writer), entry),
+      write(writer, keyspace, entry) {
+        writer.byte(typeByte(facts.rdbType, writer.dialect === 'valkey'));
+        familyKind(keyspace, type).write(new ModuleWriter(writer), entry);
+      },
       read: (reader, _, keyspace, entry) => familyKind(keyspace, type).read(new ModuleReader(reader, 0), entry),
     };
   }

@@ -10,8 +10,6 @@ import type { ShapePart } from './value-shapes.ts';
 export const numberMark = 2;
 export const doubleMark = 4;
 export const stringMark = 5;
-/** The id of `vectorset`, version 0, which is the one module that we know. */
-export const vectorSetId = 0xbde7_2da2_bb1e_b400n;
 /** The size of an id: the mark of a long number, and the number. */
 export const moduleIdBytes = 9;
 

@@ -14,7 +14,7 @@ import { codecOfModule } from './family-codec.ts';
 import { BadFormatError } from './bad-format.ts';
 import { HashTemplateReferences, PACKED_REFERENCE, STRINGS_REFERENCE } from './hash-template-references.ts';
 import { LeftOut } from './left-out.ts';
-import { moduleIdBytes, moduleName, readModuleId, skipKeyMetadata, skipModuleData, vectorSetId } from './module-data.ts';
+import { moduleIdBytes, moduleName, readModuleId, skipKeyMetadata, skipModuleData } from './module-data.ts';
 import type { PlainString } from './plain-string.ts';
 import { type RdbOrigin, RdbScanner } from './rdb-scanner.ts';
 import { payloadVersion, RdbType, rdbTypeOf, typeByte, valkeyTypes } from './rdb-types.ts';
@@ -272,7 +272,7 @@ export class RdbFile {
   #readModuleValue(name: RdbKeyName, isWanted: (name: RdbKeyName) => boolean): RdbKey | undefined {
     const scanner = this.#scanner;
     const id = readModuleId(scanner);
-    if (id !== vectorSetId && codecOfModule(id) === undefined) return this.#leaveOutModuleValue(id, name, isWanted);
+    if (codecOfModule(id) === undefined) return this.#leaveOutModuleValue(id, name, isWanted);
     const payload = scanner.copyWith(() => skipModuleData(scanner), 1 + moduleIdBytes, FOOTER_BYTES);
     payload[0] = RdbType.module;
     payload[1] = LONG_COUNT;
@@ -287,7 +287,7 @@ export class RdbFile {
   #leaveOutModuleValue(id: bigint, name: RdbKeyName, isWanted: (name: RdbKeyName) => boolean): undefined {
     const scanner = this.#scanner;
     const kind = `the type ${moduleName(id)} of a module`;
-    if (!this.leftOut.takesRest) throw scanner.unsupported(`${named(name)} has ${kind}, and this version has no modules`, 'delete such keys', skipAdvice);
+    if (!this.leftOut.takesRest) throw scanner.unsupported(`${named(name)} has ${kind}, which this version cannot read`, 'delete such keys', skipAdvice);
     skipModuleData(scanner);
     if (isWanted(name)) this.leftOut.noteKey(kind);
   }

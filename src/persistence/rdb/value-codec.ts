@@ -15,12 +15,10 @@ import { encodingOfBytes } from '../../keyspace/string-encoding.ts';
 import { BadFormatError, expectFormat } from './bad-format.ts';
 import { Crc64 } from './crc64.ts';
 import { splitColdRecord } from './active-times.ts';
-import { arrayCodec } from './array-codec.ts';
 import { codecOfNextModule, familyCodecs } from './family-codec.ts';
 import { keptCodecs } from './kept-codec.ts';
 import { listCodec } from './list-codec.ts';
 import { hashCodec } from './hash-codec.ts';
-import { pathHashCodec } from './path-hash-codec.ts';
 import { RdbReader } from './rdb-reader.ts';
 import { payloadVersion, RdbType, rdbTypeOf, typeByte, valkeyTypes, valkeyVersionMin } from './rdb-types.ts';
 import { type RdbDialect, RdbWriter } from './rdb-writer.ts';
@@ -29,7 +27,6 @@ import { sortedSetCodec } from './sorted-set-codec.ts';
 import { setCodec } from './set-codec.ts';
 import { streamCodec } from './stream-codec.ts';
 import type { TypeCodec } from './type-codec.ts';
-import { vectorSetCodec } from './vector-set-codec.ts';
 
 const codecs: readonly TypeCodec[] = [
   listCodec,
@@ -37,10 +34,7 @@ const codecs: readonly TypeCodec[] = [
   setCodec,
   streamCodec,
   hashCodec,
-  arrayCodec,
-  pathHashCodec,
   ...keptCodecs,
-  vectorSetCodec,
   ...familyCodecs,
 ];
 const writers = new Map(codecs.map((codec) => [codec.type, codec]));
@@ -155,7 +149,7 @@ function readValue(reader: RdbReader, rdbType: number, target: RestoreTarget): n
     const encoding = encodingOfBytes(value, 0, value.length);
     return keyspace.strings.put(restored.into(db, slot, old).under(key, keyAt, keyBytes).of(value, 0, value.length, encoding, expiry));
   }
-  const codec = (rdbType === RdbType.module ? codecOfNextModule(reader) : undefined) ?? readers.get(rdbType);
+  const codec = rdbType === RdbType.module ? codecOfNextModule(reader) : readers.get(rdbType);
   if (codec === undefined) throw new BadFormatError('the type of a value is known');
   const entry = keyspace.prepare(key, keyAt, keyBytes, codec.type, expiry);
   try {

@@ -20,10 +20,11 @@ import type { ShardCommand } from '../../../src/commands/table/command.ts';
 import { findKeys, KeyList } from '../../../src/commands/table/keys.ts';
 import { arityOf, flagsOf, fullNames, lookup, lookupSubcommand, Place, placeOf, rows } from '../../../src/commands/table/table.ts';
 import {
-  encodingOf, expiry64, expiryFlag, fieldExpiryFlag, isBlessed, keyLength, keyOffset, typeNames, typeOf, typeShift, valueLength, valueOffset, ValueType,
+  encodingOf, expiry64, expiryFlag, fieldExpiryFlag, isBlessed, keyLength, keyOffset, typeOf, typeShift, valueLength, valueOffset, ValueType,
 } from '../../../src/keyspace/entry.ts';
 import type { ColdFiles } from '../../../src/cold/cold-files.ts';
 import type { Effects } from '../../../src/effects/effects.ts';
+import { typeName } from '../../../src/keyspace/family-types.ts';
 import { Keyspace } from '../../../src/keyspace/keyspace.ts';
 import { defaultLimits, type ValueLimits } from '../../../src/keyspace/value-limits.ts';
 import { Arena, ArenaFullError, type ArenaSize } from '../../../src/memory/arena.ts';
@@ -322,7 +323,7 @@ function datasetEntry(keyspace: Keyspace, db: number, entry: number, describe: (
   return {
     db,
     key: text(keyOffset(arena, entry), keyLength(arena, entry)),
-    type: typeNames[typeOf(arena, entry)]!,
+    type: typeName(typeOf(arena, entry)),
     value: isString ? text(valueOffset(arena, entry), valueLength(arena, entry)) : describe(keyspace, entry),
     encoding: encodingOf(arena, entry),
     expiryMs: expiry64(arena, entry),

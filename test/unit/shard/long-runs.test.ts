@@ -1,5 +1,6 @@
 /** Searches through vector sets that take long, while other clients use the shard and change the sets. Time passes when the clock is read. */
 import { describe, expect, test } from 'vitest';
+import { vectorSetsOf } from '../../../src/families/vector-set/type.ts';
 import { assert } from '../../../src/base/assert.ts';
 import { Clock } from '../../../src/base/clock.ts';
 import { Random } from '../../../src/base/random.ts';
@@ -161,7 +162,7 @@ describe.each(Array.from({ length: 15 }, (_, i) => i + 1))('with seed %d', (seed
     const { keyspace } = conversation.rig;
     keyspace.unlinked.freeAll();
     keyspace.arena.check();
-    expect(keyspace.vectorSets.removed.first).toBe(0);
+    expect(vectorSetsOf(keyspace).removed.first).toBe(0);
   });
 });
 

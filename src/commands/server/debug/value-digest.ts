@@ -15,9 +15,6 @@ import { elementBytesAt, readElement } from '../../../structures/listpack-encodi
 import { ListpackValue } from '../../../structures/listpack-value.ts';
 import type { StreamEntry } from '../../../structures/stream-entry.ts';
 import { StreamId } from '../../../structures/stream-id.ts';
-import { WideIndex } from '../../../structures/wide-index.ts';
-import { savedVectorBytes } from '../../../structures/vectors/vector-form.ts';
-import { nameAt, vectorOffset } from '../../../structures/vectors/vector-node.ts';
 
 type Contents = (digest: Sha1Digest, keyspace: Keyspace, entry: number) => void;
 
@@ -28,13 +25,8 @@ const contentsOf: Readonly<Record<number, Contents>> = {
   [ValueType.zset]: addSortedSet,
   [ValueType.hash]: addHash,
   [ValueType.stream]: addStream,
-  [ValueType.array]: addArray,
   [ValueType.gcra]: addKept,
-  [ValueType.pathHash]: addPathHash,
-  [ValueType.vectorSet]: addVectorSet,
 };
-/** The number that Redis has for the values of all modules. */
-const moduleDigestType = 5;
 /** The text that a field with an expiry adds to the digest since Redis 7.4. */
 const fieldExpiryMark = Buffer.from('!!hexpire!!');
 
@@ -47,7 +39,7 @@ export function addValue(digest: Sha1Digest, keyspace: Keyspace, entry: number):
     digest.mixType(type);
     contentsOf[type]!(digest, keyspace, entry);
   } else {
-    digest.mixType('digestType' in facts ? facts.digestType : moduleDigestType);
+    digest.mixType('digestType' in facts ? facts.digestType : ValueType.module);
     familyKind(keyspace, type).digest(digest, entry);
   }
   return digest.xorExpiry((arena.i32[entry * 2]! & expiryFlag) !== 0);
@@ -86,46 +78,12 @@ function addHash(digest: Sha1Digest, { hashes }: Keyspace, entry: number): void 
   }
 }
 
-function addVectorSet(digest: Sha1Digest, { arena, vectorSets }: Keyspace, entry: number): void {
-  const { form, dimension } = vectorSets.shapeOf(entry);
-  const whole = new Sha1Digest();
-  const add = (...parts: readonly Uint8Array[]): void => {
-    whole.xor(parts.reduce((element, part) => element.mix(part), new Sha1Digest()).bytes);
-  };
-  add(Buffer.from(String(vectorSets.length(entry))), Buffer.from(String(dimension)));
-  vectorSets.each(entry, (node) => {
-    const vector = bytesAt(arena.u8, vectorOffset(arena.i32, node), savedVectorBytes(form, dimension));
-    const name = bytesAt(arena.u8, node * 8 + nameAt, vectorSets.nameLength(node));
-    const attribute = vectorSets.attributeOffset(node);
-    add(vector, name, ...(attribute === 0 ? [] : [bytesAt(arena.u8, attribute, vectorSets.attributeLength(node))]));
-  });
-  digest.xor(whole.bytes);
-}
-
 /** Adds the entries of a stream. Its groups do not count, nor does what its last id was. */
 function addStream(digest: Sha1Digest, { arena, streams }: Keyspace, entry: number): void {
   const cursor = streams.readCursor;
   for (let isThere = cursor.seek(streams.headOf(entry), new StreamId()); isThere; isThere = cursor.next()) {
     digest.mix(Buffer.from(cursor.entry.id.toString().replace('-', '.')));
     addFields(digest, arena.u8, cursor.entry);
-  }
-}
-
-function addArray(digest: Sha1Digest, { arena, arrays }: Keyspace, entry: number): void {
-  const index = new WideIndex();
-  for (let left = arrays.length(entry); left > 0; left--, index.step(1)) {
-    const word = arrays.seek(entry, index, 1);
-    digest.mix(Buffer.from(String(index.toBig())));
-    digest.mix(bytesAt(arena.u8, arrays.elementOffset(word), arrays.elementLength(word)));
-  }
-}
-
-function addPathHash(digest: Sha1Digest, { hashes, pathHashes }: Keyspace, entry: number): void {
-  const top = pathHashes.rootOf(entry);
-  for (let node = pathHashes.first(top); node !== 0; node = pathHashes.next(node, top)) {
-    const path = pathHashes.pathOf(node);
-    hashes.startWalk(node);
-    while (hashes.nextField()) digest.xor(new Sha1Digest().mix(path).mix(textOf(hashes.field)).mix(textOf(hashes.value)).bytes);
   }
 }
 

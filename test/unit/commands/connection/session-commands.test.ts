@@ -1,5 +1,6 @@
 /** AUTH, HELLO, RESET, SELECT, PING, ECHO and the subcommands of CLIENT that concern one connection. */
 import { beforeEach, describe, expect, it } from 'vitest';
+import { families } from '../../../../src/families/list.ts';
 import { connectionCommands } from '../../../../src/commands/connection/rows.ts';
 import { DoorRig, type RigClient } from '../../door/door-rig.ts';
 import { ask, fieldsOf } from './ask.ts';
@@ -196,7 +197,9 @@ describe('CLIENT', () => {
 
 /** The list of modules as HELLO answers with it in either protocol. */
 function modulesIn(head: string): string {
-  return `*1\r\n${head.startsWith('%') ? '%4' : '*8'}\r\n$4\r\nname\r\n$9\r\nvectorset\r\n$3\r\nver\r\n:1\r\n$4\r\npath\r\n$0\r\n\r\n$4\r\nargs\r\n*0\r\n`;
+  const modules = new Map(families.flatMap(({ module }) => (module === undefined ? [] : [[module.name, module.version] as const])));
+  return `*${modules.size}\r\n${[...modules].map(([name, version]) =>
+    `${head.startsWith('%') ? '%4' : '*8'}\r\n$4\r\nname\r\n$${name.length}\r\n${name}\r\n$3\r\nver\r\n:${version}\r\n$4\r\npath\r\n$0\r\n\r\n$4\r\nargs\r\n*0\r\n`).join('')}`;
 }
 
 /** Returns what HELLO answers to client 1. */

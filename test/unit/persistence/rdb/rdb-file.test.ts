@@ -21,8 +21,8 @@ function keysOf(content: Uint8Array, chunkBytes?: number): RdbKey[] {
   return keys;
 }
 
-/** The id of ReJSON-RL, version 3. */
-const rejson = '45e25238df912c03';
+/** The id of QeJSON-RL, version 3. */
+const rejson = '41e25238df912c03';
 
 /** Text in latin1 as the bytes of a file without a checksum. */
 function file(records: string, header = 'REDIS0003'): Buffer {
@@ -76,7 +76,7 @@ describe('an RDB file', () => {
     const files = new FaultyFiles(1);
     files.put(path, file(`\x07\x03doc\x81${Buffer.from(rejson, 'hex').toString('latin1')}\0`));
     const rdb = new RdbFile(new FileWindow(files, path), 'primary');
-    expect(() => rdb.next()).toThrow(/the type ReJSON-RL of a module, and this version has no modules\. On the primary, delete such keys\. Or set skip-unreadable-keys to yes, and the rest is loaded without them$/);
+    expect(() => rdb.next()).toThrow(/the type QeJSON-RL of a module, which this version cannot read\. On the primary, delete such keys\. Or set skip-unreadable-keys to yes, and the rest is loaded without them$/);
   });
 
   test('is read without the keys that nobody can read here, if that is wanted', () => {
@@ -85,7 +85,7 @@ describe('an RDB file', () => {
     const rdb = new RdbFile(new FileWindow(files, path), 'dump', new LeftOut(true));
     expect(Buffer.from(rdb.next()!.key).toString()).toBe('a');
     expect(rdb.next()).toBe(undefined);
-    expect([...rdb.leftOut.keys]).toEqual([['the type ReJSON-RL of a module', 1]]);
+    expect([...rdb.leftOut.keys]).toEqual([['the type QeJSON-RL of a module', 1]]);
   });
 
   test('of Redis 8.12 may mark keys that are never evicted, and hold what modules have attached to keys', () => {
@@ -115,7 +115,7 @@ describe('an RDB file', () => {
     files.put(path, file(`\xf7${id}\x02\x01\x05\x03abc\x01\x07\x04${'\0'.repeat(8)}\x00\x00\x01a\x011`));
     const rdb = new RdbFile(new FileWindow(files, path), 'dump');
     expect(Buffer.from(rdb.next()!.key).toString()).toBe('a');
-    expect([...rdb.leftOut.modules]).toEqual(['ReJSON-RL']);
+    expect([...rdb.leftOut.modules]).toEqual(['QeJSON-RL']);
   });
 
   test('of Redis 8.10 gives hashes with the names of their fields, which it keeps apart', () => {

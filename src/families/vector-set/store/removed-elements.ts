@@ -1,0 +1,66 @@
+/**
+ * Elements that were removed from a vector set while a search goes through it in parts. Their records stay as they are until the search has
+ * ended, since it may have found them, or still come to them. A shard has one such search at a time, and whoever has the shard heeds it.
+ *
+ *   root word 15   the head of the set that is searched; 0 for none
+ *             16   the first of these elements. The next one is in the place of the length that its vector had
+ */
+import { assert } from '../../../base/assert.ts';
+import type { Arena } from '../../../memory/arena.ts';
+import { NodeWord } from '../graph/vector-node.ts';
+
+const searchedWord = 15;
+const firstWord = 16;
+
+export class RemovedElements {
+  readonly #arena: Arena;
+  readonly #free: (node: number) => void;
+
+  /** `free` is called with each element once its memory is needed no more. */
+  constructor(arena: Arena, free: (node: number) => void) {
+    this.#arena = arena;
+    this.#free = free;
+  }
+
+  /** Whether a search goes through the set with this head. */
+  areKept(head: number): boolean {
+    return this.#arena.i32[this.#arena.rootIndex + searchedWord] === head;
+  }
+
+  /** Keeps what is removed from a set from now on. */
+  begin(head: number): void {
+    const { i32, rootIndex } = this.#arena;
+    assert(i32[rootIndex + searchedWord] === 0, 'one search at a time goes on in parts');
+    i32[rootIndex + searchedWord] = head;
+  }
+
+  /** Takes an element that nothing in its set leads to any more. */
+  add(head: number, node: number): void {
+    if (!this.areKept(head)) return this.#free(node);
+    const { i32, rootIndex } = this.#arena;
+    i32[node * 2 + NodeWord.length] = i32[rootIndex + firstWord]!;
+    i32[rootIndex + firstWord] = node;
+  }
+
+  /** Returns the element that was removed last, or 0. */
+  get first(): number {
+    return this.#arena.i32[this.#arena.rootIndex + firstWord]!;
+  }
+
+  /** Returns the element that was removed before this one, or 0. */
+  before(node: number): number {
+    return this.#arena.i32[node * 2 + NodeWord.length]!;
+  }
+
+  /** Frees all that were kept. */
+  end(): void {
+    const { i32, rootIndex } = this.#arena;
+    for (let node = this.first; node !== 0;) {
+      const next = this.before(node);
+      this.#free(node);
+      node = next;
+    }
+    i32[rootIndex + firstWord] = 0;
+    i32[rootIndex + searchedWord] = 0;
+  }
+}
