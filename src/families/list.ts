@@ -5,12 +5,14 @@
 import { array } from './array/family.ts';
 import type { Directive, Family } from './family.ts';
 import { pathHash } from './path-hash/family.ts';
+import { sketches } from './sketches/family.ts';
 import { vectorSet } from './vector-set/family.ts';
 
 export const families: readonly Family[] = [
   vectorSet,
   array,
   pathHash,
+  sketches,
 ];
 
 export const familyDirectives: readonly Directive[] = families.flatMap(({ directives = [] }) => directives);

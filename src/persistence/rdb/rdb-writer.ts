@@ -23,6 +23,8 @@ export type RdbDialect = 'redis' | 'valkey' | 'plain';
 
 export class RdbWriter {
   dialect: RdbDialect = 'redis';
+  /** Whether the value is written for DUMP. Otherwise it has to go on exactly like the original when it is loaded. */
+  isForClient = false;
   bytes: Buffer = Buffer.allocUnsafe(FIRST_BYTES);
   length = 0;
   readonly #copier = new WordCopier();

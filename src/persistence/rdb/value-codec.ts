@@ -60,6 +60,7 @@ export function dumpValue(keyspace: Keyspace, entry: number, dialect: RdbDialect
   if (likelyBytes > dumped.bytes.length) dumped.bytes = freshBuffer(likelyBytes);
   dumped.length = 0;
   dumped.dialect = dialect;
+  dumped.isForClient = dialect !== 'plain';
   writeValue(dumped, keyspace, entry);
   // A payload says by its version whose type it holds, so the type has its own number.
   const rdbType = rdbTypeOf(dumped.bytes[0]!, dialect === 'valkey');

@@ -1,0 +1,120 @@
+/** The commands of count-min sketches: CMS.*. */
+import { empty } from '../../../base/empty.ts';
+import type { Call } from '../../../commands/call/call.ts';
+import { changeMark } from '../../../keyspace/change-mark.ts';
+import { wordBytes } from '../../../protocol/ascii.ts';
+import type { Handler } from '../../family-code.ts';
+import { doubleAt, failArity, indexOfWord, logArguments, logValue, replyInfo, replyItemError } from '../calls.ts';
+import * as errors from '../errors.ts';
+import { maxDepth } from '../limits.ts';
+import { SketchKeys } from '../sketch-keys.ts';
+import { counterBytes, type CountMinSketches, maxCount, mergeCounters, Sketch } from './count-min-sketches.ts';
+
+const keys = new SketchKeys<CountMinSketches>('CMSk-TYPE', errors.countMin);
+const weightsWord = wordBytes('weights');
+const estimates: number[] = [];
+
+export const countMinHandlers: Record<string, Handler> = {
+  'cms.initbydim': initByDimensions, 'cms.initbyprob': initByProbability, 'cms.incrby': incrBy, 'cms.query': query, 'cms.merge': merge, 'cms.info': info,
+};
+
+function initByDimensions(call: Call): void {
+  const [width, depth] = [call.int(2), call.int(3)];
+  if (call.findForWrite(1) !== 0) call.fail(errors.countMin.exists);
+  else if (!(width >= 1)) call.fail(errors.countMin.width);
+  else if (!(depth >= 1 && depth <= maxDepth)) call.fail(errors.countMin.depth);
+  else create(call, 'CMS.INITBYDIM', width, depth);
+}
+
+/** Redis takes the logarithms in single precision. */
+function initByProbability(call: Call): void {
+  const [error, probability] = [doubleAt(call, 2), doubleAt(call, 3)];
+  const depth = Math.ceil(Math.fround(Math.fround(Math.log10(Math.fround(probability))) / Math.fround(Math.log10(0.5))));
+  if (call.findForWrite(1) !== 0) call.fail(errors.countMin.exists);
+  else if (!(error > 0 && error < 1)) call.fail(errors.countMin.overestimation);
+  else if (!(depth >= 1 && depth <= maxDepth)) call.fail(errors.countMin.probability);
+  else create(call, 'CMS.INITBYPROB', Math.ceil(2 / error), depth);
+}
+
+function incrBy(call: Call): void {
+  if (call.argc % 2 === 1) return failArity(call);
+  const entry = keys.write(call);
+  if (entry === 0) return;
+  for (let i = 3; i < call.argc; i += 2) {
+    if (!(call.int(i) >= 0)) return call.fail(call.int(i) < 0 ? errors.countMin.negative : errors.countMin.increment);
+  }
+  const sketches = keys.kind(call);
+  changeMark.isSet = true;
+  empty(estimates);
+  for (let i = 2; i < call.argc; i += 2) {
+    const increment = call.int(i + 1);
+    estimates.push(sketches.count(entry, call.bytes, call.offset(i), call.length(i), increment));
+    if (increment === Infinity) sketches.setTotal(entry, sketches.total(entry) + call.int64(i + 1)!);
+    else sketches.addToTotal(entry, increment);
+  }
+  logArguments(call, 'CMS.INCRBY');
+  call.reply.array(estimates.length);
+  for (let i = 0; i < estimates.length; i++) {
+    if (estimates[i] === maxCount) replyItemError(call, errors.countMin.overflow);
+    else call.reply.integer(estimates[i]!);
+  }
+}
+
+function query(call: Call): void {
+  const entry = keys.read(call);
+  if (entry === 0) return;
+  const sketches = keys.kind(call);
+  call.reply.array(call.argc - 2);
+  for (let i = 2; i < call.argc; i++) call.reply.integer(sketches.count(entry, call.bytes, call.offset(i), call.length(i), 0));
+}
+
+/** The sources may be on other shards, so the effect is the whole result. */
+function merge(call: Call): void {
+  const entry = keys.write(call);
+  if (entry === 0) return;
+  const error = checkKeyCount(call);
+  if (error !== undefined) return call.fail(error);
+  const sketches = keys.kind(call);
+  const count = call.int(2);
+  const [sources, weights]: [Uint32Array[], number[]] = [[], []];
+  let total = 0n;
+  for (let i = 3; i < 3 + count; i++) {
+    const weight = call.argc === 3 + count ? 1n : call.int64(i + count + 1);
+    if (weight === undefined) return call.fail(errors.countMin.weight);
+    const source = keys.read(call, i);
+    if (source === 0) return;
+    const other = keys.kind(call, i);
+    if ([Sketch.width, Sketch.depth].some((field) => other.get(source, field) !== sketches.get(entry, field))) return call.fail(errors.countMin.otherShape);
+    sources.push(other.counters(source));
+    weights.push(Number(weight));
+    total += other.total(source) * weight;
+  }
+  changeMark.isSet = true;
+  if (total < 0n || total >= 2n ** 63n || !mergeCounters(sketches.counters(entry), sources, weights)) return call.fail(errors.countMin.mergeOverflow);
+  sketches.setTotal(entry, total);
+  logValue(call, entry);
+  call.reply.ok();
+}
+
+function info(call: Call): void {
+  const entry = keys.read(call);
+  if (entry === 0) return;
+  const sketches = keys.kind(call);
+  replyInfo(call, { width: sketches.get(entry, Sketch.width), depth: sketches.get(entry, Sketch.depth), count: BigInt.asIntN(64, sketches.total(entry)) });
+}
+
+function create(call: Call, name: string, width: number, depth: number): void {
+  if (keys.create(call, width * depth * counterBytes, (sketches, entry) => sketches.create(entry, width, depth)) === 0) return;
+  logArguments(call, name);
+  call.reply.ok();
+}
+
+/** Returns the error if CMS.MERGE has not as many keys and weights as it says. */
+function checkKeyCount(call: Call): string | undefined {
+  const count = call.int(2);
+  if (Number.isNaN(count)) return errors.countMin.keyCount;
+  if (count <= 0) return errors.countMin.noKeys;
+  const weightsAt = indexOfWord(call, 3, weightsWord);
+  if (weightsAt === 0) return call.argc === 3 + count ? undefined : errors.countMin.keys;
+  return weightsAt === 3 + count && call.argc === 4 + 2 * count ? undefined : errors.countMin.weights;
+}
