@@ -29,7 +29,7 @@ export class WordCopier {
     else if (this.#isForNative(to + target.byteOffset, from + source.byteOffset, length) || !this.#knows(source, target)) {
       copyBytes(target, to, source, from, length);
     } else {
-      this.#words(to, from, length);
+      copyWords(this.#to, to, this.#from, from, length);
     }
   }
 
@@ -42,21 +42,6 @@ export class WordCopier {
     this.#nextSource = nothing;
     this.#nextTarget = nothing;
     return true;
-  }
-
-  #words(to: number, from: number, length: number): void {
-    const source = this.#from;
-    const target = this.#to;
-    let at = 0;
-    for (; at <= length - BLOCK_BYTES; at += BLOCK_BYTES) {
-      target.setBigInt64(to + at, source.getBigInt64(from + at, true), true);
-      target.setBigInt64(to + at + 8, source.getBigInt64(from + at + 8, true), true);
-      target.setBigInt64(to + at + 16, source.getBigInt64(from + at + 16, true), true);
-      target.setBigInt64(to + at + 24, source.getBigInt64(from + at + 24, true), true);
-    }
-    for (; at <= length - 8; at += 8) target.setBigInt64(to + at, source.getBigInt64(from + at, true), true);
-    // The last eight bytes are copied as one word. It may overlap the word before, which does no harm.
-    if (at < length) target.setBigInt64(to + length - 8, source.getBigInt64(from + length - 8, true), true);
   }
 
   /** Prepares views for memories that are used again. Returns whether both sides have one now. */
@@ -74,6 +59,20 @@ export class WordCopier {
     this.#nextTarget = isKnown ? nothing : target;
     return isKnown;
   }
+}
+
+/** Copies eight bytes or more. */
+export function copyWords(target: DataView, to: number, source: DataView, from: number, length: number): void {
+  let at = 0;
+  for (; at <= length - BLOCK_BYTES; at += BLOCK_BYTES) {
+    target.setBigInt64(to + at, source.getBigInt64(from + at, true), true);
+    target.setBigInt64(to + at + 8, source.getBigInt64(from + at + 8, true), true);
+    target.setBigInt64(to + at + 16, source.getBigInt64(from + at + 16, true), true);
+    target.setBigInt64(to + at + 24, source.getBigInt64(from + at + 24, true), true);
+  }
+  for (; at <= length - 8; at += 8) target.setBigInt64(to + at, source.getBigInt64(from + at, true), true);
+  // The last eight bytes are copied as one word. It may overlap the word before, which does no harm.
+  if (at < length) target.setBigInt64(to + length - 8, source.getBigInt64(from + length - 8, true), true);
 }
 
 function viewOf(bytes: Uint8Array): DataView {

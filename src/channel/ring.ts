@@ -30,6 +30,7 @@ export class Ring {
   readonly i32: Int32Array;
   readonly u8: Uint8Array;
   readonly f64: Float64Array;
+  readonly view: DataView;
   readonly capacityBytes: number = 0;
   readonly #mask: number = 0;
   readonly #side: 'producer' | 'consumer';
@@ -51,6 +52,7 @@ export class Ring {
     this.i32 = new Int32Array(buffer);
     this.u8 = new Uint8Array(buffer);
     this.f64 = new Float64Array(buffer);
+    this.view = new DataView(buffer);
     this.capacityBytes = buffer.byteLength - dataWord * 4;
     this.#mask = (this.capacityBytes >> 3) - 1;
     this.takeOver();

@@ -16,12 +16,10 @@ import type { Session } from './clients/session.ts';
 import type { Sessions } from './clients/sessions.ts';
 import type { DoorServices } from './door-services.ts';
 import { type Batch, Progress } from './shards/batch.ts';
-import type { Receiver } from './shards/part-replies.ts';
 import { Verdict } from './shards/reply-gate.ts';
+import { nobody, type Receiver, ReplyGather } from './shards/reply-gather.ts';
 import type { ShardMessage } from './shards/reply-rings.ts';
 import type { ShardLinks } from './shards/shard-links.ts';
-
-const nobody: Receiver = { append: () => undefined };
 
 export interface DeliveryParts {
   readonly links: ShardLinks;
@@ -38,6 +36,7 @@ export interface DeliveryParts {
 export class Deliveries {
   readonly #parts: DeliveryParts;
   readonly #news = new NewsReader();
+  readonly #gather = new ReplyGather();
 
   constructor(parts: DeliveryParts) {
     this.#parts = parts;
@@ -100,7 +99,7 @@ export class Deliveries {
       const isAsked = batch.unaskedFor < 0;
       if (isAsked && known !== undefined && known.replies.heldBack > 0) continue;
       let progress = this.#deliverTo(batch, client, isAsked ? session : undefined, isUnsaved);
-      for (; progress === Progress.cut; progress = batch.deliver(client, nobody, false)) {
+      for (; progress === Progress.cut; progress = this.#deliver(batch, client, nobody, false)) {
         if (session !== undefined && isAsked) this.#cutOff(session);
         batch.skip(client);
       }
@@ -113,16 +112,23 @@ export class Deliveries {
   }
 
   #deliverTo(batch: Batch, client: number, session: Session | undefined, isUnsaved: boolean): Progress {
-    if (session === undefined || session.connection.isClosed) return batch.deliver(client, nobody, false);
+    if (session === undefined || session.connection.isClosed) return this.#deliver(batch, client, nobody, false);
     try {
-      const progress = batch.deliver(client, session.replies, isUnsaved);
+      const progress = this.#deliver(batch, client, session.replies, isUnsaved);
       session.replies.setMidway(progress === Progress.midway);
       this.#parts.agenda.touch(session);
       return progress;
     } catch (error) {
       this.#parts.defects.ofReply(session, error);
-      return batch.deliver(client, nobody, false);
+      return this.#deliver(batch, client, nobody, false);
     }
+  }
+
+  #deliver(batch: Batch, client: number, receiver: Receiver, isUnsaved: boolean): Progress {
+    this.#gather.begin(receiver);
+    const progress = batch.deliver(client, this.#gather, isUnsaved);
+    this.#gather.flush();
+    return progress;
   }
 
   /** Ends a client's part in a batch. */
@@ -131,7 +137,9 @@ export class Deliveries {
     try {
       session.replies.leave();
       if (progress === Progress.blocked) {
-        batch.deliverTimeout(client, { append: (bytes, offset, length) => keyWaits.onWait(session, parseInteger(bytes, offset + 1, length - 3)) });
+        this.#gather.begin({ append: (bytes, offset, length) => keyWaits.onWait(session, parseInteger(bytes, offset + 1, length - 3)) });
+        batch.deliverTimeout(client, this.#gather);
+        this.#gather.flush();
       }
       if (sessions.at(session.index) === session) agenda.touch(session);
     } catch (error) {

@@ -3,8 +3,8 @@
  *
  *   1. Whoever holds a shard's lock executes the first part of its queue to its end.
  *   2. A door does so only if the part is known to be short. Anything else it leaves to the shard's worker.
- *   3. A shard that comes to a joint batch stays locked. Whoever brings the last shard there has all the locks: a door executes the batch if it
- *      is short, and else the worker of its coordinator does.
+ *   3. A shard that comes to a joint batch stays locked. Whoever brings the last shard there has all the locks. A door executes the batch if it
+ *      is short, and the worker of one of its shards if nothing in it is slow. Else the worker of its coordinator does.
  *
  * All queues have the batches in one order, so the oldest batch never waits for a lock that a later one holds.
  */
@@ -21,6 +21,8 @@ export interface RunnerParts {
   readonly control: Control;
   /** Returns a shard as this thread executes on it. */
   readonly shardAt: (index: number) => Shard;
+  /** The shard whose worker this thread is. Absent in doors. */
+  readonly own?: number;
   /** Whether this thread, a door, may execute the first part of a shard whose lock it holds. Absent in workers. */
   readonly isShort?: (shard: Shard) => boolean;
 }
@@ -29,15 +31,17 @@ export class Runner {
   readonly #locks: ShardLocks;
   readonly #settings: Float64Array;
   readonly #shardAt: RunnerParts['shardAt'];
+  readonly #own: number | undefined;
   readonly #isShort: RunnerParts['isShort'];
   /** The shards whose locks this thread holds and has yet to pass on. */
   readonly #held: number[] = [];
   #partsLeft = 0;
 
-  constructor({ control, shardAt, isShort }: RunnerParts) {
+  constructor({ control, shardAt, own, isShort }: RunnerParts) {
     this.#locks = control.locks;
     this.#settings = control.settings;
     this.#shardAt = shardAt;
+    this.#own = own;
     this.#isShort = isShort;
   }
 
@@ -118,15 +122,22 @@ export class Runner {
     const count = first.word(requestWord.shardCount);
     const arrivals = first.word(requestWord.coordinatorRecord) + requestWord.arrivals;
     if (Atomics.add(coordinator.queue.lanes[first.door]!.requests.i32, arrivals, 1) + 1 < count) return false;
+    const mayExecute = this.#mayExecuteJoint(first, count);
+    if (mayExecute) this.#executeJoint(coordinator, index);
+    else this.#locks.handOver(coordinator.index);
+    return mayExecute;
+  }
+
+  /** A worker needs its own shard in the batch, since what it knows of snapshots and change feeds holds at that shard's place. */
+  #mayExecuteJoint(part: Part, count: number): boolean {
+    let hasOwn = false;
     for (let i = 0; i < count; i++) {
-      const shard = this.#shardAt(first.word(requestWord.shards + i));
+      const shard = this.#shardAt(part.word(requestWord.shards + i));
       shard.queue.peek();
-      if (this.#mayExecute(shard)) continue;
-      this.#locks.handOver(coordinator.index);
-      return false;
+      if (this.#own === undefined ? !this.#mayExecute(shard) : (shard.queue.first.traits & Trait.slow) !== 0) return false;
+      hasOwn ||= shard.index === this.#own;
     }
-    this.#executeJoint(coordinator, index);
-    return true;
+    return this.#own === undefined || (hasOwn && this.#partsLeft-- > 0);
   }
 
   /** Executes the runs of all parts in the order in which the door has read them. All locks but that of shard `kept` are passed on later. */

@@ -114,7 +114,7 @@ export class ShardThread implements Loop {
       onDefect: post,
     });
     this.shard = shardAt(task.index);
-    this.#runner = new Runner({ control: this.#control, shardAt });
+    this.#runner = new Runner({ control: this.#control, shardAt, own: task.index });
     this.#expiry = new ExpiryCycle(this.shard.call, this.keyspace, this.#control, this.#stats, this.#clock);
   }
 

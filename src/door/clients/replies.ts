@@ -4,7 +4,7 @@
  */
 import { copyOf } from '../../base/copy-bytes.ts';
 import type { Batch } from '../shards/batch.ts';
-import type { Receiver } from '../shards/part-replies.ts';
+import type { Receiver } from '../shards/reply-gather.ts';
 
 /** The most bytes with which the door itself may answer in one turn, before the client's further commands are put off. */
 const maxLocalBytes = 1024 * 1024;

@@ -8,7 +8,8 @@ import { copyBytes } from '../../base/copy-bytes.ts';
 import { empty } from '../../base/empty.ts';
 import { RunEnd, Trait } from '../../channel/records.ts';
 import type { PartBuilder } from './part-builder.ts';
-import type { PartReplies, Receiver } from './part-replies.ts';
+import type { PartReplies } from './part-replies.ts';
+import type { ReplyGather } from './reply-gather.ts';
 
 /** The values of `onlyShard` that are no shard. */
 export const [anyShard, noShard] = [-1, -2];
@@ -158,7 +159,7 @@ export class Batch {
   }
 
   /** Gives a client its replies, as far as they have come. With `isUnsaved` that to a write is not given. */
-  deliver(client: number, receiver: Receiver, isUnsaved: boolean): Progress {
+  deliver(client: number, receiver: ReplyGather, isUnsaved: boolean): Progress {
     const segments = this.#segments;
     const next = client * clientWords + 1;
     const end = this.#clients[next + 1]!;
@@ -180,7 +181,7 @@ export class Batch {
   }
 
   /** Delivers the reply that stands in the place of a blocked client's. */
-  deliverTimeout(client: number, receiver: Receiver): void {
+  deliverTimeout(client: number, receiver: ReplyGather): void {
     const at = this.#clients[client * clientWords + 1]!;
     this.replies[this.#segments[at]!]!.deliver(this.#segments[at + 1]!, 0, receiver);
   }
@@ -228,7 +229,7 @@ export class Batch {
     if (this.#local.length > 64 * 1024) this.#local = new Uint8Array(0);
   }
 
-  #deliverPiece(client: number, part: PartReplies, run: number, receiver: Receiver): Progress {
+  #deliverPiece(client: number, part: PartReplies, run: number, receiver: ReplyGather): Progress {
     const bytes = part.bytesOf(run);
     if (bytes === 0) return Progress.waiting;
     part.deliver(run, this.#delivered[client]!, receiver);

@@ -6,10 +6,7 @@ import { copyOf } from '../../base/copy-bytes.ts';
 import { empty } from '../../base/empty.ts';
 import { replyWord, runEndBits } from '../../channel/records.ts';
 import type { Ring } from '../../channel/ring.ts';
-
-export interface Receiver {
-  append(source: Uint8Array, offset: number, length: number): void;
-}
+import type { ReplyGather } from './reply-gather.ts';
 
 const noBytes = new Uint8Array(0);
 
@@ -21,18 +18,21 @@ class Chunk {
   end = 0;
   /** The number of its bytes that have not been delivered. */
   left = 0;
-  isInRing = false;
+  /** The view of the ring, as long as the bytes are there. */
+  ring: DataView | undefined;
 
-  deliver(from: number, to: number, receiver: Receiver): void {
-    receiver.append(this.bytes, (this.offset + from - this.start) | 0, (to - from) | 0);
+  deliver(from: number, to: number, receiver: ReplyGather): void {
+    const offset = (this.offset + from - this.start) | 0;
+    if (this.ring === undefined) receiver.append(this.bytes, offset, (to - from) | 0);
+    else receiver.gather(this.bytes, this.ring, offset, (to - from) | 0);
     this.left -= to - from;
   }
 
   keep(): void {
-    if (!this.isInRing) return;
+    if (this.ring === undefined) return;
     this.bytes = this.left === 0 ? noBytes : copyOf(this.bytes, this.offset, this.offset + this.end - this.start);
     this.offset = 0;
-    this.isInRing = false;
+    this.ring = undefined;
   }
 }
 
@@ -58,7 +58,7 @@ export class PartReplies {
   readonly #older: Chunk[] = [];
 
   /** Takes the reply record at `index`, which has to stay in its ring until `keep` is called. */
-  take({ i32, u8 }: Ring, index: number): void {
+  take({ i32, u8, view }: Ring, index: number): void {
     const start = this.#newest.end;
     const length = i32[index + replyWord.payloadBytes]!;
     const count = i32[index + replyWord.ends]!;
@@ -72,7 +72,7 @@ export class PartReplies {
     chunk.start = start;
     chunk.end = start + length;
     chunk.left = length;
-    chunk.isInRing = true;
+    chunk.ring = view;
     if (this.endCount + count > this.#ends.length) this.#grow(this.endCount + count);
     for (let i = 0, at = (chunk.offset + length + 3) >> 2; i < count; i++, at++) {
       this.#ends[this.endCount] = start + (i32[at]! >> runEndBits);
@@ -93,7 +93,7 @@ export class PartReplies {
   }
 
   /** Delivers what has come of a run that has begun, but for its first `skipped` bytes. */
-  deliver(run: number, skipped: number, receiver: Receiver): void {
+  deliver(run: number, skipped: number, receiver: ReplyGather): void {
     let from = this.#startOf(run) + skipped;
     const to = this.#endOf(run);
     const older = this.#older;
@@ -110,12 +110,13 @@ export class PartReplies {
   /** Copies what is still in the ring and has not been delivered. */
   keep(): void {
     this.#newest.keep();
-    for (let i = this.#older.length - 1; i >= 0 && this.#older[i]!.isInRing; i--) this.#older[i]!.keep();
+    for (let i = this.#older.length - 1; i >= 0 && this.#older[i]!.ring !== undefined; i--) this.#older[i]!.keep();
   }
 
   clear(): void {
     this.roomBytes = this.endCount = this.#newest.end = this.#newest.left = 0;
-    this.isAnswered = this.awaitsNews = this.hasBegun = this.isInspected = this.#newest.isInRing = false;
+    this.isAnswered = this.awaitsNews = this.hasBegun = this.isInspected = false;
+    this.#newest.ring = undefined;
     this.#newest.bytes = noBytes;
     empty(this.#older);
   }

@@ -157,7 +157,7 @@ export class RigWorker {
   constructor(index: number, control: Control, taps: Taps, shards: readonly Shard[]) {
     this.shard = shards[index]!;
     this.taps = taps;
-    this.runner = new Runner({ control, shardAt: (each) => shards[each]! });
+    this.runner = new Runner({ control, shardAt: (each) => shards[each]!, own: index });
     this.#control = control;
   }
 

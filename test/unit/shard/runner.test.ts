@@ -66,10 +66,20 @@ describe('a joint batch', () => {
     const [behind, other] = [await send(`GET ${a}`), await send(`GET ${c}`)];
     expect([joint.received, behind.received, other.received, turns()]).toEqual(['', '', '$-1\r\n', [false, true, false]]);
     await rig.drain(1);
+    expect([joint.received, turns()]).toEqual(['+OK\r\n', [true, false, false]]);
+    await rig.drain(0);
+    expect([behind.received, turns()]).toEqual(['$1\r\n1\r\n', [false, false, false]]);
+    expect(rig.node.shardStats.map((stats) => stats.get(Counter.leases))).toEqual([1, 0, 0]);
+  });
+
+  it('with a slow command goes to the worker of its coordinator, whoever comes last', async () => {
+    const { rig, send, turns, a, b } = open();
+    await send(`SORT ${b} STORE ${b}`);
+    const joint = await send(`SORT ${a} STORE ${b}`);
+    await rig.drain(1);
     expect([joint.received, turns()]).toEqual(['', [true, false, false]]);
     await rig.drain(0);
-    expect([joint.received, behind.received, turns()]).toEqual(['+OK\r\n', '$1\r\n1\r\n', [false, false, false]]);
-    expect(rig.node.shardStats.map((stats) => stats.get(Counter.leases))).toEqual([1, 0, 0]);
+    expect(joint.received).toBe(':0\r\n');
   });
 
   it('of each door has the same place on all its shards, so that none waits for the other', async () => {

@@ -110,7 +110,10 @@ function isAnswered({ batch }: Sent): boolean {
 function replyTo({ connection, run, batch, index }: Sent): RigReply {
   const part = batch.replies[0]!;
   let text = '';
-  part.deliver(index, 0, { append: (bytes, offset, length) => { text += Buffer.from(bytes.buffer, bytes.byteOffset + offset, length).toString('latin1'); } });
+  const gather = new ReplyGather();
+  gather.begin({ append: (bytes, offset, length) => { text += Buffer.from(bytes.buffer, bytes.byteOffset + offset, length).toString('latin1'); } });
+  part.deliver(index, 0, gather);
+  gather.flush();
   batch.finish(index);
   return { connection, run, text, wrote: (part.flagsOf(index) & RunEnd.wrote) !== 0, isCut: (part.flagsOf(index) & RunEnd.cut) !== 0 };
 }
