@@ -6,6 +6,7 @@ import type { ShardStats } from '../../../src/channel/shard-stats.ts';
 import type { ColdFiles } from '../../../src/cold/cold-files.ts';
 import { lookup } from '../../../src/commands/table/table.ts';
 import type { Batch } from '../../../src/door/shards/batch.ts';
+import { ReplyGather } from '../../../src/door/shards/reply-gather.ts';
 import type { EffectLog } from '../../../src/effects/effect-log.ts';
 import type { Keyspace } from '../../../src/keyspace/keyspace.ts';
 import { Request } from '../../../src/protocol/request.ts';
