@@ -13,7 +13,6 @@ import { hostOf } from '../socket/peer-address.ts';
 import { splitUrl, tokenIn } from './commands/read-commands.ts';
 import { answerCommands } from './commands/redis-api.ts';
 import { type Login, loginOf, loginOfToken } from './credentials.ts';
-import { whyNotReady } from './health.ts';
 import { HttpClient } from './http-client.ts';
 import { HttpError } from './http-error.ts';
 import type { HttpHost } from './http-host.ts';
@@ -21,6 +20,7 @@ import { scrape } from './metrics/metrics.ts';
 import { LivePage } from './live/page.ts';
 import { isBeyondOtherSites, refusalOfSite } from './other-sites.ts';
 import { awaitTurn } from './pipelining.ts';
+import { whyNotReady } from './readiness.ts';
 import { makeRequestServer } from './request-server.ts';
 import { sendText } from './send-body.ts';
 

@@ -38,6 +38,7 @@ import { KeyWindows } from './key-windows.ts';
 import { LostSlots } from './lost-slots.ts';
 import { Membership } from './membership.ts';
 import { Persistence } from './persistence/persistence.ts';
+import { rejectionsOf } from './rejections.ts';
 import { Replication } from './replication/replication.ts';
 import { ScriptQuestions } from './script-questions.ts';
 import { Services } from './services.ts';
@@ -149,6 +150,7 @@ export function makeServer({ config, logger, clock, pool, logControl, readBuffer
       doorThreads?.stopWaits(error);
     },
     noteDefect: (command, error, details) => records.noteDefect(command, error, details),
+    rejections: () => rejectionsOf(door, pool, clock),
     settleWrites: (slots) => settleWrites(door, slots),
   };
   // V8 looks everything up by name in an object that has getters of its own, and each request asks for the clock.

@@ -1,5 +1,5 @@
 /** What the live page shows: the node in this second. Rates are those since the snapshot before. */
-import { fieldsOf, pairsOf } from '../metrics/info-metrics.ts';
+import { fieldsOf, pairsOf } from '../../health/info-fields.ts';
 
 type Fields = ReadonlyMap<string, string>;
 

@@ -1,4 +1,5 @@
 /** Turns the text of INFO and CLUSTER INFO into figures with the names and labels of redis_exporter, and into those that only this server has. */
+import { fieldsOf, pairsOf } from '../../health/info-fields.ts';
 import { counters, gauges } from './exporter-names.ts';
 import type { Exposition, Labels } from './exposition.ts';
 
@@ -26,21 +27,6 @@ export function addInfo(metrics: Exposition, text: string, atSeconds: number): v
 /** Adds the figures of CLUSTER INFO. */
 export function addClusterInfo(metrics: Exposition, text: string): void {
   for (const [field, value] of fieldsOf(text)) metrics.add('gauge', gauges.get(field) ?? `redis_${field}`, numberOf(value));
-}
-
-export function fieldsOf(text: string): ReadonlyMap<string, string> {
-  return new Map(text.split('\r\n').filter((line) => line.includes(':')).map((line) => {
-    const colon = line.indexOf(':');
-    return [line.slice(0, colon), line.slice(colon + 1)];
-  }));
-}
-
-/** Returns the pairs of a value such as `keys=3,expires=0`. */
-export function pairsOf(value: string): ReadonlyMap<string, string> {
-  return new Map(value.split(',').map((pair) => {
-    const equals = pair.indexOf('=');
-    return [pair.slice(0, equals), pair.slice(equals + 1)];
-  }));
 }
 
 /** Fields that are there once for each database, command, replica and so on: how they begin, and what is made of them. */

@@ -2,6 +2,7 @@
  * Answers a scrape of Prometheus. Everything comes from commands that the scraper's own user executes. That user has to have INFO; what
  * comes from other commands is left out if they are not allowed.
  */
+import { fieldsOf, pairsOf } from '../../health/info-fields.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import type { HttpClient } from '../http-client.ts';
 import { HttpError } from '../http-error.ts';
@@ -9,7 +10,7 @@ import type { HttpHost, Words } from '../http-host.ts';
 import { valueOf } from '../replies.ts';
 import { allowedOf } from '../rights.ts';
 import { Exposition } from './exposition.ts';
-import { addClusterInfo, addInfo, fieldsOf, pairsOf } from './info-metrics.ts';
+import { addClusterInfo, addInfo } from './info-metrics.ts';
 
 /** The number of slots whose figures are told, those with the most keys first. All 16384 would be too much for a scrape. */
 const slotsShown = '16';

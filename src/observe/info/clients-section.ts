@@ -27,5 +27,6 @@ export function clientFields({ source, sampler, replication, nowMs }: InfoContex
     ['paused_actions', pause.holds],
     ['paused_timeout_milliseconds', pause.leftMs === Infinity ? String(INT64_MAX - BigInt(Math.floor(nowMs))) : Math.floor(pause.leftMs)],
     ['total_blocking_keys_on_nokey', keyspaces.reduce((sum, { waits }) => sum + waits.anyChangeLineCount, 0)],
+    ['rejecting_commands', source.rejections?.().join(',') || 'none'],
   ];
 }

@@ -165,6 +165,8 @@ export interface InfoSource {
   readonly keyWindows: { readonly isOn: boolean; readonly latest: { readonly sampleCount: number; readonly passedMs: number } | undefined };
   /** The connections that MIGRATE keeps for its next use. */
   readonly keyMigrations: { readonly cachedCount: number };
+  /** Returns the errors with which clients' commands are rejected now, by their first words. */
+  rejections?(): readonly string[];
   connectionsReceived: number;
   receivedBytesGone: number;
   writtenBytesGone: number;

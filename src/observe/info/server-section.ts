@@ -47,6 +47,7 @@ function listenerFields(values: ConfigValues): readonly Field[] {
     values.port > 0 && `name=tcp${addresses},port=${values.port}`,
     values.unixsocket !== '' && `name=unix,bind=${values.unixsocket}`,
     values['tls-port'] > 0 && `name=tls${addresses},port=${values['tls-port']}`,
+    values['http-port'] > 0 && `name=${values['tls-http'] ? 'https' : 'http'}${addresses},port=${values['http-port']}`,
   ].filter((listener) => listener !== false);
   return listeners.map((listener, i) => [`listener${i}`, listener]);
 }

@@ -1,0 +1,55 @@
+/** Finds what is wrong with a cluster, as one of its nodes sees it. */
+import { SLOT_COUNT } from '../base/crc16.ts';
+import type { Fields } from './info-fields.ts';
+import { type Member, membersOf } from './members.ts';
+import type { Level, Problem } from './problem.ts';
+
+/** `info` has the fields of CLUSTER INFO, and `nodes` is the text of CLUSTER NODES. */
+export function clusterProblems(info: Fields, nodes: string): Problem[] {
+  const members = membersOf(nodes).filter(({ flags }) => !flags.includes('handshake'));
+  const unassignedCount = SLOT_COUNT - members.reduce((sum, { slotCount }) => sum + slotCount, 0);
+  return [
+    info.get('cluster_state') !== 'ok'
+      && problem('cluster-down', 'down', 'the cluster is down', `Clients get CLUSTERDOWN. ${causeOfOutage(members, unassignedCount)}`),
+    unassignedCount > 0 && problem('slots-unassigned', 'error', `no node has ${slotsText(unassignedCount)}`, 'Commands for their keys fail.'),
+    ...members.map((member) => memberProblem(member, members)),
+  ].filter((found) => found !== false);
+}
+
+function causeOfOutage(members: readonly Member[], unassignedCount: number): string {
+  const owners = members.filter(({ slotCount }) => slotCount > 0);
+  const reachedCount = owners.filter(isReached).length;
+  if (owners.length === 0) return 'It has not been formed yet, or this node has not joined it.';
+  if (reachedCount <= owners.length / 2) return `This node reaches ${reachedCount} of ${owners.length} primaries, and needs a majority.`;
+  if (unassignedCount > 0 || reachedCount < owners.length) return 'Every slot needs a primary that works (cluster-require-full-coverage).';
+  return 'This node waits until it is in touch with most primaries.';
+}
+
+function memberProblem(member: Member, members: readonly Member[]): Problem | false {
+  if (isReached(member)) return false;
+  const { id, address, flags, primaryId, slotCount } = member;
+  const role = flags.includes('slave') ? 'replica' : 'primary';
+  const [code, summary] = flags.includes('fail') ? ['node-failed', `the ${role} ${address} has failed`]
+    : flags.includes('noaddr') ? ['node-without-address', `the address of the ${role} ${id.slice(0, 8)} is not known`]
+      : ['node-unreachable', `the ${role} ${address} does not answer`];
+  if (slotCount === 0) {
+    const primary = members.find((other) => other.id === primaryId);
+    const detail = primary === undefined ? 'It has no slots. Start it again, or remove it from the cluster.' : `${primary.address} has one replica less.`;
+    return { ...problem(code, 'warning', summary, detail), nodeId: id };
+  }
+  const hasReplica = members.some((other) => other.primaryId === id && isReached(other));
+  const outlook = hasReplica ? 'until it is back or a replica takes over' : 'until it is back: no replica can take over';
+  return { ...problem(code, 'error', summary, `${slotsText(slotCount)} cannot be reached ${outlook}.`), nodeId: id };
+}
+
+function isReached({ flags, isLinked }: Member): boolean {
+  return flags.includes('myself') || (isLinked && !flags.some((flag) => flag === 'fail' || flag === 'fail?' || flag === 'noaddr'));
+}
+
+function slotsText(count: number): string {
+  return `${count} of the ${SLOT_COUNT} slots`;
+}
+
+function problem(code: string, level: Level, summary: string, detail: string): Problem {
+  return { code, level, scope: 'cluster', summary, detail };
+}

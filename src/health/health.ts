@@ -1,0 +1,39 @@
+/**
+ * Decides how healthy a node is, for the live page, `/health/ready` and `tessera cluster status` alike. It reads the texts of INFO, CLUSTER INFO
+ * and CLUSTER NODES and nothing else, so it works for a Redis or Valkey too.
+ */
+import { clusterProblems } from './cluster-problems.ts';
+import { fieldsOf } from './info-fields.ts';
+import { nodeProblems } from './node-problems.ts';
+import { levels, type Problem } from './problem.ts';
+
+export interface HealthFacts {
+  /** INFO, with at least the `healthSections`. The default sections have them. */
+  readonly info: string;
+  /** CLUSTER INFO and CLUSTER NODES, for a node of a cluster. */
+  readonly cluster?: { readonly info: string; readonly nodes: string } | undefined;
+}
+
+export interface Health {
+  /** Whether clients can be sent to the node: no problem has the level `down`. */
+  readonly isReady: boolean;
+  /** Whether nothing needs to be repaired: there is at most advice. */
+  readonly isWell: boolean;
+  /** The worst comes first. */
+  readonly problems: readonly Problem[];
+}
+
+export const healthSections = ['clients', 'memory', 'persistence', 'replication', 'shards'] as const;
+
+export function healthOf({ info, cluster }: HealthFacts): Health {
+  const found = [...nodeProblems(fieldsOf(info)), ...(cluster === undefined ? [] : clusterProblems(fieldsOf(cluster.info), cluster.nodes))];
+  return {
+    isReady: found.every(({ level }) => level !== 'down'),
+    isWell: found.every(({ level }) => level === 'advice'),
+    problems: worstFirst(found),
+  };
+}
+
+export function worstFirst(problems: readonly Problem[]): Problem[] {
+  return problems.toSorted((a, b) => levels.indexOf(a.level) - levels.indexOf(b.level));
+}

@@ -1,0 +1,82 @@
+/** Finds what is wrong with a node itself, in the fields of its INFO. A field that a server does not have finds nothing. */
+import { type Fields, rowsNamed } from './info-fields.ts';
+import type { Level, Problem } from './problem.ts';
+
+type Finding = Problem | false;
+
+/** A thread that is busy for this share of the time has none to spare. */
+const fullPercent = 90;
+const nearlyFullShare = 0.9;
+const lagSecondsMax = 10;
+const seeLog = 'The log of the server says why.';
+
+export function nodeProblems(info: Fields): Problem[] {
+  const rejections = (info.get('rejecting_commands') ?? '').split(',');
+  return [...ofFiles(info, rejections), ...ofReplication(info, rejections), ...ofMemory(info, rejections), ...ofClients(info, rejections), ...ofThreads(info)]
+    .filter((found) => found !== false);
+}
+
+function ofFiles(info: Fields, rejections: readonly string[]): Finding[] {
+  const hasFailed = (name: string): boolean => info.get(name) === 'err';
+  const stopsWrites = rejections.includes('MISCONF') && !hasFailed('aof_last_write_status');
+  return [
+    info.get('loading') === '1' && problem('loading', 'down', 'the data is being loaded', 'Clients get LOADING until that is done.'),
+    hasFailed('aof_last_write_status') && problem('aof-failed', 'error', 'the append-only files cannot be written', `Writes are rejected. ${seeLog}`),
+    hasFailed('rdb_last_bgsave_status') && problem('snapshot-failed', stopsWrites ? 'error' : 'warning', 'the last snapshot could not be written',
+      stopsWrites ? `Writes are rejected until one succeeds (stop-writes-on-bgsave-error). ${seeLog}` : seeLog),
+    info.get('aof_enabled') === '1' && hasFailed('aof_last_bgrewrite_status')
+      && problem('rewrite-failed', 'warning', 'the append-only files could not be compacted', `They go on growing. ${seeLog}`),
+  ];
+}
+
+function ofReplication(info: Fields, rejections: readonly string[]): Finding[] {
+  const primary = `${info.get('master_host')}:${info.get('master_port')}`;
+  const isClosed = rejections.includes('MASTERDOWN');
+  const state = info.get('master_sync_in_progress') === '1' ? `This replica is copying all data of ${primary}.` : `This replica is not connected to ${primary}.`;
+  return [
+    info.get('master_link_status') === 'down' && problem('primary-link-down', isClosed ? 'down' : 'error', 'the link to the primary is down',
+      `${state} ${isClosed ? 'Clients get MASTERDOWN (replica-serve-stale-data).' : 'Its data may be old.'}`),
+    rejections.includes('NOREPLICAS') && problem('too-few-replicas', 'error', 'too few replicas are connected', 'Writes get NOREPLICAS (min-replicas-to-write).'),
+    ...rowsNamed(info, /^slave\d+$/).map((row) => row.get('state') === 'online' && Number(row.get('lag')) > lagSecondsMax
+      && problem('replica-silent', 'warning', `the replica ${row.get('ip')}:${row.get('port')} has been silent for ${row.get('lag')} seconds`, '')),
+  ];
+}
+
+function ofMemory(info: Fields, rejections: readonly string[]): Finding[] {
+  const remedy = 'Raise maxmemory, or choose a maxmemory-policy that finds keys to evict.';
+  if (rejections.includes('OOM')) return [problem('out-of-memory', 'error', 'memory is full', `Writes that need more get OOM. ${remedy}`)];
+  const maxBytes = Number(info.get('maxmemory'));
+  const isNearlyFull = maxBytes > 0 && Number(info.get('used_memory')) >= nearlyFullShare * maxBytes;
+  // A cache, and a node that puts values on disk, is meant to be full.
+  const makesRoom = info.get('maxmemory_policy') !== 'noeviction' || info.has('cold_keys');
+  return [isNearlyFull && !makesRoom && problem('memory-nearly-full', 'advice', 'memory is nearly full', `Writes fail once it is. ${remedy}`)];
+}
+
+function ofClients(info: Fields, rejections: readonly string[]): Finding[] {
+  const [count, countMax] = [Number(info.get('connected_clients')), Number(info.get('maxclients'))];
+  const paused = info.get('paused_actions') === 'all' ? 'all commands are' : 'writes are';
+  return [
+    rejections.includes('BUSY') && problem('busy-script', 'error', 'a script has been running for too long', 'Clients get BUSY. SCRIPT KILL or FUNCTION KILL ends it.'),
+    info.get('paused_reason') === 'client_pause' && problem('paused', 'error', `${paused} paused`, 'They wait until the CLIENT PAUSE is over, or for CLIENT UNPAUSE.'),
+    count >= countMax ? problem('clients-full', 'error', 'there is no room for more clients', 'New connections are rejected. Raise maxclients.')
+      : count >= nearlyFullShare * countMax && problem('clients-nearly-full', 'advice', 'there is hardly room for more clients', 'Raise maxclients.'),
+  ];
+}
+
+function ofThreads(info: Fields): Finding[] {
+  const doors = rowsNamed(info, /^sockets\d+$/);
+  return [
+    areBusy(doors) && problem('doors-busy', 'advice', 'the front doors are at their limit', 'Raise io-threads.'),
+    areBusy(rowsNamed(info, /^shard\d+$/)) && problem('shards-busy', 'advice', 'the shards are at their limit', 'Raise shards, or look for slow commands.'),
+    areBusy(rowsNamed(info, /^door$/)) && problem('main-thread-busy', 'advice', 'the main thread is at its limit', doors.length === 0 ? 'Raise io-threads.' : 'Add nodes.'),
+  ];
+}
+
+/** Whether the threads are at their limit on average. A single busy one only has a client or a key that is used a lot. */
+function areBusy(threads: readonly Fields[]): boolean {
+  return threads.length > 0 && threads.reduce((sum, row) => sum + Number(row.get('busy_percent')), 0) / threads.length >= fullPercent;
+}
+
+function problem(code: string, level: Level, summary: string, detail: string): Problem {
+  return { code, level, scope: 'node', summary, detail };
+}

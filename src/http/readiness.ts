@@ -1,0 +1,20 @@
+/**
+ * Tells supervisors whether clients can be sent to the node. They go on reading from a replica that has lost its primary, unless the
+ * question asks for the link too.
+ */
+import { type HealthFacts, healthOf, healthSections } from '../health/health.ts';
+import type { HttpHost } from './http-host.ts';
+
+/** Resolves with why the node is not ready for clients; '' if it is. */
+export async function whyNotReady(host: HttpHost, needsPrimary: boolean): Promise<string> {
+  const { problems } = healthOf(await healthFacts(host, healthSections));
+  return problems.find(({ level, code }) => level === 'down' || (needsPrimary && code === 'primary-link-down'))?.summary ?? '';
+}
+
+/** Asks for what decides the node's health, with these sections of INFO. None of it waits for a shard. */
+export async function healthFacts({ ask, config }: HttpHost, sections: readonly string[]): Promise<HealthFacts> {
+  const isMember = config.values['cluster-enabled'];
+  const [info, clusterInfo, nodes] = await ask(['INFO', ...sections], ...(isMember ? [['CLUSTER', 'INFO'], ['CLUSTER', 'NODES']] : []));
+  // CLUSTER fails in the first moment of a start, until nodes.conf is read.
+  return { info: String(info), cluster: isMember ? { info: String(clusterInfo), nodes: nodes instanceof Error ? '' : String(nodes) } : undefined };
+}
