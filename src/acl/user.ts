@@ -10,6 +10,7 @@ import type { SelectorList } from './selector-list.ts';
 let nextNumber = 1;
 const digestForm = /^[0-9a-f]{64}$/;
 const noRoles: Roles = new Map();
+const descriptions = new WeakMap<SelectorList, string>();
 
 /** Everything about a user but the name. */
 type Rights = Pick<User, 'isOn' | 'needsNoPassword' | 'skipsSanitizing' | 'passwords' | 'own' | 'roles' | 'selectors'>;
@@ -115,6 +116,13 @@ export class User {
       ...(this.needsNoPassword ? ['nopass'] : []),
       this.skipsSanitizing ? 'skip-sanitize-payload' : 'sanitize-payload',
     ];
+  }
+
+  /** All that the user may do, as rules. */
+  get rights(): string {
+    const { selectors } = this;
+    if (!descriptions.has(selectors)) descriptions.set(selectors, describeSelectors(selectors));
+    return descriptions.get(selectors)!;
   }
 
   /** The user as a line of the ACL file. */

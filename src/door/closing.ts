@@ -44,7 +44,7 @@ export async function closeAll(door: Door): Promise<void> {
 /** Whether a command of the client is under way. Clients that wait for keys are answered no more. */
 function isOwed({ replies, wait: { reason }, lastCommand }: Session): boolean {
   const isWriting = reason === Wait.command && lastCommand >= 0 && (flagsOf[lastCommand]! & CommandFlag.write) !== 0;
-  return isWriting || (!replies.isSettled && reason !== Wait.keys);
+  return isWriting || (!replies.isSettled && reason !== Wait.keys && reason !== Wait.remote);
 }
 
 function owesReplies({ connection }: Session): boolean {

@@ -144,6 +144,8 @@ export class Dispatcher {
         return this.#refuse(session);
       case Outcome.wait:
         return this.#hold(session, request, this.#judge.verdict.reason);
+      case Outcome.forward:
+        return this.#forward(session, request);
       case Outcome.foreign:
         return this.#parts.services.onForeignProtocol(session);
       default:
@@ -155,6 +157,12 @@ export class Dispatcher {
   #isForMain(outcome: Outcome): boolean {
     return this.#parts.services.lend !== undefined &&
       (outcome === Outcome.main || outcome === Outcome.refusal || outcome === Outcome.shardsDecide || outcome === Outcome.queueIfHere || outcome === Outcome.foreign);
+  }
+
+  #forward(session: Session, request: Request): void {
+    this.#send.closeRun();
+    const wait = this.#judge.forwarding!.forward(session, request);
+    return wait === Wait.nothing ? this.#endOneCommand(session) : this.#hold(session, request, wait);
   }
 
   /** Sends a command to the shards of its keys, with what these have to know besides. The client's own request is kept if it has to wait. */

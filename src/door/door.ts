@@ -23,6 +23,7 @@ import { Waiting } from './clients/waiting.ts';
 import { Deliveries } from './deliveries.ts';
 import { Dispatcher } from './dispatcher.ts';
 import type { DoorServices } from './door-services.ts';
+import type { Forwarding } from './forwarding.ts';
 import { Intake } from './intake.ts';
 import { Judge } from './judge/judge.ts';
 import type { ThreadRules } from './judge/main-commands.ts';
@@ -184,6 +185,11 @@ export class Door {
     this.onChange(true);
   }
 
+  /** Has commands for other nodes passed on from now on. */
+  forwardBy(forwarding: Forwarding): void {
+    this.#judge.forwarding = forwarding;
+  }
+
   /** Whether the main thread has to see the commands of all clients. */
   get wantsAllCommands(): boolean {
     return this.sessions.areMonitored || this.throttle.limitsCommands;
@@ -314,6 +320,7 @@ export class Door {
    */
   unblock(session: Session, error: string | undefined): boolean | Promise<boolean> {
     if (session.home?.isAway === true) return session.home.unblock(error);
+    if (session.replies.forwarded !== undefined) return session.replies.forwarded.unblock(error);
     const end = (): boolean => this.keyWaits.stop(session, error) || this.local.patience.end(session, error === undefined ? 'late' : 'unblocked');
     return this.keyWaits.decision(session)?.then(end) ?? end();
   }
@@ -376,6 +383,8 @@ export class Door {
       () => { if (!session.who.isInternal) this.services.onDisconnect(session); },
       () => this.keyWaits.leave(session),
       () => this.waiting.end(session),
+      () => session.replies.forwarded?.onClose(),
+      () => session.remoteWatch?.release(),
     );
     // Shards may still name the client's position, so it is never another's.
     if (this.#defects.hasMet(session)) session.replies.owed = Infinity;

@@ -43,7 +43,7 @@ export class Prefetch {
   /** Looks at the commands from `bytes[start]` on, unless that has been done. Returns whether the client has to wait for their values. */
   holds(session: Session, bytes: Uint8Array, start: number, end: number): boolean {
     const { wait, replies } = session;
-    if (wait.prefetched > 0) return false;
+    if (wait.prefetched > 0 || replies.forwarded !== undefined) return false;
     const parser = this.#parser;
     const last = Math.min(end, start + lookedBytes);
     let hasAsked = false;

@@ -123,6 +123,7 @@ export class Turn {
   end(session: Session): void {
     const { wait, replies } = session;
     session.ended = true;
+    replies.forwarded?.onEnd();
     wait.isAbandoned = wait.reason === Wait.room || wait.reason > Wait.answer || (!replies.isSettled && this.#links.hasBusyShard);
     this.#goOn(session);
     this.plan();

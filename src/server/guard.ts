@@ -92,7 +92,7 @@ export class Guard {
 
   /** Ends the wait of a client whose blocking command is no longer allowed. */
   #judgeBlocked(session: Session): void {
-    const request = session.home?.isAway === true ? session.home.blockedBy : session.wait.keys?.request;
+    const request = session.home?.isAway === true ? session.home.blockedBy : session.blockedBy;
     if (request === undefined || session.connection.isClosed || !session.who.isRestricted) return;
     const refusal = this.access.refusalOf(session, request);
     if (refusal !== '') void this.#host.door.unblock(session, refusal);

@@ -9,6 +9,7 @@ import type { LogFiles, Node, SlotStatistics } from '../commands/call/node.ts';
 import type { Door } from '../door/door.ts';
 import type { Monitors } from '../door/monitors.ts';
 import type { ShardPool } from '../door/shards/shard-pool.ts';
+import type { ForwardingView } from '../door/threads/forwarding-view.ts';
 import type { DoorFigures } from '../door/threads/letters.ts';
 import type { LogControl } from '../effects/log-control.ts';
 import type { LoadedDump } from '../persistence/load-dump.ts';
@@ -25,6 +26,7 @@ export interface Host extends Node {
     readonly figures: readonly DoorFigures[];
     refreshClients(): void;
     prepareStream(stream: StreamHandle): void;
+    forwardBy(view: ForwardingView): void;
     confirm(): void;
   } | undefined;
   readonly monitors: Monitors;

@@ -12,12 +12,13 @@ import { LogControl } from '../effects/log-control.ts';
 import { prepareColdDirectory } from '../cold/cold-disk.ts';
 import type { Config } from '../config/config.ts';
 import type { ShutdownStep } from '../lifecycle/shutdown.ts';
-import { attempt } from '../lifecycle/start-error.ts';
+import { attempt, StartError } from '../lifecycle/start-error.ts';
 import { answerAll, closeAll, endCommands } from '../door/closing.ts';
 import { ShardPool } from '../door/shards/shard-pool.ts';
 import type { ShardThreads } from '../door/shards/shard-threads.ts';
 import { ListenError } from '../socket/listen-error.ts';
 import { arenaBytes } from './address-space.ts';
+import { startForwarding } from './forwarding.ts';
 import { HttpPort } from './http-port.ts';
 import { limitClients, openFilesMax } from './descriptor-limit.ts';
 import { CertificateWatch } from './certificate-watch.ts';
@@ -71,6 +72,7 @@ export async function openServer(
   config: Config, threads: ShardThreads | undefined, logger: ServerLogger, { onFault, onLoading, requestStop }: OpeningHooks,
 ): Promise<OpenedServer> {
   const { values } = config;
+  if (values['cluster-forward'] && !values['cluster-enabled']) throw new StartError('cluster-forward needs cluster-enabled yes');
   const clock = new Clock();
   const logControl = LogControl.create(values.appendfsync);
   const logs = Array.from({ length: values.shards }, () => EffectLog.create(effectLogBytes, logControl));
@@ -112,6 +114,7 @@ export async function openServer(
   await loading;
   await replication.begin();
   if (values['cluster-enabled']) await membership.join();
+  const forwarding = values['cluster-forward'] ? startForwarding(node, membership.node!, wire?.soon ?? setImmediate) : undefined;
   door.loading = false;
   pool.endThreadlessTime();
   config.onChange(['bind'], (changed) => logged(listeners.reconfigure({ ...changed }), logger, 'Failed to bind to specified addresses.'));
@@ -128,6 +131,7 @@ export async function openServer(
     door.throttle.tidy();
     server.clientLimits.everySecond(nowMs);
     clientMemory.everySecond();
+    forwarding?.everySecond();
     void certificates.everySecond();
   }, 1000);
   const eviction = new ClientEviction(node, (client) => replication.isReplicaOf(client));
@@ -146,6 +150,7 @@ export async function openServer(
       { name: 'end what other servers are waited for', timeoutMs: 100, run: () => server.keyMigrations.stop() },
       { name: 'answer what was asked', timeoutMs: 10_000, run: () => answerAll(door, server.doorThreads) },
       { name: 'stop the timers', timeoutMs: 100, run: () => { [everySecond, sampling].forEach(clearInterval); server.keyWindows.end(); } },
+      ...(forwarding === undefined ? [] : [{ name: 'close the links for forwarded commands', timeoutMs: 100, run: () => forwarding.stop() }]),
       ...(values['cluster-enabled'] ? [{ name: 'leave the cluster', timeoutMs: 5000, run: () => membership.leave() }] : []),
       { name: 'leave the primary', timeoutMs: 5000, run: () => replication.stop() },
       { name: 'bring the replicas up to date', timeoutMs: values['shutdown-timeout'] * 1000 + 1000, run: () => replication.finish() },

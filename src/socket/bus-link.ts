@@ -49,6 +49,11 @@ export class BusLink {
     this.#socket.write(bytes, onTaken);
   }
 
+  /** Tells the other end that nothing more will be sent. Its bytes are still read. */
+  endSending(): void {
+    this.#socket.end();
+  }
+
   /** Closes the connection once everything has been sent. */
   closeAfterSending(): void {
     this.#hooks = undefined;

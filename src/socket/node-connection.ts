@@ -20,6 +20,12 @@ export function connectToNode(values: SocketValues & Pick<ConfigValues, 'bind-so
   return new BusLink(openNodeSocket(values, ip, port, onConnected, source), () => openNodeSocket(values, ip, port, onConnected));
 }
 
+/** Returns the command with which this node logs in at others; no words if there is no password. */
+export function loginWords({ masterauth, masteruser, requirepass }: Pick<ConfigValues, 'masterauth' | 'masteruser' | 'requirepass'>): string[] {
+  if (masterauth === '') return requirepass === '' ? [] : ['AUTH', requirepass];
+  return masteruser === '' ? ['AUTH', masterauth] : ['AUTH', masteruser, masterauth];
+}
+
 /** Opens a socket. The caller has to handle its errors. */
 export function openNodeSocket(values: SocketValues, host: string, port: number, onConnected: () => void, localAddress = ''): Socket {
   const overTls = values['tls-cluster'];

@@ -37,9 +37,10 @@ const mayImport: Record<string, readonly string[]> = {
   replication: ['protocol', 'effects', 'channel', 'base'],
   socket: ['config', 'protocol', 'channel', 'base'],
   door: ['acl', 'messages', 'shard', 'socket', 'cluster', 'commands', 'keyspace', 'cold', 'structures', 'memory', 'protocol', 'effects', 'channel', 'base'],
+  forward: ['door', 'cluster', 'commands', 'protocol', 'base'],
   http: ['health', 'socket', 'protocol', 'config', 'base'],
   server: [
-    'http', 'acl', 'door', 'shard', 'messages', 'socket', 'cluster', 'replication', 'observe', 'lifecycle', 'persistence', 'commands', 'keyspace', 'cold', 'protocol', 'effects',
+    'forward', 'http', 'acl', 'door', 'shard', 'messages', 'socket', 'cluster', 'replication', 'observe', 'lifecycle', 'persistence', 'commands', 'keyspace', 'cold', 'protocol', 'effects',
     'channel', 'config', 'family-facts', 'base',
   ],
   cli: ['health', 'config', 'protocol', 'base'],
@@ -52,7 +53,8 @@ const mayImport: Record<string, readonly string[]> = {
 const mayKnow: Record<string, readonly string[]> = {
   main: ['workers'],
   commands: ['memory', 'cluster', 'socket', 'observe', 'config'],
-  door: ['config'],
+  door: ['config', 'forward'],
+  forward: ['socket'],
   http: ['acl', 'door'],
 };
 

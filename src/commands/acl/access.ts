@@ -29,6 +29,8 @@ export interface KnownUser {
   /** The rights that are the user's own, as those of a role. */
   readonly own: readonly KnownRights[];
   readonly roles: readonly KnownRole[];
+  /** All that the user may do, as rules. */
+  readonly rights: string;
   /** The user's line in an ACL file. */
   readonly line: string;
 }

@@ -1,5 +1,6 @@
 /** AUTH and HELLO: who the client is, and which protocol it speaks. */
 import * as errors from '../../protocol/errors.ts';
+import * as forwardErrors from '../../protocol/forward-errors.ts';
 import type { DoorCall } from '../call/door-call.ts';
 import { CommandOptions } from '../call/options.ts';
 import { replyModules } from '../server/built-in-modules.ts';
@@ -50,6 +51,16 @@ export const hello = clientRow('hello', {
     replyServer(call);
   },
 });
+
+/** CLIENT ACT-AS gives up rights and so needs no password. The user has to have the same rules here as on the node that asks. */
+export function actAs(call: DoorCall): void {
+  const { session, server: { access } } = call;
+  if (session.who.account.isRestricted) return call.fail(forwardErrors.actAsRestricted);
+  const user = access.find(call.latin1(2));
+  if (user === undefined || !user.flags.includes('on') || user.rights !== call.latin1(3)) return call.fail(forwardErrors.otherRights(call.latin1(2)));
+  session.authenticate(user);
+  return call.reply.ok();
+}
 
 function replyServer({ reply, server, session }: DoorCall): void {
   const zone = server.config.values['availability-zone'];

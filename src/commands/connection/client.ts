@@ -1,6 +1,7 @@
 /** CLIENT and its subcommands. */
 import type { FlagName } from '../table/command.ts';
 import type { DoorCall } from '../call/door-call.ts';
+import { actAs } from './auth.ts';
 import { clientHelp } from './client-help.ts';
 import { info, kill, list } from './client-list.ts';
 import { addCapabilities, importSource, noEvict, noTouch, pause, setInfo, setReplies, unblock, unpause } from './client-modes.ts';
@@ -15,6 +16,12 @@ const perClient = 'O(N) with N connections';
 export const client = containerRow('client', {
   since: '2.4.0', summary: 'Holds the commands about connections.', syntax: 'CLIENT', complexity: 'As of the subcommand',
   subcommands: [
+    doorRow('act-as', {
+      arity: 4, flags: [...admin, 'no_multi'],
+      since: '9.0.0', summary: 'Has a node that forwards scripts take on the rights of its client.', syntax: 'CLIENT ACT-AS username rules',
+      isInternal: true,
+      execute: actAs,
+    }),
     clientRow('caching', {
       arity: 3, flags: own,
       since: '6.0.0', summary: 'Tells whether the keys of the next command are tracked.', syntax: 'CLIENT CACHING <YES | NO>',

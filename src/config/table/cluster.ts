@@ -27,6 +27,7 @@ export const clusterOptions = {
   'cluster-announce-client-port': integer(0, 0, 65535),
   'cluster-announce-client-tls-port': integer(0, 0, 65535),
   'cluster-preferred-endpoint-type': oneOf('ip', ['ip', 'hostname', 'unknown-endpoint']),
+  'cluster-forward': yesNo(false, atStart),
   'cluster-require-full-coverage': yesNo(true),
   'cluster-allow-reads-when-down': yesNo(false),
   'cluster-allow-pubsubshard-when-down': yesNo(true),

@@ -125,9 +125,12 @@ export class KeyWaits {
   redirect(): void {
     for (const session of this.#parts.waiting.for(Wait.keys)) {
       this.#parts.attempt(session, () => {
-        const { id, slot } = session.wait.keys!.request;
-        const redirect = this.#parts.judge.redirectOf(session, id, slot);
-        if (redirect !== '') this.stop(session, redirect);
+        const { judge } = this.#parts;
+        const { request, isSilent } = session.wait.keys!;
+        const redirect = judge.redirectOf(session, request.id, request.slot);
+        if (redirect === '') return;
+        if (isSilent === session.modes.isSilent && judge.forwarding?.takes(session, request) === true) this.#takeUpAnew(session);
+        else this.stop(session, redirect);
       });
     }
   }
@@ -174,6 +177,16 @@ export class KeyWaits {
       if (isCall && this.#parts.judge.keys.holdsWrites) this.#errands.push(errand);
       else this.#parts.attempt(session, () => this.#parts.upkeep.settleWaits(session, shards, isCall && shards.length > 1));
     }
+  }
+
+  /** Ends a wait without a reply, and has the door judge its command again. */
+  #takeUpAnew(session: Session): void {
+    const keyWait = session.wait.keys!;
+    if (!this.#claim(session, keyWait)) return;
+    session.replies.isBlocked = false;
+    session.replies.owed--;
+    this.#end(session, keyWait, true);
+    this.#parts.waiting.begin(session, Wait.turn, keyWait.request);
   }
 
   /** Ends a wait. `isKnown` says that shards still have the client stand in line. */

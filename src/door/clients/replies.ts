@@ -5,6 +5,7 @@
 import { copyOf } from '../../base/copy-bytes.ts';
 import type { Batch } from '../shards/batch.ts';
 import type { Receiver } from '../shards/reply-gather.ts';
+import type { Forwarded } from './forwarded.ts';
 
 /** The most bytes with which the door itself may answer in one turn, before the client's further commands are put off. */
 const maxLocalBytes = 1024 * 1024;
@@ -28,6 +29,8 @@ export class Replies implements Receiver {
   heldBack = 0;
   /** The number of answers that shards still owe under the client's position, also after it has gone. */
   owed = 0;
+  /** The commands that other nodes have yet to answer. */
+  forwarded: Forwarded | undefined;
 
   readonly #output: Receiver;
   /** The client's position, and its index in the batch. */
@@ -37,7 +40,7 @@ export class Replies implements Receiver {
   #replyBytes = 0;
   /** Bytes with which the door itself has answered in this turn. */
   #localBytes = 0;
-  /** Replies of the door that follow those of a batch which has been queued. */
+  /** Replies of the door that follow those of a batch which has been queued, or of forwarded commands. */
   #trailing: Uint8Array[] | undefined;
   /** Push messages are kept back while this is not 0: a reply is being made, or has left in part. */
   #holds = 0;
@@ -51,17 +54,18 @@ export class Replies implements Receiver {
 
   /** Whether every command has been answered. */
   get isSettled(): boolean {
-    return this.batch === undefined && !this.isBlocked;
+    return this.batch === undefined && !this.isBlocked && this.forwarded === undefined;
   }
 
   /** The bytes of replies and push messages that have come and wait for others. */
   get earlyBytes(): number {
-    return this.#heldBytes + (this.batch === undefined ? 0 : this.batch.waitingBytes(this.#client));
+    return this.#heldBytes + (this.batch === undefined ? this.forwarded?.earlyBytes ?? 0 : this.batch.waitingBytes(this.#client));
   }
 
   /** Whether a further command may be taken up, beside `unsent` ones that are not counted yet. */
   admits(unsent: number): boolean {
-    return (this.batch === undefined || (this.batch.current === this.#position && this.commands + unsent < this.window)) && this.#localBytes < maxLocalBytes;
+    const hasRoom = this.batch === undefined ? this.#trailing === undefined : this.batch.current === this.#position && this.commands + unsent < this.window;
+    return hasRoom && this.#localBytes < maxLocalBytes;
   }
 
   /** Whether the door has answered so much in this turn that the rest is for the next one. */
@@ -107,6 +111,19 @@ export class Replies implements Receiver {
     this.#trailing = undefined;
   }
 
+  /**
+   * Notes that other nodes are done with the client's commands. The window follows from `commands`, if they were a pipeline. Nothing may
+   * follow a command that is not answered, since the client would take it for the reply.
+   */
+  endForwarded(isAnswered: boolean, commands = 0): void {
+    const { window } = this;
+    this.forwarded = undefined;
+    this.commands = commands;
+    if (!isAnswered) this.#trailing = undefined;
+    this.leave();
+    if (commands === 0) this.window = window;
+  }
+
   /** Delivers the reply to the command that has blocked the client. */
   unblock(bytes: Uint8Array, offset: number, length: number): void {
     this.isBlocked = false;
@@ -116,8 +133,8 @@ export class Replies implements Receiver {
   /** Delivers a reply of the door's own, behind those to the client's earlier commands. */
   deliverLocal(bytes: Uint8Array, length: number): void {
     this.#localBytes += length;
-    if (this.batch === undefined) this.#output.append(bytes, 0, length);
-    else if (this.batch.current === this.#position) this.batch.addLocal(bytes, length);
+    if (this.batch === undefined && this.forwarded === undefined) this.#output.append(bytes, 0, length);
+    else if (this.batch?.current === this.#position) this.batch.addLocal(bytes, length);
     else (this.#trailing ??= []).push(copyOf(bytes, 0, length));
   }
 

@@ -9,6 +9,7 @@ import { RequestParser } from '../../protocol/request-parser.ts';
 import type { Request } from '../../protocol/request.ts';
 import type { Connection } from '../../socket/connection.ts';
 import { Transaction } from '../transactions/transaction.ts';
+import type { RemoteWatch } from './forwarded.ts';
 import { Identity } from './identity.ts';
 import { Modes } from './modes.ts';
 import { Replies } from './replies.ts';
@@ -87,6 +88,8 @@ export class Session implements Client {
   closing = false;
   /** Whether the client sends no more. The connection closes once what it has sent is answered. */
   ended = false;
+  /** What the client watches on another node. */
+  remoteWatch: RemoteWatch | undefined;
   /** What the client watches; undefined while that is nothing, as most clients never watch keys. */
   #watchedShards: Set<number> | undefined;
   #watchedKeys: Set<string> | undefined;
@@ -136,6 +139,11 @@ export class Session implements Client {
     output.agePeak();
     if (takenBytes !== this.#takenBytes) this.lastInteractionMs = nowMs;
     this.#takenBytes = takenBytes;
+  }
+
+  /** The command that blocks the client, here or on another node, or may do so. */
+  get blockedBy(): Request | undefined {
+    return this.wait.keys?.request ?? this.replies.forwarded?.blockedBy;
   }
 
   /** The full name of the last command, such as `client|list`; undefined before the first command and after an unknown one. */
@@ -212,6 +220,8 @@ export class Session implements Client {
   forgetWatches(): void {
     this.#watchedKeys = undefined;
     this.#watchedShards = undefined;
+    this.remoteWatch?.release();
+    this.remoteWatch = undefined;
   }
 
   /** Ends the transaction, if there is one, and with it ASKING and CLIENT CACHING, which have meant all of it. */

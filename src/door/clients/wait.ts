@@ -30,5 +30,7 @@ export const Wait = {
   door: 13,
   /** The client waits for keys that hold something for its command (key-waits.ts). */
   keys: 14,
+  /** The client waits for another node, on which its command may block (forwarding.ts). */
+  remote: 15,
 } as const;
 export type Wait = (typeof Wait)[keyof typeof Wait];

@@ -16,6 +16,7 @@ import type { Request } from '../../protocol/request.ts';
 import type { Session } from '../clients/session.ts';
 import { Wait } from '../clients/wait.ts';
 import type { DoorServices } from '../door-services.ts';
+import type { Forwarding } from '../forwarding.ts';
 import type { Refusals } from '../refusals.ts';
 import { flagsOfCall, isForeign, noSubcommand, passesGate, unknownCommandText } from '../requests.ts';
 import { decideSlot, SlotAnswer, SlotInput, slotErrorText } from '../slot-decision.ts';
@@ -48,6 +49,8 @@ export class Judge {
   /** What belongs to the newest outcome. */
   readonly verdict = new Verdict();
   readonly keys: KeyJudge;
+  /** Undefined unless commands for other nodes are passed on. */
+  forwarding: Forwarding | undefined;
   readonly #services: DoorServices;
   readonly #scripts: ScriptStore;
   readonly #refusals: Refusals;
@@ -70,6 +73,7 @@ export class Judge {
       // Most clients may do everything, and have neither subscriptions nor a transaction.
       (session.isOrdinary ? Outcome.none : this.#ofRights(session, request) || this.#ofSubscriptions(session, request) || this.#ofOpenTransaction(session, request)) ||
       (this.#alone.session === undefined && this.#rules?.isExclusive !== true ? Outcome.none : this.#ofLoneTransaction(session, request)) ||
+      (this.forwarding === undefined ? Outcome.none : this.#ofForwarding(session, request, this.forwarding)) ||
       (this.#refusals.areSome ? this.#ofRefusals(session, request) : Outcome.none) ||
       this.#ofPlace(session, request);
   }
@@ -152,6 +156,10 @@ export class Judge {
   #ofOpenTransaction(session: Session, request: Request): Outcome {
     const { id } = request;
     if (session.transaction === undefined || rows[id]!.inTransaction === 'runs') return Outcome.none;
+    if (this.forwarding?.queues(session, request) === true) {
+      this.verdict.home = Home.severalOrUnknown;
+      return Outcome.queue;
+    }
     const refusal = (rows[id] as DoorCommand).refusal?.(session, this.#services.node, request);
     if (refusal !== undefined) return this.verdict.refuse(id, refusal);
     if ((flagsOf[id]! & CommandFlag.no_multi) !== 0) return this.verdict.refuse(id, errors.notInTransaction);
@@ -175,6 +183,15 @@ export class Judge {
   #ofLoneTransaction(session: Session, { id }: Request): Outcome {
     if (session.wait.isAlone || session.who.isInternal || isAboutData[id] === 0 || (session.who.isReplica && placeOf[id] === Place.door)) return Outcome.none;
     return this.verdict.wait(Wait.door);
+  }
+
+  /** Has another node execute the command. One that stays here waits until the client's forwarded commands are answered. */
+  #ofForwarding(session: Session, request: Request, forwarding: Forwarding): Outcome {
+    if (!forwarding.takes(session, request)) return session.replies.forwarded === undefined ? Outcome.none : this.verdict.wait(Wait.replies);
+    if (request.id !== execId) return this.keys.ofPause(session, request) || Outcome.forward;
+    const transaction = session.transaction!;
+    const refusal = this.#refusalByNewRules(session, transaction);
+    return refusal === '' ? this.keys.ofPause(session, transaction.whole().request) || Outcome.forward : this.verdict.reject(execId, refusal);
   }
 
   /**

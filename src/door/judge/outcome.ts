@@ -29,6 +29,8 @@ export const Outcome = {
   foreign: 10,
   /** The command is for the main thread, which judges it anew. */
   main: 11,
+  /** Another node executes the command (door/forwarding.ts). */
+  forward: 12,
 } as const;
 export type Outcome = (typeof Outcome)[keyof typeof Outcome];
 

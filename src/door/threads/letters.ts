@@ -10,6 +10,7 @@ import type { StreamHandle } from '../../shard/stream-output.ts';
 import type { ConnectionKind } from '../../socket/connection.ts';
 import type { TlsSettings } from '../../socket/tls-settings.ts';
 import type { ClientState, KnownClient, RequestData } from './client-state.ts';
+import type { ForwardingView } from './forwarding-view.ts';
 import type { NodeView } from './node-view.ts';
 
 export type ClientLetter = { readonly client: number } & (
@@ -38,6 +39,7 @@ export type ToDoor =
   | { readonly kind: 'turn-away'; readonly client: number; readonly reason: string }
   | { readonly kind: 'tls'; readonly settings: TlsSettings | undefined }
   | { readonly kind: 'view'; readonly view: NodeView }
+  | { readonly kind: 'forwarding'; readonly view: ForwardingView }
   | { readonly kind: 'stream'; readonly stream: StreamHandle }
   /** All clients that wait for keys get this error. */
   | { readonly kind: 'stop-waits'; readonly error: string }

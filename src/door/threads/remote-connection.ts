@@ -185,6 +185,6 @@ function isFree(session: Session): boolean {
   const isAtRest = replies.isSettled && wait.reason === Wait.nothing && wait.keys === undefined && !wait.isAlone;
   const isEnding = session.closing || session.ended || session.failure !== undefined;
   const listens = session.subscriptions !== undefined || modes.tracking !== undefined || modes.isMonitor || who.isReplica || session.reader !== undefined;
-  const isInTheMiddle = session.transaction !== undefined || session.watchedShards.size > 0 || modes.fieldsets !== undefined;
+  const isInTheMiddle = session.transaction !== undefined || session.watchedShards.size > 0 || session.remoteWatch !== undefined || modes.fieldsets !== undefined;
   return isAtRest && who.authenticated && !isEnding && !listens && !isInTheMiddle && needsMainThread[lastCommand] !== 1;
 }

@@ -30,7 +30,7 @@ interface ModalClient {
 export const Home = { any: -1, severalOrUnknown: -2 } as const;
 
 /** Holds 1 for each command that the door executes, or to which it adds what it knows of the client at that moment. */
-const isForDoor = Uint8Array.from(rows, (row, id) =>
+export const isForDoor = Uint8Array.from(rows, (row, id) =>
   (placeOf[id] === Place.door && !('isCarried' in row)) || placeOf[id] === Place.container || 'sessionArgument' in row ? 1 : 0);
 
 /** Ended transactions whose memory the next ones use. */

@@ -103,7 +103,7 @@ export class DoorSockets {
   }
 
   reports(nowMs: number): ClientReports {
-    return [...this.#clients.values()].filter(({ isHere }) => isHere).map(({ serial, session }) => [serial, clientReport(session!, nowMs), session!.wait.keys?.request]);
+    return [...this.#clients.values()].filter(({ isHere }) => isHere).map(({ serial, session }) => [serial, clientReport(session!, nowMs), session!.blockedBy]);
   }
 
   figures(busyPercent: number): DoorFigures {

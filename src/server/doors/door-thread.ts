@@ -22,6 +22,7 @@ import type { SocketDriver } from '../../socket/wire/socket-driver.ts';
 import { Wire } from '../../socket/wire/wire.ts';
 import { ClientLimits } from '../client-limits.ts';
 import { ClientMemory } from '../client-memory.ts';
+import { DoorForwarding } from '../forwarding.ts';
 import { DoorSockets } from './door-sockets.ts';
 import { ThreadServices } from './thread-services.ts';
 
@@ -56,6 +57,7 @@ export class DoorThread {
   readonly #services: ThreadServices;
   readonly #sockets: DoorSockets;
   readonly #mailbox: Mailbox<ToMain, ToDoor>;
+  readonly #forwarding: DoorForwarding;
   readonly #limits: ClientLimits;
   readonly #memory: ClientMemory;
   readonly #answered: Int32Array;
@@ -97,6 +99,7 @@ export class DoorThread {
     this.#door = door;
     this.#services = services;
     this.#limits = new ClientLimits({ config: services.config, clock, door, stats, logger, replication: { isReplicaOf: () => false } });
+    this.#forwarding = new DoorForwarding(door, soon, logger);
     this.#memory = new ClientMemory(door);
     this.#mailbox = new Mailbox(task.mail, soon, {
       read: (letter) => this.#read(letter),
@@ -139,6 +142,8 @@ export class DoorThread {
         return this.#sockets.useTls(letter.settings);
       case 'view':
         return this.#services.follow(letter.view);
+      case 'forwarding':
+        return this.#forwarding.follow(letter.view);
       case 'stream':
         return this.#shards.prepareStream(letter.stream);
       case 'stop-waits':
@@ -147,6 +152,7 @@ export class DoorThread {
         return this.#answer(letter.question);
       case 'stop':
         this.#sockets.closeAll();
+        this.#forwarding.stop();
         return this.#stopped.resolve();
       default:
         return this.#sockets.read(letter);
@@ -171,6 +177,7 @@ export class DoorThread {
       this.#busyPercent = this.#busyShare.measure(clock.uptimeMs());
       if (this.#services.hasView) this.#limits.everySecond(clock.now());
       this.#memory.everySecond();
+      this.#forwarding.everySecond();
     }
     lookAtAlarms();
     this.#sockets.noteProgress();

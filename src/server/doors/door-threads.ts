@@ -12,6 +12,7 @@ import type { ShardStats } from '../../channel/shard-stats.ts';
 import type { AccessControl } from '../../acl/access-control.ts';
 import type { Session } from '../../door/clients/session.ts';
 import type { DoorReport } from '../../door/shards/door-shards.ts';
+import type { ForwardingView } from '../../door/threads/forwarding-view.ts';
 import { type ClientReports, type DoorFigures, progressWords, type Question, type ToDoor } from '../../door/threads/letters.ts';
 import { type NodeView, type SlotView, viewedOptions } from '../../door/threads/node-view.ts';
 import type { RemoteConnection } from '../../door/threads/remote-connection.ts';
@@ -104,6 +105,10 @@ export class DoorThreads {
   }
 
   // What the node tells the doors.
+
+  forwardBy(view: ForwardingView): void {
+    this.#post({ kind: 'forwarding', view });
+  }
 
   prepareStream(stream: StreamHandle): void {
     this.#post({ kind: 'stream', stream });

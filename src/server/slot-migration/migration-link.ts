@@ -19,7 +19,7 @@ import type { Range } from '../../cluster/migration/ranges.ts';
 import type { NodeInfo } from '../../cluster/node-info.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import type { BusLink } from '../../socket/bus-link.ts';
-import { connectToNode } from '../../socket/node-connection.ts';
+import { connectToNode, loginWords } from '../../socket/node-connection.ts';
 import { encodeRequest } from '../../protocol/encode-request.ts';
 
 /** The way to the destination of a migration, whatever it speaks. */
@@ -168,10 +168,9 @@ function parseAnswer(text: string, isError: boolean): Answer | undefined {
 export function connectToPeer(
   values: ConfigValues, { ip, port, tlsPort }: NodeInfo, { onDefect }: LinkHooks, authenticate: (words: readonly string[]) => void, onReady: () => void,
 ): BusLink {
-  const { masterauth, masteruser, requirepass } = values;
-  const password = masterauth || requirepass;
+  const login = loginWords(values);
   return connectToNode(values, ip, values['tls-cluster'] ? tlsPort || port : port || tlsPort, guarded(onDefect, () => {
-    if (password !== '') authenticate(masterauth === '' || masteruser === '' ? ['AUTH', password] : ['AUTH', masteruser, password]);
+    if (login.length > 0) authenticate(login);
     onReady();
   }));
 }

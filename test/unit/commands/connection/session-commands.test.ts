@@ -190,7 +190,7 @@ describe('CLIENT', () => {
     const row = connectionCommands.find(({ name }) => name === 'client')!;
     const help = await ask(rig, client, 'CLIENT HELP');
     const named = [...help.matchAll(/^\+([A-Z-]+)/gm)].map((match) => match[1]!.toLowerCase());
-    const subcommands = 'subcommands' in row ? row.subcommands.map(({ name }) => name) : [];
+    const subcommands = 'subcommands' in row ? row.subcommands.filter((sub) => !('isInternal' in sub)).map(({ name }) => name) : [];
     expect([...new Set(named)].toSorted()).toEqual(['client', ...subcommands].toSorted());
   });
 });

@@ -1,0 +1,21 @@
+/** What a session has while other nodes work for its client (door/forwarding.ts). */
+import type { Request } from '../../protocol/request.ts';
+
+/** Commands of a client that were forwarded and are not all answered. */
+export interface Forwarded {
+  /** The bytes of replies that have come and wait for others. */
+  readonly earlyBytes: number;
+  /** The command, if it may block the client on the other node. */
+  readonly blockedBy: Request | undefined;
+  /** Ends the wait of a blocked client, as if its time were over or with an error. Resolves with whether it has waited. */
+  unblock(error: string | undefined): Promise<boolean>;
+  /** Called, maybe several times, when the client sends no more. */
+  onEnd(): void;
+  /** Called when the client is gone. */
+  onClose(): void;
+}
+
+/** Keys that a client watches on another node. */
+export interface RemoteWatch {
+  release(): void;
+}

@@ -1,0 +1,16 @@
+/**
+ * What the door needs to have other nodes execute commands (src/forward). A client has commands either with this node's shards or with other
+ * nodes, and never with both at once.
+ */
+import type { Request } from '../protocol/request.ts';
+import type { Session } from './clients/session.ts';
+import type { Wait } from './clients/wait.ts';
+
+export interface Forwarding {
+  /** Whether a command is to be forwarded. The client's rights have been checked. */
+  takes(session: Session, request: Request): boolean;
+  /** Whether a command is queued without further checks, since another node has its keys. Sets the request's slot. */
+  queues(session: Session, request: Request): boolean;
+  /** Forwards the command that `takes` has just accepted. Returns what the client has to wait for instead, or `Wait.nothing`. */
+  forward(session: Session, request: Request): Wait;
+}

@@ -1,0 +1,17 @@
+/** What a front door has to know to forward commands (src/forward). The main thread sends it whenever it changes. */
+import type { ConfigValues } from '../../config/options.ts';
+import type { ClusterRoutes } from '../../forward/cluster-routes.ts';
+import type { LinkSettings } from '../../forward/links.ts';
+
+/** The directives that decide how links are opened. */
+export const socketOptions = [
+  'bind-source-addr', 'tls-cluster', 'tls-cert-file', 'tls-key-file', 'tls-key-file-pass', 'tls-ca-cert-file', 'tls-ca-cert-dir', 'tls-auth-clients',
+  'tls-auth-clients-user', 'tls-protocols', 'tls-ciphers', 'tls-ciphersuites', 'tls-prefer-server-ciphers', 'tls-session-caching',
+  'tls-session-cache-timeout', 'tls-dh-params-file', 'max-new-tls-connections-per-cycle', 'tls-client-cert-file', 'tls-client-key-file', 'tls-client-key-file-pass',
+] as const;
+
+export interface ForwardingView {
+  readonly routes: ClusterRoutes;
+  readonly settings: LinkSettings;
+  readonly socket: Pick<ConfigValues, (typeof socketOptions)[number]>;
+}

@@ -1,0 +1,93 @@
+/**
+ * Routes commands in a cluster. A command is forwarded where the door would answer MOVED, or might answer ASK (door/slot-decision.ts). What
+ * the door refuses for other reasons, or holds back, stays here.
+ */
+import { keySlot, SLOT_COUNT } from '../base/crc16.ts';
+import { HOLDS } from '../cluster/slot-table.ts';
+import { CommandFlag } from '../commands/table/command.ts';
+import { execId, flagsOf, Place, placeOf, rows, singleKeyOf } from '../commands/table/table.ts';
+import type { Session } from '../door/clients/session.ts';
+import type { Door } from '../door/door.ts';
+import { KeyHomes } from '../door/judge/key-homes.ts';
+import { flagsOfCall } from '../door/requests.ts';
+import { decideSlot, isHeldBack, SlotAnswer, SlotInput } from '../door/slot-decision.ts';
+import { handingOver, tryAgain } from '../protocol/cluster-errors.ts';
+import type { Request } from '../protocol/request.ts';
+import type { ClusterRoutes } from './cluster-routes.ts';
+import { fanOutOf } from './fan-out.ts';
+import { type Peer, type Redirect, Route, type Router } from './router.ts';
+import { splitOf } from './split.ts';
+
+/** Holds 1 for each command that goes by the slot of its keys, and needs nothing else of this node or of the client's connection. */
+const goesBySlot = Uint8Array.from(rows, (row, id) => {
+  if ((flagsOf[id]! & (CommandFlag.asking | CommandFlag.no_multi)) !== 0 || 'sessionArgument' in row) return 0;
+  return (placeOf[id] === Place.shard || 'isCarried' in row) && (row.keys.length > 0 || id === execId) ? 1 : 0;
+});
+
+const later: Redirect = { peer: undefined, isAsking: false };
+
+export class ClusterRouter implements Router {
+  primaries: readonly Peer[] = [];
+  readonly #door: Pick<Door, 'situations' | 'slotInput' | 'scripts'>;
+  readonly #homes = new KeyHomes();
+  readonly #owners = Array.from<Peer | undefined>({ length: SLOT_COUNT });
+  /** The members by their endpoints; undefined for an endpoint that several have. */
+  readonly #named = new Map<string, Peer | undefined>();
+  #hasOtherPrimaries = false;
+
+  constructor(door: Pick<Door, 'situations' | 'slotInput' | 'scripts'>) {
+    this.#door = door;
+  }
+
+  follow(routes: ClusterRoutes): void {
+    this.#owners.fill(undefined);
+    this.#named.clear();
+    for (const node of routes) {
+      for (const { start, end } of node.ranges) this.#owners.fill(node, start, end + 1);
+      for (const endpoint of node.endpoints) this.#named.set(endpoint, this.#named.has(endpoint) ? undefined : node);
+    }
+    this.primaries = routes.filter(({ isPrimary }) => isPrimary);
+    this.#hasOtherPrimaries = routes.some(({ isPrimary, isSelf }) => isPrimary && !isSelf);
+  }
+
+  route(session: Session, request: Request): Route {
+    const { id } = request;
+    if (session.modes.asking || this.#door.situations === undefined) return Route.here;
+    if (goesBySlot[id] === 0) return fanOutOf[id] !== undefined && this.#hasOtherPrimaries ? Route.primaries : Route.here;
+    const key = singleKeyOf[id]!;
+    if (key !== 0) {
+      request.slot = keySlot(request.bytes, request.offset(key), request.length(key));
+      return this.#ofSlot(session, request);
+    }
+    const homes = this.#homes;
+    homes.find(request, 1);
+    request.slot = homes.slot;
+    if (homes.keys.length === 0 || homes.keys.isUnsound) return Route.here;
+    if (homes.isCrossed) return splitOf[id] === undefined ? Route.here : Route.slots;
+    return this.#ofSlot(session, request);
+  }
+
+  ownerOf(slot: number): Peer | undefined {
+    return this.#owners[slot];
+  }
+
+  /** A redirect leads only to members, so the node's password is never sent to an address that a reply names. */
+  redirectOf(error: string, slot: number): Redirect | undefined {
+    if (error === tryAgain || error === handingOver) return later;
+    const [, kind, named, endpoint] = /^(MOVED|ASK) (\d+) (\S*:\d+)$/.exec(error) ?? [];
+    if (Number(named) !== slot) return undefined;
+    const peer = this.#named.get(endpoint!);
+    return peer === undefined ? later : { peer, isAsking: kind === 'ASK' };
+  }
+
+  #ofSlot(session: Session, request: Request): Route {
+    const { slot } = request;
+    const situation = this.#door.situations![slot]!;
+    if (situation === 0) return Route.ownSlot;
+    const flags = flagsOfCall(request, this.#door.scripts);
+    if ((situation & HOLDS) !== 0 && isHeldBack(situation, flags)) return Route.here;
+    const answer = decideSlot(SlotInput.oneKey | this.#door.slotInput(session, flags, slot));
+    // For a slot that is leaving key by key this node is sent the command like any owner, so that its ASK is followed.
+    return answer === SlotAnswer.moved || answer === SlotAnswer.askShard ? Route.owner : Route.here;
+  }
+}

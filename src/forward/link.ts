@@ -1,0 +1,217 @@
+/**
+ * One connection to another node, on which commands are pipelined. What is sent in a turn of the event loop leaves in one write, and nothing
+ * leaves before the other node has accepted the handshake. So when the link ends, it is known of each command whether it may have been executed.
+ */
+import { BufferSink } from '../protocol/buffer-sink.ts';
+import { encodeWords } from '../protocol/encode-request.ts';
+import * as forwardErrors from '../protocol/forward-errors.ts';
+import { ReplyScanner, Scan } from '../protocol/reply-scanner.ts';
+import { ReplyWriter } from '../protocol/reply-writer.ts';
+import type { BusLink } from '../socket/bus-link.ts';
+import { errorOf } from './replies.ts';
+import type { Peer } from './router.ts';
+
+export type LinkSocket = Pick<BusLink, 'start' | 'send' | 'endSending' | 'close'>;
+
+/** Why a command has no reply. */
+export interface Loss {
+  /** Whether the other node may have executed the command. */
+  readonly wasSent: boolean;
+  /** The error for a client whose command has changed nothing. */
+  readonly error: string;
+}
+
+/** Is told what becomes of commands, each under the number with which it was sent. */
+export interface Waiter {
+  onReply(number: number, bytes: Buffer, start: number, end: number): void;
+  onLoss(number: number, loss: Loss): void;
+}
+
+/** A command of the handshake. */
+export interface Greeting {
+  readonly words: readonly (string | Uint8Array)[];
+  /** The errors in spite of which the link can be used. */
+  readonly tolerates?: RegExp;
+  readonly onReply?: (reply: Buffer) => void;
+}
+
+export interface LinkParts {
+  /** Opens a connection. Throws what is wrong with the certificates. */
+  readonly connect: (peer: Peer, onConnected: () => void) => LinkSocket;
+  /** Calls a function once the sockets that are readable now have been read. */
+  readonly soon: (callback: () => void) => void;
+  /** `refusal` is the error with which the handshake has failed, if it has. */
+  readonly onClose: (link: Link, refusal: string | undefined) => void;
+}
+
+/** Up to this size a write is a copy, and the buffer is used again. */
+const copiedBytesMax = 64 * 1024;
+/** The number of answered commands from which on the queue is moved to the start of its arrays. */
+const compactedCount = 4096;
+
+export class Link {
+  readonly peer: Peer;
+  /** What the handshake has made of the connection (links.ts). */
+  readonly profile: number | string;
+  isReady = false;
+  isClosed = false;
+  /** The seconds since the link was opened, or last had a reply. */
+  quietSeconds = 0;
+  /** The id by which the other node knows the connection, if it has been asked. */
+  clientId = '';
+
+  readonly #parts: LinkParts;
+  readonly #sink = new BufferSink();
+  readonly #output = new ReplyWriter(this.#sink);
+  readonly #scanner = new ReplyScanner();
+  /** The commands that wait for replies are those from `#head` to `#tail`; those before `#sent` have left. */
+  readonly #waiters: (Waiter | undefined)[] = [];
+  readonly #numbers: number[] = [];
+  #head = 0;
+  #sent = 0;
+  #tail = 0;
+  #socket: LinkSocket | undefined;
+  #greetings: Greeting[] = [];
+  /** The beginning of a reply that earlier reads have brought. */
+  #pieces: Buffer[] = [];
+  #isFlushPlanned = false;
+  #isEnding = false;
+
+  constructor(parts: LinkParts, peer: Peer, profile: number | string) {
+    this.#parts = parts;
+    this.peer = peer;
+    this.profile = profile;
+  }
+
+  get isIdle(): boolean {
+    return this.#head === this.#tail;
+  }
+
+  /** Whether the link takes further commands. */
+  get isOpen(): boolean {
+    return !this.isClosed && !this.#isEnding;
+  }
+
+  /** Connects. No waiter hears of a failure before this turn's sockets have been read. */
+  open(greetings: Greeting[]): void {
+    this.#greetings = greetings;
+    if (!this.peer.isUp) return this.#parts.soon(() => this.close());
+    try {
+      this.#socket = this.#parts.connect(this.peer, () => this.#socket!.send(Buffer.concat(greetings.map(({ words }) => encodeWords(words)))));
+    } catch (error) {
+      return this.#parts.soon(() => this.close((error as Error).message));
+    }
+    return this.#socket.start({ onBytes: (bytes) => this.#read(bytes), onEnd: () => this.close() });
+  }
+
+  /** Sends a command that has one reply. */
+  send(bytes: Uint8Array, start: number, end: number, waiter: Waiter, number: number): void {
+    this.#output.raw(bytes, start, end - start);
+    this.#waiters[this.#tail] = waiter;
+    this.#numbers[this.#tail++] = number;
+    this.#planFlush();
+  }
+
+  /** Sends commands, and resolves with their replies or with why some are missing. */
+  call(bytes: Uint8Array, replyCount: number): Promise<Buffer[] | Loss> {
+    if (!this.isOpen) return Promise.resolve(this.#lossOf(false));
+    return new Promise((resolve) => {
+      const replies: Buffer[] = [];
+      const waiter: Waiter = {
+        onReply: (_, reply, start, end) => {
+          if (replies.push(reply.subarray(start, end)) === replyCount) resolve(replies);
+        },
+        onLoss: (_, loss) => resolve(loss),
+      };
+      for (let i = 0; i < replyCount; i++) this.send(bytes, 0, i === 0 ? bytes.length : 0, waiter, i);
+    });
+  }
+
+  /** Tells the other node, behind the commands so far, that no more will come. */
+  endSending(): void {
+    if (!this.isOpen) return;
+    this.#isEnding = true;
+    this.#planFlush();
+  }
+
+  close(refusal?: string): void {
+    if (this.isClosed) return;
+    this.isClosed = true;
+    this.#socket?.close();
+    this.#parts.onClose(this, refusal);
+    const [sent, unsent] = [this.#lossOf(true), this.#lossOf(false, refusal)];
+    for (; this.#head < this.#tail; this.#head++) this.#waiters[this.#head]!.onLoss(this.#numbers[this.#head]!, this.#head < this.#sent ? sent : unsent);
+  }
+
+  #lossOf(wasSent: boolean, refusal?: string): Loss {
+    const { address } = this.peer;
+    if (wasSent) return { wasSent, error: forwardErrors.replyLost(address) };
+    return { wasSent, error: refusal === undefined ? forwardErrors.unreachable(address) : forwardErrors.linkRefused(address, refusal) };
+  }
+
+  #planFlush(): void {
+    if (this.#isFlushPlanned || !this.isReady) return;
+    this.#isFlushPlanned = true;
+    this.#parts.soon(this.#flush);
+  }
+
+  readonly #flush = (): void => {
+    this.#isFlushPlanned = false;
+    if (this.isClosed) return;
+    const sink = this.#sink;
+    this.#sent = this.#tail;
+    if (sink.pendingBytes > 0) this.#socket!.send(sink.pendingBytes > copiedBytesMax ? sink.take() : Buffer.from(sink.peek()));
+    sink.clear();
+    if (this.#isEnding) this.#socket!.endSending();
+  };
+
+  #read(chunk: Buffer): void {
+    const { length } = chunk;
+    for (let start = 0; start < length && !this.isClosed;) {
+      const end = this.#scanner.scan(chunk, start, length);
+      if (end === Scan.malformed) return this.close('it does not speak RESP');
+      if (end === Scan.incomplete) return void this.#pieces.push(chunk.subarray(start));
+      if (this.#pieces.length === 0) {
+        this.#take(chunk, start, end);
+      } else {
+        const whole = Buffer.concat([...this.#pieces.splice(0), chunk.subarray(start, end)]);
+        this.#take(whole, 0, whole.length);
+      }
+      start = end;
+    }
+    return undefined;
+  }
+
+  #take(bytes: Buffer, start: number, end: number): void {
+    if (!this.isReady) return this.#takeGreeting(bytes.subarray(start, end));
+    // A node may say why it closes a connection.
+    if (this.#head === this.#sent) return this.close();
+    const waiter = this.#waiters[this.#head]!;
+    const number = this.#numbers[this.#head]!;
+    this.#waiters[this.#head++] = undefined;
+    this.quietSeconds = 0;
+    if (this.#head === this.#tail || (this.#head >= compactedCount && this.#head * 2 >= this.#tail)) this.#compact();
+    return waiter.onReply(number, bytes, start, end);
+  }
+
+  #compact(): void {
+    const head = this.#head;
+    for (let i = head; i < this.#tail; i++) {
+      this.#waiters[i - head] = this.#waiters[i];
+      this.#numbers[i - head] = this.#numbers[i]!;
+      this.#waiters[i] = undefined;
+    }
+    this.#sent -= head;
+    this.#tail -= head;
+    this.#head = 0;
+  }
+
+  #takeGreeting(reply: Buffer): void {
+    const { tolerates, onReply } = this.#greetings.shift()!;
+    const error = errorOf(reply);
+    if (error !== undefined && tolerates?.test(error) !== true) return this.close(error);
+    if (error === undefined) onReply?.(reply);
+    this.isReady = this.#greetings.length === 0;
+    return this.#planFlush();
+  }
+}

@@ -1,0 +1,143 @@
+/**
+ * The links of one front door. Clients share a link to each node if their connections are alike in what changes replies or effects, which
+ * is their profile. A command that blocks, a transaction and a watch each have a private link, which is kept for the next one afterwards.
+ */
+import type { Logger } from '../base/logger.ts';
+import type { Session } from '../door/clients/session.ts';
+import { type Greeting, Link, type LinkParts } from './link.ts';
+import { valueOf } from './replies.ts';
+import type { Peer } from './router.ts';
+
+export interface LinkSettings {
+  /** The command with which this node logs in at others; empty if there is no password. */
+  readonly login: readonly string[];
+  /** The time within which a node has to answer the handshake. */
+  readonly handshakeSecondsMax: number;
+  /** The time after which an idle link is closed. It is shorter than the other node's `timeout`, whose close could cross with a command. */
+  readonly idleSecondsMax: number;
+}
+
+export interface LinksParts extends Omit<LinkParts, 'onClose'> {
+  readonly settings: () => LinkSettings;
+  readonly logger: Logger;
+}
+
+/** The links to one node by their profiles. */
+interface PeerLinks {
+  readonly shared: Map<Link['profile'], Link>;
+  readonly unused: Map<Link['profile'], Set<Link>>;
+  /** The last refusal that was logged. */
+  refusal: string;
+}
+
+export class Links {
+  readonly #parts: LinksParts;
+  readonly #linkParts: LinkParts;
+  readonly #peers = new Map<string, PeerLinks>();
+  readonly #all = new Set<Link>();
+
+  constructor(parts: LinksParts) {
+    this.#parts = parts;
+    this.#linkParts = { connect: parts.connect, soon: parts.soon, onClose: (link, refusal) => this.#forget(link, refusal) };
+  }
+
+  /** Returns the link that the client shares with others. With `isScript` the other node applies the client's own rights. */
+  shared(peer: Peer, session: Session, isScript: boolean): Link {
+    const { shared } = this.#linksOf(peer);
+    const profile = profileOf(session, isScript);
+    let link = shared.get(profile);
+    if (link === undefined) {
+      link = new Link(this.#linkParts, peer, profile);
+      shared.set(profile, link);
+      this.#open(link, this.#handshake(session, isScript));
+    }
+    return link;
+  }
+
+  /** Returns a link that nobody else uses until it is released. */
+  acquire(peer: Peer, session: Session, isScript: boolean): Link {
+    const profile = profileOf(session, isScript);
+    const unused = this.#linksOf(peer).unused.get(profile);
+    for (const link of unused ?? []) {
+      unused!.delete(link);
+      return link;
+    }
+    const link = new Link(this.#linkParts, peer, profile);
+    this.#open(link, [...this.#handshake(session, isScript), {
+      words: ['CLIENT', 'ID'], tolerates: /^NOPERM/, onReply: (reply) => { link.clientId = String(valueOf(reply)); },
+    }]);
+    return link;
+  }
+
+  /** Takes back a private link. One that still waits for a reply is closed, which ends a blocked command. */
+  release(link: Link): void {
+    if (!link.isOpen || !link.isIdle) return link.close();
+    const { unused } = this.#linksOf(link.peer);
+    link.quietSeconds = 0;
+    return void unused.set(link.profile, (unused.get(link.profile) ?? new Set()).add(link));
+  }
+
+  /** Closes the links to all nodes but these, and to those of them that have failed. */
+  keepOnly(peers: readonly Peer[]): void {
+    const alive = new Set(peers.filter(({ isUp }) => isUp).map(({ address }) => address));
+    for (const link of this.#all) if (!alive.has(link.peer.address)) link.close();
+    for (const address of this.#peers.keys()) if (!alive.has(address)) this.#peers.delete(address);
+  }
+
+  everySecond(): void {
+    if (this.#all.size === 0) return;
+    const { handshakeSecondsMax, idleSecondsMax } = this.#parts.settings();
+    for (const link of this.#all) {
+      const seconds = ++link.quietSeconds;
+      if (link.isReady ? seconds > idleSecondsMax && this.#isUnused(link) : seconds > handshakeSecondsMax) link.close();
+    }
+  }
+
+  #isUnused(link: Link): boolean {
+    const { shared, unused } = this.#linksOf(link.peer);
+    return link.isIdle && (shared.get(link.profile) === link || unused.get(link.profile)?.has(link) === true);
+  }
+
+  #linksOf({ address }: Peer): PeerLinks {
+    let links = this.#peers.get(address);
+    if (links === undefined) this.#peers.set(address, links = { shared: new Map(), unused: new Map(), refusal: '' });
+    return links;
+  }
+
+  #open(link: Link, handshake: Greeting[]): void {
+    this.#all.add(link);
+    link.open(handshake);
+  }
+
+  #handshake({ modes: { resp, db, noTouch }, who }: Session, isScript: boolean): Greeting[] {
+    const { login } = this.#parts.settings();
+    const greetings: (Greeting | false)[] = [
+      login.length > 0 && { words: login, tolerates: /without any password/ },
+      // The other node must not forward in its turn. Redis does not know the command, and never forwards.
+      { words: ['CLIENT', 'CAPA', 'redirect'], tolerates: /^ERR unknown subcommand/i },
+      { words: ['CLIENT', 'SETNAME', 'forwarding'], tolerates: /^NOPERM/ },
+      resp === 3 && { words: ['HELLO', '3'] },
+      db !== 0 && { words: ['SELECT', String(db)] },
+      noTouch && { words: ['CLIENT', 'NO-TOUCH', 'on'], tolerates: /^ERR unknown subcommand/i },
+      isScript && who.isRestricted && { words: ['CLIENT', 'ACT-AS', Buffer.from(who.user, 'latin1'), Buffer.from(who.account.rights, 'latin1')] },
+    ];
+    return greetings.filter((greeting) => greeting !== false);
+  }
+
+  #forget(link: Link, refusal: string | undefined): void {
+    const { profile, peer } = link;
+    const links = this.#linksOf(peer);
+    this.#all.delete(link);
+    if (links.shared.get(profile) === link) links.shared.delete(profile);
+    if (links.unused.get(profile)?.delete(link) === true && links.unused.get(profile)!.size === 0) links.unused.delete(profile);
+    if (refusal === undefined || refusal === links.refusal) return;
+    links.refusal = refusal;
+    this.#parts.logger.warning(`The node at ${peer.address} refuses forwarded commands: ${refusal}`);
+  }
+}
+
+/** Returns what tells links apart that clients cannot share. */
+export function profileOf({ modes: { resp, db, noTouch }, who }: Session, isScript: boolean): Link['profile'] {
+  const modes = db * 4 + (noTouch ? 2 : 0) + resp - 2;
+  return isScript && who.isRestricted ? `${modes} ${who.user} ${who.account.rights}` : modes;
+}
