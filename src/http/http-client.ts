@@ -28,8 +28,8 @@ export class HttpClient {
   onPush: (reply: Buffer) => void = () => {};
   onClose: () => void = () => {};
   readonly socket: ClientSocket;
-  /** The name of the user whose rights the client has. */
-  readonly user: string;
+  /** The user whose rights the client has, and the password that it gave; '' if it gave none. */
+  readonly login: Login;
   /** The memory that the body and the commands of the request take. */
   requestBytes = 0;
   readonly #host: HttpHost;
@@ -37,9 +37,9 @@ export class HttpClient {
   #missing = 0;
   #settle: () => void = () => {};
 
-  private constructor(host: HttpHost, below: Socket, user: string, names: readonly string[]) {
+  private constructor(host: HttpHost, below: Socket, login: Login, names: readonly string[]) {
     this.socket = new ClientSocket(below, { onReply: (reply) => this.#take(reply), onClose: () => this.#end() });
-    this.user = user;
+    this.login = login;
     this.#host = host;
     const connection = new RequestConnection(this, below, names);
     feedReader(this.socket, connection.start(host.door.welcome(connection)));
@@ -56,7 +56,7 @@ export class HttpClient {
     const certified = names.find((name) => access.find(name)?.isOn === true);
     const isAnybodyLetIn = access.defaultUser.isOn && access.defaultUser.needsNoPassword;
     if (login === undefined && certified === undefined && !isAnybodyLetIn) throw new HttpError(401, noAuth);
-    const client = new HttpClient(host, below, login?.user ?? certified ?? 'default', names);
+    const client = new HttpClient(host, below, login ?? { user: certified ?? 'default', password: '' }, names);
     // Any password makes a client the default user if that needs none, and it is that user already.
     if (login === undefined || (login.user === 'default' && isAnybodyLetIn && certified === undefined)) return client;
     try {
@@ -68,6 +68,10 @@ export class HttpClient {
       client.close();
       throw error;
     }
+  }
+
+  get user(): string {
+    return this.login.user;
   }
 
   /** How long the other side may read nothing of a response; 0 for any time. */

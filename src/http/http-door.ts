@@ -2,7 +2,7 @@
  * The door for HTTP: what answers on `http-port`. It is loaded only where that is set. Every request that needs data is a client of the
  * front door for as long as it lasts (http-client.ts).
  */
-import type { IncomingHttpHeaders, IncomingMessage, Server, ServerResponse } from 'node:http';
+import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import { hostname } from 'node:os';
 import type { Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -18,6 +18,7 @@ import { HttpError } from './http-error.ts';
 import type { HttpHost } from './http-host.ts';
 import { scrape } from './metrics/metrics.ts';
 import { LivePage } from './live/page.ts';
+import { answerPageCommands } from './live/page-commands.ts';
 import { isBeyondOtherSites, refusalOfSite } from './other-sites.ts';
 import { awaitTurn } from './pipelining.ts';
 import { whyNotReady } from './readiness.ts';
@@ -85,20 +86,21 @@ export class HttpDoor {
   }
 
   /** Throws HttpError for requests that are not answered, whatever they want. */
-  #admit({ headers, socket }: IncomingMessage): void {
+  #admit(request: IncomingMessage): void {
+    const { socket } = request;
     const { access: { defaultUser }, config: { values } } = this.#host;
     const admission = { admit: () => true, isProtected: () => values['protected-mode'] && defaultUser.needsNoPassword };
     if (refuseForOrigin(admission, 'tcp', socket.remoteAddress) !== undefined) throw new HttpError(403, protectedMode);
     if (hasWrongCertificate(socket)) throw new HttpError(403, 'ERR the certificate is not valid');
-    this.#refuseOtherSites(headers, 'default');
+    this.#refuseOtherSites(request, 'default');
   }
 
   /** Throws HttpError if a request that may act as this user could come from a page of another site. */
-  #refuseOtherSites(headers: IncomingHttpHeaders, userName: string): void {
+  #refuseOtherSites(request: IncomingMessage, userName: string): void {
     const { access, config: { values } } = this.#host;
     const user = access.find(userName);
     const isOpen = user !== undefined && user.isOn && user.needsNoPassword;
-    const refusal = refusalOfSite(headers, isOpen, [hostname().toLowerCase(), values['cluster-announce-hostname'].toLowerCase()]);
+    const refusal = refusalOfSite(request, isOpen, [hostname().toLowerCase(), values['cluster-announce-hostname'].toLowerCase()]);
     if (refusal !== undefined) throw new HttpError(403, refusal);
   }
 
@@ -112,6 +114,9 @@ export class HttpDoor {
       await this.#asClient(request, (client) => this.#sendMetrics(client, response));
     } else if (request.method === 'GET' && path === '/page/live') {
       await this.#asClient(request, (client) => this.#page.sendFigures(client, response));
+    } else if (request.method === 'POST' && path === '/page/commands') {
+      if (!isBeyondOtherSites(request.headers)) throw new HttpError(401, missingHeader);
+      await this.#asClient(request, (client) => answerPageCommands(this.#host, client, request, response));
     } else if (request.method !== 'GET' || !(await this.#sendPage(request, response, path))) await this.#execute(request, response);
   }
 
@@ -146,7 +151,7 @@ export class HttpDoor {
 
   /** Has a client of the request's user do something. It ends with that, and when the other side gives up. */
   async #asClient<Result>(request: IncomingMessage, act: (client: HttpClient) => Promise<Result>, login = this.#loginOf(request)): Promise<Result> {
-    if (login !== undefined && login.user !== 'default') this.#refuseOtherSites(request.headers, login.user);
+    if (login !== undefined && login.user !== 'default') this.#refuseOtherSites(request, login.user);
     const client = await HttpClient.open(this.#host, request.socket, login);
     const close = (): void => client.close();
     if (request.socket.destroyed) close();

@@ -1,18 +1,32 @@
 /** What the door for HTTP needs of the node. It reaches data through clients of its own only (http-client.ts). */
+import type { Socket } from 'node:net';
 import type { AccessControl } from '../acl/access-control.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Config } from '../config/config.ts';
 import type { Door } from '../door/door.ts';
+import type { History } from './live/history.ts';
 
 /** A command with its arguments. */
 export type Words = readonly (string | Uint8Array)[];
 
 /** A key, and its shares in the time and in the traffic of all commands with keys. */
 export interface HotKey {
+  readonly db: number;
+  /** One character for each byte. */
   readonly name: string;
   readonly timeShare: number;
   readonly trafficShare: number;
+}
+
+/** What a scan of all keys has found. Names have one character for each byte, and `isCut` says that one is longer. */
+export interface KeyReport {
+  readonly types: readonly { readonly type: string; readonly keyCount: number; readonly bytes: number }[];
+  readonly largest: readonly { readonly db: number; readonly name: string; readonly isCut: boolean; readonly type: string; readonly bytes: number }[];
+  readonly keyCount: number;
+  readonly isDone: boolean;
+  /** The time since the scan began. */
+  readonly ageSeconds: number;
 }
 
 export interface HttpHost {
@@ -24,5 +38,10 @@ export interface HttpHost {
   /** Executes commands in the node's own name, which clients do not see. Resolves with the replies, RESP2 with strings as bytes. */
   ask(...commands: readonly Words[]): Promise<readonly unknown[]>;
   /** Tells the hottest keys of the last seconds. They are counted from the first call of `look` to `end`. */
-  readonly hotKeys: { look(): Promise<readonly HotKey[]>; end(): void };
+  readonly hotKeys: { look(): readonly HotKey[]; end(): void };
+  /** Tells the largest keys. They are searched for while `look` is called every second. */
+  readonly largeKeys: { look(): KeyReport };
+  readonly history: Pick<History, 'points'>;
+  /** Opens a connection to the port for clients of a member of the cluster. Throws if there is no such member. */
+  connectToMember(id: string): Socket;
 }

@@ -1,6 +1,6 @@
 /**
  * Listens on `http-port`, at each address of `bind`. What answers there (src/http) takes time to load, so that happens with the first
- * connection.
+ * connection. Only the history for the live page's charts is recorded from the start.
  */
 import { createServer, type Server as Listener, type Socket } from 'node:net';
 import type { TlsOptions } from 'node:tls';
@@ -8,23 +8,28 @@ import type { AccessControl } from '../acl/access-control.ts';
 import type { ConfigValues } from '../config/options.ts';
 import type { HttpDoor } from '../http/http-door.ts';
 import type { Words } from '../http/http-host.ts';
+import { History, historyPeriodMs, historySections } from '../http/live/history.ts';
 import { encodeRequest } from '../protocol/encode-request.ts';
 import { beginListening } from '../socket/accept.ts';
 import { isSkippable } from '../socket/bind-address.ts';
 import { listenError, listenFailureLine } from '../socket/listen-error.ts';
 import { listenPlan, type PlannedPort } from '../socket/listen-plan.ts';
+import { openNodeSocket } from '../socket/node-connection.ts';
 import { tlsServerOptions } from '../socket/tls-settings.ts';
 import type { Host } from './host.ts';
 import type { HotKeyHost } from './hot-keys.ts';
 import { InternalClient } from './internal-client.ts';
+import { LargeKeys } from './large-keys.ts';
 import { RecentHotKeys } from './recent-hot-keys.ts';
 
 /** What is needed of the node. */
-type Surroundings = HotKeyHost & Pick<Host, 'config' | 'clock' | 'door' | 'logger'>;
+type Surroundings = HotKeyHost & Pick<Host, 'config' | 'clock' | 'door' | 'logger' | 'observer' | 'cluster'>;
 
 export class HttpPort {
   readonly #host: Surroundings;
   readonly #access: AccessControl;
+  readonly #history = new History();
+  #recorder: NodeJS.Timeout | undefined;
   #door: Promise<HttpDoor> | undefined;
   #open: readonly Listener[] = [];
   /** What it listens with now. */
@@ -77,6 +82,12 @@ export class HttpPort {
       }
     }
     this.#values = values;
+    if (port !== 0) this.#recorder = setInterval(() => this.#record(), historyPeriodMs).unref();
+  }
+
+  #record(): void {
+    const { observer, clock } = this.#host;
+    this.#history.record(observer.info(historySections, clock.now()), clock.uptimeMs());
   }
 
   async #take(socket: Socket, tls: TlsOptions | undefined): Promise<void> {
@@ -96,7 +107,18 @@ export class HttpPort {
   async #load(): Promise<HttpDoor> {
     const { HttpDoor: Door } = await import('../http/http-door.ts');
     const { config, logger, clock, door } = this.#host;
-    return new Door({ config, logger, clock, door, access: this.#access, ask: (...commands) => this.#ask(commands), hotKeys: new RecentHotKeys(this.#host) });
+    return new Door({
+      config, logger, clock, door, access: this.#access, history: this.#history,
+      hotKeys: new RecentHotKeys(this.#host), largeKeys: new LargeKeys(this.#host),
+      ask: (...commands) => this.#ask(commands), connectToMember: (id) => this.#connectToMember(id),
+    });
+  }
+
+  #connectToMember(id: string): Socket {
+    const { cluster, config: { values } } = this.#host;
+    const { ip = '', port = 0, tlsPort = 0 } = cluster?.table.state.nodes.get(id) ?? {};
+    if (ip === '') throw new Error('its address is not known');
+    return openNodeSocket(values, ip, values['tls-cluster'] ? tlsPort || port : port || tlsPort, () => undefined);
   }
 
   async #ask(commands: readonly Words[]): Promise<readonly unknown[]> {
@@ -109,6 +131,7 @@ export class HttpPort {
   }
 
   #shut(): void {
+    clearInterval(this.#recorder);
     // A listener that is closed keeps its connections.
     for (const listener of this.#open) listener.close();
     this.#open = [];

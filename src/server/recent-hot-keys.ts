@@ -17,6 +17,7 @@ const shareMin = 0.01;
 export class RecentHotKeys {
   readonly #counts: HotKeyCounts;
   #isCounting = false;
+  #isAsking = false;
   #callCount = 0;
   #latest: readonly HotKey[] = [];
 
@@ -24,9 +25,16 @@ export class RecentHotKeys {
     this.#counts = new HotKeyCounts(host, HotKeyUser.livePage);
   }
 
-  async look(): Promise<readonly HotKey[]> {
-    if (this.#callCount++ % callsPerLook === 0) this.#latest = await this.#ask();
+  /** Returns what the shards told last. It does not wait for them, since one may be busy. */
+  look(): readonly HotKey[] {
+    if (this.#callCount++ % callsPerLook === 0 && !this.#isAsking) void this.#refresh();
     return this.#latest;
+  }
+
+  async #refresh(): Promise<void> {
+    this.#isAsking = true;
+    this.#latest = await this.#ask().catch(() => []);
+    this.#isAsking = false;
   }
 
   async #ask(): Promise<readonly HotKey[]> {
@@ -37,20 +45,25 @@ export class RecentHotKeys {
     const { totals, byTime, byBytes } = await this.#counts.tell(question);
     if (totals[HotKeyTotal.bytes]! < bytesMin) return [];
     const [time, traffic] = [sharesOf(byTime, totals[HotKeyTotal.us]!), sharesOf(byBytes, totals[HotKeyTotal.bytes]!)];
-    return [...new Set([...time.keys(), ...traffic.keys()])]
-      .map((name) => ({ name, timeShare: time.get(name) ?? 0, trafficShare: traffic.get(name) ?? 0 }))
+    return [...new Map([...byTime, ...byBytes].map((key) => [idOf(key), key]))]
+      .map(([id, { db, name }]) => ({ db, name: Buffer.from(name).toString('latin1'), timeShare: time.get(id) ?? 0, trafficShare: traffic.get(id) ?? 0 }))
       .filter((key) => heatOf(key) >= shareMin).toSorted((a, b) => heatOf(b) - heatOf(a)).slice(0, keysShown);
   }
 
   end(): void {
     this.#isCounting = false;
     this.#callCount = 0;
+    this.#latest = [];
     this.#counts.end();
   }
 }
 
 function sharesOf(keys: readonly HeavyKey[], total: number): ReadonlyMap<string, number> {
-  return new Map(keys.map(({ name, weight }) => [Buffer.from(name).toString(), weight / total]));
+  return new Map(keys.map((key) => [idOf(key), key.weight / total]));
+}
+
+function idOf({ db, name }: HeavyKey): string {
+  return `${db} ${Buffer.from(name).toString('latin1')}`;
 }
 
 function heatOf({ timeShare, trafficShare }: HotKey): number {

@@ -34,6 +34,7 @@ import { emitFunctions, emitKeyspace } from './base-emitter.ts';
 import { reliefWhileLoading } from './cold-shift.ts';
 import { measureSlots, type SlotMeasurement, type SlotMeasures } from './slot-memory.ts';
 import { KeyIntake } from './key-intake.ts';
+import { type KeySizes, scanKeySizes, type SizeCursor } from './key-sizes.ts';
 import { scriptsOf } from './shard-scripts.ts';
 import type { StreamHandle } from './stream-output.ts';
 import type { Taps } from './taps.ts';
@@ -77,6 +78,8 @@ export type ShardOrder =
   | { readonly order: 'begin-log'; readonly root: string; readonly appendFilename: string; readonly generation: number; readonly foldedId: number }
   /** Adds up the memory of slots, for a bounded time. Answers with SlotMeasures. */
   | { readonly order: 'measure-slots'; readonly measurement: SlotMeasurement }
+  /** Takes a step of the scan for large keys. Answers with KeySizes. */
+  | { readonly order: 'scan-key-sizes'; readonly cursor: SizeCursor; readonly largestCount: number }
   /** Counts hot keys anew for one of `hotKeyUsers`, by its place there. */
   | { readonly order: 'count-hot-keys'; readonly user: number; readonly wish: HotKeyWish }
   /** Tells of the hot keys counted so far. Answers with HotKeyFigures. */
@@ -92,7 +95,7 @@ export type NumberedOrder = ShardOrder & { readonly number: number };
 export interface OrderAnswer {
   readonly kind: 'order';
   readonly number: number;
-  readonly result: BatchSurvey[] | BatchCut | LogReport[] | DumpReport | Completion | LogTarget | SlotMeasures | HotKeyFigures | KeyWindow | undefined;
+  readonly result: BatchSurvey[] | BatchCut | LogReport[] | DumpReport | Completion | LogTarget | SlotMeasures | KeySizes | HotKeyFigures | KeyWindow | undefined;
   /** Undefined if all went well. */
   readonly failure: string | undefined;
   /** A defect of ours that has harmed nothing. */
@@ -100,7 +103,7 @@ export interface OrderAnswer {
 }
 
 /** Orders that only look at the data, so that it is whole whatever fails in them. */
-const looks: ReadonlySet<ShardOrder['order']> = new Set(['begin-log', 'count-hot-keys', 'measure-slots', 'tell-hot-keys', 'turn-key-window']);
+const looks: ReadonlySet<ShardOrder['order']> = new Set(['begin-log', 'count-hot-keys', 'measure-slots', 'scan-key-sizes', 'tell-hot-keys', 'turn-key-window']);
 
 export class ShardOrders {
   readonly #keyspace: Keyspace;
@@ -192,6 +195,8 @@ export class ShardOrders {
       }
       case 'measure-slots':
         return measureSlots(this.#keyspace, order.measurement, blocksPerMeasurement);
+      case 'scan-key-sizes':
+        return scanKeySizes(this.#keyspace, order.cursor, order.largestCount);
       case 'count-hot-keys':
         this.#call.control.hotKeysOf(shard)[order.user]!.begin(order.wish);
         return undefined;

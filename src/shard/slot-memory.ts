@@ -52,7 +52,7 @@ export function measureSlots(keyspace: Keyspace, { slots, position, bytes }: Slo
   return { bytes: done, rest: { slots: slots.slice(done.length), position: at, bytes: sum } };
 }
 
-function hashOf(keyspace: Keyspace, entry: number): number {
+export function hashOf(keyspace: Keyspace, entry: number): number {
   const { arena } = keyspace;
   return keyspace.hashOf(arena.u8, keyOffset(arena, entry), keyLength(arena, entry)) >>> 0;
 }

@@ -65,8 +65,16 @@ export class Page {
     return (await this.#call('Runtime.evaluate', { expression, awaitPromise: true, returnByValue: true })).result.value;
   }
 
-  async press(key: string): Promise<void> {
-    for (const type of ['keyDown', 'keyUp']) await this.#call('Input.dispatchKeyEvent', { type, key, code: key, windowsVirtualKeyCode: key === 'Tab' ? 9 : 13, text: key === 'Enter' && type === 'keyDown' ? '\r' : '' });
+  async press(...keys: readonly string[]): Promise<void> {
+    for (const key of keys) {
+      const event = { key, code: key, windowsVirtualKeyCode: { Tab: 9, Enter: 13 }[key] ?? 0 };
+      await this.#call('Input.dispatchKeyEvent', { ...event, type: 'keyDown', text: key === 'Enter' ? '\r' : '' });
+      await this.#call('Input.dispatchKeyEvent', { ...event, type: 'keyUp' });
+    }
+  }
+
+  async type(text: string): Promise<void> {
+    await this.#call('Input.insertText', { text });
   }
 
   async close(): Promise<void> {

@@ -77,7 +77,7 @@ function isPath(url: string, path: string): boolean {
 }
 
 /** Returns a command as the server is to get it. Throws HttpError for one that has no meaning here. */
-function forServer(command: Words): Words {
+export function forServer(command: Words): Words {
   const name = textOf(command[0]!);
   if (withoutMeaning.has(name) || withoutMeaning.has(`${name} ${textOf(command[1] ?? '')}`)) {
     throw new HttpError(400, `ERR ${name.toUpperCase()} has no meaning over HTTP`);

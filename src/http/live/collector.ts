@@ -1,60 +1,96 @@
 /**
  * Collects what the live page shows, once a second and once for all viewers, while there are any. Each viewer is sent the parts that its
- * user may see.
+ * user may see. Nothing here waits for a shard or another node, so the page is on time when those hang.
  */
+import { stat } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { healthOf, healthSections, worstFirst } from '../../health/health.ts';
+import { type Fields, fieldsOf } from '../../health/info-fields.ts';
+import { type Member, membersOf } from '../../health/members.ts';
+import type { Problem } from '../../health/problem.ts';
+import type { Login } from '../credentials.ts';
 import type { HttpHost, Words } from '../http-host.ts';
+import { healthFacts } from '../readiness.ts';
 import { allowedOf } from '../rights.ts';
-import { adviceFor } from './advice.ts';
-import { KeySamples } from './key-samples.ts';
+import { ClusterWatch, migrationsCommand } from './cluster-watch.ts';
+import { historySections, type Reading } from './history.ts';
 import { type Buckets, bucketsOf, latenciesSince } from './latencies.ts';
+import { migrationsOf, type Move } from './moves.ts';
 import { snapshotOf } from './snapshot.ts';
 
 export interface Viewer {
-  readonly user: string;
-  /** Takes the figures of a second as JSON. */
-  readonly send: (json: string) => void;
+  readonly login: Login;
+  /** Takes the figures of a second as JSON. Returns false if they were dropped. */
+  readonly send: (json: string) => boolean;
+}
+
+/** The viewers with one login. */
+interface Audience {
+  readonly login: Login;
+  readonly viewers: Set<Viewer>;
+  readonly watch: ClusterWatch;
 }
 
 /** The parts of the page, and the commands that a user must be allowed to execute to see them. */
 const rights = {
-  figures: [['INFO'], ['LATENCY', 'HISTOGRAM']],
+  figures: [['INFO']],
+  latencies: [['LATENCY', 'HISTOGRAM']],
   slow: [['SLOWLOG', 'GET']],
   hot: [['HOTKEYS', 'GET']],
-  keys: [['RANDOMKEY'], ['MEMORY', 'USAGE', 'any key']],
+  keys: [['SCAN', '0'], ['MEMORY', 'USAGE', 'any key']],
   cluster: [['CLUSTER', 'NODES']],
+  migrations: [migrationsCommand],
+  write: [['UNLINK', 'any key']],
 } as const;
-type Part = keyof typeof rights;
-/** Whoever may execute this may change keys. */
-const remove = ['DEL', 'any key'];
-type Parts = Readonly<Record<Part, string>>;
+
+/** The node in one second. */
+interface Collected {
+  readonly parts: Readonly<Record<'figures' | 'latencies' | 'slow' | 'hot' | 'keys', unknown>>;
+  readonly problems: readonly Problem[];
+  readonly fields: Fields;
+  /** Undefined outside a cluster. */
+  readonly members: readonly Member[] | undefined;
+  readonly migrations: readonly Move[];
+}
 
 const periodMs = 1000;
-/** The sections of INFO that the page needs. The processor times of `cpu` alone would take a quarter of the time that INFO needs. */
-const sections = ['server', 'clients', 'memory', 'persistence', 'threads', 'stats', 'replication', 'commandstats', 'keyspace', 'shards'];
+/** Rates need two readings. The first viewer waits this long for the second. */
+const firstPeriodMs = 250;
+/** The sections of INFO that the page needs. The CPU times of `cpu` alone would take a quarter of the time that INFO needs. */
+const sections = ['server', 'commandstats', ...healthSections, ...historySections];
 const slowCommandsShown = '8';
-const argumentLengthMax = 60;
+const argumentBytesMax = 60;
 
 export class Collector {
   readonly #host: HttpHost;
-  readonly #viewers = new Set<Viewer>();
-  #samples: KeySamples;
+  readonly #audiences = new Map<string, Audience>();
+  /** The viewers that have been sent the history. */
+  readonly #upToDate = new WeakSet<Viewer>();
   #timer: NodeJS.Timeout | undefined;
-  #info = '';
-  #buckets: Buckets = new Map();
-  #atMs = 0;
-  #lookupCount = 0;
+  #before: { readonly reading: Reading; readonly buckets: Buckets } | undefined;
+  /** When dump.rdb was written; null if there is none, and undefined until that is known. */
+  #savedAtMs: number | null | undefined;
+  #isReadingDisk = false;
 
   constructor(host: HttpHost) {
     this.#host = host;
-    this.#samples = new KeySamples(host);
   }
 
   /** Sends a viewer what is collected until the function returned is called. */
   join(viewer: Viewer): () => void {
-    this.#viewers.add(viewer);
+    const { login } = viewer;
+    const name = JSON.stringify(login);
+    const audience = this.#audiences.get(name) ?? { login, viewers: new Set(), watch: new ClusterWatch(this.#host, login) };
+    this.#audiences.set(name, audience);
+    audience.viewers.add(viewer);
     // Whoever comes while others watch gets the next figures with them.
     if (this.#timer === undefined) this.#plan(0);
-    return () => this.#viewers.delete(viewer);
+    return () => {
+      audience.viewers.delete(viewer);
+      if (audience.viewers.size > 0) return;
+      audience.watch.close();
+      this.#audiences.delete(name);
+    };
   }
 
   #plan(delayMs: number): void {
@@ -62,76 +98,98 @@ export class Collector {
   }
 
   async #tick(): Promise<void> {
-    if (this.#viewers.size === 0) {
+    if (this.#audiences.size === 0) {
       this.#forget();
       return;
     }
-    const startMs = this.#host.clock.uptimeMs();
+    const isFirst = this.#before === undefined;
     try {
-      await this.#tell(await this.#collect());
+      void this.#findSnapshot();
+      const collected = await this.#collect();
+      if (!isFirst) for (const audience of this.#audiences.values()) await this.#tell(audience, collected);
     } catch (error) {
       this.#host.logger.verbose('The live page could not be told how the node is', { error });
     }
-    this.#plan(Math.max(periodMs / 2, periodMs - (this.#host.clock.uptimeMs() - startMs)));
+    this.#plan(isFirst ? firstPeriodMs : periodMs);
   }
 
   /** Begins anew with the next viewer. */
   #forget(): void {
     this.#timer = undefined;
+    this.#before = undefined;
+    this.#savedAtMs = undefined;
     this.#host.hotKeys.end();
-    this.#info = '';
-    this.#buckets = new Map();
-    this.#lookupCount = 0;
-    this.#samples = new KeySamples(this.#host);
   }
 
-  async #collect(): Promise<Parts> {
-    const isMember = this.#host.config.values['cluster-enabled'];
-    const [info, latencies, slow, nodes] = await this.#host.ask(
-      ['INFO', ...sections], ['LATENCY', 'HISTOGRAM'], ['SLOWLOG', 'GET', slowCommandsShown], ...(isMember ? [['CLUSTER', 'NODES']] : []),
-    );
+  /** Looks at the file itself, since INFO counts the start of the process as a snapshot. */
+  async #findSnapshot(): Promise<void> {
+    if (this.#isReadingDisk) return;
+    const { dir, dbfilename } = this.#host.config.values;
+    this.#isReadingDisk = true;
+    this.#savedAtMs = await stat(resolve(dir, dbfilename)).then(({ mtimeMs }) => mtimeMs, () => null);
+    this.#isReadingDisk = false;
+  }
+
+  async #collect(): Promise<Collected> {
+    const { ask, clock, door, hotKeys, largeKeys } = this.#host;
+    const facts = await healthFacts(this.#host, sections);
+    const reading = { fields: fieldsOf(facts.info), atMs: clock.uptimeMs() };
+    const [histogram, slow, migrations] = await ask(['LATENCY', 'HISTOGRAM'], ['SLOWLOG', 'GET', slowCommandsShown], migrationsCommand);
+    const now = { reading, buckets: bucketsOf(histogram) };
+    const before = this.#before ?? now;
+    this.#before = now;
+    const savedSecondsAgo = typeof this.#savedAtMs === 'number' ? (clock.now() - this.#savedAtMs) / 1000 : this.#savedAtMs;
     return {
-      figures: JSON.stringify(this.#figures(String(info), bucketsOf(latencies))),
-      slow: JSON.stringify(slowCommandsOf(slow)),
-      hot: this.#host.door.loading ? 'null' : JSON.stringify(await this.#host.hotKeys.look()),
-      keys: this.#host.door.loading ? 'null' : JSON.stringify(await this.#samples.look()),
-      cluster: isMember ? JSON.stringify(String(nodes)) : 'null',
+      parts: {
+        figures: { ...snapshotOf(reading, before.reading), savedSecondsAgo },
+        latencies: latenciesSince(now.buckets, before.buckets),
+        slow: slowCommandsOf(slow),
+        hot: door.loading ? null : hotKeys.look(),
+        keys: door.loading ? null : largeKeys.look(),
+      },
+      problems: healthOf(facts).problems,
+      fields: reading.fields,
+      members: facts.cluster === undefined ? undefined : membersOf(facts.cluster.nodes),
+      migrations: migrationsOf(migrations),
     };
   }
 
-  #figures(info: string, buckets: Buckets): object {
-    const { clock } = this.#host;
-    const atMs = clock.uptimeMs();
-    const { lookupCount } = this.#samples;
-    const seconds = (atMs - this.#atMs) / 1000;
-    const snapshot = snapshotOf({ info, before: this.#info, seconds, atMs: clock.now(), ownHits: lookupCount - this.#lookupCount });
-    this.#lookupCount = lookupCount;
-    const latencies = this.#info === '' ? null : latenciesSince(buckets, this.#buckets);
-    this.#info = info;
-    this.#buckets = buckets;
-    this.#atMs = atMs;
-    return { ...snapshot, latencies, advice: adviceFor(snapshot) };
-  }
-
-  async #tell(parts: Parts): Promise<void> {
-    const users = new Set([...this.#viewers].map(({ user }) => user));
-    for (const user of users) {
-      const seen = await this.#partsFor(user, parts);
-      for (const viewer of this.#viewers) if (viewer.user === user) viewer.send(seen);
-    }
-  }
-
   /** Rights are asked for each time, since they may change. */
-  async #partsFor(user: string, parts: Parts): Promise<string> {
-    const allowed = new Set<Words>(await allowedOf(this.#host, user, [...Object.values(rights).flat(), remove]));
-    const seen = Object.entries(rights).filter(([, commands]) => commands.every((command) => allowed.has(command)));
-    return `{${[...seen.map(([part]) => `"${part}":${parts[part as Part]}`), `"mayWrite":${allowed.has(remove)}`].join(',')}}`;
+  async #tell({ login, viewers, watch }: Audience, { parts, problems, fields, members, migrations }: Collected): Promise<void> {
+    const allowed = new Set<Words>(await allowedOf(this.#host, login.user, Object.values(rights).flat()));
+    const may = (part: string): boolean => rights[part as keyof typeof rights].every((command) => allowed.has(command));
+    if (viewers.size === 0) return;
+    watch.asksMigrations = may('migrations');
+    const seen = members !== undefined && may('figures') && may('cluster') ? watch.look(fields, members, migrations) : undefined;
+    const frame = {
+      ...Object.fromEntries(Object.entries(parts).filter(([part]) => may(part))),
+      ...(may('figures') ? { problems: merged(problems, seen?.problems ?? []) } : {}),
+      cluster: seen?.picture,
+      isMember: members !== undefined,
+      databaseCount: members === undefined ? this.#host.config.values.databases : 1,
+      mayWrite: may('write'),
+    };
+    const json = JSON.stringify(frame);
+    for (const viewer of viewers) {
+      const needsHistory = may('figures') && !this.#upToDate.has(viewer);
+      const isSent = viewer.send(needsHistory ? JSON.stringify({ ...frame, history: this.#host.history.points }) : json);
+      if (isSent && may('figures')) this.#upToDate.add(viewer);
+      else this.#upToDate.delete(viewer);
+    }
   }
 }
 
+/** Adds the problems of other nodes, without what this node says already: that a member is gone, or that the cluster is down. */
+function merged(own: readonly Problem[], others: readonly Problem[]): Problem[] {
+  const isKnown = ({ code, nodeId }: Problem): boolean =>
+    own.some((known) => (code === 'node-silent' ? known.nodeId === nodeId : code === 'cluster-down' && known.code === code));
+  return worstFirst([...own, ...others.filter((problem) => !isKnown(problem))]);
+}
+
+/** Words have one character for each byte. */
 function slowCommandsOf(reply: unknown): readonly object[] {
-  return (reply as readonly (readonly unknown[])[]).map(([id, atSeconds, us, words, address]) => ({
-    id: Number(id), atSeconds: Number(atSeconds), us: Number(us), address: String(address),
-    words: (words as readonly unknown[]).map((word) => String(word).slice(0, argumentLengthMax)),
+  return (reply as readonly (readonly unknown[])[]).map(([, atSeconds, us, words]) => ({
+    atSeconds: Number(atSeconds), us: Number(us),
+    words: (words as readonly Buffer[]).map((word) => word.toString('latin1', 0, argumentBytesMax) + (word.length > argumentBytesMax ? '...' : '')),
   }));
 }

@@ -5,7 +5,7 @@ export type Buckets = ReadonlyMap<number, number>;
 
 export interface Latencies {
   readonly medianUs: number;
-  readonly slowestUs: number;
+  readonly p99Us: number;
 }
 
 /** Reads the reply, whose counts are cumulative, and sums over all commands. */
@@ -31,7 +31,7 @@ export function latenciesSince(now: Buckets, before: Buckets): Latencies | null 
     .filter(([, count]) => count > 0)
     .toSorted(([a], [b]) => a - b);
   const total = fresh.reduce((sum, [, count]) => sum + count, 0);
-  return total === 0 ? null : { medianUs: percentile(fresh, total * 0.5), slowestUs: percentile(fresh, total * 0.99) };
+  return total === 0 ? null : { medianUs: percentile(fresh, total * 0.5), p99Us: percentile(fresh, total * 0.99) };
 }
 
 /** Within a bucket, calls are taken to be spread evenly. */

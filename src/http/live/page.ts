@@ -2,7 +2,7 @@
  * Serves the live page. Its files are sent as they are, and nothing in them comes from what users have stored: that is fetched by the
  * page's script, which makes text of it and never markup.
  */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
 import type { HttpClient } from '../http-client.ts';
 import type { HttpHost } from '../http-host.ts';
@@ -18,18 +18,15 @@ const policy = [
   "require-trusted-types-for 'script'",
 ].join('; ');
 
-/** The files by their paths. */
-const files: Readonly<Record<string, string>> = {
-  '/': 'page.html',
-  ...Object.fromEntries([
-    'page.css', 'icon.svg', 'page.js', 'charts.js', 'elements.js', 'units.js', 'overview.js', 'cluster.js', 'keys.js', 'clients.js',
-    'redis.js',
-  ].map((name) => [`/page/${name}`, name])),
-};
+interface PageFile {
+  readonly type: string;
+  readonly content: Buffer;
+}
 
 export class LivePage {
   readonly #collector: Collector;
-  readonly #contents = new Map<string, Buffer>();
+  /** The files by their paths. They are read at once, so that they belong together when another version is installed. */
+  #files: ReadonlyMap<string, PageFile> | undefined;
 
   constructor(host: HttpHost) {
     this.#collector = new Collector(host);
@@ -37,12 +34,10 @@ export class LivePage {
 
   /** Sends a file of the page. Returns false if there is none of this path. */
   sendFile(path: string, response: ServerResponse): boolean {
-    const name = Object.hasOwn(files, path) ? files[path]! : undefined;
-    if (name === undefined) return false;
-    let content = this.#contents.get(name);
-    if (content === undefined) this.#contents.set(name, content = readFileSync(new URL(`page/${name}`, folder)));
-    response.writeHead(200, { 'Content-Type': types[name.split('.').at(-1)!], 'Content-Security-Policy': policy, 'Referrer-Policy': 'no-referrer' });
-    response.end(content);
+    const file = path === '/' || path.startsWith('/page/') ? (this.#files ??= readFiles()).get(path) : undefined;
+    if (file === undefined) return false;
+    response.writeHead(200, { 'Content-Type': file.type, 'Content-Security-Policy': policy, 'Referrer-Policy': 'no-referrer' });
+    response.end(file.content);
     return true;
   }
 
@@ -51,11 +46,16 @@ export class LivePage {
     response.writeHead(200, { 'Content-Type': 'text/event-stream' });
     response.flushHeaders();
     const leave = this.#collector.join({
-      user: client.user,
+      login: client.login,
       // A viewer that is slow to read misses some.
-      send: (json) => { if (!response.writableNeedDrain) response.write(`data: ${json}\n\n`); },
+      send: (json) => {
+        if (response.writableNeedDrain) return false;
+        response.write(`data: ${json}\n\n`);
+        return true;
+      },
     });
     await new Promise<void>((resolve) => {
+      if (client.socket.destroyed) resolve();
       client.onClose = resolve;
       response.once('close', resolve);
     });
@@ -64,5 +64,12 @@ export class LivePage {
   }
 }
 
+function readFiles(): ReadonlyMap<string, PageFile> {
+  return new Map(readdirSync(folder).flatMap((name) => {
+    const type = types[name.split('.').at(-1)!];
+    return type === undefined ? [] : [[name === 'page.html' ? '/' : `/page/${name}`, { type, content: readFileSync(new URL(name, folder)) }] as const];
+  }));
+}
+
 /** The page's files lie beside the folder of this one, and beside the bundle. */
-const folder = new URL(import.meta.url.endsWith('.ts') ? '../' : './', import.meta.url);
+const folder = new URL(import.meta.url.endsWith('.ts') ? '../page/' : './page/', import.meta.url);

@@ -1,35 +1,65 @@
 /** Draws the few kinds of pictures that the page has. */
-import { make } from './elements.js';
+import { make, show } from './elements.js';
 
 const namespace = 'http://www.w3.org/2000/svg';
-/** The most seconds that a curve shows. */
-const secondsShown = 60;
+/** Points that are further apart are not joined: nothing is known of the time between them. */
+const gapMs = 15_000;
 
-/** A curve that grows at its right end, from zero to the highest value shown. */
-export class Curve {
-  element = document.createElementNS(namespace, 'svg');
+/** A line over time, with an axis from zero for the values and one for the time. */
+export class Chart {
   #line = document.createElementNS(namespace, 'path');
   #area = document.createElementNS(namespace, 'path');
-  /** @type {number[]} */
-  #values = [];
+  #valueAxis = make('div', { class: 'value-axis' });
+  #timeAxis = make('div', { class: 'time-axis' });
+  #format;
+  #unitBase;
 
-  constructor() {
-    this.element.setAttribute('preserveAspectRatio', 'none');
-    this.element.setAttribute('aria-hidden', 'true');
+  /**
+   * @param {(value: number) => string} format
+   * @param {number} unitBase the factor from one unit to the next, so that the axis has round numbers
+   */
+  constructor(format, unitBase = 1000) {
+    const plot = document.createElementNS(namespace, 'svg');
+    plot.setAttribute('viewBox', '0 0 1000 100');
+    plot.setAttribute('preserveAspectRatio', 'none');
     this.#line.setAttribute('class', 'line');
     this.#area.setAttribute('class', 'area');
-    this.element.append(this.#area, this.#line);
+    plot.append(this.#area, this.#line);
+    this.#format = format;
+    this.#unitBase = unitBase;
+    this.element = make('div', { class: 'chart', role: 'img' }, this.#valueAxis, plot, this.#timeAxis);
   }
 
-  /** @param {number} value */
-  add(value) {
-    this.#values = [...this.#values, value].slice(-secondsShown);
-    const highest = Math.max(...this.#values, Number.MIN_VALUE);
-    const points = this.#values.map((one, i) => `${i} ${(96 - (88 * one) / highest).toFixed(1)}`);
-    // A curve that is still short is drawn out to the whole width.
-    this.element.setAttribute('viewBox', `0 0 ${Math.max(1, points.length - 1)} 100`);
-    this.#line.setAttribute('d', `M${points.join('L')}`);
-    this.#area.setAttribute('d', `M0 100L${points.join('L')}L${points.length - 1} 100Z`);
+  /**
+   * Draws the time up to the last point.
+   * @param {{ atMs: number, value: number | null }[]} points
+   * @param {number} spanMs
+   */
+  draw(points, spanMs) {
+    const startMs = (points.at(-1)?.atMs ?? 0) - spanMs;
+    const shown = points.flatMap(({ atMs, value }) => (value === null || atMs < startMs ? [] : [{ atMs, value }]));
+    const highest = shown.reduce((most, { value }) => Math.max(most, value), 0);
+    const top = this.#roundedUp(highest);
+    /** @type {[x: string, y: string][][]} */
+    const runs = [];
+    for (const [i, { atMs, value }] of shown.entries()) {
+      if (atMs - (shown[i - 1]?.atMs ?? -Infinity) > gapMs) runs.push([]);
+      runs.at(-1)?.push([((1000 * (atMs - startMs)) / spanMs).toFixed(1), (100 - (100 * value) / top).toFixed(1)]);
+    }
+    this.#line.setAttribute('d', runs.map((run) => `M${run.join('L')}h0`).join(''));
+    this.#area.setAttribute('d', runs.map((run) => `M${run[0]?.[0]},100L${run.join('L')}V100Z`).join(''));
+    show(this.#valueAxis, [this.#format(top), this.#format(top / 2), '0'].map((text) => make('span', {}, text)));
+    show(this.#timeAxis, [`${spanMs / 60_000} min ago`, 'now'].map((text) => make('span', {}, text)));
+    this.element.setAttribute('aria-label', `At most ${this.#format(highest)} in the last ${spanMs / 60_000} min`);
+  }
+
+  /**
+   * Returns a round number, at least 2, whose half is round too.
+   * @param {number} value
+   */
+  #roundedUp(value) {
+    const unit = this.#unitBase ** Math.floor(Math.log(Math.max(1, value)) / Math.log(this.#unitBase));
+    return unit * ([2, 4, 6, 10, 20, 40, 60, 100, 200, 400, 600].find((step) => step * unit >= value) ?? this.#unitBase);
   }
 }
 

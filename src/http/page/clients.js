@@ -1,6 +1,6 @@
 /** The view of clients: those who sent and received the most. */
-import { byId, make, note, show, table } from './elements.js';
-import { command, textOf } from './redis.js';
+import { byId, failure, make, note, show, table } from './elements.js';
+import { call } from './redis.js';
 import { count, longTime, size } from './units.js';
 
 const clientsShown = 100;
@@ -16,11 +16,11 @@ export async function showClients() {
   const isOpen = () => !view.hidden && opening === openings;
   while (isOpen()) {
     try {
-      const clients = textOf(await command('CLIENT', 'LIST')).trim().split('\n').map(readClient);
+      const clients = String(await call({ db: 0, node: '' }, 'CLIENT', 'LIST')).trim().split('\n').map(readClient);
       const busiest = clients.toSorted((a, b) => traffic(b) - traffic(a)).slice(0, clientsShown);
-      show(place, { busiest, total: clients.length }, draw);
+      show(place, draw(busiest, clients.length));
     } catch (error) {
-      place.replaceChildren(note(/** @type {Error} */ (error).message));
+      show(place, [failure(error)]);
     }
     await new Promise((resolve) => { setTimeout(resolve, periodMs); });
   }
@@ -36,8 +36,11 @@ function traffic(client) {
   return Number(client['tot-net-in']) + Number(client['tot-net-out']);
 }
 
-/** @param {{ busiest: Record<string, string>[], total: number }} data */
-function draw({ busiest, total }) {
+/**
+ * @param {Record<string, string>[]} busiest
+ * @param {number} total
+ */
+function draw(busiest, total) {
   const rows = busiest.map((client) => [
     make('code', {}, client.addr ?? ''), client.name ?? '', client.user ?? '',
     make('code', {}, client.cmd === 'NULL' ? '–' : (client.cmd ?? '').replace('|', ' ')),

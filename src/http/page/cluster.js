@@ -1,107 +1,121 @@
-/** Draws the cluster: who has which of the 16384 slots, who follows whom, and what moves. */
-import { legend, stack } from './charts.js';
-import { make, note, show } from './elements.js';
-import { count } from './units.js';
+/** Draws the cluster: who has which of the 16384 slots, each node's state and load, and what moves. Members are those of live/cluster-watch.ts. */
+import { bar, legend, stack } from './charts.js';
+import { make, note, table } from './elements.js';
+import { nameOf } from './live.js';
+import { count, counted, size } from './units.js';
 
 const slotCount = 16384;
 const kinds = 6;
+const titles = ['Node', 'State', 'Slots>', 'Commands a second', 'Busiest thread>', 'Memory>', 'Keys>', 'Clients>', 'Version>'];
+const loopback = /^(127\.|::1$|localhost$)/;
 
 /**
- * @typedef {object} ClusterNode
- * @property {string} id
- * @property {string} address
- * @property {string[]} flags
- * @property {string} primary the id of the node that it follows
- * @property {boolean} isLinked
- * @property {[number, number][]} ranges the first and last of its slots
- * @property {string[]} moves
+ * @param {{ members: any[], moves: any[] }} cluster
+ * @param {any[]} problems
  */
-
-/**
- * @param {Element} place
- * @param {string} text the reply of CLUSTER NODES
- */
-export function showCluster(place, text) {
-  const nodes = text.trim().split('\n').map(readNode);
-  show(place, nodes, draw);
-}
-
-/**
- * @param {string} line
- * @returns {ClusterNode}
- */
-function readNode(line) {
-  const [id = '', address = '', flags = '', primary = '', , , , link = '', ...slots] = line.trim().split(' ');
-  const ranges = slots.filter((word) => !word.startsWith('[')).map((word) => {
-    const [first = 0, last = first] = word.split('-').map(Number);
-    return /** @type {[number, number]} */ ([first, last]);
-  });
-  const [host = '', name = ''] = address.split(',');
-  const moves = slots.filter((word) => word.startsWith('['));
-  return { id, address: name || host.replace(/@\d+$/, ''), flags: flags.split(','), primary, isLinked: link === 'connected', ranges, moves };
-}
-
-/** @param {ClusterNode[]} nodes */
-function draw(nodes) {
-  const primaries = nodes.filter(({ flags }) => flags.includes('master')).toSorted((a, b) => firstSlotOf(a) - firstSlotOf(b));
-  const kindOf = new Map(primaries.map(({ id, ranges }, i) => [id, ranges.length === 0 ? 'none' : String(i % kinds)]));
-  const parts = primaries.flatMap(({ id, ranges, address }) => ranges.map(([first, last]) => (
-    { first, last, kind: kindOf.get(id) ?? 'none', title: `${first} to ${last}: ${address}` }
-  ))).toSorted((a, b) => a.first - b.first);
-  const owned = parts.reduce((sum, { first, last }) => sum + last - first + 1, 0);
+export function drawCluster({ members, moves }, problems) {
+  const byPlace = members.toSorted((a, b) => firstSlotOf(a) - firstSlotOf(b) || a.address.localeCompare(b.address, 'en', { numeric: true }));
+  const primaries = byPlace.filter(({ primaryId }) => !members.some(({ id, primaryId: above }) => id === primaryId && above === ''));
+  const kindOf = new Map(primaries.map((member, i) => [member.id, member.slotCount === 0 ? 'none' : isGone(member) ? 'lost' : String(i % kinds)]));
+  const busiest = Math.max(1, ...members.map(({ load }) => load?.commandsPerSecond ?? 0));
+  const rows = primaries.flatMap((primary) => [primary, ...byPlace.filter((member) => member.primaryId === primary.id && !primaries.includes(member))])
+    .map((member) => [nameCell(member, kindOf.get(member.id)), stateCell(member, problems), member.primaryId === '' ? count(member.slotCount) : '', ...loadCells(member, busiest)]);
+  const rejected = members.find((member) => member.failure !== undefined && !problems.some(({ nodeId }) => nodeId === member.id));
   return [
-    stack(withGaps(parts)),
-    note('Every key belongs to one of 16,384 slots. A colour is the part that a primary serves; replicas have copies of it.'),
-    ...(owned === slotCount ? [] : [legend([{ kind: 'none', text: `${count(slotCount - owned)} of ${count(slotCount)} slots belong to nobody.` }])]),
-    make('ul', { class: 'nodes' }, ...primaries.map((node) => (
-      drawPrimary(node, kindOf.get(node.id) ?? 'none', nodes.filter(({ primary }) => primary === node.id))
-    ))),
-    ...movesOf(nodes),
+    ...drawSlots(primaries, kindOf), table(titles, rows),
+    ...(rejected === undefined ? [] : [note(`No figures of ${nameOf(rejected)}: ${rejected.failure}.`)]),
+    ...(moves.length === 0 ? [] : drawMoves(moves, members)),
   ];
 }
 
-/** @param {ClusterNode} node */
+/** @param {any} member */
 function firstSlotOf({ ranges }) {
   return ranges[0]?.[0] ?? slotCount;
 }
 
-/** @param {{ first: number, last: number, kind: string, title: string }[]} parts */
-function withGaps(parts) {
-  const all = [];
-  let next = 0;
-  for (const part of [...parts, { first: slotCount, last: slotCount, kind: '', title: '' }]) {
-    if (part.first > next) all.push({ share: part.first - next, kind: 'none', title: `${next} to ${part.first - 1}: nobody` });
-    if (part.first < slotCount) all.push({ share: part.last - part.first + 1, kind: part.kind, title: part.title });
-    next = part.last + 1;
-  }
-  return all;
+/** @param {any} member */
+function isGone({ flags, isLinked }) {
+  return !flags.includes('myself') && (!isLinked || ['fail', 'fail?', 'noaddr'].some((flag) => flags.includes(flag)));
 }
 
 /**
- * @param {ClusterNode} node
- * @param {string} kind
- * @param {ClusterNode[]} replicas
+ * @param {any[]} primaries
+ * @param {Map<string, string>} kindOf
  */
-function drawPrimary(node, kind, replicas) {
-  const slots = node.ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0);
-  return make('li', {},
-    make('p', {}, make('i', { class: `chip kind-${kind}` }), ...nameOf(node)),
-    note(slots === 0 ? 'has no slots' : `${count(slots)} slots`),
-    replicas.length === 0 ? note('has no replica') : make('ul', {}, ...replicas.map((replica) => make('li', {}, ...nameOf(replica), ' follows'))));
+function drawSlots(primaries, kindOf) {
+  const owned = primaries.flatMap((member) => member.ranges.map((/** @type {[number, number]} */ [first, last]) => ({ first, last, member })))
+    .toSorted((a, b) => a.first - b.first);
+  /** @type {{ share: number, kind: string, title: string }[]} */
+  const parts = [];
+  let next = 0;
+  for (const { first, last, member } of [...owned, { first: slotCount }]) {
+    if (first > next) parts.push({ share: first - next, kind: 'none', title: `${next} to ${first - 1}: no node` });
+    if (member !== undefined) parts.push({ share: last - first + 1, kind: kindOf.get(member.id) ?? 'none', title: `${first} to ${last}: ${nameOf(member)}` });
+    next = last + 1;
+  }
+  const sumOf = (/** @type {string} */ wanted) => parts.reduce((sum, { kind, share }) => sum + (kind === wanted ? share : 0), 0);
+  const gaps = [{ kind: 'lost', text: 'out of reach' }, { kind: 'none', text: 'without a node' }].filter(({ kind }) => sumOf(kind) > 0);
+  return [
+    stack(parts),
+    make('div', { class: 'slot-axis' }, 'slot 0', legend(gaps.map(({ kind, text }) => ({ kind, text: `${counted(sumOf(kind), 'slot')} ${text}` }))), '16383'),
+  ];
 }
 
-/** @param {ClusterNode} node */
-function nameOf({ address, flags, isLinked }) {
+/**
+ * @param {any} member
+ * @param {string | undefined} kind the colour of a primary
+ */
+function nameCell(member, kind) {
+  const mark = kind === undefined ? make('i', { class: 'branch', 'aria-hidden': 'true' }, '└') : make('i', { class: `chip kind-${kind}` });
+  const role = make('span', { class: 'quiet' }, member.flags.includes('slave') ? ' replica' : ' primary', member.flags.includes('myself') ? ', this node' : '');
+  const page = member.load?.page;
+  if (member.flags.includes('myself')) return make('span', {}, mark, make('b', {}, nameOf(member)), role);
+  return make('span', {}, mark, page ? make('a', { href: `${page.scheme}://${hostOf(member)}:${page.port}/` }, nameOf(member)) : nameOf(member), role);
+}
+
+/**
+ * A member at a loopback address is on the host of this page.
+ * @param {any} member
+ */
+function hostOf({ hostname, ip }) {
+  const host = hostname || ip;
+  if (loopback.test(host) && !/^(127\.|\[::1\]$)/.test(location.hostname)) return location.hostname;
+  return host.includes(':') ? `[${host}]` : host;
+}
+
+/**
+ * @param {any} member
+ * @param {any[]} problems
+ */
+function stateCell({ id, flags, load, failure }, problems) {
+  if (flags.includes('handshake')) return 'joining';
   const isHere = flags.includes('myself');
-  const hasFailed = flags.includes('fail') || flags.includes('fail?') || (!isHere && !isLinked);
-  const name = address.startsWith(':') ? `port ${address.slice(1)}` : address;
-  if (isHere) return [make('span', { class: 'here' }, name), ' (this node)'];
-  return hasFailed ? [make('span', { class: 'failed' }, name), ' does not answer'] : [name];
+  const worst = problems.find(({ nodeId, scope, code }) => (nodeId === undefined ? (isHere && scope === 'node') || code === 'cluster-down' : nodeId === id));
+  const own = problems.find(({ nodeId, code }) => nodeId === id && code.startsWith('node-')) ?? worst;
+  if (own !== undefined) return make('span', { class: `state ${own.level}`, title: own.summary }, own.code.replace(/^node-/, '').replaceAll('-', ' '));
+  if (load === undefined) return make('span', { class: 'quiet' }, failure === undefined ? '…' : 'on the bus');
+  return make('span', { class: 'state' }, 'ok');
 }
 
-/** @param {ClusterNode[]} nodes */
-function movesOf(nodes) {
-  const addressOf = (/** @type {string} */ id) => nodes.find((node) => node.id === id)?.address ?? id;
-  const moves = nodes.flatMap(({ moves: own }) => own).map((word) => /^\[(\d+)-([<>])-(\w+)\]$/.exec(word)).filter((match) => match !== null);
-  return moves.map(([, slot = '', direction, id = '']) => note(`Slot ${slot} moves ${direction === '>' ? 'to' : 'here from'} ${addressOf(id)}.`));
+/**
+ * @param {any} member
+ * @param {number} busiest
+ */
+function loadCells({ load }, busiest) {
+  if (load === undefined) return titles.slice(3).map(() => '–');
+  const { commandsPerSecond, busyPercent, usedBytes, maxBytes, keys, clients, server } = load;
+  return [
+    make('div', { class: 'load' }, make('span', {}, count(commandsPerSecond)), bar(commandsPerSecond / busiest, false)), busyPercent === null ? '–' : `${busyPercent}%`,
+    maxBytes === 0 ? size(usedBytes) : `${size(usedBytes)} of ${size(maxBytes)}`, count(keys), count(clients), server,
+  ];
+}
+
+/**
+ * @param {any[]} moves
+ * @param {any[]} members
+ */
+function drawMoves(moves, members) {
+  const addressOf = (/** @type {string} */ id) => nameOf(members.find((member) => member.id === id) ?? { address: id.slice(0, 8) });
+  const rows = moves.map(({ slots, sourceId, targetId, stage }) => [addressOf(sourceId), addressOf(targetId), stage, make('span', { title: slots }, slots)]);
+  return [make('h3', {}, 'Slots on the move'), table(['From', 'To', 'Stage', 'Slots…'], rows)];
 }

@@ -26,26 +26,36 @@ export function byId(id) {
   return /** @type {HTMLElement} */ (document.getElementById(id));
 }
 
-/** @type {WeakMap<Element, string>} */
-const shown = new WeakMap();
+/**
+ * Makes a place look like these nodes, and changes only what differs. So selections, the focus and scroll positions outlast the figures of a
+ * second. Listeners are not carried over: what is shown this way has links, and no buttons.
+ * @param {Node} place
+ * @param {Node[]} nodes
+ */
+export function show(place, nodes) {
+  for (const [i, node] of nodes.entries()) {
+    const old = place.childNodes[i];
+    if (old === undefined) place.appendChild(node);
+    else if (old.nodeName !== node.nodeName) old.replaceWith(node);
+    else if (old instanceof HTMLElement && node instanceof HTMLElement) update(old, node);
+    else if (old.nodeValue !== node.nodeValue) old.nodeValue = node.nodeValue;
+  }
+  while (place.childNodes.length > nodes.length) place.lastChild?.remove();
+}
 
 /**
- * Shows data in a place of the page. Nothing happens while the data is the same, so that texts can be marked and copied, and what has the
- * focus keeps it.
- * @template Data
- * @param {Element} place
- * @param {Data} data
- * @param {(data: Data) => (Node | string)[]} draw
+ * @param {HTMLElement} old
+ * @param {HTMLElement} fresh
  */
-export function show(place, data, draw) {
-  const text = JSON.stringify(data);
-  if (shown.get(place) === text) return;
-  shown.set(place, text);
-  const focused = place.contains(document.activeElement) ? document.activeElement?.textContent : undefined;
-  place.replaceChildren(...draw(data));
-  if (focused === undefined) return;
-  const again = [...place.querySelectorAll('button, a')].find(({ textContent }) => textContent === focused);
-  if (again instanceof HTMLElement) again.focus();
+function update(old, fresh) {
+  for (const name of old.getAttributeNames()) if (!fresh.hasAttribute(name)) old.removeAttribute(name);
+  for (const { name, value } of fresh.attributes) {
+    if (old.getAttribute(name) === value) continue;
+    // The page's security policy forbids setting the attribute.
+    if (name === 'style') old.style.cssText = value;
+    else old.setAttribute(name, value);
+  }
+  show(old, [...fresh.childNodes]);
 }
 
 /**
@@ -55,8 +65,16 @@ export function show(place, data, draw) {
  */
 export function table(titles, rows) {
   const head = titles.map((title) => make('th', { scope: 'col', class: classOf(title) }, title.replace(/[>…]$/, '')));
-  const body = rows.map((cells) => make('tr', {}, ...cells.map((cell, i) => make('td', { class: classOf(titles[i]) }, cell))));
+  const body = rows.map((cells) => row(titles, cells));
   return make('div', { class: 'scroll' }, make('table', {}, make('thead', {}, make('tr', {}, ...head)), make('tbody', {}, ...body)));
+}
+
+/**
+ * @param {string[]} titles
+ * @param {(Node | string | number)[]} cells
+ */
+export function row(titles, cells) {
+  return make('tr', {}, ...cells.map((cell, i) => make('td', { class: classOf(titles[i]) }, cell)));
 }
 
 /** @param {string | undefined} title */
@@ -68,4 +86,17 @@ function classOf(title) {
 /** @param {(Node | string | number)[]} children */
 export function note(...children) {
   return make('p', { class: 'note' }, ...children);
+}
+
+/** @param {unknown} error */
+export function failure(error) {
+  return make('p', { class: 'note failed', role: 'alert' }, /** @type {Error} */ (error).message);
+}
+
+/**
+ * @param {string} text
+ * @param {(event: Event) => unknown} click
+ */
+export function button(text, click, traits = {}) {
+  return make('button', { type: 'button', click, ...traits }, text);
 }

@@ -1,164 +1,119 @@
 /** The first view: how the node is in this second. */
-import { bars, Curve, legend, stack } from './charts.js';
-import { showCluster } from './cluster.js';
+import { exact } from './bytes.js';
+import { bars, legend, stack } from './charts.js';
+import { drawCluster } from './cluster.js';
 import { byId, make, note, show, table } from './elements.js';
-import { openKey } from './keys.js';
-import { count, longTime, shortTime, size } from './units.js';
+import { keyLink } from './route.js';
+import { showTiles } from './tiles.js';
+import { typeName } from './types.js';
+import { count, counted, longTime, percent, rate, shortTime, size } from './units.js';
 
-const typeNames = { zset: 'sorted set' };
-
-/** @type {Record<string, { strong: HTMLElement, small: HTMLElement, curve: Curve }>} */
-const tiles = {};
+const kinds = 6;
 
 /**
  * Shows the figures of a second. Parts that the user may not see are missing.
- * @param {any} now
+ * @param {any} frame
  */
-export function showOverview({ figures, slow, hot, keys, cluster }) {
-  if (figures !== undefined) {
-    showTiles(figures);
-    show(part('threads'), figures.threads, drawThreads);
-    show(part('commands'), figures.commands, drawCommands);
-    show(part('safety'), safetyOf(figures), (sentences) => sentences.map((sentence) => make('p', {}, sentence)));
+export function showOverview(frame) {
+  const { figures, slow, hot, keys, cluster } = frame;
+  byId('figures').hidden = !figures;
+  if (figures) showTiles(frame);
+  const panels = {
+    cluster: cluster && drawCluster(cluster, frame.problems),
+    threads: figures && drawThreads(figures.threads),
+    memory: (figures || keys) && [...(keys ? drawTypes(keys) : []), ...(figures ? drawShards(figures) : [])],
+    commands: figures && drawCommands(figures.commands),
+    errors: figures && drawErrors(figures.errors),
+    hot: hot && drawHot(hot),
+    large: keys && drawLarge(keys),
+    slow: slow && drawSlow(slow),
+    safety: figures && safetyOf(figures).map((sentence) => make('p', {}, sentence)),
+  };
+  for (const [id, nodes] of Object.entries(panels)) {
+    byId(id).hidden = !nodes;
+    if (nodes) show(/** @type {Element} */ (byId(id).lastElementChild), nodes);
   }
-  if (figures !== undefined || keys) {
-    const parts = figures && { shards: figures.shards, memory: figures.memory, expiring: figures.expiring };
-    show(part('memory'), { figures: parts, types: keys?.types }, drawMemory);
-  }
-  if (slow !== undefined) show(part('slow'), slow, drawSlow);
-  if (hot) show(part('hot'), hot, drawHot);
-  if (keys) show(part('large'), keys, drawLarge);
-  const parts = { threads: figures, commands: figures, safety: figures, memory: figures ?? keys, slow, hot, large: keys, cluster };
-  for (const [id, data] of Object.entries(parts)) byId(id).hidden = data === undefined || data === null;
-  if (cluster) showCluster(part('cluster'), cluster);
 }
 
-/** @param {string} id */
-function part(id) {
-  return /** @type {Element} */ (byId(id).lastElementChild);
+/** @param {any[]} threads */
+function drawThreads(threads) {
+  const rows = threads.map(({ name, busyPercent }) => ({ name, share: busyPercent / 100, text: `${busyPercent}%` }));
+  return [bars(rows), note('Front doors read and answer clients, and shards keep the data. Directives: io-threads, shards.')];
 }
 
-/** @param {any} figures */
-function showTiles({ commandsPerSecond, commands, latencies, memory, keys, hitPercent, clients, receivedPerSecond, sentPerSecond }) {
-  tile('Commands a second', count(commandsPerSecond), commands.length === 0 ? '' : `most time: ${commands[0].name}`, commandsPerSecond);
-  if (latencies === null) tile('Time for a command', '–', 'nothing to do', 0);
-  else tile('Time for a command', shortTime(latencies.medianUs), `99 of 100 take less than ${shortTime(latencies.slowestUs)}`, latencies.medianUs);
-  const share = memory.maxBytes === 0 ? '' : `${Math.round((100 * memory.usedBytes) / memory.maxBytes)}% of ${size(memory.maxBytes)}, `;
-  tile('Memory', size(memory.usedBytes), `${share}${count(keys)} keys`, memory.usedBytes);
-  if (hitPercent === null) tile('Reads that find a key', '–', 'nobody reads', 0);
-  else tile('Reads that find a key', `${Math.floor(hitPercent)}%`, 'the hit rate', hitPercent);
-  tile('Clients', count(clients.connected), waitsOf(clients), clients.connected);
-  const traffic = receivedPerSecond + sentPerSecond;
-  tile('Traffic a second', size(traffic), `${size(receivedPerSecond)} in, ${size(sentPerSecond)} out`, traffic);
+/** @param {{ types: any[], isDone: boolean }} keys */
+function drawTypes({ types, isDone }) {
+  // Shares of a part of the keys would mislead.
+  if (!isDone || types.length === 0) return [];
+  const total = types.reduce((sum, { bytes }) => sum + bytes, 0);
+  const others = types.slice(kinds - 1).reduce((sum, { bytes }) => sum + bytes, 0);
+  const shown = types.length > kinds ? [...types.slice(0, kinds - 1), { type: 'others', bytes: others }] : types;
+  const parts = shown.map(({ type, bytes }, i) => ({ share: bytes / total, kind: String(i), title: `${typeName(type)} ${percent(bytes / total)}` }));
+  return [stack(parts), legend(parts.map(({ kind, title }) => ({ kind, text: title })))];
 }
 
-/** @param {{ blocked: number, subscribed: number }} clients */
-function waitsOf({ blocked, subscribed }) {
-  const waits = [...(blocked === 0 ? [] : [`${count(blocked)} for keys`]), ...(subscribed === 0 ? [] : [`${count(subscribed)} for messages`])];
-  return waits.length === 0 ? 'none of them waits' : `waiting: ${waits.join(', ')}`;
-}
-
-/**
- * @param {string} title
- * @param {string} value
- * @param {string} remark
- * @param {number} amount
- */
-function tile(title, value, remark, amount) {
-  let known = tiles[title];
-  if (known === undefined) {
-    known = { strong: make('strong'), small: make('small'), curve: new Curve() };
-    byId('tiles').append(make('div', { class: 'tile' }, make('h2', {}, title), known.strong, known.small, known.curve.element));
-    tiles[title] = known;
-  }
-  known.strong.textContent = value;
-  known.small.textContent = remark;
-  known.curve.add(amount);
-}
-
-/** @param {any} threads */
-function drawThreads({ door, sockets, shards }) {
-  const rows = [door, ...sockets, ...shards].map(({ name, busyPercent }) => ({ name, share: busyPercent / 100, text: `${busyPercent}%` }));
-  const helpers = sockets.length === 0
-    ? 'The front door reads and answers clients'
-    : 'Front doors read and answer clients, the main thread sees to the node';
-  return [bars(rows), note(`${helpers}, and shards keep the data. Directives: io-threads, shards.`)];
-}
-
-/** @param {any} data */
-function drawMemory({ figures, types }) {
-  const parts = [];
-  if (types !== undefined && types.length > 0) {
-    const named = types.map((/** @type {any} */ { type, share }, /** @type {number} */ i) => (
-      { share, kind: String(Math.min(i, 5)), title: `${nameOf(type)} ${Math.round(100 * share)}%` }
-    ));
-    parts.push(stack(named), legend(named.map((/** @type {any} */ { kind, title }) => ({ kind, text: title }))));
-  }
-  if (figures !== undefined) {
-    const most = Math.max(...figures.shards.map((/** @type {any} */ { usedBytes }) => usedBytes));
-    parts.push(make('h3', {}, 'Shards'), bars(figures.shards.map((/** @type {any} */ { usedBytes, keys }, /** @type {number} */ i) => (
-      { name: `Shard ${i}`, share: usedBytes / most, text: `${size(usedBytes)}, ${count(keys)} keys` })), false));
-    parts.push(note(`${count(figures.expiring)} of the keys expire by themselves. The process takes ${size(figures.memory.processBytes)} in all.`));
-  }
-  return parts;
-}
-
-/** @param {string} type */
-function nameOf(type) {
-  return /** @type {Record<string, string>} */ (typeNames)[type] ?? type;
+/** @param {{ shards: any[], memory: any }} figures */
+function drawShards({ shards, memory }) {
+  const most = Math.max(1, ...shards.map(({ usedBytes }) => usedBytes));
+  const rows = shards.map(({ usedBytes, keys }, i) => ({ name: `Shard ${i}`, share: usedBytes / most, text: `${size(usedBytes)}, ${counted(keys, 'key')}` }));
+  return [make('h3', {}, 'Shards'), bars(rows, false), note(`The process takes ${size(memory.processBytes)} in all.`)];
 }
 
 /** @param {any[]} commands */
 function drawCommands(commands) {
   if (commands.length === 0) return [note('No command has come in the last second.')];
-  const whole = commands.reduce((sum, { perSecond, usPerCall }) => sum + perSecond * usPerCall, 0);
+  const whole = commands.reduce((sum, { perSecond, usPerCall }) => sum + perSecond * usPerCall, 0) || 1;
   return [table(['Command', 'A second>', 'Each>', 'Share>'], commands.map(({ name, perSecond, usPerCall }) => [
-    make('code', {}, name), count(perSecond), shortTime(usPerCall), `${Math.round((100 * perSecond * usPerCall) / whole)}%`,
+    make('code', {}, name), rate(perSecond), shortTime(usPerCall), percent((perSecond * usPerCall) / whole),
+  ]))];
+}
+
+/** @param {any[]} errors */
+function drawErrors(errors) {
+  if (errors.length === 0) return [note('None so far. MOVED and ASK do not count.')];
+  return [table(['Error', 'A second>', 'In all>'], errors.map(({ kind, perSecond, total }) => [
+    make('code', { class: perSecond > 0 ? 'failed' : '' }, kind), rate(perSecond), count(total),
   ]))];
 }
 
 /** @param {any[]} commands */
 function drawSlow(commands) {
   if (commands.length === 0) return [note('None so far. SLOWLOG notes what takes longer than slowlog-log-slower-than.')];
-  return [table(['When', 'Took>', 'Command…'], commands.map(({ atSeconds, us, words }) => [
-    make('time', {}, new Date(atSeconds * 1000).toLocaleTimeString()), shortTime(us), make('code', { title: words.join(' ') }, words.join(' ')),
-  ]))];
+  return [table(['When', 'Took>', 'Command…'], commands.map(({ atSeconds, us, words }) => {
+    const [at, line] = [new Date(atSeconds * 1000), exact(words.join(' '))];
+    const when = at.toDateString() === new Date().toDateString() ? at.toLocaleTimeString() : at.toLocaleDateString();
+    return [make('time', { title: at.toLocaleString() }, when), shortTime(us), make('span', { title: line.textContent ?? '' }, line)];
+  }))];
 }
 
 /** @param {any[]} keys */
 function drawHot(keys) {
   if (keys.length === 0) return [note('No key stands out.')];
-  const rows = keys.map(({ name, timeShare, trafficShare }) => [
-    make('button', { class: 'link', type: 'button', click: () => openKey(name) }, name), percent(timeShare), percent(trafficShare),
-  ]);
-  return [table(['Key', 'Time>', 'Traffic>'], rows), note('Their shares in the last seconds.')];
+  const rows = keys.map((key) => [keyLink(key), percent(key.timeShare), percent(key.trafficShare)]);
+  return [table(['Key…', 'Time>', 'Traffic>'], rows), note('Their shares in the last seconds.')];
 }
 
-/** @param {number} share */
-function percent(share) {
-  return `${Math.round(100 * share)}%`;
+/** @param {{ largest: any[], keyCount: number, isDone: boolean, ageSeconds: number }} keys */
+function drawLarge({ largest, keyCount, isDone, ageSeconds }) {
+  const rows = largest.map((key) => [key.isCut ? exact(`${key.name}...`) : keyLink(key), typeName(key.type), size(key.bytes)]);
+  const source = isDone ? `From a scan of all ${counted(keyCount, 'key')}, begun ${longTime(ageSeconds)} ago.` : `Scanning: ${counted(keyCount, 'key')} so far.`;
+  if (rows.length === 0) return [note(isDone ? `There were no keys ${longTime(ageSeconds)} ago.` : source)];
+  return [table(['Key…', 'Type>', 'Memory>'], rows), note(source)];
 }
 
-/** @param {any} keys */
-function drawLarge({ largest, sampleCount }) {
-  if (largest.length === 0) return [note('There are no keys.')];
-  const rows = largest.map((/** @type {any} */ { name, type, bytes }) => [
-    make('button', { class: 'link', type: 'button', click: () => openKey(name) }, name), nameOf(type), size(bytes),
-  ]);
-  return [table(['Key', 'Type', 'Memory>'], rows), note(`The largest of ${count(sampleCount)} that were picked at random.`)];
-}
-
-/** @param {any} figures */
-function safetyOf({ primary, replicas, files }) {
-  const seconds = Date.now() / 1000 - files.savedAtSeconds;
-  const age = seconds < 120 ? 'less than two minutes' : longTime(seconds);
+/** @param {{ primary: any, replicas: any[], files: any, savedSecondsAgo?: number | null }} figures */
+function safetyOf({ primary, replicas, files, savedSecondsAgo }) {
+  const changes = files.changesSince === null ? '' : `; ${counted(files.changesSince, 'change')} since`;
   return [
-    files.hasLog ? 'Every write goes into the append-only files.' : 'Append-only files are off (appendonly).',
-    `The last snapshot is ${age} old; ${count(files.changesSince)} changes have come since.`,
-    ...(primary === null ? [] : [`This node is a replica of ${primary.address}.`]),
-    ...(primary === null && replicas.length === 0 ? ['No replica has a copy.'] : []),
-    ...replicas.map((/** @type {any} */ { address, state, behindBytes }) => (
-      `The replica ${address} is ${state}, and ${behindBytes === 0 ? 'has everything' : `${size(behindBytes)} behind`}.`
-    )),
-  ];
+    !files.hasLog && 'Append-only files are off (appendonly).',
+    files.hasLog && (files.isLogWell ? 'Every write goes into the append-only files.' : 'The append-only files cannot be written.'),
+    savedSecondsAgo === null && 'There is no snapshot in the data directory.',
+    typeof savedSecondsAgo === 'number' && `The last snapshot is ${longTime(savedSecondsAgo)} old${changes}.`,
+    primary !== null && `This node is a replica of ${primary.address}${primary.isUp ? '' : ', and not connected to it'}.`,
+    primary === null && replicas.length === 0 && 'No replica is connected.',
+    ...replicas.map(({ address, isOnline, behindBytes }) => {
+      if (!isOnline) return `The replica ${address} is being sent all data, and has no complete copy yet.`;
+      return `The replica ${address} ${behindBytes === 0 ? 'has everything' : `has yet to confirm ${size(behindBytes)}`}.`;
+    }),
+  ].filter((sentence) => sentence !== false);
 }

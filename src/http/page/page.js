@@ -1,28 +1,37 @@
 /** Begins the page: takes in the figures that the node sends each second, and changes between the views. */
 import { showClients } from './clients.js';
+import { prepareConsole, showConsole } from './console.js';
 import { byId, make, show } from './elements.js';
-import { allowWrites, beginKeys, prepareKeys } from './keys.js';
+import { prepareKeys, showKeys } from './keys.js';
+import { keepFrame } from './live.js';
 import { showOverview } from './overview.js';
+import { currentRoute } from './route.js';
+import { prepareTiles } from './tiles.js';
 import { longTime } from './units.js';
 
-const views = ['overview', 'keys', 'clients'];
+/** @typedef {{ level: string, summary: string, detail: string }} Problem as in health/problem.ts */
+
+/** @type {Record<string, () => unknown>} What opens each view. */
+const views = { overview: () => undefined, keys: showKeys, clients: showClients, console: showConsole };
 
 /** How long nothing may come before the page says so. A stream may end at any time, and browsers then open another. */
-const silenceMs = 5000;
+const silenceMs = 4000;
 
 let source = listen();
 /** @type {ReturnType<typeof setTimeout> | undefined} */
 let silence;
+let nodeName = location.host;
 
 function listen() {
   const stream = new EventSource('/page/live');
   stream.addEventListener('message', ({ data }) => {
     expectMore();
-    const now = JSON.parse(data);
-    allowWrites(now.mayWrite);
-    if (now.figures !== undefined) showNode(now.figures);
-    else showState([{ isSevere: false, text: 'Your user may not see how the node is: it needs INFO and LATENCY HISTOGRAM.' }]);
-    showOverview(now);
+    const frame = JSON.parse(data);
+    keepFrame(frame);
+    byId('overview').classList.remove('stale');
+    if (frame.figures !== undefined) showNode(frame.figures.node);
+    showState(frame.problems ?? [{ level: 'unknown', summary: 'your user may not see how the node is', detail: 'That needs INFO.' }]);
+    showOverview(frame);
   });
   return stream;
 }
@@ -30,44 +39,60 @@ function listen() {
 function expectMore() {
   clearTimeout(silence);
   silence = setTimeout(() => {
-    showState([{ isSevere: true, text: 'The node does not answer. The page goes on by itself when it does.' }]);
+    byId('overview').classList.add('stale');
+    showState([{ level: 'down', summary: 'the node does not answer', detail: 'The figures below are old. The page goes on by itself when the node is back.' }]);
     // Browsers give up after an answer that is no stream, as from a node that has no room for another client.
     if (source.readyState === EventSource.CLOSED) source = listen();
     expectMore();
   }, silenceMs);
 }
 
-/** @param {any} figures */
-function showNode({ node, advice }) {
-  const role = node.role === 'slave' ? 'replica' : 'primary';
-  const place = node.mode === 'cluster' ? `${role} in a cluster` : role;
-  const facts = [`${location.hostname}, port ${node.port}`, place, `up for ${longTime(node.uptimeSeconds)}`, `version ${node.version}`];
-  byId('node').textContent = facts.join(' · ');
-  document.title = `${advice.length === 0 ? '' : '! '}${location.hostname}:${node.port} – Tessera`;
-  showState(advice);
+/** @param {any} node */
+function showNode({ role, mode, port, uptimeSeconds, version }) {
+  nodeName = `${location.hostname}:${port}`;
+  const place = `${role === 'slave' ? 'replica' : 'primary'}${mode === 'cluster' ? ' in a cluster' : ''}`;
+  show(byId('node'), [new Text([nodeName, place, `up for ${longTime(uptimeSeconds)}`, `version ${version}`].join(' · '))]);
 }
 
-/** @param {{ isSevere: boolean, text: string }[]} advice */
-function showState(advice) {
-  show(byId('state'), advice, (list) => {
-    if (list.length === 0) return [make('p', {}, 'All is well.')];
-    return list.map(({ isSevere, text }) => make('p', { class: isSevere ? 'severe' : 'mild' }, text));
-  });
+/** @param {Problem[]} problems */
+function showState(problems) {
+  document.title = `${problems.some(({ level }) => level !== 'advice' && level !== 'unknown') ? '! ' : ''}${nodeName} – Tessera`;
+  show(byId('state'), problems.length === 0 ? [make('p', {}, 'All is well.')] : problems.map(({ level, summary, detail }) => (
+    make('p', { class: level }, make('b', {}, `${summary.replace(/^[a-z]+ /, (word) => word[0]?.toUpperCase() + word.slice(1))}.`), ` ${detail}`))));
 }
 
 function changeView() {
-  const wanted = views.includes(location.hash.slice(1)) ? location.hash.slice(1) : 'overview';
-  for (const view of views) {
+  const { view: named } = currentRoute();
+  const wanted = Object.hasOwn(views, named) ? named : 'overview';
+  for (const view of Object.keys(views)) {
     byId(view).hidden = view !== wanted;
     const link = /** @type {Element} */ (document.querySelector(`nav a[href="#${view}"]`));
     if (view === wanted) link.setAttribute('aria-current', 'page');
     else link.removeAttribute('aria-current');
   }
-  if (wanted === 'keys') beginKeys();
-  if (wanted === 'clients') void showClients();
+  views[wanted]?.();
+}
+
+/**
+ * 1 to 4 choose a view, and / the search for keys.
+ * @param {KeyboardEvent} event
+ */
+function takeShortcut(event) {
+  if (event.altKey || event.ctrlKey || event.metaKey || event.target instanceof HTMLInputElement || event.target instanceof HTMLSelectElement) return;
+  const view = event.key === '/' ? 'keys' : Object.keys(views)[Number(event.key) - 1];
+  if (view === undefined) return;
+  event.preventDefault();
+  if (byId(view).hidden) {
+    history.pushState(null, '', `#${view}`);
+    changeView();
+  }
+  if (event.key === '/') byId('search').querySelector('input')?.focus();
 }
 
 expectMore();
+prepareTiles();
 prepareKeys();
+prepareConsole();
 addEventListener('hashchange', changeView);
+addEventListener('keydown', takeShortcut);
 changeView();

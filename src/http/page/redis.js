@@ -1,39 +1,90 @@
-/** Executes commands in the name of the page's user. Strings come back as bytes, since keys and values need not be text. */
+/** Executes commands in the name of the page's user (live/page-commands.ts). Strings have one character for each byte. */
 
-const decoder = new TextDecoder();
+/** A reply such as OK, as opposed to stored bytes. */
+export class Status {
+  /** @param {string} text */
+  constructor(text) {
+    this.text = text;
+  }
 
-/** @typedef {Uint8Array | number | null | Reply[]} Reply */
-
-/**
- * Rejects with the words of the server.
- * @param {(string | number | Uint8Array)[]} words
- * @returns {Promise<Reply>}
- */
-export async function command(...words) {
-  const [name, ...rest] = words.map(escapeBytes);
-  const headers = { 'Content-Type': 'application/json', 'Upstash-Encoding': 'base64' };
-  const response = await fetch(`/${name}?${rest.join('&')}`, { method: 'POST', headers });
-  const { result, error } = await response.json();
-  if (error !== undefined) throw new Error(error);
-  return result === 'OK' ? new TextEncoder().encode(result) : decode(result);
-}
-
-/** @param {Reply | undefined} reply */
-export function textOf(reply) {
-  return reply instanceof Uint8Array ? decoder.decode(reply) : String(reply ?? '');
+  toString() {
+    return this.text;
+  }
 }
 
 /**
- * @param {any} result
- * @returns {Reply}
+ * @typedef {string | bigint | null | Status | Error | Reply[]} Reply
+ * @typedef {string | (string | number | bigint)[]} Command its words, or a line as it is typed
+ * @typedef {{ db: number, node: string, signal?: AbortSignal }} Target `node` is '' for the page's own
  */
-function decode(result) {
-  if (Array.isArray(result)) return result.map(decode);
-  return typeof result === 'string' ? Uint8Array.from(atob(result), (character) => character.charCodeAt(0)) : result;
+
+const redirectsMax = 3;
+
+/**
+ * Resolves with the replies, errors among them. Rejects if none of the commands was executed, or that is not known.
+ * @param {Target} target
+ * @param {Command[]} commands
+ * @returns {Promise<Reply[]>}
+ */
+export async function send({ db, node, signal }, commands) {
+  const body = JSON.stringify({ db, node, commands: commands.map((command) => (typeof command === 'string' ? command : command.map(String))) });
+  const response = await fetch('/page/commands', { method: 'POST', headers: { 'Content-Type': 'application/json' }, body, signal })
+    .catch(() => { throw new Error(signal?.aborted ? 'Interrupted.' : 'The node does not answer.'); });
+  if (!response.ok) throw new Error((await response.json()).error);
+  return parseReplies(new Uint8Array(await response.arrayBuffer()));
 }
 
-/** @param {string | number | Uint8Array} word */
-function escapeBytes(word) {
-  if (!(word instanceof Uint8Array)) return encodeURIComponent(word);
-  return Array.from(word, (byte) => `%${byte.toString(16).padStart(2, '0')}`).join('');
+/**
+ * Like `send`, for commands that only read one key, a single command, or a transaction. All are sent again where MOVED or ASK points.
+ * @param {Target} target
+ * @param {Command[]} commands
+ * @returns {Promise<{ replies: Reply[], node: string }>}
+ */
+export async function follow(target, commands) {
+  let [node, isAsking] = [target.node, false];
+  for (let count = 0; ; count++) {
+    // Before a transaction, ASKING holds for all of it.
+    const asks = commands.map((_, i) => isAsking && (i === 0 || commands[0] !== 'MULTI'));
+    const all = await send({ ...target, node }, commands.flatMap((command, i) => (asks[i] ? [['ASKING'], command] : [command])));
+    const isWanted = asks.flatMap((isAsked) => (isAsked ? [false, true] : [true]));
+    const replies = all.filter((_, i) => isWanted[i]);
+    const redirect = replies.map((reply) => (reply instanceof Error ? /^(MOVED|ASK) \d+ (\S+)$/.exec(reply.message) : null)).find((match) => match !== null);
+    if (redirect === undefined || count === redirectsMax) return { replies, node };
+    [node, isAsking] = [redirect[2] ?? '', redirect[1] === 'ASK'];
+  }
+}
+
+/**
+ * Resolves with the reply to one command, and rejects with an error reply.
+ * @param {Target} target
+ * @param {(string | number | bigint)[]} words
+ * @returns {Promise<any>}
+ */
+export async function call(target, ...words) {
+  const { replies: [reply] } = await follow(target, [words]);
+  if (reply instanceof Error) throw reply;
+  return reply;
+}
+
+/** @param {Uint8Array} bytes RESP2 */
+function parseReplies(bytes) {
+  let text = '';
+  for (let from = 0; from < bytes.length; from += 8192) text += String.fromCharCode(...bytes.subarray(from, from + 8192));
+  let at = 0;
+  /** @returns {Reply} */
+  const read = () => {
+    const [type, line] = [text[at], text.slice(at + 1, text.indexOf('\r\n', at))];
+    const length = Number(line);
+    at += line.length + 3;
+    if (type === '+') return new Status(line);
+    if (type === '-') return new Error(line);
+    if (type === ':') return BigInt(line);
+    if (length < 0) return null;
+    if (type === '*') return Array.from({ length }, read);
+    at += length + 2;
+    return text.slice(at - length - 2, at - 2);
+  };
+  const replies = [];
+  while (at < text.length) replies.push(read());
+  return replies;
 }

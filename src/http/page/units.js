@@ -2,10 +2,41 @@
 
 const whole = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
 const precise = new Intl.NumberFormat('en', { maximumSignificantDigits: 3 });
+const compact = new Intl.NumberFormat('en', { notation: 'compact' });
 
 /** @param {number} amount */
 export function count(amount) {
   return whole.format(amount);
+}
+
+/**
+ * Returns an amount in few characters: `20K`.
+ * @param {number} amount
+ */
+export function brief(amount) {
+  return compact.format(amount);
+}
+
+/**
+ * Returns a rate. One that is small is not rounded to nothing.
+ * @param {number} amount
+ */
+export function rate(amount) {
+  return amount > 0 && amount < 0.95 ? Math.max(0.1, amount).toFixed(1) : count(amount);
+}
+
+/**
+ * Returns an amount with its noun: `1 key`, `2 keys`.
+ * @param {number} amount
+ * @param {string} noun
+ */
+export function counted(amount, noun) {
+  return `${count(amount)} ${noun}${amount === 1 ? '' : 's'}`;
+}
+
+/** @param {number} share */
+export function percent(share) {
+  return share > 0 && share < 0.005 ? '<1%' : `${Math.round(100 * share)}%`;
 }
 
 /** @param {number} bytes */
@@ -31,6 +62,5 @@ export function shortTime(us) {
  */
 export function longTime(seconds) {
   const [name, length] = seconds < 90 ? ['second', 1] : seconds < 5400 ? ['minute', 60] : seconds < 129_600 ? ['hour', 3600] : ['day', 86_400];
-  const amount = Math.max(0, Math.round(seconds / length));
-  return `${amount} ${name}${amount === 1 ? '' : 's'}`;
+  return counted(Math.max(0, Math.round(seconds / length)), name);
 }

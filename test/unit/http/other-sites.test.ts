@@ -11,7 +11,7 @@ test.each([
   ['a page of its own', { host: 'localhost:8080', origin: 'http://localhost:8080', 'sec-fetch-site': 'same-origin' }],
   ['an address that somebody has typed', { host: 'localhost:8080', 'sec-fetch-site': 'none' }],
 ])('a server without a password answers %s', (_, headers) => {
-  expect(refusalOfSite(headers, true, ['db.example.com'])).toBeUndefined();
+  expect(refusalOfSite({ headers }, true, ['db.example.com'])).toBeUndefined();
 });
 
 test.each([
@@ -23,12 +23,19 @@ test.each([
   ['a page without an origin', { host: 'localhost:8080', origin: 'null' }],
   ['an image of another site', { host: 'localhost:8080', 'sec-fetch-site': 'cross-site' }],
 ])('a server without a password refuses %s', (_, headers) => {
-  expect(refusalOfSite(headers, true, [''])).toMatch(/^ERR /);
+  expect(refusalOfSite({ headers }, true, [''])).toMatch(/^ERR /);
 });
 
 test('a server with a password answers by any name, but no other site', () => {
-  expect(refusalOfSite({ host: 'db.example.com' }, false, [])).toBeUndefined();
-  expect(refusalOfSite({ host: 'db.example.com', origin: 'https://evil.example' }, false, [])).toMatch(/^ERR /);
+  expect(refusalOfSite({ headers: { host: 'db.example.com' } }, false, [])).toBeUndefined();
+  expect(refusalOfSite({ headers: { host: 'db.example.com', origin: 'https://evil.example' } }, false, [])).toMatch(/^ERR /);
+});
+
+test('a link from another site is followed only by GET, into a window, and by a name that no stranger can own', () => {
+  const link = { host: 'localhost', 'sec-fetch-site': 'cross-site', 'sec-fetch-mode': 'navigate', 'sec-fetch-dest': 'document' };
+  const isRefused = (method: string, changes: object): boolean => refusalOfSite({ method, url: '/', headers: { ...link, ...changes } }, true, []) !== undefined;
+  expect(isRefused('GET', {})).toBe(false);
+  expect([isRefused('POST', {}), isRefused('GET', { 'sec-fetch-dest': 'iframe' }), isRefused('GET', { host: 'evil.example' })]).toEqual([true, true, true]);
 });
 
 test('only what browsers do not send to other sites may carry commands', () => {

@@ -1,0 +1,67 @@
+/** Shows one key: its facts, its value, and buttons that change it. */
+import { exact } from './bytes.js';
+import { button, byId, failure, make, note } from './elements.js';
+import { refreshKey } from './key-list.js';
+import { nameOf } from './live.js';
+import { call, follow } from './redis.js';
+import { typeName } from './types.js';
+import { longTime, size } from './units.js';
+import { drawValue } from './values.js';
+
+/**
+ * @param {{ db: number, name: string }} key
+ * @param {any} frame
+ */
+export async function showKey(key, frame) {
+  const { db, name } = key;
+  const title = make('h2', { tabindex: -1 }, exact(name));
+  // Answers that come when another key is shown go into an element that has left the page.
+  const place = make('div', {}, title);
+  const hadFocus = byId('value').contains(document.activeElement);
+  byId('value').replaceChildren(place);
+  if (hadFocus) title.focus();
+  const reload = () => {
+    refreshKey(name);
+    return showKey(key, frame);
+  };
+  try {
+    const { replies: [type], node } = await follow({ db, node: '' }, [['TYPE', name]]);
+    if (type instanceof Error) throw type;
+    if (String(type) === 'none') throw new Error('There is no such key. It may have expired or been deleted.');
+    const target = { db, node };
+    const [ms, bytes] = await Promise.all([['PTTL'], ['MEMORY', 'USAGE']].map((words) => call(target, ...words, name).then(Number, () => Number.NaN)));
+    const here = frame.cluster?.members.find((/** @type {any} */ { flags }) => flags.includes('myself'));
+    const facts = [
+      typeName(String(type)), bytes && size(bytes), ms === -1 && 'no TTL', ms >= 0 && `expires in ${longTime(ms / 1000)}`,
+      db !== 0 && `database ${db}`, (node || here) && `on ${node || nameOf(here)}`,
+    ];
+    const actions = make('div', { class: 'actions' }, button('Reload', reload));
+    const change = async (/** @type {string[]} */ ...words) => {
+      await call(target, ...words).then(reload, (error) => actions.after(failure(error)));
+    };
+    if (frame.mayWrite) actions.append(...changeButtons(name, ms, change));
+    place.append(note(facts.filter((fact) => fact).join(' · ')), actions);
+    place.append(...await drawValue(String(type), { target, name, bytes }));
+  } catch (error) {
+    place.append(failure(error));
+  }
+  // On a narrow screen the value stands below the list.
+  title.scrollIntoView({ block: 'nearest' });
+}
+
+/**
+ * @param {string} name
+ * @param {number} ms the key's TTL
+ * @param {(...words: string[]) => Promise<void>} change
+ */
+function changeButtons(name, ms, change) {
+  const shown = exact(name).textContent;
+  const expire = async () => {
+    const seconds = prompt(`In how many seconds is ${shown} to expire?`, ms > 0 ? String(Math.ceil(ms / 1000)) : '3600');
+    if (seconds !== null) await change('EXPIRE', name, seconds.trim());
+  };
+  const remove = async () => {
+    if (confirm(`Delete ${shown}? This cannot be undone.`)) await change('UNLINK', name);
+  };
+  return [button('Expire …', expire), ...(ms >= 0 ? [button('Remove TTL', () => change('PERSIST', name))] : []), button('Delete …', remove, { class: 'danger' })];
+}
