@@ -12,8 +12,9 @@ import { busPacketsTarget } from './bus-packets.ts';
 import type { FuzzTarget } from './fuzz-target.ts';
 import { replyWriterTarget } from './reply-writer.ts';
 import { requestParserTarget } from './request-parser.ts';
+import { sketchInputTarget } from './sketch-input.ts';
 
-const targets: readonly FuzzTarget[] = [requestParserTarget, replyWriterTarget, busPacketsTarget];
+const targets: readonly FuzzTarget[] = [requestParserTarget, replyWriterTarget, busPacketsTarget, sketchInputTarget];
 
 const { values } = toolOptions(import.meta.filename, {
   options: {

@@ -28,8 +28,8 @@ export class Distribution {
     const [firstHalf, lastHalf] = [centroids[1]! / 2, centroids[last + 1]! / 2];
     if (rank < 1) return min;
     if (rank >= total - 1) return max;
-    if (rank < firstHalf) return min + ((rank - 1) / (firstHalf - 1)) * (centroids[0]! - min);
-    if (total - rank <= lastHalf) return max - ((total - rank - 1) / (lastHalf - 1)) * (max - centroids[last]!);
+    if (rank < firstHalf) return within(min + ((rank - 1) / (firstHalf - 1)) * (centroids[0]! - min), min, centroids[0]!);
+    if (total - rank <= lastHalf) return within(max - ((total - rank - 1) / (lastHalf - 1)) * (max - centroids[last]!), centroids[last]!, max);
     for (let at = 0, from = firstHalf; at < last; at += 2) {
       const to = from + (centroids[at + 1]! + centroids[at + 3]!) / 2;
       if (rank < to) return this.#valueBetween(at, rank - from, to - rank);
@@ -99,7 +99,7 @@ export class Distribution {
     const leftShare = fromRight - unspread(centroids[at + 3]!);
     if (rightShare < 0) return left;
     if (leftShare <= 0) return right;
-    return Math.max(left, Math.min((left * leftShare + right * rightShare) / (leftShare + rightShare), right));
+    return within((left * leftShare + right * rightShare) / (leftShare + rightShare), left, right);
   }
 
   /** Returns the weight below a value that lies between centroid `at` and the next. `weightThrough` includes all of centroid `at`. */
@@ -108,8 +108,13 @@ export class Distribution {
     const [left, leftWeight, right, rightWeight] = [centroids[at]!, centroids[at + 1]!, centroids[at + 2]!, centroids[at + 3]!];
     const spread = (leftWeight + rightWeight) / 2 - unspread(leftWeight) - unspread(rightWeight);
     const base = weightThrough - leftWeight / 2 + unspread(leftWeight);
-    return spread === 0 ? base : base + (spread * (value - left)) / (right - left);
+    return base + within((spread * (value - left)) / (right - left), 0, spread);
   }
+}
+
+/** Bounds an interpolation, which overflows to an infinity or NaN between the largest doubles. */
+function within(value: number, low: number, high: number): number {
+  return value >= low ? Math.min(value, high) : low;
 }
 
 /** Returns the weight on each side of a centroid that lies exactly at its mean. */
@@ -119,5 +124,5 @@ function unspread(weight: number): number {
 
 /** Returns the weight within `distance` of the least or greatest observation, which is `width` away from the outermost centroid. */
 function tailWeight(distance: number, width: number, weight: number): number {
-  return distance === 0 ? 0.5 : 1 + (distance / width) * (weight / 2 - 1);
+  return distance === 0 ? 0.5 : 1 + within(distance / width, 0, 1) * (weight / 2 - 1);
 }
