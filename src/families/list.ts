@@ -4,6 +4,7 @@
  */
 import { array } from './array/family.ts';
 import type { Directive, Family } from './family.ts';
+import { json } from './json/family.ts';
 import { pathHash } from './path-hash/family.ts';
 import { sketches } from './sketches/family.ts';
 import { vectorSet } from './vector-set/family.ts';
@@ -12,6 +13,7 @@ export const families: readonly Family[] = [
   vectorSet,
   array,
   pathHash,
+  json,
   sketches,
 ];
 

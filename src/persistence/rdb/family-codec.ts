@@ -15,6 +15,8 @@ import type { TypeCodec } from './type-codec.ts';
  * least 1. The encoding bits of the entry hold the subtype and are not the kind's to use.
  */
 export interface FamilyKind extends ValueKind {
+  /** Returns the version of the encoding that `write` uses for a value, if that is not always the type's `written`. */
+  version?(entry: number): number;
   write(writer: ModuleWriter, entry: number): void;
   /** Gives a prepared entry its value. Throws BadFormatError or ArenaFullError; what the entry has by then is freed with `free`. */
   read(reader: ModuleReader, entry: number): void;
@@ -60,9 +62,10 @@ function codecOf({ type, facts }: NumberedType): TypeCodec {
     type,
     rdbTypes: [],
     write(writer, keyspace, entry) {
+      const kind = familyKind(keyspace, type);
       writer.byte(RdbType.module);
-      writer.count64(id);
-      familyKind(keyspace, type).write(new ModuleWriter(writer), entry);
+      writer.count64(kind.version === undefined ? id : moduleId(facts.name, kind.version(entry)));
+      kind.write(new ModuleWriter(writer), entry);
       writer.count(0);
     },
     read(reader, _, keyspace, entry) {

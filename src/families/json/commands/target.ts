@@ -1,0 +1,88 @@
+/** What all JSON commands share: their key, path and value arguments, and how a JsonError becomes their reply. */
+import type { Call } from '../../../commands/call/call.ts';
+import { typeOf } from '../../../keyspace/entry.ts';
+import * as general from '../../../protocol/errors.ts';
+import { type Handler, typeNamed } from '../../family-code.ts';
+import { Draft } from '../document/draft.ts';
+import { TextBuffer } from '../document/text-buffer.ts';
+import type { Documents } from '../documents.ts';
+import { JsonError, notInteger, wrongKeyType } from '../errors.ts';
+import { compilePath, legacyRoot } from '../path/compile.ts';
+import type { Matches } from '../path/matches.ts';
+import type { Path } from '../path/query.ts';
+
+/** A path can select the same values many times, and a layout can add any amount of white space. */
+const replyBytesMax = 2 ** 30;
+
+export const jsonType = typeNamed('ReJSON-RL');
+/** The values among the arguments of the current command, and the text of its reply. */
+export const draft = new Draft();
+export const out = new TextBuffer();
+out.bytesMax = replyBytesMax;
+
+export function guarded(handler: Handler): Handler {
+  return (call) => {
+    try {
+      handler(call);
+    } catch (error) {
+      if (!(error instanceof JsonError)) throw error;
+      call.fail(error.message);
+    } finally {
+      draft.clear();
+      out.clear();
+    }
+  };
+}
+
+export function documentsOf(call: Call, i = 1): Documents {
+  return call.keyspaceOf(i).kindOfType(jsonType) as Documents;
+}
+
+/** Returns the entry of key argument `i`, or 0. Throws JsonError if it holds another type. */
+export function findForRead(call: Call, i = 1): number {
+  return checked(call, i, call.findForRead(i));
+}
+
+export function findForWrite(call: Call, i = 1): number {
+  return checked(call, i, call.findForWrite(i));
+}
+
+/** Returns the path in argument `i`, or the root if there are fewer arguments. */
+export function pathAt(call: Call, i: number): Path {
+  return i < call.argc ? compilePath(call.bytes, call.offset(i), call.length(i)) : legacyRoot;
+}
+
+/** Returns what `pathAt` does, or undefined for a path that is not well formed. */
+export function wellFormedPathAt(call: Call, i: number): Path | undefined {
+  try {
+    return pathAt(call, i);
+  } catch (error) {
+    if (error instanceof JsonError) return undefined;
+    throw error;
+  }
+}
+
+export function select(call: Call, documents: Documents, entry: number, path: Path): Matches {
+  return documents.select(entry, path, call.nowMs === 0);
+}
+
+/** Adds the JSON in argument `i` to the draft. */
+export function parseArgument(call: Call, i: number): void {
+  draft.parse(call.bytes, call.offset(i), call.length(i));
+}
+
+/** Returns argument `i` as an integer, which need not be exact beyond 2^53. */
+export function integerAt(call: Call, i: number): number {
+  const value = call.int64(i);
+  if (value === undefined) throw new JsonError(notInteger);
+  return Number(value);
+}
+
+export function expectArity(isRight: boolean, name: string): void {
+  if (!isRight) throw new JsonError(general.wrongArity(name));
+}
+
+function checked(call: Call, i: number, entry: number): number {
+  if (entry !== 0 && typeOf(call.keyspaceOf(i).arena, entry) !== jsonType) throw new JsonError(wrongKeyType);
+  return entry;
+}

@@ -1,0 +1,136 @@
+/**
+ * The JSON documents of a keyspace. Whoever reads documents by path needs `select` with a path from `compilePath`, and `values` for
+ * what it has matched. Changes stand between `beginChange` and `endChange`.
+ */
+import { assert } from '../../base/assert.ts';
+import type { Sha1Digest } from '../../base/sha1-digest.ts';
+import { changeMark } from '../../keyspace/change-mark.ts';
+import { setValueAddress, valueAddress } from '../../keyspace/entry.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { type Arena, Purpose } from '../../memory/arena.ts';
+import type { FamilyKind } from '../../persistence/rdb/family-codec.ts';
+import type { ModuleReader, ModuleWriter } from '../../persistence/rdb/module-items.ts';
+import { readDocument, versionOf, writeDocument } from './codec.ts';
+import { Editor } from './document/editor.ts';
+import { documentBytes, documentGranulesWord, setSlot, Tag } from './document/slots.ts';
+import { Store } from './document/store.ts';
+import { TextBuffer } from './document/text-buffer.ts';
+import { type Ref, refOfSlot, Values } from './document/values.ts';
+import { writeValue } from './document/writer.ts';
+import { type Matches, rootPlace } from './path/matches.ts';
+import type { Path } from './path/query.ts';
+import { Search } from './path/search.ts';
+
+/** A search may take so many steps, and so many more for each byte of its document. */
+const leastSteps = 2 ** 17;
+const stepsPerByte = 8;
+/** The bytes that count as one block where documents are freed in parts. */
+const bytesPerBlock = 128;
+
+export class Documents implements FamilyKind {
+  readonly values: Values;
+  readonly store: Store;
+  readonly editor: Editor;
+  readonly #arena: Arena;
+  readonly #search: Search;
+  /** The document that is being changed, and the granules that were in use in the arena before. */
+  #changed = 0;
+  #granulesBefore = 0;
+
+  constructor(keyspace: Keyspace) {
+    this.#arena = keyspace.arena;
+    this.values = new Values(keyspace);
+    this.store = new Store(this.values);
+    this.editor = new Editor(this.values, this.store);
+    this.#search = new Search(this.values);
+  }
+
+  root(entry: number): Ref {
+    return refOfSlot(valueAddress(this.#arena, entry));
+  }
+
+  /**
+   * Returns what a path selects; that is good until the next call. Throws JsonError if it takes too many steps, unless `isReplay` says
+   * that the command has been executed before.
+   */
+  select(entry: number, path: Path, isReplay = false): Matches {
+    this.#search.stepsLeft = isReplay ? Infinity : leastSteps + stepsPerByte * this.usedBytes(entry);
+    return this.#search.run(path, this.root(entry));
+  }
+
+  /** Gives an entry without a value the document of a draft. Throws ArenaFullError; the entry has to be discarded then. */
+  create(entry: number, draft: TextBuffer): void {
+    const arena = this.#arena;
+    const usedBefore = arena.usedBytes;
+    const document = arena.alloc(documentBytes, Purpose.value);
+    setSlot(arena.i32, document, Tag.integer, 0);
+    arena.i32[document * 2 + documentGranulesWord] = 0;
+    setValueAddress(arena, entry, document);
+    this.store.set(document, draft.bytes, 0, draft.length);
+    arena.i32[document * 2 + documentGranulesWord] = (arena.usedBytes - usedBefore) / 8;
+  }
+
+  beginChange(entry: number): void {
+    changeMark.isSet = true;
+    this.#changed = valueAddress(this.#arena, entry);
+    this.#granulesBefore = this.#arena.usedBytes / 8;
+  }
+
+  /** Leads the editor to a place of the last `select`. `Editor.begin` describes `addedBytes`. */
+  reach(place: number, addedBytes: number): Editor {
+    const { matches } = this.#search;
+    if (place === rootPlace) this.editor.begin(this.#changed, addedBytes);
+    else this.reach(matches.parentOf(place), addedBytes).descend(matches.indexOf(place));
+    return this.editor;
+  }
+
+  endChange(): void {
+    this.#arena.i32[this.#changed * 2 + documentGranulesWord]! += this.#arena.usedBytes / 8 - this.#granulesBefore;
+  }
+
+  free(entry: number): void {
+    assert(this.freeSome(entry, Infinity), 'a document is freed whole without a budget');
+  }
+
+  freeSome(entry: number, budget: number): boolean {
+    const document = valueAddress(this.#arena, entry);
+    if (this.store.emptySome(document, budget) < 0) return false;
+    this.#arena.free(document, Purpose.value);
+    return true;
+  }
+
+  usedBytes(entry: number): number {
+    return this.#arena.i32[valueAddress(this.#arena, entry) * 2 + documentGranulesWord]! * 8;
+  }
+
+  blockCount(entry: number): number {
+    return this.values.nodeOf(this.root(entry)) === 0 ? 2 : Math.ceil(this.usedBytes(entry) / bytesPerBlock);
+  }
+
+  /** An empty array or object is a document too. */
+  length(): number {
+    return 1;
+  }
+
+  encodingName(): string {
+    return 'raw';
+  }
+
+  version(entry: number): number {
+    return versionOf(this.values, this.root(entry));
+  }
+
+  write(writer: ModuleWriter, entry: number): void {
+    writeDocument(writer, this.values, this.root(entry));
+  }
+
+  read(reader: ModuleReader, entry: number): void {
+    readDocument(reader, (draft) => this.create(entry, draft));
+  }
+
+  digest(digest: Sha1Digest, entry: number): void {
+    const text = new TextBuffer();
+    writeValue(text, this.values, this.root(entry));
+    digest.mix(text.bytes.subarray(0, text.length));
+  }
+}
