@@ -12,10 +12,8 @@
  * --hot-keys hot keys are counted meanwhile.
  */
 import { hash } from 'node:crypto';
-import { EventEmitter } from 'node:events';
 import { type HeapProfiler, Session } from 'node:inspector/promises';
 import type { Socket } from 'node:net';
-import { AccessControl } from '../../src/acl/access-control.ts';
 import type { Clock } from '../../src/base/clock.ts';
 import { Random } from '../../src/base/random.ts';
 import { Control, Setting } from '../../src/channel/control.ts';
@@ -31,7 +29,6 @@ import { Keyspace } from '../../src/keyspace/keyspace.ts';
 import { Arena } from '../../src/memory/arena.ts';
 import { encodeRequest } from '../../src/protocol/encode-request.ts';
 import { defaultRequestLimits } from '../../src/protocol/request-limits.ts';
-import type { DoorServices } from '../../src/door/door-services.ts';
 import { Door } from '../../src/door/door.ts';
 import type { ShardLink } from '../../src/door/shards/shard-link.ts';
 import { ShardLinks } from '../../src/door/shards/shard-links.ts';
@@ -42,6 +39,7 @@ import { scriptsOf } from '../../src/shard/shard-scripts.ts';
 import { Shard } from '../../src/shard/shard.ts';
 import { KeyHash } from '../../src/structures/key-hash.ts';
 import { toolOptions } from '../../test/support/tool-options.ts';
+import { services, SwiftSocket } from './without-sockets.ts';
 
 const clientCount = 50;
 const keyCount = 100_000;
@@ -128,23 +126,6 @@ function script(text: string, args: () => readonly string[]): Load {
       return first === undefined ? ['EVALSHA', digest, '0'] : ['EVALSHA', digest, '1', first, ...others];
     },
   };
-}
-
-/** A socket whose system takes everything that is written. */
-class SwiftSocket extends EventEmitter {
-  readonly writableLength = 0;
-  readonly destroyed = false;
-  readonly remoteAddress = '127.0.0.1';
-  readonly localAddress = '127.0.0.1';
-  allowHalfOpen = false;
-
-  write(): boolean {
-    return true;
-  }
-
-  pause(): void {}
-
-  resume(): void {}
 }
 
 for (const name of positionals.length > 0 ? positionals : Object.keys(loads)) {
@@ -235,7 +216,7 @@ function openDoor(readBuffer: Buffer): { door: Door; work: () => boolean } {
   });
   const door = new Door({
     links: new ShardLinks({ links, control, clock, logControl: undefined, makeShard: (index, onFullReplies) => shardAt(index, { onFullReplies }) }),
-    control, stats: ShardStats.create(rows.length), clock, limits: defaultRequestLimits(), readBuffer, services: services(), soon: setImmediate,
+    control, stats: ShardStats.create(rows.length), clock, limits: defaultRequestLimits(), readBuffer, services: services(rules), soon: setImmediate,
   });
   const shards = indexes.map((index) => shardAt(index, { worker: { takeBig: unasked, executeOrder: unasked }, onFullReplies: () => door.deliveries.deliverAll() }));
   const runner = new Runner({ control, shardAt: (index) => shards[index]! });
@@ -261,33 +242,6 @@ function openLog(): EffectLog {
   if (options.logged) log.words[LogWord.enabled] = 1;
   control.keeper.lend();
   return log;
-}
-
-function services(): DoorServices {
-  const access = new AccessControl({
-    filePath: '', hasAllChannels: () => false, onChange: () => undefined, onRefusal: () => { throw new Error('the rules forbid a command of the load'); },
-    log: () => undefined, shared: { write: () => undefined },
-  });
-  access.setUser('worker', rules);
-  return {
-    node: { access } as unknown as DoorServices['node'],
-    authenticationRequired: () => false,
-    onConnect: (session) => { if (rules.length > 0) session.authenticate(access.find('worker')!); },
-    onDisconnect: () => undefined,
-    onDoorCommand: () => undefined,
-    queryBufferLimitBytes: () => Infinity,
-    onQueryBufferLimit: () => undefined,
-    onForeignProtocol: () => undefined,
-    outputLimitReached: () => false,
-    slotInput: () => 0,
-    endpointOf: () => '',
-    countPresent: () => Promise.resolve(0),
-    whenFreed: () => undefined,
-    isOutOfMemory: () => false,
-    noteArrival: () => performance.timeOrigin + performance.now(),
-    beforeTurn: () => undefined,
-    afterReplies: () => undefined,
-  };
 }
 
 function* range(count: number, make: (index: number) => string[]): Iterable<string[]> {
