@@ -69,7 +69,7 @@ export class Eviction {
 
   /** Whether commands that need memory may be executed: there is some, or there will be. */
   get hasRoom(): boolean {
-    if (!this.#isNeeded() || this.#keepsKeys()) return true;
+    if (!this.isNeeded() || this.#keepsKeys()) return true;
     this.#nowMs = this.#clock.now();
     this.#followPolicy();
     return this.#keyspaces.some((keyspace) => this.#canFree(keyspace));
@@ -78,7 +78,7 @@ export class Eviction {
   /** Frees memory for a moment, if more is in use than allowed; false if there was nothing to do. */
   free(): boolean {
     if (this.#cold !== undefined && this.#control.settings[Setting.allCold] === 1) this.#cold.moveAll();
-    if (!this.#isNeeded() || (this.#cold === undefined && this.#keepsKeys())) return false;
+    if (!this.isNeeded() || (this.#cold === undefined && this.#keepsKeys())) return false;
     this.#followPolicy();
     this.#nowMs = this.#clock.now();
     const limitBytes = this.#control.settings[Setting.maxmemory]!;
@@ -107,7 +107,7 @@ export class Eviction {
   }
 
   /** Whether more memory is in use than allowed. */
-  #isNeeded(): boolean {
+  isNeeded(): boolean {
     const limitBytes = this.#control.settings[Setting.maxmemory]!;
     return limitBytes !== 0 && this.#usedBytes() > limitBytes;
   }

@@ -21,7 +21,7 @@ import { slotCount, type Keyspace } from '../keyspace/keyspace.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { scanEnd } from '../structures/scan-end.ts';
 
-const periodMs = 100;
+export const periodMs = 100;
 /** A run takes at most so long, times the effort's factor: 2.5% of the time at effort 1, 25% at 10. */
 const budgetMs = 2.5;
 /** The clock is read once for so many entries looked at. */
@@ -74,9 +74,16 @@ export class ExpiryCycle {
     return this.#clock.uptimeMs() >= this.#dueMs;
   }
 
+  /** Whether any key or field has an expiry. This can be asked without the lock. */
+  get hasCandidates(): boolean {
+    const keyspace = this.#keyspace;
+    for (let db = 0; db < keyspace.databaseCount; db++) if (keyspace.volatileCount(db) + keyspace.expiringFieldsCount(db) > 0) return true;
+    return false;
+  }
+
   run(): void {
     const startMs = this.#clock.now();
-    this.#dueMs = this.#clock.uptimeMs() + periodMs;
+    this.#dueMs = nextTickMs(this.#clock, periodMs);
     const { settings } = this.#control;
     this.#isFollowing = settings[Setting.followsPrimary] === 1;
     if (settings[Setting.activeExpire] !== 1 || (settings[Setting.pausedUntilMs]! > startMs && !this.#isFollowing)) return;
@@ -212,4 +219,12 @@ export class ExpiryCycle {
       this.#aliveMs += expiryMs(this.#keyspace.arena, entry) - this.#call.nowMs;
     }
   }
+}
+
+/**
+ * Returns the uptime at which the next period begins. All workers keep the same beat: a pipeline needs most shards, so it would wait for each
+ * of them in turn if they were locked at different times.
+ */
+export function nextTickMs(clock: Clock, everyMs: number): number {
+  return (Math.floor(clock.uptimeMs() / everyMs) + 1) * everyMs;
 }

@@ -21,7 +21,7 @@ import { Counter, ShardStats } from '../channel/shard-stats.ts';
 import { flagsOf, rows } from '../commands/table/table.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { PageReturn } from '../memory/page-return.ts';
-import { ExpiryCycle } from './expiry-cycle.ts';
+import { ExpiryCycle, nextTickMs, periodMs } from './expiry-cycle.ts';
 import { Runner } from './runner.ts';
 import { attachShards, type ShardMemory } from './shard-memory.ts';
 import { type NumberedOrder, ShardOrders } from './shard-orders.ts';
@@ -47,7 +47,6 @@ export interface SlowCycle {
   readonly us: number;
 }
 
-const idleSleepMs = 100;
 /**
  * While clients send commands, the thread sleeps so long after each walk through keys for a snapshot: otherwise it and the thread of
  * the snapshot take the processors from the front door. The latter wakes it earlier if it has nothing to do.
@@ -76,7 +75,9 @@ export class ShardThread implements Loop {
   readonly #taps: Taps;
   readonly #pageReturn: PageReturn;
   readonly #runner: Runner;
-  #statisticsDueMs = 0;
+  #statisticsDueMs = Infinity;
+  /** Whether work is left from the last step, or the second is over after which the worker looks at everything. */
+  #mustTend = true;
   /** The shard's place in the sequence at the last pause, and when commands were last seen to have come behind it. */
   #seenPlace = 0;
   #commandsMs = 0;
@@ -133,11 +134,11 @@ export class ShardThread implements Loop {
     if (this.#isDone() || this.#clock.uptimeMs() >= this.#statisticsDueMs) return loopEnd;
     const { index } = this.#task;
     const fromMs = this.#clock.now();
-    if (!this.#runner.acquire(index)) return idleSleepMs;
-    const hasMore = this.#tend(fromMs);
+    if (!(this.#isMyTurn() || this.#hasChores()) || !this.#runner.acquire(index)) return this.#untilTickMs();
+    this.#mustTend = this.#tend(fromMs);
     const pauses = this.#taps.isSaving && !this.keyspace.unlinked.hasAny;
     this.#runner.release(index);
-    if (!hasMore) return idleSleepMs;
+    if (!this.#mustTend) return this.#untilTickMs();
     return pauses && this.#hasRecentCommands(fromMs) ? pauseMs : 0;
   }
 
@@ -147,6 +148,17 @@ export class ShardThread implements Loop {
 
   #isDone(): boolean {
     return this.#control.stopping && this.shard.queue.isEmpty && this.#control.locks.longCount(this.#task.index, false) === 0;
+  }
+
+  #untilTickMs(): number {
+    return Math.max(1, Math.ceil(nextTickMs(this.#clock, periodMs) - this.#clock.uptimeMs()));
+  }
+
+  /** Whether `#tend` may find something to do. Doors leave their parts to a worker that has the lock, so it does not take that for nothing. */
+  #hasChores(): boolean {
+    const { unlinked, waits, cold } = this.keyspace;
+    return this.#mustTend || this.#taps.areOpen || unlinked.hasAny || waits.hasReady || cold !== undefined || this.shard.isOverLimit ||
+      this.#control.locks.longCount(this.#task.index, false) > 0 || (this.#expiry.isDue && this.#expiry.hasCandidates);
   }
 
   /** Does a step of all that is the worker's beside commands, after those that began at `fromMs`. Returns whether there is more. */
@@ -194,7 +206,8 @@ export class ShardThread implements Loop {
 
   async #publishStatistics(): Promise<void> {
     this.#clock.synchronise();
-    this.#statisticsDueMs = this.#clock.uptimeMs() + statisticsPeriodMs;
+    this.#statisticsDueMs = nextTickMs(this.#clock, statisticsPeriodMs);
+    this.#mustTend = true;
     this.#garbage.everySecond();
     this.#stats.set(Counter.heapUsedBytes, process.memoryUsage().heapUsed);
     this.#stats.set(Counter.busyPercent, this.#busyShare.measure(this.#clock.uptimeMs()));

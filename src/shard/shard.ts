@@ -213,6 +213,11 @@ export class Shard {
     return this.#long.goOn();
   }
 
+  /** Whether all shards together use more memory than allowed. This can be asked without the lock. */
+  get isOverLimit(): boolean {
+    return this.#eviction.isNeeded();
+  }
+
   /** Frees memory for a moment if all shards together use too much; false if there was nothing to do. */
   evict(): boolean {
     if (!this.#eviction.free()) return false;
