@@ -18,7 +18,7 @@ import type { HttpHost, Words } from '../http-host.ts';
 import { PeerLink } from '../peer-link.ts';
 import { readBody } from '../read-body.ts';
 import { errorOf } from '../replies.ts';
-import { rejectionsOf } from '../rights.ts';
+import { allowedOf, rejectionsOf } from '../rights.ts';
 import { sendBytes } from '../send-body.ts';
 
 interface PageRequest {
@@ -27,15 +27,19 @@ interface PageRequest {
   readonly commands: readonly Words[];
 }
 
+/** Makes a node answer for its own keys alone, though it has `cluster-forward`. The page goes from node to node by itself. */
+const noForwarding = ['CLIENT', 'CAPA', 'redirect'];
 /** Commands that a node may allow only from its own host. Another node on that host would lend its address to a remote user. */
 const hostBound = /^(debug |module |config set$)/i;
 
 export async function answerPageCommands(host: HttpHost, client: HttpClient, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const { db, node, commands } = requestOf(await readBody(client, request, jsonBytesMax));
   const member = node === '' ? undefined : await memberNamed(host, node);
-  const replies = member === undefined || member.flags.includes('myself') ? await executeHere(client, db, commands) : await executeOn(member, host, client, commands);
+  const setup = host.config.values['cluster-forward'] && host.config.values['cluster-enabled'] ? await allowedOf(host, client.user, [noForwarding]) : [];
+  const all = [...setup, ...commands];
+  const replies = member === undefined || member.flags.includes('myself') ? await executeHere(client, db, all) : await executeOn(member, host, client, all);
   response.writeHead(200, { 'Content-Type': 'application/octet-stream' });
-  await sendBytes(client, response, replies);
+  await sendBytes(client, response, replies.slice(setup.length));
 }
 
 function requestOf(body: Buffer): PageRequest {

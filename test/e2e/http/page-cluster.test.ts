@@ -10,7 +10,7 @@ let [here, other, third]: TestServer[] = [];
 let otherId: string;
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ primaries: 3 });
+  cluster = await TestCluster.start({ primaries: 3, 'cluster-forward': true });
   [here, other, third] = await Promise.all(['b', 'c', 'a'].map((key) => cluster.primaryOf(key)));
   otherId = String(await other!.command('CLUSTER', 'MYID'));
   await other!.command('SET', 'c', 'there');
@@ -31,6 +31,11 @@ test('every node is shown with its load, its page, its problems, and the slots t
   expect(frame.problems).toContainEqual(expect.objectContaining({ code: 'out-of-memory', nodeId: otherId }));
   await other!.command('CONFIG', 'SET', 'maxmemory', '0');
   for (const node of [other!, third!]) await node.command('CLUSTER', 'SETSLOT', '6000', 'STABLE');
+});
+
+test('each node lists its own keys, though it forwards the commands of other clients', async () => {
+  expect((await pageCommands(here!.httpPort, ['DBSIZE', 'GET c'])).body).toMatch(/^:0\r\n-MOVED/);
+  expect((await pageCommands(third!.httpPort, ['DBSIZE'], { node: otherId })).body).toBe(':1\r\n');
 });
 
 test('another node is asked as the page\'s user, who needs the rights on both', async () => {
