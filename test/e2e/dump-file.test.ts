@@ -1,5 +1,5 @@
 /** Tests that a user who comes from redis-server with a dump.rdb finds all keys again, and the file as it was. */
-import { copyFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import { basePart } from '../formats/dataset.ts';
@@ -87,6 +87,7 @@ describe('dump.rdb', () => {
     await use({ dir, shards: 3, config: logging }, async (client) => {
       expect(await client.call('KEYS', '*')).toEqual(['a']);
     });
+    expect(running!.log).toMatch(/dump\.rdb is older than the append only files, and is not loaded/);
     expect(readFileSync(join(dir, 'dump.rdb'))).toEqual(before);
   });
 
@@ -102,6 +103,19 @@ describe('dump.rdb', () => {
     copyFileSync(join(recorded, 'dump.rdb'), join(dir, 'dump.rdb'));
     await use({ dir, config: logging }, async (client) => expect(await client.call('DBSIZE')).toBe(0));
     expect(running!.log).toMatch(/The append only files are empty, and .*dump\.rdb is not loaded beside them/);
+  });
+
+  test('that is newer than the append only files is warned of, unless the node has written it', async () => {
+    const dir = makeTempDir('dump');
+    const path = join(dir, 'dump.rdb');
+    await use({ dir, config: logging }, async (client) => await client.pipeline([['SET', 'a', 1], ['SAVE']]));
+    await use({ dir, config: logging }, async (client) => await client.call('PING'));
+    expect(running!.log).not.toContain('dump.rdb');
+    // As by cp -p from an old backup.
+    copyFileSync(join(recorded, 'dump.rdb'), path);
+    utimesSync(path, 1, 1);
+    await use({ dir, config: logging }, async (client) => expect(await client.call('KEYS', '*')).toEqual(['a']));
+    expect(running!.log).toMatch(/WARNING .*dump\.rdb is newer than the append only files, but is NOT loaded.* move .*appendonlydir away/);
   });
 
   // The reader is the same whether append only files are to follow or not, so each file is opened in one of the two ways.

@@ -41,6 +41,7 @@ import { carryOut } from './carry-out.ts';
 import { DumpFile } from './dump-file.ts';
 import { beginLoading, loadThroughDoor } from './foreign-loader.ts';
 import type { Host } from '../host.ts';
+import { recordOwnDump, reportIgnoredDump } from './ignored-dump.ts';
 import { LogCompaction } from './log-compaction.ts';
 import { loadInPlace } from './load-in-place.ts';
 import { LoadWatch } from './load-watch.ts';
@@ -81,7 +82,7 @@ export class Persistence {
     this.#logger = logger;
     this.root = resolve(values.dir, values.appenddirname);
     this.snapshots = new Snapshots(server);
-    this.saves = new RdbSaves(server, this.snapshots, logger);
+    this.saves = new RdbSaves(server, this.snapshots, logger, (path) => { if (this.isOn) recordOwnDump(this.root, path); });
     this.compaction = new LogCompaction(server, this.snapshots, this, logger);
     this.backup = new Backup(server, this.snapshots, logger);
     this.#watch = new LoadWatch(logger, server.clock);
@@ -244,6 +245,10 @@ export class Persistence {
     const { clock } = this.#server;
     this.#lock = new DirectoryLock(diskFiles, this.root, process.pid);
     const plan = this.#plan();
+    const { path } = this.#dump;
+    if (path !== undefined && plan.kind !== 'fresh') {
+      reportIgnoredDump(this.#logger, path, this.root, plan.kind === 'own' ? plan.logs.flatMap(({ paths }) => paths) : plan.paths);
+    }
     this.#startLogThread();
     const startMs = clock.now();
     if (plan.kind === 'own') await this.#loadOwn(plan);

@@ -41,6 +41,7 @@ export class RdbSaves implements Saves {
   readonly #server: Surroundings;
   readonly #snapshots: Snapshots;
   readonly #logger: Logger;
+  readonly #onSaved: (path: string) => void;
   /** The number of changes since the start, and the sum of the shards' counters when they were last added to it. */
   #changes = 0;
   #countedChanges = 0;
@@ -48,10 +49,11 @@ export class RdbSaves implements Saves {
   #triedMs = 0;
   #running: Promise<void> | undefined;
 
-  constructor(server: Surroundings, snapshots: Snapshots, logger: Logger) {
+  constructor(server: Surroundings, snapshots: Snapshots, logger: Logger, onSaved: (path: string) => void) {
     this.#server = server;
     this.#snapshots = snapshots;
     this.#logger = logger;
+    this.#onSaved = onSaved;
     this.lastSavedMs = server.clock.now();
     server.config.onChange(['stop-writes-on-bgsave-error', 'save', 'appendonly'], () => this.#judgeWrites());
   }
@@ -123,6 +125,7 @@ export class RdbSaves implements Saves {
     this.#triedMs = startedMs;
     try {
       const byteCount = await this.#write(values, begin);
+      this.#onSaved(join(values.dir, values.dbfilename));
       this.hasFailed = false;
       this.failureCount = 0;
       this.lastSavedMs = clock.now();

@@ -1,0 +1,43 @@
+/**
+ * Says at the start that a dump.rdb is not loaded, since append-only files are the data. Somebody may have put it there to restore it.
+ *
+ * A snapshot that the node has written itself is often newer than those files too. So its fingerprint is kept beside them in
+ * `tessera.snapshot`, which no load depends on: without it, there is one warning too many.
+ */
+import { statSync, writeFileSync } from 'node:fs';
+import type { Logger } from '../../base/logger.ts';
+import { errnoOf } from '../../persistence/errno-of.ts';
+import { diskFiles } from '../../persistence/files.ts';
+import { readTextFile } from '../../persistence/text-file.ts';
+import { withFile } from '../../persistence/with-file.ts';
+
+const fingerprintName = 'tessera.snapshot';
+/** The beginning of a snapshot has its time, and the end its checksum. */
+const endBytes = 128;
+
+/** Records that the append-only files in `root` have all that the snapshot has. */
+export function recordOwnDump(root: string, dumpPath: string): void {
+  errnoOf(() => writeFileSync(`${root}/${fingerprintName}`, fingerprintOf(dumpPath)));
+}
+
+/** Has to be called before the append-only files, `logPaths` in `root`, are changed. */
+export function reportIgnoredDump(logger: Logger, dumpPath: string, root: string, logPaths: readonly string[]): void {
+  // A file that cannot be read here must not stop the start.
+  errnoOf(() => {
+    if (readTextFile(diskFiles, `${root}/${fingerprintName}`) === fingerprintOf(dumpPath)) return;
+    const { mtimeMs, ctimeMs } = statSync(dumpPath);
+    const writtenMs = logPaths.reduce((latest, path) => Math.max(latest, statSync(path).mtimeMs), 0);
+    const remedy = `To restore it, stop the server before it writes a snapshot over the file, move ${root} away, and start again`;
+    // mv and cp -p keep mtime, but not ctime.
+    if (Math.max(mtimeMs, ctimeMs) <= writtenMs) logger.notice(`${dumpPath} is older than the append only files, and is not loaded. ${remedy}`);
+    else logger.warning(`WARNING ${dumpPath} is newer than the append only files, but is NOT loaded: with appendonly yes they are the data. ${remedy}`);
+  });
+}
+
+function fingerprintOf(path: string): string {
+  return withFile(diskFiles, path, 'read', (file) => {
+    const [bytes, sizeBytes] = [Buffer.alloc(endBytes), diskFiles.sizeBytes(file)];
+    const ends = [0, Math.max(0, sizeBytes - endBytes)].map((position) => bytes.toString('base64', 0, diskFiles.read(file, bytes, 0, endBytes, position)));
+    return `${sizeBytes} ${ends.join(' ')}\n`;
+  });
+}
