@@ -22,4 +22,6 @@ async function awaitFreeing(host: Pick<Host, 'pool' | 'order'>): Promise<void> {
   for (const { unlinked, from, count } of waiting) {
     while (unlinked.hasAny && (unlinked.freedCount - from) >>> 0 <= count) await delay(lookMs, undefined, { ref: false });
   }
+  // The counts were read without the locks, so a worker may still be at the last blocks.
+  await host.order(() => ({ order: 'hello' }));
 }

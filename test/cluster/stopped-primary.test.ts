@@ -1,4 +1,5 @@
 /** A primary whose process was stopped for a while, as by its host, may have been replaced: it looks before it takes the writes that wait for it. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { until } from '../support/until.ts';
 import { MixedCluster } from './mixed-cluster.ts';
@@ -28,6 +29,7 @@ test('a write that came while it was stopped is not taken and lost', async () =>
   for (const member of cluster.members) await member.sees(replica.port, /slave/);
   expect(String(await primary.client.call('SET', key, 'before'))).toBe('OK');
   process.kill(primary.server.pid, 'SIGSTOP');
+  await until('all threads have stopped', () => isStopped(primary.server.pid));
   const reply = primary.client.callRaw('SET', key, 'too late');
   await until('the replica leads', async () => (await replica.client.callRaw('SET', key, 'after')).toString() === '+OK\r\n', waitMs);
   process.kill(primary.server.pid, 'SIGCONT');
@@ -35,3 +37,9 @@ test('a write that came while it was stopped is not taken and lost', async () =>
   await primary.sees(primary.port, /slave/);
   expect(String(await replica.client.call('GET', key))).toBe('after');
 }, 120_000);
+
+/** A front door's thread may serve for a moment after the signal. Only Linux tells. */
+function isStopped(pid: number): boolean {
+  const tasks = `/proc/${pid}/task`;
+  return !existsSync(tasks) || readdirSync(tasks).every((task) => /^State:\s+T/m.test(readFileSync(`${tasks}/${task}/status`, 'latin1')));
+}
