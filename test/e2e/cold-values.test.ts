@@ -162,3 +162,14 @@ test('consumers of a stream keep the times at which they were active when it is 
   expect(await client.callRaw('DUMP', 'b')).toEqual(payload);
   await server.kill();
 }, testMs);
+
+test('a rejected command with a value on disk is answered behind a front door with a thread', async () => {
+  const server = await startTessera({ shards: 2, config: { ...config, 'io-threads': '2' } });
+  const [admin, client] = [await connect(server), await connect(server)];
+  await admin.call('DEBUG', 'SET-ALL-COLD', 1);
+  await client.pipeline([['SET', 'a', 'x'.repeat(1000)], ['SET', 'a', 'x'.repeat(1000)], ['GET', 'other']]);
+  await until('the value is on disk', async () => !String(await admin.call('INFO', 'everything')).includes('cold_keys:0\r'));
+  await admin.call('CONFIG', 'SET', 'min-replicas-to-write', 1);
+  expect(String(await client.callRaw('APPEND', 'a', 'y'))).toBe('-NOREPLICAS Not enough good replicas to write.\r\n');
+  await server.stop();
+});

@@ -148,7 +148,6 @@ export class RemoteConnection implements Connection, HomeDoor {
     const input = copyOf(this.input.bytes, this.input.start, this.input.end);
     this.input.clear();
     session.parser.reset();
-    session.wait.prefetched = 0;
     this.isAway = this.#isReading = true;
     this.report = this.blockedBy = undefined;
     this.#post({ kind: 'hand-back', client: this.#client, who: identityOf(session), state: takeState(session), input, seenBytes: this.#seenBytes });
@@ -182,7 +181,8 @@ export class RemoteConnection implements Connection, HomeDoor {
 /** Whether nothing ties a client to the main thread: its last command was an ordinary one and is answered, and it listens to nothing. */
 function isFree(session: Session): boolean {
   const { who, modes, wait, replies, lastCommand } = session;
-  const isAtRest = replies.isSettled && wait.reason === Wait.nothing && wait.keys === undefined && !wait.isAlone;
+  // The command for which the client was lent may be among those whose values have been read, and would have it lent again.
+  const isAtRest = replies.isSettled && wait.reason === Wait.nothing && wait.keys === undefined && !wait.isAlone && wait.prefetched === 0;
   const isEnding = session.closing || session.ended || session.failure !== undefined;
   const listens = session.subscriptions !== undefined || modes.tracking !== undefined || modes.isMonitor || who.isReplica || session.reader !== undefined;
   const isInTheMiddle = session.transaction !== undefined || session.watchedShards.size > 0 || session.remoteWatch !== undefined || modes.fieldsets !== undefined;
