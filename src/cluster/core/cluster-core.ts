@@ -203,7 +203,8 @@ function counted(counts: readonly number[]): Map<MessageKind, number> {
 function isNewsOfMine(former: ClusterState, state: ClusterState): boolean {
   if (former.myId !== state.myId) return false;
   const isSameEpoch = myself(former).configEpoch === myself(state).configEpoch;
-  return !isSameEpoch || Buffer.compare(former.owners.slotsOf(former.myId), state.owners.slotsOf(state.myId)) !== 0;
+  const hasNewPrimary = myself(former).primaryId !== myself(state).primaryId;
+  return !isSameEpoch || hasNewPrimary || Buffer.compare(former.owners.slotsOf(former.myId), state.owners.slotsOf(state.myId)) !== 0;
 }
 
 /** Whether a node has the same primary, or the same shard id, which Redis 7.0 does not tell. */
