@@ -45,9 +45,11 @@ export interface BackupRequest {
   readonly from: Address;
   readonly access: Access;
   readonly path: string;
+  /** Whether it is enough to have the keys of this node, although its cluster has others. */
+  readonly isNodeOnly: boolean;
 }
 
-type Environment = Readonly<Record<string, string | undefined>>;
+export type Environment = Readonly<Record<string, string | undefined>>;
 
 export type ClusterRequest =
   | { readonly action: 'help' }
@@ -58,7 +60,7 @@ export type ClusterRequest =
 export const nodeCountMax = 100;
 /** The distance from a node's client port to its bus port, unless another is given. */
 export const busPortOffset = 10_000;
-const portMax = 65_535;
+export const portMax = 65_535;
 const shardCountMax = 128;
 
 /** Reads `argv`, the words after `tessera cluster`. Throws UsageError. */
@@ -147,7 +149,7 @@ function onlyDir(action: string, dir: string | undefined, positionals: readonly 
 }
 
 /** The options that say how to get into a node, with the names that redis-cli gives them. */
-const accessOptions = {
+export const accessOptions = {
   user: { type: 'string' }, pass: { type: 'string', short: 'a' }, tls: { type: 'boolean', default: false }, cert: { type: 'string' },
   key: { type: 'string' },
   cacert: { type: 'string' }, sni: { type: 'string' }, insecure: { type: 'boolean', default: false },
@@ -164,9 +166,10 @@ interface AccessValues {
   readonly insecure: boolean;
 }
 
-function accessOf({ user, pass, tls, cert, key, cacert, sni, insecure }: AccessValues, usualPassword: string | undefined): Access {
+export function accessOf({ user, pass, tls, cert, key, cacert, sni, insecure }: AccessValues, usualPassword: string | undefined): Access {
   if ((cert === undefined) !== (key === undefined)) throw new UsageError('--cert and --key belong together');
   const password = pass ?? usualPassword;
+  if (user !== undefined && password === undefined) throw new UsageError('--user needs a password: --pass, or REDISCLI_AUTH');
   return {
     ...(tls ? { tls: { insecure, certFile: cert, keyFile: key, caFile: cacert, serverName: sni } } : {}),
     ...(password === undefined ? {} : { login: { user, password } }),
@@ -195,13 +198,14 @@ function parseStatus(words: readonly string[], environment: Environment): Status
 export function parseBackupArguments(argv: readonly string[], environment: Environment): BackupRequest | { readonly action: 'help' } {
   if (argv.some((word) => word === '-h' || word === '--help')) return { action: 'help' };
   const { values, positionals } = inWords(() => parseArgs({
-    args: [...argv], allowPositionals: true, options: { ...accessOptions, socket: { type: 'string', short: 's' } },
+    args: [...argv], allowPositionals: true,
+    options: { ...accessOptions, socket: { type: 'string', short: 's' }, 'node-only': { type: 'boolean', default: false } },
   }));
   const [path, surplus] = values.socket === undefined ? positionals.slice(1) : positionals;
   if (path === undefined) throw new UsageError('of which node, and into which file? HOST:PORT FILE');
   if (surplus !== undefined) throw new UsageError(`'${surplus}' is one word too many`);
   const from = values.socket === undefined ? parseAddress(positionals[0]!) : { socketPath: values.socket };
-  return { action: 'backup', from, access: accessOf(values, environment['REDISCLI_AUTH']), path };
+  return { action: 'backup', from, access: accessOf(values, environment['REDISCLI_AUTH']), path, isNodeOnly: values['node-only'] };
 }
 
 function statusSource(dir: string | undefined, socketPath: string | undefined, positionals: readonly string[]): StatusRequest['from'] {
@@ -214,20 +218,20 @@ function statusSource(dir: string | undefined, socketPath: string | undefined, p
   return parseAddress(given[0]!);
 }
 
-function parseAddress(text: string): { host: string; port: number } {
+export function parseAddress(text: string): { host: string; port: number } {
   const [, host, port] = /^(.*):(\d+)$/.exec(text) ?? [];
   if (host === undefined) throw new UsageError(`'${text}' is no HOST:PORT`);
   return { host: host.replace(/^\[(.*)\]$/, '$1') || '127.0.0.1', port: integer('the port', port!, 1, portMax) };
 }
 
-function integer(name: string, text: string, min: number, max: number): number {
+export function integer(name: string, text: string, min: number, max: number): number {
   const value = /^\d{1,6}$/.test(text) ? Number(text) : Number.NaN;
   if (value >= min && value <= max) return value;
   throw new UsageError(`${name} is a number from ${min} to ${max}, not '${text}'`);
 }
 
 /** Turns an error of Node's parser into a UsageError, without the parser's advice about positionals. */
-function inWords<T>(parse: () => T): T {
+export function inWords<T>(parse: () => T): T {
   try {
     return parse();
   } catch (error) {

@@ -1,12 +1,14 @@
 /** Runs `tessera cluster …`. Exit codes: 0 all is well, 1 the command failed or the cluster is not well, 2 wrong arguments. */
 import { parseClusterArguments } from './arguments.ts';
 import { createCluster } from './create-cluster.ts';
+import { isFleetAction } from './fleet/fleet-arguments.ts';
+import { interruption } from './interrupt.ts';
 import { showStatus } from './show-status.ts';
 import { startCluster } from './start-cluster.ts';
 import { stopCluster } from './stop-cluster.ts';
 import { processTerminal } from './terminal.ts';
 import type { Terminal } from './terminal.ts';
-import { clusterUsage, CommandError, UsageError } from './usage.ts';
+import { clusterUsage, failureText, UsageError } from './usage.ts';
 
 /** Runs the command. `argv` has the words after `tessera cluster`. */
 export async function runClusterCommand(argv: readonly string[]): Promise<void> {
@@ -21,6 +23,12 @@ export async function runClusterCommand(argv: readonly string[]): Promise<void> 
 
 /** Does what is asked for, and returns whether all is well. */
 async function run(argv: readonly string[], terminal: Terminal): Promise<boolean> {
+  const [action = '', ...words] = argv;
+  if (isFleetAction(action)) {
+    // These commands read RDB files, which the others need no code for.
+    const { runFleetCommand } = await import('./fleet/fleet-command.ts');
+    return await runFleetCommand(action, words, { terminal, environment: process.env, signal: interruption('run the same command again to finish it') });
+  }
   const request = parseClusterArguments(argv, process.env);
   if (request.action === 'status') return await showStatus(request, terminal);
   if (request.action === 'create') await createCluster(request, terminal);
@@ -32,6 +40,5 @@ async function run(argv: readonly string[], terminal: Terminal): Promise<boolean
 
 function messageOf(error: unknown): string {
   if (error instanceof UsageError) return `tessera cluster: ${error.message}\n"tessera cluster --help" tells how.`;
-  const isKnown = error instanceof CommandError || (error as NodeJS.ErrnoException).code !== undefined;
-  return `tessera cluster: ${isKnown ? (error as Error).message : String((error as Error).stack)}`;
+  return `tessera cluster: ${failureText(error)}`;
 }

@@ -3,6 +3,7 @@
  * --json prints.
  */
 import { SLOT_COUNT } from '../base/crc16.ts';
+import type { Health } from '../health/health.ts';
 import type { NodeLine } from './replies.ts';
 import type { NodeFigures } from './node-figures.ts';
 import { countSlots, rangesOf, rangesText, slotsOutside } from './slot-ranges.ts';
@@ -12,6 +13,7 @@ import type { SlotRange } from './slot-ranges.ts';
 export type NodeAnswer = { readonly failure: string } | {
   readonly lines: readonly NodeLine[];
   readonly figures: NodeFigures;
+  readonly health: Health;
   readonly migrations: readonly {
     readonly name: string; readonly ranges: readonly SlotRange[]; readonly sourceId: string; readonly targetId: string; readonly state: string;
   }[];
@@ -41,6 +43,8 @@ export interface NodeView {
   readonly slots: readonly SlotRange[];
   readonly slotCount: number;
   readonly figures?: NodeFigures;
+  /** How well the node is, as its live page and its health checks say. */
+  readonly health?: Health;
   /** The number of bytes of its primary's stream that a replica lacks. It is known only if both answer. */
   readonly lagBytes?: number;
   /** Whether a replica would take its primary's place. Several replicas with the same data may all have this set. */
@@ -78,7 +82,7 @@ export function viewCluster(collected: Collected): ClusterView {
   const slotsLost = nodes.filter(isLost).flatMap(({ slots }) => slots);
   const problems = [
     ...nodes.flatMap(nodeProblem),
-    ...nodes.filter(({ figures }) => figures?.isLinked === false).map(({ address }) => `${address} is not connected to its primary`),
+    ...healthProblems(nodes, state),
     ...(slotsLost.length > 0 ? [`${slotsText(slotsLost)} ${countSlots(slotsLost) === 1 ? 'is' : 'are'} out of reach`] : []),
     ...(slotsWithoutNode.length > 0 ? [`no node has ${slotsText(slotsWithoutNode)}`] : []),
     ...disagreements(collected),
@@ -86,7 +90,8 @@ export function viewCluster(collected: Collected): ClusterView {
   ];
   const slotsAssigned = SLOT_COUNT - countSlots(slotsWithoutNode);
   return {
-    isWell: state === 'ok' && problems.length === 0, state, slotsAssigned, slotsCovered: slotsAssigned - countSlots(slotsLost), epoch,
+    isWell: state === 'ok' && problems.length === 0 && nodes.every(({ health }) => health?.isWell === true),
+    state, slotsAssigned, slotsCovered: slotsAssigned - countSlots(slotsLost), epoch,
     nodes, slotsWithoutNode,
     moves: movesOf(collected), problems,
   };
@@ -108,7 +113,7 @@ function viewNode(line: NodeLine, answer: NodeAnswer | undefined): NodeView {
     epoch,
     slots,
     slotCount: countSlots(slots),
-    ...(answer !== undefined && 'figures' in answer ? { figures: answer.figures } : {}),
+    ...(answer !== undefined && 'figures' in answer ? { figures: answer.figures, health: answer.health } : {}),
   };
 }
 
@@ -164,6 +169,21 @@ function nodeProblem({ state, address, failure, figures }: NodeView): string[] {
   return [`${address} does not answer${reason}`];
 }
 
+/**
+ * Returns what the nodes' health adds: what is wrong with each node itself, and what one sees of the cluster that the first node
+ * does not. Unassigned slots show as a disagreement then.
+ */
+function healthProblems(nodes: readonly NodeView[], state: Collected['state']): string[] {
+  const told = new Set([...nodes.filter((node) => node.state !== 'ok').map(({ id }) => id), 'slots-unassigned', ...(state === 'ok' ? [] : ['cluster-down'])]);
+  return nodes.flatMap(({ address, health }) => (health?.problems ?? []).flatMap(({ level, scope, code, nodeId, summary }) => {
+    if (level === 'advice') return [];
+    if (scope === 'node') return [`${address}: ${summary}`];
+    if (told.has(nodeId ?? code)) return [];
+    told.add(nodeId ?? code);
+    return [`${address} says that ${summary}`];
+  }));
+}
+
 /** Finds nodes that see other owners of slots than the first node does. */
 function disagreements({ lines, answers }: Collected): string[] {
   const expected = owners(lines);
@@ -209,7 +229,7 @@ function movesOf({ lines, answers }: Collected): Move[] {
 }
 
 /** Returns the slots as text. If there are many ranges, it has the number of slots and the first ranges. */
-function slotsText(ranges: readonly SlotRange[]): string {
+export function slotsText(ranges: readonly SlotRange[]): string {
   const count = countSlots(ranges);
   if (ranges.length > rangesToldMax) return `${count} slots: ${rangesText(ranges.slice(0, rangesToldMax))},…`;
   return `${count === 1 ? 'slot' : 'slots'} ${rangesText(ranges)}`;

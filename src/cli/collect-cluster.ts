@@ -1,13 +1,14 @@
 /** Asks the nodes of a cluster for what `tessera cluster status` shows. They may be servers of any kind. */
 import { existsSync, readFileSync } from 'node:fs';
+import { healthOf } from '../health/health.ts';
 import { addressText } from './cluster-view.ts';
 import type { Collected, NodeAnswer } from './cluster-view.ts';
-import { withClient } from './connect.ts';
+import { memberAccess, withClient } from './connect.ts';
 import type { Access, Address, Client } from './connect.ts';
 import type { LocalNode } from './local-nodes.ts';
 import { figuresOf } from './node-figures.ts';
 import { reasonOf } from './reason.ts';
-import { parseInfo, parseMigrations, parseNodeLines } from './replies.ts';
+import { isMyself, parseInfo, parseMigrations, parseNodeLines } from './replies.ts';
 import type { NodeLine } from './replies.ts';
 import { CommandError } from './usage.ts';
 
@@ -66,23 +67,20 @@ async function askNode(line: NodeLine, base: Seed, seeds: readonly Seed[]): Prom
     ? base
     : seeds.find(({ id, address }) => id === line.id || (!('socketPath' in address) && address.host === host && address.port === port));
   try {
-    return await withClient(known?.address ?? { host, port }, (known ?? base).access, answersOf);
+    return await withClient(known?.address ?? { host, port }, known?.access ?? memberAccess(base.access), answersOf);
   } catch (error) {
     return { failure: reasonOf(error) };
   }
 }
 
 async function answersOf(client: Client): Promise<NodeAnswer> {
-  const [nodes, info, migrations] = await Promise.all([
-    client.text('CLUSTER', 'NODES'), client.text('INFO'),
+  const [nodes, clusterInfo, info, migrations] = await Promise.all([
+    client.text('CLUSTER', 'NODES'), client.text('CLUSTER', 'INFO'), client.text('INFO'),
     // Only some servers know this command.
     client.call('CLUSTER', 'GETSLOTMIGRATIONS').catch(() => null),
   ]);
-  return { lines: parseNodeLines(nodes), figures: figuresOf(parseInfo(info)), migrations: parseMigrations(migrations) };
-}
-
-function isMyself({ flags }: NodeLine): boolean {
-  return flags.includes('myself');
+  const health = healthOf({ info, cluster: { info: clusterInfo, nodes } });
+  return { lines: parseNodeLines(nodes), figures: figuresOf(parseInfo(info)), health, migrations: parseMigrations(migrations) };
 }
 
 function seedName(address: Address): string {

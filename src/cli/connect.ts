@@ -4,10 +4,12 @@ import { connect as connectTcp } from 'node:net';
 import type { Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import RedisParser from 'redis-parser';
-import { encodeRequest } from '../protocol/encode-request.ts';
+import { encodeWords } from '../protocol/encode-request.ts';
 import { reasonOf } from './reason.ts';
 
-export type Reply = string | number | null | readonly Reply[];
+export type Reply = string | Buffer | number | null | readonly Reply[];
+
+export type Word = string | Uint8Array;
 
 export type Address = { readonly host: string; readonly port: number } | { readonly socketPath: string };
 
@@ -26,6 +28,8 @@ export interface Access {
   readonly login?: { readonly user: string | undefined; readonly password: string };
   /** How long the node may be silent while a reply is due; 0 for any time. */
   readonly silenceMsMax?: number;
+  /** Whether strings in replies come as Buffers, as keys that are no UTF-8 need. */
+  readonly returnsBuffers?: boolean;
 }
 
 interface Waiting {
@@ -41,9 +45,10 @@ export class Client {
   readonly #waiting: Waiting[] = [];
   #failure: Error | undefined;
 
-  private constructor(socket: Socket, silenceMsMax: number) {
+  private constructor(socket: Socket, { silenceMsMax = silenceMsUsual, returnsBuffers = false }: Access) {
     this.#socket = socket;
     const parser = new RedisParser({
+      returnBuffers: returnsBuffers,
       returnReply: (reply) => this.#waiting.shift()?.resolve(reply as Reply),
       returnError: (error) => this.#waiting.shift()?.reject(error),
       returnFatalError: (error) => this.#fail(error),
@@ -61,20 +66,37 @@ export class Client {
 
   /** Resolves with a client that is connected and logged in. Rejects with the reason if that fails. */
   static async connect(address: Address, access: Access = {}): Promise<Client> {
-    const client = new Client(openSocket(address, access), access.silenceMsMax ?? silenceMsUsual);
+    const client = new Client(openSocket(address, access), access);
     const { login } = access;
-    if (login !== undefined) await client.call('AUTH', ...(login.user === undefined ? [] : [login.user]), login.password);
+    try {
+      if (login !== undefined) await client.call('AUTH', ...(login.user === undefined ? [] : [login.user]), login.password);
+    } catch (error) {
+      client.close();
+      throw error;
+    }
     return client;
   }
 
+  get isOpen(): boolean {
+    return this.#failure === undefined;
+  }
+
   /** Sends a command and resolves with the reply. Rejects with the text of an error reply, or with the reason why there is no reply. */
-  async call(...words: readonly string[]): Promise<Reply> {
+  async call(...words: readonly Word[]): Promise<Reply> {
     if (this.#failure !== undefined) throw this.#failure;
     // This may not use Promise.withResolvers, since tests call it on any Node from version 20 on.
     return await new Promise((resolve, reject) => {
       this.#waiting.push({ resolve, reject });
-      this.#socket.write(encodeRequest(...words));
+      this.#socket.write(encodeWords(words));
     });
+  }
+
+  /** Sends commands in one write, and resolves with the outcome of each. */
+  async pipeline(commands: readonly (readonly Word[])[]): Promise<PromiseSettledResult<Reply>[]> {
+    this.#socket.cork();
+    const replies = commands.map((words) => this.call(...words));
+    this.#socket.uncork();
+    return await Promise.allSettled(replies);
   }
 
   async text(...words: readonly string[]): Promise<string> {
@@ -100,6 +122,19 @@ export async function withClient<T>(address: Address, access: Access, use: (clie
   } finally {
     client.close();
   }
+}
+
+/** Whether a call failed because the node answered with an error, and not because of the connection. */
+export function isErrorReply(error: unknown): error is Error {
+  return error instanceof Error && error.name === 'ReplyError';
+}
+
+/**
+ * Returns how to get into the members of a cluster that a first node has named. They are known by IP addresses, which certificates
+ * rarely name, so a certificate of the given authority is enough, as among the nodes. The system's authorities vouch for names only.
+ */
+export function memberAccess(access: Access): Access {
+  return access.tls?.caFile === undefined ? access : { ...access, tls: { ...access.tls, anyName: true } };
 }
 
 export function openSocket(address: Address, { tls }: Access): Socket {

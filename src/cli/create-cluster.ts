@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import { makeDirectory } from '../base/make-directory.ts';
 import { quoteIfNeeded } from '../base/words.ts';
 import { thisHost } from '../config/thread-counts.ts';
+import { portMax } from './arguments.ts';
 import type { CreateRequest, TlsFiles } from './arguments.ts';
 import { addressText } from './cluster-view.ts';
 import { formCluster } from './form-cluster.ts';
@@ -25,9 +26,11 @@ const nodeCountForMajority = 3;
 export async function createCluster(request: CreateRequest, terminal: Terminal): Promise<void> {
   const { dir, nodeCount, replicaCount, basePort, baseBusPort, tls } = request;
   const processCount = nodeCount * (1 + replicaCount);
-  const ports = Array.from({ length: processCount }, (_, index) => ({ port: basePort + index, busPort: baseBusPort + index }));
   checkDirectory(dir);
-  const { bind, requirepass, masterauth } = checkDirectives(['bind 127.0.0.1', ...request.directives]);
+  const { bind, requirepass, masterauth, 'http-port': baseHttpPort, 'tls-http': isHttps } = checkDirectives(['bind 127.0.0.1', ...request.directives]);
+  const ports = Array.from({ length: processCount }, (_, index) =>
+    ({ port: basePort + index, busPort: baseBusPort + index, httpPort: baseHttpPort === 0 ? undefined : baseHttpPort + index }));
+  if (baseHttpPort + processCount - 1 > portMax) throw new CommandError(`http-port is at most ${portMax - processCount + 1}: each node needs one`);
   // Replicas have to log in at their primaries, and each node may become a replica.
   const directives = requirepass === '' || masterauth !== ''
     ? request.directives
@@ -47,6 +50,8 @@ export async function createCluster(request: CreateRequest, terminal: Terminal):
     });
     launcher.letGo();
     report(nodes, nodeCount, pids, terminal, dir);
+    const page = `${isHttps ? 'https' : 'http'}://${addressText(hostOf(bind), baseHttpPort)}/`;
+    if (baseHttpPort !== 0) terminal.say(`\nThe live page of the first node is at ${page}; the other nodes have the next ports.`);
   } catch (error) {
     await launcher.takeBack();
     remove();

@@ -1,7 +1,7 @@
 /** Draws a cluster for a terminal: slots, nodes, shards and load. The input is data, the result lines of text. */
 import { SLOT_COUNT } from '../base/crc16.ts';
 import { shareBar, slotBar } from './bars.ts';
-import { formatAmount, formatCount } from './amounts.ts';
+import { formatAmount, formatCount, plural } from './amounts.ts';
 import { busyTable } from './busy-table.ts';
 import type { ClusterView, NodeState, NodeView } from './cluster-view.ts';
 import type { NodeFigures } from './node-figures.ts';
@@ -38,8 +38,8 @@ const primaryStyles = ['cyan', 'magenta', 'green', 'blue'] as const satisfies re
 
 export function drawCluster(view: ClusterView, canvas: Canvas): string[] {
   return [
-    headLine(view, canvas.paint), '', ...slotTable(view, canvas), ...loadTable(view, canvas), ...moveTable(view, canvas),
-    ...problemLines(view, canvas),
+    headLine(view, canvas.paint), '', ...slotTable(view, canvas), ...versionLines(view, canvas), ...loadTable(view, canvas),
+    ...moveTable(view, canvas), ...problemLines(view, canvas),
   ];
 }
 
@@ -69,6 +69,17 @@ function slotTable({ nodes, slotsWithoutNode }: ClusterView, { width, paint }: C
     ['red', 'no node'], '', '', '', String(countSlots(slotsWithoutNode)), (places) => slotBar(slotsWithoutNode, places, 'red'),
   ];
   return tableLines(columns, slotsWithoutNode.length === 0 ? rows : [...rows, nobody], width, paint);
+}
+
+/** Names the version that all nodes run, or the nodes of each version. */
+function versionLines({ nodes }: ClusterView, { width, paint }: Canvas): string[] {
+  const answering = nodes.filter(({ figures }) => figures !== undefined);
+  const versions = [...Map.groupBy(answering, ({ figures }) => figures!.server)];
+  if (versions.length === 0) return [];
+  const everyone = answering.length === nodes.length ? 'all' : 'all that answer';
+  const rows = versions.flatMap(([server, group]) =>
+    (versions.length === 1 ? [[server, everyone]] : group.map(({ address }, at) => [at === 0 ? server : '', address])));
+  return ['', ...tableLines([{ title: 'VERSION' }, { title: 'NODES' }], rows, width, paint)];
 }
 
 /** Says how far a replica is behind, and whether it is the next to lead. */
@@ -181,8 +192,4 @@ function share(ops: number, allOps: number, style: Style): StretchCell {
 
 function shortened(text: string): string {
   return text.length <= rangeTextLengthMax ? text : `${text.slice(0, rangeTextLengthMax - 1)}…`;
-}
-
-function plural(count: number, one: string, many = `${one}s`): string {
-  return `${count} ${count === 1 ? one : many}`;
 }

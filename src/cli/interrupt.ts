@@ -3,16 +3,20 @@ import { CommandError } from './usage.ts';
 
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-/**
- * Runs `work`, whose `signal` is aborted when the process gets a signal. It then fails with a CommandError that says so. Further
- * signals change nothing.
- */
-export async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+/** Returns a signal that is aborted when the process gets one, with a CommandError that tells the `consequence`. Further ones change nothing. */
+export function interruption(consequence: string): AbortSignal {
   const control = new AbortController();
-  for (const name of signals) process.on(name, () => control.abort(new CommandError('interrupted: what was started is stopped again')));
+  for (const name of signals) process.on(name, () => control.abort(new CommandError(`interrupted: ${consequence}`)));
+  return control.signal;
+}
+
+/** Runs `work`. If that fails after `signal` was aborted, it fails with the signal's reason. */
+export async function interruptible<T>(
+  work: (signal: AbortSignal) => Promise<T>, signal = interruption('what was started is stopped again'),
+): Promise<T> {
   try {
-    return await work(control.signal);
+    return await work(signal);
   } catch (error) {
-    throw control.signal.aborted ? control.signal.reason : error;
+    throw signal.aborted ? signal.reason : error;
   }
 }

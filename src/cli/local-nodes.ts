@@ -11,7 +11,7 @@ import { quoteIfNeeded, splitWords } from '../base/words.ts';
 import { busPortOffset } from './arguments.ts';
 import type { TlsFiles } from './arguments.ts';
 import type { Access } from './connect.ts';
-import { parseNodeLines } from './replies.ts';
+import { isMyself, parseNodeLines } from './replies.ts';
 import type { NodeLine } from './replies.ts';
 import { CommandError } from './usage.ts';
 
@@ -35,6 +35,8 @@ export interface LocalNode {
 export interface NodeConf {
   readonly port: number;
   readonly busPort: number;
+  /** The node's port for HTTP, if it has one. It takes the place of that among the directives. */
+  readonly httpPort?: number | undefined;
   readonly shardCount: number;
   readonly tls: TlsFiles | undefined;
   /** Lines of configuration for every node, as the user gave them. */
@@ -46,18 +48,19 @@ const [confName, logName, pidName] = ['node.conf', 'tessera.log', 'tessera.pid']
 const ownDirectives = [
   'port', 'tls-port', 'unixsocket', 'dir', 'pidfile', 'logfile', 'daemonize', 'shards', 'cluster-enabled', 'cluster-port', 'cluster-config-file',
   'cluster-announce-port', 'cluster-announce-tls-port', 'cluster-announce-bus-port', 'cluster-announce-client-port',
-  'cluster-announce-client-tls-port',
+  'cluster-announce-client-tls-port', 'replica-announce-port', 'slave-announce-port',
   'tls-cluster', 'tls-cert-file', 'tls-key-file', 'tls-ca-cert-file',
 ];
 
-export function nodeConfText({ port, busPort, shardCount, tls, directives }: NodeConf, directory: string): string {
-  const given = directives.map((line) => (splitWords(line) ?? []).map(quoteIfNeeded).join(' '));
+export function nodeConfText({ port, busPort, httpPort, shardCount, tls, directives }: NodeConf, directory: string): string {
+  const given = directives.map((line) => splitWords(line) ?? []).filter(([name]) => name?.toLowerCase() !== 'http-port')
+    .map((words) => words.map(quoteIfNeeded).join(' '));
   return `# A node of a cluster on one machine, made by "tessera cluster create". cluster.conf is the manual of every directive.
 # The node runs in the directory of this file:
 #
 #     cd ${directory} && tessera ${confName}
 
-${portLines(port, tls)}
+${portLines(port, tls)}${httpPort === undefined ? '' : `\nhttp-port ${httpPort}`}
 bind 127.0.0.1
 shards ${shardCount}
 io-threads 1
@@ -149,7 +152,7 @@ export function notedPid({ pidPath }: LocalNode): number | undefined {
 /** Returns the line of the node about itself in nodes.conf. */
 export function keptLine({ nodesPath }: LocalNode): NodeLine | undefined {
   if (!existsSync(nodesPath)) return undefined;
-  return parseNodeLines(readFileSync(nodesPath, 'utf8')).find(({ flags }) => flags.includes('myself'));
+  return parseNodeLines(readFileSync(nodesPath, 'utf8')).find(isMyself);
 }
 
 /** Returns an address on which the node can be reached from this machine. */

@@ -8,6 +8,7 @@ export interface NodeLine {
   /** The node's address; empty if the node that answers does not know it. */
   readonly host: string;
   readonly port: number;
+  readonly busPort: number;
   readonly flags: readonly string[];
   readonly primaryId: string | undefined;
   readonly epoch: number;
@@ -20,15 +21,20 @@ export function parseNodeLines(text: string): NodeLine[] {
   return text.split('\n').map((line) => line.trim()).filter((line) => line !== '' && !line.startsWith('vars ')).map(parseNodeLine);
 }
 
+export function isMyself({ flags }: NodeLine): boolean {
+  return flags.includes('myself');
+}
+
 function parseNodeLine(line: string): NodeLine {
   const [id, address, flags, primaryId, , , epoch, , ...slots] = line.split(' ') as [
     string, string, string, string, string, string, string, string, ...string[],
   ];
-  const [, host, port] = /^(.*):(\d+)(?:@|$)/.exec(address.split(',')[0]!) ?? ['', '', '0'];
+  const [, host, port, busPort = 0] = /^(.*):(\d+)(?:@(\d+)|$)/.exec(address.split(',')[0]!) ?? ['', '', '0'];
   return {
     id,
     host: host!,
     port: Number(port),
+    busPort: Number(busPort),
     flags: flags.split(','),
     primaryId: primaryId === '-' ? undefined : primaryId,
     epoch: Number(epoch),
@@ -54,6 +60,12 @@ export function parseParts(text: string): Readonly<Record<string, number>> {
     const [name, value] = part.split('=');
     return [name!, Number(value)];
   }));
+}
+
+/** Reads a reply in which names and values alternate. */
+export function parsePairs(reply: Reply): ReadonlyMap<string, Reply> {
+  const words = reply as readonly Reply[];
+  return new Map(words.flatMap((word, at) => (at % 2 === 0 ? [[String(word), words[at + 1]!] as const] : [])));
 }
 
 export interface MigrationLine {

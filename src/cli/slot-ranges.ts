@@ -27,6 +27,11 @@ export function rangesOf(slots: Iterable<number>): SlotRange[] {
   return ranges;
 }
 
+/** Returns each slot of the ranges. */
+export function slotsIn(ranges: readonly SlotRange[]): number[] {
+  return ranges.flatMap(({ start, end }) => Array.from({ length: end - start + 1 }, (_, at) => start + at));
+}
+
 /** The slots that are in none of the ranges. */
 export function slotsOutside(ranges: readonly SlotRange[]): SlotRange[] {
   const isInside = new Uint8Array(SLOT_COUNT);

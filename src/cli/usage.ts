@@ -10,17 +10,33 @@ export class CommandError extends Error {
   override readonly name = 'CommandError';
 }
 
+/** Returns the message of an error that the user can act on, and the stack of any other, which is a bug. */
+export function failureText(error: unknown): string {
+  const isKnown = error instanceof CommandError || (error as NodeJS.ErrnoException).code !== undefined;
+  return isKnown ? (error as Error).message : String((error as Error).stack);
+}
+
 export const clusterUsage = `Usage: tessera cluster create --dir DIR [--nodes 3] [--replicas 0] [--base-port 7000] [--shards N]
                               [--tls …] [-- directives]
        tessera cluster status HOST:PORT | --dir DIR
        tessera cluster stop --dir DIR
        tessera cluster start --dir DIR
+       tessera cluster add | remove | rebalance | backup | restore | restart HOST:PORT …
 
 create   makes a cluster on this machine: a node on each port from the base port on, in DIR/<port>.
          The directives are for every node: -- --maxmemory 1gb --appendonly yes
+         --http-port P among them gives the first node P, and the others the next ports.
 stop     stops the nodes of DIR; their files stay.
 start    starts the nodes of DIR that do not run.
-status   draws slots, nodes, shards and load of a cluster. Exit code 0: it is well, 1: it is not.
+status   draws slots, nodes, versions, shards and load of a cluster. Exit code 0: it is well, 1: it is not.
+
+For a cluster on any hosts; "tessera cluster add --help" and so on tell more:
+add        joins empty nodes to it, as primaries or replicas.
+remove     moves the slots of nodes to the others, and takes the nodes out.
+rebalance  evens out memory or load, and puts replicas on other hosts than their primaries.
+backup     saves all its keys into a directory.
+restore    loads such a directory into a cluster of any size.
+restart    restarts node after node, while clients are served.
 
 Options of create:
   -d, --dir DIR        directory of the cluster; it must be empty, or not there yet
@@ -46,8 +62,10 @@ export const backupUsage = `Usage: tessera backup HOST:PORT FILE
 
 Writes all keys of a node as they are at this moment into FILE, while the node serves its clients. FILE is only replaced once all is there and on
 the disk. To restore it, start a node with it as dump.rdb in an empty data directory: a tessera, or a redis-server from 7.0 on.
+A node that has only a part of a cluster's keys is refused: "tessera cluster backup" saves them all.
 
   -s, --socket PATH    the node at this unix socket
+      --node-only      save the keys of this node, although its cluster has others
       --user NAME, -a, --pass PASSWORD (or REDISCLI_AUTH in the environment)
       --tls, --cacert FILE, --cert FILE, --key FILE, --sni NAME, --insecure
 `;

@@ -17,7 +17,7 @@ export const usageText = `Usage: tessera [/path/to/cluster.conf] [options] [-]
        tessera - (read config from stdin)
        tessera -v or --version
        tessera -h or --help
-       tessera cluster --help (make, look at, stop a cluster on this machine)
+       tessera cluster --help (make, look at, grow, back up and restart clusters)
        tessera backup --help (write a node's data into a file)
 
 Examples:

@@ -20,8 +20,8 @@ export async function tessera(words: readonly string[], onOutput?: (output: stri
   return await runProgram(['cluster', ...words], onOutput);
 }
 
-export async function runProgram(words: readonly string[], onOutput?: (output: string, interrupt: () => void) => void): Promise<Outcome> {
-  const child = spawn('sh', [launcher, ...words], { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, REDISCLI_AUTH: undefined, npm_lifecycle_event: undefined } });
+export async function runProgram(words: readonly string[], onOutput?: (output: string, interrupt: () => void) => void, environment = {}): Promise<Outcome> {
+  const child = spawn('sh', [launcher, ...words], { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, REDISCLI_AUTH: undefined, npm_lifecycle_event: undefined, ...environment } });
   let [output, errors] = ['', ''];
   child.stdout.on('data', (chunk: Buffer) => {
     output += chunk.toString();

@@ -43,7 +43,7 @@ const mayImport: Record<string, readonly string[]> = {
     'forward', 'http', 'acl', 'door', 'shard', 'messages', 'socket', 'cluster', 'replication', 'observe', 'lifecycle', 'persistence', 'commands', 'keyspace', 'cold', 'protocol', 'effects',
     'channel', 'config', 'family-facts', 'base',
   ],
-  cli: ['health', 'config', 'protocol', 'base'],
+  cli: ['persistence', 'health', 'config', 'protocol', 'base'],
   testing: ['cli', 'config', 'base'],
   main: ['server', 'cli', 'socket', 'lifecycle', 'persistence', 'memory', 'config', 'base'],
   workers: ['shard', 'persistence', 'server'],

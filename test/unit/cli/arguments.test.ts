@@ -109,8 +109,8 @@ describe('tessera cluster', () => {
 describe('tessera backup', () => {
   it('takes a node and a file, and how to get in', () => {
     const login = { user: undefined, password: 'a' };
-    expect(parseBackup(':7000 /f')).toEqual({ action: 'backup', from: { host: '127.0.0.1', port: 7000 }, path: '/f', access: { login } });
-    expect(parseBackup('-s /sock /f')).toEqual({ action: 'backup', from: { socketPath: '/sock' }, path: '/f', access: { login } });
+    expect(parseBackup(':7000 /f')).toEqual({ action: 'backup', from: { host: '127.0.0.1', port: 7000 }, path: '/f', access: { login }, isNodeOnly: false });
+    expect(parseBackup('-s /sock /f')).toEqual({ action: 'backup', from: { socketPath: '/sock' }, path: '/f', access: { login }, isNodeOnly: false });
     expect(parseBackup('[::1]:1 /f --pass b --user c --tls')).toMatchObject({ from: { host: '::1' }, access: { login: { user: 'c', password: 'b' }, tls: { insecure: false } } });
   });
 

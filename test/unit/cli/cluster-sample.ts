@@ -3,6 +3,7 @@ import type { Collected, NodeAnswer } from '../../../src/cli/cluster-view.ts';
 import { figuresOf } from '../../../src/cli/node-figures.ts';
 import { parseInfo, parseNodeLines } from '../../../src/cli/replies.ts';
 import type { MigrationLine } from '../../../src/cli/replies.ts';
+import { healthOf } from '../../../src/health/health.ts';
 
 export interface SampleNode {
   readonly port: number;
@@ -24,21 +25,24 @@ export function idOf(port: number): string {
 }
 
 export function sampleCluster(nodes: readonly SampleNode[], state: Collected['state'] = 'ok'): Collected {
-  const answerOf = ({ port, failure, info = [], sees = nodes, migrations = [] }: SampleNode): NodeAnswer =>
-    (failure === undefined ? { lines: seenBy(port, sees), figures: figuresOf(parseInfo(info.join('\r\n'))), migrations } : { failure });
-  return { lines: seenBy(nodes[0]!.port, nodes), state, epoch: nodes.length, answers: new Map(nodes.map((node) => [idOf(node.port), answerOf(node)])) };
+  const answerOf = ({ port, failure, info = [], sees = nodes, migrations = [] }: SampleNode): NodeAnswer => {
+    if (failure !== undefined) return { failure };
+    const health = healthOf({ info: info.join('\r\n'), cluster: { info: `cluster_state:${state}`, nodes: seenBy(port, sees) } });
+    return { lines: parseNodeLines(seenBy(port, sees)), figures: figuresOf(parseInfo(info.join('\r\n'))), health, migrations };
+  };
+  return { lines: parseNodeLines(seenBy(nodes[0]!.port, nodes)), state, epoch: nodes.length, answers: new Map(nodes.map((node) => [idOf(node.port), answerOf(node)])) };
 }
 
 /** Returns the nodes as the one with this port sees them. Only a node's own line tells of slots on the move. */
-function seenBy(port: number, nodes: readonly SampleNode[]): Collected['lines'] {
-  return parseNodeLines(nodes.map((node, index) => {
+function seenBy(port: number, nodes: readonly SampleNode[]): string {
+  return nodes.map((node, index) => {
     const { flags = node.primaryPort === undefined ? 'master' : 'slave', primaryPort, slots = '' } = node;
     const words = slots.split(' ').filter((word) => node.port === port || !word.startsWith('['));
     return [
       idOf(node.port), `127.0.0.1:${node.port}@${node.port + 10_000}`, node.port === port ? `myself,${flags}` : flags,
       primaryPort === undefined ? '-' : idOf(primaryPort), 0, 0, index + 1, 'connected', ...words,
     ].join(' ').trimEnd();
-  }).join('\n'));
+  }).join('\n');
 }
 
 /** INFO of a Tessera with such shards: keys, bytes, operations a second. */

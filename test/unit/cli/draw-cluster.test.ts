@@ -54,6 +54,21 @@ describe('drawCluster', () => {
     await expect(draw(sick, 80)).toMatchFileSnapshot('drawings/sick-80.txt');
   });
 
+  it('names the nodes of each version, where they differ', () => {
+    const drawing = draw(sampleCluster([
+      { port: 7000, slots: '0-99', info: tesseraInfo([]) }, { port: 7001, slots: '100-199', info: redisInfo(0) }, { port: 7002, slots: '200-16383', info: tesseraInfo([]) },
+    ]), 80);
+    expect(drawing).toContain('  Tessera 0.1.0  127.0.0.1:7000\n                 127.0.0.1:7002\n  redis 7.0.15   127.0.0.1:7001\n');
+  });
+
+  it('is not well while the health of any node is not', () => {
+    const nodes = [{ port: 7000, slots: '0-99' }, { port: 7001, slots: '100-16383' }] as const;
+    const full = viewCluster(sampleCluster([nodes[0], { ...nodes[1], info: ['aof_enabled:1', 'aof_last_write_status:err'] }]));
+    expect([full.isWell, full.problems]).toEqual([false, [expect.stringMatching(/^127.0.0.1:7001: .*append-only/)]]);
+    const cut = viewCluster(sampleCluster([nodes[0], { ...nodes[1], sees: [{ ...nodes[0], flags: 'master,fail?' }, nodes[1]] }]));
+    expect([cut.isWell, cut.problems]).toEqual([false, ['127.0.0.1:7001 says that the primary 127.0.0.1:7000 does not answer']]);
+  });
+
   it('shows no text of a node that the terminal would obey', () => {
     const drawing = draw({ ...sick, answers: new Map([...sick.answers].map(([id]) => [id, { failure: '\u001B[2J\u009Bgone' }])) }, 80);
     expect(drawing).toContain(String.raw`\u001b[2J\u009bgone`);
@@ -66,7 +81,7 @@ describe('drawCluster', () => {
       primary(7001, '8192-16383'), { port: 7004, primaryPort: 7001, flags: 'slave,nofailover', info: copy(5000) }, { port: 7005, primaryPort: 7001, info: copy(9, 'down') },
     ]));
     expect(view.nodes.map(({ lagBytes, isNext }) => [lagBytes, isNext])).toEqual([[undefined, undefined], [0, true], [2048, false], [undefined, undefined], [0, false], [4991, false]]);
-    expect(view.problems).toEqual(['127.0.0.1:7005 is not connected to its primary']);
+    expect(view.problems).toEqual(['127.0.0.1:7005: the link to the primary is down']);
     const rows = drawCluster(view, { width: 100, paint: (_, text) => text, showsShards: false }).filter((line) => line.includes('replica  ')).map((line) => line.slice(50).trim());
     expect(rows).toEqual(['up to date, next to lead', '2.00K behind', 'up to date', 'not connected to its primary']);
   });

@@ -1,0 +1,133 @@
+/** Fetches a snapshot of a node over its client port, as a replica would, and writes it to a file. */
+import { createHash } from 'node:crypto';
+import { open, rename, rm } from 'node:fs/promises';
+import type { Socket } from 'node:net';
+import { dirname } from 'node:path';
+import { syncDirectory } from '../base/sync-directory.ts';
+import { encodeRequest } from '../protocol/encode-request.ts';
+import { Payload } from '../protocol/payload.ts';
+import { openSocket } from './connect.ts';
+import type { Access, Address } from './connect.ts';
+import { reasonOf } from './reason.ts';
+import { CommandError } from './usage.ts';
+
+export interface SnapshotRequest {
+  readonly from: Address;
+  readonly access: Access;
+  readonly path: string;
+  readonly signal: AbortSignal;
+  /** The id of the cluster node that has to answer at the address. */
+  readonly nodeId?: string;
+  /** Called with the size of each piece that has been written. */
+  readonly onBytes?: (count: number) => void;
+}
+
+/** The longest silence before the command gives up. A node that is making a snapshot says something every few seconds. */
+const silenceMsMax = 60_000;
+const lineBytesMax = 4096;
+
+/** The node has answered with an error. */
+class Refusal extends CommandError {}
+
+/** Resolves with the size and checksum of the file. An earlier file at `path` is only replaced when the new one is complete. */
+export async function fetchSnapshot(request: SnapshotRequest): Promise<{ readonly bytes: number; readonly sha256: string }> {
+  const { path, onBytes } = request;
+  const temporary = `${path}.part-${process.pid}`;
+  const file = await open(temporary, 'w', 0o600).catch((error: unknown) => {
+    throw new CommandError(`cannot write ${path}: ${reasonOf(error)}`, { cause: error });
+  });
+  try {
+    const hash = createHash('sha256');
+    let bytes = 0;
+    for await (const piece of snapshotPieces(request)) {
+      await file.writeFile(piece);
+      hash.update(piece);
+      bytes += piece.length;
+      onBytes?.(piece.length);
+    }
+    await file.sync();
+    await rename(temporary, path);
+    syncDirectory(dirname(path));
+    return { bytes, sha256: hash.digest('hex') };
+  } catch (error) {
+    await rm(temporary, { force: true });
+    throw error;
+  } finally {
+    await file.close();
+  }
+}
+
+async function* snapshotPieces({ from, access, signal, nodeId }: SnapshotRequest): AsyncGenerator<Buffer> {
+  signal.throwIfAborted();
+  const source = new Source(openSocket(from, access));
+  const close = (): void => source.close();
+  signal.addEventListener('abort', close);
+  try {
+    const { login } = access;
+    if (login !== undefined) await source.ask('AUTH', ...(login.user === undefined ? [] : [login.user]), login.password);
+    if (nodeId !== undefined) {
+      await source.ask('CLUSTER', 'MYID');
+      if (await source.line() !== nodeId) throw new CommandError('another node answers at its address');
+    }
+    for (const words of [['capa', 'eof'], ['rdb-only', '1']]) {
+      await source.ask('REPLCONF', ...words).catch((error: unknown) => {
+        // Servers that do not know one of these options go on without it.
+        if (!(error instanceof Refusal)) throw error;
+      });
+    }
+    const payload = new Payload(await source.ask('SYNC'));
+    while (!payload.isWhole) yield payload.take(await source.chunk()).file;
+  } finally {
+    signal.removeEventListener('abort', close);
+    close();
+  }
+}
+
+/** Reads what a node sends: first lines, then the file. */
+class Source {
+  readonly #socket: Socket;
+  readonly #chunks: AsyncIterator<Buffer>;
+  #rest: Buffer = Buffer.alloc(0);
+
+  constructor(socket: Socket) {
+    this.#socket = socket;
+    this.#chunks = socket[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
+    socket.setTimeout(silenceMsMax, () => socket.destroy(new Error(`nothing came within ${silenceMsMax / 1000} s`)));
+  }
+
+  /** Sends a command and resolves with the first line of the answer. Throws Refusal with the text of an error reply. */
+  async ask(...words: readonly string[]): Promise<string> {
+    this.#socket.write(encodeRequest(...words));
+    for (;;) {
+      const line = await this.line();
+      if (line.startsWith('-')) throw new Refusal(reasonOf(new Error(line.slice(1))));
+      // Empty lines are only signs of life.
+      if (line !== '') return line;
+    }
+  }
+
+  async chunk(): Promise<Buffer> {
+    const rest = this.#rest;
+    this.#rest = Buffer.alloc(0);
+    if (rest.length > 0) return rest;
+    const { done, value } = await this.#chunks.next();
+    if (done === true) throw new CommandError('the node closed the connection before all was there; its log says why');
+    return value;
+  }
+
+  close(): void {
+    this.#socket.destroy();
+  }
+
+  async line(): Promise<string> {
+    let bytes = await this.chunk();
+    for (let end = bytes.indexOf('\n'); ; end = bytes.indexOf('\n')) {
+      if (end >= 0) {
+        this.#rest = bytes.subarray(end + 1);
+        return bytes.toString('latin1', 0, end).trimEnd();
+      }
+      if (bytes.length > lineBytesMax) throw new CommandError('what answers there is no server of this kind');
+      bytes = Buffer.concat([bytes, await this.chunk()]);
+    }
+  }
+}

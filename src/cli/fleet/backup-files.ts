@@ -1,0 +1,157 @@
+/**
+ * The files of a cluster's backup. A directory holds an RDB file of each primary and manifest.json, which is written last: a directory
+ * without it is no backup. Only keys in the slots that the manifest gives a file belong to the backup, since a snapshot may also have keys
+ * that were on their way to or from the node.
+ */
+import { createHash } from 'node:crypto';
+import { createReadStream, existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { SLOT_COUNT } from '../../base/crc16.ts';
+import { slotOfKey } from '../../base/slot-of-key.ts';
+import { syncDirectory } from '../../base/sync-directory.ts';
+import { FileWindow } from '../../persistence/file-window.ts';
+import { diskFiles } from '../../persistence/files.ts';
+import { PersistenceError } from '../../persistence/persistence-error.ts';
+import { LeftOut } from '../../persistence/rdb/left-out.ts';
+import { RdbFile } from '../../persistence/rdb/rdb-file.ts';
+import type { RdbKey, RdbKeyName } from '../../persistence/rdb/rdb-file.ts';
+import { reasonOf } from '../reason.ts';
+import { countSlots, slotsIn, slotsOutside } from '../slot-ranges.ts';
+import type { SlotRange } from '../slot-ranges.ts';
+import { CommandError } from '../usage.ts';
+
+export interface BackupPart {
+  /** The name of the RDB file in the directory. */
+  readonly file: string;
+  readonly slots: readonly SlotRange[];
+  readonly sha256: string;
+}
+
+export interface Manifest {
+  readonly format: typeof format;
+  readonly createdAt: string;
+  /** The other fields of a part are for people, and are not read. */
+  readonly parts: readonly (BackupPart & { readonly node: string; readonly server: string; readonly keys: number; readonly bytes: number })[];
+}
+
+/** What a file holds. */
+export interface Contents {
+  readonly keys: number;
+  /** The number of keys outside database 0. */
+  readonly foreignKeys: number;
+  readonly functions: readonly Uint8Array[];
+}
+
+export const format = 1;
+export const manifestName = 'manifest.json';
+/** The number of keys that are read before signals get their turn. */
+const keysPerTurn = 10_000;
+
+export function writeManifest(directory: string, manifest: Manifest): void {
+  const path = join(directory, manifestName);
+  writeFileSync(`${path}.part`, `${JSON.stringify(manifest, undefined, 2)}\n`, { mode: 0o600, flush: true });
+  renameSync(`${path}.part`, path);
+  syncDirectory(directory);
+}
+
+/** Returns the parts of the backup at `path`, which is a directory, its manifest, or a single RDB file. Throws CommandError. */
+export async function readBackup(path: string): Promise<{ readonly directory: string; readonly parts: readonly BackupPart[] }> {
+  if (!existsSync(path)) throw new CommandError(`there is no ${path}`);
+  const isDirectory = statSync(path).isDirectory();
+  const directory = isDirectory ? path : dirname(path);
+  if (!isDirectory && basename(path) !== manifestName) {
+    return { directory, parts: [{ file: basename(path), slots: [{ start: 0, end: SLOT_COUNT - 1 }], sha256: await checksumOf(path) }] };
+  }
+  const parts = readParts(join(directory, manifestName));
+  for (const part of parts) await verifyChecksum(directory, part);
+  return { directory, parts };
+}
+
+export async function verifyChecksum(directory: string, { file, sha256 }: BackupPart): Promise<void> {
+  const path = join(directory, file);
+  if (await checksumOf(path) !== sha256) throw new CommandError(`${path} is damaged: its checksum is not the one in the manifest`);
+}
+
+/** Reads a whole file. Values that cannot be loaded here are an error, unless `skipsUnknown`. Throws CommandError. */
+export async function survey(directory: string, part: BackupPart, signal: AbortSignal, skipsUnknown: boolean): Promise<Contents> {
+  let [keys, foreignKeys] = [0, 0];
+  const functions = await withFile(directory, part, new LeftOut(skipsUnknown), async (file, isInPart) => {
+    const count = (name: RdbKeyName): boolean => {
+      if (!isInPart(name)) return false;
+      if (name.db !== 0) foreignKeys++;
+      return ++keys % keysPerTurn === 0;
+    };
+    while (file.next(count, false) !== undefined) await nextTurn(undefined, { signal });
+    return file.functions;
+  });
+  return { keys, foreignKeys, functions };
+}
+
+/** Calls `use` with each key of a part, and waits for what it returns. Throws CommandError. */
+export async function eachKey(directory: string, part: BackupPart, use: (key: RdbKey) => Promise<void> | undefined): Promise<void> {
+  await withFile(directory, part, new LeftOut(), async (file, isInPart) => {
+    for (let key = file.next(isInPart); key !== undefined; key = file.next(isInPart)) await use(key);
+  });
+}
+
+export function slotOfName({ key }: RdbKeyName): number {
+  return slotOfKey(Buffer.from(key.buffer, key.byteOffset, key.length));
+}
+
+async function withFile<T>(
+  directory: string, part: BackupPart, leftOut: LeftOut, use: (file: RdbFile, isInPart: (name: RdbKeyName) => boolean) => Promise<T>,
+): Promise<T> {
+  const window = new FileWindow(diskFiles, join(directory, part.file));
+  const slots = new Set(slotsIn(part.slots));
+  try {
+    const file = new RdbFile(window, 'dump', leftOut);
+    const result = await use(file, (name) => slots.has(slotOfName(name)));
+    if (file.isAtCommand) throw new CommandError(`${window.path} has commands between its keys, which only a server can load`);
+    return result;
+  } catch (error) {
+    throw error instanceof PersistenceError ? new CommandError(error.message, { cause: error }) : error;
+  } finally {
+    window.close();
+  }
+}
+
+function readParts(path: string): readonly BackupPart[] {
+  if (!existsSync(path)) throw new CommandError(`${dirname(path)} has no ${manifestName}: it is no backup, or one that was not finished`);
+  let manifest: Partial<Manifest> | null;
+  try {
+    manifest = JSON.parse(readFileSync(path, 'utf8').replace(/^\uFEFF/, '')) as Partial<Manifest> | null;
+  } catch (error) {
+    throw new CommandError(`cannot read ${path}: ${reasonOf(error)}`, { cause: error });
+  }
+  if (Number(manifest?.format) > format) throw new CommandError(`${path} has format ${manifest!.format}, which needs a newer release`);
+  const parts = manifest?.parts;
+  if (manifest?.format !== format || !Array.isArray(parts) || !parts.every(isPart)) throw new CommandError(`${path} is damaged, or no manifest of a backup`);
+  const ranges = (parts as readonly BackupPart[]).flatMap(({ slots }) => slots);
+  if (!coverAllSlots(ranges)) throw new CommandError(`${path} is damaged: its parts do not have each slot once`);
+  return parts;
+}
+
+export function coverAllSlots(ranges: readonly SlotRange[]): boolean {
+  return countSlots(ranges) === SLOT_COUNT && slotsOutside(ranges).length === 0;
+}
+
+function isPart(part: Partial<BackupPart> | null): boolean {
+  const { file, sha256, slots } = part ?? {};
+  return typeof file === 'string' && file === basename(file) && typeof sha256 === 'string' && Array.isArray(slots) && slots.every(isRange);
+}
+
+function isRange(range: Partial<SlotRange> | null): boolean {
+  const { start = Number.NaN, end = Number.NaN } = range ?? {};
+  return Number.isInteger(start) && Number.isInteger(end) && start >= 0 && start <= end && end < SLOT_COUNT;
+}
+
+async function checksumOf(path: string): Promise<string> {
+  const hash = createHash('sha256');
+  try {
+    for await (const chunk of createReadStream(path)) hash.update(chunk as Buffer);
+  } catch (error) {
+    throw new CommandError(`cannot read ${path}: ${reasonOf(error)}`, { cause: error });
+  }
+  return hash.digest('hex');
+}

@@ -1,0 +1,107 @@
+/** Reads and checks the arguments of the commands that operate a running cluster. */
+import { parseArgs } from 'node:util';
+import { accessOf, accessOptions, integer, inWords, parseAddress } from '../arguments.ts';
+import type { Environment } from '../arguments.ts';
+import type { Access } from '../connect.ts';
+import { UsageError } from '../usage.ts';
+
+const measures = ['memory', 'load', 'keys', 'slots'] as const;
+/** What is evened out between primaries. */
+export type Measure = (typeof measures)[number];
+
+export interface HostPort {
+  readonly host: string;
+  readonly port: number;
+}
+
+export type AddTask = { action: 'add'; primaries: readonly HostPort[]; replicas: readonly HostPort[]; primaryName: string | undefined };
+export type RemoveTask = { action: 'remove'; names: readonly string[] };
+export type RebalanceTask = { action: 'rebalance'; measure: Measure; tolerance: number; sampleMs: number };
+export type BackupTask = { action: 'backup'; path: string; replaces: boolean };
+export type RestoreTask = { action: 'restore'; path: string; existingKeys: 'refuse' | 'keep' | 'replace' };
+export type RestartTask = { action: 'restart'; allowsDowntime: boolean; startsOver: boolean };
+export type Task = AddTask | RemoveTask | RebalanceTask | BackupTask | RestoreTask | RestartTask;
+export type FleetAction = Task['action'];
+
+export interface FleetRequest {
+  readonly task: Task;
+  /** A cluster that `create` has made, or some members of any cluster. */
+  readonly from: { readonly dir: string } | { readonly addresses: readonly HostPort[] };
+  readonly access: Access;
+  readonly isDryRun: boolean;
+  readonly asJson: boolean;
+  /** How long to wait for something that makes no progress. */
+  readonly timeoutMs: number;
+}
+
+const text = { type: 'string' } as const;
+const flag = { type: 'boolean' } as const;
+const sharedOptions = { ...accessOptions, dir: { ...text, short: 'd' }, 'dry-run': flag, json: flag, timeout: text } as const;
+const options = {
+  ...sharedOptions, replica: { ...text, multiple: true }, of: text, by: text, threshold: text, seconds: text, replace: flag, keep: flag,
+  'allow-downtime': flag, 'start-over': flag,
+} as const;
+const ownOptions: Readonly<Record<FleetAction, readonly (keyof typeof options)[]>> = {
+  add: ['replica', 'of'], remove: [], rebalance: ['by', 'threshold', 'seconds'], backup: ['replace'], restore: ['keep', 'replace'],
+  restart: ['allow-downtime', 'start-over'],
+};
+const secondsMax = 86_400;
+
+type Values = ReturnType<typeof parseArgs<{ options: typeof options }>>['values'];
+
+export function isFleetAction(word: string): word is FleetAction {
+  return Object.hasOwn(ownOptions, word);
+}
+
+/** Reads `words`, which follow the action. Throws UsageError. */
+export function parseFleetArguments(action: FleetAction, words: readonly string[], environment: Environment): FleetRequest {
+  const { values, positionals } = inWords(() => parseArgs({ args: [...words], allowPositionals: true, options }));
+  const foreign = Object.keys(values).find((name) => !(name in sharedOptions) && !(ownOptions[action] as readonly string[]).includes(name));
+  if (foreign !== undefined) throw new UsageError(`${action} has no option --${foreign}`);
+  const { dir } = values;
+  const first = dir ?? positionals.shift();
+  if (first === undefined || first === '') throw new UsageError(`${action} needs a cluster: HOST:PORT of any member, or --dir DIR`);
+  return {
+    from: dir === undefined ? { addresses: first.split(',').map(parseAddress) } : { dir },
+    task: taskOf(action, values, positionals),
+    access: accessOf(values, dir === undefined ? environment['REDISCLI_AUTH'] : undefined),
+    isDryRun: values['dry-run'] === true,
+    asJson: values.json === true,
+    timeoutMs: 1000 * integer('--timeout', values.timeout ?? (action === 'restart' ? '300' : '60'), 1, secondsMax),
+  };
+}
+
+function taskOf(action: FleetAction, values: Values, words: readonly string[]): Task {
+  if (action === 'add') return addTask(values, words);
+  if (action === 'remove') {
+    if (words.length === 0) throw new UsageError('remove needs the nodes to remove, behind a member of the cluster: HOST:PORT NODE…');
+    return { action, names: words };
+  }
+  const surplus = words[action === 'backup' || action === 'restore' ? 1 : 0];
+  if (surplus !== undefined) throw new UsageError(`'${surplus}' is one word too many`);
+  if (action === 'rebalance') return rebalanceTask(values);
+  if (action === 'restart') return { action, allowsDowntime: values['allow-downtime'] === true, startsOver: values['start-over'] === true };
+  const [path = ''] = words;
+  if (path === '') throw new UsageError(`${action} needs the directory of the backup, behind a member of the cluster: HOST:PORT BACKUP`);
+  const { keep = false, replace = false } = values;
+  if (action === 'backup') return { action, path, replaces: replace };
+  if (keep && replace) throw new UsageError('--keep and --replace exclude each other');
+  return { action, path, existingKeys: keep ? 'keep' : replace ? 'replace' : 'refuse' };
+}
+
+function addTask({ replica = [], of }: Values, words: readonly string[]): AddTask {
+  if (words.length + replica.length === 0) throw new UsageError('add needs the new nodes, behind a member of the cluster: HOST:PORT NEW… --replica NEW');
+  if (of !== undefined && replica.length === 0) throw new UsageError('--of is for --replica');
+  return { action: 'add', primaries: words.map(parseAddress), replicas: replica.map(parseAddress), primaryName: of };
+}
+
+function rebalanceTask({ by = 'memory', threshold, seconds }: Values): RebalanceTask {
+  const measure = measures.find((name) => name === by);
+  if (measure === undefined) throw new UsageError(`--by is one of ${measures.join(', ')}, not '${by}'`);
+  if (seconds !== undefined && measure !== 'load') throw new UsageError('--seconds is for --by load');
+  return {
+    action: 'rebalance', measure,
+    tolerance: integer('--threshold', threshold ?? (measure === 'load' ? '10' : '2'), 0, 100) / 100,
+    sampleMs: 1000 * integer('--seconds', seconds ?? '10', 1, secondsMax),
+  };
+}

@@ -1,0 +1,129 @@
+/**
+ * Decides which slots move where, so that primaries end up even and little moves. It is pure. Slots are dealt in three classes:
+ *
+ *   heavy   more than a hundredth of a node's share: one by one, the heaviest first, to the node with the least of them
+ *   light   in ranges from the ends of the nodes that have too much, which fill up what the heavy ones leave
+ *   empty   evenly by number, since their keys are still to come
+ */
+import { SLOT_COUNT } from '../../base/crc16.ts';
+
+export interface Distribution {
+  /** The id of the owner of each slot. */
+  readonly owners: readonly string[];
+  /** What each slot weighs: bytes, CPU time or keys. */
+  readonly weights: ArrayLike<number>;
+  /** The nodes that have slots afterwards. */
+  readonly receivers: readonly string[];
+  /** The part of its share by which a node may be off without anything being moved. */
+  readonly tolerance: number;
+  /** Whether only slots move whose owners are no receivers. */
+  readonly isDraining?: boolean;
+}
+
+export interface SlotMove {
+  readonly from: string;
+  readonly to: string;
+  readonly slots: readonly number[];
+}
+
+const heavyPart = 0.01;
+const allSlots = Array.from({ length: SLOT_COUNT }, (_, slot) => slot);
+
+export function planSlots(distribution: Distribution): SlotMove[] {
+  const { owners } = distribution;
+  // Equal numbers of slots make the fewest ranges, so they are taken where they are even in weight as well.
+  const byCount = [...owners];
+  dealEvenly({ ...distribution, weights: allSlots.map(() => 1) }, byCount, allSlots, []);
+  const next = isEven(distribution, byCount) ? byCount : dealByWeight(distribution);
+  // A primary that gives away its last slot becomes a replica, even if others are on their way to it.
+  for (const id of distribution.receivers) {
+    const own = allSlots.filter((slot) => owners[slot] === id);
+    if (own.length > 0 && !own.some((slot) => next[slot] === id)) next[own[0]!] = id;
+  }
+  const pairs = Map.groupBy(allSlots.filter((slot) => next[slot] !== owners[slot]), (slot) => `${owners[slot]} ${next[slot]}`);
+  return [...pairs.values()].map((slots) => ({ from: owners[slots[0]!]!, to: next[slots[0]!]!, slots }));
+}
+
+export function weightOf(weights: ArrayLike<number>, slots: readonly number[]): number {
+  return slots.reduce((sum, slot) => sum + weights[slot]!, 0);
+}
+
+function isEven(distribution: Distribution, owners: readonly string[]): boolean {
+  const share = shareOf(distribution);
+  return [...loadsOf(distribution, owners, allSlots).values()].every((load) => Math.abs(load - share) <= share * distribution.tolerance);
+}
+
+function dealByWeight(distribution: Distribution): string[] {
+  const { weights } = distribution;
+  const next = [...distribution.owners];
+  const lightMax = shareOf(distribution) * heavyPart;
+  const { heavy = [], light = [], empty = [] } = Object.groupBy(allSlots, (slot) => (weights[slot] === 0 ? 'empty' : weights[slot]! > lightMax ? 'heavy' : 'light'));
+  dealHeavy(distribution, next, heavy);
+  dealEvenly(distribution, next, light, heavy);
+  dealEvenly({ ...distribution, weights: allSlots.map(() => 1) }, next, empty, []);
+  return next;
+}
+
+/** Gives heavy slots of nodes that have more than their share to the least loaded node, as long as that makes the two more even. */
+function dealHeavy(distribution: Distribution, owners: string[], slots: readonly number[]): void {
+  const { weights, receivers, tolerance, isDraining = false } = distribution;
+  const loads = loadsOf(distribution, owners, isDraining ? allSlots : slots);
+  const loadMax = shareOf(distribution) * (1 + tolerance / 2);
+  const heaviestFirst = slots.toSorted((a, b) => weights[b]! - weights[a]!);
+  for (let hasMoved = true; hasMoved;) {
+    hasMoved = false;
+    for (const slot of heaviestFirst) {
+      const [from, weight] = [owners[slot]!, weights[slot]!];
+      const to = receivers.reduce((least, id) => (loads.get(id)! < loads.get(least)! ? id : least));
+      const load = loads.get(from);
+      if (load !== undefined && (isDraining || load <= loadMax || load - loads.get(to)! <= weight * (1 + tolerance))) continue;
+      if (load !== undefined) loads.set(from, load - weight);
+      loads.set(to, loads.get(to)! + weight);
+      owners[slot] = to;
+      hasMoved = true;
+    }
+  }
+}
+
+/** Moves some of `slots` so that the receivers are as even as their `fixed` slots allow. */
+function dealEvenly(distribution: Distribution, owners: string[], slots: readonly number[], fixed: readonly number[]): void {
+  const { weights, receivers, tolerance, isDraining = false } = distribution;
+  const dealt = [...slots, ...fixed];
+  const loads = loadsOf(distribution, owners, dealt);
+  const floors = isDraining ? loads : loadsOf(distribution, owners, fixed);
+  const level = waterLevel([...floors.values()], weightOf(weights, dealt));
+  const lacks = new Map(receivers.map((id) => [id, Math.max(level, floors.get(id)!) - loads.get(id)!]));
+  const isCloseEnough = [...lacks.values()].every((lack) => Math.abs(lack) <= level * tolerance);
+  const neediest = (): string => receivers.reduce((most, id) => (lacks.get(id)! > lacks.get(most)! ? id : most));
+  let to = neediest();
+  for (const slot of slots.toReversed()) {
+    const [from, weight] = [owners[slot]!, weights[slot]!];
+    if (lacks.get(to)! <= weight / 2) to = neediest();
+    const lack = lacks.get(from);
+    if (lack !== undefined && (isCloseEnough || -lack <= weight / 2 || lacks.get(to)! - lack <= weight)) continue;
+    if (lack !== undefined) lacks.set(from, lack + weight);
+    lacks.set(to, lacks.get(to)! - weight);
+    owners[slot] = to;
+  }
+}
+
+/** Returns the level to which `total` fills vessels that already hold `floors` of it. Those above the level get nothing. */
+function waterLevel(floors: readonly number[], total: number): number {
+  let [rest, count] = [total, floors.length];
+  for (const floor of floors.toSorted((a, b) => b - a)) {
+    if (count === 1 || floor <= rest / count) break;
+    rest -= floor;
+    count--;
+  }
+  return rest / count;
+}
+
+function shareOf({ weights, receivers }: Distribution): number {
+  return weightOf(weights, allSlots) / receivers.length;
+}
+
+/** Returns the weight that each receiver has of these slots. */
+function loadsOf({ weights, receivers }: Distribution, owners: readonly string[], slots: readonly number[]): Map<string, number> {
+  const byOwner = Map.groupBy(slots, (slot) => owners[slot]!);
+  return new Map(receivers.map((id) => [id, weightOf(weights, byOwner.get(id) ?? [])]));
+}

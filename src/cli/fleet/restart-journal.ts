@@ -1,0 +1,41 @@
+/**
+ * What a rolling restart notes on this machine before it begins, since the cluster cannot tell it afterwards: the run id of each node,
+ * which changes with its restart, and which nodes were primaries. The file is removed at the end.
+ */
+import { createHash } from 'node:crypto';
+import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { makeDirectory } from '../../base/make-directory.ts';
+import type { Environment } from '../arguments.ts';
+import type { HostPort } from './fleet-arguments.ts';
+
+export interface Journal {
+  readonly runIds: Readonly<Record<string, string>>;
+  readonly primaryIds: readonly string[];
+}
+
+/** A journal that was not written for this long is from another occasion, and its nodes have to be restarted again. */
+const ageMsMax = 3_600_000;
+
+export function journalPath(addresses: readonly HostPort[], environment: Environment): string {
+  const name = createHash('sha256').update(JSON.stringify(addresses)).digest('hex').slice(0, 16);
+  return join(environment['XDG_STATE_HOME'] || join(environment['HOME'] || homedir(), '.local/state'), 'tessera', `restart-${name}.json`);
+}
+
+/** Returns the journal of an interrupted restart; undefined if there is none that can be used. */
+export function readJournal(path: string): Journal | undefined {
+  try {
+    if (Date.now() - statSync(path).mtimeMs > ageMsMax) return undefined;
+    const { runIds, primaryIds } = JSON.parse(readFileSync(path, 'utf8')) as Journal;
+    return { runIds: { ...runIds }, primaryIds: [...primaryIds] };
+  } catch {
+    return undefined;
+  }
+}
+
+export function writeJournal(path: string, journal: Journal): void {
+  makeDirectory(dirname(path));
+  writeFileSync(`${path}.part`, JSON.stringify(journal));
+  renameSync(`${path}.part`, path);
+}
