@@ -44,7 +44,8 @@ export async function redisBenchmark(port: number, load: Load): Promise<Measured
   const loadBusy = busyShare();
   const [headings, ...lines] = stdout.trim().split('\n').map((line) => line.split(',').map(unquoted));
   const values = lines.at(-1);
-  const field = (name: string): number => Number(values?.[headings!.indexOf(name)]);
+  // Fields are counted from the end, since the first is the command, which may have commas.
+  const field = (name: string): number => Number(values?.at(headings!.indexOf(name) - headings!.length));
   const measured = { requestsPerSecond: field('rps'), p50Ms: field('p50_latency_ms'), p99Ms: field('p99_latency_ms'), loadBusy };
   if (!(measured.requestsPerSecond > 0)) throw new Error(`redis-benchmark ${args.join(' ')} said:\n${stdout}\n${stderr}`);
   return measured;

@@ -52,6 +52,17 @@ const valuesQuestions: Commands = [
 /** By the folder that has the files. */
 export const newerTypes: Readonly<Record<string, NewerTypes>> = {
   'newer-types': { base: valuesBase, increment: valuesIncrement, questions: valuesQuestions },
+  json: {
+    base: [
+      ['JSON.SET', 'record', '$', '{"b":1,"a":[1.0,18446744073709551615,"é"],"c":{"d":true},"e":null}'], ['EXPIREAT', 'record', expiresAt],
+      ['JSON.SET', 'vector', '$', '{"v":[0.1,0.2],"n":-7}', 'FPHA', 'FP16'],
+    ],
+    increment: [
+      ['JSON.DEL', 'record', 'b'], ['JSON.MERGE', 'record', '$.c', '{"d":null,"f":[1,2,3]}'], ['JSON.NUMINCRBY', 'record', '$.c.f[?!(@==2)]', 0.5],
+      ['JSON.STRAPPEND', 'record', '$..[?(@=~"^é")]', '"!"'], ['JSON.ARRPOP', 'record', '$.c.f', 0], ['JSON.MSET', 'new', '$', '[]', 'vector', '$.n', 1],
+    ],
+    questions: [['DBSIZE'], ['JSON.MGET', 'record', 'vector', 'new', '$'], ['JSON.GET', 'vector', '$.v[0]'], ['EXPIRETIME', 'record']],
+  },
   'path-hashes': {
     base: [
       ['PHMSET', 'paths', 'a/b', 'FIELDS', 2, 'f', '1', 'g', '2', 'a/bc', 'FIELDS', 1, 'f', '3'],

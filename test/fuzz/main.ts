@@ -10,11 +10,12 @@ import { Random } from '../../src/base/random.ts';
 import { toolOptions } from '../support/tool-options.ts';
 import { busPacketsTarget } from './bus-packets.ts';
 import type { FuzzTarget } from './fuzz-target.ts';
+import { jsonChangesTarget, jsonParsersTarget } from './json.ts';
 import { replyWriterTarget } from './reply-writer.ts';
 import { requestParserTarget } from './request-parser.ts';
 import { sketchInputTarget } from './sketch-input.ts';
 
-const targets: readonly FuzzTarget[] = [requestParserTarget, replyWriterTarget, busPacketsTarget, sketchInputTarget];
+const targets: readonly FuzzTarget[] = [requestParserTarget, replyWriterTarget, jsonChangesTarget, jsonParsersTarget, busPacketsTarget, sketchInputTarget];
 
 const { values } = toolOptions(import.meta.filename, {
   options: {

@@ -173,3 +173,13 @@ test('the rate limiter counts, and @vercel/kv is served', async () => {
   for await (const key of kv.scanIterator({ match: 'us*' })) found.push(key);
   expect(found).toEqual(['user']);
 });
+
+test('JSON documents', async () => {
+  const { json } = redis;
+  expect(await json.set('k', '$', { name: 'Zoë', n: 1, on: true, tags: ['a'] })).toBe('OK');
+  expect(await Promise.all([
+    json.numincrby('k', '$.n', 2), json.toggle('k', '$.on'), json.arrappend('k', '$.tags', '"b"'), json.strappend('k', '$.name', '"!"'),
+    json.merge('k', '$', { more: { x: 1.5 } }), json.objkeys('k', '$.more'), json.type('k', '$.n'), json.mget(['k', 'none'], '$.n'), json.del('k', '$.on'),
+  ])).toEqual([[3], [0], [2], [5], 'OK', [['x']], ['integer'], [[3], null], 1]);
+  expect([await json.get('k'), await plain.json.get('k', '$.tags[-1]')]).toEqual([{ name: 'Zoë!', n: 3, tags: ['a', 'b'], more: { x: 1.5 } }, ['b']]);
+});
