@@ -90,6 +90,8 @@ export const Setting = {
   /** The values of lfu-log-factor and lfu-decay-time. */
   lfuLogFactor: 32,
   lfuDecayMinutes: 33,
+  /** 1 once a value has named a key of another slot (`linkedKeys` in commands/table/row-facts.ts). Any thread may set it, and none clears it. */
+  linksCrossSlots: 47,
   /** The first of the limits of compact values, which follow in the order of keyspace/value-limits.ts. */
   valueLimits: 48,
   /** The first of the families' directives, which follow in the order of families/list.ts. */

@@ -15,6 +15,11 @@ export interface FamilyCode {
   readonly handlers: Readonly<Record<string, Handler>>;
   /** Makes the kind of each type, by the type's name. That happens once for each keyspace and thread. */
   readonly kinds: Readonly<Record<string, (keyspace: Keyspace) => FamilyKind>>;
+  /**
+   * Is called before RENAME moves a value from argument 1 to argument 2, and may fail the call. What it returns is called with the new entry,
+   * within the command's transaction.
+   */
+  readonly prepareRename?: (call: Call, entry: number) => ((placed: number) => void) | undefined;
 }
 
 /** Returns the number of a type, as `findCollection`, `Keyspace.prepare` and `Keyspace.kindOfType` take it. */

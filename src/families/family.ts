@@ -31,8 +31,6 @@ export type FamilyType = ModuleType | NativeType;
 interface TypeFacts {
   /** The name that TYPE answers. */
   readonly name: string;
-  /** Whether values never go to disk with `cold-directory`. */
-  readonly staysInMemory?: true;
 }
 
 /** A type that RDB files hold as a module's value. Its name has the nine characters of the module id. */

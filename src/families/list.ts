@@ -7,6 +7,7 @@ import type { Directive, Family } from './family.ts';
 import { json } from './json/family.ts';
 import { pathHash } from './path-hash/family.ts';
 import { sketches } from './sketches/family.ts';
+import { timeSeries } from './time-series/family.ts';
 import { vectorSet } from './vector-set/family.ts';
 
 export const families: readonly Family[] = [
@@ -15,6 +16,7 @@ export const families: readonly Family[] = [
   pathHash,
   json,
   sketches,
+  timeSeries,
 ];
 
 export const familyDirectives: readonly Directive[] = families.flatMap(({ directives = [] }) => directives);

@@ -5,9 +5,12 @@
 import { createRequire } from 'node:module';
 import type { Family } from './family.ts';
 
+const loaded = new Map<string, unknown>();
+
 /** Returns what the family's `code.ts` exports as `code`. The caller names the part that it knows. */
 export function loadCode<Part>({ name }: Family): Part {
-  return (requireCode(name) as { readonly code: Part }).code;
+  if (!loaded.has(name)) loaded.set(name, requireCode(name));
+  return (loaded.get(name) as { readonly code: Part }).code;
 }
 
 function requireCode(name: string): unknown {

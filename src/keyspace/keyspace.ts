@@ -78,6 +78,8 @@ export class Keyspace {
   readonly cold: ColdFiles | undefined;
   /** Called with the key of a value that cannot be read from disk, and the reason. */
   onUnreadable: (key: Uint8Array, reason: string) => void = () => undefined;
+  /** Called when a value names a key of another slot, which its commands use. */
+  onLinkAcrossSlots: () => void = () => undefined;
   readonly #kinds = new Kinds(this);
   readonly #hash: KeyHash;
   readonly #roots: SlotRoots;

@@ -22,6 +22,8 @@ export interface ValueKind {
   freeSome(entry: number, budget: number): boolean;
   /** Returns the number of elements: members, fields, entries. */
   length(entry: number): number;
+  /** Whether the value must not go to disk, since it is reached in other ways than by its key. */
+  staysInMemory?(entry: number): boolean;
   /** Returns the name that OBJECT ENCODING tells. */
   encodingName(entry: number): string;
   /**

@@ -7,7 +7,6 @@ import {
   ownExpiryFlag, setEncoding, sizeBits, typeOf, valueLength, ValueType, writeColdPlace, writeKey,
 } from '../keyspace/entry.ts';
 import { changeMark, replacement } from '../keyspace/change-mark.ts';
-import { familyTypeOf } from '../keyspace/family-types.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { ArenaFullError } from '../memory/arena.ts';
 import { activeTimesOf, setActiveTimes, splitColdRecord, writeActiveTimes } from './rdb/active-times.ts';
@@ -25,15 +24,14 @@ let writer = new RdbWriter();
 
 /**
  * Whether a value of at least `fromBytes` may go to disk. Collections with elements that expire stay, since those are looked at all the
- * time, and so do the types whose families say so, and the values of blessed keys.
+ * time, and so do values whose kinds say so, and the values of blessed keys.
  */
 export function mayGoCold(keyspace: Keyspace, entry: number, fromBytes = leastBytes): boolean {
   const { arena } = keyspace;
   if ((arena.i32[entry * 2]! & (coldFlag | fieldExpiryFlag)) !== 0 || isBlessed(arena, entry)) return false;
   if (typeOf(arena, entry) === ValueType.string) return isWorthIt(valueLength(arena, entry), fromBytes);
-  if (familyTypeOf(typeOf(arena, entry))?.facts.staysInMemory === true) return false;
   const kind = keyspace.kindOf(entry);
-  return kind.blockCount(entry) <= mostBlocks && isWorthIt(kind.usedBytes(entry), fromBytes);
+  return kind.staysInMemory?.(entry) !== true && kind.blockCount(entry) <= mostBlocks && isWorthIt(kind.usedBytes(entry), fromBytes);
 }
 
 function isWorthIt(bytes: number, fromBytes: number): boolean {

@@ -102,6 +102,8 @@ class KeySearch {
     if (id < 0 || placeOf[id] === Place.door) return true;
     const row = rows[id]!;
     if (placeOf[id] !== Place.shard || 'readsOtherKeys' in row || 'locateKeys' in row) return false;
+    // Few scripts that rename keys rename a time series, so they keep to their shards.
+    if (row.linkedKeys !== undefined && row.linkedKeys !== 'renames') return false;
     return row.keys.every((spec) => this.#areGiven(spec, args));
   }
 

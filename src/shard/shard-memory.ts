@@ -1,6 +1,6 @@
 /** The memory of all shards as another thread is given it, and how that attaches to it. */
 import type { Clock } from '../base/clock.ts';
-import { Control } from '../channel/control.ts';
+import { Control, Setting } from '../channel/control.ts';
 import { EffectLog, type EffectLogHandle } from '../effects/effect-log.ts';
 import { renameForClients } from '../commands/table/table.ts';
 import { Keyspace } from '../keyspace/keyspace.ts';
@@ -36,5 +36,6 @@ export function attachShards(memory: ShardMemory, clock: Clock): { control: Cont
   const limits = sharedLimits(control);
   const keyspaces = memory.arenas.map((arena, shard) =>
     new Keyspace(Arena.attach(arena), hash, { shard, shardCount, databaseCount }, limits, sharedCold(cold, shard, control, clock)));
+  for (const keyspace of keyspaces) keyspace.onLinkAcrossSlots = () => { control.settings[Setting.linksCrossSlots] = 1; };
   return { control, keyspaces, effectLogs: memory.effectLogs.map((handle) => EffectLog.attach(handle)) };
 }

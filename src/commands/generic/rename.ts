@@ -1,7 +1,9 @@
 /** RENAME, RENAMENX, COPY, MOVE: a value gets another key or database. The keys may live on two shards. */
 import { Setting } from '../../channel/control.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
-import { accessClock, setAccessClock } from '../../keyspace/entry.ts';
+import { loadCode } from '../../families/load.ts';
+import { accessClock, setAccessClock, typeOf } from '../../keyspace/entry.ts';
+import { familyTypeOf } from '../../keyspace/family-types.ts';
 import { areEqual } from '../../protocol/ascii.ts';
 import * as clusterErrors from '../../protocol/cluster-errors.ts';
 import * as errors from '../../protocol/errors.ts';
@@ -16,6 +18,7 @@ export const rename = shardRow('rename', {
   arity: 3, flags: ['write'], keys: [...oneKey('RW access delete'), ...oneKey('OW update', 2)],
   since: '1.0.0', summary: 'Gives a value another key, in place of what was there.', syntax: 'RENAME key newkey',
   complexity: 'O(N) with N bytes of the value',
+  linkedKeys: 'renames',
   execute: (call) => renameKey(call, false),
 });
 
@@ -23,7 +26,7 @@ export const renamenx = shardRow('renamenx', {
   arity: 3, flags: ['write', 'fast'], keys: [...oneKey('RW access delete'), ...oneKey('OW insert', 2)],
   since: '1.0.0', summary: 'Gives a value another key unless that is taken.', syntax: 'RENAMENX key newkey',
   complexity: 'O(N) with N bytes of the value',
-  quickArgc: 0,
+  quickArgc: 0, linkedKeys: 'renames',
   execute: (call) => renameKey(call, true),
 });
 
@@ -43,6 +46,11 @@ export const move = shardRow('move', {
 });
 
 const [int32Min, int32Max] = [-(2 ** 31), 2 ** 31 - 1];
+
+/** The part of a family's code that RENAME uses (families/family-code.ts). */
+interface RenameHook {
+  readonly prepareRename?: (call: Call, entry: number) => ((placed: number) => void) | undefined;
+}
 
 /** What COPY asks for. */
 interface CopyRequest {
@@ -70,7 +78,10 @@ function renameKey(call: Call, onlyIfAbsent: boolean): void {
     call.reply.integer(0);
     return;
   }
-  relocate(call, source, 2, call.db);
+  const family = familyTypeOf(typeOf(call.keyspaceOf(1).arena, source))?.family;
+  const finish = family === undefined ? undefined : loadCode<RenameHook>(family).prepareRename?.(call, source);
+  if (call.failed) return;
+  relocate(call, source, 2, call.db, finish);
   if (onlyIfAbsent) call.reply.integer(1);
   else call.reply.ok();
 }
@@ -112,7 +123,7 @@ function moveKey(call: Call): void {
 }
 
 /** Puts the value of key argument 1 under key argument `target` of `db` and removes it from where it was. */
-function relocate(call: Call, source: number, target: number, db: number): void {
+function relocate(call: Call, source: number, target: number, db: number, finish?: (placed: number) => void): void {
   const from = call.keyspaceOf(1);
   const to = call.keyspaceOf(target);
   call.effects.beginTransaction();
@@ -121,6 +132,7 @@ function relocate(call: Call, source: number, target: number, db: number): void 
     const placed = relocateValue(call, source, target, db);
     setAccessClock(to.arena, placed, clock);
     logDelete(call, 1, KeyEvent.none);
+    finish?.(placed);
   } finally {
     call.effects.endTransaction();
   }

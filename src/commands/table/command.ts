@@ -17,6 +17,9 @@ export type { CommandText, FlagName, KeyLocation, KeySpec, KeyUse, RequestArgume
 /** Stands beside the flags of commands that leave the values of their keys alone. */
 export const leavesValues: number = 1 << 20;
 
+/** Stands beside the flags of commands whose rows have `linkedKeys`. */
+export const followsLinks: number = 1 << 21;
+
 /** The flags of commands that write, or may do so. */
 export const mayWrite: number = CommandFlag.write | CommandFlag.may_replicate;
 

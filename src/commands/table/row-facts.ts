@@ -102,6 +102,11 @@ export interface RowBase {
   readonly patternOptions?: readonly string[];
   /** The databases that the command names: in these arguments, or behind an option; or it concerns all of them. */
   readonly databases?: readonly number[] | { readonly option: string } | 'all';
+  /**
+   * How the command deals with values that name other keys, as the rules of time series do. It follows such links, makes one between its
+   * keys, or has to update them if its key has any. Once a link crosses slots (`Setting.linksCrossSlots`), the command locks all shards.
+   */
+  readonly linkedKeys?: 'uses' | 'creates' | 'renames';
   readonly text: CommandText;
   readonly tips?: readonly CommandTip[];
   /** The types of arguments that COMMAND DOCS cannot tell by their names. */

@@ -4,7 +4,7 @@
  * The facts of the hot path are kept beside the rows in typed arrays, indexed by id.
  */
 import { assert } from '../../base/assert.ts';
-import { CommandFlag, type CommandRow, type ContainerCommand, type DoorCommand, leavesValues, type ShardCommand, usualQuickArgc } from './command.ts';
+import { CommandFlag, type CommandRow, type ContainerCommand, type DoorCommand, followsLinks, leavesValues, type ShardCommand, usualQuickArgc } from './command.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { families } from './families.ts';
 import { NameTable } from './name-table.ts';
@@ -26,9 +26,9 @@ export const fullNames: readonly string[] = [
   ...topLevel.map(({ name, text }) => (text.group === 'module' ? name.toUpperCase() : name)), ...nested.map(({ name }) => name),
 ];
 
-/** The CommandFlag bits of each command, with `leavesValues`. */
+/** The CommandFlag bits of each command, with `leavesValues` and `followsLinks`. */
 export const flagsOf = Int32Array.from(rows, (row) =>
-  row.flags.reduce((bits, flag) => bits | CommandFlag[flag], 'leavesValues' in row ? leavesValues : 0));
+  row.flags.reduce((bits, flag) => bits | CommandFlag[flag], ('leavesValues' in row ? leavesValues : 0) | ('linkedKeys' in row ? followsLinks : 0)));
 export const arityOf = Int32Array.from(rows, (row) => row.arity);
 export const Place = { door: 0, shard: 1, everyShard: 2, container: 3 } as const;
 export const placeOf = Uint8Array.from(rows, (row) =>

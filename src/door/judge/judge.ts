@@ -209,7 +209,7 @@ export class Judge {
     const { id } = request;
     if (placeOf[id] === Place.door || placeOf[id] === Place.container) return this.keys.ofPause(session, request) || Outcome.door;
     const key = singleKeyOf[id]!;
-    if (key !== 0) return this.keys.ofOneKey(session, request, key);
+    if (key !== 0 && !this.keys.followsLinks(flagsOf[id]!)) return this.keys.ofOneKey(session, request, key);
     return id === execId ? this.#ofExec(session) : this.keys.ofKeys(session, request);
   }
 

@@ -7,7 +7,7 @@ import { type Control, Setting } from '../../channel/control.ts';
 import type { ScriptStore } from '../../channel/script-store.ts';
 import { HOLDS, SlotHold } from '../../cluster/slot-table.ts';
 import { Extent } from '../../commands/call/extent-kinds.ts';
-import { mayWrite, type ShardCommand } from '../../commands/table/command.ts';
+import { CommandFlag, followsLinks, mayWrite, type ShardCommand } from '../../commands/table/command.ts';
 import { extentOf, flagsOf, rows, singleKeyOf } from '../../commands/table/table.ts';
 import * as clusterErrors from '../../protocol/cluster-errors.ts';
 import type { Request } from '../../protocol/request.ts';
@@ -84,7 +84,7 @@ export class KeyJudge {
   ofTransaction(session: Session, { home, slot, isCrossed }: Transaction, exec: ExecRequest): Outcome {
     const { situations } = this;
     const isKnown = home !== Home.severalOrUnknown && exec.shards.length === 0 && session.watchedShards.size === 0 && this.#locks.held === 0 &&
-      (situations === undefined || home === Home.any || (!isCrossed && situations[slot] === 0));
+      !this.followsLinks(exec.flags) && (situations === undefined || home === Home.any || (!isCrossed && situations[slot] === 0));
     if (!isKnown) return this.ofKeys(session, exec.request, exec);
     exec.request.slot = slot;
     this.#verdict.homes.takeOne(Math.max(0, home));
@@ -117,10 +117,17 @@ export class KeyJudge {
       homes.add(0);
       return Outcome.none;
     }
+    // Commands behind this one are routed before it is executed.
+    if (isCrossed && situations === undefined && rows[request.id]!.linkedKeys === 'creates') this.#settings[Setting.linksCrossSlots] = 1;
     if (this.#locks.held !== 0 && this.#areLocked(session, request)) return this.#verdict.wait(Wait.locks);
     // Arguments in which Redis finds no keys are not redirected: their handler refuses them.
     if (situations === undefined || keys.isUnsound || (!isCrossed && situations[slot] === 0)) return Outcome.none;
     return this.#ofSlot(session, request, isCrossed ? SlotInput.crossSlot : haveManyKeys(keys, request) ? SlotInput.manyKeys : SlotInput.oneKey);
+  }
+
+  /** Whether commands with these flags need all shards, since values may name keys of any. In a cluster those are in the same slot. */
+  followsLinks(flags: number): boolean {
+    return (flags & followsLinks) !== 0 && this.#settings[Setting.linksCrossSlots] === 1 && this.situations === undefined && this.#shardCount > 1;
   }
 
   /** Whether any write may have to wait, for locks or for the end of a pause. */
@@ -157,6 +164,7 @@ export class KeyJudge {
     const outcome = this.locate(session, request);
     if (outcome !== Outcome.none && outcome !== Outcome.shardsDecide) return outcome;
     if (exec !== undefined && !this.#joinShards(session, exec)) return this.#verdict.wait(Wait.locks);
+    if (this.followsLinks(exec?.flags ?? flagsOf[request.id]!)) return this.#ofLinkedKeys(session, request);
     if (outcome === Outcome.none && (this.#readsOtherKeys(session, request) || this.#mayFollowLoad(session, request))) return this.#ofOtherKeys(session, request);
     return outcome || Outcome.shards;
   }
@@ -168,6 +176,13 @@ export class KeyJudge {
   #needsFirstWorker(request: Request, exec: ExecRequest | undefined): boolean {
     if (exec !== undefined) return exec.shards.length === this.#shardCount;
     return extentOf[request.id] === Extent.function && this.#scripts.functions.keepsStateAt(request.bytes, request.offset(1), request.length(1));
+  }
+
+  /** Adds all other shards to those of the keys. The first key's shard still executes, since it looks that key up ahead. */
+  #ofLinkedKeys(session: Session, request: Request): Outcome {
+    if (this.#locks.holdAny(session, flagsOf[request.id]! | CommandFlag.write)) return this.#verdict.wait(Wait.locks);
+    for (let shard = 0; shard < this.#shardCount; shard++) this.#verdict.homes.add(shard);
+    return Outcome.shards;
   }
 
   /** Judges a command that may use any keys, or all of the slot to which it keeps. */

@@ -4,7 +4,7 @@
  */
 import { copyBytes } from '../../base/copy-bytes.ts';
 import { empty } from '../../base/empty.ts';
-import type { ShardCommand } from '../../commands/table/command.ts';
+import { followsLinks, type ShardCommand } from '../../commands/table/command.ts';
 import { execId, flagsOf, quickArgcOf, rows } from '../../commands/table/table.ts';
 import { partWord, type PlanMode, planWord, replyId } from '../../commands/transactions/plan.ts';
 import { Request } from '../../protocol/request.ts';
@@ -59,7 +59,7 @@ export class ExecRequest {
   add(added: Request, db: number, shardCount: number, flags = flagsOf[added.id]!): void {
     const { id, argc } = added;
     this.#part(added, db);
-    this.request.args[planWord.flags]! |= flags;
+    this.request.args[planWord.flags]! |= flags | (flagsOf[id]! & followsLinks);
     if (argc > quickArgcOf[id]!) this.isQuick = false;
     if (mayNeedMore[id] === 1) this.#addShards(added, shardCount);
   }

@@ -74,7 +74,6 @@ const rows: Record<string, FamilyRow> = {
 export const vectorSet: Family = {
   name: 'vector-set',
   module: { name: 'vectorset', version: 1, files: ['vset', 'vectorset'] },
-  // The graph of a value on disk would have to be linked anew.
-  types: [{ name: 'vectorset', versions: { written: 0, oldest: 0, newest: 0 }, staysInMemory: true }],
+  types: [{ name: 'vectorset', versions: { written: 0, oldest: 0, newest: 0 } }],
   commands: [{ aclCategory: 'vectorset', group: 'module', rows }],
 };

@@ -38,6 +38,11 @@ export class StoredVectorSets extends VectorSets implements FamilyKind {
     this.#keyspace = keyspace;
   }
 
+  /** The graph of a value on disk would have to be linked anew. */
+  staysInMemory(): boolean {
+    return true;
+  }
+
   write(writer: ModuleWriter, entry: number): void {
     write(writer, this, entry);
   }

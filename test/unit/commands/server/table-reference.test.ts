@@ -3,6 +3,7 @@
  * first version and grammar.
  */
 import { describe, expect, it } from 'vitest';
+import { readScenes } from '../../../families/replay.ts';
 import { aclCategoriesOf } from '../../../../src/commands/server/acl-categories.ts';
 import { CommandIndex } from '../../../../src/commands/server/command-index.ts';
 import type { ListedCommand } from '../../../../src/commands/server/listed-command.ts';
@@ -16,7 +17,8 @@ const listed = new CommandIndex().all;
 
 describe('the command table', () => {
   it('has no command that nobody knows', () => {
-    expect(listed.map(({ name }) => name).filter((name) => !known.has(name) && !others.has(name))).toEqual([]);
+    const recorded = new Set(['json', 'sketches', 'timeseries'].flatMap((name) => readScenes(`redis-8.8-${name}`).flat()).map(({ c }) => c[0]!.toLowerCase()));
+    expect(listed.map(({ name }) => name).filter((name) => !recorded.has(name) && !known.has(name) && !others.has(name))).toEqual([]);
   });
 
   it('names commands only once, and each with a summary', () => {

@@ -1,0 +1,100 @@
+/** The facts about time series. */
+import { allKeys, oneKey } from '../../commands/table/key-specs.ts';
+import type { Family, FamilyRow } from '../family.ts';
+
+const settings = '[RETENTION retention] [ENCODING <COMPRESSED | UNCOMPRESSED>] [CHUNK_SIZE size] [DUPLICATE_POLICY policy]';
+const ignoreAndLabels = '[IGNORE max-time-diff max-value-diff] [LABELS label value [label value ...]]';
+const samples = '[LATEST] [FILTER_BY_TS timestamp [timestamp ...]] [FILTER_BY_VALUE min max]';
+const buckets = '[COUNT count] [ALIGN align] [AGGREGATION aggregators bucket-duration [BUCKETTIMESTAMP position] [EMPTY]]';
+const labels = '[WITHLABELS | SELECTED_LABELS label [label ...]]';
+const argumentTypes = { 'retention': 'integer', 'bucket-duration': 'integer', 'min': 'double', 'max': 'double', 'max-value-diff': 'double' };
+const write = { flags: ['write', 'denyoom'], keys: 'RW update', argumentTypes } as const;
+const read = { flags: ['readonly'], keys: 'RO access', argumentTypes, linkedKeys: 'uses' } as const;
+const query = { flags: ['readonly'], place: 'every-shard', argumentTypes, tips: ['request_policy:all_shards'] } as const;
+const twoKeys = [...oneKey('RW update'), ...oneKey('RW update', 2)];
+
+const increment = (name: string, summary: string): FamilyRow => ({
+  ...write, arity: -3, linkedKeys: 'uses', since: '1.0.0', summary, syntax: `${name} key value [TIMESTAMP timestamp] ${settings} ${ignoreAndLabels}`,
+});
+const range = (name: string, order: string): FamilyRow => ({
+  ...read, arity: -4, since: '1.0.0', summary: `Returns the samples of a time series in a range, ${order} first.`,
+  syntax: `${name} key from to ${samples} ${buckets}`, complexity: 'O(N) with N samples in the chunks of the range',
+});
+const ranges = (name: string, order: string): FamilyRow => ({
+  ...query, arity: -4, patternOptions: ['filter'], since: '1.0.0', summary: `Returns a range of each time series whose labels match, ${order} first.`,
+  syntax: `${name} from to ${samples} ${labels} ${buckets} FILTER filter [filter ...] [GROUPBY label REDUCE reducer]`,
+  complexity: 'O(N) with N samples in the chunks of all ranges',
+});
+
+const rows: Record<string, FamilyRow> = {
+  'ts.add': {
+    ...write, arity: -4, linkedKeys: 'uses', since: '1.0.0', summary: 'Adds a sample to a time series; creates the key if need be.',
+    syntax: `TS.ADD key timestamp value ${settings} [ON_DUPLICATE policy] ${ignoreAndLabels}`,
+  },
+  'ts.alter': {
+    ...write, arity: -2, since: '1.0.0', summary: 'Changes the settings or labels of a time series.',
+    syntax: `TS.ALTER key [RETENTION retention] [CHUNK_SIZE size] [DUPLICATE_POLICY policy] ${ignoreAndLabels}`,
+  },
+  'ts.create': { ...write, arity: -2, since: '1.0.0', summary: 'Creates a time series.', syntax: `TS.CREATE key ${settings} ${ignoreAndLabels}` },
+  'ts.createrule': {
+    ...write, arity: -6, keys: twoKeys, linkedKeys: 'creates', since: '1.0.0', summary: 'Has the buckets of one time series aggregated into another.',
+    syntax: 'TS.CREATERULE source destination AGGREGATION aggregator bucket-duration [align]', quickArgc: 0,
+  },
+  'ts.decrby': increment('TS.DECRBY', 'Adds a sample whose value is that of the newest less a number.'),
+  'ts.del': {
+    arity: 4, flags: ['write'], keys: 'RW delete', linkedKeys: 'uses', since: '1.6.0', summary: 'Removes the samples of a time series in a range.',
+    syntax: 'TS.DEL key from to', complexity: 'O(N) with N chunks in the range',
+  },
+  'ts.deleterule': {
+    arity: 3, flags: ['write'], keys: twoKeys, since: '1.0.0', summary: 'Removes a compaction rule.', syntax: 'TS.DELETERULE source destination',
+  },
+  'ts.get': { ...read, arity: -2, since: '1.0.0', summary: 'Returns the newest sample of a time series.', syntax: 'TS.GET key [LATEST]' },
+  'ts.incrby': increment('TS.INCRBY', 'Adds a sample whose value is that of the newest plus a number.'),
+  'ts.info': {
+    ...read, arity: -2, since: '1.0.0', summary: 'Returns the settings, labels, rules and size of a time series.', syntax: 'TS.INFO key [DEBUG]',
+    complexity: 'O(N) with N chunks',
+  },
+  'ts.madd': {
+    ...write, arity: -4, keys: allKeys('RW update', 3), linkedKeys: 'uses', since: '1.0.0', summary: 'Adds samples to time series that exist.',
+    syntax: 'TS.MADD key timestamp value [key timestamp value ...]', complexity: 'O(N) with N samples', quickArgc: 32,
+  },
+  'ts.mget': {
+    ...query, arity: -3, patternOptions: ['filter'], since: '1.0.0', summary: 'Returns the newest sample of each time series whose labels match.',
+    syntax: `TS.MGET [LATEST] ${labels} FILTER filter [filter ...]`, complexity: 'O(N) with N series that match the most selective filter',
+  },
+  'ts.mrange': ranges('TS.MRANGE', 'oldest'),
+  'ts.mrevrange': ranges('TS.MREVRANGE', 'newest'),
+  'ts.queryindex': {
+    ...query, arity: -2, since: '1.0.0', summary: 'Returns the keys of the time series whose labels match.', syntax: 'TS.QUERYINDEX filter [filter ...]',
+    complexity: 'O(N) with N series that match the most selective filter',
+  },
+  'ts.range': range('TS.RANGE', 'oldest'),
+  'ts.revrange': range('TS.REVRANGE', 'newest'),
+};
+
+/** RDB files number the policies from 1, in this order. */
+export const duplicatePolicies = ['block', 'last', 'first', 'min', 'max', 'sum'] as const;
+export const chunkBytesMin = 48;
+export const chunkBytesMax = 2 ** 20;
+
+export const timeSeries: Family = {
+  name: 'time-series',
+  module: { name: 'timeseries', version: 80_800, files: ['redistimeseries'] },
+  types: [{ name: 'TSDB-TYPE', versions: { written: 9, oldest: 2, newest: 9 } }],
+  commands: [{ aclCategory: 'timeseries', group: 'timeseries', rows }],
+  events: {
+    letter: 'd',
+    names: [
+      'ts.create', 'ts.alter', 'ts.add', 'ts.incrby', 'ts.decrby', 'ts.del', 'ts.add:dest', 'ts.createrule:src', 'ts.createrule:dest',
+      'ts.deleterule:src', 'ts.deleterule:dest',
+    ],
+  },
+  directives: [
+    { name: 'ts-retention-policy', kind: 'integer', usual: 0, min: 0, max: Number.MAX_SAFE_INTEGER },
+    { name: 'ts-chunk-size-bytes', kind: 'integer', usual: 4096, min: chunkBytesMin, max: chunkBytesMax },
+    { name: 'ts-duplicate-policy', kind: 'choice', usual: 'block', choices: duplicatePolicies },
+    { name: 'ts-encoding', kind: 'choice', usual: 'compressed', choices: ['compressed', 'uncompressed'] },
+    { name: 'ts-ignore-max-time-diff', kind: 'integer', usual: 0, min: 0, max: Number.MAX_SAFE_INTEGER },
+    { name: 'ts-ignore-max-val-diff', kind: 'real', usual: 0, min: 0, max: Number.MAX_VALUE },
+  ],
+};

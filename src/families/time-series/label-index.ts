@@ -1,0 +1,58 @@
+/**
+ * Finds the series of a shard by label. One ordered tree has an item for each label of each series: a hash of name and value, and the
+ * series's head. It knows nothing of databases, so FLUSHDB, SWAPDB and MOVE need not touch it. Whoever asks checks each candidate by
+ * its labels and by looking its key up.
+ */
+import { uint32Range } from '../../base/uint32-range.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { OrderedTree } from '../../structures/ordered-tree.ts';
+import { TreeCursor } from '../../structures/tree-cursor.ts';
+import type { Series } from './series.ts';
+import { bytesOf } from './texts.ts';
+
+/** The tree's root among the arena's root words. Those below 32 are the keyspace's and the vector sets'. */
+const rootWord = 32;
+
+export class LabelIndex {
+  readonly #keyspace: Keyspace;
+  readonly #tree: OrderedTree;
+  readonly #cursor: TreeCursor;
+  readonly #root: number;
+
+  constructor(keyspace: Keyspace) {
+    const { arena } = keyspace;
+    this.#keyspace = keyspace;
+    this.#tree = new OrderedTree(arena, { compare: (a, b) => a - b, compareProbe: () => 0 });
+    this.#cursor = new TreeCursor(arena);
+    this.#root = arena.rootIndex + rootWord;
+  }
+
+  /** Gives a series these labels in place of its own. If it throws ArenaFullError, the series has to be freed. */
+  relabel(series: Series, labels: readonly string[]): void {
+    for (const hash of this.#hashes(series.labels)) this.#tree.remove(this.#root, hash, series.head);
+    series.labels = labels;
+    for (const hash of this.#hashes(labels)) this.#tree.insert(this.#root, hash, series.head);
+  }
+
+  /** Returns about how many series have a label. */
+  count(name: string, value: string): number {
+    const hash = this.#hash(name, value);
+    return this.#tree.upperBound(this.#root, hash, this.#cursor) - this.#tree.lowerBound(this.#root, hash, this.#cursor);
+  }
+
+  /** Adds the heads of the series that may have a label. */
+  collect(name: string, value: string, heads: Set<number>): void {
+    const [hash, cursor] = [this.#hash(name, value), this.#cursor];
+    this.#tree.lowerBound(this.#root, hash, cursor);
+    for (let isThere = cursor.onItem; isThere && cursor.key === hash; isThere = cursor.next()) heads.add(cursor.ref);
+  }
+
+  #hashes(labels: readonly string[]): Set<number> {
+    return new Set(labels.flatMap((name, i) => (i % 2 === 0 ? [this.#hash(name, labels[i + 1]!)] : [])));
+  }
+
+  #hash(name: string, value: string): number {
+    const keyspace = this.#keyspace;
+    return (keyspace.hashOf(bytesOf(name), 0, name.length) >>> 12) * uint32Range + (keyspace.hashOf(bytesOf(value), 0, value.length) >>> 0);
+  }
+}
