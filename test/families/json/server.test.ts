@@ -103,7 +103,7 @@ test('documents move with their slot', async () => {
   const cluster = await MixedCluster.start(['tessera', 'tessera']);
   const [from, to] = cluster.members;
   await from!.client.pipeline([['CLUSTER', 'ADDSLOTSRANGE', 0, 16_383], ['CLUSTER', 'MEET', '127.0.0.1', to!.port, to!.options.config!['cluster-port'] as string]]);
-  await Promise.all([from!.isUp(), to!.isUp(), from!.sees(to!.port, /master/)]);
+  await Promise.all([to!.isUp(), from!.sees(to!.port, /master/)]);
   await from!.client.pipeline([...making, ...changing]);
   const wanted = await from!.client.pipeline(reading);
   const slot = Number(await from!.client.call('CLUSTER', 'KEYSLOT', 'k'));
