@@ -15,7 +15,7 @@ let client: RespClient;
 let other: RespClient;
 
 beforeAll(async () => {
-  server = await startTessera({ shards: 3, config: { maxmemory: '1gb', 'cold-directory': 'cold', 'notify-keyspace-events': 'E$' } });
+  server = await startTessera({ shards: 3, config: { 'io-threads': '2', maxmemory: '1gb', 'cold-directory': 'cold', 'notify-keyspace-events': 'E$' } });
 });
 afterAll(async () => {
   await server.kill();
@@ -37,6 +37,16 @@ test.each<[string, string, (key: string) => Word[][]]>([
   for (let round = 0; round < rounds; round++) {
     await client.pipeline(keys.flatMap(commands));
     for (const key of keys) expect(await read(other)).toEqual(['message', channel, key]);
+  }
+});
+
+test('messages to channels of different shards keep their places among keyspace events', async () => {
+  await other.call('PSUBSCRIBE', '*');
+  for (let round = 0; round < rounds; round++) {
+    expect(await client.pipeline(keys.flatMap((key, i) => [['SET', key, 1], ['PUBLISH', keys.at(i - 1)!, i]]))).toEqual(keys.flatMap(() => ['OK', 1]));
+    for (const [i, key] of keys.entries()) {
+      expect([await read(other), await read(other)]).toEqual([['pmessage', '*', '__keyevent@0__:set', key], ['pmessage', '*', keys.at(i - 1), String(i)]]);
+    }
   }
 });
 

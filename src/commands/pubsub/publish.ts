@@ -1,4 +1,4 @@
-/** PUBLISH and SPUBLISH. The door executes them, and a shard where they are part of a transaction or a script. */
+/** PUBLISH and SPUBLISH. The main thread executes them. A shard does so in a transaction or a script, and for the PUBLISH of another door. */
 import { refusalOfShardChannels } from './shard-channels.ts';
 import { channelKeys, doorRow } from './family.ts';
 

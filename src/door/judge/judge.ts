@@ -23,7 +23,7 @@ import { decideSlot, SlotAnswer, SlotInput, slotErrorText } from '../slot-decisi
 import type { ExecRequest } from '../transactions/exec-request.ts';
 import { Home, type Transaction } from '../transactions/transaction.ts';
 import { KeyJudge, type KeyJudgeParts } from './key-judge.ts';
-import { doorCommandBytesMax, needsMainThread, type ThreadRules } from './main-commands.ts';
+import { doorCommandBytesMax, goesToShard, needsMainThread, type ThreadRules } from './main-commands.ts';
 import { Outcome, Verdict } from './outcome.ts';
 
 /** Holds 1 for each command that a client of RESP2 may send while it is subscribed to something. */
@@ -125,12 +125,13 @@ export class Judge {
     return Outcome.none;
   }
 
-  /** Leaves to the main thread what a door in a thread of its own cannot do. A transaction's PUBLISH is executed by a shard. */
+  /** Leaves to the main thread what a door in a thread of its own cannot do. A PUBLISH goes there while shards are not open to all. */
   #ofThread(session: Session, { id, at, next }: Request, rules: ThreadRules): Outcome {
     if (rules.wantsAll || rules.isOverdue || session.isRecalled) return Outcome.main;
-    if (needsMainThread[id] === 0) return placeOf[id] === Place.door && (rules.logsDoorCommands || next - at > doorCommandBytesMax) ? Outcome.main : Outcome.none;
-    const { isCarried, refusal } = rows[id] as DoorCommand;
-    return session.transaction !== undefined && isCarried === true && refusal === undefined ? Outcome.none : Outcome.main;
+    if (needsMainThread[id] === 1) return Outcome.main;
+    if (placeOf[id] !== Place.door) return Outcome.none;
+    const isForMain = goesToShard[id] === 1 ? this.#refusals.isLoading || rules.isExclusive : rules.logsDoorCommands || next - at > doorCommandBytesMax;
+    return isForMain ? Outcome.main : Outcome.none;
   }
 
   #ofArity({ id, argc }: Request): Outcome {
@@ -207,7 +208,10 @@ export class Judge {
 
   #ofPlace(session: Session, request: Request): Outcome {
     const { id } = request;
-    if (placeOf[id] === Place.door || placeOf[id] === Place.container) return this.keys.ofPause(session, request) || Outcome.door;
+    if (placeOf[id] === Place.door || placeOf[id] === Place.container) {
+      if (this.#rules !== undefined && goesToShard[id] === 1) return this.keys.ofChannel(session, request);
+      return this.keys.ofPause(session, request) || Outcome.door;
+    }
     const key = singleKeyOf[id]!;
     if (key !== 0 && !this.keys.followsLinks(flagsOf[id]!)) return this.keys.ofOneKey(session, request, key);
     return id === execId ? this.#ofExec(session) : this.keys.ofKeys(session, request);

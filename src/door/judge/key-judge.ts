@@ -73,6 +73,13 @@ export class KeyJudge {
     return this.#scripts.hasHeldUp || this.#pause.mayHold ? this.#ofMoment(session, request, Outcome.shard) : Outcome.shard;
   }
 
+  /** Judges a PUBLISH. Any shard would do, and that of the channel's name keeps the messages of a pipeline in one run. */
+  ofChannel(session: Session, request: Request): Outcome {
+    request.slot = 0;
+    this.#verdict.shard = keySlot(request.bytes, request.offset(1), request.length(1)) % this.#shardCount;
+    return this.#ofMoment(session, request, Outcome.shard);
+  }
+
   /** Judges a command with any keys, or an EXEC with what it carries. */
   ofKeys(session: Session, request: Request, exec?: ExecRequest): Outcome {
     const outcome = this.#ofRoute(session, request) || this.#ofNamedKeys(session, request, exec);

@@ -1,9 +1,12 @@
 /** Which commands only the main thread executes, since they need more of the node than shards and their own session. */
 import { Place, placeOf, rows } from '../../commands/table/table.ts';
 
-/** Holds 1 for each such command. */
+/** Holds 1 for each command of the door that a door with a thread has a shard execute, as in a transaction. That is PUBLISH. */
+export const goesToShard = Uint8Array.from(rows, (row) => ('isCarried' in row && !('refusal' in row) ? 1 : 0));
+
+/** Holds 1 for each command that needs the main thread. */
 export const needsMainThread = Uint8Array.from(rows, (row, id) => {
-  if (placeOf[id] === Place.door) return 'needsOnlySession' in row ? 0 : 1;
+  if (placeOf[id] === Place.door) return 'needsOnlySession' in row || goesToShard[id] === 1 ? 0 : 1;
   return placeOf[id] === Place.container || 'sessionArgument' in row || 'awaitsFreeing' in row ? 1 : 0;
 });
 
