@@ -111,6 +111,7 @@ async function byTurns(subjects: readonly Subject[], loads: readonly Load[], rou
       servers.push(server);
       await benchmark('set', 64, 50, 1).run(server.address.port);
       if (hasReplica) replicas.push(await startReplica(server));
+      if (subject.name.startsWith('Tessera')) await warmUp(server);
     }
     const costs = servers.map(() => loads.map((): Cost[] => []));
     for (let turn = 0; turn <= rounds; turn++) {
@@ -123,6 +124,11 @@ async function byTurns(subjects: readonly Subject[], loads: readonly Load[], rou
   } finally {
     await Promise.all([...servers, ...replicas].map((server) => server.kill()));
   }
+}
+
+/** V8 optimizes a function after 10,000 calls, and some are called once a turn. Few clients make many turns. */
+async function warmUp({ address }: Server): Promise<void> {
+  for (const test of ['set', 'get']) await redisBenchmark(address.port, { test, pipeline: 1, valueBytes, requestCount: 60_000, clientCount: 4, keyCount });
 }
 
 async function startReplica({ address }: Server): Promise<Server> {
@@ -147,7 +153,7 @@ function tessera(shards: number, doors: number): Subject {
 
 function benchmark(test: string, pipeline: number, clientCount: number, hurry: number): Load {
   const isMany = test === 'mget';
-  const requestCount = Math.ceil((pipeline === 1 ? 30_000 + clientCount * 100 : isMany ? 80_000 : 25_000 * Math.min(pipeline, 32)) / hurry);
+  const requestCount = Math.ceil((isMany ? 80_000 : pipeline === 1 ? 15_000 + clientCount * 300 : (25_000 + clientCount * 200) * Math.min(pipeline, 32)) / hurry);
   const words = isMany ? ['MGET', ...Array<string>(10).fill('key:__rand_int__')] : test;
   return {
     name: `${isMany ? 'MGET of 10' : test.toUpperCase()}, -P ${pipeline}${clientCount === 50 ? '' : `, -c ${clientCount}`}`,
