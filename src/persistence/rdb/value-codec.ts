@@ -86,7 +86,9 @@ export function writeValue(writer: RdbWriter, keyspace: Keyspace, entry: number)
 
 /** Writes a value that is on disk as it is there. Strings are told apart, since a snapshot compresses them. */
 function writeCold(writer: RdbWriter, value: Buffer): void {
-  writer.byte(value[0]!);
+  // The newer types have other numbers in Valkey's files.
+  const rdbType = rdbTypeOf(value[0]!, false);
+  writer.byte(rdbType > RdbType.streamListpacks3 ? typeByte(rdbType, writer.dialect === 'valkey') : rdbType);
   if (value[0] !== RdbType.string) return writer.raw(value, 1, value.length - 1);
   const text = new RdbReader(value, 1, value.length - 1, true).string();
   writer.string(text, 0, text.length);
@@ -136,7 +138,7 @@ export function restorePayload(bytes: Uint8Array, offset: number, length: number
 /** Stores a value that `writeValue` has written. Returns its entry. Throws ArenaFullError; nothing has changed then. */
 export function restoreValue(value: Uint8Array, target: RestoreTarget): number {
   const reader = new RdbReader(value, 0, value.length, true);
-  return readValue(reader, reader.byte(), target);
+  return readValue(reader, rdbTypeOf(reader.byte(), false), target);
 }
 
 const restored = new NewString();
