@@ -13,10 +13,8 @@ import { BadFormatError, expectFormat } from '../../persistence/rdb/bad-format.t
 import { wordBytes } from '../../protocol/ascii.ts';
 import { failArity, logArguments } from './calls.ts';
 import * as errors from './errors.ts';
+import { Outcome } from './outcome.ts';
 import type { SketchKind } from './sketch-kind.ts';
-
-/** What has become of an item that was to be added. */
-export const Outcome = { present: 0, added: 1, full: 2, cannotGrow: 3 } as const;
 
 export const headerCursor = 1;
 const maxChunkBytes = 16 * 2 ** 20;

@@ -5,9 +5,10 @@
  * An item has two hashes a and b of 64 bits. Its bit number i in a layer is ((a + i × b) mod 2^64) mod the layer's bits.
  */
 import { MurmurHash64A } from '../../../base/murmur-hash64a.ts';
-import { uint32Range } from '../../../base/uint32-range.ts';
+import { changeMark } from '../../../keyspace/change-mark.ts';
 import type { Arena } from '../../../memory/arena.ts';
 import { murmurHash2 } from '../murmur-hash2.ts';
+import { Outcome } from '../outcome.ts';
 import { firstField, firstRowField, Row, SketchKind } from '../sketch-kind.ts';
 
 export const Filter = { items: firstField, options: firstField + 1, expansion: firstField + 2 } as const;
@@ -102,27 +103,23 @@ export class BloomFilters extends SketchKind {
     return (this.get(entry, Filter.options) & Option.nonScaling) === 0;
   }
 
-  /** Whether the filter may have the item, which becomes the current one. */
   has(entry: number, bytes: Uint8Array, offset: number, length: number): boolean {
     this.#hash(entry, bytes, offset, length);
-    for (let i = this.rowCount(entry) - 1; i >= 0; i--) {
-      if (this.#probe(this.row(entry, i), false)) return true;
-    }
-    return false;
+    return this.#isInLayers(entry, this.rowCount(entry));
   }
 
-  /** Whether the newest layer has as many items as it was made for. */
-  isFull(entry: number): boolean {
-    const row = this.lastRow(entry);
-    return this.arena.f64[row + Layer.items]! >= this.arena.f64[row + Layer.capacity]!;
-  }
-
-  /** Adds the item that `has` was last asked for to the newest layer. */
-  addCurrent(entry: number): void {
-    const row = this.lastRow(entry);
-    this.#probe(row, true);
-    this.arena.f64[row + Layer.items]! += 1;
+  /** Adds an item unless the filter seems to have it, or its newest layer is full. Returns the Outcome. */
+  add(entry: number, bytes: Uint8Array, offset: number, length: number): number {
+    const { f64 } = this.arena;
+    const newest = this.lastRow(entry);
+    const layerCount = this.rowCount(entry);
+    this.#hash(entry, bytes, offset, length);
+    if (f64[newest + Layer.items]! >= f64[newest + Layer.capacity]!) return this.#isInLayers(entry, layerCount) ? Outcome.present : Outcome.full;
+    if (this.#isInLayers(entry, layerCount - 1) || this.#probe(newest, true)) return Outcome.present;
+    changeMark.isSet = true;
+    f64[newest + Layer.items]! += 1;
     this.set(entry, Filter.items, this.get(entry, Filter.items) + 1);
+    return Outcome.added;
   }
 
   /** Appends the next layer. Returns false if there is no room for it, or the filter would have more than `maxBytes`. */
@@ -167,9 +164,17 @@ export class BloomFilters extends SketchKind {
     this.#bLo = murmur.lo;
   }
 
+  /** Whether one of the oldest `count` layers has all bits of the current item. */
+  #isInLayers(entry: number, count: number): boolean {
+    for (let i = count - 1; i >= 0; i--) {
+      if (this.#probe(this.row(entry, i), false)) return true;
+    }
+    return false;
+  }
+
   /**
-   * Sets the current item's bits in a layer, or returns whether all of them are set. Each bit follows from the one before without a
-   * division: it is b further, and 2^64 back where the sum overflows.
+   * Returns whether all bits of the current item were set in a layer, and sets them if asked to. Each bit follows from the one before
+   * without a division: it is b further, and 2^64 back where the sum overflows.
    */
   #probe(row: number, sets: boolean): boolean {
     const { f64, u8 } = this.arena;
@@ -178,25 +183,30 @@ export class BloomFilters extends SketchKind {
     const start = f64[row + Row.address]! * 8;
     const step = remainder(this.#bHi, this.#bLo, modulus);
     let bit = remainder(this.#aHi, this.#aLo, modulus);
-    let hi = this.#aHi >>> 0;
-    let lo = this.#aLo >>> 0;
+    let hi = this.#aHi;
+    let lo = this.#aLo;
+    let missing = 0;
     for (let left = f64[row + Layer.hashes]! | 0; left > 0; left--) {
       const at = start + Math.floor(bit * 0.125);
       const mask = 1 << (bit & 7);
+      missing |= mask & ~u8[at]!;
       if (sets) u8[at]! |= mask;
-      else if ((u8[at]! & mask) === 0) return false;
-      // The sums are random, so that branches on them would be mispredicted half of the time.
-      lo += this.#bLo >>> 0;
-      const carry = Number(lo >= uint32Range);
-      lo -= carry * uint32Range;
-      hi += (this.#bHi >>> 0) + carry;
-      const overflow = Number(hi >= uint32Range);
-      hi -= overflow * uint32Range;
-      bit += step - overflow * wrap;
+      else if (missing !== 0) break;
+      // The sums are random, so branches on them would be mispredicted half of the time.
+      const nextLo = (lo + this.#bLo) | 0;
+      const nextHi = (hi + this.#bHi + carryOf(lo, this.#bLo, nextLo)) | 0;
+      bit += step - carryOf(hi, this.#bHi, nextHi) * wrap;
       bit += (Number(bit < 0) - Number(bit >= modulus)) * modulus;
+      lo = nextLo;
+      hi = nextHi;
     }
-    return true;
+    return missing === 0;
   }
+}
+
+/** Returns 1 if the unsigned addition of two words, which has given `sum`, has overflowed, and else 0. */
+function carryOf(a: number, b: number, sum: number): number {
+  return ((a & b) | ((a | b) & ~sum)) >>> 31;
 }
 
 /** Returns an unsigned number of two int32 words modulo at most 2^37. No intermediate result has more than 53 bits. */

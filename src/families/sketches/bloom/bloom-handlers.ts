@@ -4,15 +4,13 @@ import { formatGeneral } from '../../../base/format-general.ts';
 import type { Call } from '../../../commands/call/call.ts';
 import { findCollection, wrongTypeEntry } from '../../../commands/call/collection.ts';
 import { CommandOptions } from '../../../commands/call/options.ts';
-import { changeMark } from '../../../keyspace/change-mark.ts';
 import { wordBytes } from '../../../protocol/ascii.ts';
 import { directiveValue, type Handler } from '../../family-code.ts';
 import { doubleAt, failArity, indexOfWord, replyInfo, replyItemError } from '../calls.ts';
 import * as errors from '../errors.ts';
-import {
-  beginsItems, headerCursor, logAdded, logHeader, Outcome, parseHeader, pieceAfter, replyChunk, storePiece, targetOfPiece,
-} from '../filters.ts';
+import { beginsItems, headerCursor, logAdded, logHeader, parseHeader, pieceAfter, replyChunk, storePiece, targetOfPiece } from '../filters.ts';
 import { maxBytes, maxCapacity, maxExpansion } from '../limits.ts';
+import { Outcome } from '../outcome.ts';
 import { SketchKeys } from '../sketch-keys.ts';
 import { headerOf, shapeOfHeader } from './bloom-codec.ts';
 import { type BloomFilters, type BloomShape, Filter, layerShape, Option } from './bloom-filters.ts';
@@ -70,14 +68,14 @@ function reserve(call: Call): void {
 }
 
 function add(call: Call): void {
-  if (!addItems(call, 2, defaults(call))) return;
+  if (!addItems(call, 2)) return;
   const outcome = outcomes[0]!;
   if (outcome > Outcome.added) call.fail(errorOf(outcome));
   else call.reply.boolean(outcome === Outcome.added);
 }
 
 function madd(call: Call): void {
-  if (addItems(call, 2, defaults(call))) replyOutcomes(call);
+  if (addItems(call, 2)) replyOutcomes(call);
 }
 
 function insert(call: Call): void {
@@ -206,11 +204,11 @@ function createAndReply(call: Call, shape: BloomShape): void {
  * Adds the items from argument `first` on to the filter, which may be new, and logs them. They end at the first that finds the
  * filter full. Fills `outcomes`, or returns false after an error reply.
  */
-function addItems(call: Call, first: number, request: Wanted): boolean {
+function addItems(call: Call, first: number, request?: Wanted): boolean {
   const found = keys.findForWrite(call);
-  if (found === 0 && !request.mayCreate) call.fail(errors.filter.notFound);
+  if (found === 0 && request?.mayCreate === false) call.fail(errors.filter.notFound);
   if (call.failed) return false;
-  const entry = found === 0 ? create(call, newShape(request)) : found;
+  const entry = found === 0 ? create(call, newShape(request ?? defaults(call))) : found;
   if (entry === 0) return false;
   const filters = keys.kind(call);
   if (found === 0) {
@@ -218,21 +216,20 @@ function addItems(call: Call, first: number, request: Wanted): boolean {
     logHeader(call, 'BF.LOADCHUNK', headerOf(filters.shape(entry)));
   }
   empty(outcomes);
-  for (let i = first; i < call.argc && outcomes.at(-1) !== Outcome.full; i++) outcomes.push(addItem(call, filters, entry, i));
+  for (let i = first; i < call.argc; i++) {
+    const outcome = addItem(call, filters, entry, i);
+    outcomes.push(outcome);
+    if (outcome === Outcome.full) break;
+  }
   logAdded(call, 'BF.INSERT', first, outcomes);
   if (found === 0) call.effects.endTransaction();
   return true;
 }
 
 function addItem(call: Call, filters: BloomFilters, entry: number, i: number): number {
-  if (filters.has(entry, call.bytes, call.offset(i), call.length(i))) return Outcome.present;
-  if (filters.isFull(entry)) {
-    if (!filters.isScaling(entry)) return Outcome.full;
-    if (!filters.grow(entry, maxBytes(call))) return Outcome.cannotGrow;
-  }
-  changeMark.isSet = true;
-  filters.addCurrent(entry);
-  return Outcome.added;
+  const outcome = filters.add(entry, call.bytes, call.offset(i), call.length(i));
+  if (outcome !== Outcome.full || !filters.isScaling(entry)) return outcome;
+  return filters.grow(entry, maxBytes(call)) ? filters.add(entry, call.bytes, call.offset(i), call.length(i)) : Outcome.cannotGrow;
 }
 
 function errorOf(outcome: number): string {

@@ -7,10 +7,9 @@ import { wordBytes } from '../../../protocol/ascii.ts';
 import { directiveValue, type Handler } from '../../family-code.ts';
 import { failArity, indexOfWord, logArguments, replyInfo, replyItemError } from '../calls.ts';
 import * as errors from '../errors.ts';
-import {
-  beginsItems, headerCursor, logAdded, logHeader, Outcome, parseHeader, pieceAfter, replyChunk, storePiece, targetOfPiece,
-} from '../filters.ts';
+import { beginsItems, headerCursor, logAdded, logHeader, parseHeader, pieceAfter, replyChunk, storePiece, targetOfPiece } from '../filters.ts';
 import { isRepeated, maxBytes, maxCapacity, maxExpansion } from '../limits.ts';
+import { Outcome } from '../outcome.ts';
 import { SketchKeys } from '../sketch-keys.ts';
 import { headerOf, shapeOfHeader } from './cuckoo-codec.ts';
 import { type CuckooFilters, type CuckooShape, Filter, layerBuckets, maxBucketSize, maxIterationsLimit, nextPowerOfTwo } from './cuckoo-filters.ts';
