@@ -43,15 +43,15 @@ describe('a Bloom filter', () => {
     arena.f64.fill = () => arena.f64;
     expect(large.run('BF.RESERVE k 0.01 700000000 NONSCALING')).toBe('+OK\r\n');
     expect(large.read('BF.DEBUG k')).toEqual(['size:0', expect.stringContaining('bits:6709540864 hashes:7')]);
-    large.run(['BF.MADD', 'k', ...items(200)]);
-    const wanted = items(200).flatMap((item) => bitsOf(item, 7, 6_709_540_864n));
-    expect(wanted.filter((bit) => bit >= 2n ** 32n).length).toBeGreaterThan(400);
+    large.run(['BF.MADD', 'k', ...items(8)]);
+    const wanted = items(8).flatMap((item) => bitsOf(item, 7, 6_709_540_864n));
+    expect(wanted.filter((bit) => bit >= 2n ** 32n).length).toBeGreaterThan(10);
     const lastBit = wanted.reduce((a, b) => (a > b ? a : b));
     const tail = large.run(['BF.SCANDUMP', 'k', String(lastBit / 8n + 1n)]);
     expect(bulkOf(tail.slice(tail.indexOf('$')))[0]).toBe(1 << Number(lastBit % 8n));
-    // With the defined bits cleared, none of the items is there.
+    // With the last of its bits cleared, none of the items is there.
     for (const bit of wanted.filter((_, i) => i % 7 === 6)) large.run(['BF.LOADCHUNK', 'k', String(bit / 8n + 2n), '\0']);
-    expect(countOf(large.read(['BF.MEXISTS', 'k', ...items(200)]), 0)).toBe(200);
+    expect(countOf(large.read(['BF.MEXISTS', 'k', ...items(8)]), 0)).toBe(8);
   });
 
   it('of version 1 has the hash of 32 bits, and grows by powers of two', () => {

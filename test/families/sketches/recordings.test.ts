@@ -1,6 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Server } from '../../support/server.ts';
-import { readScenes, replayScenes, startWithReplica, type Step } from '../replay.ts';
+import { connect } from '../../support/start-server.ts';
+import { loadRecordedFile, readScenes, replayScenes, startWithReplica, type Step } from '../replay.ts';
 import { bulkOf, itemsOf } from './payloads.ts';
 
 const scenes = readScenes('redis-8.8-sketches');
@@ -32,5 +33,43 @@ describe('sketches', () => {
 
   it('have no events, and leave a replica equal', async () => {
     expect(await replayScenes(server, long, { protocol: 2, comparable, isExcepted, withEvents: true, replica })).toEqual([]);
+  });
+
+  it('work in scripts and transactions, and break a WATCH', async () => {
+    const [client, other] = [await connect(server), await connect(server)];
+    const script = "redis.call('BF.ADD', KEYS[1], 'a') return redis.call('BF.MEXISTS', KEYS[1], 'a', 'b')";
+    expect(await client.pipeline([['FLUSHALL'], ['EVAL', script, 1, 'bf'], ['MULTI'], ['CF.ADD', 'cf', 'a'], ['BF.ADD', 'new', 'a'], ['EXEC'], ['WATCH', 'cf']]))
+      .toEqual(['OK', [1, 0], 'OK', 'QUEUED', 'QUEUED', [1, 1], 'OK']);
+    await other.call('CF.DEL', 'cf', 'a');
+    expect((await client.pipeline([['MULTI'], ['CF.ADD', 'cf', 'b'], ['EXEC']]))[2]).toBeNull();
+    expect(await replayScenes(server, [[]], { protocol: 2, keepsData: true, replica })).toEqual([]);
+    for (const each of [client, other]) each.close();
+  });
+
+  it('have ACL categories of their own, and need the right to read the sources of a merge', async () => {
+    const client = await connect(server);
+    const replies = await client.pipeline([
+      ['CMS.INITBYDIM', 'mine', 5, 5], ['CMS.INITBYDIM', 'theirs', 5, 5], ['ACL', 'SETUSER', 'counter', 'on', 'nopass', '~mine', '+@cms'], ['AUTH', 'counter', 'x'],
+      ['CMS.MERGE', 'mine', 1, 'mine'], ['CMS.MERGE', 'mine', 1, 'theirs'], ['BF.EXISTS', 'mine', 'a'],
+    ]);
+    client.close();
+    expect(replies.slice(4)).toMatchObject(['OK', { text: expect.stringMatching(/^NOPERM .* key/) }, { text: expect.stringMatching(/^NOPERM .*'bf.exists'/) }]);
+  });
+
+  it('load from an RDB file of Redis 8.8, and answer as they did there', async () => {
+    const client = await connect(server);
+    await client.call('CONFIG', 'SET', 'skip-unreadable-keys', 'yes');
+    client.close();
+    await loadRecordedFile(server, 'redis-8.8-modules');
+    const steps = readScenes('redis-8.8-modules.answers')[0]!.filter(({ c }) => /^(BF|CF|CMS|TOPK|TDIGEST)\./.test(c[0]!));
+    expect(steps).toHaveLength(9);
+    expect(await replayScenes(server, [steps], { protocol: 2, keepsData: true })).toEqual([]);
+  });
+
+  it('follow CONFIG SET', async () => {
+    const client = await connect(server);
+    const replies = await client.pipeline([['CONFIG', 'SET', 'bf-error-rate', 0.001, 'bf-initial-size', 5000], ['BF.ADD', 'set', 'a'], ['BF.DEBUG', 'set']]);
+    client.close();
+    expect(replies[2]).toEqual(['size:1', expect.stringContaining('capacity:5000 size:1 ratio:0.0005')]);
   });
 });
