@@ -66,10 +66,10 @@ export class ClusterWatch {
   }
 
   /**
-   * Takes this node's INFO, its members and its migrations, and asks the nodes that are due. Returns what is known so far, with the problems
+   * Takes this node's load, its members and its migrations, and asks the nodes that are due. Returns what is known so far, with the problems
    * that this node cannot know by itself.
    */
-  look(own: Fields, members: readonly Member[], migrations: readonly Move[]): { picture: ClusterPicture; problems: Problem[] } {
+  look(own: NodeLoad, members: readonly Member[], migrations: readonly Move[]): { picture: ClusterPicture; problems: Problem[] } {
     const others = members.filter(({ flags }) => !flags.some((flag) => ['myself', 'handshake', 'noaddr'].includes(flag)));
     for (const id of this.#peers.keys()) if (!others.some((member) => member.id === id)) this.#forget(id);
     for (const member of others) this.#askIfDue(member, Math.max(periodMsMin, periodMsPerMember * members.length));
@@ -79,7 +79,7 @@ export class ClusterWatch {
       picture: {
         members: members.map((member) => {
           const answer = this.#peers.get(member.id)?.answer;
-          return { ...member, load: member.flags.includes('myself') ? loadOf(own) : answer?.load, failure: answer?.failure };
+          return { ...member, load: member.flags.includes('myself') ? own : answer?.load, failure: answer?.failure };
         }),
         // Both ends tell of a move.
         moves: [...new Map(moves.map((move) => [`${move.sourceId} ${move.targetId} ${move.slots}`, move])).values()],
@@ -147,7 +147,7 @@ function silence({ id, address }: Member, reason: string): Problem {
   return { code: 'node-silent', level: 'warning', scope: 'cluster', summary: `${address} does not answer on its port for clients`, detail: `Reason: ${reason}.`, nodeId: id };
 }
 
-function loadOf(info: Fields): NodeLoad {
+export function loadOf(info: Fields): NodeLoad {
   const number = (name: string): number => Number(info.get(name) ?? 0);
   const kind = ['Tessera', 'Valkey'].find((name) => info.has(`${name.toLowerCase()}_version`)) ?? 'Redis';
   const busy = rowsNamed(info, /^(door|sockets\d+|shard\d+)$/).map((row) => Number(row.get('busy_percent')));

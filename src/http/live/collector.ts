@@ -5,14 +5,14 @@
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { healthOf, healthSections, worstFirst } from '../../health/health.ts';
-import { type Fields, fieldsOf } from '../../health/info-fields.ts';
+import { fieldsOf } from '../../health/info-fields.ts';
 import { type Member, membersOf } from '../../health/members.ts';
 import type { Problem } from '../../health/problem.ts';
 import type { Login } from '../credentials.ts';
 import type { HttpHost, Words } from '../http-host.ts';
 import { healthFacts } from '../readiness.ts';
 import { allowedOf } from '../rights.ts';
-import { ClusterWatch, migrationsCommand } from './cluster-watch.ts';
+import { ClusterWatch, loadOf, migrationsCommand, type NodeLoad } from './cluster-watch.ts';
 import { historySections, type Reading } from './history.ts';
 import { type Buckets, bucketsOf, latenciesSince } from './latencies.ts';
 import { migrationsOf, type Move } from './moves.ts';
@@ -47,7 +47,7 @@ const rights = {
 interface Collected {
   readonly parts: Readonly<Record<'figures' | 'latencies' | 'slow' | 'hot' | 'keys', unknown>>;
   readonly problems: readonly Problem[];
-  readonly fields: Fields;
+  readonly load: NodeLoad;
   /** Undefined outside a cluster. */
   readonly members: readonly Member[] | undefined;
   readonly migrations: readonly Move[];
@@ -138,29 +138,30 @@ export class Collector {
     const now = { reading, buckets: bucketsOf(histogram) };
     const before = this.#before ?? now;
     this.#before = now;
+    const snapshot = snapshotOf(reading, before.reading);
     const savedSecondsAgo = typeof this.#savedAtMs === 'number' ? (clock.now() - this.#savedAtMs) / 1000 : this.#savedAtMs;
     return {
       parts: {
-        figures: { ...snapshotOf(reading, before.reading), savedSecondsAgo },
+        figures: { ...snapshot, savedSecondsAgo },
         latencies: latenciesSince(now.buckets, before.buckets),
         slow: slowCommandsOf(slow),
         hot: door.loading ? null : hotKeys.look(),
         keys: door.loading ? null : largeKeys.look(),
       },
       problems: healthOf(facts).problems,
-      fields: reading.fields,
+      load: { ...loadOf(reading.fields), commandsPerSecond: snapshot.point.commands },
       members: facts.cluster === undefined ? undefined : membersOf(facts.cluster.nodes),
       migrations: migrationsOf(migrations),
     };
   }
 
   /** Rights are asked for each time, since they may change. */
-  async #tell({ login, viewers, watch }: Audience, { parts, problems, fields, members, migrations }: Collected): Promise<void> {
+  async #tell({ login, viewers, watch }: Audience, { parts, problems, load, members, migrations }: Collected): Promise<void> {
     const allowed = new Set<Words>(await allowedOf(this.#host, login.user, Object.values(rights).flat()));
     const may = (part: string): boolean => rights[part as keyof typeof rights].every((command) => allowed.has(command));
     if (viewers.size === 0) return;
     watch.asksMigrations = may('migrations');
-    const seen = members !== undefined && may('figures') && may('cluster') ? watch.look(fields, members, migrations) : undefined;
+    const seen = members !== undefined && may('figures') && may('cluster') ? watch.look(load, members, migrations) : undefined;
     const frame = {
       ...Object.fromEntries(Object.entries(parts).filter(([part]) => may(part))),
       ...(may('figures') ? { problems: merged(problems, seen?.problems ?? []) } : {}),

@@ -7,6 +7,8 @@ import { count, counted, size } from './units.js';
 const slotCount = 16384;
 const kinds = 6;
 const titles = ['Node', 'State', 'Slots>', 'Commands a second', 'Busiest thread>', 'Memory>', 'Keys>', 'Clients>', 'Version>'];
+/** Fewer commands a second do not fill a bar, so that an idle cluster looks idle. */
+const fullBarMin = 100;
 const loopback = /^(127\.|::1$|localhost$)/;
 
 /**
@@ -17,7 +19,7 @@ export function drawCluster({ members, moves }, problems) {
   const byPlace = members.toSorted((a, b) => firstSlotOf(a) - firstSlotOf(b) || a.address.localeCompare(b.address, 'en', { numeric: true }));
   const primaries = byPlace.filter(({ primaryId }) => !members.some(({ id, primaryId: above }) => id === primaryId && above === ''));
   const kindOf = new Map(primaries.map((member, i) => [member.id, member.slotCount === 0 ? 'none' : isGone(member) ? 'lost' : String(i % kinds)]));
-  const busiest = Math.max(1, ...members.map(({ load }) => load?.commandsPerSecond ?? 0));
+  const busiest = Math.max(fullBarMin, ...members.map(({ load }) => load?.commandsPerSecond ?? 0));
   const rows = primaries.flatMap((primary) => [primary, ...byPlace.filter((member) => member.primaryId === primary.id && !primaries.includes(member))])
     .map((member) => [nameCell(member, kindOf.get(member.id)), stateCell(member, problems), member.primaryId === '' ? count(member.slotCount) : '', ...loadCells(member, busiest)]);
   const rejected = members.find((member) => member.failure !== undefined && !problems.some(({ nodeId }) => nodeId === member.id));
@@ -90,8 +92,8 @@ function hostOf({ hostname, ip }) {
 function stateCell({ id, flags, load, failure }, problems) {
   if (flags.includes('handshake')) return 'joining';
   const isHere = flags.includes('myself');
-  const worst = problems.find(({ nodeId, scope, code }) => (nodeId === undefined ? (isHere && scope === 'node') || code === 'cluster-down' : nodeId === id));
-  const own = problems.find(({ nodeId, code }) => nodeId === id && code.startsWith('node-')) ?? worst;
+  const own = problems.find(({ nodeId, scope }) => (nodeId === undefined ? isHere && scope === 'node' : nodeId === id))
+    ?? problems.find(({ nodeId, code }) => nodeId === undefined && code === 'cluster-down');
   if (own !== undefined) return make('span', { class: `state ${own.level}`, title: own.summary }, own.code.replace(/^node-/, '').replaceAll('-', ' '));
   if (load === undefined) return make('span', { class: 'quiet' }, failure === undefined ? '…' : 'on the bus');
   return make('span', { class: 'state' }, 'ok');
@@ -102,7 +104,7 @@ function stateCell({ id, flags, load, failure }, problems) {
  * @param {number} busiest
  */
 function loadCells({ load }, busiest) {
-  if (load === undefined) return titles.slice(3).map(() => '–');
+  if (load === undefined) return titles.slice(3).map(() => '');
   const { commandsPerSecond, busyPercent, usedBytes, maxBytes, keys, clients, server } = load;
   return [
     make('div', { class: 'load' }, make('span', {}, count(commandsPerSecond)), bar(commandsPerSecond / busiest, false)), busyPercent === null ? '–' : `${busyPercent}%`,

@@ -94,7 +94,8 @@ class KeyList {
     }
     if (isFirst) this.#limits.set(commonPrefix([...this.#keys.values()]), rowsAtOnce);
     this.#draw();
-    const found = counted(this.#keys.size, 'key') + (this.#sources.length > 1 ? ` on ${this.#sources.length} primaries` : '');
+    const [total, answered] = [this.#sources.length, this.#sources.length - this.#warnings.childElementCount];
+    const found = counted(this.#keys.size, 'key') + (total === 1 ? '' : ` on ${answered < total ? `${answered} of ` : ''}${total} primaries`);
     const more = button('Search on', () => this.scan());
     this.#progress.replaceChildren(open().length === 0 ? note(`${found}.`) : note(`${found} so far; there may be more. `, more));
     if (hadFocus) (more.isConnected ? more : this.#buttonOf(this.#focused))?.focus();

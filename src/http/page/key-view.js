@@ -5,7 +5,7 @@ import { refreshKey } from './key-list.js';
 import { nameOf } from './live.js';
 import { call, follow } from './redis.js';
 import { typeName } from './types.js';
-import { longTime, size } from './units.js';
+import { count, longTime, size } from './units.js';
 import { drawValue } from './values.js';
 
 /**
@@ -15,11 +15,10 @@ import { drawValue } from './values.js';
 export async function showKey(key, frame) {
   const { db, name } = key;
   const title = make('h2', { tabindex: -1 }, exact(name));
-  // Answers that come when another key is shown go into an element that has left the page.
   const place = make('div', {}, title);
   const hadFocus = byId('value').contains(document.activeElement);
-  byId('value').replaceChildren(place);
-  if (hadFocus) title.focus();
+  const waiting = note('Loading …');
+  byId('value').replaceChildren(waiting);
   const reload = () => {
     refreshKey(name);
     return showKey(key, frame);
@@ -32,7 +31,7 @@ export async function showKey(key, frame) {
     const [ms, bytes] = await Promise.all([['PTTL'], ['MEMORY', 'USAGE']].map((words) => call(target, ...words, name).then(Number, () => Number.NaN)));
     const here = frame.cluster?.members.find((/** @type {any} */ { flags }) => flags.includes('myself'));
     const facts = [
-      typeName(String(type)), bytes && size(bytes), ms === -1 && 'no TTL', ms >= 0 && `expires in ${longTime(ms / 1000)}`,
+      typeName(String(type)), bytes && size(bytes), ms === -1 && 'no TTL', ms >= 0 && `expires in ${longTime(ms / 1000)} (${count(ms)} ms)`,
       db !== 0 && `database ${db}`, (node || here) && `on ${node || nameOf(here)}`,
     ];
     const actions = make('div', { class: 'actions' }, button('Reload', reload));
@@ -45,6 +44,10 @@ export async function showKey(key, frame) {
   } catch (error) {
     place.append(failure(error));
   }
+  // Another key may have been chosen meanwhile.
+  if (!waiting.isConnected) return;
+  waiting.replaceWith(place);
+  if (hadFocus) title.focus();
   // On a narrow screen the value stands below the list.
   title.scrollIntoView({ block: 'nearest' });
 }

@@ -17,7 +17,7 @@ const tiles = [
   },
   { title: 'Errors a second', value: (point) => point.errors, format: rate, axis: brief, remark: errorsRemark, isTrouble: true },
   {
-    title: 'Mean time of a command', value: (point) => point.commandUs, format: shortTime,
+    title: 'Mean latency', value: (point) => point.commandUs, format: shortTime,
     remark: ({ latencies }) => (latencies ? `p50 ${shortTime(latencies.medianUs)}, p99 ${shortTime(latencies.p99Us)}` : ''),
   },
   {
@@ -34,7 +34,7 @@ const tiles = [
   },
   {
     title: 'Hit rate', value: (point) => point.hitPercent, format: (value) => `${Math.floor(value)}%`,
-    remark: ({ figures: { point } }) => (point.hitPercent === null ? 'nobody reads' : 'reads that find their key'),
+    remark: ({ figures: { point } }) => (point.hitPercent === null ? 'no reads executed' : 'reads that find their key'),
   },
   {
     title: 'Clients', value: (point) => point.clients, format: count, axis: brief,

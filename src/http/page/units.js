@@ -47,7 +47,7 @@ export function size(bytes) {
     amount /= 1024;
     unit++;
   }
-  return `${precise.format(amount)} ${units[unit]}`;
+  return `${precise.format(amount)}\u00a0${units[unit]}`;
 }
 
 /** @param {number} us */

@@ -142,6 +142,7 @@ describe.runIf(chromium !== undefined)('in a browser of the size of a phone', ()
     ['ARSET k 9007199254740993 far', '9007199254740993 far'],
     ['PHSET k /a FIELDS 1 f v', '/a f v'],
     ['VADD k VALUES 2 1 0 e NOQUANT SETATTR {}', 'e {} 1, 0'],
+    [`JSON.SET k $ '${order}'`, '{ "id": 1234567890123456789, "2": 1.5 }'],
     ['BF.ADD k x', 'Number of items inserted 1'],
     ['CF.ADD k x', 'Number of items inserted 1'],
     ['CMS.INITBYDIM k 20 3', 'width 20 depth 3'],
