@@ -33,7 +33,7 @@ export interface KeySizes {
   readonly next: SizeCursor | undefined;
 }
 
-/** The work of a step, which takes under a millisecond. A bucket, a key, and every `bytesPerUnit` of a value count as one. */
+/** The work of a step, for which commands wait. A bucket, a key, and every `bytesPerUnit` of a value count as one. */
 const unitsPerStep = 4096;
 const bytesPerUnit = 4096;
 const nameBytesMax = 1024;

@@ -143,6 +143,7 @@ describe.runIf(chromium !== undefined)('in a browser of the size of a phone', ()
     ['PHSET k /a FIELDS 1 f v', '/a f v'],
     ['VADD k VALUES 2 1 0 e NOQUANT SETATTR {}', 'e {} 1, 0'],
     [`JSON.SET k $ '${order}'`, '{ "id": 1234567890123456789, "2": 1.5 }'],
+    ['TS.ADD k 1000 21.5 LABELS room hall', '1970-01-01T00:00:01.000Z 1000 21.5'],
     ['BF.ADD k x', 'Number of items inserted 1'],
     ['CF.ADD k x', 'Number of items inserted 1'],
     ['CMS.INITBYDIM k 20 3', 'width 20 depth 3'],
@@ -155,6 +156,18 @@ describe.runIf(chromium !== undefined)('in a browser of the size of a phone', ()
     await go('#keys?db=2&key=k');
     await shows('#value', expected);
     expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(360);
+  });
+
+  test('a long value is read page by page', async () => {
+    const ids = Array.from({ length: 101 }, (_, i) => i + 1);
+    await pageCommands(server.httpPort, ids.flatMap((id) => [`XADD stream ${id}-0 f v`, `TS.ADD series ${id} 0`, `ARSET array ${id} v`, `RPUSH list ${id}`]), { db: 2 });
+    for (const key of ['stream', 'series', 'array', 'list']) {
+      await go(`#keys?db=2&key=${key}`);
+      await shows('#value', '100 of 101.');
+      await page.evaluate("document.querySelector('#value .note button').click()");
+      await shows('#value', '101 in all.');
+    }
+    expect(page.complaints).toEqual([]);
   });
 
   test('the keyboard is enough for the tree of keys', async () => {
