@@ -10,7 +10,13 @@ export interface BusCounts {
   readonly linksOverLimit: number;
 }
 
-export function clusterInfoText(table: SlotTable, counts: BusCounts): string {
+/** What a node tells of forming a cluster (forming/formation.ts). */
+export interface FormingInfo {
+  readonly status: string;
+  readonly plan: string | undefined;
+}
+
+export function clusterInfoText(table: SlotTable, counts: BusCounts, forming?: FormingInfo): string {
   const { state, health } = table;
   return [
     `cluster_state:${health.up ? 'ok' : 'fail'}`,
@@ -25,6 +31,8 @@ export function clusterInfoText(table: SlotTable, counts: BusCounts): string {
     ...messages('sent', counts.sentByType),
     ...messages('received', counts.receivedByType),
     `total_cluster_links_buffer_limit_exceeded:${counts.linksOverLimit}`,
+    ...(forming === undefined ? [] : [`cluster_forming_status:${forming.status}`]),
+    ...(forming?.plan === undefined ? [] : [`cluster_forming_plan:${forming.plan}`]),
     '',
   ].join('\r\n');
 }

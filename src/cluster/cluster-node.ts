@@ -8,7 +8,7 @@
  */
 import * as clusterErrors from '../protocol/cluster-errors.ts';
 import type { Random } from '../base/random.ts';
-import { clusterInfoText } from './cluster-info.ts';
+import { clusterInfoText, type FormingInfo } from './cluster-info.ts';
 import { ClusterCore } from './core/cluster-core.ts';
 import type { Output } from './core/output.ts';
 import type { BusMessage } from './bus/message.ts';
@@ -90,6 +90,8 @@ export class ClusterNode {
   readonly dropped = { type: -1, closesLink: false };
   /** What a stop does about the slots: with `isSafe` it is refused while this node votes; with `handsOver` a replica gets them first. */
   atEnd = { isSafe: false, handsOver: false };
+  /** What CLUSTER INFO tells of forming a cluster; undefined without `cluster-seeds`, and after a reset. */
+  forming: FormingInfo | undefined;
 
   /** `state` has to be saved before anybody hears of this node, which is the caller's task. */
   constructor(host: ClusterHost, settings: ClusterSettings, state: ClusterState) {
@@ -214,6 +216,7 @@ export class ClusterNode {
     const failure = this.adopt(resetNode(this.state, hard, ids, this.#host.keyCount()));
     if (failure !== undefined) return failure;
     this.#core.clearBlacklist();
+    this.forming = undefined;
     if (wasReplica) await this.#host.dropKeys();
     return undefined;
   }
@@ -345,6 +348,16 @@ export class ClusterNode {
 
   // These methods show the state to commands.
 
+  /** Returns the state with the times of pings and pongs. */
+  seen(): ClusterState {
+    return this.#core.seen();
+  }
+
+  /** The time by which the bus goes. */
+  get nowMs(): number {
+    return this.#host.now();
+  }
+
   keysInSlot(slot: number): number {
     return this.#host.slotKeyCount(slot);
   }
@@ -352,7 +365,7 @@ export class ClusterNode {
   infoText(): string {
     const sentByType = this.#core.sentByType();
     const receivedByType = this.#core.receivedByType();
-    return clusterInfoText(this.#table, { sentByType, receivedByType, linksOverLimit: this.#bus.linksOverLimit });
+    return clusterInfoText(this.#table, { sentByType, receivedByType, linksOverLimit: this.#bus.linksOverLimit }, this.forming);
   }
 
   links(): LinkView[] {

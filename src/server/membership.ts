@@ -20,6 +20,7 @@ import type { ConfigValues, OptionName } from '../config/options.ts';
 import { Wait } from '../door/clients/wait.ts';
 import { StartError } from '../lifecycle/start-error.ts';
 import { type BusHost, ClusterBus, busPort } from './cluster-bus.ts';
+import { Forming } from './forming.ts';
 import { runInternally } from './internal-client.ts';
 import { slotAccess } from './script-slots.ts';
 import { SlotMigrations } from './slot-migration/slot-migrations.ts';
@@ -37,6 +38,7 @@ export class Membership {
   /** The lock that keeps other processes off nodes.conf. */
   #lock: FileLock | undefined;
   #bus: ClusterBus | undefined;
+  #forming: Forming | undefined;
 
   constructor(host: Surroundings) {
     this.#host = host;
@@ -84,13 +86,16 @@ export class Membership {
     const failure = node.claimSlotsWithKeys();
     if (failure !== undefined) throw new Error(failure);
     node.setLoading(false);
+    if (this.#host.config.values['cluster-seeds'].length > 0) this.#forming = new Forming(this.#host, node);
     this.#bus = new ClusterBus(this.#host, node, (slots) => void this.#host.lostSlots.remove(slots));
     await this.#bus.open();
     this.migrations = new SlotMigrations(this.#host, node);
     this.migrations.open();
+    this.#forming?.start();
   }
 
   async leave(): Promise<void> {
+    this.#forming?.stop();
     this.migrations?.stop();
     await this.#bus?.stop();
     this.#lock?.release();

@@ -12,7 +12,7 @@ import { LogControl } from '../effects/log-control.ts';
 import { prepareColdDirectory } from '../cold/cold-disk.ts';
 import type { Config } from '../config/config.ts';
 import type { ShutdownStep } from '../lifecycle/shutdown.ts';
-import { attempt, StartError } from '../lifecycle/start-error.ts';
+import { attempt } from '../lifecycle/start-error.ts';
 import { answerAll, closeAll, endCommands } from '../door/closing.ts';
 import { ShardPool } from '../door/shards/shard-pool.ts';
 import type { ShardThreads } from '../door/shards/shard-threads.ts';
@@ -24,6 +24,7 @@ import { limitClients, openFilesMax } from './descriptor-limit.ts';
 import { CertificateWatch } from './certificate-watch.ts';
 import { ClientEviction } from './client-eviction.ts';
 import { ClientMemory } from './client-memory.ts';
+import { checkClusterDirectives } from './cluster-directives.ts';
 import { listenToBell, openWire } from './open-wire.ts';
 import { makeServer, type Server } from './server.ts';
 import { followSettings } from './settings.ts';
@@ -72,7 +73,7 @@ export async function openServer(
   config: Config, threads: ShardThreads | undefined, logger: ServerLogger, { onFault, onLoading, requestStop }: OpeningHooks,
 ): Promise<OpenedServer> {
   const { values } = config;
-  if (values['cluster-forward'] && !values['cluster-enabled']) throw new StartError('cluster-forward needs cluster-enabled yes');
+  checkClusterDirectives(values);
   const clock = new Clock();
   const logControl = LogControl.create(values.appendfsync);
   const logs = Array.from({ length: values.shards }, () => EffectLog.create(effectLogBytes, logControl));

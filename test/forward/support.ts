@@ -20,7 +20,7 @@ export interface Member {
 export async function startMember(config: Record<string, string> = {}, start = startTessera): Promise<Member> {
   const busPort = await claimPort();
   const forwards = start === startTessera ? { 'cluster-forward': 'yes' } : {};
-  const server = await start({ config: { 'cluster-enabled': 'yes', 'cluster-port': String(busPort), requirepass: password, masterauth: password, ...forwards, ...config } });
+  const server = await start({ tls: config['tls-cluster'] === 'yes', config: { 'cluster-enabled': 'yes', 'cluster-port': String(busPort), requirepass: password, masterauth: password, ...forwards, ...config } });
   const own = await plainClient({ server });
   await own.call('CLIENT', 'CAPA', 'redirect');
   return { server, own, busPort, id: String(await own.call('CLUSTER', 'MYID')) };
@@ -32,7 +32,7 @@ export async function join(primaries: readonly Member[], others: readonly Member
   const bound = (i: number): number => Math.round((i * 16384) / primaries.length);
   for (const [i, { own }] of primaries.entries()) await own.call('CLUSTER', 'ADDSLOTSRANGE', bound(i), bound(i + 1) - 1);
   for (const [i, { own }] of all.entries()) await own.call('CLUSTER', 'SET-CONFIG-EPOCH', i + 1);
-  for (const [i, { own }] of all.entries()) for (const { server, busPort } of all.slice(0, i)) await own.call('CLUSTER', 'MEET', '127.0.0.1', server.address.port, busPort);
+  for (const [i, { own }] of all.entries()) for (const { server, busPort } of all.slice(0, i)) await own.call('CLUSTER', 'MEET', '127.0.0.1', server.address.tlsPort ?? server.address.port, busPort);
   for (const { own } of all) {
     await until('the cluster is up', async () => {
       const nodes = String(await own.call('CLUSTER', 'NODES'));

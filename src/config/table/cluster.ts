@@ -2,6 +2,7 @@
 import { isIP } from 'node:net';
 import { int32Max, int64Max, integer, memory, oneOf, text, uint64Max, yesNo } from '../kinds.ts';
 import { primaryAddress, slotMetrics } from '../list-kinds.ts';
+import { seeds } from '../seeds.ts';
 import { atStart, awaits, foreign } from './traits.ts';
 
 const migration = foreign('slots move without a child process, a replication buffer or an archive of their own');
@@ -27,6 +28,9 @@ export const clusterOptions = {
   'cluster-announce-client-port': integer(0, 0, 65535),
   'cluster-announce-client-tls-port': integer(0, 0, 65535),
   'cluster-preferred-endpoint-type': oneOf('ip', ['ip', 'hostname', 'unknown-endpoint']),
+  'cluster-seeds': seeds(atStart),
+  'cluster-primaries': integer(3, 1, 1000, atStart),
+  'cluster-replicas': integer(0, 0, 100, atStart),
   'cluster-forward': yesNo(false, atStart),
   'cluster-require-full-coverage': yesNo(true),
   'cluster-allow-reads-when-down': yesNo(false),
