@@ -2,7 +2,7 @@
  * `npm run bench` compares Tessera with redis-server on this machine, and writes the report to bench/results/latest.md. Only
  * ratios within one run mean something, since a shared machine is never the same twice.
  *
- *     npm run bench -- [--quick] [--parts throughput,cores,logged,types,memory,elements,complexity,replay,heap,readiness,busy,hits,cold,scripts,messages,waiting,snapshots,migration,replication,failover,fleet,rights,storm,json,vectors]
+ *     npm run bench -- [--quick] [--parts throughput,cores,logged,types,memory,elements,complexity,replay,heap,readiness,busy,hits,cold,scripts,messages,waiting,snapshots,migration,rebalance,replication,failover,fleet,rights,storm,json,vectors]
  *                      [--rounds N] [--shards N] [--only set,get,incr,mset] [--pipelines 1,16,64] [--values 64,1024]
  *                      [--requests N] [--types LPUSH,...] [--keys 1000000] [--snapshot-keys 5000000] [--synced-keys 5000000] [--elements 1000000] [--vectors 100000] [--replay-elements 5000000]
  *                      [--whole COPY,SADD,...] [--whole-sizes 10000,100000,1000000] [--heap-keys 5000000] [--kills 10] [--quiet-minutes 1] [--fleet-nodes 30]
@@ -31,6 +31,7 @@ import { measureMessages } from './messages.ts';
 import { measureMigration } from './migration.ts';
 import { measureQueues } from './queues.ts';
 import { measureReadiness } from './readiness.ts';
+import { measureRebalance } from './rebalance.ts';
 import { measureReplay } from './replay.ts';
 import { measureReplication } from './replication.ts';
 import { measureRights } from './rights.ts';
@@ -44,7 +45,7 @@ import { measureWaiting } from './waiting.ts';
 import { measureWholeValues } from './whole-values.ts';
 
 const resultsFile = new URL('../results/latest.md', import.meta.url).pathname;
-const allParts = 'readiness,throughput,cores,logged,types,memory,elements,complexity,replay,heap,busy,hits,cold,scripts,messages,waiting,snapshots,migration,replication,failover,fleet,rights';
+const allParts = 'readiness,throughput,cores,logged,types,memory,elements,complexity,replay,heap,busy,hits,cold,scripts,messages,waiting,snapshots,migration,rebalance,replication,failover,fleet,rights';
 
 const complexitySizes = [1000, 100_000, 1_000_000];
 
@@ -135,6 +136,7 @@ const steps: Readonly<Record<string, () => Promise<void>>> = {
     folder: values['queues-from'], rounds: Number(values.rounds ?? 21), hurry,
   }, report),
   migration: () => measureMigration(sideBySide(subject(shardCount() ?? 1)), Math.ceil(Number(values.keys) / hurry), 20_000, report),
+  rebalance: () => measureRebalance(Math.ceil(Number(values.keys) / hurry), report),
   replication: () => measureReplication(sideBySide(subject(shardCount() ?? 1)), {
     rounds: Number(values.rounds ?? 5), requestCount: Math.ceil(Number(values.requests ?? 1_000_000) / hurry), syncedKeyCount: Math.ceil(Number(values['synced-keys']) / hurry),
   }, report),
