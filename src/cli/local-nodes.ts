@@ -100,6 +100,13 @@ export function readLocalNodes(dir: string): LocalNode[] {
   return names.map((name) => readLocalNode(join(root, name))).toSorted((a, b) => a.port - b.port);
 }
 
+/** Returns the nodes of DIR without those that have been removed from the cluster, which know no owner of any slot. */
+export function readLocalMembers(dir: string): LocalNode[] {
+  const nodes = readLocalNodes(dir);
+  const members = nodes.filter(({ nodesPath }) => !existsSync(nodesPath) || parseNodeLines(readFileSync(nodesPath, 'utf8')).some(({ slots }) => slots.length > 0));
+  return members.length === 0 ? nodes : members;
+}
+
 export function readLocalNode(directory: string): LocalNode {
   const confPath = join(directory, confName);
   const values = loadValues(confPath, []);

@@ -5,7 +5,7 @@ import type { Collected } from './cluster-view.ts';
 import type { Access } from './connect.ts';
 import { collectCluster, recallCluster } from './collect-cluster.ts';
 import { drawCluster } from './draw-cluster.ts';
-import { keptLine, readLocalNodes } from './local-nodes.ts';
+import { keptLine, readLocalMembers } from './local-nodes.ts';
 import { stateOfNode } from './local-process.ts';
 import type { Terminal } from './terminal.ts';
 
@@ -19,7 +19,7 @@ export async function showStatus({ from, access, asJson, showsShards }: StatusRe
 
 /** Asks the nodes of a directory. A login that the user gives takes precedence over those in their configuration. */
 async function collectLocal(dir: string, access: Access): Promise<Collected> {
-  const nodes = readLocalNodes(dir).map((node) => ({ ...node, access: { ...node.access, ...access } }));
+  const nodes = readLocalMembers(dir).map((node) => ({ ...node, access: { ...node.access, ...access } }));
   const states = await Promise.all(nodes.map(stateOfNode));
   const running = states.flatMap((state) => (state.is === 'running' ? [state.node] : []));
   if (running.length === 0) return recallCluster(nodes, 'it does not run');

@@ -3,7 +3,7 @@ import { addressText } from './cluster-view.ts';
 import { untilAgreed } from './form-cluster.ts';
 import { interruptible } from './interrupt.ts';
 import { Launcher } from './launcher.ts';
-import { readLocalNodes } from './local-nodes.ts';
+import { readLocalMembers } from './local-nodes.ts';
 import type { LocalNode } from './local-nodes.ts';
 import { stateOfNode } from './local-process.ts';
 import { nextSteps } from './next-steps.ts';
@@ -11,7 +11,7 @@ import type { Terminal } from './terminal.ts';
 import { CommandError } from './usage.ts';
 
 export async function startCluster(dir: string, { say, paint }: Terminal): Promise<void> {
-  const { nodes, stopped } = await findStopped(readLocalNodes(dir));
+  const { nodes, stopped } = await findStopped(readLocalMembers(dir));
   if (stopped.length === 0) return say(`All ${nodes.length} nodes run already.`);
   say(`Starting ${stopped.map(({ host, port }) => addressText(host, port)).join(', ')}`);
   const launcher = new Launcher();

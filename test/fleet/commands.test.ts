@@ -5,6 +5,7 @@ import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { slotOfKey } from '../../src/base/slot-of-key.ts';
 import { countSlots } from '../../src/cli/slot-ranges.ts';
 import { runProgram } from '../e2e/cluster-command.ts';
+import { commandsOf, samples } from '../families/samples.ts';
 import { library } from '../formats/dataset.ts';
 import { claimPort } from '../support/free-port.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -70,6 +71,20 @@ describe('backup and restore', () => {
     expect(await client.pexpiretime('later')).toBe(4_000_000_000_000);
     expect(await (await ownerOf('list')).call('BLESS', 'GET', 'list')).toEqual(mark);
     expect(await b.call('FCALL', 'answer', '0')).toBe(42);
+  });
+
+  test('keep a value of every type of the families, and the rules between time series', async () => {
+    const [path, node, types] = [makeTempDir('backup'), await ownerOf('{t}'), Object.keys(samples)];
+    const rule = [['TS.CREATE', '{t}raw'], ['TS.CREATE', '{t}sums'], ['TS.CREATERULE', '{t}raw', '{t}sums', 'AGGREGATION', 'sum', '10'], ['TS.ADD', '{t}raw', '1', '5']];
+    for (const words of [...commandsOf(types, 'make', '{t}'), ...rule]) await node.call(...words);
+    const answers = async (): Promise<unknown> => await Promise.all(commandsOf(types, 'ask', '{t}').map((words) => node.call(...words)));
+    const before = await answers();
+    await succeeds('backup', [a.name, path]);
+    await flush();
+    await succeeds('restore', [a.name, path]);
+    expect(await answers()).toEqual(before);
+    await node.call('TS.ADD', '{t}raw', '11', '1');
+    expect(await node.call('TS.GET', '{t}sums')).toEqual([0, '5']);
   });
 
   test('restore goes on after an interruption, and touches other keys only when told how', async () => {

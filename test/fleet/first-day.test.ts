@@ -9,7 +9,7 @@ import { countSlots } from '../../src/cli/slot-ranges.ts';
 import { runProgram } from '../e2e/cluster-command.ts';
 import { certificates } from '../support/certificates.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
-import { fill, form, missing, Node, Writer } from './support.ts';
+import { fill, form, killingAt, missing, Node, Writer } from './support.ts';
 
 const { caFile, certFile, keyFile, clientCertFile, clientKeyFile } = certificates();
 const rights = /ACL SETUSER operator on \S+ (.*)/.exec(readFileSync(new URL('../../docs/cluster.md', import.meta.url), 'utf8'))![1]!;
@@ -32,8 +32,7 @@ async function tessera(...words: string[]): Promise<string> {
 
 /** Runs a command until it has written a line with `text`, kills it there, and runs it again. */
 async function killedOnce(text: string, ...words: string[]): Promise<string> {
-  const killing = { ...environment, KILL_AT_LINE: text, NODE_OPTIONS: `--import ${join(import.meta.dirname, 'kill-at-line.ts')}` };
-  const { code, output, errors } = await runProgram(['cluster', ...words, ...login], undefined, killing);
+  const { code, output, errors } = await runProgram(['cluster', ...words, ...login], undefined, { ...environment, ...killingAt(text) });
   expect(code, `${words.join(' ')}\n${output}${errors}`).toBeNull();
   return await tessera(...words);
 }

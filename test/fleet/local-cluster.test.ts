@@ -1,8 +1,11 @@
 /** A cluster that `create` has made: its HTTP ports, and its restart without a supervisor. */
 import { expect, test } from 'vitest';
+import { withClient } from '../../src/cli/connect.ts';
 import { newRoot, processesIn, runProgram, tessera } from '../e2e/cluster-command.ts';
 import { claimPortRow } from '../support/free-port.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
+import { killingAt, succeeds } from './support.ts';
 
 test('each node gets an HTTP port of its own, and restart starts the nodes of a directory itself', async () => {
   const [dir, port] = [newRoot(), await claimPortRow(4)];
@@ -10,7 +13,17 @@ test('each node gets an HTTP port of its own, and restart starts the nodes of a 
   expect((await tessera([...create, '--http-port', String(port + 1)])).errors).toContain('the cluster needs it for something else');
   expect(await tessera([...create, '--http-port', String(port + 2)])).toMatchObject({ code: 0, output: expect.stringContaining(`http://127.0.0.1:${port + 2}/`) });
   const before = processesIn(dir);
-  expect(await runProgram(['cluster', 'restart', '--dir', dir], undefined, { XDG_STATE_HOME: makeTempDir('state') })).toMatchObject({ code: 0, errors: '' });
+  const [restart, environment] = [['cluster', 'restart', '--dir', dir], { XDG_STATE_HOME: makeTempDir('state') }];
+  expect(await runProgram(restart, undefined, { ...environment, ...killingAt('Stopped') })).toMatchObject({ code: null });
+  expect(await runProgram(restart, undefined, environment)).toMatchObject({ code: 0, errors: '' });
   expect(processesIn(dir).filter((pid) => !before.includes(pid))).toHaveLength(2);
   for (const httpPort of [port + 2, port + 3]) expect((await fetch(`http://127.0.0.1:${httpPort}/health/live`)).status).toBe(200);
+
+  // The first node of the directory leaves the cluster, and no longer speaks for it.
+  await withClient({ host: '127.0.0.1', port: port + 1 }, { login: { user: undefined, password: 'secret' } }, async (client) => {
+    await client.call('CLUSTER', 'FAILOVER');
+    await until('the replica leads', async () => (await client.text('ROLE')).startsWith('master'));
+  });
+  await succeeds('remove', ['--dir', dir, `127.0.0.1:${port}`]);
+  expect(await tessera(['status', '--dir', dir])).toMatchObject({ code: 0, output: expect.stringContaining('1 primary ·') });
 });

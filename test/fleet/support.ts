@@ -118,6 +118,11 @@ export async function operate(action: FleetAction, words: readonly string[], int
   return { isOk, output, errors };
 }
 
+/** Returns the environment in which `tessera` is killed at the first line of its output that contains `text`. */
+export function killingAt(text: string): Record<string, string> {
+  return { KILL_AT_LINE: text, NODE_OPTIONS: `--import ${new URL('kill-at-line.ts', import.meta.url).href}` };
+}
+
 /** Resolves with the output of a command, and rejects if it fails. */
 export async function succeeds(...request: Parameters<typeof operate>): Promise<string> {
   const { isOk, output, errors } = await operate(...request);

@@ -4,7 +4,7 @@
  */
 import type { Environment } from '../arguments.ts';
 import { interruptible } from '../interrupt.ts';
-import { readLocalNodes } from '../local-nodes.ts';
+import { readLocalMembers } from '../local-nodes.ts';
 import type { Terminal } from '../terminal.ts';
 import { CommandError, failureText } from '../usage.ts';
 import { planAdd } from './add.ts';
@@ -48,7 +48,7 @@ export async function runFleetCommand(action: FleetAction, words: readonly strin
 
 async function operate(request: FleetRequest, report: Report, signal: AbortSignal, environment: Environment): Promise<Result> {
   const { from, timeoutMs, isDryRun } = request;
-  const localNodes = 'dir' in from ? readLocalNodes(from.dir) : [];
+  const localNodes = 'dir' in from ? readLocalMembers(from.dir) : [];
   const addresses = 'dir' in from ? localNodes.map(({ host, port }) => ({ host, port })) : from.addresses;
   const fleet = new Fleet({ access: { ...localNodes[0]?.access, ...request.access }, timeoutMs, report, signal });
   try {
@@ -62,7 +62,7 @@ async function operate(request: FleetRequest, report: Report, signal: AbortSigna
 
 async function makePlan(fleet: Fleet, { task, isDryRun }: FleetRequest, setting: RestartSetting): Promise<Plan> {
   // A restart finds its own way in, since it may have stopped the very node that was named.
-  if (task.action === 'restart') return await planRestart(fleet, task, setting);
+  if (task.action === 'restart') return await planRestart(fleet, task, setting, isDryRun);
   const failure = await fleet.enter(setting.addresses);
   if (failure !== undefined) throw new CommandError(failure);
   if (task.action === 'add') return await planAdd(fleet, task);

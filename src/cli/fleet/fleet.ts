@@ -42,6 +42,9 @@ const [pauseMsMin, pauseMsMax] = [10, 500];
 /** The pause between two looks, as a share of the time waited so far. */
 const pauseShare = 0.25;
 
+/** No member of the cluster answers. */
+class Unreachable extends CommandError {}
+
 export class Fleet {
   readonly access: Access;
   readonly timeoutMs: number;
@@ -99,7 +102,7 @@ export class Fleet {
       this.#contacts = [...members.filter(({ id }) => id === contact.id), ...members.filter(({ id }) => id !== contact.id)];
       return members;
     }
-    throw new CommandError(`no member of the cluster answers: ${reasonOf(failure)}`, { cause: failure });
+    throw new Unreachable(`no member of the cluster answers: ${reasonOf(failure)}`, { cause: failure });
   }
 
   /** Stops asking these nodes for the list of members, since they leave the cluster. */
@@ -163,7 +166,12 @@ export class Fleet {
   async until(obstacle: (members: readonly Member[]) => string | undefined): Promise<Member[]> {
     let members: Member[] = [];
     await this.wait(async (extend) => {
-      members = await this.look();
+      try {
+        members = await this.look();
+      } catch (error) {
+        if (error instanceof Unreachable) return error.message;
+        throw error;
+      }
       if (members.some(isCatchingUp)) extend();
       return obstacle(members);
     });

@@ -36,7 +36,7 @@ export async function planRemove(fleet: Fleet, { names }: RemoveTask, isDryRun: 
   const sizes = await measureSizes(fleet, isDraining ? members : [], true);
   const moves = chooseMoves(members, { weights: sizes.bytes, receivers: primaries.map(({ id }) => id), tolerance, isDraining: true }, sizes);
   const assignments = placeOrphans(members.filter(stays));
-  noteRisks(fleet, members, stays);
+  noteRisks(fleet, members, stays, assignments);
   return {
     steps: [
       ...moves.map((move) => moveStep(move, sizes)), ...assignments.map(assignmentStep),
@@ -91,14 +91,15 @@ function placeOrphans(nodes: readonly Member[]): Assignment[] {
   return chooseAssignments(primaries, replicas.map((node) => ({ ...node, isFixed: primaries.some(({ id }) => id === node.primaryId) })));
 }
 
-function noteRisks({ report }: Fleet, members: readonly Member[], stays: (node: Peer) => boolean): void {
-  const primaries = members.filter((member) => stays(member) && hasSlots(member));
+function noteRisks({ report }: Fleet, members: readonly Member[], stays: (node: Peer) => boolean, assignments: readonly Assignment[]): void {
+  const primaries = members.filter((member) => stays(member) && isPrimary(member));
   if (primaries.length < primaryCountForMajority && primaries.length < members.filter(hasSlots).length) {
     report.note(`with fewer than ${primaryCountForMajority} primaries, no replica can be elected when one of them fails`);
   }
   for (const { id, name } of primaries) {
     const replicas = members.filter(({ primaryId }) => primaryId === id);
-    if (replicas.length > 0 && !replicas.some(stays)) report.note(`${name} loses its last replica`);
+    const keepsOne = replicas.some(stays) || assignments.some(({ primary }) => primary.id === id);
+    if (replicas.length > 0 && !keepsOne) report.note(`${name} loses its last replica`);
   }
 }
 

@@ -8,6 +8,7 @@ import { isErrorReply } from '../connect.ts';
 import { Launcher } from '../launcher.ts';
 import type { LocalNode } from '../local-nodes.ts';
 import { stateOfNode, untilGone } from '../local-process.ts';
+import { nodeFailure } from '../node-failure.ts';
 import { reasonOf } from '../reason.ts';
 import { CommandError } from '../usage.ts';
 import type { HostPort, RestartTask } from './fleet-arguments.ts';
@@ -31,15 +32,16 @@ export interface RestartSetting {
 /** A replica gives a failover up after 5 seconds by default, so it is asked again after this time. */
 const failOverAgainMs = 12_000;
 
-export async function planRestart(fleet: Fleet, task: RestartTask, setting: RestartSetting): Promise<Plan> {
+export async function planRestart(fleet: Fleet, task: RestartTask, setting: RestartSetting, isDryRun: boolean): Promise<Plan> {
   const earlier = task.startsOver ? undefined : readJournal(setting.journalPath);
-  const members = await findAllWell(fleet, setting, earlier !== undefined);
+  if (earlier !== undefined && !isDryRun) await startStopped(fleet, setting.localNodes);
+  const members = await findAllWell(fleet, setting, earlier !== undefined && !isDryRun);
   const isResumed = earlier !== undefined && members.some(({ id }) => id in earlier.runIds);
   const journal = isResumed ? earlier : {
     runIds: Object.fromEntries(members.map((member) => [member.id, runIdOf(member)])), primaryIds: members.filter(hasSlots).map(({ id }) => id),
   };
   const wasPrimary = ({ id }: Member): boolean => journal.primaryIds.includes(id);
-  const isDue = (member: Member): boolean => journal.runIds[member.id] === runIdOf(member);
+  const isDue = (member: Member): boolean => (journal.runIds[member.id] ?? runIdOf(member)) === runIdOf(member);
   const nodes = members.filter((member) => isDue(member) || (wasPrimary(member) && !isPrimary(member)))
     .toSorted((a, b) => Number(wasPrimary(a)) - Number(wasPrimary(b)));
   if (isResumed) fleet.report.note(`this continues an interrupted restart, with ${plural(members.filter(isDue).length, 'node')} left; --start-over restarts all`);
@@ -69,7 +71,7 @@ async function findAllWell(fleet: Fleet, { addresses, localNodes }: RestartSetti
     return failure;
   });
   const silent = (await fleet.look()).find((member) => !answers(member));
-  if (silent !== undefined && (!isResumed || localNodes.length > 0)) {
+  if (silent !== undefined && !isResumed) {
     const advice = localNodes.length > 0 ? 'start it with "tessera cluster start"' : 'start it, or remove it';
     throw new CommandError(`${silenceText(silent)}. All nodes have to be well before one is stopped: ${advice}`);
   }
@@ -119,14 +121,16 @@ function keepJournal(fleet: Fleet, path: string, journal: Journal): void {
 async function restartNode(fleet: Fleet, planned: Member, task: RestartTask, localNodes: readonly LocalNode[]): Promise<void> {
   const members = await fleet.until(findUnwell);
   const before = memberOf(members, planned);
+  // An interrupted run may have told it to stop just before this one has made its plan.
+  if (runIdOf(before) !== runIdOf(planned)) return;
   refuseDowntime(members, before, task);
   const heir = hasSlots(before) ? heirOf(members, before) : undefined;
   const node = heir === undefined ? before : memberOf(await promote(fleet, heir), planned);
   const local = await findLocal(localNodes, node);
   fleet.signal.throwIfAborted();
   await shutDown(fleet, node);
-  if (local !== undefined) await startLocal(local, node, fleet.timeoutMs);
   fleet.report.progress(`Stopped ${node.name}`);
+  if (local !== undefined) await startLocal(local, node.figures.processId, fleet.timeoutMs);
   const after = await fleet.until((seen) => {
     const now = memberOf(seen, node);
     if (!answers(now)) return `${node.name} is not back yet; its supervisor has to start it also after exit code 0`;
@@ -175,9 +179,17 @@ async function findLocal(localNodes: readonly LocalNode[], member: Member): Prom
   });
 }
 
-/** Starts a node again. A signal does not interrupt this, since nobody else would start it. */
-async function startLocal(local: LocalNode, { name, figures }: Member, timeoutMs: number): Promise<void> {
-  if (!await untilGone(figures.processId, timeoutMs)) throw new CommandError(`${name} still runs after ${timeoutMs / 1000} s; see ${local.logPath}`);
+/** Starts the node of the directory that a killed run has stopped. */
+async function startStopped({ timeoutMs }: Fleet, localNodes: readonly LocalNode[]): Promise<void> {
+  for (const local of localNodes) {
+    const state = await stateOfNode(local);
+    if (state.is === 'stopped' || state.is === 'silent') await startLocal(local, state.is === 'silent' ? state.pid : undefined, timeoutMs);
+  }
+}
+
+/** Starts a node once its former process has ended. A signal does not interrupt this, since nobody else would start it. */
+async function startLocal(local: LocalNode, formerPid: number | undefined, timeoutMs: number): Promise<void> {
+  if (formerPid !== undefined && !await untilGone(formerPid, timeoutMs)) throw nodeFailure(local, `still runs after ${timeoutMs / 1000} s`);
   const launcher = new Launcher();
   try {
     await launcher.start(local, new AbortController().signal);
