@@ -1,0 +1,105 @@
+/**
+ * Splits text into words, and gives the terms that are indexed beside a word: its stem and its phonetic codes. Text has one character for
+ * each byte of its UTF-8. The libraries are loaded with their first use.
+ */
+import { isUtf8 } from 'node:buffer';
+import { createRequire } from 'node:module';
+
+export const defaultStopWords: readonly string[] =
+  'a is the an and are as at be but by for if in into it no not of on or such that their then there these they this to was will with'.split(' ');
+
+export const languages: readonly string[] = (
+  'arabic armenian basque catalan danish dutch english finnish french german hungarian irish italian norwegian portuguese romanian russian spanish swedish tamil turkish'
+).split(' ');
+
+interface Stemmer {
+  stem(word: string): string;
+}
+
+const stemmedBytesMin = 4;
+/** Longer words have neither a stem nor phonetic codes, which bounds the time for one and the size of the cache. */
+const analyzedBytesMax = 64;
+const cachedStemsMax = 50_000;
+const phoneticBytesMin = 3;
+
+/** A word ends at ASCII punctuation other than `_`, at a blank and at a control character, unless a backslash escapes it. */
+const wordPattern = /(?:[\w\x80-\xff]|\\[^])[\w\x80-\xff]*/g;
+const plainWordPattern = /[\w\x80-\xff]+/g;
+const beyondAscii = /[\x80-\xff]/;
+
+const stemmers = new Map<string, { readonly stemmer: Stemmer; readonly stems: Map<string, string> }>();
+let metaphone: typeof import('double-metaphone') | undefined;
+
+/** Returns the words of a document in order: unescaped, in lower case, and without the stop words. */
+export function wordsOf(text: string, stopWords: ReadonlySet<string>): string[] {
+  const lowered = lowerCase(text);
+  const words = lowered.includes('\\') ? escapedWordsOf(lowered) : lowered.match(plainWordPattern) ?? [];
+  return words.filter((word) => !stopWords.has(word));
+}
+
+export function lowerCase(text: string): string {
+  return changeCase(text, (characters) => characters.toLowerCase());
+}
+
+export function upperCase(text: string): string {
+  return changeCase(text, (characters) => characters.toUpperCase());
+}
+
+/** Returns `+stem`, or undefined if the word is short or its own stem. */
+export function stemTerm(word: string, language: string): string | undefined {
+  if (word.length < stemmedBytesMin) return undefined;
+  const stem = stemOf(word, language);
+  return stem === word ? undefined : `+${stem}`;
+}
+
+/** Returns the word itself in a language that has no stemmer. */
+export function stemOf(word: string, language: string): string {
+  if (word.length > analyzedBytesMax) return word;
+  const entry = stemmers.get(language) ?? loadStemmer(language);
+  if (entry === undefined) return word;
+  let stem = entry.stems.get(word);
+  if (stem === undefined) {
+    // A word is a slice of its document, which the cache would keep alive. The bytes are a copy.
+    const bytes = Buffer.from(word, 'latin1');
+    stem = isUtf8(bytes) ? Buffer.from(entry.stemmer.stem(bytes.toString())).toString('latin1') : bytes.toString('latin1');
+    if (entry.stems.size === cachedStemsMax) entry.stems.clear();
+    entry.stems.set(bytes.toString('latin1'), stem);
+  }
+  return stem;
+}
+
+/** Returns `<CODE` with the word's primary Double Metaphone code, if it has one. */
+export function phoneticTerms(word: string): string[] {
+  if (word.length < phoneticBytesMin || word.length > analyzedBytesMax) return [];
+  metaphone ??= createRequire(import.meta.url)('double-metaphone') as typeof import('double-metaphone');
+  const [code] = metaphone.doubleMetaphone(Buffer.from(word, 'latin1').toString());
+  return code === '' ? [] : [`<${code}`];
+}
+
+function escapedWordsOf(text: string): string[] {
+  const words: string[] = [];
+  let end = -1;
+  for (const { 0: part, index } of text.matchAll(wordPattern)) {
+    const plain = part.startsWith('\\') ? part.slice(1) : part;
+    if (index === end) words[words.length - 1] += plain;
+    else words.push(plain);
+    end = index + part.length;
+  }
+  return words;
+}
+
+/** Of text that is not UTF-8, only the ASCII letters change. */
+function changeCase(text: string, change: (characters: string) => string): string {
+  if (!beyondAscii.test(text)) return change(text);
+  const bytes = Buffer.from(text, 'latin1');
+  if (!isUtf8(bytes)) return text.replaceAll(/[a-z]+/gi, change);
+  // JavaScript lower-cases a sigma by its place in the word, so a prefix would differ from the start of its word.
+  return Buffer.from(change(bytes.toString()).replaceAll('ς', 'σ')).toString('latin1');
+}
+
+function loadStemmer(language: string): ReturnType<typeof stemmers.get> {
+  if (!languages.includes(language)) return undefined;
+  const library = createRequire(import.meta.url)('snowball-stemmers') as { newStemmer(language: string): Stemmer };
+  stemmers.set(language, { stemmer: library.newStemmer(language), stems: new Map() });
+  return stemmers.get(language);
+}
