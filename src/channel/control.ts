@@ -16,6 +16,7 @@ import { ringBell } from '../base/bell.ts';
 import { shareMovedTime } from '../base/clock.ts';
 import { SLOT_COUNT } from '../base/crc16.ts';
 import { Audience } from './audience.ts';
+import { DefinitionStore } from './definition-store.ts';
 import { HotKeys, hotKeyUsers } from './hot-keys.ts';
 import { KeyAccesses } from './key-accesses.ts';
 import { ScriptStore } from './script-store.ts';
@@ -175,6 +176,7 @@ export class Control {
   /** Holds at the position of a client that may be blocked the door that waits for its answer. */
   readonly doorOfClient: Uint8Array;
   readonly scripts: ScriptStore;
+  readonly definitions: DefinitionStore;
   readonly audience: Audience;
   /**
    * A client's position holds another number than 0 while it waits for keys. Whoever ends the wait, be it a shard that serves the client or the
@@ -212,6 +214,7 @@ export class Control {
     this.goneClients = new Uint8Array(buffer, places.goneClients, clientCount);
     this.doorOfClient = new Uint8Array(buffer, places.doorOfClient, clientCount);
     this.scripts = new ScriptStore(buffer, places.scripts);
+    this.definitions = new DefinitionStore(buffer, places.definitions);
     this.audience = new Audience(buffer, places.audience);
     this.claims = new Int32Array(buffer, places.claims, clientCount);
     this.pendingReads = new Int32Array(buffer, places.pendingReads, clientCount);
@@ -319,7 +322,8 @@ function placesOf(shardCount: number, doorCount: number) {
   const goneClients = brokenWatches + clientCount;
   const doorOfClient = goneClients + clientCount;
   const scripts = doorOfClient + clientCount;
-  const audience = scripts + ScriptStore.byteLength;
+  const definitions = scripts + ScriptStore.byteLength;
+  const audience = definitions + DefinitionStore.byteLength;
   const claims = audience + Audience.byteLength;
   const pendingReads = claims + clientCount * 4;
   const restrictedUsers = pendingReads + clientCount * 4;
@@ -327,7 +331,7 @@ function placesOf(shardCount: number, doorCount: number) {
   const hotKeys = userRules + UserRules.byteLength;
   const keyAccesses = hotKeys + shardCount * hotKeyUsers.length * HotKeys.byteLength;
   return {
-    locks, sequence, settings, slotMarks, slotAccess, brokenWatches, goneClients, doorOfClient, scripts, audience, claims, pendingReads,
+    locks, sequence, settings, slotMarks, slotAccess, brokenWatches, goneClients, doorOfClient, scripts, definitions, audience, claims, pendingReads,
     restrictedUsers, userRules, hotKeys, keyAccesses, end: keyAccesses + shardCount * KeyAccesses.byteLength,
   };
 }

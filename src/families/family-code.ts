@@ -2,17 +2,23 @@
 import { assert } from '../base/assert.ts';
 import { Setting } from '../channel/control.ts';
 import type { Call } from '../commands/call/call.ts';
+import type { DoorCall } from '../commands/call/door-call.ts';
+import type { IndexCode } from '../commands/call/indexes.ts';
 import { type KeyEvent, keyEvents } from '../effects/key-events.ts';
 import { familyTypes } from '../keyspace/family-types.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { FamilyKind } from '../persistence/rdb/family-codec.ts';
+import type { DefinitionCodec } from '../persistence/rdb/index-definitions.ts';
 import { familyDirectives } from './list.ts';
 
 export type Handler = (call: Call) => void;
+export type DoorHandler = (call: DoorCall) => void | Promise<void>;
 
 export interface FamilyCode {
   /** The handlers by the names of their rows. */
   readonly handlers: Readonly<Record<string, Handler>>;
+  readonly doorHandlers?: Readonly<Record<string, DoorHandler>>;
+  readonly indexes?: IndexCode & DefinitionCodec;
   /** Makes the kind of each type, by the type's name. That happens once for each keyspace and thread. */
   readonly kinds: Readonly<Record<string, (keyspace: Keyspace) => FamilyKind>>;
   /**

@@ -16,6 +16,14 @@ export interface Family {
   /** The names of its keyspace events, and the letter of their class in `notify-keyspace-events`. */
   readonly events?: { readonly letter: string; readonly names: readonly string[] };
   readonly directives?: readonly Directive[];
+  /** One family at most has indexes over keys (commands/call/indexes.ts). */
+  readonly indexes?: IndexFacts;
+}
+
+/** The module id under which RDB files hold the definitions of indexes. */
+export interface IndexFacts extends ModuleType {
+  /** The commands that change definitions, as they are logged. */
+  readonly effects: readonly string[];
 }
 
 export interface BuiltInModule {
@@ -59,7 +67,8 @@ export interface FamilyRow extends Omit<RowBase, 'name' | 'acl' | 'keys' | 'text
   readonly complexity?: string;
   /** The flags of the one key, which is argument 1, or whole specifications. Without `keys` the command has none. */
   readonly keys?: string | readonly KeySpec[];
-  readonly place?: 'every-shard';
+  /** With `door` the main thread executes the command, which scripts cannot call. Its handler is among the `doorHandlers`. */
+  readonly place?: 'every-shard' | 'door';
   readonly quickArgc?: number;
   readonly extent?: Extent;
   readonly mayTakeLong?: true;

@@ -2,6 +2,7 @@
 import { assert } from '../base/assert.ts';
 import type { Family, FamilyType } from '../families/family.ts';
 import { families } from '../families/list.ts';
+import { loadCode } from '../families/load.ts';
 import { moduleType, subtypeCount, subtypeOf, ValueType } from './entry.ts';
 
 export interface NumberedType {
@@ -15,6 +16,14 @@ export const familyTypes: readonly NumberedType[] = families
   .flatMap((family) => family.types.map((facts) => ({ facts, family })))
   .map((declared, subtype) => ({ ...declared, type: moduleType(subtype) }));
 assert(familyTypes.length <= subtypeCount, 'the subtypes fit into an entry');
+
+const indexFamily = families.find(({ indexes }) => indexes !== undefined);
+export const indexFacts: Family['indexes'] = indexFamily?.indexes;
+
+/** Returns the code of indexes over keys. The caller names the part that it knows. */
+export function loadIndexCode<Part>(): Part {
+  return loadCode<{ readonly indexes: Part }>(indexFamily!).indexes;
+}
 
 /** Returns undefined for a type of the core. */
 export function familyTypeOf(type: number): NumberedType | undefined {

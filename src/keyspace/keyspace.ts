@@ -15,6 +15,7 @@ import type { KeyHash } from '../structures/key-hash.ts';
 import { Table } from '../structures/table.ts';
 import { scanEnd } from '../structures/scan-end.ts';
 import { Blessings } from './blessings.ts';
+import { ChangedKeys } from './changed-keys.ts';
 import { changeMark, Replaced, replacement } from './change-mark.ts';
 import {
   coldPlaceBytes, expiryFlag, expiryOwner, fieldExpiryFlag, hasExpiryRoom, isCold, keyLength, keyOffset, newEntry, type NextExpiry, outsideFlag, ownExpiryFlag,
@@ -70,6 +71,7 @@ export class Keyspace {
   /** The values and databases that were removed and are freed in steps. */
   readonly unlinked: Unlinked;
   readonly watches: Watches;
+  readonly changedKeys: ChangedKeys;
   readonly blessings: Blessings;
   readonly waits: Waits;
   /** The keys of the next commands, which are looked up together. */
@@ -104,6 +106,7 @@ export class Keyspace {
     this.kept = this.#kinds.add(ValueType.gcra, new KeptValues(arena));
     this.unlinked = new Unlinked(arena, this.table, this.#kinds, this.#roots.slotsHere, cold);
     this.watches = new Watches(arena);
+    this.changedKeys = new ChangedKeys(arena, this.table, hash);
     this.waits = new Waits(arena);
     this.blessings = new Blessings(arena, this.#roots);
     this.ahead = new LookAhead(arena, hash, this.#roots, this.table);
@@ -388,6 +391,7 @@ export class Keyspace {
     changeMark.isSet = true;
     const directory = this.#roots.directory(db);
     if (directory === 0) return;
+    this.changedKeys.addAll(db);
     try {
       this.unlinked.addDatabase(directory, this.keyCount(db));
     } catch (error) {
@@ -403,6 +407,7 @@ export class Keyspace {
     changeMark.isSet = true;
     const root = this.#roots.of(db, slot);
     if (root === 0) return;
+    this.changedKeys.addAll(db);
     this.#roots.countKeys(db, -this.table.count(root));
     this.#eachOf(db, slot, (entry) => {
       this.#roots.countFlags(db, slot, entry, this.arena.i32[entry * 2]!, 0);
@@ -415,6 +420,7 @@ export class Keyspace {
   /** Exchanges two databases. */
   swap(a: number, b: number): void {
     changeMark.isSet = true;
+    this.changedKeys.addAll(Math.min(a, b));
     this.#roots.swap(a, b);
     this.ahead.forgetAll();
   }
@@ -423,6 +429,7 @@ export class Keyspace {
   swapSlot(a: number, b: number, slot: number): void {
     changeMark.isSet = true;
     const [fromA, fromB] = [this.#countSlot(a, slot), this.#countSlot(b, slot)];
+    this.changedKeys.addAll(Math.min(a, b));
     this.#roots.swapSlot(a, b, slot);
     this.ahead.forgetAll();
     const moved = fromB.map((count, i) => count - fromA[i]!);

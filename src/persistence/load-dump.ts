@@ -2,6 +2,7 @@
  * Loads dump.rdb, the snapshot of a redis-server or valkey-server, into the shards: each reads the whole file and takes the keys
  * that are its own. Keys that have expired are left out, as in Redis.
  */
+import type { StoredDefinition } from '../channel/definition-store.ts';
 import type { Files } from './files.ts';
 import { FileWindow } from './file-window.ts';
 import { KeyLoader, type KeyTarget } from './key-loader.ts';
@@ -35,6 +36,7 @@ export interface DumpReport {
   readonly expiredCount: number;
   /** The sources of the function libraries in the file. */
   readonly functions: readonly Uint8Array[];
+  readonly definitions: readonly StoredDefinition[];
   /** What the file says of its place in replication. */
   readonly facts: Readonly<Record<string, string>>;
   /** Modules that have left something in the file beside values. */
@@ -89,9 +91,9 @@ export class DumpLoad {
     this.#progress.note(this.#shard, this.#window.offset);
     if (keyDelayUs > 0 && this.#keys.keyCount > keyCount) Atomics.wait(neverWoken, 0, 0, keyDelayUs / 1000);
     if (isMore) return undefined;
-    const { functions, facts, leftOut: { modules, keys }, isAtCommand } = this.#file;
+    const { functions, definitions, facts, leftOut: { modules, keys }, isAtCommand } = this.#file;
     return {
-      keyCount: this.#keys.keyCount, expiredCount: this.#keys.expiredCount, functions, facts, modules: [...modules], leftOut: [...keys],
+      keyCount: this.#keys.keyCount, expiredCount: this.#keys.expiredCount, functions, definitions, facts, modules: [...modules], leftOut: [...keys],
       hasCommands: isAtCommand,
     };
   }

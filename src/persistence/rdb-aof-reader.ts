@@ -6,6 +6,7 @@
 import { AofReader, type Item } from './aof-reader.ts';
 import type { FileWindow } from './file-window.ts';
 import type { Files } from './files.ts';
+import { commandsOfDefinitions } from './rdb/index-definitions.ts';
 import type { LeftOut } from './rdb/left-out.ts';
 import { RdbFile, type RdbKey } from './rdb/rdb-file.ts';
 import { useWords } from './use-words.ts';
@@ -29,6 +30,8 @@ export class RdbAofReader extends AofReader {
   /** The command that was last made of a key, as it would stand in the file. It is undefined while a command comes from the file. */
   #made: Buffer | undefined = Buffer.alloc(0);
   #toldFunctions = 0;
+  /** The commands that are still to make the file's indexes. */
+  readonly #definitionCommands: (readonly string[])[] = [];
   /** A key that has been read, but has to wait until its database is selected or functions are loaded. */
   #held: RdbKey | undefined;
   /** A key that was made by the command before, and is still to be blessed. */
@@ -71,6 +74,11 @@ export class RdbAofReader extends AofReader {
     if (this.#toldFunctions < this.#keys.functions.length) {
       this.#held = found;
       return this.#make('FUNCTION', 'LOAD', 'REPLACE', this.#keys.functions[this.#toldFunctions++]!);
+    }
+    if (this.#keys.definitions.length > 0) this.#definitionCommands.push(...commandsOfDefinitions(this.#keys.definitions.splice(0)));
+    if (this.#definitionCommands.length > 0) {
+      this.#held = found;
+      return this.#make(...this.#definitionCommands.shift()!.map((word) => Buffer.from(word, 'latin1')));
     }
     const db = found?.db ?? (this.#keys.isAtCommand ? this.#keys.db : 0);
     if (db !== this.#db) {

@@ -22,6 +22,7 @@ import type { LogTarget } from './generation.ts';
 import { PersistenceError } from './persistence-error.ts';
 import type { ForeignPlan, OwnPlan } from './recovery-plan.ts';
 import { LeftOut } from './rdb/left-out.ts';
+import { isDefinitionEffect } from './rdb/index-definitions.ts';
 import type { RdbFile } from './rdb/rdb-file.ts';
 import { repairLog } from './log-repair.ts';
 
@@ -38,7 +39,7 @@ export interface ReplayTarget {
   apply(db: number, bytes: Uint8Array, index: Int32Array, argc: number): void;
   /** Removes all keys of such slots, in all databases if `db` is -1. */
   flush(db: number, modulus: number, residue: number): void;
-  /** Applies a FUNCTION command, which concerns all shards. Only the first shard is given it, and applies it for all. */
+  /** Applies a change of functions or indexes, which concerns all shards. Only the first shard is given it, and applies it for all. */
   changeFunctions(bytes: Uint8Array, index: Int32Array, argc: number): void;
   /** Exchanges the keys of such slots between two databases. */
   swap(first: number, second: number, modulus: number, residue: number): void;
@@ -152,6 +153,7 @@ class Replay {
     if (this.#applyToAll(stream)) return;
     const { bytes, index } = stream;
     const key = this.#target.keyArgument(bytes, index, stream.argc);
+    if (key === 0 && isDefinitionEffect(stream.argument(0))) return this.#applyOnce(stream);
     if (key === 0 || key >= stream.argc) throw stream.corrupt(`${stream.argument(0)} is an effect without a key`);
     const slot = keySlot(bytes, index[key * 2]!, index[key * 2 + 1]!);
     if (slot % this.#logCount !== this.#log) {
@@ -181,11 +183,15 @@ class Replay {
       if (stream.argc !== 3 || !Number.isInteger(first) || !Number.isInteger(second)) throw stream.corrupt('SWAPDB names no database');
       this.#target.swap(first, second, this.#logCount, this.#log);
     } else if (stream.commandIs('FUNCTION')) {
-      if (this.#log === 0 && this.#shard === 0) this.#target.changeFunctions(stream.bytes, stream.index, stream.argc);
+      this.#applyOnce(stream);
     } else {
       return false;
     }
     return true;
+  }
+
+  #applyOnce({ bytes, index, argc }: AofStream): void {
+    if (this.#log === 0 && this.#shard === 0) this.#target.changeFunctions(bytes, index, argc);
   }
 }
 

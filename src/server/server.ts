@@ -37,6 +37,7 @@ import { KeyMigrations } from './key-migration/key-migrations.ts';
 import { KeyWindows } from './key-windows.ts';
 import { LostSlots } from './lost-slots.ts';
 import { Membership } from './membership.ts';
+import { NodeIndexes } from './node-indexes.ts';
 import { Persistence } from './persistence/persistence.ts';
 import { rejectionsOf } from './rejections.ts';
 import { Replication } from './replication/replication.ts';
@@ -85,7 +86,7 @@ export interface Server {
 
 type KnownNode = Host & ObservedNode;
 type LateParts = Pick<KnownNode,
-  'door' | 'monitors' | 'listeners' | 'observer' | 'access' | 'cluster' | 'migrations' | 'persistence' | 'replication' | 'keyMigrations' | 'slotStatistics' | 'hotKeys' |
+  'door' | 'monitors' | 'listeners' | 'observer' | 'access' | 'cluster' | 'migrations' | 'persistence' | 'replication' | 'keyMigrations' | 'slotStatistics' | 'indexes' | 'hotKeys' |
   'keyWindows' | 'lostSlots' | 'doorThreads'
 >;
 
@@ -119,6 +120,7 @@ export function makeServer({ config, logger, clock, pool, logControl, readBuffer
     get replication() { return replication; },
     get keyMigrations() { return keyMigrations; },
     get slotStatistics() { return slotStatistics; },
+    get indexes() { return indexes; },
     get hotKeys() { return hotKeys; },
     get keyWindows() { return keyWindows; },
     get doorThreads() { return doorThreads; },
@@ -177,6 +179,7 @@ export function makeServer({ config, logger, clock, pool, logControl, readBuffer
   const ports = new ShardPorts({
     pool, links, onReport: (report) => { if (report.kind === 'question') questions.answer(report); else records.note(report); },
   });
+  const indexes = new NodeIndexes(node, ports);
   const services = new Services({ node, guard, clientLimits, records, membership, replication });
   const door = new Door({ links, control, stats, clock, limits: requestLimits, readBuffer, services, soon: wire?.soon ?? setImmediate });
   if (values['cold-directory'] !== '') door.readFor(new ColdReads({ shards: pool.links, control, clock, kernel: wire }));

@@ -5,7 +5,7 @@ import type { ShardLinks } from '../door/shards/shard-links.ts';
 import type { ShardPool } from '../door/shards/shard-pool.ts';
 import type { LargeCommand, SlowCommand } from '../shard/command-reports.ts';
 import type { Defect } from '../shard/defects.ts';
-import type { OrderAnswer, ShardOrder } from '../shard/shard-orders.ts';
+import type { NumberedOrder, OrderAnswer, ShardOrder } from '../shard/shard-orders.ts';
 import type { ScriptLine } from '../shard/shard-scripts.ts';
 import type { SlowCycle } from '../shard/shard-thread.ts';
 
@@ -47,6 +47,18 @@ export class ShardPorts {
       throw error;
     }
     return Promise.all(answers.map(({ promise }) => promise)).finally(() => this.#pending.delete(number));
+  }
+
+  /** Makes one shard carry out an order, behind all commands so far. */
+  orderOne(shard: number, order: ShardOrder): Promise<OrderAnswer> {
+    const number = ++this.#orderCount;
+    // Both arrays have holes for the other shards.
+    const orders: NumberedOrder[] = [];
+    const answers: PromiseWithResolvers<OrderAnswer>[] = [];
+    orders[shard] = { ...order, number };
+    this.#parts.links.sendOrders(orders);
+    this.#pending.set(number, answers);
+    return (answers[shard] = Promise.withResolvers()).promise.finally(() => this.#pending.delete(number));
   }
 
   /** Takes in what shards have reported so far. A shard reports a slow command before it replies. */

@@ -1,11 +1,12 @@
 /** The effects that make a shard's content again, as the base of its log holds them. */
-import type { FunctionStore } from '../channel/function-store.ts';
+import type { Control } from '../channel/control.ts';
 import { logLibrary } from '../commands/scripting/log-functions.ts';
 import type { Effects } from '../effects/effects.ts';
 import { emitEntry } from '../commands/emit-entry.ts';
 import { typeOf, ValueType } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { partsEnd } from '../keyspace/value-parts.ts';
+import { commandsOfDefinitions, emitCommands } from '../persistence/rdb/index-definitions.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { scanEnd } from '../structures/scan-end.ts';
 import { hasParts } from './key-walk.ts';
@@ -14,9 +15,12 @@ import { PartEmitter } from './part-emitter.ts';
 /** A collection is written and replayed fastest as one effect, which has to be in memory whole. A larger one gets many. */
 const oneEffectBytesMax = 512 * 2 ** 20;
 
-/** Functions belong to all shards: the base of the first one has them. */
-export function emitFunctions({ libraries }: FunctionStore, effects: Effects): void {
-  for (const { source } of libraries) logLibrary(effects, 0, source);
+export type NodeWide = Pick<Control, 'scripts' | 'definitions'>;
+
+/** Functions and the definitions of indexes belong to all shards: the base of the first one has them. */
+export function emitNodeWide({ scripts, definitions }: NodeWide, effects: Effects): void {
+  for (const { source } of scripts.functions.libraries) logLibrary(effects, 0, source);
+  emitCommands(effects, commandsOfDefinitions(definitions.all));
 }
 
 export function emitKeyspace(keyspace: Keyspace, effects: Effects): void {

@@ -4,6 +4,7 @@ import type { NewsWriter } from '../channel/news.ts';
 import type { Effects } from '../effects/effects.ts';
 import { SharedEffects } from '../effects/shared-effects.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import { ChangedKeyReader } from './changed-key-reader.ts';
 import { KeyNews } from './key-news.ts';
 import type { Taps } from './taps.ts';
 import { WaitReader } from './wait-reader.ts';
@@ -25,6 +26,7 @@ export class EffectReaders {
   readonly #watchReader: WatchReader;
   readonly #waitReader: WaitReader;
   readonly #keyNews: KeyNews;
+  readonly #changedKeyReader: ChangedKeyReader;
 
   /** `held`: the keyspaces in which whole databases may change. */
   constructor(parts: ReaderParts, news: NewsWriter, held: () => readonly Keyspace[]) {
@@ -32,6 +34,7 @@ export class EffectReaders {
     this.#watchReader = new WatchReader(parts.keyspaces);
     this.#waitReader = new WaitReader(parts.keyspaces, held);
     this.#keyNews = new KeyNews(news, parts.control);
+    this.#changedKeyReader = new ChangedKeyReader(parts.keyspaces, parts.control.definitions);
   }
 
   /** The effects into which commands over these shards write: they lead to `log`, past everybody who wants to read them. */
@@ -48,12 +51,14 @@ export class EffectReaders {
     this.hasWaiters = waits > 0;
     this.keepsKeys = taps?.areOpen === true;
     const tellsEvents = control.settings[Setting.eventClasses] !== 0;
-    if (watches === 0 && waits === 0 && !tellsEvents && taps?.areOpen !== true) return log;
+    const hasIndexes = !control.definitions.isEmpty;
+    if (watches === 0 && waits === 0 && !tellsEvents && !hasIndexes && taps?.areOpen !== true) return log;
     const shared = this.#shared;
     shared.reset(log);
     if (watches > 0) shared.add(this.#watchReader);
     if (waits > 0) shared.add(this.#waitReader);
     if (tellsEvents) shared.add(this.#keyNews);
+    if (hasIndexes) shared.add(this.#changedKeyReader);
     taps?.readAlong(shared);
     return shared;
   }

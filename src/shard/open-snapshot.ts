@@ -1,5 +1,4 @@
 /** A snapshot as a thread takes part in it: the walk through the keys of its own shard, and keys that change of all shards it holds. */
-import type { FunctionStore } from '../channel/function-store.ts';
 import type { ChangedKey } from '../effects/changed-key.ts';
 import { EffectLog } from '../effects/effect-log.ts';
 import type { Effects } from '../effects/effects.ts';
@@ -7,6 +6,7 @@ import type { KeyEvent } from '../effects/key-events.ts';
 import { type EffectReader, isToldBefore } from '../effects/shared-effects.ts';
 import { loseSnapshot, type SnapshotHandle, SnapshotLoss, SnapshotReader } from '../effects/snapshot-logs.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import type { NodeWide } from './base-emitter.ts';
 import { SnapshotShare } from './snapshot-share.ts';
 
 /** So many keys are saved at once when whole databases are about to change. With more the snapshot is lost. */
@@ -17,12 +17,12 @@ export class OpenSnapshot implements EffectReader {
   readonly #shares: readonly SnapshotShare[];
   readonly #own: SnapshotShare;
 
-  constructor(handle: SnapshotHandle, keyspaces: readonly Keyspace[], own: number, functions: FunctionStore) {
+  constructor(handle: SnapshotHandle, keyspaces: readonly Keyspace[], own: number, nodeWide: NodeWide) {
     this.id = handle.id;
     const reader = new SnapshotReader(handle.reader);
     this.#shares = handle.logs.map((log, shard) => new SnapshotShare(keyspaces[shard]!, EffectLog.attach(log, reader), reader, handle));
     this.#own = this.#shares[own]!;
-    if (own === 0 && handle.slots[0] === 1) this.#own.saveFunctions(functions);
+    if (own === 0 && handle.slots[0] === 1) this.#own.saveNodeWide(nodeWide);
   }
 
   get canWalk(): boolean {

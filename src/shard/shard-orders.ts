@@ -30,7 +30,7 @@ import type { OwnPlan } from '../persistence/recovery-plan.ts';
 import { type Completion, completeShard, loadShard, type ReplayTarget } from '../persistence/recovery.ts';
 import { latin1 } from '../protocol/ascii.ts';
 import { type ReplySink, ReplyWriter } from '../protocol/reply-writer.ts';
-import { emitFunctions, emitKeyspace } from './base-emitter.ts';
+import { emitKeyspace, emitNodeWide } from './base-emitter.ts';
 import { reliefWhileLoading } from './cold-shift.ts';
 import { measureSlots, type SlotMeasurement, type SlotMeasures } from './slot-memory.ts';
 import { KeyIntake } from './key-intake.ts';
@@ -86,6 +86,8 @@ export type ShardOrder =
   | { readonly order: 'tell-hot-keys'; readonly user: number; readonly question: HotKeyQuestion }
   /** Begins the next window in which the uses of keys are counted. Answers with the KeyWindow that this ends. */
   | { readonly order: 'turn-key-window'; readonly wish: KeyWindowWish }
+  /** Hands a question to the shard's indexes, which answer when they are done (index-upkeep.ts). */
+  | { readonly order: 'ask-indexes'; readonly question: unknown }
   /** Logs from here on; nowhere with generation 0. */
   | { readonly order: 'log-to'; readonly generation: number; readonly sequence: number };
 
@@ -143,6 +145,7 @@ export class ShardOrders {
     const { shard } = this.#keyspace;
     switch (order.order) {
       case 'hello':
+      case 'ask-indexes':
         return undefined;
       case 'open-tap':
         this.#taps.open(order.tap);
@@ -187,7 +190,7 @@ export class ShardOrders {
       case 'begin-log': {
         const { root, appendFilename, generation, foldedId } = order;
         const target = createShardLog(diskFiles, { root, generation, shard, appendFilename }, foldedId, (effects) => {
-          if (shard === 0) emitFunctions(this.#call.control.scripts.functions, effects);
+          if (shard === 0) emitNodeWide(this.#call.control, effects);
           emitKeyspace(this.#keyspace, effects);
         });
         this.#log.switchFile(target.generation, target.sequence);
@@ -233,6 +236,7 @@ export class ShardOrders {
 
   /** Databases of the file are moved up by `dbOffset`. */
   #intake(plan: DumpPlan, dbOffset = 0): KeyIntake {
+    this.#keyspace.changedKeys.addAll(dbOffset);
     return new KeyIntake(this.#keyspace, this.#call, (db) => {
       expectDatabase(plan, db);
       return db + dbOffset;
@@ -263,6 +267,7 @@ export class ShardOrders {
     // What functions need is made with the first one, and gone after the load.
     const scripts = scriptsOf({ clock: this.#clock, control: this.#call.control });
     const call = this.#call;
+    this.#keyspace.changedKeys.addAll(0);
     call.host = { ...replayHost, get scripts() { return scripts(call); } };
     return {
       intake: new KeyIntake(this.#keyspace, this.#call, (db) => {
@@ -277,6 +282,7 @@ export class ShardOrders {
       },
       changeFunctions: (bytes, index, argc) => this.#replay(0, bytes, index, argc, isStrict),
       flush: (db, modulus, residue) => {
+        if (db <= 0 && residue === 0 && this.#keyspace.shard === 0) call.control.definitions.replace([]);
         for (const slot of this.#slots(modulus, residue)) {
           for (let each = 0; each < this.#keyspace.databaseCount; each++) if (db === -1 || db === each) this.#keyspace.flushSlot(each, slot);
         }

@@ -22,6 +22,7 @@ import { flagsOf, rows } from '../commands/table/table.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { PageReturn } from '../memory/page-return.ts';
 import { ExpiryCycle, nextTickMs, periodMs } from './expiry-cycle.ts';
+import { IndexUpkeep } from './index-upkeep.ts';
 import { Runner } from './runner.ts';
 import { attachShards, type ShardMemory } from './shard-memory.ts';
 import { type NumberedOrder, ShardOrders } from './shard-orders.ts';
@@ -73,6 +74,7 @@ export class ShardThread implements Loop {
   readonly #expiry: ExpiryCycle;
   readonly #orders: ShardOrders;
   readonly #taps: Taps;
+  readonly #indexes: IndexUpkeep;
   readonly #pageReturn: PageReturn;
   readonly #runner: Runner;
   #statisticsDueMs = Infinity;
@@ -90,6 +92,7 @@ export class ShardThread implements Loop {
     tellOfUnreadable(keyspaces, (line) => task.ports[0]!.postMessage(line));
     this.keyspace = keyspaces[task.index]!;
     this.#pageReturn = new PageReturn(this.keyspace.arena);
+    this.#indexes = new IndexUpkeep({ keyspace: this.keyspace, control, clock: this.#clock });
     const random = new Random(task.randomSeed);
     this.#taps = new Taps(keyspaces, task.index, logs[task.index]!, this.#control);
     this.#orders = new ShardOrders(this.keyspace, logs[task.index]!, this.#taps, {
@@ -98,7 +101,7 @@ export class ShardThread implements Loop {
     const effectWriters = logs.map((log) => new EffectWriter(log));
     const post = (message: unknown): void => task.ports[0]!.postMessage(message);
     const scripts = scriptsOf({ clock: this.#clock, control: this.#control, askDoor: post, onLog: post, leavesStateToOther: task.index !== 0 });
-    const worker = { takeBig: (door: number) => this.#takeBig(door), executeOrder: () => post(this.#orders.execute(this.#takeMessage(0) as NumberedOrder)) };
+    const worker = { takeBig: (door: number) => this.#takeBig(door), executeOrder: () => this.#executeOrder(post) };
     // The worker executes on other shards in the joint batches that it coordinates.
     const shards: (Shard | undefined)[] = task.arenas.map(() => undefined);
     const shardAt = (index: number): Shard => shards[index] ??= new Shard({
@@ -157,13 +160,14 @@ export class ShardThread implements Loop {
   /** Whether `#tend` may find something to do. Doors leave their parts to a worker that has the lock, so it does not take that for nothing. */
   #hasChores(): boolean {
     const { unlinked, waits, cold } = this.keyspace;
-    return this.#mustTend || this.#taps.areOpen || unlinked.hasAny || waits.hasReady || cold !== undefined || this.shard.isOverLimit ||
+    return this.#mustTend || this.#taps.areOpen || unlinked.hasAny || waits.hasReady || cold !== undefined || this.shard.isOverLimit || this.#indexes.hasNews ||
       this.#control.locks.longCount(this.#task.index, false) > 0 || (this.#expiry.isDue && this.#expiry.hasCandidates);
   }
 
   /** Does a step of all that is the worker's beside commands, after those that began at `fromMs`. Returns whether there is more. */
   #tend(fromMs: number): boolean {
     if (this.#expiry.isDue) this.#expire();
+    const indexed = this.#indexes.step();
     const evicted = this.shard.evict();
     // Those who wait have to know of keys whose time was over, or that were evicted.
     this.shard.serveWaiters();
@@ -172,7 +176,13 @@ export class ShardThread implements Loop {
     const tidied = this.keyspace.cold !== undefined && this.shard.tidy();
     const hasToFree = this.keyspace.unlinked.hasAny;
     if (hasToFree) this.#freeUnlinked(fromMs);
-    return this.shard.goOn() || hasToFree || evicted || walked || returned || tidied;
+    return this.shard.goOn() || hasToFree || evicted || walked || returned || tidied || indexed;
+  }
+
+  #executeOrder(post: (message: unknown) => void): void {
+    const order = this.#takeMessage(0) as NumberedOrder;
+    if (order.order === 'ask-indexes') this.#indexes.ask(order.question, (result) => post({ kind: 'order', number: order.number, result }));
+    else post(this.#orders.execute(order));
   }
 
   readonly #isMyTurn = (): boolean => this.#control.locks.isWorkersTurn(this.#task.index, this.#control.stopping || !this.shard.queue.isEmpty);

@@ -6,7 +6,6 @@
  *
  * All state that outlives a command is in the log and in the shard's memory: under a lease another thread saves keys here.
  */
-import type { FunctionStore } from '../channel/function-store.ts';
 import { ColdReadError } from '../cold/cold-files.ts';
 import type { EffectLog } from '../effects/effect-log.ts';
 import { EffectWriter } from '../effects/effect-writer.ts';
@@ -16,9 +15,9 @@ import { keyLength, keyOffset } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { ArenaFullError } from '../memory/arena.ts';
 import { PieceWriter } from '../persistence/rdb/piece-writer.ts';
-import { writeLibrary, writeRecord, writeRecordPart } from '../persistence/rdb/record.ts';
+import { writeIndexes, writeLibrary, writeRecord, writeRecordPart } from '../persistence/rdb/record.ts';
 import { AddressList } from '../structures/address-list.ts';
-import { emitAtOnce, emitFunctions } from './base-emitter.ts';
+import { emitAtOnce, emitNodeWide, type NodeWide } from './base-emitter.ts';
 import { CommandPieces } from './command-pieces.ts';
 import { KeyWalk } from './key-walk.ts';
 import { PartEmitter } from './part-emitter.ts';
@@ -60,10 +59,14 @@ export class SnapshotShare {
     });
   }
 
-  /** Functions belong to all shards: the first one's share has them. */
-  saveFunctions(functions: FunctionStore): void {
-    if (this.#handle.isCommands) emitFunctions(functions, this.#commands);
-    else for (const source of functions.sources()) writeLibrary(this.#pieces, source);
+  /** Functions and the definitions of indexes belong to all shards: the first one's share has them. */
+  saveNodeWide(nodeWide: NodeWide): void {
+    if (this.#handle.isCommands) {
+      emitNodeWide(nodeWide, this.#commands);
+    } else {
+      writeIndexes(this.#pieces, nodeWide.definitions.all);
+      for (const source of nodeWide.scripts.functions.sources()) writeLibrary(this.#pieces, source);
+    }
     this.#pieces.endRecord();
   }
 

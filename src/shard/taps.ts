@@ -55,7 +55,7 @@ export class Taps {
 
   open(handle: TapHandle): void {
     if ('reader' in handle) {
-      const snapshot = new OpenSnapshot(handle, this.#keyspaces, this.#own, this.#control.scripts.functions);
+      const snapshot = new OpenSnapshot(handle, this.#keyspaces, this.#own, this.#control);
       this.#set(this.#taps, [...this.#snapshots, snapshot]);
     } else {
       const tap = new OpenTap(handle, this.#keyspaces, this.#own, doorAsReader(this.#control, handle.mayFallBehind));

@@ -39,3 +39,9 @@ export function hasKey({ i32, u8 }: Arena, addr: number, key: Uint8Array, offset
   }
   return true;
 }
+
+/** Writes the head of a record whose header has a last word to spare for the length of a long key. */
+export function writeKeyedHead({ i32 }: Arena, addr: number, headerWords: number, keyLength: number): void {
+  i32[addr * 2] = Math.min(keyLength, LONG_KEY) | (headerWords << 16);
+  i32[addr * 2 + headerWords - 1] = keyLength;
+}

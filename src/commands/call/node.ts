@@ -21,6 +21,7 @@ import type { Request } from '../../protocol/request.ts';
 import type { Backups } from './backups.ts';
 import type { Client } from './client.ts';
 import type { HotKeySession, KeyWindows } from './hot-keys.ts';
+import type { Indexes } from './indexes.ts';
 import type { Goal, Outcome } from './patience.ts';
 import type { Replication } from './replication.ts';
 import type { Compaction, Saves } from './saves.ts';
@@ -66,6 +67,7 @@ export interface Node {
   readonly migrations: SlotMigrations | undefined;
   readonly keyMigrations: KeyMigrations;
   readonly slotStatistics: SlotStatistics;
+  readonly indexes: Indexes;
   readonly hotKeys: HotKeySession;
   readonly keyWindows: KeyWindows;
   /** Cuts the connections that the node opens to these places, and heals all others. Only tests need it. */

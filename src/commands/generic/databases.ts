@@ -35,6 +35,7 @@ export const flushdb = shardRow('flushdb', {
     const isLazy = readMode(call);
     if (isLazy === undefined) return;
     for (const keyspace of call.heldKeyspaces()) empty(keyspace, call.db, isLazy);
+    if (call.db === 0) call.control.definitions.replace([]);
     call.control.settings[Setting.flushes]!++;
     call.effects.changeDatabases(true);
     call.effects.command(call.db, 'FLUSHDB', 0);
@@ -52,6 +53,7 @@ export const flushall = shardRow('flushall', {
     const isLazy = readMode(call);
     if (isLazy === undefined) return;
     for (const keyspace of call.heldKeyspaces()) for (let db = 0; db < keyspace.databaseCount; db++) empty(keyspace, db, isLazy);
+    call.control.definitions.replace([]);
     call.control.settings[Setting.flushes]!++;
     call.effects.changeDatabases(true);
     call.effects.command(call.db, 'FLUSHALL', 0);

@@ -3,28 +3,28 @@ import { assert } from '../../base/assert.ts';
 import type { CommandGroup, Family, FamilyRow } from '../../families/family.ts';
 import { families } from '../../families/list.ts';
 import { loadCode } from '../../families/load.ts';
-import type { CommandRow, ShardCommand } from './command.ts';
+import type { CommandRow, DoorCommand, ShardCommand } from './command.ts';
 import { familyOf } from './family.ts';
-
-type Handler = ShardCommand['execute'];
 
 export const familyCommands: readonly CommandRow[] = families.flatMap((family) => family.commands.flatMap((group) => rowsOf(family, group)));
 
 function rowsOf(family: Family, { group, aclCategory, rows }: CommandGroup): CommandRow[] {
-  const { shardRow, containerRow } = familyOf(group, [aclCategory]);
-  const row = (name: string, facts: FamilyRow, handlerName: string): ShardCommand => shardRow(name, { ...facts, execute: lazyHandler(family, handlerName) });
+  const { shardRow, doorRow, containerRow } = familyOf(group, [aclCategory]);
+  const row = (name: string, { place, ...facts }: FamilyRow, handlerName: string): ShardCommand | DoorCommand => (place === 'door'
+    ? doorRow(name, { ...facts, isNotForScripts: true, execute: lazyHandler(family, 'doorHandlers', handlerName) })
+    : shardRow(name, { ...facts, ...(place && { place }), execute: lazyHandler(family, 'handlers', handlerName) }));
   return Object.entries(rows).map(([name, { subcommands, ...facts }]) => (subcommands === undefined ? row(name, facts, name) : containerRow(name, {
     ...facts, acl: [aclCategory], opaque: true, subcommands: Object.entries(subcommands).map(([word, own]) => row(word, own, `${name}|${word}`)),
   })));
 }
 
-function lazyHandler(family: Family, name: string): Handler {
-  let handler: Handler | undefined;
-  return (call) => (handler ??= loadHandler(family, name))(call);
+function lazyHandler<Called, Result>(family: Family, list: string, name: string): (call: Called) => Result {
+  let handler: ((call: Called) => Result) | undefined;
+  return (call) => (handler ??= loadHandler<(call: Called) => Result>(family, list, name))(call);
 }
 
-function loadHandler(family: Family, name: string): Handler {
-  const handler = loadCode<{ readonly handlers: Readonly<Record<string, Handler>> }>(family).handlers[name];
+function loadHandler<Handler>(family: Family, list: string, name: string): Handler {
+  const handler = loadCode<Readonly<Record<string, Readonly<Record<string, Handler>>>>>(family)[list]![name];
   assert(handler !== undefined, 'every row of a family has a handler');
   return handler;
 }

@@ -8,11 +8,13 @@
  * Values are not understood here. The reader only finds where one ends, so that it can be handed on as a payload of RESTORE.
  */
 import { quoteWord } from '../../base/words.ts';
+import type { StoredDefinition } from '../../channel/definition-store.ts';
 import type { FileWindow } from '../file-window.ts';
 import { Crc64 } from './crc64.ts';
 import { codecOfModule } from './family-codec.ts';
 import { BadFormatError } from './bad-format.ts';
 import { HashTemplateReferences, PACKED_REFERENCE, STRINGS_REFERENCE } from './hash-template-references.ts';
+import { isDefinitionsId, readDefinitions } from './index-definitions.ts';
 import { LeftOut } from './left-out.ts';
 import { moduleIdBytes, moduleName, readModuleId, skipKeyMetadata, skipModuleData } from './module-data.ts';
 import type { PlainString } from './plain-string.ts';
@@ -92,6 +94,8 @@ export class RdbFile {
   #isBlessed = false;
   /** The sources of the libraries met so far. */
   readonly functions: Uint8Array[] = [];
+  /** The definitions of indexes met so far. */
+  readonly definitions: StoredDefinition[] = [];
   /** What the file has said so far of its place in replication (replication/place.ts). */
   readonly facts: Record<string, string> = {};
   #isOver = false;
@@ -211,9 +215,7 @@ export class RdbFile {
       case Opcode.frequency:
         this.#frequency = window.byte();
         break;
-      case Opcode.moduleData:
-        this.leftOut.modules.add(moduleName(readModuleId(scanner)));
-        return skipModuleData(scanner);
+      case Opcode.moduleData: return this.#readModuleData();
       case Opcode.neverEvicted:
         this.#isBlessed = true;
         break;
@@ -233,6 +235,17 @@ export class RdbFile {
         }
         throw scanner.unknown(`it holds something that is not known here (${opcode})`);
     }
+  }
+
+  #readModuleData(): void {
+    const scanner = this.#scanner;
+    const id = readModuleId(scanner);
+    if (!isDefinitionsId(id)) {
+      this.leftOut.modules.add(moduleName(id));
+      return skipModuleData(scanner);
+    }
+    const onLeftOut = (what: string): void => void this.leftOut.modules.add(`${moduleName(id)} (${what})`);
+    this.definitions.push(...scanner.decode(scanner.copyWith(() => skipModuleData(scanner), 0, 0), (reader) => readDefinitions(reader, id, onLeftOut)));
   }
 
   #readFact(): void {

@@ -8,21 +8,24 @@ import { insist } from '../insist.ts';
 /** What is needed of the node. */
 type Surroundings = Pick<Host, 'hiddenDatabases' | 'noteDefect' | 'order' | 'pool' | 'tracking'>;
 
-/** Has `load` bring all data and functions. It finds none, and nobody else may write meanwhile. */
+/** Has `load` bring all data, functions and indexes. It finds none, and nobody else may write meanwhile. */
 export async function loadInPlace<Result>(host: Surroundings, load: () => Promise<Result>): Promise<Result> {
-  const { functions } = host.pool.control.scripts;
+  const { scripts: { functions }, definitions } = host.pool.control;
   return await host.hiddenDatabases.use(async () => {
     const { libraries } = functions;
+    const indexes = definitions.all;
     let isLoaded = false;
     try {
       await host.order(() => ({ order: 'set-aside' }));
       functions.replace([]);
+      definitions.replace([]);
       const result = await load();
       isLoaded = true;
       return result;
     } finally {
       await insist(host, 'a change of all data', async () => {
         if (!isLoaded) functions.replace(libraries);
+        if (!isLoaded) definitions.replace(indexes);
         await host.order(() => ({ order: 'end-aside', isWanted: !isLoaded }));
       });
       host.tracking.noteFlush();

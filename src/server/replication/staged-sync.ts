@@ -51,6 +51,7 @@ async function takeStaged(host: TakeOverHost, file: ComingFile, beforeChange: ()
     beforeChange();
     if (reports.some(({ hasCommands }) => hasCommands)) return false;
     await replaceFunctions(host, reports[0]!.functions);
+    host.pool.control.definitions.replace(reports[0]!.definitions);
     isWanted = true;
     return true;
   } finally {

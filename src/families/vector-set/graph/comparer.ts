@@ -16,6 +16,7 @@ interface Code {
   readonly touch: (count: number, size: number) => void;
   readonly takeFloats: Take;
   readonly measureFloats: Measure;
+  readonly measureSquares: Measure;
   readonly takeBytes: Take;
   readonly measureBytes: Measure;
   readonly takeBits: Take;
@@ -69,8 +70,8 @@ export class Comparer {
     const code = this.#code;
     this.#form = form;
     this.#dimension = dimension;
-    this.#take = form === VectorForm.floats ? code.takeFloats : form === VectorForm.bytes ? code.takeBytes : code.takeBits;
-    this.#measure = form === VectorForm.floats ? code.measureFloats : form === VectorForm.bytes ? code.measureBytes : code.measureBits;
+    this.#take = [code.takeFloats, code.takeBytes, code.takeBits, code.takeFloats][form]!;
+    this.#measure = [code.measureFloats, code.measureBytes, code.measureBits, code.measureSquares][form]!;
     this.#size = vectorBytes(form, dimension) * (form === VectorForm.bytes ? 2 : 1);
     this.#nodeSize = nodeBytes(0, vectorBytes(form, dimension));
     this.#range = dimension;

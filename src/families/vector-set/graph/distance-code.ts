@@ -140,6 +140,23 @@ func measureFloats (count i32 size i32 range f32 isLong i32) (at i64 node i64 ve
     ${endNode}
 end`;
 
+/** The squared Euclidean distance of floats, which become the query by `takeFloats`. */
+const squares = `
+func measureSquares (count i32 size i32 range f32 isLong i32) (at i64 node i64 vector i64 query i64 end i64 part v128 sum v128)
+    local.get size i64.extend_i32_u local.set end
+    ${beginNode}
+      v128.const 0 local.set sum
+      loop
+        local.get vector v128.load local.get query v128.load@1 f32x4.sub local.tee part
+        local.get part f32x4.mul local.get sum f32x4.add local.set sum
+        ${nextOfVector(16)}
+        ${nextOfQuery(16)}
+      end
+      local.get at
+      ${sumLanes('f32')}
+    ${endNode}
+end`;
+
 /** Bits are counted where they differ. `size` is a multiple of 8, and `range` the number of components. */
 const bits = `
 func takeBits (address i32 size i32) (node i64 vector i64 query i64 end i64)
@@ -167,4 +184,4 @@ func measureBits (count i32 size i32 range f32 isLong i32) (at i64 node i64 vect
     ${endNode}
 end`;
 
-export const distanceCode: string = touching + bytes + floats + bits;
+export const distanceCode: string = touching + bytes + floats + squares + bits;

@@ -4,10 +4,11 @@
  *   floats   32 bits a component
  *   bytes    a signed byte each, of which 127 stands for the largest component of that vector
  *   bits     a bit each, which is 1 for what is above 0
+ *   points   floats of any length, compared by their squared Euclidean distance. Only search indexes have them
  *
  * All is calculated as Redis does it, with each step rounded to 32 bits, so that equal vectors are equal bytes.
  */
-export const VectorForm = { floats: 0, bytes: 1, bits: 2 } as const;
+export const VectorForm = { floats: 0, bytes: 1, bits: 2, points: 3 } as const;
 
 export const dimensionMax = 65_536;
 const byteMax = 127;
@@ -15,7 +16,7 @@ const { fround } = Math;
 
 /** Returns the bytes of a vector in files and replies. */
 export function savedVectorBytes(form: number, dimension: number): number {
-  return form === VectorForm.floats ? dimension * 4 : form === VectorForm.bytes ? dimension : Math.ceil(dimension / 64) * 8;
+  return form === VectorForm.bytes ? dimension : form === VectorForm.bits ? Math.ceil(dimension / 64) * 8 : dimension * 4;
 }
 
 /** Returns the bytes of a vector in memory, where zeros fill it up to what is compared in one step. */

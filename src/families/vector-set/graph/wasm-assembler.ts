@@ -23,7 +23,7 @@ const plain: Readonly<Record<string, number>> = {
 };
 const vectors: Readonly<Record<string, number>> = {
   'i16x8.extend_low_i8x16_s': 0x87, 'i16x8.extend_high_i8x16_s': 0x88, 'i32x4.dot_i16x8_s': 0xba, 'i32x4.add': 0xae,
-  'f32x4.add': 0xe4, 'f32x4.mul': 0xe6,
+  'f32x4.add': 0xe4, 'f32x4.sub': 0xe5, 'f32x4.mul': 0xe6,
 };
 /** Instructions that read or write memory, with the power of two that their address should be a multiple of. */
 const memory: Readonly<Record<string, readonly [opcode: readonly number[], alignment: number]>> = {

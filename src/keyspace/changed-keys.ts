@@ -1,0 +1,91 @@
+/**
+ * The keys of database 0 that have changed since indexes last looked at them, each once and the oldest first. A write only adds its
+ * key here, so it cannot fail because of an index. The shard's worker takes the keys out.
+ *
+ *   root words 20 to 23  a table of the records    24 the first record    25 the last    26 whether any key may have changed
+ *   record               a keyed record: word 1 the next record, word 2 the slot, word 3 the length of the key
+ */
+import { type Arena, ArenaFullError, Purpose } from '../memory/arena.ts';
+import { keyLengthOf, keyOffsetOf, writeKeyedHead } from '../structures/keyed-record.ts';
+import type { KeyHash } from '../structures/key-hash.ts';
+import type { Table } from '../structures/table.ts';
+
+const RootWord = { table: 20, first: 24, last: 25, all: 26 } as const;
+const Word = { next: 1, slot: 2 } as const;
+const headerWords = 4;
+
+export class ChangedKeys {
+  readonly #arena: Arena;
+  readonly #table: Table;
+  readonly #hash: KeyHash;
+  readonly #root: number = 0;
+
+  constructor(arena: Arena, table: Table, hash: KeyHash) {
+    this.#arena = arena;
+    this.#table = table;
+    this.#hash = hash;
+    this.#root = arena.rootIndex;
+  }
+
+  get count(): number {
+    return this.#table.count(this.#root + RootWord.table);
+  }
+
+  /** The keyed record of the oldest key, or 0. */
+  get first(): number {
+    return this.#arena.i32[this.#root + RootWord.first]!;
+  }
+
+  slotOf(record: number): number {
+    return this.#arena.i32[record * 2 + Word.slot]!;
+  }
+
+  add(slot: number, key: Uint8Array, offset: number, length: number): void {
+    const arena = this.#arena;
+    const root = this.#root;
+    const hash = this.#hash.hash(key, offset, length);
+    if (this.#table.find(root + RootWord.table, hash, key, offset, length) !== 0) return;
+    let record = 0;
+    try {
+      record = arena.alloc(headerWords * 4 + length, Purpose.index);
+      writeKeyedHead(arena, record, headerWords, length);
+      for (let i = 0, at = record * 8 + headerWords * 4, { u8 } = arena; i < length; i++) u8[at + i] = key[offset + i]!;
+      this.#table.insert(root + RootWord.table, hash, record);
+    } catch (error) {
+      if (!(error instanceof ArenaFullError)) throw error;
+      if (record !== 0) arena.free(record, Purpose.index);
+      return this.addAll(0);
+    }
+    const { i32 } = arena;
+    const last = i32[root + RootWord.last]!;
+    i32[record * 2 + Word.next] = 0;
+    i32[record * 2 + Word.slot] = slot;
+    i32[last === 0 ? root + RootWord.first : last * 2 + Word.next] = record;
+    i32[root + RootWord.last] = record;
+  }
+
+  removeFirst(): void {
+    const arena = this.#arena;
+    const { i32, u8 } = arena;
+    const record = this.first;
+    const next = i32[record * 2 + Word.next]!;
+    i32[this.#root + RootWord.first] = next;
+    if (next === 0) i32[this.#root + RootWord.last] = 0;
+    this.#table.remove(this.#root + RootWord.table, this.#hash.hash(u8, keyOffsetOf(i32, record), keyLengthOf(i32, record)), record);
+    if (next === 0) this.#table.clear(this.#root + RootWord.table);
+    arena.free(record, Purpose.index);
+  }
+
+  /** Notes that any key of a database may have changed, as when it is loaded, emptied or exchanged. */
+  addAll(db: number): void {
+    if (db === 0) this.#arena.i32[this.#root + RootWord.all] = 1;
+  }
+
+  /** Returns whether `addAll` has been called since this was last asked. */
+  takeAll(): boolean {
+    const { i32 } = this.#arena;
+    const isSet = i32[this.#root + RootWord.all] === 1;
+    i32[this.#root + RootWord.all] = 0;
+    return isSet;
+  }
+}

@@ -1,0 +1,57 @@
+/** The definitions of indexes in files: as a module's data beside the keys in RDB files, and as commands in append-only files. */
+import type { StoredDefinition } from '../../channel/definition-store.ts';
+import type { Effects } from '../../effects/effects.ts';
+import { indexFacts, loadIndexCode } from '../../keyspace/family-types.ts';
+import { moduleId, moduleName, moduleVersion } from './module-data.ts';
+import { ModuleReader, ModuleWriter } from './module-items.ts';
+import type { RdbReader } from './rdb-reader.ts';
+import type { RdbWriter } from './rdb-writer.ts';
+
+/** The part of a family's code that files need. */
+export interface DefinitionCodec {
+  write(writer: ModuleWriter, definitions: readonly StoredDefinition[]): void;
+  /** Returns definitions with the id 0. `onLeftOut` is told what cannot be taken over. Throws BadFormatError. */
+  read(reader: ModuleReader, onLeftOut: (what: string) => void): StoredDefinition[];
+  /** Returns the commands that make a definition again. */
+  commandsOf(definition: StoredDefinition): (readonly string[])[];
+}
+
+/** A module's data says whether it stands before or behind the keys. */
+const beforeKeys = 1;
+
+export function isDefinitionsId(id: bigint): boolean {
+  const version = moduleVersion(id);
+  return moduleName(id) === indexFacts?.name && version >= indexFacts.versions.oldest && version <= indexFacts.versions.newest;
+}
+
+/** Whether an effect changes definitions. Each shard's log has it, and the first one's is replayed. */
+export function isDefinitionEffect(name: string): boolean {
+  return indexFacts?.effects.includes(name) === true;
+}
+
+/** Writes what follows the opcode of a module's data. */
+export function writeDefinitions(writer: RdbWriter, definitions: readonly StoredDefinition[]): void {
+  const items = new ModuleWriter(writer);
+  writer.count64(moduleId(indexFacts!.name, indexFacts!.versions.written));
+  items.unsigned(beforeKeys);
+  loadIndexCode<DefinitionCodec>().write(items, definitions);
+  writer.count(0);
+}
+
+/** Reads what follows the module's id. */
+export function readDefinitions(reader: RdbReader, id: bigint, onLeftOut: (what: string) => void): StoredDefinition[] {
+  const items = new ModuleReader(reader, moduleVersion(id));
+  return items.unsigned() === beforeKeys ? loadIndexCode<DefinitionCodec>().read(items, onLeftOut) : [];
+}
+
+export function commandsOfDefinitions(definitions: readonly StoredDefinition[]): (readonly string[])[] {
+  return definitions.flatMap((definition) => loadIndexCode<DefinitionCodec>().commandsOf(definition));
+}
+
+/** Leaves commands as effects of database 0. A character is a byte. */
+export function emitCommands(effects: Effects, commands: readonly (readonly string[])[]): void {
+  for (const [name, ...words] of commands) {
+    effects.command(0, name!, words.length);
+    for (const word of words) effects.text(word);
+  }
+}

@@ -1,0 +1,51 @@
+/** What the family that has indexes gets from the main thread (commands/call/indexes.ts). */
+import type { Clock } from '../base/clock.ts';
+import type { Control } from '../channel/control.ts';
+import type { IndexCode, Indexes } from '../commands/call/indexes.ts';
+import { loadIndexCode } from '../keyspace/family-types.ts';
+import { encodeWords } from '../protocol/encode-request.ts';
+import type { Host } from './host.ts';
+import { InternalClient } from './internal-client.ts';
+import type { ShardPorts } from './shard-ports.ts';
+
+/** What is needed of the node. */
+type Surroundings = Pick<Host, 'clock' | 'config' | 'door' | 'noteDefect' | 'pool'>;
+
+export class NodeIndexes implements Indexes {
+  readonly control: Control;
+  readonly clock: Clock;
+  readonly #host: Surroundings;
+  readonly #ports: ShardPorts;
+  #isBusy = false;
+
+  constructor(host: Surroundings, ports: ShardPorts) {
+    this.control = host.pool.control;
+    this.clock = host.clock;
+    this.#host = host;
+    this.#ports = ports;
+    setInterval(() => void this.#everySecond(), 1000).unref();
+  }
+
+  async ask(shard: number, question: unknown): Promise<unknown> {
+    return (await this.#ports.orderOne(shard, { order: 'ask-indexes', question })).result;
+  }
+
+  async execute(commands: readonly (readonly string[])[]): Promise<void> {
+    const client = new InternalClient(this.#host.door);
+    try {
+      await client.execute(Buffer.concat(commands.map((words) => encodeWords(words.map((word) => Buffer.from(word, 'latin1'))))));
+    } finally {
+      client.close();
+    }
+  }
+
+  async #everySecond(): Promise<void> {
+    const { config: { values }, door } = this.#host;
+    const { definitions, stopping } = this.control;
+    if (definitions.isEmpty || stopping || door.loading || this.#isBusy) return;
+    definitions.keepsFiles = values.appendonly || values.save.length > 0;
+    this.#isBusy = true;
+    await loadIndexCode<IndexCode>().everySecond(this).catch((error: unknown) => this.#host.noteDefect('the upkeep of indexes', error));
+    this.#isBusy = false;
+  }
+}
