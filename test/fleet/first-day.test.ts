@@ -1,6 +1,6 @@
 /**
- * An operator's first day, on four hosts, over TLS and as an ACL user with the rights that docs/cluster.md lists. Each command is killed
- * once in the middle and run again, while a client writes. No write may fail, and none may be lost.
+ * An operator's first day, on four hosts, over TLS and as an ACL user with the rights that docs/cluster.md lists. A node is killed while the
+ * cluster forms, and each command is killed once in the middle and run again, while a client writes. No write may fail, and none may be lost.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,12 +8,16 @@ import { expect, test } from 'vitest';
 import { countSlots } from '../../src/cli/slot-ranges.ts';
 import { runProgram } from '../e2e/cluster-command.ts';
 import { certificates } from '../support/certificates.ts';
+import { claimPort } from '../support/free-port.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 import { fill, form, killingAt, missing, Node, Writer } from './support.ts';
 
 const { caFile, certFile, keyFile, clientCertFile, clientKeyFile } = certificates();
 const rights = /ACL SETUSER operator on \S+ (.*)/.exec(readFileSync(new URL('../../docs/cluster.md', import.meta.url), 'utf8'))![1]!;
+const seeds = await Promise.all([2, 3, 4].map(async (host) => ({ host: `127.0.0.${host}`, port: await claimPort() })));
 const config = {
+  'cluster-seeds': seeds.map(({ host, port }) => `${host}:${port}`).join(), 'cluster-primaries': '3', 'cluster-replicas': '1',
   requirepass: 'open sesame', masterauth: 'open sesame', user: ['operator', 'on', '>secret', ...rights.split(' ')], appendonly: 'yes',
   'tls-cluster': 'yes', 'tls-replication': 'yes', 'tls-cert-file': certFile, 'tls-key-file': keyFile, 'tls-ca-cert-file': caFile,
 };
@@ -46,9 +50,16 @@ async function slotCounts(node: Node): Promise<number[]> {
 }
 
 test('form 3 + 3, add, rebalance, remove, back up, restore into 2 nodes, restart', { timeout: 600_000 }, async () => {
-  const nodes = await startOn(2, 3, 4, 3, 4, 2);
-  await form(nodes, 3);
-  const [first] = nodes as [Node];
+  const nodes = [...await Promise.all(seeds.map((seed) => Node.start({ ...seed, config, access }))), ...await startOn(2, 3)];
+  await until('five nodes have met', async () => (await nodes[0]!.lines()).length === 5, 120_000);
+  await nodes[1]!.crash();
+  nodes.push(...await startOn(4));
+  await until('the cluster is formed', async () => {
+    const states = await Promise.all(nodes.map((node) => node.call('CLUSTER', 'INFO').catch(() => '')));
+    return states.every((state) => String(state).includes('cluster_state:ok'));
+  }, 120_000);
+  const owner = (await nodes[0]!.lines()).find(({ slots }) => slots.length > 0)!;
+  const first = nodes.find(({ port }) => port === owner.port)!;
   const stored = await fill(first, 'stored', 5000);
   const writer = new Writer(first, 'written');
 
