@@ -11,7 +11,7 @@ import { ReplyError } from '../support/resp-reply.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
-import { commandsOf, samples } from './samples.ts';
+import { commandsOf } from './samples.ts';
 
 const types = familyTypes.map(({ facts }) => facts.name);
 const config = { appendonly: 'yes', maxmemory: '1gb', 'cold-directory': 'cold', 'repl-diskless-sync-delay': '0' };
@@ -39,10 +39,11 @@ async function stateOf(on: RespClient, prefix = ''): Promise<State> {
   return state;
 }
 
-async function expectToGoOn(on: RespClient, prefix = ''): Promise<void> {
-  expect(await stateOf(on, prefix)).toEqual(made);
+/** Returns the states before and after the samples' changes. */
+async function history(on: RespClient, prefix = ''): Promise<[State, State]> {
+  const before = await stateOf(on, prefix);
   await run(on, commandsOf(types, 'change', prefix));
-  expect(await stateOf(on, prefix)).toEqual(changed);
+  return [before, await stateOf(on, prefix)];
 }
 
 async function untilInfo(on: RespClient, ...lines: readonly string[]): Promise<void> {
@@ -65,12 +66,9 @@ async function crashAndRestart(shards: number): Promise<void> {
 
 describe('a value of every type', () => {
   beforeAll(async () => {
-    expect(types.filter((type) => !(type in samples)), 'types without a sample').toEqual([]);
     await start(3);
     await run(client, commandsOf(types, 'make'));
-    made = await stateOf(client);
-    await run(client, commandsOf(types, 'change'));
-    changed = await stateOf(client);
+    [made, changed] = await history(client);
   });
   beforeEach(() => run(client, [['FLUSHALL'], ...commandsOf(types, 'make')]));
   afterAll(() => client.close());
@@ -78,8 +76,8 @@ describe('a value of every type', () => {
   it('has its type, and a digest and answers that follow its contents', () => {
     for (const name of types) {
       expect(made[name]!.type).toBe(name);
-      expect(changed[name]!.digest, name).not.toEqual(made[name]!.digest);
-      expect(changed[name]!.answers, name).not.toEqual(made[name]!.answers);
+      expect(changed[name]!.digest, `digest of ${name}`).not.toEqual(made[name]!.digest);
+      expect(changed[name]!.answers, `answers of ${name}`).not.toEqual(made[name]!.answers);
     }
   });
 
@@ -87,19 +85,19 @@ describe('a value of every type', () => {
     await run(client, [...commandsOf(types, 'make', 'changed:'), ...commandsOf(types, 'change', 'changed:')]);
     await crashAndRestart(3);
     expect(await stateOf(client, 'changed:')).toEqual(changed);
-    await expectToGoOn(client);
+    expect(await history(client)).toEqual([made, changed]);
   });
 
   it('survives an AOF rewrite, and a start with fewer shards', async () => {
     await client.call('BGREWRITEAOF');
     await untilInfo(client, 'aof_rewrites:1', 'aof_rewrite_in_progress:0');
     await crashAndRestart(2);
-    await expectToGoOn(client);
+    expect(await history(client)).toEqual([made, changed]);
   });
 
   it('survives an RDB file', async () => {
     await run(client, [['SAVE'], ['DEL', ...types], ['DEBUG', 'RELOAD', 'NOSAVE']]);
-    await expectToGoOn(client);
+    expect(await history(client)).toEqual([made, changed]);
   });
 
   // DUMP merges the centroids of a t-digest, so the digests are not compared.
@@ -109,22 +107,22 @@ describe('a value of every type', () => {
       await run(client, [['DEL', name], ['RESTORE', name, 0, dump.subarray(dump.indexOf('\n') + 1, -2)]]);
     }
     const restored = await stateOf(client);
-    for (const name of types) expect(restored[name]!.answers, name).toEqual(made[name]!.answers);
+    for (const name of types) expect(restored[name]!.answers, `answers of ${name}`).toEqual(made[name]!.answers);
   });
 
   it('survives COPY, RENAME and MOVE, and leaves the original alone', async () => {
     await run(client, types.flatMap((name) => [['COPY', name, `copy:${name}`], ['RENAME', `copy:${name}`, `new:${name}`], ['MOVE', `new:${name}`, 1]]));
     await client.call('SELECT', 1);
-    await expectToGoOn(client, 'new:');
+    expect(await history(client, 'new:')).toEqual([made, changed]);
     await client.call('SELECT', 0);
-    await expectToGoOn(client);
+    expect(await history(client)).toEqual([made, changed]);
   });
 
   it('reaches a replica by a full sync and by the stream', async () => {
     const replica = await startTessera({ shards: 3, config: { replicaof: `127.0.0.1 ${server.address.port}` } });
     const follower = await connect(replica);
     await untilInfo(follower, 'master_link_status:up');
-    await expectToGoOn(client);
+    expect(await history(client)).toEqual([made, changed]);
     await run(client, [...commandsOf(types, 'make', 'new:'), ['WAIT', 1, 0]]);
     expect([await stateOf(follower), await stateOf(follower, 'new:')]).toEqual([changed, made]);
     follower.close();
@@ -140,14 +138,15 @@ describe('a value of every type', () => {
     for (const member of [from, to]) await member.isUp();
     await run(from.client, commandsOf(types, 'make', '{06S}'));
     await migrate(from, to, 0, 0);
-    await expectToGoOn(to.client, '{06S}');
+    expect(await history(to.client, '{06S}')).toEqual([made, changed]);
     await cluster.stop();
   });
 
+  // Vector sets stay in memory.
   it('goes to disk and comes back', async () => {
     await client.call('DEBUG', 'SET-ALL-COLD', 1);
-    await untilInfo(client, `cold_keys:${familyTypes.filter(({ facts }) => facts.staysInMemory !== true).length}`);
-    await expectToGoOn(client);
+    await untilInfo(client, `cold_keys:${types.filter((name) => name !== 'vectorset').length}`);
+    expect(await history(client)).toEqual([made, changed]);
     await client.call('DEBUG', 'SET-ALL-COLD', 0);
   });
 

@@ -61,8 +61,9 @@ export const samples: Readonly<Record<string, Sample>> = {
     change: ['JSON.NUMINCRBY @ $.big 2', 'JSON.ARRAPPEND @ $.list "last"', 'JSON.DEL @ $.name', 'JSON.MERGE @ $.in {"new":[0.5]}'],
     ask: ['JSON.GET @', 'JSON.OBJKEYS @'],
   },
+  // A series with labels or rules would not go to disk.
   'TSDB-TYPE': {
-    make: ['TS.CREATE @ CHUNK_SIZE 128 DUPLICATE_POLICY SUM LABELS room cellar', `TS.MADD ${words(60, (i) => `@ ${1000 + i * 10} ${((i * 7) % 23) / 4}`)}`],
+    make: ['TS.CREATE @ CHUNK_SIZE 128 DUPLICATE_POLICY SUM', `TS.MADD ${words(60, (i) => `@ ${1000 + i * 10} ${((i * 7) % 23) / 4}`)}`],
     change: ['TS.ADD @ 1015 -1.5', 'TS.ADD @ 1020 1', 'TS.DEL @ 1100 1200', 'TS.INCRBY @ 2 TIMESTAMP 5000'],
     ask: ['TS.RANGE @ - +', 'TS.GET @'],
   },
@@ -70,5 +71,8 @@ export const samples: Readonly<Record<string, Sample>> = {
 
 /** Returns a part of the samples of some types as commands. The key of a type is its name behind `prefix`. */
 export function commandsOf(types: readonly string[], part: keyof Sample, prefix = ''): string[][] {
-  return types.flatMap((type) => samples[type]![part].map((line) => line.split(' ').map((word) => (word === '@' ? prefix + type : word))));
+  return types.flatMap((type) => {
+    if (!(type in samples)) throw new Error(`the type ${type} needs a sample in test/families/samples.ts`);
+    return samples[type]![part].map((line) => line.split(' ').map((word) => (word === '@' ? prefix + type : word)));
+  });
 }

@@ -3,6 +3,7 @@
  * the files of a folder never change.
  */
 import { toAnswerText } from '../conformance/answer-text.ts';
+import { commandsOf } from '../families/samples.ts';
 import type { RespClient, Word } from '../support/resp-client.ts';
 
 const expiresAt = 4_102_444_800;
@@ -49,6 +50,8 @@ const valuesQuestions: Commands = [
   ['SMISMEMBER', 'members', 'a', 'b', 'c'], ['SEXPIRETIME', 'members', 'MEMBERS', 3, 'a', 'b', 'c'],
 ];
 
+const moduleTypes = ['MBbloom--', 'MBbloomCF', 'CMSk-TYPE', 'TopK-TYPE', 'TDIS-TYPE', 'ReJSON-RL', 'TSDB-TYPE'];
+
 /** By the folder that has the files. */
 export const newerTypes: Readonly<Record<string, NewerTypes>> = {
   'newer-types': { base: valuesBase, increment: valuesIncrement, questions: valuesQuestions },
@@ -62,6 +65,11 @@ export const newerTypes: Readonly<Record<string, NewerTypes>> = {
       ['JSON.STRAPPEND', 'record', '$..[?(@=~"^é")]', '"!"'], ['JSON.ARRPOP', 'record', '$.c.f', 0], ['JSON.MSET', 'new', '$', '[]', 'vector', '$.n', 1],
     ],
     questions: [['DBSIZE'], ['JSON.MGET', 'record', 'vector', 'new', '$'], ['JSON.GET', 'vector', '$.v[0]'], ['EXPIRETIME', 'record']],
+  },
+  'module-types': {
+    base: commandsOf(moduleTypes, 'make'),
+    increment: [...commandsOf(moduleTypes, 'change'), ...commandsOf(moduleTypes, 'make', 'logged:')],
+    questions: [['DBSIZE'], ...commandsOf(moduleTypes, 'ask'), ...commandsOf(moduleTypes, 'ask', 'logged:')],
   },
   'path-hashes': {
     base: [

@@ -6,6 +6,16 @@ import { items, SketchBench } from './sketch-bench.ts';
 const bench = new SketchBench({ shards: 3 });
 afterEach(() => bench.checkAndFlush());
 
+/** Returns how much of a count of 20 is left on average when 30 units of another item have met it. */
+function left(meet: string[]): number {
+  bench.run('TOPK.RESERVE k 1 1 2000 0.9');
+  bench.run('TOPK.INCRBY k held 20');
+  bench.run(meet);
+  const cells = itemsOf(bench.dump('k')).items[4] as Buffer;
+  bench.run('DEL k');
+  return items(2000).reduce((sum, _, i) => sum + cells.readUInt32LE(i * 8 + 4), 0) / 2000;
+}
+
 describe('a count-min sketch', () => {
   it('counts its total in 64 bits', () => {
     bench.run('CMS.INITBYDIM k 10 2');
@@ -33,15 +43,6 @@ describe('a top-k sketch', () => {
   });
 
   it('wears a count down as often by one increment as by single items', () => {
-    /** Returns how much of a count of 20 is left on average when 30 units of another item have met it. */
-    const left = (meet: string[]): number => {
-      bench.run('TOPK.RESERVE k 1 1 2000 0.9');
-      bench.run('TOPK.INCRBY k held 20');
-      bench.run(meet);
-      const cells = itemsOf(bench.dump('k')).items[4] as Buffer;
-      bench.run('DEL k');
-      return items(2000).reduce((sum, _, i) => sum + cells.readUInt32LE(i * 8 + 4), 0) / 2000;
-    };
     let chances = [...items(20).map(() => 0), 1];
     for (let unit = 0; unit < 30; unit++) chances = chances.map((p, n, all) => p * (1 - 0.9 ** n) + (all[n + 1] ?? 0) * 0.9 ** (n + 1));
     const expected = chances.reduce((sum, p, n) => sum + p * n, 0);
