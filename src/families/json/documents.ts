@@ -2,7 +2,6 @@
  * The JSON documents of a keyspace. Whoever reads documents by path needs `select` with a path from `compilePath`, and `values` for
  * what it has matched. Changes stand between `beginChange` and `endChange`.
  */
-import { assert } from '../../base/assert.ts';
 import type { Sha1Digest } from '../../base/sha1-digest.ts';
 import { changeMark } from '../../keyspace/change-mark.ts';
 import { setValueAddress, valueAddress } from '../../keyspace/entry.ts';
@@ -21,9 +20,9 @@ import { type Matches, rootPlace } from './path/matches.ts';
 import type { Path } from './path/query.ts';
 import { Search } from './path/search.ts';
 
-/** A search may take so many steps, and so many more for each byte of its document. */
+/** A search may take so many steps, and some more for each byte of its document. A long path, such as a filter with many terms, gets more. */
 const leastSteps = 2 ** 17;
-const stepsPerByte = 8;
+const stepsPerByte = ({ length }: Path): number => Math.min(64, 2 + (length >> 4));
 /** The bytes that count as one block where documents are freed in parts. */
 const bytesPerBlock = 128;
 
@@ -54,7 +53,7 @@ export class Documents implements FamilyKind {
    * that the command has been executed before.
    */
   select(entry: number, path: Path, isReplay = false): Matches {
-    this.#search.stepsLeft = isReplay ? Infinity : leastSteps + stepsPerByte * this.usedBytes(entry);
+    this.#search.stepsLeft = isReplay ? Infinity : leastSteps + stepsPerByte(path) * this.usedBytes(entry);
     return this.#search.run(path, this.root(entry));
   }
 
@@ -89,7 +88,7 @@ export class Documents implements FamilyKind {
   }
 
   free(entry: number): void {
-    assert(this.freeSome(entry, Infinity), 'a document is freed whole without a budget');
+    this.freeSome(entry, Infinity);
   }
 
   freeSome(entry: number, budget: number): boolean {

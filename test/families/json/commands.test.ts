@@ -36,6 +36,17 @@ describe('paths', () => {
     expect(get(path)).toBe(wanted);
   });
 
+  test('a filter of many terms and a pattern with counts are within the limit in a large document', () => {
+    set(list(3000, (id) => ({ id, mail: `user${id}@example.com` })));
+    expect(get(`$[?(${Array.from({ length: 100 }, (_, i) => `@.id==${2999 + i}`).join('||')})].id`)).toBe('[2999]');
+    expect(get('$[?(@.mail=~"^[a-z]{1,64}77@.{1,255}$")].id')).toBe('[77]');
+  });
+
+  test('a layout that makes a reply of gigabytes is refused', () => {
+    set(nested(127));
+    expect(run('JSON.GET', 'k', 'INDENT', ' '.repeat(1e6))).toBe('-ERR reply is too large\r\n');
+  });
+
   test('a pattern that would make backtracking take years is matched', () => {
     set(`["${'a'.repeat(5000)}!"]`);
     expect(get('$[?(@=~"^(a+)+$")]')).toBe('[]');
@@ -46,6 +57,7 @@ describe('paths', () => {
     [`$${'..[?$'.repeat(7)}.x${']'.repeat(7)}`, 'path visits too many values'], [`$[?${'('.repeat(10_000)}`, 'path is nested too deeply'],
     [`$[?${'!('.repeat(10_000)}`, 'path is nested too deeply'], [`$${'.a'.repeat(70_000)}`, 'path is too long'],
     [`$..[?("a"=~"${'a{999}'.repeat(20)}")]`, 'regular expression is too large'],
+    [`$..[?("a"=~"(${'a'.repeat(1000)}){1000}")]`, 'regular expression is too large'],
   ])('costly path %# is refused and deletes nothing', (path, error) => {
     set(nested(100));
     expect([run('JSON.DEL', 'k', path), get()]).toEqual([`-ERR ${error}\r\n`, nested(100)]);

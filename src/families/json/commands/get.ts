@@ -1,9 +1,9 @@
 /** JSON.GET, JSON.MGET and JSON.RESP: values as text, or as nested replies. */
+import { INT64_MAX } from '../../../base/int64.ts';
 import type { Call } from '../../../commands/call/call.ts';
 import { typeOf } from '../../../keyspace/entry.ts';
 import { wordBytes } from '../../../protocol/ascii.ts';
 import type { ReplyWriter } from '../../../protocol/reply-writer.ts';
-import { INT64_MAX } from '../../../base/int64.ts';
 import { TextBuffer } from '../document/text-buffer.ts';
 import { closeArray, closeObject, colon, comma, JsonType, openArray, openObject } from '../document/text.ts';
 import type { Ref, Values } from '../document/values.ts';
@@ -21,8 +21,7 @@ interface Options {
   readonly paths: readonly number[];
 }
 
-const layoutOptions = ['indent', 'newline', 'space'] as const;
-const optionWords = [...layoutOptions, 'format', 'noescape'].map(wordBytes);
+const optionWords = ['indent', 'newline', 'space', 'format', 'noescape'].map(wordBytes);
 /** The options of a call that has at most a path. */
 const plain: Options = { layout: undefined, format: 'string', paths: [2] };
 const laidOut = new TextBuffer();

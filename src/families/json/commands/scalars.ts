@@ -1,11 +1,12 @@
 /** The commands that change numbers, booleans and strings. */
 import { type Int64, toInt64 } from '../../../base/int64.ts';
 import type { Call } from '../../../commands/call/call.ts';
+import { stringTooLong } from '../../../protocol/errors.ts';
 import type { Handler } from '../../family-code.ts';
+import type { Editor } from '../document/editor.ts';
 import { readDouble, readInteger } from '../document/numbers.ts';
 import { TextBuffer } from '../document/text-buffer.ts';
 import { closeArray, comma, JsonType, openArray, typeOfText, unescapedLength } from '../document/text.ts';
-import type { Editor } from '../document/editor.ts';
 import type { Ref, Values } from '../document/values.ts';
 import { isNumeric } from '../document/writer.ts';
 import * as errors from '../errors.ts';
@@ -24,6 +25,8 @@ type Outcome = { readonly isInteger: true; readonly value: Int64 } | { readonly 
 
 /** The longest text of a number. */
 const numberBytesMax = 24;
+/** The longest text to which a string may grow. V8 has no longer strings. */
+const stringBytesMax = 2 ** 29 - 24;
 const int64Bits = 64n;
 const scalar = new TextBuffer();
 const toggleCommand = { ...logged('json.toggle'), noMatch: errors.noBoolean };
@@ -60,9 +63,10 @@ export function strappend(call: Call): void {
   const path = pathAt(call, hasPath ? 2 : call.argc);
   const results = changeMatches(call, entry, path, {
     accepts: (type) => type === JsonType.string,
-    check() {
+    check(values, ref) {
       if (draft.length === 0) parseArgument(call, hasPath ? 3 : 2);
       if (typeOfText(draft.bytes, 0) !== JsonType.string) throw new JsonError(errors.wrongValueType('string'));
+      if (values.textEnd(ref) - values.textAt(ref) + draft.length > stringBytesMax) throw new JsonError(stringTooLong);
     },
     addedBytes: call.length(hasPath ? 3 : 2),
     apply(editor, values) {

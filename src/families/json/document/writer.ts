@@ -15,6 +15,8 @@ export interface Layout {
   readonly space: string;
 }
 
+type Sink = Pick<TextBuffer, 'copy' | 'latin1'>;
+
 /** Adds the canonical text of a value. */
 export function writeValue(out: TextBuffer, values: Values, ref: Ref): void {
   const at = values.textAt(ref);
@@ -32,20 +34,12 @@ export function packedFormOf(values: Values, ref: Ref): number {
 }
 
 /** Adds the canonical text of `text` with white space between its parts. */
-export function writeLaidOut(out: TextBuffer, { bytes, length }: TextBuffer, layout: Layout): void {
-  let depth = 0;
-  for (let at = 0; at < length;) {
-    const byte = bytes[at]!;
-    const isOpener = byte === openArray || byte === openObject;
-    const isEmpty = isOpener && nextItem(bytes, at) === 0;
-    const end = byte === quote ? skipString(bytes, at) : at + (isEmpty ? 2 : 1);
-    if (byte === closeArray || byte === closeObject) breakLine(out, layout, --depth);
-    out.copy(bytes, at, end);
-    if (isOpener && !isEmpty) breakLine(out, layout, ++depth);
-    else if (byte === comma) breakLine(out, layout, depth);
-    else if (byte === colon) out.latin1(layout.space);
-    at = end;
-  }
+export function writeLaidOut(out: TextBuffer, text: TextBuffer, layout: Layout): void {
+  // The length is counted first, so that a text beyond the buffer's limit takes neither memory nor much time.
+  let length = 0;
+  layOut({ copy: (_, at, end) => length += end - at, latin1: (part) => length += part.length }, text, layout);
+  out.reserve(length);
+  layOut(out, text, layout);
 }
 
 /**
@@ -85,7 +79,23 @@ function writeNode(out: TextBuffer, values: Values, ref: Ref): void {
   out.byte(isObject ? closeObject : closeArray);
 }
 
-function breakLine(out: TextBuffer, { indent, newline }: Layout, depth: number): void {
+function layOut(out: Sink, { bytes, length }: TextBuffer, layout: Layout): void {
+  let depth = 0;
+  for (let at = 0; at < length;) {
+    const byte = bytes[at]!;
+    const isOpener = byte === openArray || byte === openObject;
+    const isEmpty = isOpener && nextItem(bytes, at) === 0;
+    const end = byte === quote ? skipString(bytes, at) : at + (isEmpty ? 2 : 1);
+    if (byte === closeArray || byte === closeObject) breakLine(out, layout, --depth);
+    out.copy(bytes, at, end);
+    if (isOpener && !isEmpty) breakLine(out, layout, ++depth);
+    else if (byte === comma) breakLine(out, layout, depth);
+    else if (byte === colon) out.latin1(layout.space);
+    at = end;
+  }
+}
+
+function breakLine(out: Sink, { indent, newline }: Layout, depth: number): void {
   out.latin1(newline);
   for (let level = 0; level < depth; level++) out.latin1(indent);
 }

@@ -16,7 +16,7 @@ const cachedBytesMax = 256;
 const cacheSize = 512;
 
 /** The path of commands that are given none. */
-export const legacyRoot: Path = { segments: [], isLegacy: true, isStandard: false };
+export const legacyRoot: Path = { segments: [], isLegacy: true, isStandard: false, length: 1 };
 
 /** Recent paths by a hash of their text, so that one that comes again is found without an allocation. */
 const cache = Array.from({ length: cacheSize }, (): { text: Uint8Array; path: Path } | undefined => undefined);
@@ -46,8 +46,8 @@ function parse(bytes: Uint8Array, at: number, length: number): Path {
   const prefix = given.startsWith('.') ? '$' : '$.';
   const grammar = new RedisGrammar(isLegacy ? prefix + given : given);
   const segments = grammar.parse();
-  if (segments !== undefined) return { segments, isLegacy, isStandard: false };
+  if (segments !== undefined) return { segments, isLegacy, isStandard: false, length };
   const standard = parseStandard(isLegacy ? (given.startsWith('[') ? '$' : prefix) + given : given);
   if (standard === undefined) throw new JsonError(grammar.error);
-  return { segments: standard, isLegacy, isStandard: true };
+  return { segments: standard, isLegacy, isStandard: true, length };
 }

@@ -16,7 +16,9 @@ type Term = Scalar | { readonly container: Ref };
 /** The bytes of text that take about as long as one step of a search. */
 const bytesPerStep = 16;
 /** The steps that an instruction of a regular expression takes to compile. */
-const stepsPerInstruction = 16;
+const stepsPerInstruction = 8;
+/** The product of a text's bytes and a pattern's instructions that counts as one step. Most instructions are idle for most bytes. */
+const matchWorkPerStep = 256;
 const text = new TextBuffer();
 
 export class Filter {
@@ -78,7 +80,7 @@ export class Filter {
   #isMatch(operator: Operator, subject: string, source: string): boolean {
     const pattern = compilePattern(source, operator !== '=~', (instructions) => this.#search.spend(instructions * stepsPerInstruction));
     if (pattern === null) return false;
-    this.#search.spend(Math.ceil(subject.length * pattern.programSize() / bytesPerStep));
+    this.#search.spend(Math.ceil(subject.length * pattern.programSize() / matchWorkPerStep));
     return operator === 'match' ? pattern.testExact(fromUtf8(subject)) : pattern.test(fromUtf8(subject));
   }
 

@@ -6,6 +6,8 @@ import { JsonError, patternTooLarge } from '../errors.ts';
 const patternBytesMax = 1024;
 const instructionsMax = 10_000;
 const cacheSize = 32;
+/** An escape, a class, a count of repetitions, or any other character. */
+const token = /\\.|\[(?:\\.|[^\\\]])*\]|\{(?:\d+,)?(\d+),?\}|./gs;
 
 let library: typeof import('re2js') | undefined;
 const cache = new Map<string, RE2JS | null>();
@@ -16,9 +18,10 @@ const cache = new Map<string, RE2JS | null>();
  */
 export function compilePattern(pattern: string, isStandard: boolean, onCompile: (instructions: number) => void): RE2JS | null {
   if (pattern.length > patternBytesMax) throw new JsonError(patternTooLarge);
-  const source = isStandard ? pattern.replaceAll(/\\.|\[(?:\\.|[^\\\]])*\]|\./gs, (part) => (part === '.' ? '[^\\n\\r]' : part)) : pattern;
+  const source = isStandard ? pattern.replaceAll(token, (part) => (part === '.' ? '[^\\n\\r]' : part)) : pattern;
   let compiled = cache.get(source);
   if (compiled !== undefined) return compiled;
+  if (expandedLength(source) > instructionsMax) throw new JsonError(patternTooLarge);
   compiled = compile(fromUtf8(source));
   const instructions = compiled?.programSize() ?? pattern.length;
   if (instructions > instructionsMax) throw new JsonError(patternTooLarge);
@@ -31,6 +34,25 @@ export function compilePattern(pattern: string, isStandard: boolean, onCompile: 
 /** Decodes a text that has one character for each byte of its UTF-8. */
 export function fromUtf8(text: string): string {
   return /[\x80-\xff]/.test(text) ? Buffer.from(text, 'latin1').toString() : text;
+}
+
+/** Returns about how many parts a pattern has with its repetitions written out. That is known much sooner than its instructions are. */
+function expandedLength(source: string): number {
+  const outer: number[] = [];
+  let length = 0;
+  let last = 0;
+  for (const [part, count] of source.matchAll(token)) {
+    if (count !== undefined) {
+      length += last * Number(count);
+    } else if (part === '(') {
+      outer.push(length);
+      length = last = 0;
+    } else {
+      last = part === ')' ? length : 1;
+      length += part === ')' ? outer.pop() ?? 0 : 1;
+    }
+  }
+  return outer.reduce((sum, each) => sum + each, length);
 }
 
 function compile(source: string): RE2JS | null {

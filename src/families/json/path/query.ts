@@ -44,6 +44,8 @@ export interface Path {
   readonly isLegacy: boolean;
   /** Whether only RFC 9535 allows the path, so that its rules count where Redis has others. */
   readonly isStandard: boolean;
+  /** The length of its text. */
+  readonly length: number;
 }
 
 export const all: Selector = { kind: 'all' };
