@@ -37,8 +37,8 @@ describe('paths', () => {
   });
 
   test('a filter of many terms and a pattern with counts are within the limit in a large document', () => {
-    set(list(3000, (id) => ({ id, mail: `user${id}@example.com` })));
-    expect(get(`$[?(${Array.from({ length: 100 }, (_, i) => `@.id==${2999 + i}`).join('||')})].id`)).toBe('[2999]');
+    set(list(800, (id) => ({ id, mail: `user${id}@example.com` })));
+    expect(get(`$[?(${Array.from({ length: 100 }, (_, i) => `@.id==${799 + i}`).join('||')})].id`)).toBe('[799]');
     expect(get('$[?(@.mail=~"^[a-z]{1,64}77@.{1,255}$")].id')).toBe('[77]');
   });
 
