@@ -60,7 +60,8 @@ function isLight({ call, cold, queue: { first: part } }: Shard, hasCold: boolean
       const extent = extentOf[call.id]!;
       if (hasCold) elements += cold!.weigh((contextFlags(context) & RequestFlag.prefetched) !== 0);
       if (extent === Extent.unknown || call.argc <= quickArgcOf[call.id]!) continue;
-      elements += elementsToRead(call, extent) * ((flagsOf[call.id]! & CommandFlag.write) === 0 ? 1 : removedElement);
+      const removes = (flagsOf[call.id]! & CommandFlag.write) !== 0 && extent !== Extent.bytes;
+      elements += elementsToRead(call, extent) * (removes ? removedElement : 1);
     }
   }
   call.hold(i32, 0, 0);
