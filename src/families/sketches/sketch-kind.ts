@@ -41,6 +41,11 @@ export abstract class SketchKind implements ValueKind {
     this.arena.f64[valueAddress(this.arena, entry) + field] = value;
   }
 
+  /** Adds 1 to a count. It stops where files could no longer hold it exactly, which only a count from a payload comes near. */
+  increment(entry: number, field: number): void {
+    this.set(entry, field, Math.min(this.get(entry, field) + 1, Number.MAX_SAFE_INTEGER));
+  }
+
   rowCount(entry: number): number {
     return this.get(entry, rowCountField) | 0;
   }

@@ -109,6 +109,11 @@ describe('a Cuckoo filter', () => {
     expect(other.digest('k')).toBe(bench.digest('k'));
   });
 
+  it('can be saved whatever count it has come with', () => {
+    bench.run(['RESTORE', 'k', '0', payloadOf(['MBbloomCF', 3], [1n, 2n, 2n ** 53n - 1n, Buffer.alloc(4)])]);
+    expect([bench.read('CF.ADD k a'), bench.read(['RESTORE', 'again', '0', bench.dump('k')])]).toEqual([1, 'OK']);
+  });
+
   it('of version 3 has the default parameters', () => {
     bench.run('CF.ADD k a');
     const slots = itemsOf(bench.dump('k')).items.at(-1)!;

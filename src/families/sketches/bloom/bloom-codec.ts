@@ -94,7 +94,7 @@ function checkLayer(layer: LayerShape): LayerShape {
   return layer;
 }
 
-/** Counts stay far from 2^53, so that they can be saved whatever is added. */
 function checkItems(items: number, layers: readonly LayerShape[]): void {
-  expectFormat(items < 2 ** 52 && items === layers.reduce((sum, layer) => sum + layer.items, 0), 'a Bloom filter has the items of its layers');
+  const inLayers = layers.reduce((sum, layer) => sum + layer.items, 0);
+  expectFormat(items === Math.min(inLayers, Number.MAX_SAFE_INTEGER), 'a Bloom filter has the items of its layers');
 }

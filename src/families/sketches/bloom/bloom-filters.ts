@@ -118,7 +118,7 @@ export class BloomFilters extends SketchKind {
     if (this.#isInLayers(entry, layerCount - 1) || this.#probe(newest, true)) return Outcome.present;
     changeMark.isSet = true;
     f64[newest + Layer.items]! += 1;
-    this.set(entry, Filter.items, this.get(entry, Filter.items) + 1);
+    this.increment(entry, Filter.items);
     return Outcome.added;
   }
 

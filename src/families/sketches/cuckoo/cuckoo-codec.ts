@@ -57,8 +57,7 @@ export function shapeOfHeader(header: Buffer): CuckooShape {
 }
 
 function checkShape(shape: CuckooShape): CuckooShape {
-  const { items, deletions, layers, buckets, bucketSize, maxIterations, expansion } = shape;
-  expectFormat(items < 2 ** 52 && deletions < 2 ** 52, 'the counts of a Cuckoo filter can go up');
+  const { layers, buckets, bucketSize, maxIterations, expansion } = shape;
   expectFormat(layers >= 1 && layers <= (expansion === 0 ? 1 : maxLayers), 'a Cuckoo filter has a possible number of layers');
   expectFormat(buckets >= 1 && buckets === nextPowerOfTwo(buckets), 'the number of buckets is a power of two');
   expectFormat(expansion <= maxExpansion && expansion === nextPowerOfTwo(expansion), 'the expansion is a power of two');

@@ -122,7 +122,7 @@ export class CuckooFilters extends SketchKind {
     const free = this.#findInNewest(entry, 0);
     if (free !== none) this.arena.u8[free] = this.#print;
     else if (!this.#displace(this.lastRow(entry), this.get(entry, Filter.maxIterations))) return false;
-    this.set(entry, Filter.items, this.get(entry, Filter.items) + 1);
+    this.increment(entry, Filter.items);
     return true;
   }
 
@@ -134,10 +134,9 @@ export class CuckooFilters extends SketchKind {
     this.arena.u8[slot] = 0;
     // A filter that was loaded in chunks may have more fingerprints than its header says.
     const items = Math.max(0, this.get(entry, Filter.items) - 1);
-    const deletions = this.get(entry, Filter.deletions) + 1;
     this.set(entry, Filter.items, items);
-    this.set(entry, Filter.deletions, deletions);
-    if (this.rowCount(entry) > 1 && deletions > items * 0.1) this.compact(entry, false);
+    this.increment(entry, Filter.deletions);
+    if (this.rowCount(entry) > 1 && this.get(entry, Filter.deletions) > items * 0.1) this.compact(entry, false);
     return true;
   }
 

@@ -16,7 +16,7 @@ export class TDigestKind extends TDigests implements FamilyKind {
     const { isForClient } = writer.rdb;
     const centroids = isForClient ? this.distribution(entry).centroids : this.sorted(entry);
     for (const field of [Digest.compression, Digest.min, Digest.max]) writer.double(this.get(entry, field));
-    const compressions = this.get(entry, Digest.compressions) + Number(isForClient && this.hasUnmerged(entry));
+    const compressions = Math.min(this.get(entry, Digest.compressions) + Number(isForClient && this.hasUnmerged(entry)), Number.MAX_SAFE_INTEGER);
     for (const count of [capacityOf(this.get(entry, Digest.compression)), centroids.length / 2, 0, compressions]) writer.unsigned(count);
     writer.double(this.get(entry, Digest.weight));
     writer.double(0);
@@ -29,7 +29,7 @@ export class TDigestKind extends TDigests implements FamilyKind {
     const [capacity, count, unmergedCount, compressions] = [reader.unsigned(), reader.countOf(18), reader.unsigned(), reader.unsigned()];
     const weight = reader.double() + reader.double();
     expectFormat(Number.isInteger(compression) && compression >= 1 && capacity === capacityOf(compression), 'a capacity follows from the compression');
-    expectFormat(count <= capacity && compressions < 2 ** 52, 'the counts of a t-digest are possible');
+    expectFormat(count <= capacity, 'a t-digest is within its capacity');
     const means = Array.from({ length: count }, () => reader.double());
     const weights = Array.from({ length: count }, () => reader.double());
     // Redis 8.8 leaves a single observation unmerged, so that only `min` and `max` have it.

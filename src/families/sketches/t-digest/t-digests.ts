@@ -124,7 +124,7 @@ export class TDigests extends SketchKind {
     const count = combineCentroids(list, this.get(entry, Digest.weight), this.get(entry, Digest.compression), list);
     this.set(entry, Digest.count, count);
     this.set(entry, Digest.sortedCount, count);
-    this.set(entry, Digest.compressions, this.get(entry, Digest.compressions) + 1);
+    this.increment(entry, Digest.compressions);
     this.markMerged(entry);
     return count;
   }
