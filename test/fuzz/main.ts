@@ -14,8 +14,9 @@ import { jsonChangesTarget, jsonParsersTarget } from './json.ts';
 import { replyWriterTarget } from './reply-writer.ts';
 import { requestParserTarget } from './request-parser.ts';
 import { sketchInputTarget } from './sketch-input.ts';
+import { timeSeriesTarget } from './time-series.ts';
 
-const targets: readonly FuzzTarget[] = [requestParserTarget, replyWriterTarget, jsonChangesTarget, jsonParsersTarget, busPacketsTarget, sketchInputTarget];
+const targets: readonly FuzzTarget[] = [requestParserTarget, replyWriterTarget, jsonChangesTarget, jsonParsersTarget, busPacketsTarget, sketchInputTarget, timeSeriesTarget];
 
 const { values } = toolOptions(import.meta.filename, {
   options: {

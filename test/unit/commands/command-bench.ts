@@ -253,7 +253,8 @@ export class CommandBench {
       return keySlot(request.bytes, request.offset(key), request.length(key));
     });
     if (slots.length === 0) return { slot: 0, participants: [0] };
-    const others = row.readsOtherKeys?.(request) === true ? this.keyspaces.keys() : [];
+    const followsLinks = row.linkedKeys !== undefined && this.control.settings[Setting.linksCrossSlots] === 1;
+    const others = followsLinks || row.readsOtherKeys?.(request) === true ? this.keyspaces.keys() : [];
     return { slot: slots[0]!, participants: [...new Set([...slots.map((slot) => slot % shardCount), ...others])] };
   }
 }

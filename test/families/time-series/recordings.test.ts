@@ -1,8 +1,8 @@
 /** Time series answer as Redis 8.8 does, and files with all families' types load with the answers that Redis gave. */
 import { beforeAll, expect, test } from 'vitest';
-import { RdbReader } from '../../src/persistence/rdb/rdb-reader.ts';
-import type { Server } from '../support/server.ts';
-import { loadRecordedFile, readScenes, replayScenes, startWithReplica, type Step } from './replay.ts';
+import { RdbReader } from '../../../src/persistence/rdb/rdb-reader.ts';
+import type { Server } from '../../support/server.ts';
+import { loadRecordedFile, readScenes, replayScenes, startWithReplica, type Step } from '../replay.ts';
 
 let server: Server;
 let replica: Server;

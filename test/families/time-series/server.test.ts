@@ -1,0 +1,87 @@
+/** Rules whose keys are on different shards, and queries over all shards, in a whole server. */
+import { beforeAll, beforeEach, expect, test } from 'vitest';
+import type { RespClient } from '../../support/resp-client.ts';
+import { ReplyError } from '../../support/resp-reply.ts';
+import type { Server } from '../../support/server.ts';
+import { connect, startTessera } from '../../support/start-server.ts';
+import { until } from '../../support/until.ts';
+
+const config = { appendonly: 'yes', loadmodule: '/usr/local/lib/redis/modules//redistimeseries.so', 'io-threads': '2' };
+/** Some of them are on other shards than `k`, whatever their number. */
+const destinations = ['d1', 'd2', 'd3', 'd4'];
+const linking = ['TS.CREATE k', ...destinations.flatMap((key) => [`TS.CREATE ${key} LABELS t sums`, `TS.CREATERULE k ${key} AGGREGATION sum 10`])];
+let server: Server;
+let client: RespClient;
+
+async function start(shards: number, dir?: string): Promise<void> {
+  server = await startTessera({ shards, config, ...(dir === undefined ? {} : { dir }) });
+  client = await connect(server);
+}
+
+async function run(...lines: readonly string[]): Promise<unknown[]> {
+  const replies = await client.pipeline(lines.map((line) => line.split(' ')));
+  expect(replies.flat().filter((reply) => reply instanceof ReplyError)).toEqual([]);
+  return replies;
+}
+
+async function expectSums(...sums: readonly (readonly [number, string])[]): Promise<void> {
+  expect(await client.call('TS.MRANGE', '-', '+', 'FILTER', 't=sums')).toEqual(destinations.map((key) => [key, [], sums]));
+}
+
+beforeAll(() => start(3));
+beforeEach(() => client.call('FLUSHALL'));
+
+test('the first rule of a node works for the commands that are sent right behind it', async () => {
+  await run(...linking, 'TS.ADD k 1 1', 'TS.ADD k 2 2', 'TS.ADD k 11 4');
+  await expectSums([0, '3']);
+});
+
+test('transactions and scripts reach the destinations', async () => {
+  await run(...linking, 'TS.ADD k 1 1', 'MULTI', 'TS.ADD k 11 2', 'EXEC', 'MULTI', 'TS.INCRBY k 1 TIMESTAMP 21', 'CLIENT ID', 'TS.ADD k 31 4', 'EXEC');
+  expect(await client.call('EVAL', 'return redis.call("TS.ADD", KEYS[1], 41, 5)', 1, 'k')).toBe(41);
+  await expectSums([0, '1'], [10, '2'], [20, '3'], [30, '4']);
+});
+
+test('a change of a destination ends a WATCH on it', async () => {
+  await run(...linking, 'TS.ADD k 1 1', 'WATCH d2', 'TS.ADD k 11 1');
+  expect((await run('MULTI', 'PING', 'EXEC')).at(-1)).toBeNull();
+});
+
+test('a snapshot is made while rules write', async () => {
+  await run(...linking, 'DEBUG POPULATE 30000', 'BGSAVE', ...Array.from({ length: 2000 }, (_, i) => `TS.ADD k ${i * 5} 1`));
+  await until('the snapshot is made', async () => String(await client.call('INFO', 'persistence')).includes('rdb_bgsave_in_progress:0'));
+  expect(await client.call('INFO', 'persistence')).toContain('rdb_last_bgsave_status:ok');
+  await run('DEBUG RELOAD NOSAVE');
+  const [source, sums] = await run('TS.RANGE k - + AGGREGATION sum 10', 'TS.RANGE d1 - + LATEST');
+  expect(sums).toEqual(source);
+});
+
+test('only a user who may read all keys reads series by label', async () => {
+  await run('TS.ADD secret 1 1 LABELS t x', 'ACL SETUSER some on nopass +@timeseries ~public*');
+  const user = await connect(server);
+  await user.call('AUTH', 'some', 'any');
+  for (const line of ['TS.MGET FILTER t=x', 'TS.MRANGE - + filter t=x', 'TS.MREVRANGE - + FILTER t=x', 'TS.GET secret']) {
+    expect((await user.call(...line.split(' ')) as ReplyError).text).toMatch(/^NOPERM/);
+  }
+  user.close();
+});
+
+test('directives decide the settings of new series', async () => {
+  await run('CONFIG SET ts-retention-policy 5 ts-chunk-size-bytes 50 ts-duplicate-policy sum ts-encoding uncompressed ts-ignore-max-time-diff 3 ts-ignore-max-val-diff 0.5');
+  const [, info] = await run('TS.ADD k 1 1', 'TS.INFO k') as unknown[][];
+  expect([9, 13, 15, 17, 25, 27].map((i) => info![i])).toEqual([5, 56, 'uncompressed', 'sum', 3, '0.5']);
+  await run('CONFIG SET ts-retention-policy 0 ts-duplicate-policy block');
+});
+
+test('rules, open buckets and labels survive a crash, also with another number of shards', async () => {
+  await run(...linking, 'TS.MADD k 1 1 k 11 2 k 21 3 k 2 7', 'RENAME k source', 'TS.CREATE gone', 'TS.CREATERULE source gone AGGREGATION max 5', 'TS.DEL source 10 19');
+  await run('TS.ADD source 22 1', 'TS.ADD source 27 1', 'TS.DEL gone 0 100', 'TS.DELETERULE source gone');
+  const digest = await client.call('DEBUG', 'DIGEST');
+  for (const shards of [3, 2]) {
+    await server.kill();
+    await start(shards, server.dir);
+    expect(await client.call('DEBUG', 'DIGEST')).toBe(digest);
+  }
+  await run('TS.ADD source 31 1');
+  await expectSums([0, '8'], [20, '5']);
+});
