@@ -45,7 +45,7 @@ function shortcutsOf(selector: Selector): Uint8Array {
 function shortcutOf(selector: Selector, id: number): number {
   const isAllowedAlways = selector.commands[judgedAs[id]!] === 1 || (flagsOf[id]! & CommandFlag.no_auth) !== 0;
   const hasMoreToJudge = selector.databases !== undefined ||
-    (!selector.hasAllChannels && rows[id]!.channels !== undefined) || patternOptions[id]!.length > 0;
+    (!selector.hasAllChannels && rows[id]!.channels !== undefined) || patternOptions[id]!.length > 0 || rows[id]!.readsAnyKey === true;
   if (!isAllowedAlways || hasMoreToJudge) return 0;
   if (selector.hasAllKeys || hasKeys[id] === 0) return always;
   if (singleKeyOf[id] === 0) return 0;
@@ -88,6 +88,7 @@ export class Judge {
     if (selector.databases !== undefined && !this.#hasDatabases(selector.databases, request, db)) return Denial.database;
     if (!selector.hasAllKeys && hasKeys[id] === 1 && !this.#hasKeys(selector, request)) return Denial.key;
     if (!selector.hasAllChannels && rows[id]!.channels !== undefined && !this.#hasChannels(selector, request)) return Denial.channel;
+    if (rows[id]!.readsAnyKey === true && !readsAllKeys(selector)) return Denial.key;
     return optionAt(request, patternOptions[id]!) > 0 && !readsAllKeys(selector) ? Denial.sortPattern : Denial.none;
   }
 

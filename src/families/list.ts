@@ -19,4 +19,8 @@ export const families: readonly Family[] = [
   timeSeries,
 ];
 
+/** The versions of the modules that Redis has these families in, by name. */
+export const moduleVersions: ReadonlyMap<string, number> = new Map(
+  families.flatMap(({ module }) => (module === undefined ? [] : [[module.name, module.version] as const])));
+
 export const familyDirectives: readonly Directive[] = families.flatMap(({ directives = [] }) => directives);

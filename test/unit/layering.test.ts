@@ -32,7 +32,7 @@ const mayImport: Record<string, readonly string[]> = {
   shard: ['scripting', 'persistence', 'commands', 'keyspace', 'cold', 'structures', 'memory', 'protocol', 'effects', 'channel', 'base'],
   persistence: ['keyspace', 'cold', 'structures', 'memory', 'protocol', 'effects', 'channel', 'config', 'base'],
   lifecycle: ['config', 'base'],
-  observe: ['messages', 'config', 'protocol', 'effects', 'channel', 'base'],
+  observe: ['family-facts', 'messages', 'config', 'protocol', 'effects', 'channel', 'base'],
   cluster: ['config', 'protocol', 'base'],
   replication: ['protocol', 'effects', 'channel', 'base'],
   socket: ['config', 'protocol', 'channel', 'base'],

@@ -1,13 +1,11 @@
 /** The modules that Redis 8 lists though they are built in, which tell clients what there is. None can be loaded beside them. */
-import { families } from '../../families/list.ts';
+import { moduleVersions } from '../../families/list.ts';
 import type { ReplyWriter } from '../../protocol/reply-writer.ts';
-
-const versions = new Map(families.flatMap(({ module }) => (module === undefined ? [] : [[module.name, module.version] as const])));
 
 /** Answers with the list that MODULE LIST and HELLO have. */
 export function replyModules(reply: ReplyWriter): void {
-  reply.array(versions.size);
-  for (const [name, version] of versions) {
+  reply.array(moduleVersions.size);
+  for (const [name, version] of moduleVersions) {
     reply.map(4);
     reply.bulkString('name');
     reply.bulkString(name);

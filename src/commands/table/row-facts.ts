@@ -100,6 +100,8 @@ export interface RowBase {
   readonly keyUses?: readonly KeyUse[];
   /** Options with patterns by which the command reads keys that it does not name, so that a user needs the right to read all. */
   readonly patternOptions?: readonly string[];
+  /** Whether the command finds the keys that it reads by their values, so that a user needs the right to read all. */
+  readonly readsAnyKey?: true;
   /** The databases that the command names: in these arguments, or behind an option; or it concerns all of them. */
   readonly databases?: readonly number[] | { readonly option: string } | 'all';
   /**

@@ -21,7 +21,7 @@ const range = (name: string, order: string): FamilyRow => ({
   syntax: `${name} key from to ${samples} ${buckets}`, complexity: 'O(N) with N samples in the chunks of the range',
 });
 const ranges = (name: string, order: string): FamilyRow => ({
-  ...query, arity: -4, patternOptions: ['filter'], since: '1.0.0', summary: `Returns a range of each time series whose labels match, ${order} first.`,
+  ...query, arity: -4, readsAnyKey: true, since: '1.0.0', summary: `Returns a range of each time series whose labels match, ${order} first.`,
   syntax: `${name} from to ${samples} ${labels} ${buckets} FILTER filter [filter ...] [GROUPBY label REDUCE reducer]`,
   complexity: 'O(N) with N samples in the chunks of all ranges',
 });
@@ -59,7 +59,7 @@ const rows: Record<string, FamilyRow> = {
     syntax: 'TS.MADD key timestamp value [key timestamp value ...]', complexity: 'O(N) with N samples', quickArgc: 32,
   },
   'ts.mget': {
-    ...query, arity: -3, patternOptions: ['filter'], since: '1.0.0', summary: 'Returns the newest sample of each time series whose labels match.',
+    ...query, arity: -3, readsAnyKey: true, since: '1.0.0', summary: 'Returns the newest sample of each time series whose labels match.',
     syntax: `TS.MGET [LATEST] ${labels} FILTER filter [filter ...]`, complexity: 'O(N) with N series that match the most selective filter',
   },
   'ts.mrange': ranges('TS.MRANGE', 'oldest'),

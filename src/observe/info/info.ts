@@ -2,6 +2,7 @@
  * Writes the text of INFO: decides which sections a request means, and writes them. A field that this server cannot fill
  * truthfully is left out.
  */
+import { moduleVersions } from '../../families/list.ts';
 import { clientFields } from './clients-section.ts';
 import { commandFields, errorFields, latencyFields } from './command-sections.ts';
 import { memoryFields } from './memory-section.ts';
@@ -14,8 +15,9 @@ import { keyspaceFields, statsFields } from './stats-section.ts';
 import { threadFields } from './threads-section.ts';
 import { throttlingFields } from './throttling-section.ts';
 
-/** Redis 8 lists vector sets as a module though they are built in. */
-const vectorSets = 'name=vectorset,ver=1,api=1,filters=0,usedby=[],using=[],options=[handle-io-errors|handle-repl-async-load]';
+/** Redis 8 lists these as modules, also where they are built in. */
+const modules = [...moduleVersions].map(([name, version]) =>
+  ['module', `name=${name},ver=${version},api=1,filters=0,usedby=[],using=[],options=[handle-io-errors|handle-repl-async-load]`] as const);
 
 /** All sections, in the order in which they are written. */
 const sections: readonly Section[] = [
@@ -28,7 +30,7 @@ const sections: readonly Section[] = [
   { title: 'Replication', names: ['replication'], isDefault: true, fields: replicationFields },
   { title: 'CPU', names: ['cpu'], isDefault: true, fields: cpuFields },
   { title: 'Hotkeys', names: ['hotkeys'], isDefault: true, fields: hotKeyFields },
-  { title: 'Modules', names: ['modules', 'module_list'], isDefault: true, fields: () => [['module', vectorSets]] },
+  { title: 'Modules', names: ['modules', 'module_list'], isDefault: true, fields: () => modules },
   { title: 'Commandstats', names: ['commandstats'], isDefault: false, fields: commandFields },
   { title: 'Errorstats', names: ['errorstats'], isDefault: true, fields: errorFields },
   { title: 'Latencystats', names: ['latencystats'], isDefault: false, fields: latencyFields },
