@@ -4,7 +4,8 @@
  *   granule 0-4   first time, last time, last step, first value, last value (float64)
  *           5     number of samples, number of bits
  *           6     leading and trailing zeros of the window
- *           7-    the samples from the second on, from the lowest bit of each word
+ *           7-9   the step, the value, the number of bits and the window before the last sample, so that it can be taken back
+ *           10-   the samples from the second on, from the lowest bit of each word
  *
  *   time    up to six 1 bits, ended by a 0 unless six, choose 0, 5, 8, 11, 15, 32 or 64 bits of the signed change of the step
  *   value   0: unchanged. 1 0: the xor with the last value, in the window. 1 1: 5 bits of leading zeros, 6 of length - 1, the xor
@@ -13,9 +14,9 @@ import { uint32Range } from '../../base/uint32-range.ts';
 import type { Arena } from '../../memory/arena.ts';
 
 /** Float64 indexes from the chunk's address. */
-export const Field = { firstTime: 0, lastTime: 1, lastStep: 2, firstValue: 3, lastValue: 4 } as const;
+export const Field = { firstTime: 0, lastTime: 1, lastStep: 2, firstValue: 3, lastValue: 4, stepBefore: 7, valueBefore: 8 } as const;
 /** Int32 indexes from twice the chunk's address. */
-export const Word = { lastValue: 8, count: 10, bits: 11, leading: 12, trailing: 13, data: 14 } as const;
+export const Word = { lastValue: 8, count: 10, bits: 11, leading: 12, trailing: 13, bitsBefore: 18, windowBefore: 19, data: 20 } as const;
 export const headerBytes = Word.data * 4;
 /** The most bytes that a sample adds, rounded up to words. */
 export const sampleBytesMax = 24;
@@ -60,6 +61,18 @@ export function appendSample({ i32, f64 }: Arena, chunk: number, sample: Sample,
   f64[chunk + Field.lastValue] = sample.value;
   i32[at + Word.count]! += 1;
   return true;
+}
+
+/** Takes the last sample back. Another has to be appended before anything else is done with the chunk. */
+export function retractSample({ i32, f64 }: Arena, chunk: number): void {
+  const at = chunk * 2;
+  if (--i32[at + Word.count]! === 0) return;
+  f64[chunk + Field.lastTime]! -= f64[chunk + Field.lastStep]!;
+  f64[chunk + Field.lastStep] = f64[chunk + Field.stepBefore]!;
+  f64[chunk + Field.lastValue] = f64[chunk + Field.valueBefore]!;
+  i32[at + Word.bits] = i32[at + Word.bitsBefore]!;
+  i32[at + Word.leading] = i32[at + Word.windowBefore]! >> 8;
+  i32[at + Word.trailing] = i32[at + Word.windowBefore]! & 0xff;
 }
 
 export function decodeChunk({ i32, f64 }: Arena, chunk: number): Samples {
@@ -153,6 +166,10 @@ function encode(i32: Int32Array, f64: Float64Array, chunk: number, sample: Sampl
     put(i32, data, start, 0, 0);
     return false;
   }
+  f64[chunk + Field.stepBefore] = f64[chunk + Field.lastStep]!;
+  f64[chunk + Field.valueBefore] = f64[chunk + Field.lastValue]!;
+  i32[at + Word.bitsBefore] = start;
+  i32[at + Word.windowBefore] = (i32[at + Word.leading]! << 8) | i32[at + Word.trailing]!;
   f64[chunk + Field.lastStep] = step;
   i32[at + Word.bits] = end;
   i32[at + Word.leading] = leading;

@@ -8,7 +8,7 @@
  * UNCOMPRESSED only limits a chunk to as many samples as it has room for in Redis, and is the form in RDB files.
  */
 import { type Arena, Purpose } from '../../memory/arena.ts';
-import { appendSample, decodeChunk, Field, formatChunk, headerBytes, Sample, sampleBytesMax, type Samples, Word } from './chunk.ts';
+import { appendSample, decodeChunk, Field, formatChunk, headerBytes, retractSample, Sample, sampleBytesMax, type Samples, Word } from './chunk.ts';
 
 const HeadWord = { array: 0, count: 1, chunkBytes: 2, isPlain: 3 } as const;
 export const plainSampleBytes = 16;
@@ -132,6 +132,13 @@ export class Chunks {
    * may throw.
    */
   upsert(sample: Sample, resolve: (old: number) => number): void {
+    if (sample.time === this.lastTime) {
+      // A counter may change its newest sample many times in a millisecond.
+      copied.set(sample.time, resolve(this.lastValue));
+      retractSample(this.arena, this.chunkAt(this.chunkCount - 1));
+      this.#push(this.chunkCount - 1, copied, anyBits);
+      return undefined;
+    }
     const next = this.search(sample.time);
     const i = next > 0 && this.firstTimeOf(next) > sample.time ? next - 1 : next;
     const samples = this.samplesOf(i);

@@ -23,7 +23,7 @@ test.each(['COMPRESSED', 'UNCOMPRESSED'])(`%s keeps every time and value to the 
   bench.run(`TS.CREATE k ENCODING ${encoding} CHUNK_SIZE 128 DUPLICATE_POLICY LAST`);
   for (let i = 0, last = 0; i < 3000; i++) {
     const step = 1 + random.below(2 ** random.below(17)) * (random.below(20) === 0 ? 2 ** random.below(28) : 1);
-    const time = random.below(4) === 0 ? Math.max(0, last - step) : (last += step);
+    const time = random.below(3) === 0 ? Math.max(0, last - step * random.below(2)) : (last += step);
     if (random.below(40) === 0) {
       const gone = [...model.keys()].filter((at) => at >= time - step * 9 && at <= time);
       expect(bench.read(`TS.DEL k ${Math.max(0, time - step * 9)} ${time}`)).toBe(gone.length);
