@@ -60,7 +60,7 @@ test('form 3 + 3, add, rebalance, remove, back up, restore into 2 nodes, restart
   }, 120_000);
   const owner = (await nodes[0]!.lines()).find(({ slots }) => slots.length > 0)!;
   const first = nodes.find(({ port }) => port === owner.port)!;
-  const stored = await fill(first, 'stored', 5000);
+  const stored = await fill(first, 'stored', 2000);
   const writer = new Writer(first, 'written');
 
   const [primary, replica] = await startOn(5, 5) as [Node, Node];

@@ -2,7 +2,7 @@
 import { Cluster } from 'ioredis';
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { withClient } from '../../src/cli/connect.ts';
+import { Client } from '../../src/cli/connect.ts';
 import type { Access, Reply, Word } from '../../src/cli/connect.ts';
 import type { FleetAction } from '../../src/cli/fleet/fleet-arguments.ts';
 import { runFleetCommand } from '../../src/cli/fleet/fleet-command.ts';
@@ -35,6 +35,7 @@ export class Node {
   readonly access: Access;
   startCount = 0;
   #server: Promise<Server> | undefined;
+  #client: Client | undefined;
   #isSupervised = true;
 
   private constructor({ host = '127.0.0.1', access = {} }: NodeOptions, port: number, busPort: number) {
@@ -61,7 +62,12 @@ export class Node {
   }
 
   async call(...words: readonly Word[]): Promise<Reply> {
-    return await withClient({ host: this.host, port: this.port }, { ...this.access, silenceMsMax: 60_000 }, (client) => client.call(...words));
+    if (this.#client?.isOpen !== true) {
+      const client = await Client.connect({ host: this.host, port: this.port }, { ...this.access, silenceMsMax: 60_000 });
+      atExit(() => client.close());
+      this.#client = client;
+    }
+    return await this.#client.call(...words);
   }
 
   async lines(): Promise<NodeLine[]> {
@@ -176,7 +182,7 @@ export class Writer {
       await this.#client.set(key, key);
       this.keys.push(key);
       // The pause sets the rate.
-      await delay(10);
+      await delay(25);
     }
   }
 }

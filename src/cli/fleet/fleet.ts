@@ -38,7 +38,7 @@ const purposes = {
 } as const;
 type Purpose = keyof typeof purposes;
 
-const [pauseMsMin, pauseMsMax] = [10, 500];
+const [pauseMsMin, pauseMsMax] = [25, 500];
 /** The pause between two looks, as a share of the time waited so far. */
 const pauseShare = 0.25;
 
