@@ -1,6 +1,7 @@
 /**
  * An operator's first day, on four hosts, over TLS and as an ACL user with the rights that docs/cluster.md lists. A node is killed while the
  * cluster forms, and each command is killed once in the middle and run again, while a client writes. No write may fail, and none may be lost.
+ * The nodes keep no data on disk, so only the order of the steps protects it.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +19,7 @@ const rights = /ACL SETUSER operator on \S+ (.*)/.exec(readFileSync(new URL('../
 const seeds = await Promise.all([2, 3, 4].map(async (host) => ({ host: `127.0.0.${host}`, port: await claimPort() })));
 const config = {
   'cluster-seeds': seeds.map(({ host, port }) => `${host}:${port}`).join(), 'cluster-primaries': '3', 'cluster-replicas': '1',
-  requirepass: 'open sesame', masterauth: 'open sesame', user: ['operator', 'on', '>secret', ...rights.split(' ')], appendonly: 'yes',
+  requirepass: 'open sesame', masterauth: 'open sesame', user: ['operator', 'on', '>secret', ...rights.split(' ')],
   'tls-cluster': 'yes', 'tls-replication': 'yes', 'tls-cert-file': certFile, 'tls-key-file': keyFile, 'tls-ca-cert-file': caFile,
 };
 const access = {
