@@ -2,7 +2,7 @@
  * `npm run bench` compares Tessera with redis-server on this machine, and writes the report to bench/results/latest.md. Only
  * ratios within one run mean something, since a shared machine is never the same twice.
  *
- *     npm run bench -- [--quick] [--parts throughput,cores,logged,types,memory,elements,complexity,replay,heap,readiness,busy,hits,cold,scripts,messages,waiting,snapshots,migration,rebalance,replication,failover,fleet,rights,storm,json,vectors]
+ *     npm run bench -- [--quick] [--parts throughput,cores,logged,types,memory,elements,complexity,replay,heap,readiness,busy,hits,cold,scripts,messages,waiting,snapshots,migration,rebalance,replication,failover,fleet,rights,forwarding,storm,json,vectors]
  *                      [--rounds N] [--shards N] [--only set,get,incr,mset] [--pipelines 1,16,64] [--values 64,1024]
  *                      [--requests N] [--types LPUSH,...] [--keys 1000000] [--snapshot-keys 5000000] [--synced-keys 5000000] [--elements 1000000] [--vectors 100000] [--replay-elements 5000000]
  *                      [--whole COPY,SADD,...] [--whole-sizes 10000,100000,1000000] [--heap-keys 5000000] [--kills 10] [--quiet-minutes 1] [--fleet-nodes 30]
@@ -22,6 +22,7 @@ import { measureCores } from './cores.ts';
 import { measureElements } from './elements.ts';
 import { measureFailover } from './failover.ts';
 import { measureFleet } from './fleet.ts';
+import { measureForwarding } from './forwarding.ts';
 import { measureHeap } from './heap.ts';
 import { measureHitRate } from './hit-rate.ts';
 import { measureJson } from './json.ts';
@@ -125,7 +126,8 @@ const steps: Readonly<Record<string, () => Promise<void>>> = {
   waiting: () => measureWaiting(sideBySide(subject(shardCount() ?? 1)), hurry, report),
   snapshots: () => measureSnapshots(sideBySide(subject(shardCount() ?? 2)), Math.ceil(Number(values['snapshot-keys']) / hurry), 20_000, report),
   rights: () => measureRights(sideBySide(subject(shardCount() ?? 1)), Number(values.rounds ?? 7), Math.ceil(1_000_000 / hurry), report),
-  /** This part only runs if it is asked for, since it compares with no other server. */
+  /** These parts only run if they are asked for, since they compare with no other server. */
+  forwarding: () => measureForwarding(subject(shardCount() ?? 1), Number(values.rounds ?? 5), Number(values.requests ?? 2_000_000), report),
   json: () => measureJson(subject(shardCount() ?? 1), Number(values.rounds ?? 5), Number(values.requests ?? 300_000), report),
   /** This part only runs if it is asked for, since it needs a redis-server from version 8 on. */
   vectors: () => measureVectors(sideBySide(subject(shardCount() ?? 1)), Math.ceil(Number(values.vectors) / hurry), report),

@@ -258,8 +258,8 @@ export class Turn {
   };
 
   /** Gives the socket what was collected. */
-  #write({ connection: { output }, who: { isInternal }, home }: Session): void {
-    if (!output.hasNews) return;
+  #write({ connection: { output }, who: { isInternal }, home, replies }: Session): void {
+    if (!output.hasNews || replies.forwarded?.defersOutput === true) return;
     if (!isInternal && home === undefined) this.#stats.f64[Counter.socketWrites]! += 1;
     output.flush();
   }

@@ -47,6 +47,7 @@ export class Exchange implements Forwarded {
   readonly session: Session;
   readonly parts: ExchangeParts;
   readonly blockedBy: Request | undefined;
+  readonly defersOutput = false;
   earlyBytes = 0;
   isClosed = false;
   readonly #privateLinks = new Set<Link>();

@@ -20,6 +20,7 @@ import type { Redirect } from './router.ts';
 const requestBytesMax = 1024 * 1024;
 /** The door looks at a client whenever so many bytes have come for it, to write them and to apply the limit on its output. */
 const reportedBytes = 64 * 1024;
+const deferredBytesMax = 16 * 1024;
 /** About what a command takes beside its bytes. */
 const entryBytes = 128;
 
@@ -68,6 +69,11 @@ export class Pipeline implements Forwarded, Waiter {
 
   get earlyBytes(): number {
     return this.#early.pos;
+  }
+
+  get defersOutput(): boolean {
+    const session = this.#session;
+    return session !== undefined && session.subscriptions === undefined && session.connection.output.pendingBytes < deferredBytesMax;
   }
 
   begin(session: Session, link: Link): this {

@@ -36,6 +36,7 @@ class Watch implements RemoteWatch {
   /** Whether the keys are on a node that is still importing their slot. */
   readonly isAsking: boolean;
   readonly #links: Links;
+  #isReleased = false;
 
   constructor(links: Links, link: Link, slot: number, isAsking: boolean) {
     this.#links = links;
@@ -45,6 +46,9 @@ class Watch implements RemoteWatch {
   }
 
   release(): void {
+    // The link may be another client's by now.
+    if (this.#isReleased) return;
+    this.#isReleased = true;
     void this.link.call(unwatch, 1).then((result) => (Array.isArray(result) && !isError(result[0]!) ? this.#links.release(this.link) : this.link.close()));
   }
 }

@@ -5,6 +5,8 @@ import type { Request } from '../../protocol/request.ts';
 export interface Forwarded {
   /** The bytes of replies that have come and wait for others. */
   readonly earlyBytes: number;
+  /** Whether the client's earlier replies wait for these, so that they leave in one write. */
+  readonly defersOutput: boolean;
   /** The command, if it may block the client on the other node. */
   readonly blockedBy: Request | undefined;
   /** Ends the wait of a blocked client, as if its time were over or with an error. Resolves with whether it has waited. */
