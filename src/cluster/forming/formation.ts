@@ -44,15 +44,15 @@ export class Formation {
   readonly #silenceMsMax: number;
   #mayForm: boolean;
   #proposal: Proposal | undefined;
-  /** The members that may have taken slots without anybody having heard of it. They are waited for however long they are silent. */
-  readonly #mayHaveSlots: Set<string>;
+  /** The members that may have taken a role without anybody having heard of it. They are waited for however long they are silent. */
+  readonly #mayHaveRole: Set<string>;
   readonly #silentSinceMs = new Map<string, number>();
 
   constructor({ shape, view, hasKeys, silenceMsMax }: FormationParts) {
     this.#shape = shape;
     this.#silenceMsMax = silenceMsMax;
     this.#mayForm = !hasKeys;
-    this.#mayHaveSlots = new Set(view.members.length < nodeCountOf(shape) ? [] : view.members.map(({ id }) => id));
+    this.#mayHaveRole = new Set(view.members.length < nodeCountOf(shape) ? [] : view.members.map(({ id }) => id));
     this.observe(view);
   }
 
@@ -124,7 +124,7 @@ export class Formation {
       else if (!this.#silentSinceMs.has(id)) this.#silentSinceMs.set(id, nowMs);
     }
     return known.find(({ id, ranges }) => !present.has(id) &&
-      (ranges.length > 0 || (this.#mayHaveSlots.has(id) && knows(view, id)) || nowMs - this.#silentSinceMs.get(id)! < this.#silenceMsMax));
+      (ranges.length > 0 || (this.#mayHaveRole.has(id) && knows(view, id)) || nowMs - this.#silentSinceMs.get(id)! < this.#silenceMsMax));
   }
 
   /** Takes this node's next step by the plan if all propose it, or else proposes the plan that follows from the reports. */
@@ -139,7 +139,7 @@ export class Formation {
     }
     const plan = makePlan(shape, members);
     this.#proposal = plan && { plan, ids, digest: crypto().hash('sha1', JSON.stringify([shape, plan, ids])) };
-    for (const [primaryId] of plan ?? []) this.#mayHaveSlots.add(primaryId!);
+    for (const id of plan?.flat() ?? []) this.#mayHaveRole.add(id);
     this.status = plan === undefined ? 'slots or replicas are assigned in a way that does not fit cluster-primaries and cluster-replicas'
       : 'waiting for all nodes to agree; they need the same cluster-primaries and cluster-replicas';
     return [];
