@@ -10,7 +10,7 @@ import * as errors from '../protocol/acl-errors.ts';
 import { Request } from '../protocol/request.ts';
 import { commandIds, isCategory, isInCategory, namedSubcommands } from './command-names.ts';
 import { Denials } from './denials.ts';
-import { Denial, Judge } from './judge.ts';
+import { Denial, Judge, keyPatternsOf } from './judge.ts';
 import { refusalText } from './refusal-text.ts';
 import { Role, roleNameError } from './role.ts';
 import type { Roles } from './role.ts';
@@ -132,6 +132,10 @@ export class AccessControl implements Access {
     const { argument } = this.judge;
     this.#parts.onRefusal(client, denial, argument > 0 ? request.text(argument) : fullNames[request.id]!, client.who.user);
     return refusalText(denial, client.who.user, fullNames[request.id]!, request);
+  }
+
+  keyPatternsOf(client: Client, id: number, use: 'read' | 'write'): readonly string[] | undefined {
+    return client.who.account.isRestricted ? keyPatternsOf(client.who.account as User, id, use) : undefined;
   }
 
   deleteUsers(names: readonly string[], by?: Client): number {

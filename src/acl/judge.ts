@@ -138,6 +138,14 @@ export class Judge {
   }
 }
 
+/** Returns the patterns of the keys of database 0 that a user may use with a command that finds its keys by itself; undefined for all keys. */
+export function keyPatternsOf(user: User, id: number, use: 'read' | 'write'): string[] | undefined {
+  const selectors = user.selectors.filter(({ hasAllCommands, commands, firstArguments, databases }) =>
+    (hasAllCommands || commands[judgedAs[id]!] === 1 || firstArguments.has(judgedAs[id]!)) && databases?.has(0) !== false);
+  if (selectors.some(({ hasAllKeys }) => hasAllKeys)) return undefined;
+  return selectors.flatMap(({ keys }) => keys.filter(({ permissions }) => (permissions & Permission[use]) !== 0).map(({ text }) => text));
+}
+
 function allowsKey({ keys }: Selector, request: Request, argument: number, permissions: number): boolean {
   for (let i = 0; i < keys.length; i++) {
     const pattern = keys[i]!;

@@ -6,6 +6,7 @@ import { array } from './array/family.ts';
 import type { Directive, Family } from './family.ts';
 import { json } from './json/family.ts';
 import { pathHash } from './path-hash/family.ts';
+import { search } from './search/family.ts';
 import { sketches } from './sketches/family.ts';
 import { timeSeries } from './time-series/family.ts';
 import { vectorSet } from './vector-set/family.ts';
@@ -17,6 +18,7 @@ export const families: readonly Family[] = [
   json,
   sketches,
   timeSeries,
+  search,
 ];
 
 /** The versions of the modules that Redis has these families in, by name. */

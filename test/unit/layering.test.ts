@@ -27,7 +27,7 @@ const mayImport: Record<string, readonly string[]> = {
   lua: [],
   scripting: ['lua', 'acl', 'commands', 'protocol', 'effects', 'channel', 'config', 'base'],
   acl: ['commands', 'structures', 'protocol', 'channel', 'config', 'base'],
-  families: ['family-facts', 'commands', 'persistence', 'keyspace', 'structures', 'memory', 'protocol', 'effects', 'channel', 'base'],
+  families: ['family-facts', 'commands', 'persistence', 'keyspace', 'cold', 'structures', 'memory', 'protocol', 'effects', 'channel', 'base'],
   commands: ['family-facts', 'messages', 'persistence', 'keyspace', 'structures', 'protocol', 'effects', 'channel', 'base'],
   shard: ['scripting', 'persistence', 'commands', 'keyspace', 'cold', 'structures', 'memory', 'protocol', 'effects', 'channel', 'base'],
   persistence: ['keyspace', 'cold', 'structures', 'memory', 'protocol', 'effects', 'channel', 'config', 'base'],
@@ -63,6 +63,9 @@ const edges = [
   'src/base/clock.ts', 'src/base/server-logger.ts', 'src/lifecycle/', 'src/socket/', 'src/http/', 'src/door/closing.ts', 'src/door/client-pause.ts', 'src/door/clients/key-waits.ts', 'src/door/clients/patience.ts',
   'src/persistence/log-thread.ts', 'src/shard/shard-thread.ts', 'src/server/', 'src/cli/', 'src/testing/', 'src/main.ts', 'src/kept-program.ts', 'workers/',
 ];
+
+/** The families whose code another one uses. */
+const buildsOn: Record<string, readonly string[]> = { search: ['json', 'vector-set'] };
 
 const lineCountMax = 500;
 /** Files whose types need each other can only be understood together, so there are never more of them in one circle. */
@@ -109,7 +112,7 @@ describe('imports', () => {
 describe('families', () => {
   it('are named by the list alone', () => {
     expect(eachImport(({ path }, { target }) =>
-      (folderOf(target) === undefined || folderOf(target) === folderOf(path) || path === 'src/families/list.ts' ? undefined : `${path} -> ${target}`))).toEqual([]);
+      (folderOf(target) === undefined || folderOf(target) === folderOf(path) || buildsOn[folderOf(path)!]?.includes(folderOf(target)!) || path === 'src/families/list.ts' ? undefined : `${path} -> ${target}`))).toEqual([]);
   });
 });
 

@@ -1,0 +1,131 @@
+/**
+ * FT.CREATE, FT.ALTER, FT.DROPINDEX and aliases. The main thread checks one change at a time, and then has the shards execute the
+ * command that is logged for it (definitions/effects.ts).
+ */
+import { isDefect } from '../../base/assert.ts';
+import { OneAtATime } from '../../base/one-at-a-time.ts';
+import { Setting } from '../../channel/control.ts';
+import type { DoorCall } from '../../commands/call/door-call.ts';
+import type { Indexes } from '../../commands/call/indexes.ts';
+import { readOnlyReplica } from '../../protocol/replication-errors.ts';
+import type { DoorHandler } from '../family-code.ts';
+import { parseAlter, parseCreate, withFields } from './definitions/parse.ts';
+import { definitionEffects } from './index-rows.ts';
+import { askAll, definitionsOf, openHits, readerOf, type SearchNode, useOf } from './node.ts';
+import type { SearchRequest } from './query-tree.ts';
+import { definitionNamed, type IndexDefinition } from './schema.ts';
+import { noSuchIndex, SearchError } from './search-error.ts';
+
+/** `writer` has the patterns of the keys that the client may delete, as `readerOf` gives them. */
+type Change = (node: SearchNode, words: readonly string[], writer: string | undefined) => Promise<void>;
+
+const turns = new OneAtATime();
+
+const changes: Readonly<Record<string, Change>> = {
+  async 'ft.create'(node, words) {
+    if (definitionsOf(node).some(({ name }) => name === words[0])) throw new SearchError('Index already exists');
+    parseCreate(words);
+    await execute(node, [[definitionEffects.create, ...words]]);
+  },
+  async 'ft.alter'(node, [name, ...words]) {
+    const definition = definitionNamed(definitionsOf(node), name!);
+    if (definition === undefined) throw noSuchIndex(name!);
+    withFields(definition, parseAlter(words, definition));
+    await execute(node, [[definitionEffects.alter, definition.name, ...words]]);
+  },
+  'ft.dropindex': (node, [name, ...options], writer) => drop(node, name!, hasOption(options, 'DD') || undefined, writer),
+  'ft.drop': (node, [name, ...options], writer) => drop(node, name!, !hasOption(options.filter((option) => option !== ''), 'KEEPDOCS'), writer),
+  async 'ft.aliasadd'(node, [alias, name]) {
+    expectOwnName(node, name!);
+    if (hasAlias(node, alias!)) throw new SearchError('Alias already exists');
+    await execute(node, [[definitionEffects.addAlias, alias!, name!]]);
+  },
+  async 'ft.aliasupdate'(node, [alias, name]) {
+    expectOwnName(node, name!);
+    await execute(node, [['_FT.ALIASUPDATE', alias!, name!]]);
+  },
+  async 'ft.aliasdel'(node, [alias]) {
+    if (!hasAlias(node, alias!)) throw new SearchError('Alias does not exist');
+    await execute(node, [[definitionEffects.deleteAlias, alias!]]);
+  },
+};
+
+export const definitionHandlers: Readonly<Record<string, DoorHandler>> = Object.fromEntries(Object.keys(changes).map((name) => [name, async (call: DoorCall) => {
+  if (name === 'ft.create' && call.session.modes.db !== 0) throw new SearchError('Cannot create index on db != 0');
+  const words = [name, ...Array.from({ length: call.argc - 1 }, (_, i) => call.latin1(i + 1))];
+  await changeLocally(call.server, words, readerOf(call, 'write'));
+  call.reply.ok();
+}]));
+
+/** Executes a client's command, whose name is the first word, on this node. Rejects with SearchError. */
+export function changeLocally(node: SearchNode, [name, ...words]: readonly string[], writer?: string): Promise<void> {
+  return turns.use(() => changes[name!.toLowerCase()]!(node, words, writer));
+}
+
+/** Drops the TEMPORARY indexes that have been neither used nor added to for their time. Replicas wait for their primary to do so. */
+export async function dropIdleIndexes(indexes: Indexes): Promise<void> {
+  const node = { indexes };
+  const { clock, control: { settings } } = indexes;
+  for (const definition of definitionsOf(node).filter(({ temporarySeconds }) => temporarySeconds !== undefined)) {
+    const use = useOf(node, definition);
+    const isIdle = (): boolean => clock.now() - use.lastMs > definition.temporarySeconds! * 1000;
+    if (settings[Setting.followsPrimary] === 1 || settings[Setting.pausedUntilMs]! > clock.now()) use.lastMs = clock.now();
+    if (!isIdle()) continue;
+    await turns.use(async () => {
+      const figures = await askAll(node, 'figures', { index: definition.name });
+      use.lastMs = Math.max(use.lastMs, ...figures.map(({ addedAtMs }) => addedAtMs));
+      if (isIdle() && definitionsOf(node).some(({ id }) => id === definition.id)) await drop(node, definition.name, true, undefined);
+    }).catch((error: unknown) => { if (!(error instanceof SearchError)) throw error; });
+  }
+}
+
+/** Unless `deletesDocuments` says, those of a TEMPORARY index are deleted, as in Redis. */
+async function drop(node: SearchNode, name: string, deletesDocuments: boolean | undefined, writer: string | undefined): Promise<void> {
+  const definition = definitionNamed(definitionsOf(node), name);
+  if (definition === undefined) throw new SearchError('Unknown Index name');
+  if (deletesDocuments ?? definition.temporarySeconds !== undefined) await deleteDocuments(node, definition, writer);
+  await execute(node, [[definitionEffects.drop, definition.name]]);
+}
+
+/** Deletes a page of keys at a time, so others are served in between. */
+async function deleteDocuments(node: SearchNode, { name }: IndexDefinition, writer: string | undefined): Promise<void> {
+  const all: SearchRequest = { index: name, query: { kind: 'all' }, order: 'age', load: [] };
+  const allowed = writer === undefined ? all : { ...all, reader: writer };
+  if (writer !== undefined && await count(node, allowed) < await count(node, all)) throw new SearchError('NOPERM No permissions to access a key');
+  const sources = openHits(node, allowed);
+  try {
+    for (const source of sources) {
+      for (let isLast = false; !isLast;) {
+        const page = await source.next();
+        if (page.hits.length > 0) await execute(node, page.hits.map(({ key }) => ['DEL', key]));
+        ({ isLast } = page);
+      }
+    }
+  } finally {
+    for (const source of sources) source.close();
+  }
+}
+
+async function count(node: SearchNode, request: SearchRequest): Promise<number> {
+  const pages = await Promise.all(openHits(node, { ...request, limit: 0 }).map((source) => source.next()));
+  return pages.reduce((sum, { total }) => sum + total, 0);
+}
+
+/** The node may have become a replica since the client's command was accepted. */
+async function execute({ indexes }: SearchNode, commands: readonly (readonly string[])[]): Promise<void> {
+  if (indexes.control.settings[Setting.followsPrimary] === 1) throw new SearchError(readOnlyReplica);
+  await indexes.execute(commands).catch((error: Error) => { throw isDefect(error) ? error : new SearchError(error.message); });
+}
+
+function hasOption(options: readonly string[], name: string): boolean {
+  if (options.length > 1 || options.some((option) => option.toUpperCase() !== name)) throw new SearchError('Unknown argument');
+  return options.length === 1;
+}
+
+function hasAlias(node: SearchNode, alias: string): boolean {
+  return definitionsOf(node).some(({ aliases }) => aliases.includes(alias));
+}
+
+function expectOwnName(node: SearchNode, name: string): void {
+  if (!definitionsOf(node).some((each) => each.name === name)) throw new SearchError('Unknown index name (or name is an alias itself)');
+}

@@ -1,0 +1,204 @@
+/**
+ * Definitions as Redis's search module keeps them in RDB files. Version 24 is written, which every Redis 8 reads. Names end with a zero
+ * byte. An index that needs what is not supported here is left out with a warning, since the keys matter more.
+ */
+import { BadFormatError, expectFormat } from '../../../persistence/rdb/bad-format.ts';
+import type { ModuleReader, ModuleWriter } from '../../../persistence/rdb/module-items.ts';
+import { createWords } from '../create-words.ts';
+import { elementBytes, type ElementType, type Field, type IndexDefinition, type IndexOption, type VectorField } from '../schema.ts';
+import { SearchError } from '../search-error.ts';
+import { orderedFlags, parseCreate, usualGraph } from './parse.ts';
+
+const IndexBit = { stopWords: 0x8, wide: 0x80, synonyms: 0x100, temporary: 0x200, phonetic: 0x400, alias: 0x4000, vectors: 0x8000, suffixes: 0x10000, nonEmpty: 0x80000 } as const;
+/** The bits that an index has unless it has the option. */
+const storedBits = { NOOFFSETS: 0x1, NOFIELDS: 0x2, NOFREQS: 0x10, NOHL: 0x40 } as const;
+const typeBits = { TEXT: 1, NUMERIC: 2, GEO: 4, TAG: 8, VECTOR: 16, GEOSHAPE: 32 } as const;
+const flagBits = { SORTABLE: 1, NOSTEM: 2, NOINDEX: 4, PHONETIC: 8, UNF: 0x20, WITHSUFFIXTRIE: 0x40, INDEXEMPTY: 0x100, INDEXMISSING: 0x200 } as const;
+const TagBit = { caseSensitive: 1, usual: 6 } as const;
+const Algorithm = { flat: 0, hnsw: 1, tiered: 2 } as const;
+const elementTypes: readonly ElementType[] = ['FLOAT32', 'FLOAT64', 'BFLOAT16', 'FLOAT16', 'INT8', 'UINT8'];
+const metrics = ['L2', 'IP', 'COSINE'] as const;
+const languages = (
+  'english arabic basque catalan chinese danish dutch finnish french german greek hindi hungarian italian indonesian irish lithuanian nepali '
+  + 'norwegian portuguese romanian russian spanish swedish tamil turkish armenian serbian yiddish'
+).split(' ');
+/** What Redis writes for the capacity and the block size of vector indexes, and for the timeout of an index without one. */
+const usualCapacity = 1024;
+const noTimeoutMs = -1000n;
+
+export function writeDefinitions(writer: ModuleWriter, definitions: readonly IndexDefinition[]): void {
+  writer.unsigned(definitions.length);
+  for (const definition of definitions) {
+    const { fields, stopWords, temporarySeconds } = definition;
+    writeName(writer, definition.name);
+    writer.unsigned(bitsOfIndex(definition));
+    writer.unsigned(fields.length);
+    for (const field of fields) writeField(writer, field, fields);
+    writeName(writer, definition.keyType);
+    writeList(writer, definition.prefixes, writeName);
+    for (const name of [definition.filter, definition.languageField, definition.scoreField, definition.payloadField]) writeOptional(writer, name);
+    writer.double(definition.score);
+    writer.unsigned(languages.indexOf(definition.language));
+    writer.unsigned(0);
+    if (stopWords !== undefined) writeList(writer, stopWords, writeText);
+    writer.unsigned64(temporarySeconds === undefined ? noTimeoutMs : BigInt(temporarySeconds) * 1000n);
+    writeList(writer, definition.aliases, writeName);
+  }
+}
+
+export function readDefinitions(reader: ModuleReader, onLeftOut: (what: string) => void): IndexDefinition[] {
+  const definitions: IndexDefinition[] = [];
+  for (let left = reader.countOf(1); left > 0; left--) {
+    const name = readName(reader);
+    try {
+      const found = readIndex(reader, name, onLeftOut);
+      // The parser holds what a valid definition is.
+      definitions.push({ ...parseCreate(createWords(found)), aliases: found.aliases });
+    } catch (error) {
+      if (!(error instanceof SearchError || error instanceof BadFormatError)) throw error;
+      onLeftOut(error instanceof SearchError ? `the index ${name}: ${error.message}` : `${left} of its indexes, from ${name} on, which cannot be read`);
+      if (error instanceof BadFormatError) break;
+    }
+  }
+  return definitions;
+}
+
+function bitsOfIndex({ fields, options, stopWords, temporarySeconds }: IndexDefinition): number {
+  const has: Partial<Record<keyof typeof IndexBit, boolean>> = {
+    stopWords: stopWords !== undefined,
+    wide: options.includes('MAXTEXTFIELDS') || fields.filter(({ type }) => type === 'TEXT').length > 32,
+    temporary: temporarySeconds !== undefined,
+    phonetic: fields.some((field) => 'phonetic' in field),
+    alias: fields.some(({ name, path }) => name !== path),
+    vectors: fields.some(({ type }) => type === 'VECTOR'),
+    suffixes: fields.some(({ type, flags }) => type === 'TEXT' && flags.includes('WITHSUFFIXTRIE')),
+    nonEmpty: fields.some(({ type, flags }) => (type === 'TEXT' || type === 'TAG') && !flags.includes('INDEXEMPTY')),
+  };
+  const isStored = (option: keyof typeof storedBits): boolean => !options.includes(option) && !(option === 'NOHL' && options.includes('NOOFFSETS'));
+  return bitsWhere(IndexBit, (name) => has[name] === true) | bitsWhere(storedBits, isStored);
+}
+
+function writeField(writer: ModuleWriter, field: Field, fields: readonly Field[]): void {
+  const flags: readonly string[] = field.flags;
+  writeName(writer, field.name);
+  writeOptional(writer, field.path === field.name ? undefined : field.path);
+  writer.unsigned(typeBits[field.type]);
+  writer.unsigned(bitsWhere(flagBits, (flag) => (flag === 'PHONETIC' ? 'phonetic' in field : flags.includes(flag))));
+  writer.unsigned64(BigInt(fields.filter((each) => each.flags.includes('SORTABLE')).indexOf(field)));
+  if (field.type === 'TEXT') {
+    writer.unsigned(fields.filter(({ type }) => type === 'TEXT').indexOf(field));
+    writer.double(field.weight);
+  } else if (field.type === 'TAG') {
+    writer.unsigned(TagBit.usual | (flags.includes('CASESENSITIVE') ? TagBit.caseSensitive : 0));
+    writeText(writer, field.separator || '\0');
+  } else if (field.type === 'VECTOR') {
+    const isMulti = /\*|\.\./.test(field.path) && field.path.startsWith('$');
+    const shape = [elementTypes.indexOf(field.elementType), field.dimension, metrics.indexOf(field.metric), Number(isMulti), usualCapacity];
+    const numbers = field.algorithm === 'FLAT' ? [Algorithm.flat, ...shape, usualCapacity]
+      : [Algorithm.tiered, Algorithm.hnsw, 0, ...shape, field.m, field.efConstruction, field.efRuntime];
+    for (const number of [field.dimension * elementBytes[field.elementType], ...numbers]) writer.unsigned(number);
+  }
+}
+
+function readIndex(reader: ModuleReader, name: string, onLeftOut: (what: string) => void): IndexDefinition {
+  const bits = reader.unsigned();
+  const fields = readList(reader, readField);
+  const keyType = readName(reader) as IndexDefinition['keyType'];
+  const prefixes = readList(reader, readName);
+  const named = Object.fromEntries(['filter', 'languageField', 'scoreField', 'payloadField'].map((each) => [each, readOptional(reader)]));
+  const score = reader.double();
+  const language = languages[reader.unsigned()] ?? 'unknown';
+  if (reader.version >= 24) reader.unsigned();
+  const stopWords = (bits & IndexBit.stopWords) === 0 ? {} : { stopWords: readList(reader, readText) };
+  if ((bits & IndexBit.synonyms) !== 0) {
+    readList(reader, () => [readName(reader), readList(reader, readName)]);
+    onLeftOut(`the synonyms of the index ${name}`);
+  }
+  const timeoutMs = Number(reader.unsigned64());
+  const temporary = (bits & IndexBit.temporary) === 0 ? {} : { temporarySeconds: Math.ceil(timeoutMs / 1000) };
+  const options: IndexOption[] = [...namesIn(storedBits, ~bits), ...((bits & IndexBit.wide) === 0 ? [] : ['MAXTEXTFIELDS' as const])];
+  return { name, id: 0, keyType, prefixes, ...named, score, language, ...stopWords, ...temporary, options, fields, aliases: readList(reader, readName) };
+}
+
+/** A GEOSHAPE field keeps its type, which the parser refuses. */
+function readField(reader: ModuleReader): Field {
+  const name = readName(reader);
+  const path = readOptional(reader) ?? name;
+  const [type] = namesIn(typeBits, reader.unsigned());
+  const given = new Set<string>(namesIn(flagBits, reader.unsigned()));
+  reader.unsigned64();
+  expectFormat(type !== undefined, 'a field has a type');
+  if (type === 'GEOSHAPE') {
+    reader.unsigned();
+    return { name, path, type: type as 'GEO', flags: [] };
+  }
+  if (type === 'TAG' && (reader.unsigned() & TagBit.caseSensitive) !== 0) given.add('CASESENSITIVE');
+  const base = { name, path, flags: orderedFlags(type, given, 'HASH') };
+  if (type === 'TAG') return { ...base, type, separator: readName(reader) };
+  if (type === 'VECTOR') return { ...base, type, ...readVector(reader) };
+  if (type !== 'TEXT') return { ...base, type };
+  reader.unsigned64();
+  return { ...base, type, weight: reader.double(), ...(given.has('PHONETIC') && { phonetic: 'dm:en' }) };
+}
+
+function readVector(reader: ModuleReader): Omit<VectorField, 'name' | 'path' | 'type' | 'flags'> {
+  const hasCapacity = reader.version < 25;
+  reader.unsigned();
+  let algorithm = reader.unsigned();
+  if (algorithm === Algorithm.tiered) [algorithm] = [reader.unsigned(), reader.unsigned()];
+  const [elementType, dimension, metric] = [elementTypes[reader.unsigned()], reader.unsigned(), metrics[reader.unsigned()], reader.unsigned()];
+  expectFormat(algorithm <= Algorithm.hnsw && elementType !== undefined && metric !== undefined, 'a vector field is of a kind that is known');
+  if (hasCapacity) reader.unsigned64();
+  const shape = { ...usualGraph, elementType, dimension, metric };
+  if (algorithm === Algorithm.flat) {
+    if (hasCapacity) reader.unsigned64();
+    return { ...shape, algorithm: 'FLAT' };
+  }
+  const [m, efConstruction, efRuntime] = [reader.unsigned(), reader.unsigned(), reader.unsigned()];
+  const epsilon = hasCapacity ? usualGraph.epsilon : reader.double();
+  if (reader.version >= 27) reader.unsigned();
+  return { ...shape, algorithm: 'HNSW', m, efConstruction, efRuntime, epsilon };
+}
+
+function bitsWhere<Name extends string>(bits: Readonly<Record<Name, number>>, isSet: (name: Name) => boolean): number {
+  return (Object.keys(bits) as Name[]).filter(isSet).reduce((all, name) => all | bits[name], 0);
+}
+
+function namesIn<Name extends string>(bits: Readonly<Record<Name, number>>, value: number): Name[] {
+  return (Object.keys(bits) as Name[]).filter((name) => (value & bits[name]) !== 0);
+}
+
+function writeText(writer: ModuleWriter, text: string): void {
+  writer.string(Buffer.from(text, 'latin1'), 0, text.length);
+}
+
+function writeName(writer: ModuleWriter, name: string): void {
+  writeText(writer, `${name}\0`);
+}
+
+function writeOptional(writer: ModuleWriter, name: string | undefined): void {
+  writer.unsigned(name === undefined ? 0 : 1);
+  if (name !== undefined) writeName(writer, name);
+}
+
+function writeList(writer: ModuleWriter, texts: readonly string[], write: typeof writeText): void {
+  writer.unsigned(texts.length);
+  for (const text of texts) write(writer, text);
+}
+
+function readText(reader: ModuleReader): string {
+  return Buffer.from(reader.string()).toString('latin1');
+}
+
+function readName(reader: ModuleReader): string {
+  const text = readText(reader);
+  return text.endsWith('\0') ? text.slice(0, -1) : text;
+}
+
+function readOptional(reader: ModuleReader): string | undefined {
+  return reader.unsigned() === 0 ? undefined : readName(reader);
+}
+
+function readList<Item>(reader: ModuleReader, read: (reader: ModuleReader) => Item): Item[] {
+  return Array.from({ length: reader.countOf(1) }, () => read(reader));
+}

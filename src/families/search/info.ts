@@ -1,0 +1,154 @@
+/** FT.INFO, FT._LIST and FT.TAGVALS. Of Redis's figures, FT.INFO has those that mean something here. */
+import { formatDouble } from '../../base/format-double.ts';
+import type { DoorCall } from '../../commands/call/door-call.ts';
+import type { ReplyWriter } from '../../protocol/reply-writer.ts';
+import type { DoorHandler } from '../family-code.ts';
+import { askAll, definitionsOf, findIndex, giveWay, readerOf, type SearchNode, useOf } from './node.ts';
+import type { Failures, IndexFigures } from './questions.ts';
+import { type Field, fieldNamed, type IndexDefinition } from './schema.ts';
+import { SearchError } from './search-error.ts';
+
+/** A string is a status, and a number an integer. A list of pairs is a map in RESP3. */
+type Value = string | number | ((reply: ReplyWriter) => void);
+type Pairs = Readonly<Record<string, Value | undefined>>;
+
+const megabyte = 2 ** 20;
+const valuesPerTurn = 4096;
+
+export const infoHandlers: Readonly<Record<string, DoorHandler>> = {
+  async 'ft.info'(call) {
+    const definition = findIndex(call.server, call.latin1(1));
+    replyInfo(call, definition, await indexFigures(call.server, definition.name));
+  },
+  'ft._list'({ server, reply }) {
+    const definitions = definitionsOf(server);
+    reply.set(definitions.length);
+    for (const { name } of definitions) reply.simple(name);
+  },
+  async 'ft.tagvals'(call) {
+    const definition = findIndex(call.server, call.latin1(1));
+    const field = fieldNamed(definition, call.latin1(2));
+    if (field?.type !== 'TAG') throw new SearchError(field === undefined ? 'No such field' : 'Not a tag field');
+    const values = await tagValues(call.server, definition.name, field.name, readerOf(call));
+    call.reply.set(values.length);
+    for (const [i, value] of values.entries()) {
+      call.reply.bulkLatin1(value);
+      if (i % valuesPerTurn === valuesPerTurn - 1) await giveWay();
+    }
+  },
+};
+
+export async function indexFigures(node: SearchNode, index: string): Promise<IndexFigures> {
+  return addFigures(await askAll(node, 'figures', { index }));
+}
+
+export function addFigures(parts: readonly IndexFigures[]): IndexFigures {
+  const sum = (name: Exclude<keyof IndexFigures, 'failures'>): number => parts.reduce((all, part) => all + part[name], 0);
+  return {
+    documentCount: sum('documentCount'), addedCount: sum('addedCount'), termCount: sum('termCount'), recordCount: sum('recordCount'),
+    usedBytes: sum('usedBytes'), vectorBytes: sum('vectorBytes'), unlinkedCount: sum('unlinkedCount'), shardCount: sum('shardCount'),
+    scannedShares: sum('scannedShares'), addedAtMs: Math.max(...parts.map(({ addedAtMs }) => addedAtMs)), failures: parts.flatMap(({ failures }) => failures),
+  };
+}
+
+/** Returns each value once, in no particular order. */
+export async function tagValues(node: SearchNode, index: string, field: string, reader: string | undefined): Promise<string[]> {
+  const values = new Set<string>();
+  for (const part of await askAll(node, 'tags', { index, field, reader })) {
+    for (const [i, value] of part.entries()) {
+      values.add(value);
+      if (i % valuesPerTurn === valuesPerTurn - 1) await giveWay();
+    }
+  }
+  return [...values];
+}
+
+function replyInfo(call: DoorCall, definition: IndexDefinition, figures: IndexFigures): void {
+  const { fields, stopWords } = definition;
+  const { documentCount, recordCount, usedBytes, vectorBytes, failures } = figures;
+  // The reason and the key of a failure may tell what the user is not allowed to read.
+  const errors = (some: readonly Failures[]): Pairs => errorPairs(some, readerOf(call) === undefined);
+  write(call.reply, map({
+    index_name: definition.name,
+    index_options: list(definition.options.filter((option) => option !== 'SKIPINITIALSCAN')),
+    index_definition: map({
+      key_type: definition.keyType, prefixes: list(definition.prefixes), filter: definition.filter,
+      default_language: definition.language === 'english' ? undefined : definition.language, language_field: definition.languageField,
+      default_score: double(definition.score), score_field: definition.scoreField, payload_field: definition.payloadField, indexes_all: 'false',
+    }),
+    attributes: list(fields.map(attribute)),
+    num_docs: documentCount,
+    max_doc_id: figures.addedCount,
+    num_terms: figures.termCount,
+    num_records: recordCount,
+    inverted_sz_mb: double((usedBytes - vectorBytes) / megabyte),
+    vector_index_sz_mb: double(vectorBytes / megabyte),
+    total_index_memory_sz_mb: double(usedBytes / megabyte),
+    records_per_doc_avg: double(recordCount / documentCount),
+    hash_indexing_failures: countOf(failures),
+    indexing: figures.scannedShares < figures.shardCount ? 1 : 0,
+    percent_indexed: double(figures.scannedShares / figures.shardCount),
+    unlinked_vectors: figures.unlinkedCount,
+    number_of_uses: useOf(call.server, definition).count,
+    stopwords_list: stopWords && list(stopWords.map(bulk)),
+    'Index Errors': map({ ...errors(failures), 'background indexing status': 'OK' }),
+    'field statistics': list(fields.map(({ path, name }) =>
+      map({ identifier: path, attribute: name, 'Index Errors': map(errors(failures.filter(({ field }) => field === name))) }))),
+  }));
+}
+
+function errorPairs(failures: readonly Failures[], isShown: boolean): Pairs {
+  const last = isShown ? failures.at(-1) : undefined;
+  return { 'indexing failures': countOf(failures), 'last indexing error': last?.reason ?? 'N/A', 'last indexing error key': bulk(last?.key ?? 'N/A') };
+}
+
+function countOf(failures: readonly Failures[]): number {
+  return failures.reduce((sum, { count }) => sum + count, 0);
+}
+
+/** In RESP2 the flags follow the pairs. */
+function attribute(field: Field): Value {
+  const pairs = { identifier: field.path, attribute: field.name, type: field.type, ...settingsOf(field) };
+  return (reply) => write(reply, reply.resp === 3 ? map({ ...pairs, flags: list(field.flags) }) : list([...entriesOf(pairs).flat(), ...field.flags]));
+}
+
+function settingsOf(field: Field): Pairs {
+  if (field.type === 'TEXT') return { WEIGHT: double(field.weight) };
+  if (field.type === 'TAG') return { SEPARATOR: field.separator };
+  if (field.type !== 'VECTOR') return {};
+  const graph = field.algorithm === 'HNSW' ? { M: field.m, ef_construction: field.efConstruction } : {};
+  return { algorithm: field.algorithm, data_type: field.elementType, dim: field.dimension, distance_metric: field.metric, ...graph };
+}
+
+function write(reply: ReplyWriter, value: Value): void {
+  if (typeof value === 'string') reply.simple(value);
+  else if (typeof value === 'number') reply.integer(value);
+  else value(reply);
+}
+
+function entriesOf(pairs: Pairs): [string, Value][] {
+  return Object.entries(pairs).filter((pair): pair is [string, Value] => pair[1] !== undefined);
+}
+
+function map(pairs: Pairs): Value {
+  return (reply) => {
+    const entries = entriesOf(pairs);
+    reply.map(entries.length);
+    for (const value of entries.flat()) write(reply, value);
+  };
+}
+
+function list(values: readonly Value[]): Value {
+  return (reply) => {
+    reply.array(values.length);
+    for (const value of values) write(reply, value);
+  };
+}
+
+function double(value: number): Value {
+  return (reply) => reply.doubleText(Number.isNaN(value) ? 'nan' : formatDouble(value));
+}
+
+function bulk(text: string): Value {
+  return (reply) => reply.bulkLatin1(text);
+}

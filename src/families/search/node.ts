@@ -1,0 +1,121 @@
+/** The indexes of this node, as commands on the main thread use them. Each shard's worker answers for its own keys (shard/scheduler.ts). */
+import type { DoorCall } from '../../commands/call/door-call.ts';
+import type { Indexes } from '../../commands/call/indexes.ts';
+import type { HitPage, HitSource, SearchRequest, Statistics } from './query-tree.ts';
+import type { Answer, Questions } from './questions.ts';
+import { definitionNamed, type IndexDefinition } from './schema.ts';
+import { noSuchIndex, SearchError } from './search-error.ts';
+import { mergeStatistics, needsStatistics } from './statistics.ts';
+
+export interface SearchNode {
+  readonly indexes: Indexes;
+}
+
+export interface HitOptions {
+  /** Without them this node's own count. */
+  readonly statistics?: Statistics | undefined;
+  /** A time of the node's clock. What is left until then limits each shard's work; waiting for an index to be built does not count. */
+  readonly deadlineMs?: number | undefined;
+}
+
+export interface Use {
+  count: number;
+  lastMs: number;
+}
+
+/** The uses of each node's indexes, by their ids. */
+const uses = new WeakMap<Indexes, Map<number, Use>>();
+let searchCount = 0;
+
+export function definitionsOf({ indexes }: SearchNode): readonly IndexDefinition[] {
+  return indexes.control.definitions.all as readonly IndexDefinition[];
+}
+
+/** Finds an index by its name or an alias, and counts that as a use. Throws SearchError. */
+export function findIndex(node: SearchNode, name: string): IndexDefinition {
+  const definition = definitionNamed(definitionsOf(node), name);
+  if (definition === undefined) throw noSuchIndex(name);
+  const use = useOf(node, definition);
+  use.count++;
+  use.lastMs = node.indexes.clock.now();
+  return definition;
+}
+
+/** An index that is asked about for the first time counts as used now. */
+export function useOf(node: SearchNode, { id }: IndexDefinition): Use {
+  let known = uses.get(node.indexes);
+  if (known?.has(id) !== true) {
+    const nowMs = node.indexes.clock.now();
+    known = new Map(definitionsOf(node).map((each) => [each.id, known?.get(each.id) ?? { count: 0, lastMs: nowMs }]));
+    uses.set(node.indexes, known);
+  }
+  return known.get(id) ?? { count: 0, lastMs: Infinity };
+}
+
+/** Returns the `reader` of a request: the patterns of the keys that the client may use, or undefined for all keys. */
+export function readerOf({ server, session, id }: DoorCall, use: 'read' | 'write' = 'read'): string | undefined {
+  const patterns = server.access.keyPatternsOf(session, id, use);
+  return patterns && JSON.stringify(patterns);
+}
+
+/** Lets the main thread serve others. */
+export function giveWay(): Promise<void> {
+  return new Promise((resolve) => { setImmediate(resolve); });
+}
+
+export async function survey(node: SearchNode, request: SearchRequest, { deadlineMs }: HitOptions = {}): Promise<Statistics> {
+  return mergeStatistics(await askAll(node, 'survey', { request, timeoutMs: timeLeft(node, deadlineMs) }));
+}
+
+/** Starts a search on all shards. Returns a source for each. */
+export function openHits(node: SearchNode, request: SearchRequest, options: HitOptions = {}): HitSource[] {
+  const { shardCount } = node.indexes.control;
+  const timeoutMs = timeLeft(node, options.deadlineMs);
+  const search = ++searchCount;
+  const isSurveyed = options.statistics === undefined && shardCount > 1 && needsStatistics(request);
+  const surveyed = isSurveyed ? survey(node, request, options) : Promise.resolve(options.statistics);
+  return Array.from({ length: shardCount }, (_, shard) =>
+    new ShardHits(node, shard, search, surveyed.then((statistics) => ask(node, shard, 'search', { search, request, statistics, timeoutMs }))));
+}
+
+export function askAll<Kind extends keyof Questions>(node: SearchNode, kind: Kind, question: Questions[Kind][0]): Promise<Questions[Kind][1][]> {
+  return Promise.all(Array.from({ length: node.indexes.control.shardCount }, (_, shard) => ask(node, shard, kind, question)));
+}
+
+async function ask<Kind extends keyof Questions>(node: SearchNode, shard: number, kind: Kind, question: Questions[Kind][0]): Promise<Questions[Kind][1]> {
+  const answer = await node.indexes.ask(shard, { kind, ...question }) as Answer;
+  if ('value' in answer) return answer.value as Questions[Kind][1];
+  throw 'refusal' in answer ? new SearchError(answer.refusal) : answer.defect;
+}
+
+function timeLeft({ indexes }: SearchNode, deadlineMs = Infinity): number {
+  return deadlineMs - indexes.clock.now();
+}
+
+class ShardHits implements HitSource {
+  readonly #node: SearchNode;
+  readonly #shard: number;
+  readonly #search: number;
+  /** The page that was last asked for, and whether `next` has handed it out. */
+  #page: Promise<HitPage>;
+  #isTaken = false;
+
+  constructor(node: SearchNode, shard: number, search: number, first: Promise<HitPage>) {
+    this.#node = node;
+    this.#shard = shard;
+    this.#search = search;
+    this.#page = first;
+    // The search may fail before anybody waits for it.
+    first.catch(() => undefined);
+  }
+
+  next(): Promise<HitPage> {
+    if (this.#isTaken) this.#page = this.#page.then((last) => (last.isLast ? { ...last, hits: [] } : ask(this.#node, this.#shard, 'page', { search: this.#search })));
+    this.#isTaken = true;
+    return this.#page;
+  }
+
+  close(): void {
+    this.#page.then(({ isLast }) => (isLast ? undefined : ask(this.#node, this.#shard, 'close', { search: this.#search }))).catch(() => undefined);
+  }
+}

@@ -1,0 +1,43 @@
+/** What the main thread asks a shard's worker, and what that answers. */
+import type { HitPage, SearchRequest, Statistics } from './query-tree.ts';
+
+export interface IndexFigures {
+  readonly documentCount: number;
+  /** The number of documents that have ever been added. */
+  readonly addedCount: number;
+  readonly termCount: number;
+  readonly recordCount: number;
+  readonly usedBytes: number;
+  readonly vectorBytes: number;
+  /** The number of vectors that are not in their graph yet. Searches compare each of them. */
+  readonly unlinkedCount: number;
+  readonly shardCount: number;
+  /** The sum over the shards of the part of their keys that the first scan has passed. */
+  readonly scannedShares: number;
+  /** When a document was last added, by the node's clock. */
+  readonly addedAtMs: number;
+  /** The documents that could not be indexed, by the name of the field that was the reason. */
+  readonly failures: readonly Failures[];
+}
+
+export interface Failures {
+  readonly field: string;
+  readonly count: number;
+  readonly reason: string;
+  readonly key: string;
+}
+
+export interface Questions {
+  survey: [question: { readonly request: SearchRequest; readonly timeoutMs: number }, answer: Statistics];
+  /** `search` is a number under which the further pages are asked for. */
+  search: [question: { readonly search: number; readonly request: SearchRequest; readonly statistics: Statistics | undefined; readonly timeoutMs: number }, answer: HitPage];
+  page: [question: { readonly search: number }, answer: HitPage];
+  close: [question: { readonly search: number }, answer: undefined];
+  figures: [question: { readonly index: string }, answer: IndexFigures];
+  tags: [question: { readonly index: string; readonly field: string; readonly reader: string | undefined }, answer: string[]];
+}
+
+export type Question = { [Kind in keyof Questions]: { readonly kind: Kind } & Questions[Kind][0] }[keyof Questions];
+
+/** `refusal` is the message of a SearchError, and `defect` any other error. */
+export type Answer = { readonly value: unknown } | { readonly refusal: string } | { readonly defect: unknown };

@@ -1,0 +1,91 @@
+/**
+ * The record of one key in an index. Its address names the document in all lists. It has all that is needed to test and to score the
+ * document, and to take it out of the lists again, so the key's value is not read for that and may be on disk.
+ *
+ *   header      a keyed record: word 1 the granules before the body, 2 the slot, 3 the weighted number of words, 4 the words before the
+ *               terms, 5 the number of terms, 6 the length of the key; then the key
+ *   body        doubles: `Fact`; for each column the number of values up to its end; the values. A column is a NUMERIC field, a GEO
+ *               field with longitude and latitude by turns, or a VECTOR field with the addresses of nodes
+ *   terms       sorted by address, 3 words each: the term, its weighted frequency, and the number of positions up to its end
+ *   positions   a word each: the position above the number of the field
+ */
+import type { Arena } from '../../../memory/arena.ts';
+import { latin1 } from '../../../protocol/ascii.ts';
+import { keyLengthOf } from '../../../structures/keyed-record.ts';
+
+export const DocumentWord = { body: 1, slot: 2, length: 3, terms: 4, termCount: 5 } as const;
+export const documentHeaderWords = 7;
+/** Times are Infinity where nothing expires. */
+export const Fact = { age: 0, score: 1, expiresMs: 2, fieldExpiresMs: 3 } as const;
+export const factCount = 4;
+export const TermEntry = { term: 0, frequency: 1, positionsEnd: 2, words: 3 } as const;
+export const fieldBits = 10;
+export const positionMax: number = 2 ** (31 - fieldBits) - 1;
+
+export class Documents {
+  readonly arena: Arena;
+  readonly columnCount: number = 0;
+
+  constructor(arena: Arena, columnCount: number) {
+    this.arena = arena;
+    this.columnCount = columnCount;
+  }
+
+  word(document: number, word: number): number {
+    return this.arena.i32[document * 2 + word]!;
+  }
+
+  fact(document: number, fact: number): number {
+    return this.arena.f64[document + this.word(document, DocumentWord.body) + fact]!;
+  }
+
+  keyOffset(document: number): number {
+    return document * 8 + documentHeaderWords * 4;
+  }
+
+  keyLength(document: number): number {
+    return keyLengthOf(this.arena.i32, document);
+  }
+
+  key(document: number): string {
+    return latin1(this.arena.u8, this.keyOffset(document), this.keyLength(document));
+  }
+
+  /** Returns the Float64 index of the first value of a column. Its values end where those of the next begin. */
+  valuesAt(document: number, column: number): number {
+    const ends = document + this.word(document, DocumentWord.body) + factCount;
+    return ends + this.columnCount + (column === 0 ? 0 : this.arena.f64[ends + column - 1]!);
+  }
+
+  /** Returns the Int32 index of the first term's entry. */
+  termsAt(document: number): number {
+    return document * 2 + this.word(document, DocumentWord.terms);
+  }
+
+  termsEnd(document: number): number {
+    return this.termsAt(document) + this.word(document, DocumentWord.termCount) * TermEntry.words;
+  }
+
+  /** Returns the Int32 index of a term's entry, or 0. */
+  entryOf(document: number, term: number): number {
+    const { i32 } = this.arena;
+    const first = this.termsAt(document);
+    for (let low = 0, high = this.word(document, DocumentWord.termCount); low < high;) {
+      const middle = (low + high) >> 1;
+      const found = i32[first + middle * TermEntry.words]!;
+      if (found === term) return first + middle * TermEntry.words;
+      if (found < term) low = middle + 1;
+      else high = middle;
+    }
+    return 0;
+  }
+
+  /** Returns the Int32 index of the first position of an entry. */
+  positionsAt(document: number, entry: number): number {
+    return entry === this.termsAt(document) ? this.termsEnd(document) : this.positionsEnd(document, entry - TermEntry.words);
+  }
+
+  positionsEnd(document: number, entry: number): number {
+    return this.termsEnd(document) + this.arena.i32[entry + TermEntry.positionsEnd]!;
+  }
+}

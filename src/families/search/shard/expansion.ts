@@ -1,0 +1,97 @@
+/** Finds the terms that the words and patterns of a query stand for in one shard. */
+import { isUtf8 } from 'node:buffer';
+import type { Query, Statistics, TermMatch } from '../query-tree.ts';
+import type { Field, IndexDefinition } from '../schema.ts';
+import { SearchError } from '../search-error.ts';
+import { expansionsMax, firstTerms, isTermQuery, nodesOf, type TermQuery } from '../statistics.ts';
+import { lowerCase } from '../text/words.ts';
+import type { ShardIndex } from './shard-index.ts';
+import type { Steps } from './steps.ts';
+import { tagGroup, textGroup } from './terms.ts';
+
+const termsPerStep = 16;
+
+export function* surveyIndex(index: ShardIndex, query: Query): Steps<Statistics> {
+  const terms: Statistics['terms'][number][] = [];
+  for (const node of nodesOf(query).filter(isTermQuery)) terms.push(yield* expand(index, node));
+  return { documentCount: index.documentCount, totalLength: index.totalLength, terms };
+}
+
+/** Returns the number of a field. The index may have been made anew since the query was parsed. */
+export function fieldNumber({ fields }: IndexDefinition, name: string, type?: Field['type']): number {
+  const number = fields.findIndex((field) => field.name === name && (type === undefined || field.type === type));
+  if (number < 0) throw new SearchError(`Unknown field \`${name}\``);
+  return number;
+}
+
+export function groupOf({ definition }: ShardIndex, node: TermQuery): number {
+  return node.kind === 'text' ? textGroup : tagGroup(fieldNumber(definition, node.field, 'TAG'));
+}
+
+function* expand(index: ShardIndex, node: TermQuery): Steps<(readonly [string, number])[]> {
+  const { terms, definition } = index;
+  const group = groupOf(index, node);
+  const keepsCase = node.kind === 'text' || definition.fields[fieldNumber(definition, node.field)]!.flags.includes('CASESENSITIVE');
+  const text = keepsCase ? node.match.text : lowerCase(node.match.text);
+  if (node.match.how === 'exact') {
+    const term = terms.find(group, text);
+    return [[text, term === 0 ? 0 : terms.documentCount(term)]];
+  }
+  const { prefix, matches } = testOf({ ...node.match, text });
+  let found: (readonly [string, number])[] = [];
+  let seen = 0;
+  for (const term of terms.withPrefix(group, prefix)) {
+    if (term === 0 && found.length >= expansionsMax) break;
+    if (term === 0) continue;
+    const own = terms.textOf(term);
+    if (matches(own)) found.push([own, terms.documentCount(term)]);
+    if (found.length === 2 * expansionsMax) found = firstTerms(found);
+    if (++seen % termsPerStep === 0) yield;
+  }
+  return firstTerms(found);
+}
+
+/** All terms that match begin with `prefix`. */
+function testOf(match: TermMatch): { readonly prefix: string; readonly matches: (term: string) => boolean } {
+  const { text } = match;
+  if (match.how === 'fuzzy') {
+    const wanted = charactersOf(text);
+    return { prefix: '', matches: (term) => isWithin(wanted, charactersOf(term), match.distance) };
+  }
+  if (match.how === 'wildcard') {
+    const pattern = charactersOf(text);
+    return { prefix: /^[^*?\\]*/.exec(text)![0], matches: (term) => fits(pattern, charactersOf(term)) };
+  }
+  if (match.how === 'prefix') return { prefix: text, matches: (term) => term.startsWith(text) };
+  return { prefix: '', matches: match.how === 'suffix' ? (term) => term.endsWith(text) : (term) => term.includes(text) };
+}
+
+/** Edits and `?` count characters, not bytes. */
+function charactersOf(text: string): ArrayLike<string> {
+  if (!/[\x80-\xff]/.test(text)) return text;
+  const bytes = Buffer.from(text, 'latin1');
+  return isUtf8(bytes) ? [...bytes.toString()] : text;
+}
+
+/** Whether the Levenshtein distance is at most `edits`, which is 3 at most. */
+function isWithin(a: ArrayLike<string>, b: ArrayLike<string>, edits: number, fromA = 0, fromB = 0): boolean {
+  if (Math.abs(a.length - fromA - b.length + fromB) > edits) return false;
+  let [i, j] = [fromA, fromB];
+  for (; i < a.length && j < b.length && a[i] === b[j]; j++) i++;
+  if (i === a.length || j === b.length) return true;
+  return edits > 0 && (isWithin(a, b, edits - 1, i + 1, j + 1) || isWithin(a, b, edits - 1, i + 1, j) || isWithin(a, b, edits - 1, i, j + 1));
+}
+
+/** Only the last star ever has to take one character more, so the time is at most the product of the lengths. */
+function fits(pattern: ArrayLike<string>, text: ArrayLike<string>): boolean {
+  let [at, star, starredFrom] = [0, -1, 0];
+  for (let i = 0; i < text.length;) {
+    const isEscaped = pattern[at] === '\\' && at + 1 < pattern.length;
+    if (pattern[at] === '*') [star, starredFrom] = [++at, i];
+    else if (pattern[at] === '?' || pattern[isEscaped ? at + 1 : at] === text[i]) [at, i] = [at + (isEscaped ? 2 : 1), i + 1];
+    else if (star < 0) return false;
+    else [at, i] = [star, ++starredFrom];
+  }
+  while (pattern[at] === '*') at++;
+  return at === pattern.length;
+}

@@ -1,0 +1,158 @@
+/**
+ * The terms of an index, each with the sorted list of its documents. A table finds a term, and a sorted list of their first bytes finds
+ * those with a prefix. A term belongs to a group: all TEXT fields are one, and each field has one for its tags and one for its absence.
+ *
+ *   term   a keyed record: words 1-3 the list of its documents, word 4 free for whoever adds a document, word 5 the length of the key.
+ *          The key is the group in two bytes, then the text
+ */
+import type { Keyspace } from '../../../keyspace/keyspace.ts';
+import { Purpose } from '../../../memory/arena.ts';
+import { latin1 } from '../../../protocol/ascii.ts';
+import { keyLengthOf, writeKeyedHead } from '../../../structures/keyed-record.ts';
+import { Cursor, listRootWords, SortedLists } from './sorted-lists.ts';
+import type { Steps } from './steps.ts';
+
+export const textGroup = 0;
+export const tagGroup = (field: number): number => 1 + field * 2;
+export const missingGroup = (field: number): number => 2 + field * 2;
+
+export const TermWord = { documents: 1, scratch: 4 } as const;
+const headerWords = 6;
+const groupBytes = 2;
+/** An entry of the sorted list: the group, the first bytes of the text in two words, and the term. */
+const sortedWidth = 4;
+const sortedBytes = 8;
+const tableWords = 4;
+export const termsRootWords: number = tableWords + listRootWords;
+
+let key = new Uint8Array(256);
+
+export class Terms {
+  /** The lists of documents. */
+  readonly lists: SortedLists;
+  readonly #keyspace: Keyspace;
+  readonly #table: number = 0;
+  readonly #sortedRoot: number = 0;
+  readonly #sorted: SortedLists;
+
+  constructor(keyspace: Keyspace, root: number) {
+    this.lists = new SortedLists(keyspace.arena, 1);
+    this.#keyspace = keyspace;
+    this.#table = root;
+    this.#sortedRoot = root + tableWords;
+    this.#sorted = new SortedLists(keyspace.arena, sortedWidth);
+  }
+
+  get count(): number {
+    return this.#keyspace.table.count(this.#table);
+  }
+
+  /** Returns the term, or 0. */
+  find(group: number, text: string): number {
+    const length = setKey(group, text);
+    return this.#keyspace.table.find(this.#table, this.#keyspace.hashOf(key, 0, length), key, 0, length);
+  }
+
+  /** Returns the term, which is made if need be. A document has to be added to it. */
+  make(group: number, text: string): number {
+    const { arena, table } = this.#keyspace;
+    const length = setKey(group, text);
+    const hash = this.#keyspace.hashOf(key, 0, length);
+    const found = table.find(this.#table, hash, key, 0, length);
+    if (found !== 0) return found;
+    const term = arena.alloc(headerWords * 4 + length, Purpose.index);
+    const { i32, u8 } = arena;
+    for (let i = 1; i < headerWords; i++) i32[term * 2 + i] = 0;
+    writeKeyedHead(arena, term, headerWords, length);
+    for (let i = 0; i < length; i++) u8[term * 8 + headerWords * 4 + i] = key[i]!;
+    table.insert(this.#table, hash, term);
+    this.#sortedEntry(key, 0, length, term).add(this.#sortedRoot);
+    return term;
+  }
+
+  documentCount(term: number): number {
+    return this.lists.count(term * 2 + TermWord.documents);
+  }
+
+  documentsOf(term: number): Cursor {
+    return new Cursor(this.lists, term * 2 + TermWord.documents);
+  }
+
+  addDocument(term: number, document: number): void {
+    this.lists.of(document).add(term * 2 + TermWord.documents);
+  }
+
+  /** A term goes with its last document. */
+  removeDocument(term: number, document: number): void {
+    this.lists.of(document).remove(term * 2 + TermWord.documents);
+    if (this.documentCount(term) === 0) this.#drop(term);
+  }
+
+  textOf(term: number): string {
+    const { i32, u8 } = this.#keyspace.arena;
+    return latin1(u8, term * 8 + headerWords * 4 + groupBytes, keyLengthOf(i32, term) - groupBytes);
+  }
+
+  /**
+   * Returns the terms of a group whose text may begin with `prefix`, sorted by their first bytes. Between those that differ there, it
+   * gives 0: all later ones are greater than all earlier ones.
+   */
+  *withPrefix(group: number, prefix: string): Generator<number, void, void> {
+    const { arena } = this.#keyspace;
+    const sorted = this.#sorted;
+    const start = prefix.slice(0, sortedBytes);
+    const end = new Cursor(sorted, this.#sortedRoot);
+    this.#sortedEntry(key, 0, setKey(group, start.padEnd(sortedBytes, '\xff')), 2 ** 31 - 1);
+    end.seek();
+    const cursor = new Cursor(sorted, this.#sortedRoot);
+    this.#sortedEntry(key, 0, setKey(group, start), 0);
+    cursor.seek();
+    for (let last = 0; cursor.at !== end.at; last = cursor.at, cursor.next()) {
+      const { i32 } = arena;
+      if (last !== 0 && (i32[last + 1] !== i32[cursor.at + 1] || i32[last + 2] !== i32[cursor.at + 2])) yield 0;
+      yield i32[cursor.at + 3]!;
+    }
+  }
+
+  *free(): Steps {
+    const { arena } = this.#keyspace;
+    while (this.count > 0) {
+      const chunk = this.#sorted.chunkAt(this.#sortedRoot, this.#sorted.chunkCount(this.#sortedRoot) - 1);
+      const term = arena.i32[chunk + arena.i32[chunk]! * sortedWidth]!;
+      while (this.lists.freeSome(term * 2 + TermWord.documents)) yield;
+      this.#drop(term);
+      yield;
+    }
+    this.#keyspace.table.clear(this.#table);
+  }
+
+  #drop(term: number): void {
+    const { arena, table } = this.#keyspace;
+    const [offset, length] = [term * 8 + headerWords * 4, keyLengthOf(arena.i32, term)];
+    this.#sortedEntry(arena.u8, offset, length, term).remove(this.#sortedRoot);
+    table.remove(this.#table, this.#keyspace.hashOf(arena.u8, offset, length), term);
+    arena.free(term, Purpose.index);
+  }
+
+  #sortedEntry(bytes: Uint8Array, offset: number, length: number, term: number): SortedLists {
+    const { entry } = this.#sorted;
+    entry[0] = (bytes[offset]! << 8) | bytes[offset + 1]!;
+    for (let word = 1, at = groupBytes; word <= 2; word++) {
+      let bits = 0;
+      for (let i = 0; i < 4; i++, at++) bits = (bits << 8) | (at < length ? bytes[offset + at]! : 0);
+      entry[word] = bits ^ (1 << 31);
+    }
+    entry[3] = term;
+    return this.#sorted;
+  }
+}
+
+/** Puts a term's key into `key`, and returns its length. */
+function setKey(group: number, text: string): number {
+  const length = groupBytes + text.length;
+  if (length > key.length) key = new Uint8Array(length);
+  key[0] = group >> 8;
+  key[1] = group;
+  for (let i = 0; i < text.length; i++) key[groupBytes + i] = text.charCodeAt(i);
+  return length;
+}

@@ -1,0 +1,171 @@
+/**
+ * Keeps a shard's indexes in line with the definitions and with the keys: applies changed keys, scans the keys that were there before an
+ * index, works on vector graphs, and frees what was dropped. Each method does one small piece, and leaves indexes with readers alone.
+ */
+import { copyOf } from '../../../base/copy-bytes.ts';
+import type { ShardIndexesParts } from '../../../commands/call/indexes.ts';
+import { keyLength, keyOffset } from '../../../keyspace/entry.ts';
+import { slotCount } from '../../../keyspace/keyspace.ts';
+import { AddressList } from '../../../structures/address-list.ts';
+import { keyLengthOf, keyOffsetOf } from '../../../structures/keyed-record.ts';
+import { scanEnd } from '../../../structures/scan-end.ts';
+import type { IndexDefinition } from '../schema.ts';
+import { DocumentWord, Fact } from './document.ts';
+import { GraphKeeper, removeUnusedFiles } from './graph-keeper.ts';
+import { type Key, ShardIndex, spareBytes } from './shard-index.ts';
+import type { Source } from './source.ts';
+import type { Steps } from './steps.ts';
+import { VectorTools } from './vector-index.ts';
+
+interface Kept {
+  readonly index: ShardIndex;
+  readonly graphs: readonly GraphKeeper[];
+  /** The scan of all keys, or the search for fields that have expired, while one is under way. */
+  walk: Steps | undefined;
+}
+
+/** The files of graphs stay so long after their index has gone, since applications drop an index and make it again. */
+const unusedFilesMs = 60_000;
+
+export class Upkeep {
+  /** The number of changed keys that have been applied so far. */
+  appliedCount = 0;
+  /** The time of the step in hand. */
+  nowMs = 0;
+  readonly #parts: ShardIndexesParts;
+  readonly #source: Source;
+  readonly #vectorTools: VectorTools;
+  readonly #key: Key = { slot: 0, bytes: new Uint8Array(0), offset: 0, length: 0 };
+  #definitions: readonly IndexDefinition[] = [];
+  #kept: Kept[] = [];
+  readonly #dropped: { readonly index: ShardIndex; readonly freeing: Steps }[] = [];
+  #tidyAtMs = Infinity;
+
+  constructor(parts: ShardIndexesParts, source: Source) {
+    this.#parts = parts;
+    this.#source = source;
+    this.#vectorTools = new VectorTools(parts.keyspace.arena);
+  }
+
+  indexNamed(name: string): ShardIndex | undefined {
+    return this.#kept.find(({ index }) => index.definition.name === name)?.index;
+  }
+
+  /** Makes and drops indexes as the definitions say, and begins them anew if any key may have changed. */
+  follow(): void {
+    const { keyspace, control, clock } = this.#parts;
+    const definitions = control.definitions.all as readonly IndexDefinition[];
+    const isOutdated = keyspace.changedKeys.takeAll();
+    if (clock.uptimeMs() > this.#tidyAtMs) {
+      this.#tidyAtMs = Infinity;
+      removeUnusedFiles(this.#parts, this.#kept.flatMap(({ graphs }) => graphs));
+    }
+    if (definitions === this.#definitions && !isOutdated && definitions.length === this.#kept.length) return;
+    const before = new Map(this.#kept.map((kept) => [kept.index.definition.id, kept]));
+    this.#kept = definitions.flatMap((definition) => {
+      const old = before.get(definition.id);
+      if (old === undefined || isOutdated) return this.#make(definition, old === undefined && definition.options.includes('SKIPINITIALSCAN'));
+      before.delete(definition.id);
+      return old;
+    });
+    for (const { index, graphs } of before.values()) {
+      for (const graph of graphs) graph.close();
+      this.#dropped.push({ index, freeing: index.free() });
+    }
+    this.#definitions = definitions;
+    this.#tidyAtMs = clock.uptimeMs() + unusedFilesMs;
+  }
+
+  /** Applies the oldest changed key. Returns false if there is none, or it has to wait for readers. */
+  applyChange(): boolean {
+    const { arena, changedKeys } = this.#parts.keyspace;
+    const record = changedKeys.first;
+    if (record === 0) return false;
+    const key = this.#key;
+    key.slot = changedKeys.slotOf(record);
+    key.bytes = arena.u8;
+    key.offset = keyOffsetOf(arena.i32, record);
+    key.length = keyLengthOf(arena.i32, record);
+    for (const { index } of this.#kept) if (index.readers > 0 && index.covers(key)) return false;
+    for (const { index } of this.#kept) if (index.covers(key)) index.update(key, this.nowMs);
+    changedKeys.removeFirst();
+    this.appliedCount++;
+    return true;
+  }
+
+  /** Goes on with a scan of keys, or with one for expired fields. Returns false if there is nothing to do. */
+  walk(): boolean {
+    for (const kept of this.#kept) {
+      if (kept.index.readers > 0) continue;
+      if (kept.walk === undefined && kept.index.fieldExpiresMs <= this.nowMs) kept.walk = this.#expireFields(kept.index, this.nowMs);
+      if (kept.walk === undefined) continue;
+      if (kept.walk.next().done === true) kept.walk = undefined;
+      return true;
+    }
+    return false;
+  }
+
+  /** Does work that no search waits for. Returns false if there is none. */
+  tidy(): boolean {
+    const dropped = this.#dropped.findIndex(({ index }) => index.readers === 0);
+    if (dropped >= 0) {
+      if (this.#dropped[dropped]!.freeing.next().done === true) this.#dropped.splice(dropped, 1);
+      return true;
+    }
+    return this.#kept.some(({ index, graphs }) => index.readers === 0 && index.scannedShare === 1 && graphs.length > 0 && this.#hasRoom() && graphs.some((graph) => graph.work()));
+  }
+
+  /** Returns no index if the arena is full. It is tried again in the next step. */
+  #make(definition: IndexDefinition, skipsScan: boolean): Kept[] {
+    if (!this.#hasRoom()) return [];
+    const index = new ShardIndex(definition, { keyspace: this.#parts.keyspace, source: this.#source, vectorTools: this.#vectorTools });
+    const graphs = index.columns.flatMap(({ vectors }) => (vectors?.field.algorithm === 'HNSW' ? new GraphKeeper(vectors, this.#parts) : []));
+    if (skipsScan) index.scannedShare = 1;
+    return [{ index, graphs, walk: skipsScan ? undefined : this.#scan(index) }];
+  }
+
+  #hasRoom(): boolean {
+    const { arena } = this.#parts.keyspace;
+    return arena.reservedBytes + spareBytes <= arena.maxBytes;
+  }
+
+  /** A key that changes meanwhile is applied like any other, so the scan passes over those that the index has. */
+  *#scan(index: ShardIndex): Steps {
+    const { keyspace } = this.#parts;
+    const { arena } = keyspace;
+    const entries = new AddressList();
+    for (let slot = keyspace.nextUsedSlot(0, 0); slot >= 0; slot = keyspace.nextUsedSlot(0, slot + 1)) {
+      index.scannedShare = slot / slotCount;
+      for (let position = 0; position < scanEnd;) {
+        entries.clear();
+        position = keyspace.scanSlot(0, slot, position, entries);
+        const keys: Key[] = [];
+        for (let i = 0; i < entries.length; i++) {
+          const key = { slot, bytes: arena.u8, offset: keyOffset(arena, entries.at(i)), length: keyLength(arena, entries.at(i)) };
+          if (index.covers(key)) keys.push(detached(key));
+        }
+        yield;
+        for (const key of keys) if (index.find(key.bytes, 0, key.length) === 0) yield index.update(key, this.nowMs);
+      }
+    }
+    index.scannedShare = 1;
+  }
+
+  /** Indexes documents again whose fields have expired, without waiting until the shard removes these. */
+  *#expireFields(index: ShardIndex, nowMs: number): Steps {
+    const { documents } = index;
+    index.nextFieldExpiresMs = Infinity;
+    for (let document = index.nextExpiring(0); document !== 0; document = index.nextExpiring(document)) {
+      const expiresMs = documents.fact(document, Fact.fieldExpiresMs);
+      const key = { slot: documents.word(document, DocumentWord.slot), bytes: documents.arena.u8, offset: documents.keyOffset(document), length: documents.keyLength(document) };
+      if (expiresMs <= nowMs) index.update(detached(key), this.nowMs);
+      else index.nextFieldExpiresMs = Math.min(index.nextFieldExpiresMs, expiresMs);
+      yield;
+    }
+    index.fieldExpiresMs = index.nextFieldExpiresMs;
+  }
+}
+
+function detached({ slot, bytes, offset, length }: Key): Key {
+  return { slot, bytes: copyOf(bytes, offset, offset + length), offset: 0, length };
+}
