@@ -9,10 +9,11 @@
  *   own id                               synced             bring a node back that has told others it is another one
  *   atomic migrations and their slots    synced             leave slots with two owners, or with none
  *   who is a member                      synced             leave this node alone with others who believe that it knows them
+ *   whose replica this node is           synced             bring a replica back as a primary without slots, for good
  *   owners and marks of single slots     written            undo the last second of ADDSLOTS, SETSLOT and their like, as it
  *                                                           does with the last second of writes under appendfsync everysec:
  *                                                           the greater epoch still decides between two owners
- *   addresses, roles, failures           written in a tick  make this node hear them again
+ *   others' addresses, roles, failures   written in a tick  make this node hear them again
  *
  * What was only written is synced within a second. A crash of the process alone loses nothing that was written.
  */
@@ -135,7 +136,8 @@ export class StateKeeper {
 
 function mustBeSynced(synced: ClusterState, state: ClusterState): boolean {
   return synced.lastVoteEpoch !== state.lastVoteEpoch || synced.currentEpoch !== state.currentEpoch || synced.myId !== state.myId ||
-    synced.moves !== state.moves || myself(synced).configEpoch !== myself(state).configEpoch || !haveSameMembers(synced, state);
+    synced.moves !== state.moves || myself(synced).configEpoch !== myself(state).configEpoch ||
+    myself(synced).primaryId !== myself(state).primaryId || !haveSameMembers(synced, state);
 }
 
 function haveSameMembers(one: ClusterState, other: ClusterState): boolean {
