@@ -35,6 +35,22 @@ export class EventQueue {
     this.nowMs = endMs;
   }
 
+  /** The time of the next event. */
+  get nextMs(): number {
+    return this.#heap[0]?.atMs ?? Infinity;
+  }
+
+  /** Lets the next event happen, late if its time has passed. */
+  runNext(): void {
+    const { atMs, run } = this.#pop();
+    this.nowMs = Math.max(this.nowMs, atMs);
+    run();
+  }
+
+  clear(): void {
+    this.#heap.length = 0;
+  }
+
   #pop(): Entry {
     const heap = this.#heap;
     const first = heap[0]!;

@@ -1,12 +1,12 @@
 /**
  * Runs simulations of the cluster core.
  *
- *   npm run sim -- --seed 1 --runs 2000 [--nodes 7]     runs with seeds 1, 2, ...; stops at the first that fails
- *   npm run sim -- --seed 17 --runs 1 --trace           prints the whole course of one
- *   npm run sim -- --moves                              moves whole slots while roles change: see moving-slots.ts
- *   npm run sim -- --broken 'votes twice'               runs nodes that are broken on purpose: see variants.ts
- *   npm run sim -- --figures [--nodes 100]              prints what a cluster costs and how fast it learns: see figures.ts
- *   npm run sim -- --record                             makes the transcripts anew: see transcript.ts
+ *   npm run sim:core -- --seed 1 --runs 2000 [--nodes 7]     runs with seeds 1, 2, ...; stops at the first that fails
+ *   npm run sim:core -- --seed 17 --runs 1 --trace           prints the whole course of one
+ *   npm run sim:core -- --moves                              moves whole slots while roles change: see moving-slots.ts
+ *   npm run sim:core -- --broken 'votes twice'               runs nodes that are broken on purpose: see variants.ts
+ *   npm run sim:core -- --figures [--nodes 100]              prints what a cluster costs and how fast it learns: see figures.ts
+ *   npm run sim:core -- --record                             makes the transcripts anew: see transcript.ts
  *
  * A failure prints its seed, what did not hold and the last lines of its course. Exits with 1 after a failure.
  */
@@ -94,7 +94,7 @@ function explain(seed: number, error: unknown): void {
   }
   console.log([...lines.slice(-traceLinesMax), ''].join('\n'));
   console.log(`seed ${seed}: ${error instanceof Violation ? error.message : (error as Error).stack}`);
-  console.log(`the whole course: npm run sim -- --seed ${seed} --runs 1 --trace${values.moves ? ' --moves' : ''}${nodeCount === undefined ? '' : ` --nodes ${nodeCount}`}`);
+  console.log(`the whole course: npm run sim:core -- --seed ${seed} --runs 1 --trace${values.moves ? ' --moves' : ''}${nodeCount === undefined ? '' : ` --nodes ${nodeCount}`}`);
 }
 
 /** Returns whether a line is about a ping or pong, of which there are too many. */

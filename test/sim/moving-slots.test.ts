@@ -35,6 +35,6 @@ function played(seed: number, nodeClass: NodeClass): number {
   try {
     return playMoves({ seed, nodeClass });
   } catch (error) {
-    throw new Error(`npm run sim -- --moves --seed ${seed} --runs 1 --trace: ${(error as Error).message}`, { cause: error });
+    throw new Error(`npm run sim:core -- --moves --seed ${seed} --runs 1 --trace: ${(error as Error).message}`, { cause: error });
   }
 }

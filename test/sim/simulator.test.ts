@@ -1,4 +1,4 @@
-/** Many seeds of the simulator, and that it catches nodes which are broken. `npm run sim -- --runs 2000` tries more seeds. */
+/** Many seeds of the simulator, and that it catches nodes which are broken. `npm run sim:core -- --runs 2000` tries more seeds. */
 import { expect, test } from 'vitest';
 import { simulate } from './simulation.ts';
 import { variants } from './variants.ts';
@@ -15,7 +15,7 @@ test(`${seedCount} seeds: nothing that must hold is ever broken, and all agree i
     try {
       electionCount += simulate({ seed }).electionCount;
     } catch (error) {
-      throw new Error(`npm run sim -- --seed ${seed} --runs 1 --trace: ${(error as Error).message}`, { cause: error });
+      throw new Error(`npm run sim:core -- --seed ${seed} --runs 1 --trace: ${(error as Error).message}`, { cause: error });
     }
   }
   expect(electionCount).toBeGreaterThan(seedCount / 10);

@@ -1,4 +1,4 @@
-/** The transcripts are what their scripts lead to: `npm run sim -- --record` makes them anew. */
+/** The transcripts are what their scripts lead to: `npm run sim:core -- --record` makes them anew. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { readTranscript, record } from './transcript.ts';

@@ -1,0 +1,40 @@
+name: Nightly
+
+# The randomized tests, for longer than the suite runs them, and with other seeds each night.
+on:
+  schedule:
+    - cron: '43 2 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  random:
+    name: ${{ matrix.name }}
+    runs-on: ubuntu-latest
+    container: node:24-bookworm
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { name: whole nodes, run: 'sim -- --seed $SEED --runs 100000 --minutes 60 --keep-going --traces traces' }
+          - { name: same seed and same trace, run: 'sim -- --seed $SEED --runs 500 --twice' }
+          - { name: cluster core, run: 'sim:core -- --seed $SEED --runs 2000' }
+          - { name: moving slots, run: 'sim:core -- --seed $SEED --runs 2000 --moves' }
+          - { name: kills, run: 'crash -- --seed $SEED --kills 100' }
+          - { name: primaries that end, run: 'crash -- --seed $SEED --primaries 200' }
+          - { name: soak, run: 'soak -- --seed $SEED --seconds 3600' }
+          - { name: fuzz, run: 'fuzz -- --seed $SEED --seconds 1800' }
+    steps:
+      - uses: actions/checkout@v4
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends redis-server redis-tools
+      - run: npm ci --no-audit --no-fund
+      - run: SEED=$((GITHUB_RUN_NUMBER * 100000)) && npm run ${{ matrix.run }}
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: traces-${{ strategy.job-index }}
+          path: traces
+          if-no-files-found: ignore

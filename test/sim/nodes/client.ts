@@ -1,0 +1,156 @@
+/** A client that sends pipelines, follows redirections, connects anew after an error, and sometimes goes away at any byte. */
+import { type Reply, ReplyError } from '../../support/resp-reply.ts';
+import { fail } from '../violation.ts';
+import { Connection, encodeAll, type Words } from './connection.ts';
+import { describe, onlyReads, type Operation } from './history.ts';
+import type { Node } from './node.ts';
+import type { Request, Requests } from './requests.ts';
+import type { Task, World } from './world.ts';
+
+/** Errors that say that a request has had no effect. */
+const refusal = /^(MOVED|ASK|TRYAGAIN|CLUSTERDOWN|READONLY|LOADING|MISCONF|MASTERDOWN|UNBLOCKED|EXECABORT) /;
+const redirection = /^(MOVED|ASK) \d+ ([\d.]+):/;
+const confirmMs = 100;
+
+interface Link {
+  readonly name: string;
+  readonly connection: Connection;
+  /** Whether the node has executed something for it, and so is not loading. */
+  isServed: boolean;
+}
+
+export class Client {
+  readonly name: string;
+  /** What it waits for; undefined between pipelines. */
+  awaited: string | undefined;
+  /** The number of its pipelines in a row that have succeeded. */
+  successCount = 0;
+  isStopping = false;
+  readonly #world: World;
+  readonly #requests: Requests;
+  readonly #links = new Map<Node, Link>();
+  readonly #routes = new Map<string, Node>();
+  #linkCount = 0;
+
+  constructor(world: World, requests: Requests, name: string) {
+    this.#world = world;
+    this.#requests = requests;
+    this.name = name;
+  }
+
+  *run(): Task {
+    const world = this.#world;
+    const { scheduler, plan } = world;
+    while (!this.isStopping) {
+      const group = scheduler.pick(plan.groups);
+      const isDone = yield* this.send(group, Array.from({ length: Math.floor(scheduler.spread(1, plan.pipelineMax)) }, () => this.#requests.draw(group)));
+      this.successCount = isDone ? this.successCount + 1 : 0;
+      yield* world.sleep(scheduler.spread(0.05, 5) * (isDone ? 1 : 10));
+      const restedMs = world.nowMs + scheduler.spread(50, 1000);
+      while (world.nowMs < restedMs && world.nowMs > world.rushUntilMs && !this.isStopping) yield* world.sleep(10);
+    }
+    this.close();
+  }
+
+  close(): void {
+    for (const node of this.#links.keys()) this.#drop(node);
+  }
+
+  /** Sends a pipeline to the node that seems to serve `group`. Returns whether all of it has been executed. */
+  *send(group: string, requests: readonly Request[]): Task<boolean> {
+    const world = this.#world;
+    const node = this.#routes.get(group) ?? world.scheduler.pick(world.nodes);
+    this.#routes.set(group, node);
+    const errors = yield* this.#exchange(node, requests, []);
+    if (errors === undefined || errors.some((error) => /^(READONLY|CLUSTERDOWN)/.test(error))) this.#routes.delete(group);
+    for (const [i, error] of errors?.entries() ?? []) {
+      const [, kind, ip] = redirection.exec(error) ?? [];
+      if (kind === 'MOVED') this.#routes.set(group, world.nodeAt(ip!));
+      if (kind === 'ASK') yield* this.#exchange(world.nodeAt(ip!), [requests[i]!], [['ASKING']]);
+    }
+    return errors?.every((error) => error === '') === true;
+  }
+
+  /** Returns the error of each request, which is empty for none. Returns undefined if the connection has ended, or the node is a replica. */
+  *#exchange(node: Node, requests: readonly Request[], preface: readonly Words[]): Task<string[] | undefined> {
+    const world = this.#world;
+    const { scheduler, plan: { topology } } = world;
+    const link = yield* this.#linkTo(node);
+    if (link === undefined) return undefined;
+    // Outside a cluster a replica answers reads, which may be stale. So the pipeline asks for the role at both its ends.
+    const role: Words[] = topology === 'pair' ? [['ROLE']] : [];
+    const confirms = !world.isCalm && scheduler.chance(0.1) && (topology !== 'single' || node.unloggedSinceMs === Infinity);
+    const confirmation: Words[] = confirms ? [topology === 'single' ? ['WAITAOF', 1, 0, confirmMs] : ['WAIT', 1, confirmMs]] : [];
+    const bytes = encodeAll([...role, ...preface, ...requests.flatMap(({ commands }) => commands), ...role, ...confirmation]);
+    const operations = requests.map(({ steps }): Operation => {
+      const operation: Operation = { name: `#${world.operations.length}`, steps, connection: link.name, sentMs: world.nowMs, answeredMs: Infinity, outcome: 'unknown' };
+      world.operations.push(operation);
+      return operation;
+    });
+    const { connection } = link;
+    const leaves = !world.isCalm && scheduler.chance(0.02);
+    connection.send(leaves && scheduler.chance(0.5) ? bytes.subarray(0, scheduler.random.below(bytes.length)) : bytes);
+    if (leaves) {
+      scheduler.count('client that leaves early');
+      scheduler.after(scheduler.spread(0.01, 5), () => connection.close());
+    }
+    this.awaited = `${link.name}: ${requests.flatMap(({ commands }) => commands.map(([name]) => name)).join(' ')} ${confirmation.flat().join(' ')}`;
+    const first = yield* replies(connection, role.length + preface.length);
+    const errors: string[] = [];
+    for (const [i, request] of requests.entries()) {
+      const own = yield* replies(connection, request.commands.length);
+      if (own === undefined) break;
+      errors.push(this.#finish(operations[i]!, request, own));
+    }
+    const last = yield* replies(connection, role.length + confirmation.length);
+    this.awaited = undefined;
+    const isPrimary = role.length === 0 || [first, last].every((each) => Array.isArray(each?.[0]) && each[0][0] === 'master');
+    const isConfirmed = confirms && [last?.at(-1)].flat()[0] === 1;
+    link.isServed ||= operations.some(({ outcome, steps }) => outcome === 'done' && steps.length > 0);
+    for (const operation of operations) {
+      const { outcome, steps } = operation;
+      if (outcome === 'done' && !isPrimary && onlyReads(operation)) operation.outcome = 'refused';
+      if (isConfirmed && steps.every(({ kind }) => ['append', 'add', 'swap', 'set', 'push'].includes(kind))) operation.survives = topology === 'single' ? 'power' : 'failover';
+      operation.mustPrecede = topology === 'single' && link.isServed && node.isSimple;
+      if (steps.length > 0) world.note(this.name, describe(operation));
+    }
+    const isWhole = errors.length === requests.length && last !== undefined;
+    if (!isWhole || leaves) this.#drop(node);
+    return isWhole && isPrimary ? errors : undefined;
+  }
+
+  /** Notes the outcome of a request. Returns its error, which is empty for none. */
+  #finish(operation: Operation, request: Request, own: readonly Reply[]): string {
+    const last = own.at(-1)!;
+    const error = last instanceof ReplyError ? own.find((reply) => reply instanceof ReplyError)!.text : '';
+    operation.answeredMs = this.#world.nowMs;
+    operation.outcome = error === '' ? 'done' : 'refused';
+    if (error === '') request.read(last);
+    else if (!refusal.test(error)) fail('replies', `${request.commands.at(-1)![0]} is answered with ${error}: ${describe(operation)}`);
+    return error;
+  }
+
+  *#linkTo(node: Node): Task<Link | undefined> {
+    if (!this.#links.has(node)) {
+      const connection = yield* Connection.open(this.#world, node.machine.ip);
+      if (connection !== undefined) this.#links.set(node, { name: `${this.name}.${this.#linkCount++} to ${node.name}`, connection, isServed: false });
+    }
+    return this.#links.get(node);
+  }
+
+  #drop(node: Node): void {
+    this.#links.get(node)!.connection.close();
+    this.#links.delete(node);
+  }
+}
+
+/** Returns the next replies, or undefined if the connection ends before the last. */
+function* replies(connection: Connection, count: number): Task<Reply[] | undefined> {
+  const all: Reply[] = [];
+  while (all.length < count) {
+    const reply = yield* connection.reply();
+    if (reply === undefined) return undefined;
+    all.push(reply);
+  }
+  return all;
+}

@@ -1,0 +1,101 @@
+/** The connection of a client or an operator. It has no timeout: a request that is never answered keeps it waiting, and the seed fails. */
+import { encodeWords } from '../../../src/protocol/encode-request.ts';
+import { decodeReply, findReplyEnd, type Reply } from '../../support/resp-reply.ts';
+import type { Endpoint } from '../platform/network.ts';
+import type { Task, World } from './world.ts';
+
+export type Words = readonly (string | number)[];
+
+export const port = 6379;
+/** The address of all clients, which no partition cuts off. */
+export const clientIp = '127.0.0.2';
+
+export function encodeAll(commands: readonly Words[]): Buffer {
+  return Buffer.concat(commands.map((words) => encodeWords(words.map(String))));
+}
+
+export class Connection {
+  readonly #endpoint: Endpoint;
+  #unsent: Buffer = Buffer.alloc(0);
+  #received: Buffer[] = [];
+  #receivedBytes = 0;
+  #onChange = (): void => undefined;
+
+  private constructor(endpoint: Endpoint) {
+    this.#endpoint = endpoint;
+    endpoint.onChange = () => {
+      this.#flush();
+      if (endpoint.hasBytes) this.#keep(endpoint.read(Infinity));
+      this.#onChange();
+    };
+  }
+
+  /** Returns undefined if nobody listens. */
+  static *open(world: World, ip: string): Task<Connection | undefined> {
+    let endpoint!: Endpoint;
+    yield (resume) => { endpoint = world.network.connect(clientIp, { ip, port }, resume); };
+    if (endpoint.peer !== undefined) return new Connection(endpoint);
+    endpoint.close();
+    return undefined;
+  }
+
+  send(bytes: Buffer): void {
+    this.#unsent = this.#unsent.length === 0 ? bytes : Buffer.concat([this.#unsent, bytes]);
+    this.#flush();
+  }
+
+  /** Returns the next reply, or undefined once the connection has ended. */
+  *reply(): Task<Reply | undefined> {
+    const bytes = yield* this.#take((received) => findReplyEnd(received, 0).end);
+    return bytes && decodeReply(bytes);
+  }
+
+  /** Passes over the answer to SYNC. Returns false if that is no data set. */
+  *skipDataSet(): Task<boolean> {
+    let line: string | undefined;
+    do line = (yield* this.#take((received) => received.indexOf('\n') + 1 || received.length + 1))?.toString();
+    while (line === '\n');
+    return line?.[0] === '$' && (yield* this.#take(() => Number(line.slice(1)))) !== undefined;
+  }
+
+  /** Sends a pipeline. Returns the replies that came before the connection ended. */
+  *call(commands: readonly Words[]): Task<Reply[]> {
+    this.send(encodeAll(commands));
+    const replies: Reply[] = [];
+    while (replies.length < commands.length) {
+      const reply = yield* this.reply();
+      if (reply === undefined) break;
+      replies.push(reply);
+    }
+    return replies;
+  }
+
+  close(): void {
+    this.#endpoint.close();
+    this.#onChange();
+  }
+
+  /** Returns the next bytes. `lengthOf` tells how many, or how many it needs to see first. */
+  *#take(lengthOf: (received: Buffer) => number): Task<Buffer | undefined> {
+    for (let length = 1; ;) {
+      if (this.#receivedBytes >= length) {
+        const bytes = this.#received.length === 1 ? this.#received[0]! : Buffer.concat(this.#received);
+        length = lengthOf(bytes);
+        [this.#received, this.#receivedBytes] = [[], 0];
+        this.#keep(length <= bytes.length ? bytes.subarray(length) : bytes);
+        if (length <= bytes.length) return bytes.subarray(0, length);
+      }
+      if (this.#endpoint.isReset || this.#endpoint.isAtEnd || this.#endpoint.isClosed) return undefined;
+      yield (resume) => { this.#onChange = resume; };
+    }
+  }
+
+  #flush(): void {
+    if (this.#unsent.length > 0 && !this.#endpoint.isReset) this.#unsent = this.#unsent.subarray(this.#endpoint.write(this.#unsent));
+  }
+
+  #keep(bytes: Buffer): void {
+    if (bytes.length > 0) this.#received.push(bytes);
+    this.#receivedBytes += bytes.length;
+  }
+}

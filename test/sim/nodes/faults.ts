@@ -1,0 +1,266 @@
+/** What can go wrong, and what an operator does. Each fault is a task that ends when it is over. To add one, add a row to `faults`. */
+import { ReplyError } from '../../support/resp-reply.ts';
+import { fail } from '../violation.ts';
+import { clientIp, port, type Words } from './connection.ts';
+import type { Node } from './node.ts';
+import { ownerOf, type Pair, slotOf } from './operator.ts';
+import { drawThreads, type Topology } from './plan.ts';
+import type { Task, World } from './world.ts';
+
+export interface Scene {
+  readonly world: World;
+  /** The node that it happens to. */
+  readonly node: Node;
+  /** The roles before this episode. */
+  readonly pairs: readonly Pair[];
+  /** Whether nothing else happens in this episode. */
+  readonly isAlone: boolean;
+}
+
+export interface Fault {
+  readonly name: string;
+  /** How often it is drawn. */
+  readonly weight: number;
+  readonly topologies?: readonly Topology[];
+  /** Whether it loses writes by design if a node fails meanwhile, as it does with Redis. */
+  readonly needsQuiet?: boolean;
+  readonly play: (scene: Scene) => Task<unknown>;
+}
+
+const replicated = ['pair', 'cluster'] as const;
+
+export const faults: readonly Fault[] = [
+  { name: 'kill -9', weight: 6, play: (scene) => crash(scene, () => scene.node.process?.end('kill -9')) },
+  { name: 'power loss', weight: 6, play: (scene) => crash(scene, () => scene.node.losePower()) },
+  { name: 'SIGTERM', weight: 4, play: terminate },
+  { name: 'SHUTDOWN FORCE on a full disk', weight: 2, play: forceStop },
+  { name: 'stalled thread', weight: 3, play: (scene) => stall(scene, false) },
+  { name: 'stalled process', weight: 2, play: (scene) => stall(scene, true) },
+  { name: 'full disk', weight: 3, play: (scene) => harmDisk(scene, { roomBytes: Math.floor(scene.world.scheduler.spread(1, 100_000)) - 1 }) },
+  { name: 'failing disk', weight: 2, play: (scene) => harmDisk(scene, { errorChance: scene.world.scheduler.pick([0.05, 0.3, 1]) }) },
+  { name: 'slow disk', weight: 1, play: ({ world, node }) => change(world, node.machine.disk, { syncMsMax: 300 }) },
+  { name: 'clock that jumps', weight: 1, play: jumpClock },
+  { name: 'slow and lossy network', weight: 2, play: ({ world }) => change(world, world.network, { delayMsMax: 50, lossChance: 0.05 }) },
+  { name: 'broken connections', weight: 3, play: breakConnections },
+  { name: 'partition', weight: 4, topologies: replicated, play: (scene) => partition(scene, false) },
+  { name: 'one-way partition', weight: 2, topologies: replicated, play: (scene) => partition(scene, true) },
+  { name: 'BGSAVE', weight: 3, play: ({ node }) => node.ask(['BGSAVE']) },
+  { name: 'SAVE', weight: 1, play: save },
+  { name: 'BGREWRITEAOF', weight: 5, play: ({ node }) => node.ask(['BGREWRITEAOF']) },
+  { name: 'DEBUG RELOAD', weight: 1, topologies: ['single'], play: reload },
+  { name: 'CONFIG SET appendfsync', weight: 2, play: changePolicy },
+  { name: 'CONFIG SET appendonly', weight: 2, play: switchLog },
+  { name: 'CLIENT PAUSE', weight: 2, play: pause },
+  { name: 'CLIENT KILL', weight: 1, play: ({ world, node }) => node.ask(['CLIENT', 'KILL', 'TYPE', world.scheduler.pick(['normal', 'replica', 'master'])]) },
+  { name: 'FAILOVER', weight: 6, topologies: ['pair'], play: changePlaces },
+  { name: 'CLUSTER FAILOVER', weight: 8, topologies: ['cluster'], play: failOver },
+  { name: 'SHUTDOWN FAILOVER', weight: 2, topologies: ['cluster'], play: ({ node }) => node.ask(['SHUTDOWN', 'FAILOVER']) },
+  { name: 'slot moved whole', weight: 14, topologies: ['cluster'], play: moveWhole },
+  { name: 'slot moved key by key', weight: 3, topologies: ['cluster'], needsQuiet: true, play: moveKeys },
+];
+
+/** Returns how long a fault lasts. In a cluster that is often longer than the node timeout. */
+function drawMs({ scheduler, plan }: World): number {
+  return plan.topology === 'cluster' ? scheduler.spread(100, 6000) : scheduler.spread(5, 2000);
+}
+
+/** Ends the process at once, or in the midst of its calls to the disk. Sometimes that happens again while it starts. */
+function* crash({ world, node }: Scene, end: () => void): Task {
+  const { scheduler } = world;
+  const { disk } = node.machine;
+  do {
+    yield* world.until('convergence', () => (node.process === undefined ? `${node.name} does not start` : undefined));
+    const { endCount } = node;
+    node.downMs = drawMs(world);
+    if (scheduler.chance(0.3)) Object.assign(node.directives, drawThreads(world));
+    let callsLeft = Math.floor(scheduler.spread(1, 60));
+    disk.beforeChange = () => { if (--callsLeft === 0) end(); };
+    const endMs = world.nowMs + (scheduler.chance(0.15) ? 0 : 150);
+    while (node.endCount === endCount && world.nowMs < endMs) yield* world.sleep(1);
+    disk.beforeChange = () => undefined;
+    if (node.endCount === endCount) end();
+  } while (scheduler.chance(0.25));
+}
+
+function* terminate({ world, node }: Scene): Task {
+  const { process, isReady } = node;
+  if (!isReady) return;
+  node.downMs = drawMs(world);
+  if (world.scheduler.chance(0.5)) Object.assign(node.directives, drawThreads(world));
+  yield* world.until('answered', () => {
+    // A node goes on if it cannot save its data, and has to be asked again.
+    process!.signal('SIGTERM');
+    return process!.ending === undefined ? `${node.name} does not stop` : undefined;
+  });
+}
+
+function* forceStop(scene: Scene): Task {
+  const { world, node } = scene;
+  const end = world.spawn(harmDisk(scene, { roomBytes: 0 }, 3000));
+  yield* world.sleep(world.scheduler.spread(1, 30));
+  if (node.unloggedSinceMs < Infinity) world.allowLoss('crash', node.unloggedSinceMs);
+  yield* node.ask(['SHUTDOWN', 'NOSAVE', 'FORCE']);
+  yield* end;
+}
+
+function* stall({ world, node }: Scene, isWhole: boolean): Task {
+  const threads = [...node.process?.threads ?? []];
+  const ms = drawMs(world);
+  for (const thread of isWhole || threads.length === 0 ? threads : [world.scheduler.pick(threads)]) {
+    world.note(node.name, `stalls its ${thread.role} thread for ${ms.toFixed(0)} ms`);
+    thread.stall(ms);
+  }
+  yield* world.sleep(ms);
+}
+
+/** Gives some fields other values for a while. The episode's end restores those that faults have changed at the same time. */
+function* change<Target extends object>(world: World, target: Target, values: Partial<Target>, forMs = drawMs(world)): Task {
+  const before = Object.fromEntries(Object.keys(values).map((name) => [name, Reflect.get(target, name)]));
+  Object.assign(target, values);
+  yield* world.sleep(forMs);
+  Object.assign(target, before);
+}
+
+function* harmDisk({ world, node }: Scene, values: { roomBytes: number } | { errorChance: number }, forMs?: number): Task {
+  [node.hasBadDisk, node.isSimple] = [true, false];
+  yield* change(world, node.machine.disk, values, forMs);
+}
+
+function* jumpClock({ world, node }: Scene): Task {
+  node.machine.clockOffsetMs = world.scheduler.random.below(800) - 400;
+  yield* world.sleep(0);
+}
+
+function* breakConnections({ world, node }: Scene): Task {
+  const { scheduler, network } = world;
+  const [share, withClients] = [scheduler.pick([0.3, 1]), world.nodes.length === 1 || scheduler.chance(0.3)];
+  for (let rounds = 1 + scheduler.random.below(3); rounds > 0; rounds--) {
+    for (const endpoint of network.endpoints) {
+      if (endpoint.local.ip !== node.machine.ip || (endpoint.remote.ip === clientIp && !withClients) || !scheduler.chance(share)) continue;
+      scheduler.pick([endpoint, endpoint.peer])?.reset();
+    }
+    yield* world.sleep(scheduler.spread(1, 1200));
+  }
+}
+
+function* partition({ world, node }: Scene, isOneWay: boolean): Task {
+  const { scheduler, network, nodes } = world;
+  const side = nodes.filter((each) => each === node || (nodes.length > 2 && scheduler.chance(0.15)));
+  const isOutward = scheduler.chance(0.5);
+  world.note('!!', `${side.map(({ name }) => name).join(' ')} ${isOneWay ? isOutward ? 'cannot send' : 'cannot receive' : 'apart'}`);
+  for (const { machine: inner } of side) {
+    for (const { machine: outer } of nodes.filter((each) => !side.includes(each))) {
+      if (!isOneWay || isOutward) network.cut(inner.ip, outer.ip);
+      if (!isOneWay || !isOutward) network.cut(outer.ip, inner.ip);
+    }
+  }
+  yield* world.sleep(drawMs(world));
+  network.heal();
+}
+
+function* save({ world, node }: Scene): Task {
+  const askedMs = world.nowMs;
+  if ((yield* node.ask(['SAVE'])) === 'OK' && node.directives['appendonly'] === 'no') node.unloggedSinceMs = Math.max(node.unloggedSinceMs, askedMs);
+}
+
+function* reload({ node }: Scene): Task {
+  node.isSimple = false;
+  yield* node.ask(['DEBUG', 'RELOAD']);
+}
+
+/** Pauses and unpauses all nodes a few times, as a tool might that knows nothing of what else goes on. */
+function* pause({ world }: Scene): Task {
+  const { scheduler, nodes } = world;
+  for (let count = 0; count < 4; count++) {
+    const command = scheduler.chance(0.4) ? ['CLIENT', 'PAUSE', scheduler.pick([5, 100]), scheduler.pick(['WRITE', 'ALL'])] : ['CLIENT', 'UNPAUSE'];
+    yield* world.all(nodes.map((node) => node.ask(command)));
+    yield* world.sleep(scheduler.spread(5, 100));
+  }
+}
+
+function* changePolicy({ world, node }: Scene): Task {
+  if (node.weakestPolicy === 'always') node.weakestPolicy = 'everysec';
+  for (let count = 0; count < 3; count++) {
+    yield* node.ask(['CONFIG', 'SET', 'appendfsync', world.scheduler.pick(['always', 'everysec'])]);
+    yield* world.sleep(world.scheduler.spread(1, 50));
+  }
+}
+
+/** Turns the AOF off and on again. */
+function* switchLog({ world, node }: Scene): Task {
+  if (node.unloggedSinceMs < Infinity) return;
+  // The AOF is not synced when it is turned off.
+  [node.unloggedSinceMs, node.isSimple] = [world.nowMs, false];
+  yield* node.insist(['CONFIG', 'SET', 'appendonly', 'no']);
+  yield* world.sleep(world.scheduler.spread(1, 100));
+  yield* node.insist(['CONFIG', 'SET', 'appendonly', 'yes']);
+  node.unloggedSinceMs = Infinity;
+}
+
+function endCountOf({ nodes }: World): number {
+  return nodes.reduce((sum, { endCount }) => sum + endCount, 0);
+}
+
+function* changePlaces({ world, pairs: [pair], isAlone }: Scene): Task {
+  const [{ primary, replica }, endCount] = [pair!, endCountOf(world)];
+  world.areRolesUnsaved = true;
+  if (!primary.isReady || !replica!.isReady) world.allowLoss('crash', world.settledMs);
+  const reply = yield* primary.ask(['FAILOVER', 'TIMEOUT', 3000]);
+  if (!isAlone) return;
+  yield* world.until('convergence', function* () {
+    const isOver = endCountOf(world) !== endCount || (yield* replica!.info('replication'))['role'] === 'master';
+    return isOver ? undefined : `FAILOVER is answered with ${JSON.stringify(reply)}, and nothing happens`;
+  });
+}
+
+function* failOver({ world, node, pairs, isAlone }: Scene): Task {
+  const replica = pairs.find((pair) => pair.primary === node || pair.replica === node)!.replica!;
+  // Primaries do not vote for two replicas of one primary within twice the node timeout.
+  if (isAlone) yield* world.sleep(2 * Number(node.directives['cluster-node-timeout']));
+  const endCount = endCountOf(world);
+  world.rushUntilMs = world.nowMs + 300;
+  const reply = yield* replica.ask(['CLUSTER', 'FAILOVER']);
+  if (!isAlone) return yield* world.sleep(500);
+  return yield* world.until('convergence', function* () {
+    const isOver = endCountOf(world) !== endCount || (yield* replica.info('replication'))['role'] === 'master';
+    return isOver ? undefined : `CLUSTER FAILOVER is answered with ${JSON.stringify(reply)}, and nothing happens`;
+  });
+}
+
+/** Draws a slot with keys, and where it is to go. One end is the scene's node or its partner, if that has such a slot. */
+function drawMove({ world: { scheduler, plan }, node, pairs }: Scene): { group: string; slot: number; source: Pair; target: Pair } {
+  const own = pairs.find(({ primary, replica }) => primary === node || replica === node)!;
+  const group = scheduler.pick(plan.groups);
+  const source = ownerOf(pairs, group);
+  return { group, slot: slotOf(group), source, target: source === own ? scheduler.pick(pairs.filter((pair) => pair !== own)) : own };
+}
+
+function* moveWhole(scene: Scene): Task {
+  const { world, isAlone } = scene;
+  const { group, slot, source, target } = drawMove(scene);
+  const endCount = endCountOf(world);
+  const [asked, command]: [Pair, Words] = world.scheduler.chance(0.5)
+    ? [target, ['CLUSTER', 'MIGRATION', 'IMPORT', slot, slot]]
+    : [source, ['CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', slot, slot, 'NODE', target.id]];
+  world.note('!!', `slot ${slot} from ${source.primary.name} to ${target.primary.name}: ${JSON.stringify(yield* asked.primary.ask(command))}`);
+  if (!isAlone) return;
+  yield* world.until('convergence', function* () {
+    const isOver = endCountOf(world) !== endCount || typeof (yield* target.primary.ask(['EXISTS', group])) === 'number';
+    return isOver ? undefined : `slot ${slot} does not move`;
+  });
+}
+
+/** Moves a slot as `redis-cli --cluster reshard` does. */
+function* moveKeys(scene: Scene): Task {
+  const { slot, source, target } = drawMove(scene);
+  const batchSize = scene.world.scheduler.pick([3, 100]);
+  yield* target.primary.insist(['CLUSTER', 'SETSLOT', slot, 'IMPORTING', source.id]);
+  yield* source.primary.insist(['CLUSTER', 'SETSLOT', slot, 'MIGRATING', target.id]);
+  for (;;) {
+    const keys = (yield* source.primary.insist(['CLUSTER', 'GETKEYSINSLOT', slot, batchSize])) as string[];
+    if (keys.length === 0) break;
+    const reply = yield* source.primary.ask(['MIGRATE', target.primary.machine.ip, port, '', 0, 60_000, 'REPLACE', 'KEYS', ...keys]);
+    if (reply instanceof ReplyError && !/^(IOERR|ASK|TRYAGAIN|CLUSTERDOWN|LOADING)|CLUSTERDOWN|LOADING/.test(reply.text)) fail('replies', `MIGRATE is answered with ${reply.text}`);
+  }
+  for (const { primary } of [target, source]) yield* primary.insist(['CLUSTER', 'SETSLOT', slot, 'NODE', target.id]);
+}

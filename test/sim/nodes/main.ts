@@ -1,0 +1,112 @@
+/**
+ * Runs whole nodes under seeds.
+ *
+ *   npm run sim -- --seed 1 --runs 500        plays the seeds 1 to 500, and prints how often each fault has happened
+ *   npm run sim -- --seed 17 --runs 1 --trace prints all that happens in one
+ *   --topology single|pair|cluster            instead of the one that each seed draws
+ *   --faults 'kill -9,BGSAVE'                 these alone (faults.ts)
+ *   --minutes 30                              stops after that time
+ *   --keep-going                              goes on after a failure
+ *   --traces DIR                              writes the trace of each failure into that directory
+ *   --twice                                   plays each seed twice, and fails unless the traces are the same
+ *   --bug NAME                                puts a past bug back in (past-bugs.ts); `all` tells how many seeds each takes
+ *   --rest 60                                 lets the clients go on at their ease for so many simulated seconds in the end
+ *
+ * A failure prints its seed, what did not hold, and the last lines of its trace. Exits with 1 after a failure.
+ */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { toolOptions } from '../../support/tool-options.ts';
+import { Violation } from '../violation.ts';
+import { faults } from './faults.ts';
+import { pastBugs } from './past-bugs.ts';
+import { topologies } from './plan.ts';
+import type { Outcome } from './play.ts';
+import { Simulator } from './simulator.ts';
+
+const traceLinesMax = 40;
+
+const { values } = toolOptions(import.meta.filename, {
+  options: {
+    seed: { type: 'string', default: '1' },
+    runs: { type: 'string', default: '100' },
+    topology: { type: 'string' },
+    faults: { type: 'string' },
+    minutes: { type: 'string' },
+    trace: { type: 'boolean', default: false },
+    'keep-going': { type: 'boolean', default: false },
+    traces: { type: 'string' },
+    twice: { type: 'boolean', default: false },
+    bug: { type: 'string' },
+    rest: { type: 'string', default: '0' },
+  },
+});
+const [firstSeed, runCount, restMs] = [wholeNumber('seed', values.seed), wholeNumber('runs', values.runs), 1000 * wholeNumber('rest', values.rest)];
+const endMs = values.minutes === undefined ? Infinity : 60_000 * Number(values.minutes);
+const topology = values.topology === undefined ? undefined : oneOf('topology', values.topology, topologies);
+const wantedFaults = values.faults?.split(',').map((fault) => oneOf('faults', fault, faults.map(({ name }) => name)));
+if (values.bug === 'all') await findPastBugs();
+else await run();
+
+async function run(): Promise<void> {
+  const bug = values.bug === undefined ? undefined : pastBugs[oneOf('bug', values.bug, Object.keys(pastBugs))];
+  const simulator = await Simulator.build(bug?.patches);
+  const totals = new Map<string, number>();
+  const add = (name: string, count: number): unknown => totals.set(name, (totals.get(name) ?? 0) + count);
+  for (let seed = firstSeed; seed < firstSeed + runCount && performance.now() < endMs; seed++) {
+    const options = { topology: topology ?? bug?.topology, faults: wantedFaults ?? bug?.faults, restMs };
+    const outcome = await simulator.play(seed, options);
+    const differs = values.twice && (await simulator.play(seed, options)).digest !== outcome.digest;
+    const failure = differs ? new Error('the same seed gives another trace') : outcome.failure;
+    if (values.trace) console.log(`${outcome.trace.join('\n')}\ndigest ${outcome.digest}`);
+    for (const [fault, count] of outcome.faults) add(fault, count);
+    add(`seeds: ${outcome.topology}`, 1);
+    add('simulated seconds', outcome.simulatedMs / 1000);
+    add('operations', outcome.operationCount);
+    add('operations whose replies were checked', outcome.checkedCount);
+    if (failure === undefined) continue;
+    explain(seed, { ...outcome, failure });
+    process.exitCode = 1;
+    if (!values['keep-going']) return;
+  }
+  const { user, system } = process.cpuUsage();
+  add('seconds of CPU time', (user + system) / 1e6);
+  add('MB of memory at most', process.resourceUsage().maxRSS / 1024);
+  for (const name of [...totals.keys()].toSorted()) console.log(`${Math.round(totals.get(name)!).toString().padStart(9)}  ${name}`);
+}
+
+async function findPastBugs(): Promise<void> {
+  const sound = await Simulator.build();
+  for (const [name, bug] of Object.entries(pastBugs)) {
+    const found = await (await Simulator.build(bug.patches)).search(firstSeed, runCount, bug);
+    const failsAnyway = found !== undefined && (await sound.play(found.seed, bug)).failure !== undefined;
+    const result = found === undefined ? `not found by ${runCount} seeds` : `seed ${found.seed}, ${textOf(found.failure).split('\n')[0]}`;
+    console.log(`${name}: ${result}${failsAnyway ? '; but this seed also fails without the bug' : ''}`);
+    if (found === undefined || failsAnyway) process.exitCode = 1;
+  }
+}
+
+function explain(seed: number, outcome: Outcome): void {
+  if (values.traces !== undefined) {
+    mkdirSync(values.traces, { recursive: true });
+    writeFileSync(`${values.traces}/${outcome.topology}-${seed}.txt`, [...outcome.trace, textOf(outcome.failure), ''].join('\n'));
+  }
+  // The lines of clients are too many. A failure names those that matter.
+  if (!values.trace && !values['keep-going']) console.log(outcome.trace.filter((line) => !/^ *[\d.]+ (c\d+|last) /.test(line)).slice(-traceLinesMax).join('\n'));
+  console.log(`seed ${seed} (${outcome.topology}): ${textOf(outcome.failure)}`);
+  const options = (['topology', 'faults', 'bug'] as const).map((name) => (values[name] === undefined ? '' : ` --${name} '${values[name]}'`)).join('');
+  if (!values['keep-going']) console.log(`the whole trace: npm run sim -- --seed ${seed} --runs 1 --trace${options}`);
+}
+
+function textOf(failure: unknown): string {
+  return failure instanceof Violation ? failure.message : (failure as Error).stack ?? String(failure);
+}
+
+function wholeNumber(name: string, text: string): number {
+  if (!/^\d{1,10}$/.test(text)) throw new Error(`--${name} ${text} is not a whole number`);
+  return Number(text);
+}
+
+function oneOf<Word extends string>(name: string, text: string, words: readonly Word[]): Word {
+  if (!words.includes(text as Word)) throw new Error(`--${name} ${text} is none of ${words.join(', ')}`);
+  return text as Word;
+}

@@ -1,0 +1,142 @@
+/** A node on its machine, with a supervisor that starts it again whenever it has ended. Its log goes into the trace, and is watched for bugs. */
+import { readyLine } from '../../../src/lifecycle/log-lines.ts';
+import { type Reply, ReplyError } from '../../support/resp-reply.ts';
+import { type LogLine, Machine, Process, Thread } from '../platform/process.ts';
+import { fail, type Invariant, Violation } from '../violation.ts';
+import { Connection, port, type Words } from './connection.ts';
+import { type Directives, drawThreads } from './plan.ts';
+import { patienceMs, type Task, type World } from './world.ts';
+
+/** What the log says when the node has noticed a bug of its own. */
+const bugLine = /defect|has failed|data may differ|Bad packet/i;
+const routineLine = /ulimit -v|^Running mode|^Server initialized|^IP address| reported node /;
+/** What `everysec` may lose, with some time to spare. */
+const unsyncedMs = 2500;
+
+export class Node {
+  readonly name: string;
+  readonly machine: Machine;
+  /** The directives of its next start. */
+  readonly directives: Directives;
+  process: Process | undefined;
+  isReady = false;
+  /** How long it stays down after its next end. */
+  downMs = 10;
+  /** Whether its disk has failed since the nodes were last found well. */
+  hasBadDisk = false;
+  /** The time since which writes may be in no file at all; Infinity if all that are answered are. */
+  unloggedSinceMs: number;
+  /** The weakest `appendfsync` that answered writes may still depend on. */
+  weakestPolicy: string;
+  /** Whether nothing has happened to it yet that makes it refuse writes for a while. */
+  isSimple = true;
+  /** The number of shards of its latest start. */
+  shardCount = 0;
+  /** How often it has ended. */
+  endCount = 0;
+  readonly #world: World;
+  #isFailingOverByHand = false;
+
+  constructor(world: World, index: number) {
+    const { scheduler, plan } = world;
+    this.#world = world;
+    this.name = `n${index + 1}`;
+    this.machine = new Machine(world, `127.0.0.${index + 11}`);
+    this.machine.clockRate = 1 + (scheduler.random.float() - 0.5) / 500;
+    this.directives = { ...plan.directives, ...drawThreads(world), port, bind: this.machine.ip };
+    this.unloggedSinceMs = plan.directives['appendonly'] === 'yes' ? Infinity : 0;
+    this.weakestPolicy = String(plan.directives['appendfsync']);
+  }
+
+  start(): void {
+    const process = new Process(this.machine);
+    this.process = process;
+    process.onLog = (line) => { if (process.ending === undefined) this.#read(line); };
+    process.onEnd = () => this.#noteEnd(process.ending!);
+    const { shards, 'io-threads': doors } = this.directives;
+    this.shardCount = Number(shards);
+    this.#world.note(this.name, `starts with ${shards} shards and ${doors} doors`);
+    const words = Object.entries(this.directives).flatMap(([name, value]) => [`--${name}`, ...String(value).split(' ')]);
+    const main = new Thread(process, 'main');
+    const { realm } = main;
+    const serve = (): unknown => realm.import('src/server/serve')['serve']!(realm.import('src/config/command-line')['parseCommandLine']!(words));
+    main.post(() => realm.inside.settle(serve, () => undefined, (error) => { if (main.isAlive) this.#world.scheduler.end(error); }));
+  }
+
+  losePower(): void {
+    const world = this.#world;
+    this.process?.end('power loss', true);
+    this.machine.disk.losePower();
+    if (this.weakestPolicy !== 'always') world.allowLoss('power', this.weakestPolicy === 'no' ? 0 : world.settledMs - unsyncedMs);
+  }
+
+  /** Sends commands over a connection of their own. Returns the last reply; undefined if the connection fails. */
+  *ask(...commands: Words[]): Task<Reply | undefined> {
+    const connection = yield* Connection.open(this.#world, this.machine.ip);
+    if (connection === undefined) return undefined;
+    let isOver = false;
+    this.#world.scheduler.after(patienceMs, () => { if (!isOver) fail('answered', `${this.name} never answers ${commands.map(([name]) => name).join(', ')}`); });
+    const replies = yield* connection.call(commands);
+    isOver = true;
+    connection.close();
+    return replies[commands.length - 1];
+  }
+
+  /** Asks until the reply is no error. */
+  *insist(...commands: Words[]): Task<Reply> {
+    let reply: Reply | undefined;
+    const ask = this.ask.bind(this);
+    const { name } = this;
+    yield* this.#world.until('answered', function* () {
+      reply = yield* ask(...commands);
+      return reply === undefined || reply instanceof ReplyError ? `${name} answers ${commands.at(-1)![0]} with ${reply?.text}` : undefined;
+    });
+    return reply!;
+  }
+
+  /** Returns the fields of some sections of INFO; none if the node does not answer. */
+  *info(...sections: string[]): Task<Record<string, string | undefined>> {
+    return fieldsOf(yield* this.ask(['INFO', ...sections]));
+  }
+
+  #read({ message, error }: LogLine): void {
+    const world = this.#world;
+    if (!routineLine.test(message)) world.note(this.name, `${message.trim()}${error === undefined ? '' : `: ${(error as Error).message}`}`);
+    if (message === readyLine) this.isReady = true;
+    // A node that cannot save nodes.conf ends, with the line of a bug.
+    if (this.hasBadDisk && message.startsWith("Fatal: can't update cluster config")) this.process!.end('nodes.conf cannot be saved');
+    if (bugLine.test(message)) this.#fail('no bugs', `${this.name} logs: ${message}\n${(error as Error | undefined)?.stack ?? ''}`);
+    // As in Redis, a primary that misses its replica's answer goes on, although that one may lead by now.
+    if (message.startsWith('FAILOVER given up')) world.allowLoss('crash', world.settledMs);
+    if (/manual failover/i.test(message)) this.#isFailingOverByHand = message.includes('can start');
+    if (message.startsWith('Failover election won')) {
+      world.scheduler.count(this.#isFailingOverByHand ? 'election by hand' : 'election after a failure');
+      if (!this.#isFailingOverByHand) world.allowLoss('failover', world.settledMs - unsyncedMs);
+      this.#isFailingOverByHand = false;
+    }
+  }
+
+  #noteEnd(reason: string): void {
+    const world = this.#world;
+    if (world.scheduler.isOver) return;
+    world.note(this.name, `has ended: ${reason}`);
+    if (reason === 'exit code 1' && !this.hasBadDisk) this.#fail('no bugs', `${this.name} has ended with exit code 1`);
+    if (world.areRolesUnsaved) world.allowLoss('crash', world.settledMs);
+    if (this.hasBadDisk) world.allowLoss('unsaved', world.settledMs);
+    // An orderly stop writes a snapshot where there is no AOF.
+    if (this.unloggedSinceMs < Infinity && (reason !== 'exit code 0' || this.directives['appendonly'] === 'yes')) world.allowLoss('crash', this.unloggedSinceMs);
+    [this.process, this.isReady, this.#isFailingOverByHand] = [undefined, false, false];
+    this.endCount++;
+    world.scheduler.after(this.downMs, () => this.start());
+    this.downMs = this.hasBadDisk ? 300 : 10;
+  }
+
+  /** The node's own code is on the stack, and would catch an error. */
+  #fail(invariant: Invariant, text: string): void {
+    this.#world.scheduler.end(new Violation(invariant, text));
+  }
+}
+
+export function fieldsOf(reply: Reply | undefined): Record<string, string | undefined> {
+  return typeof reply === 'string' ? Object.fromEntries(Array.from(reply.matchAll(/^(\w+):(.*)$/gm), ([, name, value]) => [name, value])) : {};
+}

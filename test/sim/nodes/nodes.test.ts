@@ -1,0 +1,36 @@
+/** A few seeds of whole nodes, and that the simulator finds bugs. It runs in processes of its own, since it watches for unhandled rejections. */
+import { execFile } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { pastBugs } from './past-bugs.ts';
+
+const root = new URL('../../../', import.meta.url);
+
+function simulate(...words: string[]): Promise<{ hasFailed: boolean; output: string }> {
+  return new Promise((resolve) => {
+    execFile(process.execPath, ['--no-turbofan', '--single-threaded', 'test/sim/nodes/main.ts', ...words], { cwd: root }, (error, output, errors) => {
+      resolve({ hasFailed: error !== null, output: output + errors });
+    });
+  });
+}
+
+test.each([
+  ['a node survives its faults, and the same seed gives the same trace', ['--topology', 'single', '--runs', '2', '--twice']],
+  ['a cluster moves slots and fails over', ['--topology', 'cluster', '--runs', '1', '--faults', 'slot moved whole,CLUSTER FAILOVER']],
+])('%s', async (_, words) => {
+  const { hasFailed, output } = await simulate(...words);
+  expect(output).toMatch(/\d{2,} {2}operations whose replies were checked/);
+  expect(hasFailed).toBe(false);
+});
+
+test('a past bug is found again', async () => {
+  const { hasFailed, output } = await simulate('--bug', 'replica-keeps-half-a-piece', '--runs', '20');
+  expect(output).toMatch(/^seed \d+ \(pair\): equal copies: /m);
+  expect(hasFailed).toBe(true);
+});
+
+test('the patch of each past bug fits the sources', () => {
+  const misfits = Object.values(pastBugs).flatMap(({ patches }) => patches)
+    .filter(([path, text]) => readFileSync(new URL(path, root), 'utf8').split(text).length !== 2);
+  expect(misfits).toEqual([]);
+});

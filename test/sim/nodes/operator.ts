@@ -1,0 +1,116 @@
+/** Brings the nodes together, finds out who leads whom, and waits until all are well. */
+import { keySlot } from '../../../src/base/crc16.ts';
+import { fail } from '../violation.ts';
+import { port } from './connection.ts';
+import { fieldsOf, type Node } from './node.ts';
+import type { Task, World } from './world.ts';
+
+/** A primary and its replica. A single node has none. */
+export interface Pair {
+  readonly primary: Node;
+  readonly replica: Node | undefined;
+  /** In a cluster, the primary's id and its ranges of slots. */
+  readonly id: string;
+  readonly slots: readonly (readonly [number, number])[];
+}
+
+export function slotOf(key: string): number {
+  return keySlot(Buffer.from(key), 0, key.length);
+}
+
+export function ownerOf(pairs: readonly Pair[], group: string): Pair {
+  const slot = slotOf(group);
+  return pairs.find(({ slots }) => slots.some(([first, last]) => first <= slot && slot <= last)) ?? pairs[0]!;
+}
+
+export function* form(world: World): Task {
+  const { nodes, plan: { topology } } = world;
+  if (topology === 'pair') nodes[1]!.directives['replicaof'] = `${nodes[0]!.machine.ip} ${port}`;
+  for (const node of nodes) node.start();
+  if (topology !== 'cluster') return;
+  const count = nodes.length / 2;
+  for (const [i, node] of nodes.slice(0, count).entries()) {
+    yield* node.insist(['CLUSTER', 'SET-CONFIG-EPOCH', i + 1], ['CLUSTER', 'ADDSLOTSRANGE', Math.ceil((16384 * i) / count), Math.ceil((16384 * (i + 1)) / count) - 1]);
+  }
+  for (const [i, node] of nodes.entries()) for (const other of nodes.slice(0, i)) yield* node.insist(['CLUSTER', 'MEET', other.machine.ip, port]);
+  for (const [i, node] of nodes.slice(count).entries()) yield* node.insist(['CLUSTER', 'REPLICATE', String(yield* nodes[i]!.insist(['CLUSTER', 'MYID']))]);
+}
+
+/** Waits until every node serves, all agree on roles and slots, and replicas have caught up. That ends the time in which writes may be lost. */
+export function* settle(world: World): Task<Pair[]> {
+  let pairs: Pair[] = [];
+  yield* world.until('convergence', function* () {
+    const [fromMs, lossCount] = [world.nowMs, world.losses.length];
+    const found = yield* survey(world);
+    if (typeof found === 'string') return found;
+    if (world.losses.length > lossCount || !world.nodes.every(({ isReady }) => isReady)) return 'nodes keep failing';
+    pairs = found;
+    world.settledMs = fromMs;
+    return undefined;
+  });
+  for (const loss of world.losses) loss.toMs = Math.min(loss.toMs, world.nowMs);
+  for (const node of world.nodes) node.hasBadDisk = false;
+  world.areRolesUnsaved = false;
+  world.note('--', `settled: ${pairs.map(({ primary, replica }) => `${primary.name}${replica === undefined ? '' : ` leads ${replica.name}`}`).join(', ')}`);
+  return pairs;
+}
+
+/** Returns the pairs, or what is not well yet. */
+function* survey(world: World): Task<Pair[] | string> {
+  const primaries: Node[] = [];
+  const replicas = new Map<Node, Node>();
+  for (const node of world.nodes) {
+    const info = yield* node.info('persistence', 'replication');
+    if (!node.isReady || info['loading'] !== '0') return `${node.name} does not serve`;
+    if (info['aof_last_write_status'] !== 'ok') return `${node.name} cannot write its AOF`;
+    if (info['rdb_last_bgsave_status'] !== 'ok') return `${node.name} cannot save: ${JSON.stringify(yield* node.ask(['SAVE']))}`;
+    if ((info['master_failover_state'] ?? 'no-failover') !== 'no-failover') return `${node.name} is in a failover`;
+    if (info['role'] === 'master') primaries.push(node);
+    else if (info['master_host'] !== undefined) replicas.set(world.nodeAt(info['master_host']), node);
+  }
+  if (world.plan.topology === 'pair') yield* keepRoles(world, primaries);
+  if (primaries.length !== Math.ceil(world.nodes.length / 2)) return `the primaries are ${primaries.map(({ name }) => name).join(', ')}`;
+  const pairs = primaries.map((primary): Pair => ({ primary, replica: replicas.get(primary), id: '', slots: [] }));
+  for (const { primary, replica } of world.plan.topology === 'single' ? [] : pairs) {
+    if (replica === undefined) return `${primary.name} has no replica`;
+    const ahead = yield* primary.info('replication');
+    yield* world.sleep(10);
+    const behind = yield* replica.info('replication');
+    const hasAll = behind['master_replid'] === ahead['master_replid'] && Number(behind['slave_repl_offset']) >= Number(ahead['master_repl_offset']);
+    if (behind['master_link_status'] !== 'up' || !ahead['slave0']?.includes('online') || !hasAll) return `${replica.name} is behind ${primary.name}`;
+  }
+  return world.plan.topology === 'cluster' ? yield* surveyCluster(world, pairs) : pairs;
+}
+
+/** Outside a cluster the roles of the next start are the operator's affair, and so is a FAILOVER that a crash has cut short. */
+function* keepRoles(world: World, primaries: readonly Node[]): Task {
+  const primary = primaries[0] ?? world.nodes[0]!;
+  const replica = world.nodes.find((node) => node !== primary)!;
+  delete primary.directives['replicaof'];
+  replica.directives['replicaof'] = `${primary.machine.ip} ${port}`;
+  if (primaries.length === 1) return;
+  if (!world.losses.some(({ kind, toMs }) => kind === 'crash' && toMs === Infinity)) fail('one owner', `a pair has ${primaries.length} primaries`);
+  yield* primary.ask(['REPLICAOF', 'NO', 'ONE']);
+  yield* replica.ask(['REPLICAOF', primary.machine.ip, port]);
+}
+
+function* surveyCluster(world: World, pairs: readonly Pair[]): Task<Pair[] | string> {
+  const views = new Set<string>();
+  let lines: string[][] = [];
+  for (const node of world.nodes) {
+    if (fieldsOf(yield* node.ask(['CLUSTER', 'INFO']))['cluster_state'] !== 'ok') return `the cluster is down for ${node.name}`;
+    const text = String(yield* node.ask(['CLUSTER', 'NODES']));
+    if (/fail|handshake|disconnected/.test(text)) return `${node.name} misses a member`;
+    lines = text.trim().split('\n').map((line) => line.split(' '));
+    views.add(lines.map(([, address, , primaryId, , , , , ...slots]) => `${address} ${primaryId} ${slots.join(' ')}`).toSorted().join('\n'));
+  }
+  if (views.size > 1) return `the nodes disagree:\n${[...views].join('\n\n')}`;
+  for (const { primary } of pairs) {
+    const migrations = JSON.stringify(yield* primary.ask(['CLUSTER', 'GETSLOTMIGRATIONS'])) ?? '';
+    if (/"state","(?!success|failed|cancelled)/.test(migrations)) return `slots are on the move at ${primary.name}: ${migrations}`;
+  }
+  return pairs.map((pair) => {
+    const [id = '', , , , , , , , ...ranges] = lines.find(([, address]) => address?.startsWith(`${pair.primary.machine.ip}:`)) ?? [];
+    return { ...pair, id, slots: ranges.map((range) => [Number.parseInt(range), Number(range.split('-').at(-1))] as const) };
+  });
+}

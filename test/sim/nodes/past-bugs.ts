@@ -1,0 +1,65 @@
+/** Bugs that Tessera has had, as patches that put them back in. They show that the simulator finds what it is for. */
+import type { Patch } from '../platform/program.ts';
+import type { Topology } from './plan.ts';
+
+export interface PastBug {
+  /** The commit that has fixed it. */
+  readonly fix: string;
+  readonly topology: Topology;
+  /** The faults that it is searched with. */
+  readonly faults: readonly string[];
+  readonly patches: readonly Patch[];
+}
+
+export const pastBugs: Record<string, PastBug> = {
+  'half-a-batch-after-a-crash': {
+    fix: '1e62e72b', topology: 'single', faults: ['kill -9'],
+    patches: [['src/door/shards/batches.ts', 'const isMarked = batch.isMarked &&', 'const isMarked = false &&']],
+  },
+  'idle-door-refuses-writes': {
+    fix: '860b80e5', topology: 'single', faults: ['full disk', 'SIGTERM'],
+    patches: [['src/server/persistence/persistence.ts', 'setStale(errno);\n    this.#server.door.planTurn();', 'setStale(errno);']],
+  },
+  'copy-to-other-database-behind-a-snapshot': {
+    fix: 'b258f963', topology: 'pair', faults: ['power loss', 'broken connections'],
+    patches: [['src/shard/taps.ts', '.changesOtherDatabases === true', ' === undefined']],
+  },
+  'orders-at-different-places': {
+    fix: '71265607', topology: 'pair', faults: ['power loss', 'broken connections'],
+    patches: [['src/channel/sequence.ts', 'if (this.#isKept || this.#doorCount === 1) return;', 'return;']],
+  },
+  'door-waits-for-itself': {
+    fix: '3c847ba2', topology: 'pair', faults: ['BGSAVE'],
+    patches: [['src/shard/stream-output.ts', '.onFull = makeRoom;', ';']],
+  },
+  'writes-behind-the-end-of-the-stream': {
+    fix: '19a641fa', topology: 'pair', faults: ['SIGTERM'],
+    patches: [
+      ['src/door/closing.ts', "door.pause.begin('stop', Infinity, false);\n  door.sessions.close();", "door.pause.end('stop');"],
+      ['src/server/replication/stream-end.ts', ' && this.#positions === this.#written()', ''],
+    ],
+  },
+  'place-kept-on-a-full-disk': {
+    fix: '21f19186', topology: 'pair', faults: ['SHUTDOWN FORCE on a full disk'],
+    patches: [['src/server/replication/stream-end.ts', 'if (isSaved && ', 'if (']],
+  },
+  'replica-keeps-half-a-piece': {
+    fix: '601a3a4f', topology: 'pair', faults: ['full disk', 'failing disk'],
+    patches: [['src/server/replication/follower.ts', 'this.#parts.history.isExact = false;\n      this.#parts.feed.end();\n      throw error;', 'throw error;']],
+  },
+  'unpause-ends-the-pause-of-a-failover': {
+    fix: 'b492147e', topology: 'cluster', faults: ['CLUSTER FAILOVER', 'CLIENT PAUSE'],
+    patches: [['src/door/pauses.ts', 'this.#pauses.delete(reason);\n    this.update(nowMs);', 'this.#pauses.clear();\n    this.update(nowMs);']],
+  },
+  'lent-client-with-cold-keys-is-never-answered': {
+    fix: 'cc482545', topology: 'pair', faults: ['CLIENT KILL'],
+    patches: [
+      ['src/door/threads/remote-connection.ts', ' && wait.prefetched === 0', ''],
+      ['src/door/threads/remote-connection.ts', 'session.parser.reset();', 'session.parser.reset();\n    session.wait.prefetched = 0;'],
+    ],
+  },
+  'replica-gets-a-write-before-what-it-has-read': {
+    fix: '607539ed', topology: 'single', faults: ['stalled thread'],
+    patches: [['src/door/shards/batches.ts', '(batch.isCrossed ? Trait.crossed : 0)', '(isMarked ? Trait.crossed : 0)']],
+  },
+};

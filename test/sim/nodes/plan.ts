@@ -1,0 +1,90 @@
+/** What a seed draws before anything runs: the nodes, their directives and buffer sizes, and how hard the load and the timing are. */
+import type { Sizes } from '../platform/program.ts';
+import type { Scheduler } from '../platform/scheduler.ts';
+
+/** One node; a primary with a replica; or a cluster of three primaries, each with a replica. */
+export const topologies = ['single', 'pair', 'cluster'] as const;
+export type Topology = (typeof topologies)[number];
+
+export type Directives = Record<string, string | number>;
+
+export interface Plan {
+  readonly topology: Topology;
+  readonly nodeCount: number;
+  readonly directives: Directives;
+  readonly sizes: Sizes;
+  /** The prefixes of keys. A command stays within one, which in a cluster is a hash tag. */
+  readonly groups: readonly string[];
+  readonly clientCount: number;
+  readonly pipelineMax: number;
+  readonly valueBytesMax: number;
+  /** The number of keys that are written at the start, so that snapshots and syncs take several steps. */
+  readonly ballastCount: number;
+  readonly episodeCount: number;
+  readonly preemptEvery: number;
+  readonly isCold: boolean;
+}
+
+const [kilobyte, megabyte] = [2 ** 10, 2 ** 20];
+
+export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Plan {
+  const pick = <Item>(...items: Item[]): Item => scheduler.pick(items);
+  const drawn = pick<Topology>('single', 'single', 'single', 'single', 'single', 'pair', 'pair', 'pair', 'cluster', 'cluster');
+  const topology = wanted ?? drawn;
+  const isCold = scheduler.chance(0.2);
+  const effectLogBytes = pick(4 * kilobyte, 64 * kilobyte, megabyte, 4 * megabyte);
+  const streamLogBytes = pick(4 * kilobyte, 64 * kilobyte, 2 * megabyte);
+  const replyRingBytes = pick(128 * kilobyte, 2 * megabyte);
+  const directives: Directives = {
+    'socket-driver': 'node',
+    'protected-mode': 'no',
+    'enable-debug-command': 'yes',
+    appendonly: topology === 'single' && scheduler.chance(0.2) ? 'no' : 'yes',
+    appendfsync: pick('always', 'always', 'always', 'everysec', 'everysec', 'no'),
+    'auto-aof-rewrite-min-size': pick('16kb', '64mb'),
+    'aof-use-rdb-preamble': pick('yes', 'no'),
+    'aof-timestamp-enabled': pick('yes', 'no', 'no'),
+    'list-max-listpack-size': pick(-2, 4),
+    'repl-backlog-size': pick('16kb', '10mb'),
+    'repl-diskless-sync': pick('yes', 'yes', 'no'),
+    'repl-diskless-sync-delay': 0,
+    'repl-ping-replica-period': 1,
+    'repl-timeout': pick(4, 10),
+    'shutdown-timeout': 3,
+    ...(scheduler.chance(0.2) ? { 'notify-keyspace-events': 'KEA' } : {}),
+    ...(isCold ? { 'cold-directory': 'cold', maxmemory: '1gb' } : {}),
+    ...(topology === 'cluster' ? { 'cluster-enabled': 'yes', 'cluster-node-timeout': pick(1000, 2000), 'cluster-allow-replica-migration': 'no' } : {}),
+  };
+  return {
+    topology,
+    nodeCount: { single: 1, pair: 2, cluster: 6 }[topology],
+    directives,
+    sizes: {
+      effectLogBytes,
+      doorEffectBytes: Math.min(effectLogBytes, streamLogBytes) / 2,
+      requestRingBytes: pick(1, 2) * megabyte,
+      replyRingBytes,
+      replyRecordBytes: replyRingBytes / 8,
+      arenaBytes: pick(2, 4) * megabyte,
+      snapshotLogBytes: pick(256 * kilobyte, 2 * megabyte),
+      spoolBytes: pick(kilobyte, 16 * megabyte),
+      walkStepBytes: pick(256, 64 * kilobyte),
+      streamLogBytes,
+      migrationWindowBytes: pick(4, 128) * kilobyte,
+    },
+    groups: topology === 'cluster' ? ['{a}', '{b}', '{c}', '{d}', '{f}'] : [''],
+    clientCount: 2 + scheduler.random.below(5),
+    pipelineMax: pick(3, 8, 16),
+    valueBytesMax: pick(20, 20, 500, 500, 500, 20 * kilobyte, 20 * kilobyte, 3 * megabyte),
+    ballastCount: pick(0, 20, 200, isCold ? 100 : 1000),
+    episodeCount: 1 + scheduler.random.below(4),
+    preemptEvery: pick(Infinity, Infinity, 2000, 200),
+    isCold,
+  };
+}
+
+/** Returns the directives that each start of a node may draw anew. */
+export function drawThreads({ scheduler, plan }: { readonly scheduler: Scheduler; readonly plan: Plan }): Directives {
+  const isCluster = plan.topology === 'cluster';
+  return { shards: scheduler.pick(isCluster ? [1, 2, 2] : [1, 2, 2, 3, 3, 4]), 'io-threads': scheduler.chance(isCluster ? 0.15 : 0.3) ? 2 : 1 };
+}

@@ -1,0 +1,130 @@
+/** Plays one seed: forms the nodes, runs clients through some episodes of faults, and checks all that has to hold once they are over. */
+import { hash } from 'node:crypto';
+import type { Realms } from '../platform/realm.ts';
+import { fail } from '../violation.ts';
+import { Client } from './client.ts';
+import { checkCopies, checkLeftovers, checkRestart, readEnds, usedBytesOf } from './end-checks.ts';
+import { type Fault, faults } from './faults.ts';
+import { checkHistory } from './history.ts';
+import { form, ownerOf, type Pair, settle } from './operator.ts';
+import type { Topology } from './plan.ts';
+import { padded, Requests } from './requests.ts';
+import { StreamWatcher } from './stream-watcher.ts';
+import { patienceMs, type Task, World } from './world.ts';
+
+export interface Outcome {
+  readonly topology: Topology;
+  /** What did not hold; undefined if all did. */
+  readonly failure: unknown;
+  readonly trace: readonly string[];
+  /** The same for the same seed. */
+  readonly digest: string;
+  readonly simulatedMs: number;
+  readonly faults: ReadonlyMap<string, number>;
+  readonly operationCount: number;
+  /** The number of operations whose replies were checked. The others were refused or not answered, or a loss was allowed. */
+  readonly checkedCount: number;
+}
+
+export interface PlayOptions {
+  readonly topology?: Topology | undefined;
+  /** The names of the faults that happen, instead of those that the seed draws. */
+  readonly faults?: readonly string[] | undefined;
+  /** How long the clients go on at their ease in the end. */
+  readonly restMs?: number;
+}
+
+const seedMsMax = 20 * patienceMs;
+
+export function play(seed: number, realms: Realms, { topology, faults: wanted, restMs = 0 }: PlayOptions = {}): Outcome {
+  const world = new World(seed, realms, topology);
+  const { scheduler, plan, trace } = world;
+  let checkedCount = 0;
+  world.note('--', JSON.stringify(plan));
+  world.spawn((function* () {
+    checkedCount = yield* story(world, drawLots(world, wanted), restMs);
+    scheduler.end();
+  })());
+  scheduler.after(seedMsMax + restMs, () => fail('answered', 'the seed does not come to its end'));
+  scheduler.run();
+  if (scheduler.blockedCalls.length > 0) world.note('--', `threads are blocked in ${scheduler.blockedCalls.join(' < ')}`);
+  const digest = hash('sha1', `${trace.join('\n')} ${scheduler.taskCount}`).slice(0, 12);
+  const outcome = {
+    topology: plan.topology, failure: scheduler.failure, trace: trace.splice(0), digest, simulatedMs: world.nowMs, faults: scheduler.faults, operationCount: world.operations.length, checkedCount,
+  };
+  world.forget();
+  return outcome;
+}
+
+function* story(world: World, lots: readonly Fault[], restMs: number): Task<number> {
+  const { scheduler, plan, network } = world;
+  Object.assign(network, { windowBytes: scheduler.pick([16_384, 262_144]), splitChance: scheduler.pick([0, 0.2]) });
+  scheduler.timing.readingMs = scheduler.pick([0.0005, 0.002, 0.02]);
+  yield* form(world);
+  let pairs = yield* settle(world);
+  const emptyBytes = yield* usedBytesOf(pairs[0]!.primary);
+  yield* loadBallast(world, pairs);
+  const requests = new Requests(world);
+  const clients = Array.from({ length: plan.clientCount }, (_, i) => new Client(world, requests, `c${i + 1}`));
+  const ends = clients.map((client) => world.spawn(client.run()));
+  const watcher = new StreamWatcher();
+  if (plan.topology === 'single' && scheduler.chance(0.4)) ends.push(world.spawn(watcher.run(world, world.nodes[0]!)));
+  for (let count = 0; count < plan.episodeCount; count++) {
+    yield* episode(world, pairs, lots);
+    pairs = yield* settle(world);
+  }
+  world.isCalm = true;
+  yield* world.sleep(restMs);
+  for (const client of clients) client.successCount = 0;
+  yield* world.until('answered', () => {
+    const waiting = clients.filter((client) => !(client.isStopping ||= client.successCount >= 3));
+    world.rushUntilMs = world.nowMs + 10;
+    return waiting.length === 0 ? undefined : waiting.map(({ name, awaited }) => `${name} ${awaited === undefined ? 'is refused' : `waits on ${awaited}`}`).join('; ');
+  });
+  watcher.stop();
+  for (const end of ends) yield* end;
+  pairs = yield* settle(world);
+  const tokens = yield* readEnds(world, requests);
+  const checkedCount = checkHistory(world.operations, world.losses, tokens, watcher.orders);
+  yield* checkCopies(world, pairs);
+  if (plan.topology === 'single') yield* checkRestart(world, pairs[0]!.primary);
+  yield* checkLeftovers(world, pairs, emptyBytes);
+  return checkedCount;
+}
+
+function* loadBallast(world: World, pairs: readonly Pair[]): Task {
+  const { groups, ballastCount } = world.plan;
+  for (const group of ballastCount === 0 ? [] : groups) {
+    const words = Array.from({ length: ballastCount / groups.length }, (_, i) => [`${group}ballast${i}`, padded(`b${i}`, (i * 37) % 400)]).flat();
+    yield* ownerOf(pairs, group).primary.insist(['MSET', ...words]);
+  }
+}
+
+/** Draws the few kinds of faults that a seed has. These then meet each other far more often than if each seed had all (swarm testing). */
+function drawLots({ scheduler, plan }: World, wanted: readonly string[] | undefined): Fault[] {
+  if (wanted !== undefined) return faults.filter(({ name }) => wanted.includes(name));
+  const all = faults.filter(({ topologies }) => topologies?.includes(plan.topology) ?? true).flatMap((fault) => Array<Fault>(fault.weight).fill(fault));
+  return Array.from({ length: 3 + scheduler.random.below(6) }, () => scheduler.pick(all));
+}
+
+/** Lets one to four faults happen at about the same time, mostly to the same node, while clients are busy. */
+function* episode(world: World, pairs: readonly Pair[], lots: readonly Fault[]): Task {
+  const { scheduler, plan, nodes, network } = world;
+  const drawn = Array.from({ length: 1 + scheduler.random.below(4) }, () => scheduler.pick(lots));
+  const chosen = drawn[0]!.needsQuiet === true ? drawn.slice(0, 1) : drawn.filter(({ needsQuiet }) => needsQuiet !== true);
+  Object.assign(scheduler.timing, { preemptEvery: chosen[0]!.needsQuiet === true ? Infinity : plan.preemptEvery, lateChance: scheduler.pick([0, 0.05, 0.3]) });
+  if (plan.isCold) for (const node of nodes) yield* node.ask(['DEBUG', 'SET-ALL-COLD', 1]);
+  const [usual, spreadMs] = [scheduler.pick(nodes), scheduler.pick([20, 100, 100, 1500])];
+  yield* world.all(chosen.map(function* (fault) {
+    yield* world.sleep(scheduler.random.float() * spreadMs);
+    world.rushUntilMs = world.nowMs + 60;
+    yield* world.sleep(scheduler.spread(10, 30));
+    const node = scheduler.chance(0.6) ? usual : scheduler.pick(nodes);
+    world.record(fault.name, node.name);
+    yield* fault.play({ world, node, pairs, isAlone: chosen.length === 1 });
+  }));
+  yield* world.sleep(30);
+  Object.assign(scheduler.timing, { preemptEvery: Infinity, lateChance: 0 });
+  Object.assign(network, { delayMsMax: 0.5, lossChance: 0 });
+  for (const { machine: { disk } } of nodes) Object.assign(disk, { roomBytes: Infinity, errorChance: 0, syncMsMax: 1 });
+}

@@ -1,0 +1,169 @@
+/** Draws what clients send, and reads the replies into the steps of the history. */
+import { type Reply, ReplyError } from '../../support/resp-reply.ts';
+import { fail } from '../violation.ts';
+import type { Words } from './connection.ts';
+import type { Step } from './history.ts';
+import type { World } from './world.ts';
+
+/** Commands whose last reply tells the outcome of all steps. */
+export interface Request {
+  readonly commands: readonly Words[];
+  readonly steps: readonly Step[];
+  readonly read: (reply: Reply) => void;
+}
+
+/** A request of one command. */
+type Command = Request & { readonly commands: readonly [Words]; readonly keyCount: number };
+
+const keysOfKind = 2;
+/** All tokens are this long, so that the length of a string tells their number. */
+const tokenBytes = 6;
+const kinds = ['text', 'list', 'counter', 'register', 'queue'] as const;
+
+export class Requests {
+  readonly #world: World;
+  /** Each seed has some forms of requests and some kinds of keys only, so that these meet more often. */
+  readonly #forms: readonly ((group: string) => Request)[];
+  readonly #kinds: readonly (typeof kinds)[number][];
+  #tokenCount = 0;
+
+  constructor(world: World) {
+    const { scheduler } = world;
+    const some = (group: string): Command[] => Array.from({ length: 2 + scheduler.random.below(3) }, () => this.#command(group));
+    const plain = (group: string): Request => this.#command(group);
+    const others = [
+      (group: string) => transaction(some(group)),
+      (group: string) => script(some(group)),
+      (group: string) => this.#manyKeys(group),
+      (group: string) => pop(this.#key(group, 'queue'), scheduler.pick([0.005, 0.02])),
+      (group: string) => ({ commands: [this.#noise(group)], steps: [], read: () => undefined }),
+    ];
+    this.#world = world;
+    this.#forms = [plain, plain, plain, plain, ...others.filter(() => scheduler.chance(0.45))];
+    this.#kinds = [scheduler.pick(['text', 'list'] as const), ...kinds.filter(() => scheduler.chance(0.5))];
+  }
+
+  draw(group: string): Request {
+    return this.#world.scheduler.pick(this.#forms)(group);
+  }
+
+  /** Returns reads of all keys that the history is about. */
+  readAll(group: string): Request[] {
+    return kinds.flatMap((kind) => Array.from({ length: keysOfKind }, (_, i) => `${group}${kind}${i}`).flatMap((key) =>
+      (kind === 'queue' ? [read(key, 'list'), read(`${key}:done`, 'list')] : [read(key, kind)])));
+  }
+
+  #key(group: string, kind: string): string {
+    return `${group}${kind}${this.#world.scheduler.random.below(keysOfKind)}`;
+  }
+
+  #token(): string {
+    return `t${(this.#tokenCount++).toString(36).padStart(tokenBytes - 1, '0')}`;
+  }
+
+  /** Most values are small, also where a seed allows large ones. */
+  #size(): number {
+    const { scheduler, plan } = this.#world;
+    return Math.floor(scheduler.spread(1, scheduler.chance(0.1) ? plan.valueBytesMax : Math.min(2000, plan.valueBytesMax))) - 1;
+  }
+
+  #command(group: string): Command {
+    const { scheduler } = this.#world;
+    const kind = scheduler.pick(this.#kinds);
+    const key = this.#key(group, kind);
+    if (scheduler.chance(0.35)) return kind === 'queue' ? pop(key) : read(key, kind);
+    if (kind === 'counter') return command(['INCR', key], { kind: 'add', key }, Number);
+    const token = this.#token();
+    if (kind === 'text') return command(['APPEND', key, token], { kind: 'append', key, token }, (length) => Number(length) / tokenBytes);
+    if (kind === 'register') return command(['SET', key, padded(token, this.#size()), 'GET'], { kind: 'swap', key, token }, tokenOf);
+    return command(['RPUSH', key, token], { kind: kind === 'list' ? 'append' : 'push', key, token }, Number);
+  }
+
+  #manyKeys(group: string): Request {
+    const keys = Array.from({ length: keysOfKind }, (_, i) => `${group}register${i}`);
+    if (this.#world.scheduler.chance(0.5)) {
+      const steps = keys.map((key): Step => ({ kind: 'set', key, token: this.#token() }));
+      return { commands: [['MSET', ...steps.flatMap(({ key, token }) => [key, padded(token!, this.#size())])]], steps, read: () => undefined };
+    }
+    const reads = [...keys.map((key) => read(key, 'register')), read(this.#key(group, 'text'), 'text'), read(this.#key(group, 'counter'), 'counter')];
+    return together([['MGET', ...reads.map(({ steps }) => steps[0]!.key)]], reads);
+  }
+
+  /** Returns a command on other keys. They are checked by comparing a primary with its replica, and with itself after a restart. */
+  #noise(group: string): Words {
+    const { scheduler } = this.#world;
+    const key = (kind: string): string => this.#key(group, `other-${kind}`);
+    const [member, value, ttlMs] = [`m${scheduler.random.below(200)}`, 'v'.repeat(this.#size()), scheduler.pick([1, 30, 300, 1e9])];
+    return scheduler.pick<() => Words>([
+      () => ['SET', key('string'), value, 'PX', ttlMs],
+      () => ['SETRANGE', key('string'), 3, value],
+      () => ['COPY', key('string'), key('copy'), 'REPLACE'],
+      () => (this.#world.plan.topology === 'cluster' ? ['TOUCH', key('copy')] : ['MOVE', key('copy'), 1]),
+      () => ['HSET', key('hash'), member, value],
+      () => ['HINCRBYFLOAT', key('hash'), 'sum', 0.1],
+      () => ['HPEXPIRE', key('hash'), ttlMs, 'FIELDS', 1, member],
+      () => ['SADD', key('set'), member, value],
+      () => ['SPOP', key('set')],
+      () => ['SUNIONSTORE', key('set'), key('set'), key('set')],
+      () => ['ZINCRBY', key('scores'), 1.5, member],
+      () => ['BZPOPMIN', key('scores'), key('scores'), 0.01],
+      () => ['XADD', key('stream'), 'MAXLEN', 20, '*', member, value],
+      () => ['SORT', `${group}list0`, 'ALPHA', 'LIMIT', 0, 20, 'STORE', key('sorted')],
+      () => ['PEXPIRE', key(scheduler.pick(['hash', 'set', 'scores'])), ttlMs],
+      () => [scheduler.pick(['DEL', 'UNLINK']), key('string'), key('hash'), key('stream')],
+      () => ['PUBLISH', 'news', member],
+      () => ['CLIENT', 'ID'],
+    ])();
+  }
+}
+
+function command(words: Words, step: Step, seenIn: (reply: Reply) => NonNullable<Step['seen']> | null, keyCount = 1): Command {
+  return { commands: [words], steps: [step], keyCount, read: (reply) => { step.seen = seenIn(reply); } };
+}
+
+function read(key: string, kind: Exclude<(typeof kinds)[number], 'queue'>): Command {
+  if (kind === 'list') return command(['LRANGE', key, 0, -1], { kind: 'read', key }, (tokens) => tokens as string[]);
+  if (kind === 'text') return command(['GET', key], { kind: 'read', key }, (text) => (text as string | null)?.match(new RegExp(`.{1,${tokenBytes}}`, 'gs')) ?? []);
+  return kind === 'counter' ? command(['GET', key], { kind: 'count', key }, Number) : command(['GET', key], { kind: 'get', key }, tokenOf);
+}
+
+function pop(key: string, waitSeconds?: number): Command {
+  const words = [key, `${key}:done`, 'LEFT', 'RIGHT'];
+  return command(waitSeconds === undefined ? ['LMOVE', ...words] : ['BLMOVE', ...words, waitSeconds], { kind: 'pop', key }, (token) => token as string | null, 2);
+}
+
+function transaction(parts: readonly Command[]): Request {
+  return together([['MULTI'], ...parts.map(({ commands: [words] }) => words), ['EXEC']], parts);
+}
+
+function script(parts: readonly Command[]): Request {
+  const [keys, args]: [(string | number)[], (string | number)[]] = [[], []];
+  const calls = parts.map(({ commands: [[name, ...rest]], keyCount }) =>
+    `redis.call('${name}'${rest.map((word, i) => (i < keyCount ? `, KEYS[${keys.push(word)}]` : `, ARGV[${args.push(word)}]`)).join('')})`);
+  return together([['EVAL', `return {${calls.join(', ')}}`, keys.length, ...keys, ...args]], parts);
+}
+
+/** Returns a request whose reply is the list of the replies of `parts`. */
+function together(commands: readonly Words[], parts: readonly Command[]): Request {
+  return {
+    commands,
+    steps: parts.flatMap(({ steps }) => steps),
+    read: (reply) => {
+      const isWhole = Array.isArray(reply) && reply.length === parts.length && !reply.some((each) => each instanceof ReplyError);
+      if (!isWhole) fail('replies', `${commands.at(-1)![0]} of ${parts.length} commands is answered with ${JSON.stringify(reply).slice(0, 200)}`);
+      parts.forEach((part, i) => part.read(reply[i]!));
+    },
+  };
+}
+
+/** Returns a value that tells its token and its length, and in which any wrong byte shows. */
+export function padded(token: string, size: number): string {
+  return `${token}:${size}:`.padEnd(size, `${token};`);
+}
+
+function tokenOf(value: Reply): string | null {
+  if (value === null) return null;
+  const [token, size] = String(value).split(':', 2);
+  if (value !== padded(token!, Number(size))) fail('replies', `nobody has written the value ${String(value).slice(0, 60)}`);
+  return token!;
+}

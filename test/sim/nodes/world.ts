@@ -1,0 +1,116 @@
+/** All that one seed plays with: the nodes, the network between them, the history of the clients, and the trace. */
+import { Random } from '../../../src/base/random.ts';
+import { Network } from '../platform/network.ts';
+import type { Site } from '../platform/process.ts';
+import type { Realms } from '../platform/realm.ts';
+import { Scheduler } from '../platform/scheduler.ts';
+import { fail, type Invariant } from '../violation.ts';
+import type { Loss, Operation } from './history.ts';
+import { Node } from './node.ts';
+import { drawPlan, type Plan, type Topology } from './plan.ts';
+
+/** What clients and operators do over time. It yields a function that calls back when it may go on. */
+export type Task<Result = void> = Generator<(resume: () => void) => void, Result, void>;
+
+/** How long anything may take that has to happen once the faults are over. */
+export const patienceMs = 30_000;
+
+export class World implements Site {
+  readonly scheduler: Scheduler;
+  readonly network: Network;
+  readonly realms: Realms;
+  readonly plan: Plan;
+  readonly nodes: readonly Node[];
+  readonly operations: Operation[] = [];
+  readonly losses: Loss[] = [];
+  readonly trace: string[] = [];
+  /** When the nodes were last found well and up to date. */
+  settledMs = 0;
+  /** Clients hardly pause until this time. */
+  rushUntilMs = 0;
+  /** Whether a FAILOVER outside a cluster has been asked for, which a restart takes back. */
+  areRolesUnsaved = false;
+  /** Whether the faults are over, so that every request has to succeed. */
+  isCalm = false;
+
+  constructor(seed: number, realms: Realms, topology: Topology | undefined) {
+    this.scheduler = new Scheduler(new Random(seed));
+    this.network = new Network(this.scheduler);
+    this.realms = realms;
+    this.plan = drawPlan(this.scheduler, topology);
+    realms.sizes = this.plan.sizes;
+    this.nodes = Array.from({ length: this.plan.nodeCount }, (_, index) => new Node(this, index));
+  }
+
+  get nowMs(): number {
+    return this.scheduler.nowMs;
+  }
+
+  note(who: string, what: string): void {
+    this.trace.push(`${this.nowMs.toFixed(2).padStart(9)} ${who} ${what}`);
+  }
+
+  /** Notes and counts a fault, or an operation of the operator. */
+  record(kind: string, target = ''): void {
+    this.scheduler.count(kind);
+    this.note('!!', `${kind} ${target}`);
+  }
+
+  /** Says that answered writes may be lost, from `fromMs` until the nodes are found well again. */
+  allowLoss(kind: Loss['kind'], fromMs: number): void {
+    this.note('!!', `may lose writes since ${fromMs.toFixed(0)} (${kind})`);
+    this.losses.push({ kind, fromMs, toMs: Infinity });
+  }
+
+  /** Lets go of all that is large. Realms live on, and a buffer pool or a scratch object in one may still lead here. */
+  forget(): void {
+    this.operations.length = 0;
+    this.scheduler.events.clear();
+    this.network.endpoints.clear();
+    for (const node of this.nodes) node.machine.disk.root.entries.clear();
+  }
+
+  nodeAt(ip: string): Node {
+    return this.nodes.find(({ machine }) => machine.ip === ip)!;
+  }
+
+  /** Begins a task beside the caller's. Returns a task that waits for its end. */
+  spawn(task: Task<unknown>): Task {
+    let isDone = false;
+    let onDone: (() => void) | undefined;
+    const step = (): void => {
+      const next = task.next();
+      isDone = next.done === true;
+      if (next.done === true) return onDone?.();
+      let isResumed = false;
+      return next.value(() => {
+        if (!isResumed) this.scheduler.after(0, step);
+        isResumed = true;
+      });
+    };
+    this.scheduler.after(0, step);
+    return (function* () {
+      if (!isDone) yield (resume) => { onDone = resume; };
+    })();
+  }
+
+  *all(tasks: readonly Task<unknown>[]): Task {
+    for (const end of tasks.map((task) => this.spawn(task))) yield* end;
+  }
+
+  *sleep(ms: number): Task {
+    yield (resume) => this.scheduler.after(ms, resume);
+  }
+
+  /** Asks `objection` again and again until it returns none. The last one is the failure if that takes too long. */
+  *until(invariant: Invariant, objection: () => Task<string | undefined> | string | undefined): Task {
+    const endMs = this.nowMs + patienceMs;
+    for (let pauseMs = 10; ; pauseMs = Math.min(500, pauseMs * 1.5)) {
+      const asked = objection();
+      const text = typeof asked === 'object' ? yield* asked : asked;
+      if (text === undefined) return;
+      if (this.nowMs > endMs) fail(invariant, `${text}, after ${patienceMs / 1000} seconds`);
+      yield* this.sleep(pauseMs);
+    }
+  }
+}

@@ -1,0 +1,160 @@
+/**
+ * A simulated disk with a page cache. Each file and each directory remembers how to undo its changes since its last sync. A power loss keeps
+ * some first changes of each, without regard to the others, and tears the last write that it keeps at any byte.
+ */
+import { constants } from 'node:os';
+import type { Scheduler } from './scheduler.ts';
+
+export type Inode = File | Directory;
+
+export function systemError(code: keyof typeof constants.errno, syscall: string, path = ''): NodeJS.ErrnoException {
+  return Object.assign(new Error(`${code}: simulated, ${syscall} ${path}`), { code, errno: -constants.errno[code], syscall, path });
+}
+
+/** A change of a file: the size before it, and the bytes that it has replaced from `position` on. */
+interface Change {
+  readonly size: number;
+  readonly position: number;
+  readonly replaced: Buffer;
+  readonly writtenBytes: number;
+}
+
+const noBytes = Buffer.alloc(0);
+
+export class File {
+  size = 0;
+  #bytes = noBytes;
+  #unsynced: Change[] = [];
+
+  get content(): Buffer {
+    return this.#bytes.subarray(0, this.size);
+  }
+
+  write(source: Uint8Array, position: number): void {
+    this.#remember(position, position + source.length, source.length);
+    this.#resize(Math.max(this.size, position + source.length));
+    this.#bytes.set(source, position);
+  }
+
+  truncate(size: number): void {
+    this.#remember(size, this.size, 0);
+    this.#resize(size);
+  }
+
+  sync(): void {
+    this.#unsynced = [];
+  }
+
+  losePower(scheduler: Scheduler): void {
+    const lost = this.#unsynced.slice(keptCount(scheduler, this.#unsynced.length));
+    for (const change of lost.toReversed()) {
+      const { size, position, replaced, writtenBytes } = change;
+      const keptBytes = change === lost[0] && scheduler.chance(0.5) ? scheduler.random.below(writtenBytes) : 0;
+      this.#resize(keptBytes === 0 ? size : Math.max(size, position + keptBytes));
+      if (keptBytes < replaced.length) this.#bytes.set(replaced.subarray(keptBytes), position + keptBytes);
+      if (change === lost[0]) scheduler.count(keptBytes > 0 ? 'torn write' : 'file without its unsynced writes');
+    }
+    this.sync();
+  }
+
+  #remember(position: number, end: number, writtenBytes: number): void {
+    const replaced = position < this.size ? Buffer.from(this.content.subarray(position, end)) : noBytes;
+    this.#unsynced.push({ size: this.size, position, replaced, writtenBytes });
+  }
+
+  #resize(size: number): void {
+    if (size > this.#bytes.length) this.#bytes = Buffer.concat([this.content], Math.max(size, 2 * this.#bytes.length));
+    else if (size > this.size) this.#bytes.fill(0, this.size, size);
+    this.size = size;
+  }
+}
+
+type Entry = readonly [name: string, inode: Inode | undefined];
+
+export class Directory {
+  readonly entries = new Map<string, Inode>();
+  #unsynced: (readonly Entry[])[] = [];
+
+  /** Sets and removes names in one atomic step. */
+  change(...entries: readonly Entry[]): void {
+    this.#unsynced.push(entries.map(([name]) => [name, this.entries.get(name)]));
+    this.#set(entries);
+  }
+
+  sync(): void {
+    this.#unsynced = [];
+  }
+
+  losePower(scheduler: Scheduler): void {
+    const lost = this.#unsynced.slice(keptCount(scheduler, this.#unsynced.length));
+    if (lost.length > 0) scheduler.count('directory without its unsynced names');
+    for (const entries of lost.toReversed()) this.#set(entries);
+    this.sync();
+    for (const inode of this.entries.values()) inode.losePower(scheduler);
+  }
+
+  #set(entries: readonly Entry[]): void {
+    for (const [name, inode] of entries) {
+      if (inode === undefined) this.entries.delete(name);
+      else this.entries.set(name, inode);
+    }
+  }
+}
+
+function keptCount(scheduler: Scheduler, count: number): number {
+  return count === 0 || scheduler.chance(0.3) ? 0 : scheduler.random.below(count + 1);
+}
+
+/** The directory that each disk has from the start, and every process works in. */
+export const workingDirectory = '/data';
+
+export class Disk {
+  readonly root = new Directory();
+  /** How many more bytes fit. */
+  roomBytes = Infinity;
+  /** The chance that a write or a sync fails. */
+  errorChance = 0;
+  /** The longest time that a sync takes. */
+  syncMsMax = 1;
+  /** Called before each call that changes the disk. */
+  beforeChange: () => void = () => undefined;
+  readonly #scheduler: Scheduler;
+
+  constructor(scheduler: Scheduler) {
+    this.#scheduler = scheduler;
+    this.root.entries.set(workingDirectory.slice(1), new Directory());
+  }
+
+  /** `path` is absolute and normalized. */
+  find(path: string): Inode | undefined {
+    return path.split('/').reduce<Inode | undefined>((at, name) => (name === '' ? at : at instanceof Directory ? at.entries.get(name) : undefined), this.root);
+  }
+
+  /** Returns how many bytes were written. */
+  write(file: File, source: Uint8Array, position: number): number {
+    this.#mayFail('write');
+    const length = Math.min(source.length, Math.max(0, file.size - position) + this.roomBytes);
+    if (length === 0 && source.length > 0) {
+      this.#scheduler.count('write to a full disk');
+      throw systemError('ENOSPC', 'write');
+    }
+    this.roomBytes -= Math.max(0, position + length - Math.max(position, file.size));
+    file.write(source.subarray(0, length), position);
+    return length;
+  }
+
+  sync(inode: Inode): void {
+    this.#mayFail('fsync');
+    inode.sync();
+  }
+
+  losePower(): void {
+    this.root.losePower(this.#scheduler);
+  }
+
+  #mayFail(syscall: string): void {
+    if (!this.#scheduler.chance(this.errorChance)) return;
+    this.#scheduler.count(`failed ${syscall}`);
+    throw systemError('EIO', syscall);
+  }
+}

@@ -1,0 +1,168 @@
+/** Simulated machines, the process that runs on each, and its threads. */
+import { EventEmitter } from 'node:events';
+import { Disk } from './disk.ts';
+import type { OpenFile } from './files.ts';
+import type { Network } from './network.ts';
+import type { Realm, Realms } from './realm.ts';
+import type { Scheduler } from './scheduler.ts';
+import type { Waiter } from './threads.ts';
+
+export interface LogLine {
+  readonly level: string;
+  readonly message: string;
+  readonly error: unknown;
+}
+
+/** What all machines share. */
+export interface Site {
+  readonly scheduler: Scheduler;
+  readonly network: Network;
+  readonly realms: Realms;
+}
+
+export class Machine {
+  readonly site: Site;
+  readonly ip: string;
+  readonly disk: Disk;
+  /** How fast its clocks run, and how far its time of day is off. */
+  clockRate = 1;
+  clockOffsetMs = 0;
+  #nextPid = 100;
+
+  constructor(site: Site, ip: string) {
+    this.site = site;
+    this.ip = ip;
+    this.disk = new Disk(site.scheduler);
+  }
+
+  takePid(): number {
+    return this.#nextPid++;
+  }
+}
+
+export class Process {
+  readonly machine: Machine;
+  readonly pid: number;
+  readonly startMs: number;
+  readonly threads = new Set<Thread>();
+  readonly files = new Map<number, OpenFile>();
+  /** Its connections and listening sockets. */
+  readonly sockets = new Set<{ abandon(isSilent: boolean): void }>();
+  /** The threads that sleep on a word of shared memory. */
+  readonly waiters = new Set<Waiter>();
+  readonly signals = new EventEmitter();
+  /** Why it has ended; undefined while it runs. */
+  ending: string | undefined;
+  onLog: (line: LogLine) => void = () => undefined;
+  onEnd: () => void = () => undefined;
+
+  constructor(machine: Machine) {
+    this.machine = machine;
+    this.pid = machine.takePid();
+    this.startMs = machine.site.scheduler.nowMs;
+    machine.site.scheduler.processes.add(this);
+  }
+
+  signal(name: NodeJS.Signals): void {
+    const [main] = this.threads;
+    main?.post(() => this.signals.emit(name));
+  }
+
+  /** Ends the process at once. With `isSilent` its peers are not told, as when the power fails. */
+  end(reason: string, isSilent = false): void {
+    if (this.ending !== undefined) return;
+    this.ending = reason;
+    this.machine.site.scheduler.processes.delete(this);
+    for (const thread of this.threads) thread.end();
+    for (const socket of this.sockets) socket.abandon(isSilent);
+    this.files.clear();
+    this.waiters.clear();
+    this.signals.removeAllListeners();
+    this.onEnd();
+  }
+}
+
+/** Unwinds the stack of a thread that has ended in the middle of a task. */
+const killed = new Error('the thread has been killed');
+
+export class Thread {
+  readonly process: Process;
+  readonly scheduler: Scheduler;
+  /** The file of `workers` that it runs, or `main`. */
+  readonly role: string;
+  readonly realm: Realm;
+  state: 'idle' | 'ready' | 'running' = 'idle';
+  isAlive = true;
+  stalledUntilMs = 0;
+  /** When it has first blocked in this task. */
+  blockedSinceMs = Infinity;
+  /** Set while it is in the `sleep` of a loop, and called when that sleep ends. */
+  onLoopWoken: (() => void) | undefined;
+  #tasks: (() => void)[] = [];
+  #callsLeft = 1000;
+
+  constructor(process: Process, role: string) {
+    this.process = process;
+    this.scheduler = process.machine.site.scheduler;
+    this.role = role;
+    this.realm = process.machine.site.realms.take(role);
+    process.threads.add(this);
+  }
+
+  get hasTasks(): boolean {
+    return this.#tasks.length > 0;
+  }
+
+  post(task: () => void): void {
+    if (!this.isAlive) return;
+    this.#tasks.push(task);
+    this.scheduler.wake(this);
+  }
+
+  /** Keeps the thread from beginning a task for some time. */
+  stall(forMs: number): void {
+    this.stalledUntilMs = Math.max(this.stalledUntilMs, this.scheduler.nowMs + forMs);
+  }
+
+  runTask(): void {
+    this.state = 'running';
+    this.blockedSinceMs = Infinity;
+    try {
+      this.#tasks.shift()!();
+    } finally {
+      this.realm.runMicrotasks();
+    }
+  }
+
+  endTask(): void {
+    this.state = 'idle';
+    if (!this.isAlive) this.realm.release();
+  }
+
+  /** Called before each atomic operation and system call, where the thread may lose the processor. */
+  checkpoint(): void {
+    if (--this.#callsLeft > 0) return;
+    this.assertAlive();
+    const { scheduler } = this;
+    const { preemptEvery } = scheduler.timing;
+    this.#callsLeft = preemptEvery === Infinity ? 1000 : 1 + scheduler.random.below(2 * preemptEvery);
+    if (preemptEvery === Infinity) return;
+    scheduler.count('preempted thread');
+    scheduler.preempt(scheduler.spread(0.01, 3));
+  }
+
+  assertAlive(): void {
+    if (this.isAlive) return;
+    this.process.machine.site.realms.killed.add(this.realm.inside.Promise.prototype);
+    throw killed;
+  }
+
+  end(): void {
+    if (!this.isAlive) return;
+    this.isAlive = false;
+    this.#tasks = [];
+    this.#callsLeft = 0;
+    this.process.threads.delete(this);
+    if (this.state !== 'running') this.realm.release();
+  }
+}

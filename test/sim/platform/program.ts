@@ -1,0 +1,80 @@
+/**
+ * Bundles the sources for the simulator. Each chunk becomes a function that is given its globals and its imports, so that the program can reach
+ * nothing but the platform. The sources are changed in three ways only: the sizes of `sizes` become variables, a realm can save and restore
+ * the variables of modules, and a patch may put a bug in.
+ */
+import { globSync } from 'node:fs';
+import { Script } from 'node:vm';
+import { rolldown } from 'rolldown';
+
+/** A text that stands once in a source file, and what replaces it. */
+export type Patch = readonly [path: string, text: string, replacement: string];
+
+/** The constants that a seed may draw anew, by file. */
+export const sizes = {
+  effectLogBytes: 'src/server/open-server.ts#effectLogBytes',
+  doorEffectBytes: 'src/door/shards/short-work.ts#effectBytesMin',
+  requestRingBytes: 'src/door/shards/shard-pool.ts#requestRingBytes',
+  replyRingBytes: 'src/door/shards/shard-pool.ts#replyRingBytes',
+  replyRecordBytes: 'src/shard/reply-stream.ts#maxRecordBytes',
+  arenaBytes: 'src/door/shards/shard-pool.ts#initialArenaBytes',
+  snapshotLogBytes: 'src/server/persistence/snapshots.ts#logBytes',
+  spoolBytes: 'src/persistence/snapshot/spool.ts#memoryBytesMax',
+  walkStepBytes: 'src/shard/key-walk.ts#stepBytes',
+  streamLogBytes: 'src/server/replication/shard-stream.ts#logBytes',
+  migrationWindowBytes: 'src/server/slot-migration/export-job.ts#windowBytes',
+} as const;
+export type Sizes = Partial<Record<keyof typeof sizes, number>>;
+
+/** What a chunk is given in place of the realm's own globals. */
+export const globalNames = [
+  'process', 'performance', 'Atomics', 'setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'setImmediate', 'clearImmediate', 'queueMicrotask',
+  'Buffer', 'ArrayBuffer', 'SharedArrayBuffer', 'DataView', 'Uint8Array', 'Int8Array', 'Uint16Array', 'Int16Array', 'Uint32Array', 'Int32Array',
+  'Float32Array', 'Float64Array', 'BigInt64Array', 'BigUint64Array', 'WebAssembly', 'URL', 'TextDecoder', 'TextEncoder', 'AbortController', 'structuredClone',
+] as const;
+
+const root = new URL('../../../', import.meta.url).pathname;
+const entries = [
+  'src/server/serve', 'src/config/command-line', 'src/scripting/scripts', 'workers/shard', 'workers/log', 'workers/snapshot', 'workers/door',
+  ...globSync('src/families/*/code.ts', { cwd: root }).toSorted().map((path) => path.slice(0, -'.ts'.length)),
+];
+
+/** The scripts of the chunks, by file name. */
+export type Program = ReadonlyMap<string, Script>;
+
+export async function buildProgram(patches: readonly Patch[] = []): Promise<Program> {
+  const build = await rolldown({
+    input: Object.fromEntries(entries.map((entry) => [entry.replaceAll('/', '-'), `${root}${entry}.ts`])),
+    platform: 'node',
+    external: [/^node:/, 'piscina', 'pino'],
+    transform: { define: { 'import.meta.url': "'file:///tessera/src/base/bundle.js'", 'import.meta.dirname': "'/tessera/src/base'" } },
+    plugins: [{
+      name: 'simulator',
+      resolveId: (id) => (id.endsWith('/loop.ts') ? { id: 'loop', external: true } : null),
+      transform: (code, id) => (id.includes('node_modules') ? null : prepare(id.slice(root.length), code, patches)),
+    }],
+  });
+  const { output } = await build.generate({ format: 'cjs', dynamicImportInCjs: false, comments: false, strict: false, exports: 'named' });
+  const head = `(function (exports, require, simulator, ${globalNames.join(', ')}) { 'use strict'; `;
+  return new Map(output.flatMap((chunk) => (chunk.type === 'chunk' ? [[chunk.fileName, new Script(`${head}${chunk.code}\n})`, { filename: chunk.fileName })]] : [])));
+}
+
+function prepare(path: string, source: string, patches: readonly Patch[]): string {
+  let code = source;
+  const replace = (text: string, replacement: string): void => {
+    if (code.split(text).length !== 2) throw new Error(`${path} does not have this once, as test/sim expects: ${text}`);
+    code = code.replace(text, () => replacement);
+  };
+  for (const [patched, text, replacement] of patches) if (patched === path) replace(text, replacement);
+  const added: string[] = [];
+  for (const [size, place] of Object.entries(sizes)) {
+    const [file, name] = place.split('#');
+    if (file !== path) continue;
+    replace(`\nconst ${name} = `, `\nlet ${name} = `);
+    added.push(`simulator.size('${size}', (value) => { ${name} = value; });`);
+  }
+  // A variable that is declared without a value is a cache, and may stay.
+  const variables = Array.from(code.matchAll(/^(?:export )?let (\w+)\b[^;\n]* = /gm), ([, name]) => `simulator.variable(${name}, (value) => { ${name} = value; });`);
+  const collections = Array.from(code.matchAll(/^const (\w+) = new (?:Map|Set)(?:<.*>)?\(\);/gm), ([, name]) => `simulator.collection(${name});`);
+  return [code, ...variables, ...added, ...collections].join('\n');
+}
