@@ -16,6 +16,11 @@ export function formatAmount(bytes: number): string {
   return formatBytesHuman(Math.round(bytes));
 }
 
+/** Returns a rough number of keys, such as `1 key` or `83.3k keys`. */
+export function formatKeys(count: number): string {
+  return count === 1 ? '1 key' : `${formatCount(count)} keys`;
+}
+
 export function plural(count: number, one: string, many = `${one}s`): string {
   return `${count} ${count === 1 ? one : many}`;
 }

@@ -20,11 +20,12 @@ export async function planAdd(fleet: Fleet, task: AddTask): Promise<Plan> {
   if (twice !== undefined) throw new CommandError(`${twice.name} is named twice`);
   const members = await fleet.settled(nodes);
   const strangers = nodes.filter((node) => !members.some(({ id }) => id === node.id));
-  for (const node of strangers) await checkStranger(fleet, node, [...members, ...nodes]);
+  for (const node of strangers) checkStranger(node, [...members, ...nodes]);
   const [primaries, replicas] = [nodes.slice(0, task.primaries.length), nodes.slice(task.primaries.length)];
   const misfit = primaries.find((node) => !isPrimary(node)) ?? replicas.find(hasSlots);
   if (misfit !== undefined) throw new CommandError(`${misfit.name} is a member already, ${isPrimary(misfit) ? 'and has slots' : 'as a replica'}: remove it first`);
   const assignments = placeReplicas([...members.filter((member) => answers(member) && !nodes.some(({ id }) => id === member.id)), ...primaries], replicas, task);
+  for (const { replica } of assignments) await checkLogin(fleet, replica);
   return {
     steps: [...strangers.map(({ name }) => ({ step: 'join', node: name, text: `join ${name} to the cluster` })), ...assignments.map(assignmentStep)],
     async run() {
@@ -40,12 +41,15 @@ export async function planAdd(fleet: Fleet, task: AddTask): Promise<Plan> {
 }
 
 /** Throws CommandError if the node cannot join: that would merge two clusters or lose its keys. */
-async function checkStranger(fleet: Fleet, node: Member, allowed: readonly Member[]): Promise<void> {
+function checkStranger(node: Member, allowed: readonly Member[]): void {
   const foreign = node.view.find(({ id, flags }) => !flags.includes('handshake') && !allowed.some((other) => other.id === id));
   if (foreign !== undefined || hasSlots(node)) throw new CommandError(`${node.name} belongs to another cluster: remove it there first`);
   if (node.figures.keys > 0) throw new CommandError(`${node.name} has ${plural(node.figures.keys, 'key')}: only an empty node can join`);
-  if (await fleet.setting(node, 'requirepass') && await fleet.setting(node, 'masterauth') === '') {
-    throw new CommandError(`${node.name} has requirepass but no masterauth, with which it would log in at the other nodes: set that first`);
+}
+
+async function checkLogin(fleet: Fleet, replica: Member): Promise<void> {
+  if (await fleet.setting(replica, 'requirepass') && await fleet.setting(replica, 'masterauth') === '') {
+    throw new CommandError(`${replica.name} has requirepass but no masterauth, with which it would log in at its primary: set that first`);
   }
 }
 

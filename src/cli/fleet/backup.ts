@@ -5,7 +5,7 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeDirectory } from '../../base/make-directory.ts';
-import { formatAmount, formatCount, plural } from '../amounts.ts';
+import { formatAmount, formatKeys, plural } from '../amounts.ts';
 import { fetchSnapshot } from '../fetch-snapshot.ts';
 import { reasonOf } from '../reason.ts';
 import { countSlots, rangesText } from '../slot-ranges.ts';
@@ -33,7 +33,7 @@ export async function planBackup(fleet: Fleet, { path, replaces }: BackupTask): 
   refuseOpenSlots(primaries);
   return {
     steps: primaries.map(({ name, slots, figures: { keys } }) =>
-      ({ step: 'save', node: name, slots, keys, text: `save ${plural(countSlots(slots), 'slot')} (${formatCount(keys)} keys) of ${name} into ${path}` })),
+      ({ step: 'save', node: name, slots, keys, text: `save ${plural(countSlots(slots), 'slot')} (${formatKeys(keys)}) of ${name} into ${path}` })),
     async run() {
       const createdAt = new Date().toISOString();
       makeDirectory(path);

@@ -1,6 +1,6 @@
 /** Turns a distribution of slots into steps and carries them out, for `rebalance` and `remove`. */
 import { SLOT_COUNT } from '../../base/crc16.ts';
-import { formatAmount, formatCount, plural } from '../amounts.ts';
+import { formatAmount, formatKeys, plural } from '../amounts.ts';
 import { rangesOf } from '../slot-ranges.ts';
 import { CommandError } from '../usage.ts';
 import type { Fleet } from './fleet.ts';
@@ -66,7 +66,7 @@ export function moveStep({ from, to, slots }: Move, sizes: SlotSizes): Step {
   const [keys, bytes, isAtomic] = [weightOf(sizes.keys, slots), Math.round(weightOf(sizes.bytes, slots)), movesAtomically(from, to)];
   return {
     step: 'move', from: from.name, to: to.name, slots: rangesOf(slots), keys, bytes, isAtomic,
-    text: `move ${plural(slots.length, 'slot')} (${formatCount(keys)} keys, ${formatAmount(bytes)}) from ${from.name} to ${to.name}, ${isAtomic ? 'atomically' : 'key by key'}`,
+    text: `move ${plural(slots.length, 'slot')} (${formatKeys(keys)}, ${formatAmount(bytes)}) from ${from.name} to ${to.name}, ${isAtomic ? 'atomically' : 'key by key'}`,
   };
 }
 

@@ -8,7 +8,7 @@ import { SLOT_COUNT } from '../../base/crc16.ts';
 import { slotOfKey } from '../../base/slot-of-key.ts';
 import { quoteWord } from '../../base/words.ts';
 import type { RdbKey } from '../../persistence/rdb/rdb-file.ts';
-import { formatCount, plural } from '../amounts.ts';
+import { formatKeys, plural } from '../amounts.ts';
 import type { Word } from '../connect.ts';
 import { reasonOf } from '../reason.ts';
 import { CommandError } from '../usage.ts';
@@ -49,7 +49,7 @@ export async function planRestore(fleet: Fleet, { path, existingKeys }: RestoreT
   }
   const total = contents.reduce((sum, { keys }) => sum + keys, 0);
   return {
-    steps: parts.map(({ file }, at) => ({ step: 'load', file, keys: contents[at]!.keys, text: `load ${formatCount(contents[at]!.keys)} keys of ${file}` })),
+    steps: parts.map(({ file }, at) => ({ step: 'load', file, keys: contents[at]!.keys, text: `load ${formatKeys(contents[at]!.keys)} of ${file}` })),
     async run() {
       await fleet.call(markerNode, 'SET', marker, backupId);
       const functions = contents.flatMap((part) => part.functions);

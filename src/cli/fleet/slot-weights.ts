@@ -59,6 +59,7 @@ export async function measureLoad(fleet: Fleet, members: readonly Member[], samp
       weights[slot] = Math.max(0, Number(after.get('cpu-usec')) - Number(before.get(slot)?.get('cpu-usec') ?? 0)) * 1000 / sampleMs;
     }
   }));
+  if (weights.every((weight) => weight === 0)) throw new CommandError(`there was no load in ${sampleMs / 1000} s: rebalance --by memory instead`);
   return weights;
 }
 
