@@ -28,9 +28,10 @@ const later: Redirect = { peer: undefined, isAsking: false };
 
 export class ClusterRouter implements Router {
   primaries: readonly Peer[] = [];
+  owners: readonly Peer[] = [];
   readonly #door: Pick<Door, 'situations' | 'slotInput' | 'scripts'>;
   readonly #homes = new KeyHomes();
-  readonly #owners = Array.from<Peer | undefined>({ length: SLOT_COUNT });
+  readonly #ownerOfSlot = Array.from<Peer | undefined>({ length: SLOT_COUNT });
   /** The members by their endpoints; undefined for an endpoint that several have. */
   readonly #named = new Map<string, Peer | undefined>();
   #hasOtherPrimaries = false;
@@ -40,14 +41,15 @@ export class ClusterRouter implements Router {
   }
 
   follow(routes: ClusterRoutes): void {
-    this.#owners.fill(undefined);
+    this.#ownerOfSlot.fill(undefined);
     this.#named.clear();
     for (const node of routes) {
-      for (const { start, end } of node.ranges) this.#owners.fill(node, start, end + 1);
+      for (const { start, end } of node.ranges) this.#ownerOfSlot.fill(node, start, end + 1);
       for (const endpoint of node.endpoints) this.#named.set(endpoint, this.#named.has(endpoint) ? undefined : node);
     }
     this.primaries = routes.filter(({ isPrimary }) => isPrimary);
-    this.#hasOtherPrimaries = routes.some(({ isPrimary, isSelf }) => isPrimary && !isSelf);
+    this.owners = routes.filter(({ ranges }) => ranges.length > 0);
+    this.#hasOtherPrimaries = this.owners.length > 0 && routes.some(({ isPrimary, isSelf }) => isPrimary && !isSelf);
   }
 
   route(session: Session, request: Request): Route {
@@ -68,7 +70,7 @@ export class ClusterRouter implements Router {
   }
 
   ownerOf(slot: number): Peer | undefined {
-    return this.#owners[slot];
+    return this.#ownerOfSlot[slot];
   }
 
   /** A redirect leads only to members, so the node's password is never sent to an address that a reply names. */

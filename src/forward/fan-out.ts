@@ -1,6 +1,6 @@
 /**
- * Commands that are answered for the whole cluster: those about all keys, those that keep scripts and functions, and WAIT. Their rows' tips
- * say how replies are merged. The primaries execute them side by side, so they are not atomic.
+ * Commands that are answered for the whole cluster: those about all keys, those that keep scripts and functions, and WAIT. The
+ * tips in most of their rows say how replies are merged. The primaries execute them side by side, so they are not atomic.
  */
 import { dbsize, flushall, flushdb, randomkey } from '../commands/generic/databases.ts';
 import { keys, scan } from '../commands/generic/scan.ts';
@@ -24,7 +24,6 @@ const nodeCursorBits = 46n;
 const byTip = new Map<CommandTip, FanOut>([
   ['response_policy:all_succeeded', toAll(([first]) => first!)],
   ['response_policy:agg_sum', toAll(sumOf)],
-  ['response_policy:agg_min', toAll(leastOf)],
   ['response_policy:agg_logical_and', toAll(leastOf)],
 ]);
 
@@ -32,9 +31,12 @@ const special = new Map<CommandRow, FanOut>([
   [keys, toAll((replies) => arrayOf(replies.flatMap(elementsOf)))],
   [randomkey, anyKey],
   [scan, scanOn],
+  // A primary without slots has no writes, and often no replicas.
+  [wait, toAll(leastOf, 'owners')],
+  [waitaof, toAll(leastOf, 'owners')],
 ]);
 
-const merged = new Set<CommandRow>([dbsize, flushall, flushdb, wait, waitaof]);
+const merged = new Set<CommandRow>([dbsize, flushall, flushdb]);
 
 /** How each command is answered for the whole cluster; undefined if it is about this node. */
 export const fanOutOf: readonly (FanOut | undefined)[] = rows.map((row, id) => {
@@ -43,9 +45,9 @@ export const fanOutOf: readonly (FanOut | undefined)[] = rows.map((row, id) => {
 });
 
 /** Sends a command to all primaries, or to none if one is known to have failed. */
-function toAll(merge: (replies: readonly Buffer[], exchange: Exchange) => Buffer): FanOut {
+function toAll(merge: (replies: readonly Buffer[], exchange: Exchange) => Buffer, which: 'primaries' | 'owners' = 'primaries'): FanOut {
   return async (exchange, request) => {
-    const { primaries } = exchange.parts.router;
+    const primaries = exchange.parts.router[which];
     const failed = primaries.find(({ isUp }) => !isUp);
     if (failed !== undefined) return errorReply(unreachable(failed.address));
     const command = commandOf(request.id, encodeWords(wordsOf(request)));

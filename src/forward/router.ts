@@ -37,6 +37,8 @@ export interface Redirect {
 export interface Router {
   /** The primaries, in an order that lasts as long as their slots stay. */
   readonly primaries: readonly Peer[];
+  /** Those of them that have slots. */
+  readonly owners: readonly Peer[];
   /** Returns where a command goes, which may be an EXEC with what it carries. Sets the request's slot. */
   route(session: Session, request: Request): Route;
   ownerOf(slot: number): Peer | undefined;

@@ -69,6 +69,7 @@ test('nodes form a cluster, take in a later one, find each other at new addresse
   await agree(nodes);
   expect((await membersOf(later)).find(({ flags }) => flags!.includes('myself'))).toMatchObject({ primaryId: '-', slots: '' });
   expect(await say(later.client!, 'MSET a 1 b 2 c 3', 'DBSIZE')).toEqual(['+OK', ':3']);
+  await until('the writes are with the replicas, although one primary has none', async () => await later.client!.call('WAIT', 1, 100) === 1);
   const laterId = String(await later.client!.call('CLUSTER', 'MYID'));
   for (const { client } of six) await client!.call('CLUSTER', 'FORGET', laterId);
   await later.client!.call('CLUSTER', 'RESET', 'HARD');

@@ -188,7 +188,7 @@ describe.each([['one door', 0, 'b'], ['several doors', 1, 'c']])('a node with %s
 
   test('closes a client whose write may have been executed, and sends nothing twice', async () => {
     await third.own.call('CLIENT', 'PAUSE', 30_000, 'WRITE');
-    client.write(`GET a\r\nINCR a\r\nNOPE\r\nINCR ${local}\r\n`);
+    client.write(`GET ${local}\r\nINCR a\r\nNOPE\r\nINCR ${local}\r\n`);
     await until('the write waits', async () => await blockedCount(third) === 1);
     await say(third.own, 'CLIENT KILL TYPE normal', 'CLIENT UNPAUSE');
     expect([await next(), await client.readReply()]).toEqual(['$-1', CLOSED]);
