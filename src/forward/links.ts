@@ -30,6 +30,12 @@ interface PeerLinks {
   refusal: string;
 }
 
+/** What a link has in common with the clients that use it. */
+type LinkUser = Pick<Session, 'who'> & { readonly modes: Pick<Session['modes'], 'resp' | 'db' | 'noTouch'> };
+
+/** The node itself. Only the link of a script looks at `who`. */
+const nodeItself = { modes: { resp: 2, db: 0, noTouch: false } } as LinkUser;
+
 export class Links {
   readonly #parts: LinksParts;
   readonly #linkParts: LinkParts;
@@ -55,7 +61,7 @@ export class Links {
   }
 
   /** Returns a link that nobody else uses until it is released. */
-  acquire(peer: Peer, session: Session, isScript: boolean): Link {
+  acquire(peer: Peer, session: LinkUser, isScript: boolean): Link {
     const profile = profileOf(session, isScript);
     const unused = this.#linksOf(peer).unused.get(profile);
     for (const link of unused ?? []) {
@@ -67,6 +73,11 @@ export class Links {
       words: ['CLIENT', 'ID'], tolerates: /^NOPERM/, onReply: (reply) => { link.clientId = String(valueOf(reply)); },
     }]);
     return link;
+  }
+
+  /** Returns a private link for a command of the node itself. */
+  acquirePlain(peer: Peer): Link {
+    return this.acquire(peer, nodeItself, false);
   }
 
   /** Takes back a private link. One that still waits for a reply is closed, which ends a blocked command. */
@@ -109,7 +120,7 @@ export class Links {
     link.open(handshake);
   }
 
-  #handshake({ modes: { resp, db, noTouch }, who }: Session, isScript: boolean): Greeting[] {
+  #handshake({ modes: { resp, db, noTouch }, who }: LinkUser, isScript: boolean): Greeting[] {
     const { login } = this.#parts.settings();
     const greetings: (Greeting | false)[] = [
       login.length > 0 && { words: login, tolerates: /without any password/ },
@@ -137,7 +148,7 @@ export class Links {
 }
 
 /** Returns what tells links apart that clients cannot share. */
-export function profileOf({ modes: { resp, db, noTouch }, who }: Session, isScript: boolean): Link['profile'] {
+export function profileOf({ modes: { resp, db, noTouch }, who }: LinkUser, isScript: boolean): Link['profile'] {
   const modes = db * 4 + (noTouch ? 2 : 0) + resp - 2;
   return isScript && who.isRestricted ? `${modes} ${who.user} ${who.account.rights}` : modes;
 }

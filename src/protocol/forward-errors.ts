@@ -12,6 +12,10 @@ export function replyLost(address: string): string {
   return `TRYAGAIN The connection to the node at ${address} was lost`;
 }
 
+export function noAnswer(address: string): string {
+  return `Timeout limit was reached: the node at ${address} does not answer`;
+}
+
 export function otherRights(user: string): string {
   return `NOPERM User ${user} does not exist on this node, is off, or has other rights here`;
 }

@@ -59,19 +59,26 @@ export class DoorForwarding {
 export function startForwarding(host: Pick<Host, 'config' | 'door' | 'doorThreads' | 'logger'>, cluster: ClusterNode, soon: (callback: () => void) => void): DoorForwarding {
   const { config, door, doorThreads, logger } = host;
   const own = new DoorForwarding(door, soon, logger);
+  followView(cluster, config, (view) => {
+    own.follow(view);
+    doorThreads?.forwardBy(view);
+  });
+  return own;
+}
+
+/** Calls `follow` with what is needed to reach the other nodes: now, and whenever it changes. */
+export function followView(cluster: ClusterNode, config: Host['config'], follow: (view: ForwardingView) => void): void {
   let told = '';
   const tell = (values: ConfigValues): void => {
     const view = viewOf(cluster, values);
     const text = JSON.stringify(view);
     if (text === told) return;
     told = text;
-    own.follow(view);
-    doorThreads?.forwardBy(view);
+    follow(view);
   };
   tell(config.values);
   cluster.onChange(() => tell(config.values));
   config.onChange([...socketOptions, ...otherOptions], tell);
-  return own;
 }
 
 function viewOf({ state }: ClusterNode, values: ConfigValues): ForwardingView {

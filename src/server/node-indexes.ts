@@ -6,14 +6,16 @@ import { loadIndexCode } from '../keyspace/family-types.ts';
 import { encodeWords } from '../protocol/encode-request.ts';
 import type { Host } from './host.ts';
 import { InternalClient } from './internal-client.ts';
+import { NodePeers } from './node-peers.ts';
 import type { ShardPorts } from './shard-ports.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'clock' | 'config' | 'door' | 'noteDefect' | 'pool'>;
+type Surroundings = Pick<Host, 'clock' | 'cluster' | 'config' | 'door' | 'logger' | 'noteDefect' | 'pool'>;
 
 export class NodeIndexes implements Indexes {
   readonly control: Control;
   readonly clock: Clock;
+  readonly peers: NodePeers;
   readonly #host: Surroundings;
   readonly #ports: ShardPorts;
   #isBusy = false;
@@ -21,6 +23,7 @@ export class NodeIndexes implements Indexes {
   constructor(host: Surroundings, ports: ShardPorts) {
     this.control = host.pool.control;
     this.clock = host.clock;
+    this.peers = new NodePeers(host);
     this.#host = host;
     this.#ports = ports;
     setInterval(() => void this.#everySecond(), 1000).unref();
@@ -42,6 +45,7 @@ export class NodeIndexes implements Indexes {
   async #everySecond(): Promise<void> {
     const { config: { values }, door } = this.#host;
     const { definitions, stopping } = this.control;
+    this.peers.everySecond();
     if (definitions.isEmpty || stopping || door.loading || this.#isBusy) return;
     definitions.keepsFiles = values.appendonly || values.save.length > 0;
     this.#isBusy = true;

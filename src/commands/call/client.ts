@@ -34,6 +34,8 @@ export interface Client {
   readonly wait: {
     /** Whether the client's command waits for others: the end of a pause, or a lock. */
     readonly isBlocked: boolean;
+    /** Whether the client's transaction is being executed, and has the node to itself. */
+    readonly isAlone: boolean;
     /** The client's command that has to wait. */
     readonly held: { readonly args: Int32Array } | undefined;
   };

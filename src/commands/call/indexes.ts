@@ -2,11 +2,13 @@
 import type { Clock } from '../../base/clock.ts';
 import type { Control } from '../../channel/control.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
+import type { Peers } from './peers.ts';
 
 /** What the main thread offers. */
 export interface Indexes {
   readonly control: Control;
   readonly clock: Clock;
+  readonly peers: Peers;
   /** Hands plain data to a shard's `ShardIndexes`, behind all commands so far. Resolves with the answer. */
   ask(shard: number, question: unknown): Promise<unknown>;
   /** Executes commands as the node itself. A character is a byte. Rejects with the text of the first error reply. */

@@ -1,0 +1,21 @@
+/** The primaries of the cluster, for commands that the main thread answers for all of them. */
+
+export interface Primary {
+  /** `host:port`. */
+  readonly address: string;
+  readonly isSelf: boolean;
+  /** The slots that it owns, as far as this node knows. */
+  readonly ranges: readonly { readonly start: number; readonly end: number }[];
+}
+
+export interface Peers {
+  /** In the order of their first slots, with those that have none last. Empty without cluster mode. */
+  readonly primaries: readonly Primary[];
+  /** Whether a slot has no owner, though `cluster-require-full-coverage` asks for one. */
+  readonly lacksSlots: boolean;
+  /**
+   * Sends a command whose reply is a string. A character is a byte. Resolves with an error, in words for a client, if the node refuses the
+   * command, cannot be reached, or does not answer within `timeoutMs`. With 0 it is waited for until the cluster suspects it.
+   */
+  call(primary: Primary, words: readonly string[], timeoutMs: number): Promise<{ readonly reply: string } | { readonly error: string }>;
+}
