@@ -71,6 +71,16 @@ export const newerTypes: Readonly<Record<string, NewerTypes>> = {
     increment: [...commandsOf(moduleTypes, 'change'), ...commandsOf(moduleTypes, 'make', 'logged:')],
     questions: [['DBSIZE'], ...commandsOf(moduleTypes, 'ask'), ...commandsOf(moduleTypes, 'ask', 'logged:')],
   },
+  'series-rules': {
+    base: [
+      'TS.CREATE raw LABELS t x', 'TS.CREATE mean ENCODING UNCOMPRESSED LABELS t x', 'TS.CREATERULE raw mean AGGREGATION twa 10 3', 'TS.MADD raw 1 1.5 raw 14 2 raw 15 nan',
+    ].map((line) => line.split(' ')),
+    increment: [
+      'TS.CREATE sums', 'TS.CREATERULE raw sums AGGREGATION sum 20', 'TS.CREATE gone', 'TS.CREATERULE raw gone AGGREGATION max 5', 'TS.MADD raw 17 4 raw 25 8 raw 2 3',
+      'TS.DELETERULE raw gone', 'RENAME sums total', 'TS.DEL raw 14 14', 'TS.INCRBY raw 1 TIMESTAMP 26',
+    ].map((line) => line.split(' ')),
+    questions: ['TS.MRANGE - + LATEST FILTER t=x', 'TS.RANGE total - + LATEST', 'TS.RANGE gone - + LATEST'].map((line) => line.split(' ')),
+  },
   'path-hashes': {
     base: [
       ['PHMSET', 'paths', 'a/b', 'FIELDS', 2, 'f', '1', 'g', '2', 'a/bc', 'FIELDS', 1, 'f', '3'],

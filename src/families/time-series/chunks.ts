@@ -117,10 +117,9 @@ export class Chunks {
   append(sample: Sample): boolean {
     const count = this.chunkCount;
     if (count > 0) {
-      const bytes = this.chunkBytes;
       const { isPlain } = this;
-      const hasRoom = !isPlain || (this.countOf(count - 1) + 1) * plainSampleBytes <= bytes;
-      if (hasRoom && this.#push(count - 1, sample, isPlain ? anyBits : bytes * 8)) return false;
+      const hasRoom = !isPlain || (this.countOf(count - 1) + 1) * plainSampleBytes <= this.chunkBytes;
+      if (hasRoom && this.#push(count - 1, sample, isPlain ? anyBits : this.#dataBytes() * 8)) return false;
     }
     this.#insertChunk(count);
     this.#push(count, sample, anyBits);
@@ -196,6 +195,12 @@ export class Chunks {
     return bytes;
   }
 
+  /** Large chunks count their header into their size, since a block just above a power of two would take a quarter more memory. */
+  #dataBytes(): number {
+    const { chunkBytes } = this;
+    return chunkBytes < 1024 ? chunkBytes : chunkBytes - headerBytes - sampleBytesMax;
+  }
+
   #placeOf(i: number): number {
     return this.arena.i32[this.head * 2 + HeadWord.array]! * 2 + i;
   }
@@ -221,7 +226,7 @@ export class Chunks {
 
   /** Doubles a chunk's block up to the chunk size, and adds an eighth beyond that. */
   #grow(i: number, neededBytes: number): number {
-    const fullBytes = headerBytes + this.chunkBytes + sampleBytesMax;
+    const fullBytes = headerBytes + this.#dataBytes() + sampleBytesMax;
     const bytes = neededBytes <= fullBytes ? Math.min(neededBytes * 2, fullBytes) : Math.ceil(neededBytes * 1.125);
     const grown = this.#move(this.chunkAt(i), bytes, Purpose.value);
     this.arena.i32[this.#placeOf(i)] = grown;
