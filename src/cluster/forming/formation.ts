@@ -33,6 +33,7 @@ interface Proposal {
   /** The ids of all nodes that have to agree. */
   readonly ids: string;
   readonly digest: string;
+  readonly sinceMs: number;
 }
 
 const formed = 'formed';
@@ -87,7 +88,7 @@ export class Formation {
       return meetings;
     }
     const obstacle = areSeveral ? 'the seeds belong to different clusters' : this.#obstacle(view, reports, silentSeeds, nowMs);
-    if (obstacle === undefined) return [...meetings, ...this.#agree(view, reports)];
+    if (obstacle === undefined) return [...meetings, ...this.#agree(view, reports, nowMs)];
     this.#proposal = undefined;
     this.status = obstacle;
     return meetings;
@@ -109,7 +110,10 @@ export class Formation {
     if (silentSeeds.length > 0) return `waiting for the seeds ${silentSeeds.join(', ')}`;
     const unwilling = reports.find(({ plan }) => plan === undefined);
     if (unwilling !== undefined) return `waiting for ${nameOf(unwilling.address)}, which has data, is starting, was reset, or has no cluster-seeds`;
-    if (missing !== undefined) return `waiting for node ${missing.id} at ${nameOf(missing)}; if it is gone for good, send CLUSTER FORGET to all nodes`;
+    if (missing !== undefined) {
+      const advice = this.#isLong(this.#silentSinceMs.get(missing.id)!, nowMs) ? '; if it is gone for good, send CLUSTER FORGET to all nodes' : '';
+      return `waiting for node ${missing.id} at ${nameOf(missing)}${advice}`;
+    }
     const count = reports.length + 1;
     if (count < nodeCountOf(this.#shape)) return `waiting for nodes: ${count} of ${nodeCountOf(this.#shape)} are here`;
     return reports.every(({ me }) => knows(view, me.id)) ? undefined : 'meeting the other nodes';
@@ -124,11 +128,15 @@ export class Formation {
       else if (!this.#silentSinceMs.has(id)) this.#silentSinceMs.set(id, nowMs);
     }
     return known.find(({ id, ranges }) => !present.has(id) &&
-      (ranges.length > 0 || (this.#mayHaveRole.has(id) && knows(view, id)) || nowMs - this.#silentSinceMs.get(id)! < this.#silenceMsMax));
+      (ranges.length > 0 || (this.#mayHaveRole.has(id) && knows(view, id)) || !this.#isLong(this.#silentSinceMs.get(id)!, nowMs)));
+  }
+
+  #isLong(sinceMs: number, nowMs: number): boolean {
+    return nowMs - sinceMs >= this.#silenceMsMax;
   }
 
   /** Takes this node's next step by the plan if all propose it, or else proposes the plan that follows from the reports. */
-  #agree(view: View, reports: readonly Report[]): Action[] {
+  #agree(view: View, reports: readonly Report[], nowMs: number): Action[] {
     const shape = this.#shape;
     const members = [view, ...reports].map(({ me }) => me);
     const ids = members.map(({ id }) => id).toSorted().join();
@@ -138,10 +146,12 @@ export class Formation {
       return stepsOf(proposal.plan, shape, view.me, members);
     }
     const plan = makePlan(shape, members);
-    this.#proposal = plan && { plan, ids, digest: crypto().hash('sha1', JSON.stringify([shape, plan, ids])) };
+    const digest = crypto().hash('sha1', JSON.stringify([shape, plan, ids]));
+    const sinceMs = digest === proposal?.digest ? proposal.sinceMs : nowMs;
+    this.#proposal = plan && { plan, ids, digest, sinceMs };
     for (const id of plan?.flat() ?? []) this.#mayHaveRole.add(id);
     this.status = plan === undefined ? 'slots or replicas are assigned in a way that does not fit cluster-primaries and cluster-replicas'
-      : 'waiting for all nodes to agree; they need the same cluster-primaries and cluster-replicas';
+      : `waiting for all nodes to agree${this.#isLong(sinceMs, nowMs) ? '; they need the same cluster-primaries and cluster-replicas' : ''}`;
     return [];
   }
 }
