@@ -11,7 +11,7 @@ import { chooseMoves, findUnmoved, finishEarlierMoves, moveSlots, moveStep } fro
 import type { Move } from './move-slots.ts';
 import { weightOf } from './plan-slots.ts';
 import type { Plan } from './report.ts';
-import { measureLoad, measureSizes } from './slot-weights.ts';
+import { measureLoad, measureSizes, noiseBytes } from './slot-weights.ts';
 import type { Weights } from './slot-weights.ts';
 
 const formats: Readonly<Record<Measure, (weight: number) => string>> = {
@@ -26,7 +26,7 @@ export async function planRebalance(fleet: Fleet, { measure, tolerance, sampleMs
   const weights = measure === 'load'
     ? await measureLoad(fleet, members, sampleMs)
     : { memory: sizes.bytes, keys: sizes.keys, slots: new Float64Array(SLOT_COUNT).fill(1) }[measure];
-  const moves = chooseMoves(members, { weights, receivers: primaries.map(({ id }) => id), tolerance }, sizes);
+  const moves = chooseMoves(members, { weights, receivers: primaries.map(({ id }) => id), tolerance, noise: measure === 'memory' ? noiseBytes : 0 }, sizes);
   const shares = primaries.map((primary) => shareOf(primary, moves, weights));
   for (const { node, before, after } of shares) fleet.report.progress(`  ${node}  ${measure} ${formats[measure](before)} -> ${formats[measure](after)}`);
   noteHeavySlot(fleet, weights, primaries.length, measure);

@@ -15,7 +15,7 @@ import { answers, findNamed, hasSlots, isPrimary, silenceText } from './members.
 import type { Member, Peer } from './members.ts';
 import { chooseMoves, findUnmoved, finishEarlierMoves, moveSlots, moveStep } from './move-slots.ts';
 import type { Plan } from './report.ts';
-import { measureSizes } from './slot-weights.ts';
+import { measureSizes, noiseBytes } from './slot-weights.ts';
 
 /** A node that leaves. One that is down, or that the first node has forgotten, is known by id and address only. */
 type Leaver = Peer & { readonly name: string; readonly isReachable: boolean };
@@ -34,7 +34,8 @@ export async function planRemove(fleet: Fleet, { names }: RemoveTask, isDryRun: 
   if (primaries.length === 0) throw new CommandError('no primary would be left');
   const isDraining = members.some((member) => !stays(member) && hasSlots(member));
   const sizes = await measureSizes(fleet, isDraining ? members : [], true);
-  const moves = chooseMoves(members, { weights: sizes.bytes, receivers: primaries.map(({ id }) => id), tolerance, isDraining: true }, sizes);
+  const receivers = primaries.map(({ id }) => id);
+  const moves = chooseMoves(members, { weights: sizes.bytes, receivers, tolerance, noise: noiseBytes, isDraining: true }, sizes);
   const assignments = placeOrphans(members.filter(stays));
   noteRisks(fleet, members, stays, assignments);
   return {

@@ -21,6 +21,9 @@ export interface SlotSizes {
 
 type Figures = ReadonlyMap<number, ReadonlyMap<string, Reply>>;
 
+/** Differences in memory below this are not worth uneven numbers of slots. */
+export const noiseBytes = 2 ** 20;
+
 const directive = 'cluster-slot-stats-enabled';
 
 /** Counts keys and bytes. Bytes are measured if `isExact` and the node can do so; else each of a node's keys counts as its average. */

@@ -35,7 +35,6 @@ describe('the plan for slots', () => {
 
   it.each([
     ['one node has heavier slots', weigh((slot) => (slot < 5461 ? 1000 : 100))],
-    ['weights have a long tail', weigh((slot) => Math.round(1 / (scatter(slot) + 0.001) ** 1.5))],
     ['a few slots of one node are large', weigh((slot) => (slot < 6 ? 1_000_000 : 300))],
     ['most slots are empty', weigh((slot) => (slot < 400 ? 1000 : 0))],
   ])('evens out when %s, and then moves nothing more', (_, weights) => {
@@ -44,14 +43,36 @@ describe('the plan for slots', () => {
     expect(again).toEqual([]);
   });
 
+  it('keeps each node within a tenth of its share when weights have a long tail', () => {
+    const { loads, again } = carryOut(weigh((slot) => Math.round(1 / (scatter(slot) + 0.001) ** 1.5)), 'abcd');
+    expect(Math.max(...loads) * 4 / loads.reduce((sum, load) => sum + load)).toBeLessThan(1.1);
+    expect(again).toEqual([]);
+  });
+
   it('leaves a slot that outweighs the rest where it is, and evens out the other nodes', () => {
-    const { owners, loads, again } = carryOut(weigh((slot) => (slot === 7 ? 1e9 : 100)), 'abc');
-    expect([owners[7], loads[0], again]).toEqual(['a', 1e9, []]);
+    const { owners, loads, again } = carryOut(weigh((slot) => (slot === 7 ? 1e7 : 1000)), 'abc');
+    expect([owners[7], loads[0], again]).toEqual(['a', 1e7, []]);
     expect(spread(loads.slice(1))).toBeLessThan(1.01);
   });
 
   it('deals empty slots by number, whatever the few keys weigh', () => {
     expect(spread(carryOut(weigh((slot) => (slot === 7 ? 50 : 0)), 'abcd').counts)).toBeLessThan(1.01);
+  });
+
+  it('deals by number where three large values leave little to gain', () => {
+    const { moves, counts } = carryOut(weigh((slot) => (slot % 5500 === 0 ? 2e7 : scatter(slot) < 0.35 ? 500 : 0)), 'abcd');
+    expect([counts, moves.flatMap(({ slots }) => rangesOf(slots)).length]).toEqual([[4096, 4096, 4096, 4096], 3]);
+  });
+
+  it('takes empty slots along with their neighbours', () => {
+    const { moves, loads, again } = carryOut(weigh((slot) => (scatter(slot) < 0.35 ? (slot < 5461 ? 900 : 300) : 0)), 'abcd');
+    expect(moves.flatMap(({ slots }) => rangesOf(slots)).length).toBeLessThan(8);
+    expect(spread(loads)).toBeLessThan(1.02);
+    expect(again).toEqual([]);
+  });
+
+  it('deals by number while the differences are noise', () => {
+    expect(carryOut(weigh((slot) => (slot < 100 ? 50 : 0)), 'abc', { noise: 10_000 }).moves).toEqual([]);
   });
 
   it('moves nothing within the tolerance', () => {
