@@ -13,10 +13,11 @@ import type { FuzzTarget } from './fuzz-target.ts';
 import { jsonChangesTarget, jsonParsersTarget } from './json.ts';
 import { replyWriterTarget } from './reply-writer.ts';
 import { requestParserTarget } from './request-parser.ts';
+import { searchQueriesTarget } from './search-queries.ts';
 import { sketchInputTarget } from './sketch-input.ts';
 import { timeSeriesTarget } from './time-series.ts';
 
-const targets: readonly FuzzTarget[] = [requestParserTarget, replyWriterTarget, jsonChangesTarget, jsonParsersTarget, busPacketsTarget, sketchInputTarget, timeSeriesTarget];
+const targets: readonly FuzzTarget[] = [requestParserTarget, replyWriterTarget, jsonChangesTarget, jsonParsersTarget, busPacketsTarget, sketchInputTarget, timeSeriesTarget, searchQueriesTarget];
 
 const { values } = toolOptions(import.meta.filename, {
   options: {

@@ -1,14 +1,16 @@
 /** The handlers of the search commands, and what the server and the shards call for indexes. */
 import type { DoorHandler, FamilyCode } from '../family-code.ts';
-import { definitionHandlers, dropIdleIndexes } from './definition-commands.ts';
+import { definitionHandlers, spreadToNewPrimaries } from './cluster/definitions.ts';
+import { dropIdleIndexes } from './definition-commands.ts';
 import { commandsOf, effectHandlers } from './definitions/effects.ts';
 import { readDefinitions, writeDefinitions } from './definitions/rdb-codec.ts';
 import { infoHandlers } from './info.ts';
+import { queryHandlers } from './query-handlers.ts';
 import type { IndexDefinition } from './schema.ts';
 import { SearchError } from './search-error.ts';
 import { Scheduler } from './shard/scheduler.ts';
 
-const doorHandlers: Record<string, DoorHandler> = { ...definitionHandlers, ...infoHandlers };
+const doorHandlers: Record<string, DoorHandler> = { ...definitionHandlers, ...infoHandlers, ...queryHandlers };
 
 export const code: FamilyCode = {
   handlers: effectHandlers,
@@ -16,7 +18,7 @@ export const code: FamilyCode = {
   kinds: {},
   indexes: {
     openShard: (parts) => new Scheduler(parts),
-    everySecond: dropIdleIndexes,
+    everySecond: (indexes) => dropIdleIndexes(indexes).then(() => spreadToNewPrimaries(indexes)),
     write: (writer, definitions) => writeDefinitions(writer, definitions as readonly IndexDefinition[]),
     read: readDefinitions,
     commandsOf: (definition) => commandsOf(definition as IndexDefinition),

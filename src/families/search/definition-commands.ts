@@ -5,13 +5,11 @@
 import { isDefect } from '../../base/assert.ts';
 import { OneAtATime } from '../../base/one-at-a-time.ts';
 import { Setting } from '../../channel/control.ts';
-import type { DoorCall } from '../../commands/call/door-call.ts';
 import type { Indexes } from '../../commands/call/indexes.ts';
 import { readOnlyReplica } from '../../protocol/replication-errors.ts';
-import type { DoorHandler } from '../family-code.ts';
 import { parseAlter, parseCreate, withFields } from './definitions/parse.ts';
 import { definitionEffects } from './index-rows.ts';
-import { askAll, definitionsOf, openHits, readerOf, type SearchNode, useOf } from './node.ts';
+import { askAll, definitionsOf, openHits, type SearchNode, useOf } from './node.ts';
 import type { SearchRequest } from './query-tree.ts';
 import { definitionNamed, type IndexDefinition } from './schema.ts';
 import { noSuchIndex, SearchError } from './search-error.ts';
@@ -50,12 +48,7 @@ const changes: Readonly<Record<string, Change>> = {
   },
 };
 
-export const definitionHandlers: Readonly<Record<string, DoorHandler>> = Object.fromEntries(Object.keys(changes).map((name) => [name, async (call: DoorCall) => {
-  if (name === 'ft.create' && call.session.modes.db !== 0) throw new SearchError('Cannot create index on db != 0');
-  const words = [name, ...Array.from({ length: call.argc - 1 }, (_, i) => call.latin1(i + 1))];
-  await changeLocally(call.server, words, readerOf(call, 'write'));
-  call.reply.ok();
-}]));
+export const changeCommands: readonly string[] = Object.keys(changes);
 
 /** Executes a client's command, whose name is the first word, on this node. Rejects with SearchError. */
 export function changeLocally(node: SearchNode, [name, ...words]: readonly string[], writer?: string): Promise<void> {

@@ -3,10 +3,11 @@ import { formatDouble } from '../../base/format-double.ts';
 import type { DoorCall } from '../../commands/call/door-call.ts';
 import type { ReplyWriter } from '../../protocol/reply-writer.ts';
 import type { DoorHandler } from '../family-code.ts';
-import { askAll, definitionsOf, findIndex, giveWay, readerOf, type SearchNode, useOf } from './node.ts';
+import { allDefinitions } from './cluster/definitions.ts';
+import { indexFigures, tagValues } from './cluster/figures.ts';
+import { giveWay, readerOf, useOf } from './node.ts';
 import type { Failures, IndexFigures } from './questions.ts';
-import { type Field, fieldNamed, type IndexDefinition } from './schema.ts';
-import { SearchError } from './search-error.ts';
+import type { Field, IndexDefinition } from './schema.ts';
 
 /** A string is a status, and a number an integer. A list of pairs is a map in RESP3. */
 type Value = string | number | ((reply: ReplyWriter) => void);
@@ -17,19 +18,15 @@ const valuesPerTurn = 4096;
 
 export const infoHandlers: Readonly<Record<string, DoorHandler>> = {
   async 'ft.info'(call) {
-    const definition = findIndex(call.server, call.latin1(1));
-    replyInfo(call, definition, await indexFigures(call.server, definition.name));
+    replyInfo(call, ...await indexFigures(call));
   },
-  'ft._list'({ server, reply }) {
-    const definitions = definitionsOf(server);
-    reply.set(definitions.length);
-    for (const { name } of definitions) reply.simple(name);
+  async 'ft._list'(call) {
+    const definitions = await allDefinitions(call);
+    call.reply.set(definitions.length);
+    for (const { name } of definitions) call.reply.simple(name);
   },
   async 'ft.tagvals'(call) {
-    const definition = findIndex(call.server, call.latin1(1));
-    const field = fieldNamed(definition, call.latin1(2));
-    if (field?.type !== 'TAG') throw new SearchError(field === undefined ? 'No such field' : 'Not a tag field');
-    const values = await tagValues(call.server, definition.name, field.name, readerOf(call));
+    const values = await tagValues(call);
     call.reply.set(values.length);
     for (const [i, value] of values.entries()) {
       call.reply.bulkLatin1(value);
@@ -37,31 +34,6 @@ export const infoHandlers: Readonly<Record<string, DoorHandler>> = {
     }
   },
 };
-
-export async function indexFigures(node: SearchNode, index: string): Promise<IndexFigures> {
-  return addFigures(await askAll(node, 'figures', { index }));
-}
-
-export function addFigures(parts: readonly IndexFigures[]): IndexFigures {
-  const sum = (name: Exclude<keyof IndexFigures, 'failures'>): number => parts.reduce((all, part) => all + part[name], 0);
-  return {
-    documentCount: sum('documentCount'), addedCount: sum('addedCount'), termCount: sum('termCount'), recordCount: sum('recordCount'),
-    usedBytes: sum('usedBytes'), vectorBytes: sum('vectorBytes'), unlinkedCount: sum('unlinkedCount'), shardCount: sum('shardCount'),
-    scannedShares: sum('scannedShares'), addedAtMs: Math.max(...parts.map(({ addedAtMs }) => addedAtMs)), failures: parts.flatMap(({ failures }) => failures),
-  };
-}
-
-/** Returns each value once, in no particular order. */
-export async function tagValues(node: SearchNode, index: string, field: string, reader: string | undefined): Promise<string[]> {
-  const values = new Set<string>();
-  for (const part of await askAll(node, 'tags', { index, field, reader })) {
-    for (const [i, value] of part.entries()) {
-      values.add(value);
-      if (i % valuesPerTurn === valuesPerTurn - 1) await giveWay();
-    }
-  }
-  return [...values];
-}
 
 function replyInfo(call: DoorCall, definition: IndexDefinition, figures: IndexFigures): void {
   const { fields, stopWords } = definition;

@@ -6,7 +6,7 @@ import { dimensionMax } from '../../vector-set/graph/vector-form.ts';
 import { elementBytes, type ElementType, type Field, type FieldFlag, type IndexDefinition, type IndexOption, type VectorField } from '../schema.ts';
 import { SearchError } from '../search-error.ts';
 import { languages, lowerCase } from '../text/words.ts';
-import { compileIndexFilter } from './filter.ts';
+import { compileFilter } from '../expression/compile.ts';
 
 export const fieldCountMax = 1024;
 /** Bounds the time in which a definition is read and copied between threads. */
@@ -38,7 +38,7 @@ const options: Readonly<Record<string, (draft: Draft, words: Words) => void>> = 
   },
   FILTER(draft, words) {
     draft.filter = words.take('FILTER');
-    compileIndexFilter(draft.filter);
+    compileFilter(draft.filter);
   },
   LANGUAGE(draft, words) {
     draft.language = words.take('LANGUAGE').toLowerCase();

@@ -3,7 +3,7 @@ import { parseDouble } from '../../../base/parse-double.ts';
 import { latin1 } from '../../../protocol/ascii.ts';
 import { latitudeMax, longitudeMax } from '../../../structures/geo/geohash.ts';
 import { JsonError } from '../../json/errors.ts';
-import { compileIndexFilter } from '../definitions/filter.ts';
+import { compileFilter } from '../expression/compile.ts';
 import { numberOf } from '../definitions/parse.ts';
 import { elementBytes, type Field, type IndexDefinition, type TagField, type TextField, type VectorField } from '../schema.ts';
 import { SearchError } from '../search-error.ts';
@@ -54,7 +54,7 @@ export class Extractor {
   readonly #source: Source;
   readonly #places: readonly Place[];
   readonly #stopWords: ReadonlySet<string>;
-  readonly #filter: ReturnType<typeof compileIndexFilter> | undefined;
+  readonly #filter: ReturnType<typeof compileFilter> | undefined;
   readonly #languagePlace: Place | undefined;
   readonly #scorePlace: Place | undefined;
 
@@ -64,7 +64,7 @@ export class Extractor {
     this.#source = source;
     this.#places = fields.map(({ path }) => new Place(path));
     this.#stopWords = new Set(stopWords);
-    this.#filter = filter === undefined ? undefined : compileIndexFilter(filter);
+    this.#filter = filter === undefined ? undefined : compileFilter(filter);
     this.#languagePlace = languageField === undefined ? undefined : new Place(languageField);
     this.#scorePlace = scoreField === undefined ? undefined : new Place(scoreField);
   }

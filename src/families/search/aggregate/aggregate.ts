@@ -1,0 +1,72 @@
+/** FT.AGGREGATE and FT.CURSOR. A cursor lives on the node that has made it, and belongs to the user who has. */
+import type { DoorCall } from '../../../commands/call/door-call.ts';
+import type { Node } from '../../../commands/call/node.ts';
+import { resolveIndex } from '../cluster/definitions.ts';
+import { findHits } from '../cluster/hits.ts';
+import { readerOf } from '../node.ts';
+import { Arguments, argumentsOf } from '../query/arguments.ts';
+import { cursorsPerIndexMax } from '../query/limits.ts';
+import { Parked, perNode } from '../query/parked.ts';
+import type { CursorSettings } from '../query/search-plan.ts';
+import { SearchError } from '../search-error.ts';
+import { planAggregation } from './aggregate-plan.ts';
+import { Aggregation } from './aggregation.ts';
+
+interface Cursor extends CursorSettings {
+  readonly aggregation: Aggregation;
+  readonly index: string;
+  readonly owner: string;
+  close(): void;
+}
+
+const cursorsOf = perNode(({ clock }: Node) => new Parked<Cursor>(clock));
+
+export async function aggregate(call: DoorCall): Promise<void> {
+  const { plan, source, work } = await findHits(call, 'aggregate', planAggregation);
+  const aggregation = new Aggregation(plan, source, work);
+  if (plan.cursor === undefined) return aggregation.write(call.reply, await aggregation.read(Infinity));
+  const { index } = plan.request;
+  if (cursorsOf(call.server).items.filter((cursor) => cursor.index === index).length >= cursorsPerIndexMax) {
+    aggregation.close();
+    throw new SearchError(`INDEX_CURSOR_LIMIT of ${cursorsPerIndexMax} has been reached for an index`);
+  }
+  return replyWithCursor(call, { ...plan.cursor, aggregation, index, owner: ownerOf(call), close: () => aggregation.close() });
+}
+
+export async function readCursor(call: DoorCall): Promise<void> {
+  const words = new Arguments(argumentsOf(call, 4));
+  const count = words.accept('COUNT') ? words.count('COUNT') : 0;
+  if (!words.isAtEnd) words.failUnknown();
+  const cursor = await takeCursor(call);
+  if (cursor === undefined) throw new SearchError(`Cursor not found, id: ${call.int(3)}`);
+  cursor.count = count || cursor.count;
+  return replyWithCursor(call, cursor, call.int(3));
+}
+
+export async function deleteCursor(call: DoorCall): Promise<void> {
+  const cursor = await takeCursor(call);
+  if (cursor === undefined) throw new SearchError('Cursor does not exist');
+  cursor.close();
+  call.reply.ok();
+}
+
+async function takeCursor(call: DoorCall): Promise<Cursor | undefined> {
+  const id = call.int(3);
+  if (Number.isNaN(id)) throw new SearchError('Bad cursor ID');
+  const { name } = await resolveIndex(call, call.latin1(2));
+  const cursors = cursorsOf(call.server);
+  return cursors.peek(id)?.index === name && cursors.peek(id)!.owner === ownerOf(call) ? cursors.take(id) : undefined;
+}
+
+async function replyWithCursor(call: DoorCall, cursor: Cursor, id?: number): Promise<void> {
+  const { aggregation } = cursor;
+  const rows = await aggregation.read(cursor.count);
+  call.reply.array(2);
+  await aggregation.write(call.reply, rows);
+  call.reply.integer(aggregation.isDone ? 0 : cursorsOf(call.server).put(cursor, cursor.idleMs, id));
+}
+
+/** A user whose key patterns have changed loses the cursors. */
+function ownerOf(call: DoorCall): string {
+  return `${call.session.who.user} ${readerOf(call) ?? ''}`;
+}

@@ -1,0 +1,91 @@
+/**
+ * What nodes ask each other: `_FT.PEER kind question`, where the question and the answer are JSON. A query travels as the client's
+ * arguments, which each node parses and checks for itself.
+ */
+import type { DoorCall } from '../../../commands/call/door-call.ts';
+import type { Primary } from '../../../commands/call/peers.ts';
+import type { SearchNode } from '../node.ts';
+import type { HitPage, Statistics } from '../query-tree.ts';
+import type { IndexFigures } from '../questions.ts';
+import type { IndexDefinition } from '../schema.ts';
+import { SearchError } from '../search-error.ts';
+
+/** A question about a node's keys, with what the asking node takes for granted. */
+export interface Part {
+  readonly index: string;
+  /** The definition's fingerprint. */
+  readonly definition: string;
+  /** The slots of the node that is asked. */
+  readonly slots: string;
+  readonly reader?: string | undefined;
+}
+
+export interface QueryPart extends Part {
+  readonly command: 'search' | 'aggregate';
+  /** The query and its options. */
+  readonly words: readonly string[];
+  readonly statistics?: Statistics | undefined;
+}
+
+export interface Change {
+  /** The command with its name. */
+  readonly words: readonly string[];
+  readonly writer?: string | undefined;
+}
+
+/** The question and the answer of each kind. */
+export interface Messages {
+  definitions: [object, readonly IndexDefinition[]];
+  apply: [Change, null];
+  /** Only for the first primary. A routine request is skipped if the same primaries have agreed before. */
+  agree: [{ readonly change?: Change; readonly isRoutine?: boolean }, readonly IndexDefinition[]];
+  figures: [Part, IndexFigures];
+  tags: [Part & { readonly field: string }, readonly string[]];
+  survey: [QueryPart, Statistics];
+  open: [QueryPart, { readonly id: number; readonly page: HitPage }];
+  next: [{ readonly id: number }, HitPage];
+  close: [{ readonly id: number }, null];
+}
+
+export type Kind = keyof Messages;
+export type Answerer<Of extends Kind> = (node: SearchNode, question: Messages[Of][0]) => Promise<Messages[Of][1]>;
+
+/** The errors of a node that does not share what a question takes for granted. The asking node tries again after them. */
+export const definitionDiffers = 'TRYAGAIN The nodes differ in the definition of the index';
+export const slotsDiffer = 'TRYAGAIN Slots have moved during the search';
+
+/** Returns a function that asks a primary. This node answers for itself with `answerer`. */
+export function asking<Of extends Kind>(kind: Of, answerer: Answerer<Of>) {
+  return async (node: SearchNode, primary: Primary, question: Messages[Of][0], timeoutMs = 0): Promise<Messages[Of][1]> => {
+    if (primary.isSelf) return answerer(node, question);
+    const outcome = await node.indexes.peers.call(primary, ['_FT.PEER', kind, encode(question)], timeoutMs);
+    if ('error' in outcome) throw new SearchError(outcome.error);
+    const answer = JSON.parse(outcome.reply) as { value: Messages[Of][1] } | { refusal: string };
+    if ('refusal' in answer) throw new SearchError(answer.refusal);
+    return answer.value;
+  };
+}
+
+/** Writes infinity as a number that is too large, which JSON.parse reads as infinity. */
+export function encode(value: unknown): string {
+  const { rawJSON } = JSON as unknown as { rawJSON(text: string): unknown };
+  return JSON.stringify(value, (_, each: unknown) => (each === Infinity ? rawJSON('1e999') : each === -Infinity ? rawJSON('-1e999') : each));
+}
+
+/** Whether this node alone has all keys. */
+export function isAlone({ indexes }: SearchNode): boolean {
+  return indexes.peers.primaries.every(({ isSelf }) => isSelf);
+}
+
+/** Whether other nodes take part in a client's command. Two transactions that each lock their node would wait for each other. */
+export function needsPeers(call: DoorCall): boolean {
+  if (isAlone(call.server)) return false;
+  if (call.session.wait.isAlone) throw new SearchError('ERR Search commands are not allowed in a transaction in a cluster of several primaries');
+  return true;
+}
+
+/** Waits for all, so that nothing is under way when the first failure is thrown. */
+export async function allOf<Value>(promises: readonly Promise<Value>[]): Promise<Value[]> {
+  await Promise.allSettled(promises);
+  return Promise.all(promises);
+}

@@ -1,0 +1,60 @@
+/**
+ * Asks every primary about its keys. Each checks, before and after its work, that it has the definition and the slots which the asking node
+ * expects. So the parts of an answer cover every slot once, or the client gets an error.
+ */
+import { callAt } from '../../../base/clock.ts';
+import type { DoorCall } from '../../../commands/call/door-call.ts';
+import type { Primary } from '../../../commands/call/peers.ts';
+import { definitionsOf, findIndex, readerOf, type SearchNode } from '../node.ts';
+import type { IndexDefinition } from '../schema.ts';
+import { SearchError } from '../search-error.ts';
+import { agreedIndex, fingerprintOf, resolveIndex } from './definitions.ts';
+import { definitionDiffers, type Part, slotsDiffer } from './messages.ts';
+
+export interface Target {
+  readonly primary: Primary;
+  readonly part: Part;
+}
+
+const attemptsMax = 8;
+/** The wait before another attempt, times the number of attempts so far. */
+const retryStepMs = 50;
+
+/** Calls `use` for the index in the first argument, and again if the nodes did not agree about it or about their slots. */
+export async function overPrimaries<Result>(call: DoorCall, use: (index: IndexDefinition, targets: readonly Target[]) => Promise<Result>): Promise<Result> {
+  const { server } = call;
+  const { peers, clock } = server.indexes;
+  const [name, reader] = [call.latin1(1), readerOf(call)];
+  let index = await resolveIndex(call, name);
+  for (let attempt = 1; ; attempt++) {
+    if (peers.lacksSlots) throw new SearchError('CLUSTERDOWN The cluster is down');
+    const part = { index: index.name, definition: fingerprintOf(index), reader };
+    try {
+      return await use(index, peers.primaries.map((primary) => ({ primary, part: { ...part, slots: slotsOf(primary) } })));
+    } catch (error) {
+      if (!(error instanceof SearchError) || attempt === attemptsMax) throw error;
+      if (error.message === definitionDiffers) index = await agreedIndex(server, name);
+      else if (error.message === slotsDiffer) await new Promise<void>((resolve) => { callAt(clock, clock.now() + attempt * retryStepMs, resolve); });
+      else throw error;
+    }
+  }
+}
+
+/** Does this node's part of the work, if it is the node that the question takes it for. */
+export async function doPart<Result>(node: SearchNode, part: Part, work: (index: IndexDefinition) => Promise<Result>): Promise<Result> {
+  const definition = definitionsOf(node).find(({ name }) => name === part.index);
+  if (definition === undefined || fingerprintOf(definition) !== part.definition) throw new SearchError(definitionDiffers);
+  checkSlots(node, part);
+  const result = await work(findIndex(node, part.index));
+  checkSlots(node, part);
+  return result;
+}
+
+export function checkSlots({ indexes }: SearchNode, { slots }: Part): void {
+  const self = indexes.peers.primaries.find(({ isSelf }) => isSelf);
+  if ((self === undefined ? '' : slotsOf(self)) !== slots) throw new SearchError(slotsDiffer);
+}
+
+function slotsOf({ ranges }: Primary): string {
+  return ranges.map(({ start, end }) => `${start}-${end}`).join(' ');
+}

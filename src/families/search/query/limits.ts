@@ -1,0 +1,24 @@
+/** The limits of queries and expressions. They bound the time for parsing, which is not interrupted, and the main thread's heap. */
+
+/** The query's text, and the values of parameters as often as it uses them. Vectors do not count. */
+export const queryBytesMax = 256 * 1024;
+/** Words, tags, ranges and circles. */
+export const termsMax = 10_000;
+/** Prefixes, suffixes, wildcards, fuzzy words and vector ranges, each of which may scan a dictionary or a field. */
+export const scansMax = 100;
+export const patternBytesMax = 256;
+/** The nesting of a query or an expression. */
+export const depthMax = 128;
+/** The offset and the count of LIMIT, and the count of KNN. */
+export const resultsMax = 1_000_000;
+export const argumentsMax = 20_000;
+/** The names behind RETURN, and the properties of an aggregation. */
+export const propertiesMax = 1024;
+export const expressionBytesMax = 16 * 1024;
+export const computedStringBytesMax = 1024 * 1024;
+/** The steps of an aggregation. */
+export const stepsMax = 128;
+/** The rows, groups and hits that one query holds at a time. */
+export const heldBytesMax = 256 * 1024 * 1024;
+export const cursorsPerIndexMax = 128;
+export const cursorIdleMsMax = 300_000;

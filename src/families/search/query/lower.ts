@@ -1,0 +1,107 @@
+/** Makes of a parsed query what shards evaluate: each word gets its fields, and becomes the union of itself, its stem and its sound. */
+import type { Query, TermMatch } from '../query-tree.ts';
+import type { IndexDefinition, TextField } from '../schema.ts';
+import { SearchError } from '../search-error.ts';
+import { phoneticTerms, stemOf } from '../text/words.ts';
+import { type Attributes, metersPerUnit, type Range, type Syntax } from './syntax.ts';
+
+/** What a node inherits from the command's options and from the nodes above it. */
+export interface Scope extends Omit<Attributes, 'weight'> {
+  readonly index: IndexDefinition;
+  readonly language: string;
+  readonly isVerbatim: boolean;
+}
+
+export interface Expansion {
+  readonly term: string;
+  /** Absent for all TEXT fields. */
+  readonly fields: readonly string[] | undefined;
+}
+
+type Text = Extract<Syntax, { kind: 'text' }>;
+
+const none: Query = { kind: 'none' };
+const affixBytesMin = 2;
+
+export function lower(node: Syntax, outer: Scope): Query {
+  const scope = scopeOf(node, outer);
+  if (node.kind === 'text') return lowerText(node, scope);
+  const query = lowerUnweighted(node, scope);
+  return node.weight === undefined ? query : { ...query, weight: node.weight };
+}
+
+export function scopeOf({ fields, isPhonetic }: Syntax, outer: Scope): Scope {
+  if (fields === undefined && isPhonetic === undefined) return outer;
+  return {
+    ...outer,
+    ...(isPhonetic !== undefined && { isPhonetic }),
+    ...(fields && { fields: fields.filter((name) => outer.fields?.includes(name) ?? true) }),
+  };
+}
+
+/** Returns the terms that are searched beside a word. */
+export function expansionsOf({ match: { text }, isExpandable }: Text, scope: Scope): Expansion[] {
+  if (isExpandable !== true || scope.isVerbatim) return [];
+  const fields = scope.index.fields.filter((field): field is TextField => field.type === 'TEXT' && (scope.fields?.includes(field.name) ?? true));
+  const stemmed = fields.filter(({ flags }) => !flags.includes('NOSTEM'));
+  const phonetic = scope.isPhonetic === false ? [] : fields.filter((field) => field.phonetic !== undefined);
+  if (scope.isPhonetic === true && phonetic.length === 0) throw new SearchError('field does not support phonetics');
+  const stem = stemmed.length === 0 ? undefined : stemOf(text, scope.language);
+  const within = (some: readonly TextField[]) => (term: string): Expansion =>
+    ({ term, fields: some.length === fields.length ? scope.fields : some.map(({ name }) => name) });
+  return [
+    ...(stem === undefined ? [] : stem === text ? [`+${stem}`] : [`+${stem}`, stem]).map(within(stemmed)),
+    ...(phonetic.length === 0 ? [] : phoneticTerms(text)).map(within(phonetic)),
+  ];
+}
+
+function lowerUnweighted(node: Exclude<Syntax, Text>, scope: Scope): Query {
+  switch (node.kind) {
+    case 'and':
+    case 'phrase': {
+      const [slop, isInOrder] = node.kind === 'phrase' ? [0, true] : [node.slop ?? scope.slop ?? -1, node.isInOrder ?? scope.isInOrder ?? false];
+      if ((slop >= 0 || isInOrder) && scope.index.options.includes('NOOFFSETS')) throw new SearchError('Phrases, SLOP and INORDER need an index without NOOFFSETS');
+      return { kind: 'and', children: node.children.map((child) => lower(child, scope)), ...(slop >= 0 && { slop }), ...(isInOrder && { isInOrder }) };
+    }
+    case 'or':
+      return { kind: 'or', children: node.children.map((child) => lower(child, scope)) };
+    case 'not':
+    case 'optional':
+      return { kind: node.kind, child: lower(node.child, scope) };
+    case 'tags':
+      return anyOf(node.tags.filter(({ match }) => !isTooShort(match)).map(({ match }) => ({ kind: 'tag', field: node.field, match })));
+    case 'range':
+      return lowerRange(node);
+    case 'circle':
+      return { kind: 'circle', field: node.field, longitude: node.longitude, latitude: node.latitude, radiusMeters: Math.min(node.radius * metersPerUnit[node.unit], Number.MAX_VALUE) };
+    default:
+      return node;
+  }
+}
+
+/** As in Redis, the weight of a word does not reach its stem. */
+function lowerText(node: Text, scope: Scope): Query {
+  const { match, weight } = node;
+  const { fields } = scope;
+  if (fields?.length === 0 || isTooShort(match)) return none;
+  return anyOf([
+    { kind: 'text', match, ...(fields && { fields }), ...(weight !== undefined && { weight }) },
+    ...expansionsOf(node, scope).map(({ term, fields: some }): Query => ({ kind: 'text', match: { how: 'exact', text: term }, ...(some && { fields: some }) })),
+  ]);
+}
+
+/** JSON has no infinity, so an infinite bound is absent, or is the largest number and the opposite about including it. */
+function lowerRange({ field, min, max, excludesMin, excludesMax }: Range): Query {
+  if ((min === Infinity && excludesMin) || (max === -Infinity && excludesMax)) return none;
+  const from = Number.isFinite(min) ? { min, excludesMin } : (min > 0 || excludesMin) && { min: Math.sign(min) * Number.MAX_VALUE, excludesMin: min > 0 };
+  const to = Number.isFinite(max) ? { max, excludesMax } : (max < 0 || excludesMax) && { max: Math.sign(max) * Number.MAX_VALUE, excludesMax: max < 0 };
+  return { kind: 'range', field, ...from, ...to };
+}
+
+function isTooShort({ how, text }: TermMatch): boolean {
+  return (how === 'prefix' || how === 'suffix' || how === 'infix') && text.length < affixBytesMin;
+}
+
+function anyOf(children: readonly Query[]): Query {
+  return children.length > 1 ? { kind: 'or', children } : children[0] ?? none;
+}

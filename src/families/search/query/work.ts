@@ -1,0 +1,78 @@
+/** The share of the main thread that one query may take: it gives way to other clients, ends at its timeout, and holds bounded memory. */
+import type { Clock } from '../../../base/clock.ts';
+import { giveWay } from '../node.ts';
+import { SearchError } from '../search-error.ts';
+import { heldBytesMax } from './limits.ts';
+
+const stepMs = 1;
+const sortedAtOnce = 512;
+
+export class Work {
+  readonly #clock: Pick<Clock, 'uptimeMs'>;
+  #stepEndMs = 0;
+  #timeoutMs = 0;
+  #deadlineMs = Infinity;
+  #heldBytes = 0;
+
+  constructor(clock: Pick<Clock, 'uptimeMs'>, timeoutMs = 0) {
+    this.#clock = clock;
+    this.restart(timeoutMs);
+  }
+
+  /** Sets a new timeout, 0 for none. It runs from the first step on, so the wait for an index to be built does not count. */
+  restart(timeoutMs: number): void {
+    this.#timeoutMs = timeoutMs;
+    this.#deadlineMs = Infinity;
+    this.#stepEndMs = 0;
+  }
+
+  /** Whether the caller has to await `pause` before it goes on. */
+  get isDue(): boolean {
+    const nowMs = this.#clock.uptimeMs();
+    if (this.#stepEndMs !== 0) return nowMs >= this.#stepEndMs;
+    this.#stepEndMs = nowMs + stepMs;
+    if (this.#timeoutMs > 0) this.#deadlineMs = nowMs + this.#timeoutMs;
+    return false;
+  }
+
+  /** A seed for sampling, which differs from query to query. */
+  get seed(): number {
+    return Math.floor(this.#clock.uptimeMs() * 1000) >>> 0;
+  }
+
+  async pause(): Promise<void> {
+    await giveWay();
+    const nowMs = this.#clock.uptimeMs();
+    if (nowMs > this.#deadlineMs) throw new SearchError('Timeout limit was reached');
+    this.#stepEndMs = nowMs + stepMs;
+  }
+
+  hold(bytes: number): void {
+    this.#heldBytes += bytes;
+    if (this.#heldBytes > heldBytesMax) throw new SearchError(`Query needs more than ${heldBytesMax / 2 ** 20} MB of memory: ask for fewer results or fields, or use a cursor`);
+  }
+
+  release(bytes: number): void {
+    this.#heldBytes -= bytes;
+  }
+
+  /** Sorts stably, and gives way in between. */
+  async sort<Item>(items: readonly Item[], compare: (a: Item, b: Item) => number): Promise<Item[]> {
+    if (this.isDue) await this.pause();
+    if (items.length <= sortedAtOnce) return items.toSorted(compare);
+    const middle = items.length >> 1;
+    const [left, right] = [await this.sort(items.slice(0, middle), compare), await this.sort(items.slice(middle), compare)];
+    const sorted: Item[] = [];
+    for (let l = 0, r = 0; sorted.length < items.length;) {
+      sorted.push(r === right.length || (l < left.length && compare(left[l]!, right[r]!) <= 0) ? left[l++]! : right[r++]!);
+      if (sorted.length % sortedAtOnce === 0 && this.isDue) await this.pause();
+    }
+    return sorted;
+  }
+}
+
+/** Estimates what a value takes on the heap. */
+export function bytesOf(value: unknown): number {
+  if (typeof value === 'string') return 24 + value.length;
+  return Array.isArray(value) ? value.reduce((sum: number, each) => sum + bytesOf(each), 48) : 16;
+}
