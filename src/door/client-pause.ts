@@ -54,6 +54,10 @@ export class ClientPause {
     this.#follow();
   }
 
+  has(reason: PauseReason): boolean {
+    return this.#pauses.has(reason, this.#clock.now());
+  }
+
   /** Ends the pause for this reason, if there is one. Others go on. */
   end(reason: PauseReason): void {
     this.#pauses.end(reason, this.#clock.now());

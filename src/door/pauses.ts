@@ -50,6 +50,10 @@ export class Pauses {
     this.update(nowMs);
   }
 
+  has(reason: PauseReason, nowMs: number): boolean {
+    return (this.#pauses.get(reason)?.untilMs ?? 0) > nowMs;
+  }
+
   /** Forgets the pauses whose time is over. */
   update(nowMs: number): void {
     this.writesUntilMs = 0;

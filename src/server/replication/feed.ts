@@ -141,11 +141,16 @@ export class Feed {
 
   /** Adds a question to the stream, which replicas answer at once with how far they are. */
   askForAcknowledgements(): void {
-    if (this.isQuiet) return;
+    if (!this.#mayAdd()) return;
     const start = this.history.offset;
     this.append(question, 0, question.length);
     this.#question = { start, end: this.history.offset };
     this.pump();
+  }
+
+  /** Whether pings and questions may go into the stream. In a manual failover a redis-server waits for exactly the offset that it was told. */
+  #mayAdd(): boolean {
+    return !this.isQuiet && !this.#host.door.pause.has('clusterFailover');
   }
 
   /** The offset that replicas tell when they have everything: they answer a question before they count it. */
@@ -165,7 +170,7 @@ export class Feed {
       const isOver = this.isForReadersAlone || (ttlMs > 0 && nowMs - this.#lonelySinceMs > ttlMs);
       return isLeading && this.backlog !== undefined && this.#readers.size === 0 && isOver;
     }
-    if (isLeading && !this.isQuiet && nowMs - this.#pingedMs >= values['repl-ping-replica-period'] * 1000 - pingToleranceMs) {
+    if (isLeading && this.#mayAdd() && nowMs - this.#pingedMs >= values['repl-ping-replica-period'] * 1000 - pingToleranceMs) {
       this.#pingedMs = nowMs;
       this.append(ping, 0, ping.length);
     }

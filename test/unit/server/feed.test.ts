@@ -7,9 +7,10 @@ import { Feed } from '../../../src/server/replication/feed.ts';
 import { Replica, type SendingHost } from '../../../src/server/replication/replica.ts';
 
 /** Returns a feed whose only replica is online, and what is done to the replica's connection. */
-function feedWithReplica() {
+function feedWithReplica(pauses: string[] = []) {
   const done: string[] = [];
-  const door = { closeNow: () => done.push('closed'), push: (_: Session, bytes: Uint8Array) => done.push(Buffer.from(bytes).toString()) };
+  const pause = { has: (reason: string) => pauses.includes(reason) };
+  const door = { pause, closeNow: () => done.push('closed'), push: (_: Session, bytes: Uint8Array) => done.push(Buffer.from(bytes).toString()) };
   const host = { config: { values: defaultValues() }, clock: { now: () => 0 }, stats: { add: () => undefined }, door };
   const feed = new Feed(host as unknown as SendingHost, { offset: 0 } as History);
   const session = { who: {}, connection: { peerAddress: '127.0.0.1:1', receivedBytes: 0, output: { pendingBytes: 0 } } };
@@ -35,4 +36,17 @@ test('a replica of the old stream is sent nothing of a new one', () => {
   feed.append(Buffer.from('new'), 0, 3);
   feed.pump();
   expect(done).toEqual(['closed']);
+});
+
+test('nothing is added to the stream during a manual failover, since a redis-server waits for exactly the offset that it was told', () => {
+  const pauses = ['clusterFailover'];
+  const { feed, done } = feedWithReplica(pauses);
+  feed.askForAcknowledgements();
+  feed.everySecond(20_000, true);
+  feed.pump();
+  expect(done).toEqual([]);
+  pauses.pop();
+  feed.everySecond(21_000, true);
+  feed.pump();
+  expect(done.join('')).toMatch(/ping/i);
 });
