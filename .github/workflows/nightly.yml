@@ -21,6 +21,7 @@ jobs:
         include:
           - { name: whole nodes, run: 'sim -- --seed $SEED --runs 100000 --minutes 60 --keep-going --traces traces' }
           - { name: same seed and same trace, run: 'sim -- --seed $SEED --runs 500 --twice' }
+          - { name: coverage of whole nodes, run: 'sim -- --seed $SEED --runs 500 --coverage' }
           - { name: cluster core, run: 'sim:core -- --seed $SEED --runs 2000' }
           - { name: moving slots, run: 'sim:core -- --seed $SEED --runs 2000 --moves' }
           - { name: kills, run: 'crash -- --seed $SEED --kills 100' }

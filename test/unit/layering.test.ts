@@ -6,6 +6,7 @@ import { describe, expect, it } from 'vitest';
 import type { Option } from '../../src/config/option.ts';
 import { options } from '../../src/config/options.ts';
 import { fullNames } from '../../src/commands/table/table.ts';
+import { absentModules, platform } from '../sim/platform/platform.ts';
 import { readSources } from './source-tree.ts';
 import type { Import, SourceFile } from './source-tree.ts';
 
@@ -164,6 +165,19 @@ describe('clocks, timers and dice', () => {
     const use = /\b(Date\.now|new Date\(\)|Math\.random|performance\.now|process\.hrtime|setTimeout|setInterval)\b/;
     const wrong = sources.filter(({ path, code }) => use.test(code) && !edges.some((edge) => path.startsWith(edge)));
     expect(wrong.map(({ path, code }) => `${path}: ${use.exec(code)![0]}`)).toEqual([]);
+  });
+});
+
+describe('the platform', () => {
+  /** What runs outside a node, or is left out of the simulator. */
+  const outside = /^src\/(cli|testing|http|socket\/wire)\/|^src\/[\w-]+\.ts$/;
+
+  it('of the simulator has every module of Node that a node uses, or says that it is absent', () => {
+    const used = sources.filter(({ path }) => !outside.test(path)).flatMap(({ path, text, imports }) => [
+      ...imports.filter(({ isTypeOnly }) => !isTypeOnly).map(({ target }) => target),
+      ...Array.from(text.matchAll(/getBuiltinModule\('([^']+)'/g), ([, name]) => name!),
+    ].filter((name) => name.startsWith('node:')).map((name) => [path, name.slice('node:'.length)] as const));
+    expect(used.filter(([, name]) => !(name in platform.modules) && !absentModules.includes(name))).toEqual([]);
   });
 });
 

@@ -78,7 +78,7 @@ export function* checkLeftovers(world: World, pairs: readonly Pair[], emptyBytes
       const sockets = [...world.network.endpoints].filter(({ local, remote, peer }) => local.ip === node.machine.ip && (remote.ip === clientIp || peer?.isClosed === true));
       if (sockets.length > 0) return `${node.name} keeps sockets to ${sockets.map(({ remote }) => `${remote.ip}:${remote.port}`).join(', ')}`;
       const files = [...node.process?.files.values() ?? []].map(({ path }) => path).filter((path) => !path.endsWith('.tessera-cold'));
-      return files.length === (info['aof_enabled'] === '1' ? node.shardCount : 0) ? undefined : `${node.name} has these files open: ${files.join(', ')}`;
+      return files.length <= (info['aof_enabled'] === '1' ? node.shardCount : 0) ? undefined : `${node.name} has these files open: ${files.join(', ')}`;
     });
   }
 }

@@ -1,5 +1,6 @@
 /** What can go wrong, and what an operator does. Each fault is a task that ends when it is over. To add one, add a row to `faults`. */
 import { ReplyError } from '../../support/resp-reply.ts';
+import type { Disk } from '../platform/disk.ts';
 import { fail } from '../violation.ts';
 import { clientIp, port, type Words } from './connection.ts';
 import type { Node } from './node.ts';
@@ -96,7 +97,7 @@ function* terminate({ world, node }: Scene): Task {
 
 function* forceStop(scene: Scene): Task {
   const { world, node } = scene;
-  const end = world.spawn(harmDisk(scene, { roomBytes: 0 }, 3000));
+  const end = world.spawn(harmDisk(scene, world.scheduler.pick([{ roomBytes: 0 }, { fileBytesMax: 300 }]), 3000));
   yield* world.sleep(world.scheduler.spread(1, 30));
   if (node.unloggedSinceMs < Infinity) world.allowLoss('crash', node.unloggedSinceMs);
   yield* node.ask(['SHUTDOWN', 'NOSAVE', 'FORCE']);
@@ -121,7 +122,7 @@ function* change<Target extends object>(world: World, target: Target, values: Pa
   Object.assign(target, before);
 }
 
-function* harmDisk({ world, node }: Scene, values: { roomBytes: number } | { errorChance: number }, forMs?: number): Task {
+function* harmDisk({ world, node }: Scene, values: Partial<Disk>, forMs?: number): Task {
   [node.hasBadDisk, node.isSimple] = [true, false];
   yield* change(world, node.machine.disk, values, forMs);
 }
@@ -222,8 +223,12 @@ function* failOver({ world, node, pairs, isAlone }: Scene): Task {
   const reply = yield* replica.ask(['CLUSTER', 'FAILOVER']);
   if (!isAlone) return yield* world.sleep(500);
   return yield* world.until('convergence', function* () {
-    const isOver = endCountOf(world) !== endCount || (yield* replica.info('replication'))['role'] === 'master';
-    return isOver ? undefined : `CLUSTER FAILOVER is answered with ${JSON.stringify(reply)}, and nothing happens`;
+    const info = yield* replica.info('replication');
+    if (endCountOf(world) !== endCount) return undefined;
+    if (info['role'] !== 'master') return `CLUSTER FAILOVER is answered with ${JSON.stringify(reply)}, and nothing happens`;
+    // A redis-server in the replica's place would wait for exactly that offset.
+    const extraBytes = Number(info['second_repl_offset']) - 1 - replica.toldOffset;
+    return extraBytes === 0 ? undefined : fail('convergence', `the stream has gone on for ${extraBytes} bytes after the end that ${replica.name} was told`);
   });
 }
 

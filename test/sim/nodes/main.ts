@@ -10,6 +10,7 @@
  *   --traces DIR                              writes the trace of each failure into that directory
  *   --twice                                   plays each seed twice, and fails unless the traces are the same
  *   --bug NAME                                puts a past bug back in (past-bugs.ts); `all` tells how many seeds each takes
+ *   --coverage                                tells for each folder how many of its functions were called
  *   --rest 60                                 lets the clients go on at their ease for so many simulated seconds in the end
  *
  * A failure prints its seed, what did not hold, and the last lines of its trace. Exits with 1 after a failure.
@@ -17,6 +18,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { toolOptions } from '../../support/tool-options.ts';
 import { Violation } from '../violation.ts';
+import { startCoverage } from './coverage.ts';
 import { faults } from './faults.ts';
 import { pastBugs } from './past-bugs.ts';
 import { topologies } from './plan.ts';
@@ -36,6 +38,7 @@ const { values } = toolOptions(import.meta.filename, {
     'keep-going': { type: 'boolean', default: false },
     traces: { type: 'string' },
     twice: { type: 'boolean', default: false },
+    coverage: { type: 'boolean', default: false },
     bug: { type: 'string' },
     rest: { type: 'string', default: '0' },
   },
@@ -49,6 +52,7 @@ else await run();
 
 async function run(): Promise<void> {
   const bug = values.bug === undefined ? undefined : pastBugs[oneOf('bug', values.bug, Object.keys(pastBugs))];
+  const endCoverage = values.coverage ? await startCoverage() : undefined;
   const simulator = await Simulator.build(bug?.patches);
   const totals = new Map<string, number>();
   const add = (name: string, count: number): unknown => totals.set(name, (totals.get(name) ?? 0) + count);
@@ -72,6 +76,7 @@ async function run(): Promise<void> {
   add('seconds of CPU time', (user + system) / 1e6);
   add('MB of memory at most', process.resourceUsage().maxRSS / 1024);
   for (const name of [...totals.keys()].toSorted()) console.log(`${Math.round(totals.get(name)!).toString().padStart(9)}  ${name}`);
+  if (endCoverage !== undefined) console.log((await endCoverage()).join('\n'));
 }
 
 async function findPastBugs(): Promise<void> {

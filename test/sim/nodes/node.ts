@@ -32,6 +32,8 @@ export class Node {
   isSimple = true;
   /** The number of shards of its latest start. */
   shardCount = 0;
+  /** The offset at which its primary has said the stream to end, in the latest manual failover. */
+  toldOffset = -1;
   /** How often it has ended. */
   endCount = 0;
   readonly #world: World;
@@ -108,6 +110,7 @@ export class Node {
     if (bugLine.test(message)) this.#fail('no bugs', `${this.name} logs: ${message}\n${(error as Error | undefined)?.stack ?? ''}`);
     // As in Redis, a primary that misses its replica's answer goes on, although that one may lead by now.
     if (message.startsWith('FAILOVER given up')) world.allowLoss('crash', world.settledMs);
+    if (message.startsWith('Received replication offset')) this.toldOffset = Number(message.split(' ').at(-1));
     if (/manual failover/i.test(message)) this.#isFailingOverByHand = message.includes('can start');
     if (message.startsWith('Failover election won')) {
       world.scheduler.count(this.#isFailingOverByHand ? 'election by hand' : 'election after a failure');

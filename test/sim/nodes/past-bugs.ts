@@ -3,8 +3,8 @@ import type { Patch } from '../platform/program.ts';
 import type { Topology } from './plan.ts';
 
 export interface PastBug {
-  /** The commit that has fixed it. */
-  readonly fix: string;
+  /** The commit that has fixed it, where that is older than this file. */
+  readonly fix?: string;
   readonly topology: Topology;
   /** The faults that it is searched with. */
   readonly faults: readonly string[];
@@ -57,6 +57,10 @@ export const pastBugs: Record<string, PastBug> = {
       ['src/door/threads/remote-connection.ts', ' && wait.prefetched === 0', ''],
       ['src/door/threads/remote-connection.ts', 'session.parser.reset();', 'session.parser.reset();\n    session.wait.prefetched = 0;'],
     ],
+  },
+  'pings-during-a-manual-failover': {
+    topology: 'cluster', faults: ['CLUSTER FAILOVER'],
+    patches: [['src/server/replication/feed.ts', " && !this.#host.door.pause.has('clusterFailover')", '']],
   },
   'replica-gets-a-write-before-what-it-has-read': {
     fix: '607539ed', topology: 'single', faults: ['stalled thread'],

@@ -126,5 +126,5 @@ function* episode(world: World, pairs: readonly Pair[], lots: readonly Fault[]):
   yield* world.sleep(30);
   Object.assign(scheduler.timing, { preemptEvery: Infinity, lateChance: 0 });
   Object.assign(network, { delayMsMax: 0.5, lossChance: 0 });
-  for (const { machine: { disk } } of nodes) Object.assign(disk, { roomBytes: Infinity, errorChance: 0, syncMsMax: 1 });
+  for (const { machine: { disk } } of nodes) Object.assign(disk, { roomBytes: Infinity, fileBytesMax: Infinity, errorChance: 0, syncMsMax: 1 });
 }

@@ -19,6 +19,7 @@ interface Change {
   readonly writtenBytes: number;
 }
 
+const blockBytes = 4096;
 const noBytes = Buffer.alloc(0);
 
 export class File {
@@ -112,6 +113,8 @@ export class Disk {
   readonly root = new Directory();
   /** How many more bytes fit. */
   roomBytes = Infinity;
+  /** The size beyond which no file can be written, as `ulimit -f` has it. */
+  fileBytesMax = Infinity;
   /** The chance that a write or a sync fails. */
   errorChance = 0;
   /** The longest time that a sync takes. */
@@ -133,12 +136,15 @@ export class Disk {
   /** Returns how many bytes were written. */
   write(file: File, source: Uint8Array, position: number): number {
     this.#mayFail('write');
-    const length = Math.min(source.length, Math.max(0, file.size - position) + this.roomBytes);
+    if (position >= this.fileBytesMax) throw systemError('EFBIG', 'write');
+    // A file that is written anew in place has the rest of its last block. One that is appended to may fail at any byte.
+    const ownBytes = position < file.size ? Math.ceil(file.size / blockBytes) * blockBytes - position : 0;
+    const length = Math.min(source.length, ownBytes + this.roomBytes);
     if (length === 0 && source.length > 0) {
       this.#scheduler.count('write to a full disk');
       throw systemError('ENOSPC', 'write');
     }
-    this.roomBytes -= Math.max(0, position + length - Math.max(position, file.size));
+    this.roomBytes -= Math.max(0, length - ownBytes);
     file.write(source.subarray(0, length), position);
     return length;
   }

@@ -46,6 +46,7 @@ export async function buildProgram(patches: readonly Patch[] = []): Promise<Prog
   const build = await rolldown({
     input: Object.fromEntries(entries.map((entry) => [entry.replaceAll('/', '-'), `${root}${entry}.ts`])),
     platform: 'node',
+    cwd: root,
     external: [/^node:/, 'piscina', 'pino'],
     transform: { define: { 'import.meta.url': "'file:///tessera/src/base/bundle.js'", 'import.meta.dirname': "'/tessera/src/base'" } },
     plugins: [{
