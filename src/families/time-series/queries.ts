@@ -57,7 +57,7 @@ export function mrange(call: Call, isReverse: boolean): void {
   const filters = texts.length > 0 ? parseFilters(texts) : reject(errors.missingFilters);
   const grouping = groupAt === 0 ? undefined : readGrouping(call, groupAt, query);
   const matches = findMatches(call, filters);
-  expectFewBuckets(matches.map(({ series }) => series), query);
+  expectFewBuckets(call, matches.map(({ series }) => series), query);
   if (grouping !== undefined) return replyGroups(call, matches, query, grouping, shown);
   replyRows(reply, matches.length);
   for (const { key, labels, series } of matches) {
@@ -115,7 +115,7 @@ function timesMax(members: readonly Match[], { from, to, count, aggregation }: R
       first = Math.min(first, series.firstTimeOf(i));
       last = Math.max(last, series.lastTimeOf(i));
     }
-    rows += Math.min(count, samples);
+    rows += Math.min(count, aggregation?.withEmpty === true ? Infinity : samples);
   }
   return Math.min(rows, (Math.min(to, last) - Math.max(from, first)) / (aggregation?.duration ?? 1));
 }

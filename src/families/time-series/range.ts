@@ -1,7 +1,9 @@
 /** Turns the samples of a series into the rows that a range query asks for. */
+import type { Call } from '../../commands/call/call.ts';
 import { Aggregate, bucketStart, interpolate } from './aggregate.ts';
 import { Sample } from './chunk.ts';
 import { reject, tooManyBuckets } from './errors.ts';
+import { openBucketOf } from './links.ts';
 import type { Aggregation, RangeQuery } from './range-query.ts';
 import type { Series } from './series.ts';
 
@@ -12,10 +14,11 @@ export type RowSink = (time: number, values: readonly number[]) => void;
 const bucketsMax = 10_000_000;
 
 /** Rejects a query whose empty buckets would be too many in all of these series together. */
-export function expectFewBuckets(all: readonly Series[], { from, to, count, aggregation }: RangeQuery): void {
+export function expectFewBuckets(call: Call, all: readonly Series[], { from, to, count, isLatest, aggregation }: RangeQuery): void {
   if (aggregation?.withEmpty !== true) return;
+  const lastOf = (series: Series): number => (isLatest ? openBucketOf(call, series)?.time : undefined) ?? series.lastTime;
   const spanOf = (series: Series): number =>
-    (series.chunkCount === 0 ? 0 : Math.max(0, Math.min(to, series.lastTime) - Math.max(from, series.firstTimeOf(0), series.keptFrom)));
+    (series.chunkCount === 0 ? 0 : Math.max(0, Math.min(to, lastOf(series)) - Math.max(from, series.firstTimeOf(0), series.keptFrom)));
   if (all.reduce((sum, series) => sum + Math.min(count, spanOf(series) / aggregation.duration), 0) > bucketsMax) reject(tooManyBuckets);
 }
 

@@ -24,7 +24,7 @@ export function get(call: Call): void {
 export function range(call: Call, isReverse: boolean): void {
   const series = seriesAt(call, 1, call.findForRead(1));
   const query = readRangeQuery(call, 2, isReverse);
-  expectFewBuckets([series], query);
+  expectFewBuckets(call, [series], query);
   replyRange(call, series, query);
 }
 

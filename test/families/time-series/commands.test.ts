@@ -24,14 +24,12 @@ test.each(['COMPRESSED', 'UNCOMPRESSED'])(`%s keeps every time and value to the 
   for (let i = 0, last = 0; i < 3000; i++) {
     const step = 1 + random.below(2 ** random.below(17)) * (random.below(20) === 0 ? 2 ** random.below(28) : 1);
     const time = random.below(3) === 0 ? Math.max(0, last - step * random.below(2)) : (last += step);
-    if (random.below(40) === 0) {
-      const gone = [...model.keys()].filter((at) => at >= time - step * 9 && at <= time);
-      expect(bench.read(`TS.DEL k ${Math.max(0, time - step * 9)} ${time}`)).toBe(gone.length);
-      for (const at of gone) model.delete(at);
-    } else {
-      model.set(time, anyValue());
-      expect(bench.read(`TS.ADD k ${time} ${model.get(time)}`)).toBe(time);
-    }
+    model.set(time, anyValue());
+    expect(bench.read(`TS.ADD k ${time} ${model.get(time)}`)).toBe(time);
+    if (random.below(40) > 0) continue;
+    const gone = [...model.keys()].filter((at) => at >= time - step * 9 && at <= time);
+    expect(bench.read(`TS.DEL k ${Math.max(0, time - step * 9)} ${time}`)).toBe(gone.length);
+    for (const at of gone) model.delete(at);
   }
   model.set(Number.MAX_SAFE_INTEGER, 1);
   runAll(`TS.ADD k ${Number.MAX_SAFE_INTEGER} 1`, 'COPY k copy');
@@ -116,6 +114,8 @@ test('input past the limits is rejected at once', () => {
   expect(bench.run('TS.ADD k 9007199254740992 1')).toContain('must be at most 9007199254740991');
   expect(bench.run('TS.RANGE k - + AGGREGATION avg 1 EMPTY')).toContain('more than 10000000 buckets');
   expect(bench.run('TS.MRANGE - + AGGREGATION twa 1 EMPTY FILTER t=x')).toContain('more than 10000000 buckets');
+  runAll('TS.ADD d 0 1', 'TS.CREATERULE k d AGGREGATION sum 10', 'TS.ADD k 100000000001 1');
+  expect(bench.run('TS.RANGE d - + LATEST AGGREGATION avg 1 EMPTY')).toContain('more than 10000000 buckets');
   expect(bench.rows('TS.RANGE k 0 9223372036854775807 COUNT 2 AGGREGATION sum 1 EMPTY')).toEqual([[0, 1], [1, 0]]);
 });
 

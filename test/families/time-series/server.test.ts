@@ -1,9 +1,13 @@
 /** Rules whose keys are on different shards, and queries over all shards, in a whole server. */
+import { writeFileSync } from 'node:fs';
 import { beforeAll, beforeEach, expect, test } from 'vitest';
-import type { RespClient } from '../../support/resp-client.ts';
+import { agreed, beginMigration, whenIdle } from '../../cluster/migration-support.ts';
+import { type ClusterMember, MixedCluster } from '../../cluster/mixed-cluster.ts';
+import { encodeCommand, type RespClient } from '../../support/resp-client.ts';
 import { ReplyError } from '../../support/resp-reply.ts';
 import type { Server } from '../../support/server.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
+import { makeTempDir } from '../../support/temp-dir.ts';
 import { until } from '../../support/until.ts';
 
 const config = { appendonly: 'yes', loadmodule: '/usr/local/lib/redis/modules//redistimeseries.so', 'io-threads': '2' };
@@ -24,22 +28,21 @@ async function run(...lines: readonly string[]): Promise<unknown[]> {
   return replies;
 }
 
-async function expectSums(...sums: readonly (readonly [number, string])[]): Promise<void> {
-  expect(await client.call('TS.MRANGE', '-', '+', 'FILTER', 't=sums')).toEqual(destinations.map((key) => [key, [], sums]));
-}
+const sums = (): Promise<unknown> => client.call('TS.MRANGE', '-', '+', 'FILTER', 't=sums');
+const inEach = (...samples: readonly (readonly [number, string])[]): unknown => destinations.map((key) => [key, [], samples]);
 
 beforeAll(() => start(3));
 beforeEach(() => client.call('FLUSHALL'));
 
 test('the first rule of a node works for the commands that are sent right behind it', async () => {
   await run(...linking, 'TS.ADD k 1 1', 'TS.ADD k 2 2', 'TS.ADD k 11 4');
-  await expectSums([0, '3']);
+  expect(await sums()).toEqual(inEach([0, '3']));
 });
 
 test('transactions and scripts reach the destinations', async () => {
   await run(...linking, 'TS.ADD k 1 1', 'MULTI', 'TS.ADD k 11 2', 'EXEC', 'MULTI', 'TS.INCRBY k 1 TIMESTAMP 21', 'CLIENT ID', 'TS.ADD k 31 4', 'EXEC');
   expect(await client.call('EVAL', 'return redis.call("TS.ADD", KEYS[1], 41, 5)', 1, 'k')).toBe(41);
-  await expectSums([0, '1'], [10, '2'], [20, '3'], [30, '4']);
+  expect(await sums()).toEqual(inEach([0, '1'], [10, '2'], [20, '3'], [30, '4']));
 });
 
 test('a change of a destination ends a WATCH on it', async () => {
@@ -52,8 +55,8 @@ test('a snapshot is made while rules write', async () => {
   await until('the snapshot is made', async () => String(await client.call('INFO', 'persistence')).includes('rdb_bgsave_in_progress:0'));
   expect(await client.call('INFO', 'persistence')).toContain('rdb_last_bgsave_status:ok');
   await run('DEBUG RELOAD NOSAVE');
-  const [source, sums] = await run('TS.RANGE k - + AGGREGATION sum 10', 'TS.RANGE d1 - + LATEST');
-  expect(sums).toEqual(source);
+  const [source, written] = await run('TS.RANGE k - + AGGREGATION sum 10', 'TS.RANGE d1 - + LATEST');
+  expect(written).toEqual(source);
 });
 
 test('only a user who may read all keys reads series by label', async () => {
@@ -83,5 +86,38 @@ test('rules, open buckets and labels survive a crash, also with another number o
     expect(await client.call('DEBUG', 'DIGEST')).toBe(digest);
   }
   await run('TS.ADD source 31 1');
-  await expectSums([0, '8'], [20, '5']);
+  expect(await sums()).toEqual(inEach([0, '8'], [20, '5']));
+});
+
+test('rules are applied to what Redis has logged, which is only the commands of the source', async () => {
+  const dir = makeTempDir();
+  const lines = [...linking, 'TS.MADD k 1 1 k 11 2 k 21 3', 'RENAME k source', 'TS.ADD source 2 7', 'TS.DEL source 10 19'];
+  writeFileSync(`${dir}/appendonly.aof`, Buffer.concat(lines.map((line) => encodeCommand(line.split(' ')))));
+  await server.stop();
+  await start(3, dir);
+  expect(await sums()).toEqual(inEach([0, '8']));
+});
+
+test('rules and labels move with their slot while samples come', async () => {
+  const cluster = await MixedCluster.start(['tessera', 'tessera'], {}, { shards: 2 });
+  const [from, to] = cluster.members as [ClusterMember, ClusterMember];
+  const [, busPort] = await to.client.call('CONFIG', 'GET', 'cluster-port') as string[];
+  await from.client.pipeline([['CLUSTER', 'ADDSLOTSRANGE', 0, 16_383], ['CLUSTER', 'MEET', '127.0.0.1', to.port, busPort!]]);
+  await agreed(cluster);
+  for (const member of [from, to]) await member.isUp();
+  const pairs = Array.from({ length: 300 }, (_, i) => [`{06S}raw${i}`, `{06S}sums${i}`] as const);
+  await from.client.pipeline(pairs.flatMap(([raw, total]) =>
+    [['TS.CREATE', raw, 'LABELS', 't', 'raw'], ['TS.CREATE', total, 'LABELS', 't', 'sums'], ['TS.CREATERULE', raw, total, 'AGGREGATION', 'sum', 2]]));
+  const addAll = ({ client: own }: ClusterMember, time: number): Promise<unknown> => own.call('TS.MADD', ...pairs.flatMap(([raw]) => [raw, time, time]));
+  await beginMigration(from, to, 0, 0);
+  let time = 0;
+  while (!(await addAll(from, time) instanceof ReplyError)) time++;
+  await whenIdle(from, to);
+  await addAll(to, time + 2);
+  const rowsOf = async (query: string): Promise<unknown[]> => (await to.client.call('TS.MRANGE', '-', '+', ...query.split(' ')) as unknown[][]).map((row) => row[2]);
+  const written = await rowsOf('LATEST FILTER t=sums');
+  expect(written).toHaveLength(300);
+  expect(written).toEqual(await rowsOf('AGGREGATION sum 2 FILTER t=raw'));
+  expect(await from.client.call('TS.QUERYINDEX', 't=raw')).toEqual([]);
+  await cluster.stop();
 });
