@@ -90,8 +90,10 @@ export function bars(rows, warns = true) {
  * @param {{ share: number, kind: string, title: string }[]} parts
  */
 export function stack(parts) {
+  // The line between two parts would cover one that is narrower than this.
+  const thinShare = parts.reduce((sum, { share }) => sum + share, 0) / 100;
   return make('div', { class: 'stack' }, ...parts.map(({ share, kind, title }) => {
-    const part = make('i', { class: `kind-${kind}`, title });
+    const part = make('i', { class: `kind-${kind}${share < thinShare ? ' thin' : ''}`, title });
     part.style.flex = `${share} 0 0`;
     return part;
   }));

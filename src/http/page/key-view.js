@@ -35,11 +35,12 @@ export async function showKey(key, frame) {
       db !== 0 && `database ${db}`, (node || here) && `on ${node || nameOf(here)}`,
     ];
     const actions = make('div', { class: 'actions' }, button('Reload', reload));
+    const outcome = make('div', {});
     const change = async (/** @type {string[]} */ ...words) => {
-      await call(target, ...words).then(reload, (error) => actions.after(failure(error)));
+      await call(target, ...words).then(reload, (error) => outcome.replaceChildren(failure(error)));
     };
     if (frame.mayWrite) actions.append(...changeButtons(name, ms, change));
-    place.append(note(facts.filter((fact) => fact).join(' · ')), actions);
+    place.append(note(facts.filter((fact) => fact).join(' · ')), actions, outcome);
     place.append(...await drawValue(String(type), { target, name, bytes }));
   } catch (error) {
     place.append(failure(error));
@@ -59,12 +60,13 @@ export async function showKey(key, frame) {
  */
 function changeButtons(name, ms, change) {
   const shown = exact(name).textContent;
-  const expire = async () => {
-    const seconds = prompt(`In how many seconds is ${shown} to expire?`, ms > 0 ? String(Math.ceil(ms / 1000)) : '3600');
-    if (seconds !== null) await change('EXPIRE', name, seconds.trim());
-  };
   const remove = async () => {
     if (confirm(`Delete ${shown}? This cannot be undone.`)) await change('UNLINK', name);
+  };
+  const expire = async () => {
+    const seconds = prompt(`In how many seconds is ${shown} to expire?`, ms > 0 ? String(Math.ceil(ms / 1000)) : '3600')?.trim();
+    // A time that is not in the future deletes the key.
+    if (seconds) await (Number(seconds) <= 0 ? remove() : change('EXPIRE', name, seconds));
   };
   return [button('Expire …', expire), ...(ms >= 0 ? [button('Remove TTL', () => change('PERSIST', name))] : []), button('Delete …', remove, { class: 'danger' })];
 }

@@ -1,7 +1,7 @@
 /** What values are drawn with: a table that is read page by page, bytes in several forms, and the reply of an INFO command. */
 import { exact, hexDump, indentedJson, textOf } from './bytes.js';
 import { button, failure, make, note, row, table } from './elements.js';
-import { count, size } from './units.js';
+import { count, counted, size } from './units.js';
 
 /** @typedef {{ rows: (Node | string | number)[][], next: string | number | bigint | undefined }} Page `next` is undefined at the end */
 
@@ -53,7 +53,7 @@ export async function pagedBytes(length, read) {
     bytes += part;
     draw();
     const hasMore = part !== '' && bytes.length < length;
-    return { text: hasMore ? `The first ${size(bytes.length)} of ${size(length)}.` : `${count(bytes.length)} bytes.`, hasMore };
+    return { text: hasMore ? `The first ${size(bytes.length)} of ${size(length)}.` : `${counted(bytes.length, 'byte')}.`, hasMore };
   });
   return [forms, value, end];
 }

@@ -158,6 +158,20 @@ describe.runIf(chromium !== undefined)('in a browser of the size of a phone', ()
     expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(360);
   });
 
+  test('an expiry that would delete the key asks as Delete does', async () => {
+    await pageCommands(server.httpPort, ['SET doomed v'], { db: 2 });
+    await go('#keys?db=2&key=doomed');
+    await shows('#value', '1 byte.');
+    const asked = await page.evaluate(`(() => {
+      const asked = [];
+      Object.assign(window, { prompt: () => '-5', confirm: (text) => asked.push(text) < 0 });
+      [...document.querySelectorAll('#value button')].find((button) => button.textContent.startsWith('Expire')).click();
+      return asked.join();
+    })()`);
+    expect(asked).toContain('Delete doomed?');
+    expect((await pageCommands(server.httpPort, ['DEL doomed'], { db: 2 })).body).toContain(':1');
+  });
+
   test('a long value is read page by page', async () => {
     const ids = Array.from({ length: 101 }, (_, i) => i + 1);
     await pageCommands(server.httpPort, ids.flatMap((id) => [`XADD stream ${id}-0 f v`, `TS.ADD series ${id} 0`, `ARSET array ${id} v`, `RPUSH list ${id}`]), { db: 2 });
