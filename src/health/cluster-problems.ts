@@ -8,7 +8,9 @@ import type { Level, Problem } from './problem.ts';
 export function clusterProblems(info: Fields, nodes: string): Problem[] {
   const members = membersOf(nodes).filter(({ flags }) => !flags.includes('handshake'));
   const unassignedCount = SLOT_COUNT - members.reduce((sum, { slotCount }) => sum + slotCount, 0);
+  const forming = unassignedCount === SLOT_COUNT ? info.get('cluster_forming_status') : undefined;
   return [
+    forming !== undefined && { ...problem('cluster-forming', 'down', `the cluster is not formed: ${forming}`, ''), scope: 'node' as const },
     info.get('cluster_state') !== 'ok'
       && problem('cluster-down', 'down', 'the cluster is down', `Clients get CLUSTERDOWN. ${causeOfOutage(members, unassignedCount)}`),
     unassignedCount > 0 && problem('slots-unassigned', 'error', `no node has ${slotsText(unassignedCount)}`, 'Commands for their keys fail.'),

@@ -48,6 +48,11 @@ test.each([
   expect(health.problems[0]?.detail ?? '').toContain(detail);
 });
 
+test('a node that is forming a cluster says what it waits for', () => {
+  const cluster = { info: 'cluster_state:fail\r\ncluster_forming_status:waiting for nodes: 5 of 6 are here\r\n', nodes: line('0', 'myself,master', 'connected') };
+  expect(healthOf({ info: well.join('\r\n'), cluster }).problems[0]).toMatchObject({ scope: 'node', summary: 'the cluster is not formed: waiting for nodes: 5 of 6 are here' });
+});
+
 test('members have their names, slots and open slots', () => {
   expect(membersOf('a ::1:7000@17000 myself,master - 0 0 1 connected 0-9 11 [5->-b] [20-<-b]\nb 10.0.0.2:7001@17001,db.internal,shard-id=1 slave a 0 0 1 disconnected\n')).toMatchObject([
     { ip: '::1', address: '[::1]:7000', slotCount: 11, openSlots: [{ slot: 5, sourceId: 'a', targetId: 'b' }, { slot: 20, sourceId: 'b', targetId: 'a' }] },
