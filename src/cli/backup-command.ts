@@ -9,7 +9,7 @@ import { isErrorReply, withClient } from './connect.ts';
 import type { Client } from './connect.ts';
 import { fetchSnapshot } from './fetch-snapshot.ts';
 import { interruptible, interruption } from './interrupt.ts';
-import { reasonOf } from './reason.ts';
+import { firstContactReason, reasonOf } from './reason.ts';
 import { isMyself, parseNodeLines, parsePairs } from './replies.ts';
 import { countSlots } from './slot-ranges.ts';
 import { processTerminal } from './terminal.ts';
@@ -33,7 +33,9 @@ export async function runBackupCommand(argv: readonly string[]): Promise<void> {
 
 /** Throws CommandError if the node is in a cluster and is not known to have all of its keys. */
 async function refusePartOfCluster({ from, access }: BackupRequest): Promise<void> {
-  const share = await withClient(from, { ...access, silenceMsMax: 60_000 }, shareOfCluster);
+  const share = await withClient(from, { ...access, silenceMsMax: 60_000 }, shareOfCluster).catch((error: unknown) => {
+    throw new CommandError(firstContactReason(error, access.tls !== undefined), { cause: error });
+  });
   if (share === undefined) return;
   throw new CommandError(`this node has ${share} of a cluster, so the file would lack the keys of the other nodes.
 "tessera cluster backup HOST:PORT DIR" saves the whole cluster; --node-only saves this node alone.`);

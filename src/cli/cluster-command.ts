@@ -17,6 +17,7 @@ export async function runClusterCommand(argv: readonly string[]): Promise<void> 
     process.exitCode = (await run(argv, terminal)) ? 0 : 1;
   } catch (error) {
     process.exitCode = error instanceof UsageError ? 2 : 1;
+    if (argv.includes('--json')) terminal.say(JSON.stringify({ isOk: false, error: failureText(error) }));
     terminal.complain(messageOf(error));
   }
 }

@@ -3,11 +3,11 @@ import { existsSync, readFileSync } from 'node:fs';
 import { healthOf } from '../health/health.ts';
 import { addressText } from './cluster-view.ts';
 import type { Collected, NodeAnswer } from './cluster-view.ts';
-import { memberAccess, withClient } from './connect.ts';
+import { isErrorReply, memberAccess, withClient } from './connect.ts';
 import type { Access, Address, Client } from './connect.ts';
 import type { LocalNode } from './local-nodes.ts';
 import { figuresOf } from './node-figures.ts';
-import { reasonOf } from './reason.ts';
+import { firstContactReason, reasonOf } from './reason.ts';
 import { isMyself, parseInfo, parseMigrations, parseNodeLines } from './replies.ts';
 import type { NodeLine } from './replies.ts';
 import { CommandError } from './usage.ts';
@@ -29,10 +29,11 @@ export async function collectCluster(seeds: readonly Seed[]): Promise<Collected>
       const answers = await Promise.all(lines.map(async (line) => [line.id, await askNode(line, seed, seeds)] as const));
       return { lines, state, epoch, answers: new Map(answers) };
     } catch (error) {
-      reasons.push(`${seedName(seed.address)}: ${reasonOf(error)}`);
+      const reason = firstContactReason(error, seed.access.tls !== undefined);
+      reasons.push(`${isErrorReply(error) ? '' : 'no answer from '}${seedName(seed.address)}: ${reason}`);
     }
   }
-  throw new CommandError(`no answer from ${reasons.join('\n    ')}`);
+  throw new CommandError(reasons.join('\n    '));
 }
 
 /** Returns what the nodes of a directory last knew of each other, for when none of them is running. */

@@ -9,3 +9,11 @@ export function reasonOf(error: unknown): string {
   if (error instanceof Error && error.message.startsWith('NOAUTH')) return 'it wants a password (--pass, or REDISCLI_AUTH)';
   return systemReason(error);
 }
+
+/** Returns why a node that the user has named could not be asked, with the likely mistake. */
+export function firstContactReason(error: unknown, isTls: boolean): string {
+  const reason = reasonOf(error);
+  if (reason.includes('got "H" as reply type')) return 'this is an HTTP port; name the port for Redis clients';
+  if (!isTls && /connection (was closed|reset)|got "\\u0015"/i.test(reason)) return `${reason}; if the port speaks TLS, add --tls`;
+  return isTls && /nothing came|wrong version/.test(reason) ? `${reason}; if the port does not speak TLS, leave out --tls` : reason;
+}

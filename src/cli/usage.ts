@@ -12,7 +12,7 @@ export class CommandError extends Error {
 
 /** Returns the message of an error that the user can act on, and the stack of any other, which is a bug. */
 export function failureText(error: unknown): string {
-  const isKnown = error instanceof CommandError || (error as NodeJS.ErrnoException).code !== undefined;
+  const isKnown = error instanceof CommandError || error instanceof UsageError || (error as NodeJS.ErrnoException).code !== undefined;
   return isKnown ? (error as Error).message : String((error as Error).stack);
 }
 

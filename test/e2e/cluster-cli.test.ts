@@ -61,7 +61,7 @@ describe('a cluster made by one command', () => {
 
   test('wants its password', async () => {
     const { code, errors } = await tessera(['status', `127.0.0.1:${port}`]);
-    expect({ code, errors }).toEqual({ code: 1, errors: `tessera cluster: no answer from 127.0.0.1:${port}: it wants a password (--pass, or REDISCLI_AUTH)\n` });
+    expect({ code, errors }).toEqual({ code: 1, errors: `tessera cluster: 127.0.0.1:${port}: it wants a password (--pass, or REDISCLI_AUTH)\n` });
   });
 
   test('shows a node that was killed, comes back, and has all keys', async () => {

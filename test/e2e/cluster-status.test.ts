@@ -59,7 +59,7 @@ describe('one node of Tessera', () => {
 test('a node that is not there, and one that is in no cluster', async () => {
   const server = await startTessera({ shards: 1 });
   const { host, port } = server.address;
-  await expect(look({ host, port })).rejects.toThrow(`no answer from 127.0.0.1:${port}: ERR This instance has cluster support disabled`);
+  await expect(look({ host, port })).rejects.toThrow(`127.0.0.1:${port}: ERR This instance has cluster support disabled`);
   await server.stop();
   await expect(look({ host, port })).rejects.toThrow(`no answer from 127.0.0.1:${port}: Connection refused`);
 });

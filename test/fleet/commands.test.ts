@@ -9,6 +9,7 @@ import { commandsOf, samples } from '../families/samples.ts';
 import { library } from '../formats/dataset.ts';
 import { claimPort } from '../support/free-port.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 import { clientOf, fill, form, missing, Node, operate, refusal, succeeds } from './support.ts';
 
 let a: Node, b: Node, spare: Node;
@@ -26,6 +27,10 @@ async function flush(): Promise<void> {
 async function ownerOf(key: string): Promise<Node> {
   const slot = slotOfKey(key);
   return (await a.line()).slots.some(({ start, end }) => start <= slot && slot <= end) ? a : b;
+}
+
+async function isIdle(node: Node): Promise<boolean> {
+  return /active_tasks:0\s+\w+trim_running:0/.test(String(await node.call('CLUSTER', 'INFO')));
 }
 
 /** Returns hash tags of slots that the node has. */
@@ -184,6 +189,7 @@ describe('rebalance', () => {
     const [tag] = await tagsOn(a, 1) as [string];
     const [keys, slot] = [await fill(a, tag, 2), String(slotOfKey(tag))];
     const [from, to] = [(await a.line()).id, (await b.line()).id];
+    await until('earlier migrations are over', async () => await isIdle(a) && await isIdle(b));
     const steps = [
       () => b.call('CLUSTER', 'SETSLOT', slot, 'IMPORTING', from), () => a.call('CLUSTER', 'SETSLOT', slot, 'MIGRATING', to),
       ...keys.map((key) => () => a.call('MIGRATE', b.host, String(b.port), key, '0', '30000')), () => b.call('CLUSTER', 'SETSLOT', slot, 'NODE', to),
@@ -204,6 +210,18 @@ describe('add, remove and restart', () => {
     const { isOk, error } = JSON.parse((await operate('add', [a.name, `127.0.0.1:${await claimPort()}`, '--json'])).output);
     expect([isOk, error]).toEqual([false, expect.stringContaining('Connection refused')]);
     expect(await a.lines()).toHaveLength(2);
+  });
+
+  test('add refuses a replica that could not log in at its primary', async () => {
+    for (const node of [a, b, spare]) await node.call('CONFIG', 'SET', 'requirepass', 'secret');
+    const errors = await refusal('add', [a.name, '--replica', spare.name, '--pass', 'secret']);
+    for (const node of [a, b, spare]) await node.call('CONFIG', 'SET', 'requirepass', '');
+    expect(errors).toContain('has requirepass but no masterauth');
+  });
+
+  test('--json tells of wrong arguments too', async () => {
+    const { code, output } = await runProgram(['cluster', 'rebalance', a.name, '--by', 'size', '--json']);
+    expect([code, JSON.parse(output)]).toEqual([2, { isOk: false, error: expect.stringContaining('--by is one of') }]);
   });
 
   test('remove refuses strangers and the last primary', async () => {

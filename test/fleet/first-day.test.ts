@@ -15,7 +15,7 @@ import { until } from '../support/until.ts';
 import { fill, form, killingAt, missing, Node, Writer } from './support.ts';
 
 const { caFile, certFile, keyFile, clientCertFile, clientKeyFile } = certificates();
-const rights = /ACL SETUSER operator on \S+ (.*)/.exec(readFileSync(new URL('../../docs/cluster.md', import.meta.url), 'utf8'))![1]!;
+const rights = /^user operator on \S+ (.*)/m.exec(readFileSync(new URL('../../docs/cluster.md', import.meta.url), 'utf8'))![1]!;
 const seeds = await Promise.all([2, 3, 4].map(async (host) => ({ host: `127.0.0.${host}`, port: await claimPort() })));
 const config = {
   'cluster-seeds': seeds.map(({ host, port }) => `${host}:${port}`).join(), 'cluster-primaries': '3', 'cluster-replicas': '1',

@@ -5,7 +5,7 @@ import { newRoot, processesIn, runProgram, tessera } from '../e2e/cluster-comman
 import { claimPortRow } from '../support/free-port.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
-import { killingAt, succeeds } from './support.ts';
+import { killingAt, refusal, succeeds } from './support.ts';
 
 test('each node gets an HTTP port of its own, and restart starts the nodes of a directory itself', async () => {
   const [dir, port] = [newRoot(), await claimPortRow(4)];
@@ -18,6 +18,7 @@ test('each node gets an HTTP port of its own, and restart starts the nodes of a 
   expect(await runProgram(restart, undefined, environment)).toMatchObject({ code: 0, errors: '' });
   expect(processesIn(dir).filter((pid) => !before.includes(pid))).toHaveLength(2);
   for (const httpPort of [port + 2, port + 3]) expect((await fetch(`http://127.0.0.1:${httpPort}/health/live`)).status).toBe(200);
+  expect(await refusal('rebalance', [`127.0.0.1:${port + 2}`])).toContain('this is an HTTP port');
 
   // The first node of the directory leaves the cluster, and no longer speaks for it.
   await withClient({ host: '127.0.0.1', port: port + 1 }, { login: { user: undefined, password: 'secret' } }, async (client) => {

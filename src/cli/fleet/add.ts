@@ -35,7 +35,8 @@ export async function planAdd(fleet: Fleet, task: AddTask): Promise<Plan> {
       const checked = await fleet.check();
       noteSharedHosts(fleet, await fleet.look());
       if (!primaries.every(hasSlots)) fleet.report.note('a new primary has no slots until "tessera cluster rebalance" gives it some');
-      return { text: `Added ${plural(nodes.length, 'node')}. ${checked}`, nodes: nodes.map(({ id, name }) => ({ id, address: name })) };
+      const done = strangers.length + assignments.length === 0 ? 'All were members already' : `Added ${plural(nodes.length, 'node')}`;
+      return { text: `${done}. ${checked}`, nodes: nodes.map(({ id, name }) => ({ id, address: name })) };
     },
   };
 }

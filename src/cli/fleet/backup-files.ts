@@ -57,7 +57,7 @@ export function writeManifest(directory: string, manifest: Manifest): void {
 
 /** Returns the parts of the backup at `path`, which is a directory, its manifest, or a single RDB file. Throws CommandError. */
 export async function readBackup(path: string): Promise<{ readonly directory: string; readonly parts: readonly BackupPart[] }> {
-  if (!existsSync(path)) throw new CommandError(`there is no ${path}`);
+  if (!existsSync(path)) throw new CommandError(`cannot read ${path}: No such file or directory`);
   const isDirectory = statSync(path).isDirectory();
   const directory = isDirectory ? path : dirname(path);
   if (!isDirectory && basename(path) !== manifestName) {

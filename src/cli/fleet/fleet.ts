@@ -9,7 +9,7 @@ import { addressText } from '../cluster-view.ts';
 import { Client, isErrorReply, memberAccess, withClient } from '../connect.ts';
 import type { Access, Reply, Word } from '../connect.ts';
 import { figuresOf } from '../node-figures.ts';
-import { reasonOf } from '../reason.ts';
+import { firstContactReason, reasonOf } from '../reason.ts';
 import { isMyself, parseInfo, parseNodeLines, parsePairs } from '../replies.ts';
 import type { NodeLine } from '../replies.ts';
 import { CommandError } from '../usage.ts';
@@ -80,7 +80,8 @@ export class Fleet {
     const name = addressText(address.host, address.port);
     const lines = await withClient(address, { ...this.access, ...purposes.state }, (client) => client.text('CLUSTER', 'NODES')).catch((error: unknown) => {
       const isAlone = isErrorReply(error) && error.message.includes('cluster support disabled');
-      throw new CommandError(isAlone ? `${name} does not run with cluster-enabled yes` : `${name}: ${reasonOf(error)}`, { cause: error });
+      const reason = firstContactReason(error, this.access.tls !== undefined);
+      throw new CommandError(isAlone ? `${name} does not run with cluster-enabled yes` : `${name}: ${reason}`, { cause: error });
     });
     const line = parseNodeLines(lines).find(isMyself)!;
     this.#given.set(line.id, address);
@@ -218,7 +219,10 @@ export class Fleet {
       return { ...own, ...place, failure: undefined, view, info, figures: figuresOf(info), problems, isServing: state.includes('cluster_state:ok') };
     } catch (error) {
       // No wait cures a login that is wrong.
-      if (isErrorReply(error) && /^(NOPERM|NOAUTH|WRONGPASS)/.test(error.message)) throw new CommandError(`${place.name}: ${reasonOf(error)}`, { cause: error });
+      if (isErrorReply(error) && /^(NOPERM|NOAUTH|WRONGPASS)/.test(error.message)) {
+        const advice = 'Every node needs this user, in its configuration or ACL file: a restart loses one that only ACL SETUSER has made.';
+        throw new CommandError(`${place.name}: ${reasonOf(error)}${this.access.login?.user === undefined ? '' : `\n${advice}`}`, { cause: error });
+      }
       const info = new Map<string, string>();
       return { ...line, ...place, failure: reasonOf(error), view: [], info, figures: figuresOf(info), problems: [], isServing: false };
     }

@@ -82,7 +82,12 @@ async function announceOwner(fleet: Fleet, { from, to, members }: Pair, slots: r
 }
 
 async function setSlots(fleet: Fleet, node: Member, slots: readonly number[], ...words: readonly string[]): Promise<void> {
-  await fleet.pipeline(node, slots.map((slot) => ['CLUSTER', 'SETSLOT', String(slot), ...words]));
+  // A node refuses while it cleans up after an atomic migration.
+  await fleet.wait(async (extend) => {
+    extend();
+    const replies = await fleet.pipeline(node, slots.map((slot) => ['CLUSTER', 'SETSLOT', String(slot), ...words])).catch(ignoring(/Slot \w+ in progress/));
+    return replies === undefined ? `${node.name} is ending a migration` : undefined;
+  });
 }
 
 /** Returns MIGRATE up to its keys. It has REPLACE, since a key that the source still has is the one that clients see. */

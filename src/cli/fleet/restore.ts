@@ -41,10 +41,12 @@ export async function planRestore(fleet: Fleet, { path, existingKeys }: RestoreT
   refuseOpenSlots(members);
   const writer = new KeyWriter(fleet, members, existingKeys === 'replace');
   const markerNode = writer.ownerOf(slotOfKey(marker));
-  const isResumed = String(await fleet.call(markerNode, 'GET', marker)) === backupId;
+  const unfinishedId = (await fleet.call(markerNode, 'GET', marker))?.toString();
+  const isResumed = unfinishedId === backupId;
   const keyCount = members.filter(hasSlots).reduce((sum, { figures }) => sum + figures.keys, 0);
   if (isResumed) fleet.report.note('this continues a restore of the same backup that was interrupted');
-  else if (keyCount > 0 && existingKeys === 'refuse') {
+  else if (unfinishedId !== undefined) fleet.report.note(`the cluster holds a part of another backup, whose restore was not finished (key ${marker.toString()})`);
+  if (!isResumed && keyCount > 0 && existingKeys === 'refuse') {
     throw new CommandError(`the cluster has ${plural(keyCount, 'key')}: say with --keep or --replace what becomes of those that the backup has too`);
   }
   const total = contents.reduce((sum, { keys }) => sum + keys, 0);
