@@ -2,7 +2,7 @@
  * `npm run bench` compares Tessera with redis-server on this machine, and writes the report to bench/results/latest.md. Only
  * ratios within one run mean something, since a shared machine is never the same twice.
  *
- *     npm run bench -- [--quick] [--parts throughput,cores,logged,types,memory,elements,complexity,replay,heap,readiness,busy,hits,cold,scripts,messages,waiting,snapshots,migration,rebalance,replication,failover,fleet,rights,forwarding,storm,json,vectors]
+ *     npm run bench -- [--quick] [--parts throughput,cores,logged,types,memory,elements,complexity,replay,heap,readiness,busy,hits,cold,scripts,messages,waiting,snapshots,migration,rebalance,replication,failover,fleet,rights,forwarding,storm,json,search,nearest,vectors]
  *                      [--rounds N] [--shards N] [--only set,get,incr,mset] [--pipelines 1,16,64] [--values 64,1024]
  *                      [--requests N] [--types LPUSH,...] [--keys 1000000] [--snapshot-keys 5000000] [--synced-keys 5000000] [--elements 1000000] [--vectors 100000] [--replay-elements 5000000]
  *                      [--whole COPY,SADD,...] [--whole-sizes 10000,100000,1000000] [--heap-keys 5000000] [--kills 10] [--quiet-minutes 1] [--fleet-nodes 30]
@@ -41,6 +41,7 @@ import { measureSnapshots } from './snapshots.ts';
 import { measureStorm } from './storm.ts';
 import { measureThroughput } from './throughput.ts';
 import { measureTypes } from './types.ts';
+import { measureNearest, measureSearch } from './search.ts';
 import { measureVectors } from './vectors.ts';
 import { measureWaiting } from './waiting.ts';
 import { measureWholeValues } from './whole-values.ts';
@@ -129,7 +130,9 @@ const steps: Readonly<Record<string, () => Promise<void>>> = {
   /** These parts only run if they are asked for, since they compare with no other server. */
   forwarding: () => measureForwarding(subject(shardCount() ?? 1), Number(values.rounds ?? 5), Number(values.requests ?? 2_000_000), report),
   json: () => measureJson(subject(shardCount() ?? 1), Number(values.rounds ?? 5), Number(values.requests ?? 300_000), report),
-  /** This part only runs if it is asked for, since it needs a redis-server from version 8 on. */
+  search: () => measureSearch(subject(shardCount() ?? 1), [100_000, Number(values.keys)].filter((count, i) => i === 0 || count > 100_000), report),
+  /** These parts only run if they are asked for, since they need a redis-server from version 8 on. */
+  nearest: () => measureNearest(subject(shardCount() ?? 1), Math.ceil(Number(values.vectors) / hurry), report),
   vectors: () => measureVectors(sideBySide(subject(shardCount() ?? 1)), Math.ceil(Number(values.vectors) / hurry), report),
   /** This part only runs if it is asked for, since it needs open files for as many clients. */
   storm: () => measureStorm(sideBySide(subject(shardCount())), Math.ceil(10_000 / hurry), Number(values.rounds ?? 3), report),

@@ -89,14 +89,18 @@ function addAll(source: VectorSource, from: number, to: number, options: readonl
   return Array.from({ length: to - from }, (_, i) => ['VADD', 'v', 'FP32', source.next(), `element:${from + i}`, ...options]);
 }
 
-class VectorSource {
+export class VectorSource {
   readonly #random = new Random(1);
-  readonly #directions = Array.from({ length: directionCount }, () => Array.from({ length: dimension }, () => this.#draw()));
+  readonly #directions: number[][];
+
+  constructor(length = dimension) {
+    this.#directions = Array.from({ length: directionCount }, () => Array.from({ length }, () => this.#draw()));
+  }
 
   /** Returns the bytes of a vector. */
   next(): Buffer {
     const shares = this.#directions.map(() => this.#draw());
-    const vector = Float32Array.from({ length: dimension }, (_, i) => this.#directions.reduce((sum, direction, j) => sum + direction[i]! * shares[j]!, this.#draw() * noise));
+    const vector = Float32Array.from(this.#directions[0]!, (_, i) => this.#directions.reduce((sum, direction, j) => sum + direction[i]! * shares[j]!, this.#draw() * noise));
     return Buffer.from(vector.buffer);
   }
 

@@ -81,6 +81,23 @@ export const newerTypes: Readonly<Record<string, NewerTypes>> = {
     ].map((line) => line.split(' ')),
     questions: ['TS.MRANGE - + LATEST FILTER t=x', 'TS.RANGE total - + LATEST', 'TS.RANGE gone - + LATEST'].map((line) => line.split(' ')),
   },
+  'search': {
+    base: [
+      ['FT.CREATE', 'items', 'PREFIX', 1, 'item:', 'STOPWORDS', 1, 'red', 'SCHEMA', 'title', 'TEXT', 'WEIGHT', 2, 'tags', 'TAG', 'SEPARATOR', ';', 'CASESENSITIVE', 'at', 'GEO'],
+      ['FT.CREATE', 'dropped', 'SCHEMA', 'title', 'TEXT'], ['FT.ALIASADD', 'old', 'items'],
+      ['HSET', 'item:1', 'title', 'the red shoes', 'tags', 'A;b,c', 'at', '2.35,48.85', 'price', 5], ['JSON.SET', 'doc:1', '$', '{"v":[1,0]}'],
+    ],
+    increment: [
+      ['FT.CREATE', 'docs', 'ON', 'JSON', 'SCHEMA', '$.v', 'AS', 'v', 'VECTOR', 'HNSW', 6, 'TYPE', 'FLOAT32', 'DIM', 2, 'DISTANCE_METRIC', 'L2'],
+      ['FT.ALTER', 'items', 'SCHEMA', 'ADD', 'price', 'NUMERIC'], ['FT.DROPINDEX', 'dropped'], ['FT.ALIASDEL', 'old'], ['FT.ALIASADD', 'new', 'items'],
+      ['HSET', 'item:2', 'title', 'a shoe', 'price', 3], ['JSON.SET', 'doc:2', '$', '{"v":[0,3]}'],
+    ],
+    questions: [
+      ['FT._LIST'], ['FT.SEARCH', 'old', '*'], ['FT.SEARCH', 'new', 'shoe', 'SORTBY', 'price', 'RETURN', 1, 'price'], ['FT.SEARCH', 'items', 'red'],
+      ['FT.SEARCH', 'items', 'the @tags:{A} @at:[2 49 50 km]', 'NOCONTENT'], ['FT.SEARCH', 'items', '@tags:{a}'],
+      ['FT.SEARCH', 'docs', '*=>[KNN 2 @v $v AS d]', 'PARAMS', 2, 'v', 'aaa?aaa?', 'SORTBY', 'd', 'NOCONTENT', 'DIALECT', 2],
+    ],
+  },
   'path-hashes': {
     base: [
       ['PHMSET', 'paths', 'a/b', 'FIELDS', 2, 'f', '1', 'g', '2', 'a/bc', 'FIELDS', 1, 'f', '3'],

@@ -61,6 +61,8 @@ function replyInfo(call: DoorCall, definition: IndexDefinition, figures: IndexFi
     indexing: figures.scannedShares < figures.shardCount ? 1 : 0,
     percent_indexed: double(figures.scannedShares / figures.shardCount),
     unlinked_vectors: figures.unlinkedCount,
+    unsaved_vectors: figures.unsavedCount,
+    restored_vectors: figures.restoredCount,
     number_of_uses: useOf(call.server, definition).count,
     stopwords_list: stopWords && list(stopWords.map(bulk)),
     'Index Errors': map({ ...errors(failures), 'background indexing status': 'OK' }),

@@ -11,6 +11,9 @@ export interface IndexFigures {
   readonly vectorBytes: number;
   /** The number of vectors that are not in their graph yet. Searches compare each of them. */
   readonly unlinkedCount: number;
+  /** The number of vectors whose links came from a file, and of changes to graphs that no file has. */
+  readonly restoredCount: number;
+  readonly unsavedCount: number;
   readonly shardCount: number;
   /** The sum over the shards of the part of their keys that the first scan has passed. */
   readonly scannedShares: number;

@@ -60,7 +60,8 @@ function addFigures(parts: readonly IndexFigures[]): IndexFigures {
   const sum = (name: Exclude<keyof IndexFigures, 'failures'>): number => parts.reduce((all, part) => all + part[name], 0);
   return {
     documentCount: sum('documentCount'), addedCount: sum('addedCount'), termCount: sum('termCount'), recordCount: sum('recordCount'),
-    usedBytes: sum('usedBytes'), vectorBytes: sum('vectorBytes'), unlinkedCount: sum('unlinkedCount'), shardCount: sum('shardCount'),
+    usedBytes: sum('usedBytes'), vectorBytes: sum('vectorBytes'), unlinkedCount: sum('unlinkedCount'),
+    restoredCount: sum('restoredCount'), unsavedCount: sum('unsavedCount'), shardCount: sum('shardCount'),
     scannedShares: sum('scannedShares'), addedAtMs: Math.max(...parts.map(({ addedAtMs }) => addedAtMs)), failures: parts.flatMap(({ failures }) => failures),
   };
 }

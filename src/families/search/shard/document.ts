@@ -15,9 +15,9 @@ import { keyLengthOf } from '../../../structures/keyed-record.ts';
 
 export const DocumentWord = { body: 1, slot: 2, length: 3, terms: 4, termCount: 5 } as const;
 export const documentHeaderWords = 7;
-/** Times are Infinity where nothing expires. */
-export const Fact = { age: 0, score: 1, expiresMs: 2, fieldExpiresMs: 3 } as const;
-export const factCount = 4;
+/** `expiresMs` is when the key or one of its fields expires, or Infinity. */
+export const Fact = { age: 0, score: 1, expiresMs: 2 } as const;
+export const factCount = 3;
 export const TermEntry = { term: 0, frequency: 1, positionsEnd: 2, words: 3 } as const;
 export const fieldBits = 10;
 export const positionMax: number = 2 ** (31 - fieldBits) - 1;

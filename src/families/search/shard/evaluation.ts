@@ -92,11 +92,11 @@ export function* tagsOf(parts: EvaluationParts, field: string, reader: string | 
   return tags;
 }
 
-/** A key is not found after its time, while its slot is hidden by a migration, or by a user who may not read it. */
-function visibilityOf({ index: { documents }, control, nowMs }: EvaluationParts, reader: string | undefined): (document: number) => boolean {
+/** A key is not found while its slot is hidden by a migration, nor by a user who may not read it. */
+function visibilityOf({ index: { documents }, control }: EvaluationParts, reader: string | undefined): (document: number) => boolean {
   const globs = reader === undefined ? undefined : (JSON.parse(reader) as string[]).map((pattern) => new Glob().of(Buffer.from(pattern, 'latin1')));
   const hidden = control.settings[Setting.hiddenSlots] === 0 ? undefined : Array.from(control.slotMarks, (_, slot) => control.isHidden(slot));
-  return (document) => documents.fact(document, Fact.expiresMs) > nowMs && hidden?.[documents.word(document, DocumentWord.slot)] !== true
+  return (document) => hidden?.[documents.word(document, DocumentWord.slot)] !== true
     && (globs === undefined || globs.some((glob) => glob.matches(documents.arena.u8, documents.keyOffset(document), documents.keyLength(document))));
 }
 

@@ -139,6 +139,7 @@ function* link(words: Int32Array, nodes: Int32Array, vectors: VectorIndex): Step
   arena.i32[vectors.graphRoot + GraphWord.layer] = layerOf(arena.i32, entry);
   for (let ordinal = 0; ordinal < nodes.length; ordinal++) {
     if (nodes[ordinal] !== 0) vectors.markLinked(nodes[ordinal]!);
+    vectors.restoredCount = vectors.linkedCount;
     if (ordinal % nodesPerStep === 0) yield;
   }
   for (const node of weak) yield vectors.relink(node);

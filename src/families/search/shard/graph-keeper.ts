@@ -20,7 +20,8 @@ export class GraphKeeper {
   readonly #vectors: VectorIndex;
   readonly #parts: ShardIndexesParts;
   #fileWork: Steps | undefined;
-  #savedChangeCount = 0;
+  /** The changes that a save has failed for. They do not bring about the next one. */
+  #failedCount = 0;
   #changedAtMs = 0;
 
   constructor(vectors: VectorIndex, parts: ShardIndexesParts) {
@@ -49,18 +50,19 @@ export class GraphKeeper {
   }
 
   #isSaveDue(): boolean {
-    const { changeCount, linkedCount, hasChores } = this.#vectors;
+    const { unsavedCount, linkedCount, hasChores } = this.#vectors;
     const isResting = !hasChores && this.#parts.clock.uptimeMs() - this.#changedAtMs > restMs;
-    return this.#parts.control.definitions.keepsFiles && changeCount - this.#savedChangeCount >= Math.max(savedChangesMin, linkedCount * (isResting ? restingShare : busyShare));
+    return this.#parts.control.definitions.keepsFiles && unsavedCount - this.#failedCount >= Math.max(savedChangesMin, linkedCount * (isResting ? restingShare : busyShare));
   }
 
   *#save(): Steps {
     const path = `${folder}/${this.fileName}`;
-    this.#savedChangeCount = this.#vectors.changeCount;
+    this.#failedCount = this.#vectors.unsavedCount;
     diskFiles.makeDirectory(folder);
     try {
       yield* saveGraph(diskFiles, `${path}.tmp`, this.#vectors);
       diskFiles.rename(`${path}.tmp`, path);
+      this.#vectors.unsavedCount = this.#failedCount = 0;
     } finally {
       diskFiles.remove(`${path}.tmp`);
     }

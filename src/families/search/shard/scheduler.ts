@@ -66,12 +66,12 @@ export class Scheduler implements ShardIndexes {
     upkeep.nowMs = this.#parts.clock.now();
     upkeep.follow();
     const hasChanges = this.#repeat(upkeepMs, piecesPerReading, () => upkeep.applyChange());
-    const hasWalks = this.#repeat(upkeepMs, piecesPerReading, () => upkeep.walk());
+    const isBehind = this.#repeat(upkeepMs, piecesPerReading, () => upkeep.catchUp());
     if (this.#waiting.length > 0) this.#waiting = this.#waiting.filter((asked) => !this.#admit(asked));
     const hadReadings = this.#readings.length > 0;
     this.#read();
-    const isUntidy = this.#repeat(hadReadings || hasChanges || hasWalks ? 0 : tidyingMs, 1, () => upkeep.tidy());
-    return hasChanges || hasWalks || isUntidy || this.#readings.length > 0 || this.#waiting.length > 0 || this.#parts.keyspace.changedKeys.first !== 0;
+    const isUntidy = this.#repeat(hadReadings || hasChanges || isBehind ? 0 : tidyingMs, 1, () => upkeep.tidy());
+    return hasChanges || isBehind || isUntidy || this.#readings.length > 0 || this.#waiting.length > 0 || this.#parts.keyspace.changedKeys.first !== 0;
   }
 
   /** Does pieces of work for about so long, and at least one. Returns whether there may be more. */
@@ -97,7 +97,7 @@ export class Scheduler implements ShardIndexes {
     if (this.#upkeep.appliedCount < ticket) return false;
     const name = 'request' in question ? question.request.index : question.index;
     const index = this.#upkeep.indexNamed(name);
-    const isBehind = index !== undefined && (index.scannedShare < 1 || index.fieldExpiresMs <= askedMs);
+    const isBehind = index !== undefined && (index.scannedShare < 1 || index.expiredBy(askedMs) !== 0);
     if (isBehind && (question.kind !== 'figures' || this.#upkeep.nowMs < askedMs + figuresWaitMs)) return false;
     if (index === undefined) answer({ refusal: noSuchIndex(name).message });
     else if (question.kind === 'figures') answer({ value: index.figures });

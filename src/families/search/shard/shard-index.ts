@@ -62,10 +62,6 @@ export class ShardIndex {
   /** The part of the keys that the first scan has passed. */
   scannedShare = 0;
   totalLength = 0;
-  /** No field of a document expires before this time. */
-  fieldExpiresMs = Infinity;
-  /** The same of the documents that a walk through the expiring ones has passed, and of those that have come since it began. */
-  nextFieldExpiresMs = Infinity;
   readonly #keyspace: Keyspace;
   readonly #source: Source;
   readonly #extractor: Extractor;
@@ -105,11 +101,12 @@ export class ShardIndex {
   }
 
   get figures(): IndexFigures {
-    const vectors = this.columns.flatMap((column) => column.vectors ?? []);
+    const sum = (of: (vectors: VectorIndex) => number): number => this.columns.reduce((all, { vectors }) => all + (vectors === undefined ? 0 : of(vectors)), 0);
+    const vectorBytes = sum(({ usedBytes }) => usedBytes);
     return {
       documentCount: this.documentCount, addedCount: this.#addedCount, termCount: this.terms.count, recordCount: this.#recordCount,
-      usedBytes: vectors.reduce((sum, { usedBytes }) => sum + usedBytes, this.#usedBytes), vectorBytes: vectors.reduce((sum, { usedBytes }) => sum + usedBytes, 0),
-      unlinkedCount: vectors.reduce((sum, { unlinkedCount }) => sum + unlinkedCount, 0),
+      usedBytes: this.#usedBytes + vectorBytes, vectorBytes, unlinkedCount: sum(({ unlinkedCount }) => unlinkedCount),
+      restoredCount: sum(({ restoredCount }) => restoredCount), unsavedCount: sum(({ unsavedCount }) => unsavedCount),
       shardCount: 1, scannedShares: this.scannedShare, addedAtMs: this.#addedAtMs, failures: [...this.#failures.values()],
     };
   }
@@ -118,12 +115,11 @@ export class ShardIndex {
     return new Cursor(this.#lists, this.#root + RootWord.all);
   }
 
-  /** Returns the first document with fields that expire whose address is above `last`, or 0. */
-  nextExpiring(last: number): number {
-    const cursor = new Cursor(this.#lists, this.#root + RootWord.expiring);
-    this.#lists.of(last + 1);
-    cursor.seek();
-    return cursor.take();
+  /** Returns a document that is outdated at a time, because its key or a field has expired by then; 0 if there is none. */
+  expiredBy(atMs: number): number {
+    const root = this.#root + RootWord.expiring;
+    const first = this.numbers.count(root) === 0 ? 0 : this.#keyspace.arena.i32[this.numbers.chunkAt(root, 0) + 3]!;
+    return first !== 0 && this.documents.fact(first, Fact.expiresMs) <= atMs ? first : 0;
   }
 
   covers({ bytes, offset, length }: Key): boolean {
@@ -217,7 +213,6 @@ export class ShardIndex {
     f64[document + body + Fact.age] = ++this.#addedCount;
     f64[document + body + Fact.score] = extract.score;
     f64[document + body + Fact.expiresMs] = this.#source.expiresMs;
-    f64[document + body + Fact.fieldExpiresMs] = this.#source.fieldExpiresMs;
     for (let column = 0, ends = document + body + factCount, count = 0; column < values.length; column++) {
       for (const value of values[column]!) f64[ends + values.length + count++] = value;
       f64[ends + column] = count;
@@ -277,10 +272,8 @@ export class ShardIndex {
       if (column.vectors !== undefined) for (const node of this.#valuesOf(document, column.number)) column.vectors.setDocument(node, document);
     }
     this.#lists.of(document).add(this.#root + RootWord.all);
-    const fieldExpiresMs = documents.fact(document, Fact.fieldExpiresMs);
-    if (fieldExpiresMs !== Infinity) this.#lists.of(document).add(this.#root + RootWord.expiring);
-    this.fieldExpiresMs = Math.min(this.fieldExpiresMs, fieldExpiresMs);
-    this.nextFieldExpiresMs = Math.min(this.nextFieldExpiresMs, fieldExpiresMs);
+    const expiresMs = documents.fact(document, Fact.expiresMs);
+    if (expiresMs !== Infinity) this.numbers.at(expiresMs, document).add(this.#root + RootWord.expiring);
     this.totalLength += documents.word(document, DocumentWord.length);
     this.#recordCount += documents.word(document, DocumentWord.termCount);
   }
@@ -294,7 +287,7 @@ export class ShardIndex {
     }
     this.#removeVectors(document);
     this.#lists.of(document).remove(this.#root + RootWord.all);
-    this.#lists.of(document).remove(this.#root + RootWord.expiring);
+    this.numbers.at(documents.fact(document, Fact.expiresMs), document).remove(this.#root + RootWord.expiring);
     this.totalLength -= documents.word(document, DocumentWord.length);
     this.#recordCount -= documents.word(document, DocumentWord.termCount);
     arena.free(document, Purpose.index);

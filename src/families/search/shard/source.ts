@@ -48,31 +48,24 @@ export class Source {
   }
 
   /**
-   * Makes an entry of database 0 the one that is read, and returns false if it is 0 or of another type. A value on disk comes back. Fields
-   * that have expired by `nowMs` are passed over. Throws ColdReadError or ArenaFullError.
+   * Makes an entry of database 0 the one that is read. Returns false if it is 0, of another type, or has expired by `nowMs`; fields that have
+   * are passed over. A value on disk comes back. Throws ColdReadError or ArenaFullError.
    */
   open(keyType: IndexDefinition['keyType'], slot: number, entry: number, nowMs: number): boolean {
+    const { arena, hashes } = this.#keyspace;
     this.isJson = keyType === 'JSON';
-    if (entry === 0 || typeOfKey(this.#keyspace.arena, entry) !== (this.isJson ? jsonType : ValueType.hash)) return false;
+    if (entry === 0 || typeOfKey(arena, entry) !== (this.isJson ? jsonType : ValueType.hash) || this.#expiryOf(entry) <= nowMs) return false;
     this.#entry = comeBack(this.#keyspace, 0, slot, entry);
     this.#nowMs = nowMs;
-    return true;
+    return !this.#hasExpiringFields() || !hashes.isOver(this.#entry, nowMs);
   }
 
-  /** When the key is gone, by its own expiry or because all of its fields have expired. */
+  /** When the key or the next of its fields expires; Infinity for never. */
   get expiresMs(): number {
-    const { arena, hashes } = this.#keyspace;
-    const head = arena.i32[this.#entry * 2]!;
-    if ((head & fieldExpiryFlag) !== 0 && hashes.isOver(this.#entry, this.#nowMs)) return 0;
-    return (head & expiryFlag) === 0 ? Infinity : expiryMs(arena, this.#entry);
-  }
-
-  /** When the next field expires. */
-  get fieldExpiresMs(): number {
-    const { arena, hashes } = this.#keyspace;
-    let nextMs = Infinity;
-    if ((arena.i32[this.#entry * 2]! & fieldExpiryFlag) === 0) return nextMs;
-    if (hashes.earliestExpiry(this.#entry) > this.#nowMs) return hashes.earliestExpiry(this.#entry);
+    const { hashes } = this.#keyspace;
+    let nextMs = this.#expiryOf(this.#entry);
+    if (!this.#hasExpiringFields()) return nextMs;
+    if (hashes.earliestExpiry(this.#entry) > this.#nowMs) return Math.min(nextMs, hashes.earliestExpiry(this.#entry));
     for (hashes.startWalk(this.#entry); hashes.nextField();) if (hashes.expiryMs > this.#nowMs) nextMs = Math.min(nextMs, hashes.expiryMs);
     return nextMs;
   }
@@ -119,6 +112,15 @@ export class Source {
 
   get #json(): Documents {
     return this.#keyspace.kindOfType(jsonType) as Documents;
+  }
+
+  #expiryOf(entry: number): number {
+    const { arena } = this.#keyspace;
+    return (arena.i32[entry * 2]! & expiryFlag) === 0 ? Infinity : expiryMs(arena, entry);
+  }
+
+  #hasExpiringFields(): boolean {
+    return (this.#keyspace.arena.i32[this.#entry * 2]! & fieldExpiryFlag) !== 0;
   }
 
   #isExpired(): boolean {

@@ -10,7 +10,7 @@ import { AddressList } from '../../../structures/address-list.ts';
 import { keyLengthOf, keyOffsetOf } from '../../../structures/keyed-record.ts';
 import { scanEnd } from '../../../structures/scan-end.ts';
 import type { IndexDefinition } from '../schema.ts';
-import { DocumentWord, Fact } from './document.ts';
+import { DocumentWord } from './document.ts';
 import { GraphKeeper, removeUnusedFiles } from './graph-keeper.ts';
 import { type Key, ShardIndex, spareBytes } from './shard-index.ts';
 import type { Source } from './source.ts';
@@ -20,8 +20,7 @@ import { VectorTools } from './vector-index.ts';
 interface Kept {
   readonly index: ShardIndex;
   readonly graphs: readonly GraphKeeper[];
-  /** The scan of all keys, or the search for fields that have expired, while one is under way. */
-  walk: Steps | undefined;
+  readonly scan: Steps;
 }
 
 /** The files of graphs stay so long after their index has gone, since applications drop an index and make it again. */
@@ -93,16 +92,19 @@ export class Upkeep {
     return true;
   }
 
-  /** Goes on with a scan of keys, or with one for expired fields. Returns false if there is nothing to do. */
-  walk(): boolean {
-    for (const kept of this.#kept) {
-      if (kept.index.readers > 0) continue;
-      if (kept.walk === undefined && kept.index.fieldExpiresMs <= this.nowMs) kept.walk = this.#expireFields(kept.index, this.nowMs);
-      if (kept.walk === undefined) continue;
-      if (kept.walk.next().done === true) kept.walk = undefined;
+  /** Takes out a key or a field that has expired, without waiting until the shard removes it, or else goes on with a scan. Returns false if there is nothing to do. */
+  catchUp(): boolean {
+    for (const { index } of this.#kept) {
+      const document = index.readers > 0 ? 0 : index.expiredBy(this.nowMs);
+      if (document === 0) continue;
+      const { documents } = index;
+      const key = { slot: documents.word(document, DocumentWord.slot), bytes: documents.arena.u8, offset: documents.keyOffset(document), length: documents.keyLength(document) };
+      index.update(detached(key), this.nowMs);
       return true;
     }
-    return false;
+    const unfinished = this.#kept.find(({ index }) => index.scannedShare < 1);
+    unfinished?.scan.next();
+    return unfinished !== undefined;
   }
 
   /** Does work that no search waits for. Returns false if there is none. */
@@ -121,7 +123,7 @@ export class Upkeep {
     const index = new ShardIndex(definition, { keyspace: this.#parts.keyspace, source: this.#source, vectorTools: this.#vectorTools });
     const graphs = index.columns.flatMap(({ vectors }) => (vectors?.field.algorithm === 'HNSW' ? new GraphKeeper(vectors, this.#parts) : []));
     if (skipsScan) index.scannedShare = 1;
-    return [{ index, graphs, walk: skipsScan ? undefined : this.#scan(index) }];
+    return [{ index, graphs, scan: this.#scan(index) }];
   }
 
   #hasRoom(): boolean {
@@ -149,20 +151,6 @@ export class Upkeep {
       }
     }
     index.scannedShare = 1;
-  }
-
-  /** Indexes documents again whose fields have expired, without waiting until the shard removes these. */
-  *#expireFields(index: ShardIndex, nowMs: number): Steps {
-    const { documents } = index;
-    index.nextFieldExpiresMs = Infinity;
-    for (let document = index.nextExpiring(0); document !== 0; document = index.nextExpiring(document)) {
-      const expiresMs = documents.fact(document, Fact.fieldExpiresMs);
-      const key = { slot: documents.word(document, DocumentWord.slot), bytes: documents.arena.u8, offset: documents.keyOffset(document), length: documents.keyLength(document) };
-      if (expiresMs <= nowMs) index.update(detached(key), this.nowMs);
-      else index.nextFieldExpiresMs = Math.min(index.nextFieldExpiresMs, expiresMs);
-      yield;
-    }
-    index.fieldExpiresMs = index.nextFieldExpiresMs;
   }
 }
 

@@ -73,8 +73,9 @@ export class VectorIndex {
   readonly graphForm: number = 0;
   readonly degree: number = 0;
   usedBytes = 0;
-  /** How often a node has been linked or unlinked. */
-  changeCount = 0;
+  /** The number of nodes whose links came from a file, and how often a node has been linked or unlinked since the file was written. */
+  restoredCount = 0;
+  unsavedCount = 0;
   readonly #arena: Arena;
   readonly #lists: SortedLists;
   readonly #unlinked: number = 0;
@@ -166,7 +167,7 @@ export class VectorIndex {
     const node = this.#lists.last(this.#unlinked);
     this.markLinked(node);
     this.tools.changesOf(this.graphRoot).insert(node, Math.min(effortMax, Math.max(this.degree, this.field.efConstruction)));
-    this.changeCount++;
+    this.unsavedCount++;
   }
 
   markLinked(node: number): void {
@@ -198,7 +199,7 @@ export class VectorIndex {
   #unlink(node: number): void {
     const { i32 } = this.#arena;
     this.#lists.of(node).remove(this.#linked);
-    this.changeCount++;
+    this.unsavedCount++;
     if (this.tools.changesOf(this.graphRoot).remove(node) || this.linkedCount === 0) return;
     // The entry had no neighbour left, so searches begin at any other node.
     const entry = this.#lists.last(this.#linked);

@@ -5,8 +5,9 @@ import { GraphWord } from '../../vector-set/graph/vector-graph.ts';
 import type { Nearest } from '../query-tree.ts';
 import { elementBytes } from '../schema.ts';
 import { SearchError } from '../search-error.ts';
-import type { Documents } from './document.ts';
+import { type Documents, Fact } from './document.ts';
 import { end, type Matcher, passed } from './matchers.ts';
+import { Ranking } from './ranking.ts';
 import type { Steps } from './steps.ts';
 import { decodeVector, isFinite } from './vector-elements.ts';
 import type { VectorIndex } from './vector-index.ts';
@@ -79,7 +80,7 @@ export class VectorSearch {
       const found = yield* this.#exactly(nodes ?? [], count);
       if (found.size === count) return found;
     }
-    return yield* this.#exactly(yield* this.#byFilter(filter, isExact ? count : kept, isExact ? this.#exact : this.#coarse), count);
+    return yield* this.#exactly(yield* this.#byFilter(filter, kept, isExact ? this.#exact : this.#coarse), count);
   }
 
   /** Returns the documents within a radius, or undefined if it is cheaper to compare each. */
@@ -151,20 +152,17 @@ export class VectorSearch {
     }
   }
 
-  /** Returns the nearest `count` of the documents of some nodes. */
+  /** Returns the nearest `count` of the documents of some nodes. Ties go to the older document. */
   *#exactly(nodes: readonly number[], count: number): Steps<Map<number, number>> {
-    const heap = new DistanceHeap();
+    const ranking = new Ranking(count, false);
     const seen = new Set<number>();
     for (const node of nodes) {
       const document = this.#vectors.documentOf(node);
-      if (!seen.has(document)) keep(heap, count, this.distanceOf(document)!, document);
+      if (!seen.has(document)) ranking.offer({ document, age: this.#documents.fact(document, Fact.age), score: 0, rank: this.distanceOf(document) });
       if (seen.add(document).size % batchNodes === 0) yield;
     }
     const found = new Map<number, number>();
-    while (heap.length > 0) {
-      const distance = 0 - heap.topKey;
-      if (found.set(heap.pop(), distance).size % 1024 === 0) yield;
-    }
+    for (let match = ranking.pop(); match !== undefined; match = ranking.pop()) if (found.set(match.document, match.rank as number).size % batchNodes === 0) yield;
     return found;
   }
 

@@ -1,0 +1,176 @@
+/** What indexes promise beside their answers: options, rights, memory, files, and vector graphs. */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { Random } from '../../../src/base/random.ts';
+import type { RespClient, Word } from '../../support/resp-client.ts';
+import { asMap } from '../../support/resp-reply.ts';
+import type { Server } from '../../support/server.ts';
+import { pass } from '../../support/server-time.ts';
+import { connect, startTessera } from '../../support/start-server.ts';
+import { until } from '../../support/until.ts';
+import { seed } from '../../unit/base/seed.ts';
+import { loadRecordedFile } from '../replay.ts';
+
+let server: Server;
+let client: RespClient;
+const call = (line: string, ...more: Word[]) => client.call(...line.split(' ') as [string], ...more);
+const keys = async (index: string, query: string, asked = client) =>
+  (await asked.call('FT.SEARCH', index, query, 'NOCONTENT', 'LIMIT', 0, 10_000, 'DIALECT', 2) as string[]).slice(1).toSorted();
+const figure = async (index: string, name: string) => asMap(await client.call('FT.INFO', index)).get(name);
+const infoOf = async (name: string) => Number(new RegExp(`^${name}:(\\d+)`, 'm').exec(String(await client.call('INFO', 'everything')))![1]);
+const files = () => readdirSync(`${server.dir}/search-graphs`).map((name) => `${server.dir}/search-graphs/${name}`);
+const documents = (count: number) => Array.from({ length: count }, (_, i) => ['HSET', `d:${i}`, 't', `common word${i} other${i % 7}`, 'g', `tag${i % 50}`, 'n', i]);
+
+beforeAll(async () => {
+  server = await startTessera({ shards: 2, config: { 'save': '3600 1000000', 'skip-unreadable-keys': 'yes' } });
+  client = await connect(server);
+});
+beforeEach(() => call('FLUSHALL'));
+afterAll(async () => {
+  client.close();
+  await server.kill();
+});
+
+test.each([
+  ['SCHEMA g GEOSHAPE', 'GEOSHAPE fields are not supported: `g`'],
+  ['LANGUAGE chinese SCHEMA t TEXT', 'Invalid language: chinese is not supported'],
+  ['SCHEMA v VECTOR SVS-VAMANA 0', 'The vector algorithm SVS-VAMANA is not supported: use HNSW or FLAT'],
+  ['SCHEMA v VECTOR FLAT 6 TYPE FLOAT32 DIM 99999999 DISTANCE_METRIC L2', 'Bad arguments for vector similarity FLAT index `DIM`: Value is outside acceptable bounds'],
+  ['PREFIX 9 a SCHEMA t TEXT', 'Bad arguments for PREFIX: Expected an argument, but none provided'],
+  ['ON JSON SCHEMA $[ TEXT', "Invalid JSONPath '$[' in attribute '$['"],
+  ['constructor SCHEMA t TEXT', 'Unknown argument `constructor`'],
+  [`SCHEMA ${Array.from({ length: 1025 }, (_, i) => `f${i} TAG`).join(' ')}`, 'Schema is limited to 1024 fields'],
+])('a definition that cannot work is refused by name (%#)', async (words, text) => {
+  expect([await call(`FT.CREATE i ${words}`), await call('FT._LIST')]).toMatchObject([{ text }, []]);
+});
+
+test('FILTER, SKIPINITIALSCAN, NOINDEX, SCORE_FIELD and LANGUAGE_FIELD decide what is found', async () => {
+  await call('HSET old t word n 5');
+  await call('FT.CREATE i FILTER @n>1 SKIPINITIALSCAN SCORE_FIELD s LANGUAGE_FIELD l SCHEMA t TEXT n NUMERIC NOINDEX SORTABLE');
+  await client.pipeline([['HSET', 'low', 't', 'word', 'n', 1], ['HSET', 'high', 't', 'word kindern', 'n', 2, 's', 0.25, 'l', 'German']]);
+  expect([await keys('i', 'word'), await keys('i', '@n:[0 9]'), await keys('i', 'kind')]).toEqual([['high'], [], ['high']]);
+  expect(await call('FT.SEARCH i * NOCONTENT WITHSCORES SCORER DOCSCORE')).toEqual([1, 'high', '0.25']);
+});
+
+test('ALTER indexes the new field of old keys, and aliases follow their updates', async () => {
+  await client.pipeline([['FT.CREATE', 'i', 'SCHEMA', 't', 'TEXT'], ['FT.CREATE', 'k', 'PREFIX', 1, 'none', 'SCHEMA', 'g', 'TAG'], ...documents(60)]);
+  expect([await call('FT.ALIASADD a k'), await call('FT.ALIASUPDATE a i'), await call('FT.ALTER a SCHEMA ADD g TAG')]).toEqual(['OK', 'OK', 'OK']);
+  expect(await keys('a', '@g:{tag3} common')).toEqual(['d:3', 'd:53']);
+  expect([await call('FT.ALTER i SCHEMA ADD g TEXT'), await call('FT.ALIASADD a k'), await call('FT.DROPINDEX i'), await call('FT.ALIASDEL a')])
+    .toMatchObject([{ text: 'Duplicate field in schema - g' }, { text: 'Alias already exists' }, 'OK', { text: 'Alias does not exist' }]);
+});
+
+test('a transaction searches what it has written', async () => {
+  const replies = await client.pipeline([['MULTI'], ['FT.CREATE', 'i', 'SCHEMA', 'g', 'TAG'], ['HSET', 'k', 'g', 'x'], ['FT.SEARCH', 'i', '@g:{x}', 'NOCONTENT'], ['EXEC']]);
+  expect(replies.at(-1)).toEqual(['OK', 1, [1, 'k']]);
+});
+
+test('a TEMPORARY index goes with its documents once it has been idle for its time', async () => {
+  await client.pipeline([['FT.CREATE', 'i', 'PREFIX', 1, 'd:', 'TEMPORARY', 1000, 'SCHEMA', 't', 'TEXT'], ...documents(3), ['SET', 'other', 1]]);
+  expect(await keys('i', 'common')).toHaveLength(3);
+  await pass(client, 1_001_000);
+  await until('the index is gone', async () => (await call('FT._LIST') as string[]).length === 0);
+  expect(await call('KEYS *')).toEqual(['other']);
+});
+
+test('a user finds, counts and deletes only the keys that their rules allow', async () => {
+  await client.pipeline([['FT.CREATE', 'i', 'SCHEMA', 'g', 'TAG', 'n', 'NUMERIC'], ['HSET', 'own:1', 'g', 'seen'], ['HSET', 'secret:1', 'g', 'hidden'], ['HSET', 'secret:2', 'n', 'pin']]);
+  await call('ACL SETUSER u on nopass +@search %R~own:* %W~secret:*', '(+set ~*)');
+  const user = await connect(server);
+  await user.call('AUTH', 'u', 'any');
+  expect(await user.pipeline([['FT.SEARCH', 'i', '*', 'NOCONTENT'], ['FT.TAGVALS', 'i', 'g'], ['FT.DROPINDEX', 'i', 'DD']]))
+    .toMatchObject([[1, 'own:1'], ['seen'], { text: 'NOPERM No permissions to access a key' }]);
+  expect(JSON.stringify(await user.call('FT.INFO', 'i'))).not.toMatch(/secret|pin/);
+  expect(JSON.stringify(await call('FT.INFO i'))).toMatch(/pin.*secret:2/);
+  user.close();
+});
+
+test('an index counts as used memory, follows eviction, and gives all memory back', async () => {
+  const empty = await infoOf('used_memory_dataset');
+  await client.pipeline(documents(4000));
+  const plain = await infoOf('used_memory');
+  await call('FT.CREATE i SCHEMA t TEXT g TAG n NUMERIC');
+  expect(await keys('i', 'common')).toHaveLength(4000);
+  const indexBytes = Number(await figure('i', 'total_index_memory_sz_mb')) * 2 ** 20;
+  expect(indexBytes).toBeGreaterThan(500_000);
+  expect(await infoOf('used_memory') - plain).toBeGreaterThan(indexBytes * 0.9);
+  await call(`CONFIG SET maxmemory-policy allkeys-random maxmemory ${Math.floor(plain + indexBytes * 0.8)}`);
+  await until('keys are evicted', async () => await infoOf('evicted_keys') > 0);
+  await call('CONFIG SET maxmemory 0');
+  expect(await keys('i', '*')).toEqual((await call('KEYS *') as string[]).toSorted());
+  await call('FLUSHALL');
+  await until('the memory is free', async () => await infoOf('used_memory_dataset') <= empty);
+});
+
+test('definitions are written to RDB files as Redis writes them', async () => {
+  await loadRecordedFile(server, 'redis-8.0-search');
+  expect(server.log).toContain('the synonyms of the index odd');
+  await call('CONFIG SET rdbcompression no');
+  await call('SAVE');
+  // The indexes `hash` and `json` follow each other, from the first one's name to the end of the module's data.
+  const recorded = readFileSync(`${import.meta.dirname}/../recordings/redis-8.0-search.rdb`, 'latin1');
+  const from = recorded.indexOf('hash\0');
+  const both = recorded.slice(from, recorded.indexOf('\0\xfe\0', from));
+  expect(both.length).toBeGreaterThan(600);
+  expect(readFileSync(`${server.dir}/dump.rdb`, 'latin1').includes(both)).toBe(true);
+  await call('DEBUG RELOAD');
+  expect([await call('FT._LIST'), await keys('other', 'green'), await keys('json', '@tags:{hat}')]).toEqual([['odd', 'hash', 'json'], ['H:2'], ['J:2', 'J:4']]);
+});
+
+test.each([
+  ['FLOAT64', Float64Array], ['FLOAT16', Float16Array], ['INT8', Int8Array], ['UINT8', Uint8Array],
+] as const)('vectors of %s have their distances', async (type, Elements) => {
+  const blob = (...elements: number[]) => Buffer.from(new Elements(elements).buffer);
+  await call(`FT.CREATE i SCHEMA v VECTOR HNSW 6 TYPE ${type} DIM 3 DISTANCE_METRIC IP`);
+  await client.pipeline([['HSET', 'a', 'v', blob(1, 2, 3)], ['HSET', 'b', 'v', blob(4, 0, 1)], ['HSET', 'short', 'v', blob(1)]]);
+  expect(await call('FT.SEARCH i', '*=>[KNN 5 @v $v AS d]', 'PARAMS', 2, 'v', blob(1, 1, 2), 'SORTBY', 'd', 'RETURN', 1, 'd', 'DIALECT', 2))
+    .toEqual([2, 'a', ['d', '-8'], 'b', ['d', '-5']]);
+});
+
+test.each([['COSINE', 128], ['L2', 8]])(`a graph by %s finds the nearest, after changes and from its file (TEST_SEED=${seed})`, async (metric, dimension) => {
+  const random = new Random(seed);
+  const directions = Array.from({ length: 8 }, () => Float32Array.from({ length: dimension }, () => random.float() - 0.5));
+  const draw = () => {
+    const shares = directions.map(() => random.float() - 0.5);
+    return Buffer.from(Float32Array.from({ length: dimension }, (_, i) => directions.reduce((sum, direction, j) => sum + direction[i]! * shares[j]!, 0)).buffer);
+  };
+  const write = (from: number, count: number) => client.pipeline(Array.from({ length: count }, (_, i) => ['HSET', `d:${from + i}`, 'v', draw(), 'g', i % 3]));
+  const expectRecall = async () => {
+    let [found, wanted] = [0, 0];
+    for (let i = 0; i < 30; i++) {
+      const vector = draw();
+      const ask = (query: string) => client.call('FT.SEARCH', 'i', query, 'PARAMS', 2, 'v', vector, 'SORTBY', 'd', 'RETURN', 1, 'd', 'LIMIT', 0, 20, 'DIALECT', 2) as Promise<any[]>;
+      const filter = i % 2 === 0 ? '*' : '(-@g:{0})';
+      const exact = await ask(`${filter === '*' ? '(@g:{0|1|2})' : filter}=>[KNN 11 @v $v HYBRID_POLICY ADHOC_BF AS d]`);
+      const radius = (Number(exact[20][1]) + Number(exact[22][1])) / 2;
+      const nearest = exact.slice(1, 21).filter((key) => typeof key === 'string');
+      for (const reply of [await ask(`${filter}=>[KNN 10 @v $v AS d]`), await ask(`${filter === '*' ? '' : filter} @v:[VECTOR_RANGE ${radius} $v]=>{$YIELD_DISTANCE_AS: d}`)]) {
+        expect(reply[0]).toBeLessThanOrEqual(10);
+        found += nearest.filter((key) => reply.includes(key)).length;
+        wanted += 10;
+      }
+    }
+    expect(found / wanted).toBeGreaterThan(0.97);
+  };
+  const linked = () => until('all vectors are linked', async () => await figure('i', 'unlinked_vectors') === 0);
+  await call(`FT.CREATE i SCHEMA g TAG v VECTOR HNSW 8 TYPE FLOAT32 DIM ${dimension} DISTANCE_METRIC ${metric} EF_CONSTRUCTION 40`);
+  await write(0, 3000);
+  await write(2500, 700);
+  await client.pipeline(Array.from({ length: 100 }, (_, i) => ['DEL', `d:${i}`]));
+  await linked();
+  await expectRecall();
+
+  await until('both shards have saved their graphs', async () => await figure('i', 'unsaved_vectors') as number < 512);
+  await write(100, 50);
+  await call('DEBUG RELOAD');
+  await keys('i', '@g:{0}');
+  await linked();
+  expect(await figure('i', 'restored_vectors')).toBeGreaterThan(2400);
+  await expectRecall();
+
+  for (const path of files()) writeFileSync(path, readFileSync(path).fill(7, 30_000, 30_004));
+  await call('DEBUG RELOAD');
+  await keys('i', '@g:{0}');
+  await linked();
+  expect(await figure('i', 'restored_vectors')).toBe(0);
+});
