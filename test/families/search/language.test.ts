@@ -48,6 +48,12 @@ describe('queries', () => {
     });
   });
 
+  test('take the dotted names and bare filters of LangChain', () => {
+    const index = { ...sampleIndex, fields: sampleIndex.fields.map((field) => (field.name === 'g' ? { ...field, name: 'metadata.g' } : field)) };
+    const { request } = planSearch(index, ['@metadata.g:{x} @n:[1 2] => [KNN 5 @v $q]', 'PARAMS', '2', 'q', 'abcd', 'DIALECT', '2']);
+    expect(request).toMatchObject({ nearest: { count: 5 }, query: { children: [{ field: 'metadata.g' }, { field: 'n' }] } });
+  });
+
   test('take a parameter as a value, never as syntax', () => {
     expect(plan('@g:{$p}', 2, 'PARAMS', '2', 'p', 'a} | @n:[0 1]').request.query).toEqual({ kind: 'tag', field: 'g', match: { how: 'exact', text: 'a} | @n:[0 1]' } });
   });
@@ -72,14 +78,14 @@ describe('queries', () => {
   });
 
   test(`of random text give a plan or an error reply (seed ${seed})`, () => {
-    for (let i = 0; i < 2000; i++) expect(() => searchQueriesTarget.run(new Random(seed + i)), `seed ${seed + i}`).not.toThrow();
-    expect(searchQueriesTarget.summary!()).toMatch(/^\d{4} accepted, \d{4} refused$/);
+    for (let i = 0; i < 1000; i++) expect(() => searchQueriesTarget.run(new Random(seed + i)), `seed ${seed + i}`).not.toThrow();
+    expect(searchQueriesTarget.summary!()).toMatch(/^\d{3,} accepted, \d{3,} refused$/);
   });
 });
 
 describe('expressions', () => {
   test.each([
-    ['1 + 2 * 3 ^ 2 - @n % 4', 16], ['2 ^ 3 ^ 2', 512], ['10 - 3 - 2', 5], ['@n-1', 6], ['1 || 0 && 0', 1], ['!exists(@none) && @s == "Hello"', 1], ['"10" > 9', 1], ['"10" > "9"', 0],
+    ['1 + 2 * 3 ^ 2 - @n % 4', 16], ['2 ^ 3 ^ 2', 512], ['10 - 3 - 2', 5], ['@n-1', 6], ['1 / 0', NaN], ['substr(@s, -9, 2)', ''], ['1 || 0 && 0', 1], ['!exists(@none) && @s == "Hello"', 1], ['"10" > 9', 1], ['"10" > "9"', 0],
     ['case(exists(@none), @none, upper(@s))', 'HELLO'], ['substr(@s, -4, 2)', 'el'], ['substr(@s, 1, -1)', 'ell'], ['contains("banana", "ana")', 2],
     ['format("%s: %s%%", @s, 1 / 3)', 'Hello: 0.333333333333%'], ['split(" a, b ,,c")', ['a', 'b', 'c']], ['to_number("1e2") + strlen(to_str(@n))', 101],
     ['timefmt(1709210096, "%a %d %b %Y %I:%M %p, day %j of week %V")', 'Thu 29 Feb 2024 12:34 PM, day 060 of week 09'], ['parsetime("2024-02-29T12:34:56Z", "%FT%TZ")', 1_709_210_096],

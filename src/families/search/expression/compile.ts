@@ -45,7 +45,7 @@ const operators = new Map<string, Operator>([
   ['+', computing(4, (a, b) => a + b)],
   ['-', computing(4, (a, b) => a - b)],
   ['*', computing(5, (a, b) => a * b)],
-  ['/', computing(5, (a, b) => a / b)],
+  ['/', computing(5, (a, b) => (b === 0 ? NaN : a / b))],
   ['%', computing(5, (a, b) => a % b)],
   // C's `pow` is 1 in two cases where JavaScript's is NaN.
   ['^', computing(powerPrecedence, (a, b) => (a === 1 || (a === -1 && Math.abs(b) === Infinity) ? 1 : a ** b))],

@@ -82,8 +82,8 @@ function substring(values: readonly Value[], name: string): string {
   const text = textAt(values, 0, name);
   const [offset, length] = [1, 2].map((i) =>
     (typeof values[i] === 'number' ? Math.trunc(values[i]) : fail(`Invalid type for argument ${i} in function '${name}': expected a number`))) as [number, number];
-  const start = Math.max(0, Math.min(offset < 0 ? text.length + offset : offset, text.length));
-  return text.slice(start, Math.max(start, length < 0 ? text.length + length : start + length));
+  const start = offset < 0 ? text.length + offset : offset;
+  return start < 0 ? '' : text.slice(start, Math.max(start, length < 0 ? text.length + length : start + length));
 }
 
 function format(values: readonly Value[], name: string): string {

@@ -16,6 +16,7 @@ export interface Token {
 }
 
 const word = /(?:[\w\x80-\xff]|\\[\t-\r -/:-@[-`{-~])+/y;
+const dottedName = /\w+(?:\.\w+)+/y;
 const number = /-?\d+(?:\.\d+)?(?:e[+-]?\d+)?|[+-]?inf/iy;
 /** In a range, and behind a comparison, a number may also have a plus sign or lack digits on one side of its point. */
 const bound = /[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?|[+-]?inf(?:inity)?/iy;
@@ -28,15 +29,17 @@ export class Lexer {
   token: Token = { kind: 'end', text: '', offset: 0 };
   readonly #query: string;
   readonly #dialect: number;
+  readonly #isField: (name: string) => boolean;
   #at = 0;
   #near = '';
   #isInRange = false;
   /** The quotes that have no partner in the rest of the query, which would be searched again for each escaped one. */
   #unpaired = '';
 
-  constructor(query: string, dialect: number) {
+  constructor(query: string, dialect: number, isField: (name: string) => boolean) {
     this.#query = query;
     this.#dialect = dialect;
+    this.#isField = isField;
     this.next();
   }
 
@@ -80,7 +83,9 @@ export class Lexer {
     if (first === ' ') return undefined;
     if (query.startsWith('=>', offset)) return this.#take({ kind: '=>', text: query.slice(offset + 1, offset + 3), offset }, 2);
     if (first === '@') {
-      const name = this.#match(word, offset + 1);
+      // Redis wants the dots of a name escaped, which LangChain does not do.
+      const dotted = this.#match(dottedName, offset + 1);
+      const name = dotted !== '' && this.#isField(dotted) ? dotted : this.#match(word, offset + 1);
       return name === '' ? undefined : this.#take({ kind: 'field', text: name, offset }, name.length + 1);
     }
     if (this.#dialect > 1) {

@@ -2,7 +2,7 @@
  * Parses a query by recursive descent. The dialects differ in what binds more tightly:
  *
  *              dialect 2                       dialect 1
- *   query      unit [=> [KNN ...]] | union     sequence
+ *   query      union [=> [KNN ...]]            sequence
  *   union      sequence { '|' sequence }       unit { '|' unit }
  *   sequence   unit { unit }                   union { union }
  *   unit       - unit, ~ unit, @field: unit    - sequence, ~ sequence, @field: union, and a run of plain words is one unit
@@ -44,22 +44,26 @@ class Parser {
     const reader = this.#reader;
     const { distances } = reader;
     if (reader.is('end')) return { root: undefined, distances };
-    const first = reader.isFirstDialect ? this.#sequenceOfUnions() : this.#unit();
+    const root = this.#clauses();
+    // Redis wants parentheses around a filter of several parts, which LangChain does not write.
     const nearest = reader.is('=>') && !reader.isFirstDialect ? nearestClause(reader) : undefined;
-    const root = reader.isFirstDialect || nearest !== undefined ? first : this.#unionOfSequences(first);
     if (reader.is('=>') && root?.kind !== 'all') reader.next();
     reader.expect('end');
     return { root, distances, ...(nearest && { nearest }) };
   }
 
-  #unionOfSequences(first: Part): Part {
-    const parts = [this.#sequenceOfUnits(first)];
-    while (this.#reader.accept('|')) parts.push(this.#sequenceOfUnits(this.#unit()));
+  #clauses(): Part {
+    return this.#reader.isFirstDialect ? this.#sequenceOfUnions() : this.#unionOfSequences();
+  }
+
+  #unionOfSequences(): Part {
+    const parts = [this.#sequenceOfUnits()];
+    while (this.#reader.accept('|')) parts.push(this.#sequenceOfUnits());
     return joined('or', parts);
   }
 
-  #sequenceOfUnits(first: Part): Part {
-    const parts = [first];
+  #sequenceOfUnits(): Part {
+    const parts = [this.#unit()];
     while (unitStarts.has(this.#reader.token.kind)) parts.push(this.#unit());
     return joined('and', parts);
   }
@@ -94,7 +98,7 @@ class Parser {
     if (reader.accept('-')) return wrapped('not', isFirstDialect ? this.#sequenceOfUnions('-~"') : this.#unit());
     if (reader.accept('~')) return wrapped('optional', isFirstDialect ? this.#sequenceOfUnions('~') : this.#unit());
     if (reader.accept('(')) {
-      const part = isFirstDialect ? this.#sequenceOfUnions() : this.#unionOfSequences(this.#unit());
+      const part = this.#clauses();
       reader.expect(')');
       return part;
     }

@@ -26,7 +26,7 @@ export class QueryReader extends Lexer {
   #scans = 0;
 
   constructor(query: string, index: IndexDefinition, { dialect, parameters, keepsStopWords }: QuerySettings) {
-    super(query.length > queryBytesMax ? tooLong() : query, dialect);
+    super(query.length > queryBytesMax ? tooLong() : query, dialect, (name) => fieldNamed(index, name) !== undefined);
     this.index = index;
     this.isFirstDialect = dialect === 1;
     this.stopWords = keepsStopWords || index.stopWords !== undefined ? new Set(keepsStopWords ? [] : index.stopWords) : defaultStopWordSet;

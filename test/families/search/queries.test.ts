@@ -1,0 +1,180 @@
+/** FT.SEARCH and FT.AGGREGATE over more hits than a page holds: three shards and a cluster answer as the data says. */
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { keySlot } from '../../../src/base/crc16.ts';
+import { agreed, migrate } from '../../cluster/migration-support.ts';
+import { type ClusterMember, MixedCluster } from '../../cluster/mixed-cluster.ts';
+import type { RespClient, Word } from '../../support/resp-client.ts';
+import { asMap, type Reply, ReplyError } from '../../support/resp-reply.ts';
+import type { Server } from '../../support/server.ts';
+import { pass } from '../../support/server-time.ts';
+import { connect, startTessera } from '../../support/start-server.ts';
+import { until } from '../../support/until.ts';
+
+const create = 'FT.CREATE i PREFIX 1 d: SCHEMA t TEXT g TAG n NUMERIC v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2'.split(' ');
+const count = 4000;
+const vector = (value: number): Buffer => Buffer.from(Float32Array.of(value).buffer);
+const documents = Array.from({ length: count }, (_, n): Word[] =>
+  ['HSET', `d:${n}`, 't', `word${n % 300} ${'filler '.repeat(n % 7)}${n % 11 === 0 ? 'running' : ''}`, 'g', `g${n % 4}`, 'n', n, 'v', vector(n)]);
+const keys = (...numbers: number[]): string[] => numbers.map((n) => `d:${n}`);
+const errorOf = (reply: Reply): string => (reply instanceof ReplyError ? reply.text : `no error: ${JSON.stringify(reply)}`);
+const run = (client: RespClient, line: string, ...more: Word[]): Promise<Reply> => client.call(...line.split(' '), ...more);
+const isFirst = ([, key]: Word[]): boolean => keySlot(Buffer.from(String(key)), 0, String(key).length) < 8192;
+const ownIndexes = async ({ client }: ClusterMember): Promise<string[]> =>
+  JSON.parse(String(await run(client, '_FT.PEER definitions {}'))).value.map(({ name, aliases }: { name: string; aliases: string[] }) => [name, ...aliases].join());
+
+let server: Server;
+let single: RespClient;
+beforeAll(async () => {
+  server = await startTessera({ shards: 3 });
+  single = await connect(server);
+  await single.pipeline([create, ...documents]);
+});
+afterAll(() => server.kill());
+
+function answersForAll(clientOf: () => RespClient): void {
+  test('sorts, and skips more than a page', async () => {
+    expect(await run(clientOf(), 'FT.SEARCH i * NOCONTENT SORTBY n DESC LIMIT 3500 3')).toEqual([count, ...keys(499, 498, 497)]);
+  });
+
+  test('finds the nearest of all, and then sorts them as asked', async () => {
+    const reply = await clientOf().call('FT.SEARCH', 'i', '@g:{g1}=>[KNN 3 @v $q AS d]', ...'SORTBY n DESC RETURN 1 d DIALECT 2 PARAMS 2 q'.split(' '), vector(100));
+    expect(reply).toEqual([3, 'd:105', ['d', '25'], 'd:101', ['d', '1'], 'd:97', ['d', '9']]);
+  });
+
+  test('groups and reduces', async () => {
+    const reducers = 'REDUCE COUNT 0 REDUCE AVG 1 @n AS mean REDUCE QUANTILE 2 @n 0.5 AS median REDUCE FIRST_VALUE 4 @n BY @n DESC AS last REDUCE COUNT_DISTINCT 1 @n AS kinds';
+    expect(await run(clientOf(), `FT.AGGREGATE i * GROUPBY 1 @g ${reducers} SORTBY 2 @mean DESC LIMIT 1 1`))
+      .toEqual([4, ['g', 'g2', '__generated_aliascount', '1000', 'mean', '2000', 'median', '1998', 'last', '3998', 'kinds', '1000']]);
+  });
+
+  test('gives every row once through a cursor', async () => {
+    const found: string[] = [];
+    let [rows, id] = await run(clientOf(), 'FT.AGGREGATE i * LOAD 1 @__key WITHCURSOR COUNT 700') as [string[][], number];
+    expect(rows.length).toBe(701);
+    for (;;) {
+      found.push(...rows.slice(1).map(([, key]) => key!));
+      if (id === 0) break;
+      [rows, id] = await run(clientOf(), 'FT.CURSOR READ i', id) as [string[][], number];
+    }
+    expect(found.toSorted()).toEqual(documents.map(([, key]) => key).toSorted());
+  });
+
+  test('shows a user only the keys that it may read', async () => {
+    const client = clientOf();
+    await run(client, 'ACL SETUSER narrow on nopass +@all ~d:12?');
+    const replies = await client.pipeline([
+      ['AUTH', 'narrow', 'x'], ['FT.SEARCH', 'i', '*', 'LIMIT', 0, 0], 'FT.AGGREGATE i * GROUPBY 0 REDUCE MAX 1 @n AS m'.split(' '), ['_FT.PEER', 'definitions', '{}'], ['AUTH', 'default', 'x'],
+    ]);
+    expect(replies).toEqual(['OK', [10], [1, ['m', '129']], new ReplyError('NOPERM No permissions to access a key'), 'OK']);
+  });
+}
+
+describe('one node', () => {
+  answersForAll(() => single);
+
+  test('puts a row into the group of each element of an array', async () => {
+    expect(await single.call('FT.AGGREGATE', 'i', '@n:[0 1]', 'LOAD', 1, 'g', 'APPLY', 'split(format("all,%s", @g))', ...'AS p GROUPBY 1 @p REDUCE COUNT 0 AS c SORTBY 1 @p'.split(' ')))
+      .toEqual([3, ['p', 'all', 'c', '2'], ['p', 'g0', 'c', '1'], ['p', 'g1', 'c', '1']]);
+  });
+
+  test('samples as many distinct rows as asked', async () => {
+    const [, [, sample]] = await run(single, 'FT.AGGREGATE i * GROUPBY 0 REDUCE RANDOM_SAMPLE 2 @n 50') as [number, [string, string[]]];
+    expect(new Set(sample).size).toBe(50);
+    expect(Math.max(...sample.map(Number))).toBeGreaterThan(count / 2);
+  });
+
+  test('keeps a cursor for its user, until it is deleted or idle', async () => {
+    const open = async (): Promise<number> => (await run(single, 'FT.AGGREGATE i * WITHCURSOR COUNT 1 MAXIDLE 60000') as number[])[1]!;
+    const [deleted, idle] = [await open(), await open()];
+    const other = await connect(server);
+    await other.pipeline(['ACL SETUSER other on nopass +@all ~*'.split(' '), ['AUTH', 'other', 'x']]);
+    expect(errorOf(await run(other, 'FT.CURSOR READ i', idle))).toBe(`Cursor not found, id: ${idle}`);
+    other.close();
+    expect(await run(single, 'FT.CURSOR DEL i', deleted)).toBe('OK');
+    expect(errorOf(await run(single, 'FT.CURSOR DEL i', deleted))).toBe('Cursor does not exist');
+    await pass(single, 61_000);
+    expect(errorOf(await run(single, 'FT.CURSOR READ i', idle))).toBe(`Cursor not found, id: ${idle}`);
+  });
+
+  test('ends a query that needs too much memory or time with an error', async () => {
+    const growth = ['APPLY', `"${'x'.repeat(10_000)}"`, 'AS', 's', 'APPLY', `format("${'%s'.repeat(10)}"${',@s'.repeat(10)})`, 'AS', 's'];
+    expect(errorOf(await run(single, 'FT.AGGREGATE i *', ...growth))).toMatch(/^Query needs more than 256 MB/);
+    expect(errorOf(await run(single, 'FT.AGGREGATE i * TIMEOUT 1 APPLY', `${'1+'.repeat(5000)}1`))).toBe('Timeout limit was reached');
+  });
+
+  test('says what is left out', async () => {
+    expect(errorOf(await run(single, 'FT.SUGADD s word 1'))).toBe('ERR FT.SUGADD is not supported');
+    expect(errorOf(await run(single, 'FT.SEARCH i * SUMMARIZE'))).toBe('SUMMARIZE is not supported');
+    expect(errorOf(await run(single, '_FT.PEER open {"words":1}'))).toBe('ERR syntax error');
+  });
+});
+
+describe('a cluster', () => {
+  let cluster: MixedCluster;
+  let first: ClusterMember, second: ClusterMember, late: ClusterMember;
+  const meet = (member: ClusterMember): Promise<Reply> => member.client.call('CONFIG', 'GET', 'cluster-port')
+    .then((reply) => first.client.call('CLUSTER', 'MEET', '127.0.0.1', member.port, (reply as string[])[1]!));
+
+  beforeAll(async () => {
+    cluster = await MixedCluster.start(['tessera', 'tessera', 'tessera'], {}, { shards: 2 });
+    [first, second, late] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
+    await run(first.client, 'CLUSTER ADDSLOTSRANGE 0 8191');
+    await run(second.client, 'CLUSTER ADDSLOTSRANGE 8192 16383');
+    await meet(second);
+    await Promise.all([first.isUp(), second.isUp()]);
+    await second.client.pipeline([create, ['FT.ALIASADD', 'alias', 'i']]);
+    await Promise.all([first.client.pipeline(documents.filter(isFirst)), second.client.pipeline(documents.filter((document) => !isFirst(document)))]);
+  });
+  afterAll(() => cluster.stop());
+
+  answersForAll(() => second.client);
+
+  test('scores and expands as one node does', async () => {
+    const line = 'FT.SEARCH i word*|runs NOCONTENT WITHSCORES SORTBY n LIMIT 0 400';
+    expect(await run(first.client, line)).toEqual(await run(single, line));
+  });
+
+  test('describes the index of all nodes', async () => {
+    expect(asMap(await run(first.client, 'FT.INFO alias')).get('num_docs')).toBe(count);
+    expect((await run(first.client, 'FT.TAGVALS i g') as string[]).toSorted()).toEqual(['g0', 'g1', 'g2', 'g3']);
+  });
+
+  test('lets one of two racing definitions win on all nodes, and drops it everywhere', async () => {
+    const replies = await Promise.all([run(first.client, 'FT.CREATE j PREFIX 1 x SCHEMA a TAG'), run(second.client, 'FT.CREATE j PREFIX 1 x SCHEMA b TAG')]);
+    expect(replies).toEqual(expect.arrayContaining(['OK', new ReplyError('Index already exists')]));
+    expect(await run(second.client, 'FT.DROPINDEX j')).toBe('OK');
+    expect([await ownIndexes(first), await ownIndexes(second)]).toEqual([['i,alias'], ['i,alias']]);
+  });
+
+  test('refuses to search in a transaction', async () => {
+    const [, , replies] = await first.client.pipeline([['MULTI'], ['FT.SEARCH', 'i', '*'], ['EXEC']]);
+    expect(errorOf((replies as Reply[])[0]!)).toMatch(/not allowed in a transaction/);
+  });
+
+  test('gives a later node the definitions, and finds all documents while slots move to it', async () => {
+    await meet(late);
+    await until('the late node has the index', async () => (await ownIndexes(late)).join() === 'i,alias');
+    await agreed(cluster);
+    const searcher = await connect(second.server);
+    const totals = new Set<string>();
+    const move = { isOver: false };
+    const moving = migrate(first, late, 0, 4000).finally(() => { move.isOver = true; });
+    while (!move.isOver) totals.add(JSON.stringify(await run(searcher, 'FT.SEARCH i * LIMIT 0 0')));
+    await moving;
+    searcher.close();
+    expect([...totals]).toEqual([`[${count}]`]);
+    expect(await run(late.client, 'FT.SEARCH alias * LIMIT 0 0')).toEqual([count]);
+  });
+
+  test('restores the index of a node that has lost it', async () => {
+    const lost = Number(await run(late.client, 'DBSIZE'));
+    await run(late.client, 'FLUSHALL');
+    expect(await run(second.client, 'FT.SEARCH i * LIMIT 0 0')).toEqual([count - lost]);
+  });
+
+  test('answers with an error, and changes nothing, while a primary is missing', async () => {
+    await late.kill();
+    for (const line of ['FT.SEARCH i *', 'FT.INFO i', 'FT.DROPINDEX i']) expect(errorOf(await run(second.client, line))).toContain(`127.0.0.1:${late.port}`);
+    expect([await ownIndexes(first), await ownIndexes(second)]).toEqual([['i,alias'], ['i,alias']]);
+  });
+});
