@@ -65,6 +65,8 @@ describe('queries', () => {
     ['-'.repeat(100_000), 'more than 128 levels'],
     [`@g:{${'x|'.repeat(10_000)}x}`, 'more than 10000 terms'],
     [`"${'x '.repeat(10_001)}"`, 'more than 10000 terms'],
+    ['x '.repeat(1001), 'more than 1000 words'],
+    ['(*)'.repeat(10_001), 'more than 10000 terms'],
     ['ab* '.repeat(101), 'more than 100 patterns'],
     [`%${'x'.repeat(257)}%`, 'more than 256 bytes'],
     [`"${'\\"'.repeat(100_000)}`, 'Syntax error'],
@@ -101,6 +103,13 @@ describe('expressions', () => {
     expect(() => evaluate(text)).toThrow(error);
   });
 
+  test('read a bounded amount for each row', () => {
+    const text = 'x'.repeat(2 ** 20);
+    const sum = (count: number) => compileExpression(Array.from({ length: count }, () => 'strlen(@s)').join('+'), () => () => text);
+    expect([1, 2].map(sum(16))).toEqual([2 ** 24, 2 ** 24]);
+    expect(() => sum(17)(null)).toThrow('for one row');
+  });
+
   test('of an index let no document pass for which they fail', () => {
     const passes = compileFilter('@age > 16');
     expect(['17', '3', 'old', undefined].map((age) => passes(() => age))).toEqual([true, false, false, false]);
@@ -112,6 +121,19 @@ describe('expressions', () => {
 });
 
 describe('the work of a query', () => {
+  test('fails if all queries hold too much, unless it holds little', () => {
+    const clock = { uptimeMs: () => 1 };
+    const [first, second, third] = [new Work(clock), new Work(clock), new Work(clock)];
+    first.hold(2 ** 28);
+    second.hold(2 ** 28);
+    third.hold(1000);
+    expect(() => third.hold(2 ** 21)).toThrow('more than 512 MB');
+    first.end();
+    first.release(2 ** 28);
+    expect(() => third.hold(2 ** 21)).not.toThrow();
+    expect(() => new Work(clock).hold(2 ** 28)).toThrow('more than 512 MB');
+  });
+
   test('sorts stably in steps, and ends at its timeout', async () => {
     const random = new Random(seed);
     const items = Array.from({ length: 5000 }, (_, i) => [random.below(50), i] as const);

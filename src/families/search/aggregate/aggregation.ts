@@ -56,6 +56,7 @@ export class Aggregation {
   close(): undefined {
     this.isDone = true;
     this.#source.close();
+    this.#run.work.end();
   }
 
   async* #rowsOfHits(): Batches {

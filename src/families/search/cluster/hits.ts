@@ -17,7 +17,7 @@ import { checkSlots, doPart, overPrimaries, type Target } from './parts.ts';
 
 export interface Found<Of extends Plan> {
   readonly plan: Of;
-  /** Has to be closed. */
+  /** The source has to be closed, and the work ended. */
   readonly source: HitSource;
   readonly work: Work;
 }
@@ -43,8 +43,13 @@ export const hitAnswerers: { [Of in 'survey' | 'open' | 'next' | 'close']: Answe
   open: (node, part) => doPart(node, part, async (index) => {
     const plan = planners[part.command](index, part.words);
     const request = requestOf(plan, part.reader);
-    const source = mergeHits(openHits(node, request, { ...deadlineOf(node, plan), statistics: part.statistics }), request, new Work(node.indexes.clock));
-    return servePage(node, { part, next: () => source.next(), close: () => source.close() });
+    const work = new Work(node.indexes.clock);
+    const source = mergeHits(openHits(node, request, { ...deadlineOf(node, plan), statistics: part.statistics }), request, work);
+    const close = (): void => {
+      source.close();
+      work.end();
+    };
+    return servePage(node, { part, next: () => source.next(), close });
   }),
   async next(node, { id }) {
     const served = servedBy(node.indexes).take(id);
@@ -116,6 +121,7 @@ async function servePage(node: SearchNode, served: Served, id?: number): Promise
   try {
     const page = await served.next();
     checkSlots(node, served.part);
+    if (page.isLast) served.close();
     return { page, id: page.isLast ? 0 : servedBy(node.indexes).put(served, servedIdleMsMax, id) };
   } catch (error) {
     served.close();

@@ -1,6 +1,6 @@
 /** Compiles the expressions of APPLY and FILTER to closures, by precedence climbing. */
 import { errorAt, unescaped } from '../query/lexer.ts';
-import { depthMax, expressionBytesMax } from '../query/limits.ts';
+import { depthMax, expressionBytesMax, readStringBytesMax } from '../query/limits.ts';
 import { readNumber } from '../query/numbers.ts';
 import { SearchError } from '../search-error.ts';
 import { functions } from './functions.ts';
@@ -75,6 +75,8 @@ class Compiler<Row> {
   #token: Token = { kind: 'end', text: '', offset: 0 };
   #at = 0;
   #depth = 0;
+  /** The strings that functions have read in the running evaluation. */
+  #readBytes = 0;
 
   constructor(text: string, bind: Binder<Row>) {
     this.#text = text;
@@ -84,7 +86,11 @@ class Compiler<Row> {
 
   whole(): Expression<Row> {
     const expression = this.#binary(0);
-    return this.#token.kind === 'end' ? expression : this.#fail();
+    if (this.#token.kind !== 'end') this.#fail();
+    return (row) => {
+      this.#readBytes = 0;
+      return expression(row);
+    };
   }
 
   /** A chain of operators is evaluated in a loop, so that its length takes no stack. */
@@ -139,8 +145,15 @@ class Compiler<Row> {
     while (this.#accept(',')) operands.push(this.#binary(0));
     this.#expect(')');
     if (operands.length < known.argumentsMin || operands.length > known.argumentsMax) throw new SearchError(`Invalid number of arguments for function '${name}'`);
-    if ('apply' in known) return (row) => known.apply(operands.map((each) => each(row)), name);
+    if ('apply' in known) return (row) => known.apply(operands.map((each) => this.#counted(each(row))), name);
     return (row) => operands[isTrue(operands[0]!(row)) ? 1 : 2]!(row);
+  }
+
+  #counted(value: Value): Value {
+    if (typeof value === 'string' && (this.#readBytes += value.length) > readStringBytesMax) {
+      throw new SearchError(`Expression reads more than ${readStringBytesMax} bytes of strings for one row`);
+    }
+    return value;
   }
 
   #exists(): Expression<Row> {

@@ -72,7 +72,7 @@ function occurrences(text: string, part: string): number {
   if (part === '') return text.length + 1;
   let count = 0;
   for (let at = text.indexOf(part); at >= 0; at = text.indexOf(part, at + 1)) {
-    if (++count * part.length > 16 * computedStringBytesMax) fail('contains: too many overlapping matches');
+    if (++count * part.length > text.length + computedStringBytesMax) fail('contains: too many overlapping matches');
   }
   return count;
 }
@@ -83,7 +83,7 @@ function substring(values: readonly Value[], name: string): string {
   const [offset, length] = [1, 2].map((i) =>
     (typeof values[i] === 'number' ? Math.trunc(values[i]) : fail(`Invalid type for argument ${i} in function '${name}': expected a number`))) as [number, number];
   const start = offset < 0 ? text.length + offset : offset;
-  return start < 0 ? '' : text.slice(start, Math.max(start, length < 0 ? text.length + length : start + length));
+  return start < 0 ? '' : copyOf(text, start, Math.max(start, length < 0 ? text.length + length : start + length));
 }
 
 function format(values: readonly Value[], name: string): string {
@@ -111,7 +111,7 @@ function split(values: readonly Value[], name: string): string[] {
     let end = at;
     while (start < end && strips.has(text[start]!)) start++;
     while (start < end && strips.has(text[end - 1]!)) end--;
-    if (start < end) parts.push(text.slice(start, end));
+    if (start < end) parts.push(copyOf(text, start, end));
   }
   return parts;
 }
@@ -120,6 +120,11 @@ function split(values: readonly Value[], name: string): string[] {
 function geoDistance(values: readonly Value[]): number {
   const numbers = values.flatMap((value): Value[] => (typeof value === 'string' ? value.split(/, ?| /, 3) : [value])).map((value) => toNumber(value) ?? NaN);
   return numbers.length === 4 ? Math.round(distanceMeters(...numbers as [number, number, number, number]) * 100) / 100 : NaN;
+}
+
+/** A slice would keep the whole text alive, which the limit of memory does not count. */
+function copyOf(text: string, start: number, end: number): string {
+  return Buffer.from(text.slice(start, end), 'latin1').toString('latin1');
 }
 
 function dateOf(value: Value): Date | undefined {

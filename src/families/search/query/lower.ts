@@ -19,7 +19,9 @@ export interface Expansion {
 }
 
 type Text = Extract<Syntax, { kind: 'text' }>;
+type ExpandedFields = Readonly<Record<'stemmed' | 'phonetic', Expansion['fields']>>;
 
+const expandedFields = new WeakMap<object, ExpandedFields>();
 const none: Query = { kind: 'none' };
 const affixBytesMin = 2;
 
@@ -42,17 +44,27 @@ export function scopeOf({ fields, isPhonetic }: Syntax, outer: Scope): Scope {
 /** Returns the terms that are searched beside a word. */
 export function expansionsOf({ match: { text }, isExpandable }: Text, scope: Scope): Expansion[] {
   if (isExpandable !== true || scope.isVerbatim) return [];
-  const fields = scope.index.fields.filter((field): field is TextField => field.type === 'TEXT' && (scope.fields?.includes(field.name) ?? true));
-  const stemmed = fields.filter(({ flags }) => !flags.includes('NOSTEM'));
-  const phonetic = scope.isPhonetic === false ? [] : fields.filter((field) => field.phonetic !== undefined);
-  if (scope.isPhonetic === true && phonetic.length === 0) throw new SearchError('field does not support phonetics');
-  const stem = stemmed.length === 0 ? undefined : stemOf(text, scope.language);
-  const within = (some: readonly TextField[]) => (term: string): Expansion =>
-    ({ term, fields: some.length === fields.length ? scope.fields : some.map(({ name }) => name) });
+  const { stemmed, phonetic } = expandedFieldsOf(scope);
+  if (scope.isPhonetic === true && phonetic?.length === 0) throw new SearchError('field does not support phonetics');
+  const stem = stemmed?.length === 0 ? undefined : stemOf(text, scope.language);
   return [
-    ...(stem === undefined ? [] : stem === text ? [`+${stem}`] : [`+${stem}`, stem]).map(within(stemmed)),
-    ...(phonetic.length === 0 ? [] : phoneticTerms(text)).map(within(phonetic)),
+    ...(stem === undefined ? [] : stem === text ? [`+${stem}`] : [`+${stem}`, stem]).map((term) => ({ term, fields: stemmed })),
+    ...(scope.isPhonetic === false || phonetic?.length === 0 ? [] : phoneticTerms(text)).map((term) => ({ term, fields: phonetic })),
   ];
+}
+
+/** Is computed once for each list of fields, not for each word. */
+function expandedFieldsOf({ index, fields: names }: Scope): ExpandedFields {
+  let expanded = expandedFields.get(names ?? index);
+  if (expanded === undefined) {
+    const chosen = names && new Set(names);
+    const fields = index.fields.filter((field): field is TextField => field.type === 'TEXT' && (chosen?.has(field.name) ?? true));
+    const having = (test: (field: TextField) => boolean): Expansion['fields'] =>
+      (fields.length > 0 && fields.every(test) ? names : fields.filter(test).map(({ name }) => name));
+    expanded = { stemmed: having(({ flags }) => !flags.includes('NOSTEM')), phonetic: having(({ phonetic }) => phonetic !== undefined) };
+    expandedFields.set(names ?? index, expanded);
+  }
+  return expanded;
 }
 
 function lowerUnweighted(node: Exclude<Syntax, Text>, scope: Scope): Query {

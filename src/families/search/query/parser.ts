@@ -103,7 +103,10 @@ class Parser {
       return part;
     }
     if (reader.is('field') && (isFirstDialect || this.#textScopes === 0)) return this.#fieldClause();
-    if (this.#textScopes === 0 && reader.accept('*')) return { kind: 'all' };
+    if (this.#textScopes === 0 && reader.accept('*')) {
+      reader.countTerms();
+      return { kind: 'all' };
+    }
     if (!isFirstDialect && reader.isAtKeyword('ISMISSING') && reader.isFollowedBy('(')) return missingClause(reader);
     return this.#text();
   }
@@ -150,7 +153,9 @@ class Parser {
     const isNumber = reader.is('number');
     const text = lowerCase(reader.plainTerm());
     reader.countTerms();
-    return reader.stopWords.has(text) ? undefined : { kind: 'text', match: { how: 'exact', text }, isExpandable: !isNumber && text !== '' };
+    if (reader.stopWords.has(text)) return undefined;
+    reader.countWord();
+    return { kind: 'text', match: { how: 'exact', text }, isExpandable: !isNumber && text !== '' };
   }
 
   #phrase(words: readonly string[]): Part {

@@ -4,7 +4,7 @@ import { type Field, fieldNamed, type IndexDefinition } from '../schema.ts';
 import { SearchError } from '../search-error.ts';
 import { defaultStopWords } from '../text/words.ts';
 import { errorAt, Lexer, type Token, unescaped } from './lexer.ts';
-import { patternBytesMax, queryBytesMax, scansMax, termsMax } from './limits.ts';
+import { patternBytesMax, queryBytesMax, scansMax, termsMax, wordsMax } from './limits.ts';
 import { readNumber } from './numbers.ts';
 
 export interface QuerySettings {
@@ -23,6 +23,7 @@ export class QueryReader extends Lexer {
   readonly #parameters: ReadonlyMap<string, string>;
   #bytes: number;
   #terms = 0;
+  #words = 0;
   #scans = 0;
 
   constructor(query: string, index: IndexDefinition, { dialect, parameters, keepsStopWords }: QuerySettings) {
@@ -92,6 +93,10 @@ export class QueryReader extends Lexer {
 
   countTerms(count = 1): void {
     if ((this.#terms += count) > termsMax) throw new SearchError(`Query has more than ${termsMax} terms`);
+  }
+
+  countWord(): void {
+    if (++this.#words > wordsMax) throw new SearchError(`Query has more than ${wordsMax} words`);
   }
 
   /** Counts a pattern, and returns it. */

@@ -26,11 +26,12 @@ export async function search(call: DoorCall): Promise<void> {
       }
       ({ total, isLast } = page);
     }
+    const elementsEach = 1 + [plan.hasScores, plan.hasPayloads, plan.hasSortKeys, plan.hasFields].filter(Boolean).length;
+    await writeResults(call.reply, { total, results, elementsEach, write: (hit) => writeHit(call.reply, hit, plan, elementsEach) }, work);
   } finally {
     source.close();
+    work.end();
   }
-  const elementsEach = 1 + [plan.hasScores, plan.hasPayloads, plan.hasSortKeys, plan.hasFields].filter(Boolean).length;
-  await writeResults(call.reply, { total, results, elementsEach, write: (hit) => writeHit(call.reply, hit, plan, elementsEach) }, work);
 }
 
 export async function explainAsText(call: DoorCall): Promise<void> {

@@ -2,12 +2,18 @@
 import type { Clock } from '../../../base/clock.ts';
 import { giveWay } from '../node.ts';
 import { SearchError } from '../search-error.ts';
-import { heldBytesMax } from './limits.ts';
+import { heldBytesMax, nodeHeldBytesMax, smallHeldBytes } from './limits.ts';
+import { perNode } from './parked.ts';
 
 const stepMs = 1;
 const sortedAtOnce = 512;
 
+/** Each node has a clock of its own. */
+const memoryOf = perNode<object, { heldBytes: number }>(() => ({ heldBytes: 0 }));
+
 export class Work {
+  /** Is the query's own once it has ended. */
+  #memory: { heldBytes: number };
   readonly #clock: Pick<Clock, 'uptimeMs'>;
   #stepEndMs = 0;
   #timeoutMs = 0;
@@ -16,6 +22,7 @@ export class Work {
 
   constructor(clock: Pick<Clock, 'uptimeMs'>, timeoutMs = 0) {
     this.#clock = clock;
+    this.#memory = memoryOf(clock);
     this.restart(timeoutMs);
   }
 
@@ -47,13 +54,23 @@ export class Work {
     this.#stepEndMs = nowMs + stepMs;
   }
 
+  /** Counts memory against the limits. A query that holds any has to call `end`. */
   hold(bytes: number): void {
-    this.#heldBytes += bytes;
+    this.release(-bytes);
     if (this.#heldBytes > heldBytesMax) throw new SearchError(`Query needs more than ${heldBytesMax / 2 ** 20} MB of memory: ask for fewer results or fields, or use a cursor`);
+    if (this.#heldBytes > smallHeldBytes && this.#memory.heldBytes > nodeHeldBytesMax) {
+      throw new SearchError(`TRYAGAIN Queries and cursors hold more than ${nodeHeldBytesMax / 2 ** 20} MB of memory`);
+    }
   }
 
   release(bytes: number): void {
     this.#heldBytes -= bytes;
+    this.#memory.heldBytes -= bytes;
+  }
+
+  end(): void {
+    this.release(this.#heldBytes);
+    this.#memory = { heldBytes: 0 };
   }
 
   /** Sorts stably, and gives way in between. */
