@@ -21,9 +21,12 @@ export async function runBackupCommand(argv: readonly string[]): Promise<void> {
   try {
     const request = parseBackupArguments(argv, process.env);
     if (request.action === 'help') return terminal.say(backupUsage.trimEnd());
-    if (!request.isNodeOnly) await refusePartOfCluster(request);
+    const share = request.isNodeOnly ? undefined : await askForShare(request);
     const { bytes } = await interruptible((signal) => fetchSnapshot({ ...request, signal }), interruption(`${request.path} is as it was`));
     terminal.say(`${request.path}: ${formatAmount(bytes)}`);
+    if (share === undefined) return;
+    terminal.complain(`WARNING: this is no backup of the cluster. The node has ${share}, and the file lacks the keys of the other nodes.
+"tessera cluster backup HOST:PORT DIR" saves the whole cluster; --node-only says that this node alone is meant.`);
   } catch (error) {
     process.exitCode = error instanceof UsageError ? 2 : 1;
     const advice = error instanceof UsageError ? '\n"tessera backup --help" tells how.' : '';
@@ -31,14 +34,12 @@ export async function runBackupCommand(argv: readonly string[]): Promise<void> {
   }
 }
 
-/** Throws CommandError if the node is in a cluster and is not known to have all of its keys. */
-async function refusePartOfCluster({ from, access }: BackupRequest): Promise<void> {
-  const share = await withClient(from, { ...access, silenceMsMax: 60_000 }, shareOfCluster).catch((error: unknown) => {
+async function askForShare({ from, access }: BackupRequest): Promise<string | undefined> {
+  return await withClient(from, { ...access, silenceMsMax: 60_000 }, shareOfCluster).catch((error: unknown) => {
+    // A node that will not tell, as one that is busy, may still give its data.
+    if (isErrorReply(error)) return undefined;
     throw new CommandError(firstContactReason(error, access.tls !== undefined), { cause: error });
   });
-  if (share === undefined) return;
-  throw new CommandError(`this node has ${share} of a cluster, so the file would lack the keys of the other nodes.
-"tessera cluster backup HOST:PORT DIR" saves the whole cluster; --node-only saves this node alone.`);
 }
 
 /** Says which part of a cluster the node has; undefined if it has all keys. */
@@ -51,7 +52,7 @@ async function shareOfCluster(client: Client): Promise<string | undefined> {
   if (!isCluster) return undefined;
   const lines = await client.text('CLUSTER', 'NODES').then(parseNodeLines, () => undefined);
   const me = lines?.find(isMyself);
-  if (lines === undefined || me === undefined) return 'a part';
+  if (lines === undefined || me === undefined) return 'a part of the slots';
   const count = countSlots((lines.find(({ id }) => id === me.primaryId) ?? me).slots) - me.open.filter(({ direction }) => direction === 'to').length;
   return count === SLOT_COUNT ? undefined : `${count} of the ${SLOT_COUNT} slots`;
 }

@@ -65,7 +65,7 @@ the disk. To restore it, start a node with it as dump.rdb in an empty data direc
 A node that has only a part of a cluster's keys is refused: "tessera cluster backup" saves them all.
 
   -s, --socket PATH    the node at this unix socket
-      --node-only      save the keys of this node, although its cluster has others
+      --node-only      do not warn that the node's cluster has other keys
       --user NAME, -a, --pass PASSWORD (or REDISCLI_AUTH in the environment)
       --tls, --cacert FILE, --cert FILE, --key FILE, --sni NAME, --insecure
 `;

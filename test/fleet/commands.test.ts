@@ -41,15 +41,14 @@ async function tagsOn(node: Node, count: number): Promise<string[]> {
 }
 
 describe('tessera backup', () => {
-  test('refuses a node that has a part of the keys, also to a user who may only fetch snapshots', async () => {
+  test('warns of a node that has a part of the keys, also a user who may only fetch snapshots', async () => {
     const path = join(makeTempDir('backup'), 'dump.rdb');
     await a.call('ACL', 'SETUSER', 'saver', 'on', '>secret', '+sync', '+replconf');
     const asSaver = ['--user', 'saver', '--pass', 'secret'];
-    expect(await runProgram(['backup', a.name, path])).toMatchObject({ code: 1, errors: expect.stringContaining('has 8192 of the 16384 slots') });
-    expect(await runProgram(['backup', a.name, path, ...asSaver])).toMatchObject({ code: 1, errors: expect.stringContaining('"tessera cluster backup') });
-    expect(existsSync(path)).toBe(false);
-    expect(await runProgram(['backup', a.name, path, '--node-only', ...asSaver])).toMatchObject({ code: 0 });
+    expect(await runProgram(['backup', a.name, path])).toMatchObject({ code: 0, errors: expect.stringContaining('has 8192 of the 16384 slots') });
+    expect(await runProgram(['backup', a.name, path, ...asSaver])).toMatchObject({ code: 0, errors: expect.stringContaining('"tessera cluster backup') });
     expect(existsSync(path)).toBe(true);
+    expect(await runProgram(['backup', a.name, path, '--node-only', ...asSaver])).toMatchObject({ code: 0, errors: '' });
   });
 
   test('says that nobody listens', async () => {
