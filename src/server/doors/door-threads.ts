@@ -106,8 +106,10 @@ export class DoorThreads {
 
   // What the node tells the doors.
 
+  /** A command that has caused the change, such as CONFIG SET, ends only when the doors have the view. */
   forwardBy(view: ForwardingView): void {
     this.#post({ kind: 'forwarding', view });
+    this.#mustConfirm = true;
   }
 
   prepareStream(stream: StreamHandle): void {
