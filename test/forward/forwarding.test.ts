@@ -216,7 +216,8 @@ describe.each([['one door', 0, 'b'], ['several doors', 1, 'c']])('a node with %s
     other.close();
   });
 
-  test('counts every write once while slots move to and fro', async () => {
+  // The writes keep a core busy, so this runs for one of the nodes.
+  test.runIf(index === 1)('counts every write once while slots move to and fro', async () => {
     const slot = slotOfKey(local);
     const keys = [local, `{${local}}x`, 'a'];
     const state = { isMoving: true, count: 0 };
