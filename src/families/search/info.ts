@@ -1,4 +1,4 @@
-/** FT.INFO, FT._LIST and FT.TAGVALS. Of Redis's figures, FT.INFO has those that mean something here. */
+/** FT.INFO, FT._LIST and FT.TAGVALS. */
 import { formatDouble } from '../../base/format-double.ts';
 import type { DoorCall } from '../../commands/call/door-call.ts';
 import type { ReplyWriter } from '../../protocol/reply-writer.ts';
@@ -55,8 +55,13 @@ function replyInfo(call: DoorCall, definition: IndexDefinition, figures: IndexFi
     num_records: recordCount,
     inverted_sz_mb: double((usedBytes - vectorBytes) / megabyte),
     vector_index_sz_mb: double(vectorBytes / megabyte),
+    total_inverted_index_blocks: 0,
+    ...zeros('offset_vectors_sz_mb', 'doc_table_size_mb', 'sortable_values_size_mb', 'key_table_size_mb', 'tag_overhead_sz_mb', 'text_overhead_sz_mb'),
     total_index_memory_sz_mb: double(usedBytes / megabyte),
+    ...zeros('geoshapes_sz_mb'),
     records_per_doc_avg: double(recordCount / documentCount),
+    bytes_per_record_avg: double(recordCount === 0 ? NaN : (usedBytes - vectorBytes) / recordCount),
+    ...zeros('offsets_per_term_avg', 'offset_bits_per_record_avg'),
     hash_indexing_failures: countOf(failures),
     indexing: figures.scannedShares < figures.shardCount ? 1 : 0,
     percent_indexed: double(figures.scannedShares / figures.shardCount),
@@ -69,6 +74,11 @@ function replyInfo(call: DoorCall, definition: IndexDefinition, figures: IndexFi
     'field statistics': list(fields.map(({ path, name }) =>
       map({ identifier: path, attribute: name, 'Index Errors': map(errors(failures.filter(({ field }) => field === name))) }))),
   }));
+}
+
+/** Clients read the reply by position, so the figures of structures that do not exist here keep their places. */
+function zeros(...names: readonly string[]): Pairs {
+  return Object.fromEntries(names.map((name) => [name, double(0)]));
 }
 
 function errorPairs(failures: readonly Failures[], isShown: boolean): Pairs {
