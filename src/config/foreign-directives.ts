@@ -20,10 +20,13 @@ const otherDirectives: readonly string[] = ['include', 'rename-command', 'user',
 /** Throws OptionError unless a `loadmodule` line names a module that is built in, and asks nothing more of it. */
 export function checkModule(path: string, args: readonly string[]): void {
   const file = basename(path).toLowerCase().replace(/\.so$/, '');
-  if (!families.some(({ module }) => module?.files.includes(file))) {
+  const family = families.find(({ module }) => module?.files.includes(file));
+  if (family === undefined) {
     throw new OptionError('this module is not built in, and none can be loaded: remove the line if nothing needs this one');
   }
-  if (args.length > 0) throw new OptionError('this module is built in and takes no arguments: set its directives instead');
+  if (args.length === 0) return;
+  const names = (family.directives ?? []).map(({ name }) => name).join(', ');
+  throw new OptionError(`this module is built in and takes no arguments: remove them${names === '' ? '' : `, and use the directives ${names}`}`);
 }
 
 /** Returns why the directive has no effect. Throws OptionError if there is no such directive, or if somebody may rely on its effect. */

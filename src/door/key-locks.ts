@@ -95,6 +95,11 @@ export class KeyLocks {
     return this.#keysOfSlot[slot] !== 0 && this.#names.has(latin1(bytes, offset, length));
   }
 
+  /** Whether any key of a slot is locked. */
+  holdsKeyOf(slot: number): boolean {
+    return this.#keysOfSlot[slot] !== 0;
+  }
+
   #released(): void {
     this.#count(-1);
     const waiters = this.#waiters;

@@ -292,8 +292,12 @@ export class KeyJudge {
 
   /** Whether argument `key`, a key of `slot`, is locked for the command. */
   #isLocked(session: Session, request: Request, key: number, slot: number): boolean {
-    const isWrite = (this.#flagsOf(request) & mayWrite) !== 0;
-    return !session.who.isInternal && this.#locks.holds(slot, isWrite, request.bytes, request.offset(key), request.length(key));
+    const flags = this.#flagsOf(request);
+    const isWrite = (flags & mayWrite) !== 0;
+    if (session.who.isInternal) return false;
+    // The value may name a locked key of its slot, and the command write to that.
+    if (isWrite && (flags & followsLinks) !== 0 && this.#locks.holdsKeyOf(slot)) return true;
+    return this.#locks.holds(slot, isWrite, request.bytes, request.offset(key), request.length(key));
   }
 
   #flagsOf(request: Request): number {

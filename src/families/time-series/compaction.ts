@@ -25,9 +25,14 @@ const views = new WeakMap<Series, Rule>();
 export function expectDestinations(call: Call, series: Series, time: number): void {
   for (const rule = firstRuleOf(series); rule.address !== 0; rule.address = rule.next) {
     if (rule.startOf(time) === rule.openStart) continue;
-    expectReach(call, rule.slot);
+    expectReach(call, rule.slot, rule);
     if (reaches(call, rule.slot)) call.keyspaceOfSlot(rule.slot).assureRoom(destinationBytesMax);
   }
+}
+
+/** Rejects the command unless all destinations can be reached, whatever it is going to change. */
+export function expectAllDestinations(call: Call, series: Series): void {
+  for (const rule = firstRuleOf(series); rule.address !== 0; rule.address = rule.next) expectReach(call, rule.slot, rule);
 }
 
 /** Follows a sample that has been stored. `isNewest` says that it was appended. */

@@ -75,4 +75,5 @@ export const sourceIsDestination = tsdb('the source key already has a source rul
 export const destinationIsSource = tsdb('the destination key already has a dst rule');
 export const destinationIsTaken = tsdb('the destination key already has a src rule');
 export const noRule = tsdb('compaction rule does not exist');
+export const linkedKeyMoving = 'TRYAGAIN TSDB: the other key of a compaction rule may be on another node while the slot moves';
 export const linkedKeyNotLocked = 'TRYAGAIN TSDB: the other key of a compaction rule is on a shard that this command has not locked';

@@ -5,15 +5,17 @@
  * The other key may be on another shard. Once a node has a rule across slots, doors lock all shards for the commands that may follow one
  * (`linkedKeys` of their rows).
  */
+import { SlotAccess } from '../../channel/control.ts';
 import type { Call } from '../../commands/call/call.ts';
 import { emitValue } from '../../commands/emit-entry.ts';
+import { Place, placeOf } from '../../commands/table/table.ts';
 import { ChangedKey } from '../../effects/changed-key.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
 import { changeMark } from '../../keyspace/change-mark.ts';
 import { typeOf } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { Sample } from './chunk.ts';
-import { linkedKeyNotLocked, reject } from './errors.ts';
+import { linkedKeyMoving, linkedKeyNotLocked, reject } from './errors.ts';
 import type { Rule } from './rule.ts';
 import type { Series } from './series.ts';
 import { seriesType, storeOf } from './store.ts';
@@ -40,9 +42,19 @@ export function reaches(call: Call, slot: number): boolean {
   return !isLoadingOwnLog(call) && call.participants.includes(slot % call.shardCount);
 }
 
-/** Rejects a client's command that was routed before the node had a rule across slots, and has come upon one. */
-export function expectReach(call: Call, slot: number): void {
-  if (call.nowMs !== 0 && !reaches(call, slot)) reject(linkedKeyNotLocked);
+/**
+ * Rejects a client's command that cannot tell what has become of a linked key. Either it was routed before the node had a rule across
+ * slots, or the key is missing while its slot moves key by key, and so may be on the other node.
+ */
+export function expectReach(call: Call, slot: number, link: { readonly destination: string } | string): void {
+  if (call.nowMs === 0) return;
+  if (!reaches(call, slot)) reject(linkedKeyNotLocked);
+  const isMoving = call.control.slotAccess[slot] === SlotAccess.none && slot === call.slot && placeOf[call.id] === Place.shard;
+  if (isMoving && findPeer(call, typeof link === 'string' ? link : link.destination) === undefined) reject(linkedKeyMoving);
+}
+
+export function expectAllLinks(call: Call, series: Series): void {
+  for (const key of series.linkedKeys) expectReach(call, slotOfKey(key), key);
 }
 
 /** Returns the series under a key, if there is one in memory that the command may use. */
@@ -81,7 +93,7 @@ export function liveSource(call: Call, series: Series): string | undefined {
 /** Returns what LATEST adds to a destination: the open bucket of its source. */
 export function openBucketOf(call: Call, series: Series): Sample | undefined {
   const { source } = series;
-  if (source !== undefined) expectReach(call, slotOfKey(source));
+  if (source !== undefined) expectReach(call, slotOfKey(source), source);
   const rule = sourceOf(call, series)?.rule;
   if (rule === undefined || rule.openStart <= series.lastTime) return undefined;
   return rule.open.isEmpty && rule.aggregator !== 'countnan' ? undefined : new Sample().set(rule.openStart, rule.open.result());
@@ -97,9 +109,8 @@ export function announceChange(call: Call, { slot, key }: Peer, event: KeyEvent)
 export function prepareRename(call: Call, entry: number): (placed: number) => void {
   const series = storeOf(call.keyspaceOf(1)).of(entry);
   const [oldKey, newKey] = [call.latin1(1), call.latin1(2)];
-  const others = series.linkedKeys;
-  for (const key of others) expectReach(call, slotOfKey(key));
-  for (const keyspace of call.heldKeyspaces()) keyspace.assureRoom((others.length + 1) * (newKey.length + 2 ** 16));
+  expectAllLinks(call, series);
+  for (const keyspace of call.heldKeyspaces()) keyspace.assureRoom((series.linkedKeys.length + 1) * (newKey.length + 2 ** 16));
   return (placed) => {
     const store = storeOf(call.keyspaceOf(2));
     const renamed = store.of(placed);

@@ -11,7 +11,7 @@ import { eventNamed } from '../family-code.ts';
 import { integerAt, isWord, readAggregation, rejectArity, seriesAt } from './arguments.ts';
 import * as errors from './errors.ts';
 import { reject } from './errors.ts';
-import { destinationOf, findPeer, liveRules, liveSource, reaches } from './links.ts';
+import { destinationOf, expectAllLinks, findPeer, liveRules, liveSource, reaches } from './links.ts';
 import type { RuleTerms } from './rule.ts';
 import type { Series } from './series.ts';
 import { storeOf } from './store.ts';
@@ -66,8 +66,10 @@ function readTerms(call: Call): RuleTerms {
 
 /** A destination has one source, and rules make no chains. */
 function expectUnlinked(call: Call, source: Series): void {
+  expectAllLinks(call, source);
   if (liveSource(call, source) !== undefined) reject(errors.sourceIsDestination);
   const destination = seriesAt(call, 2, call.findForWrite(2));
+  expectAllLinks(call, destination);
   if (liveRules(call, destination).length > 0) reject(errors.destinationIsSource);
   if (liveSource(call, destination) !== undefined) reject(errors.destinationIsTaken);
 }

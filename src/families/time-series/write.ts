@@ -12,7 +12,7 @@ import { oom } from '../../protocol/errors.ts';
 import { eventNamed } from '../family-code.ts';
 import { defaultPolicy, doubleAt, findWord, isPlainNumber, isWord, readBounds, readPolicy, rejectArity, seriesAt } from './arguments.ts';
 import { Sample } from './chunk.ts';
-import { compactRemoval, compactSample, expectDestinations } from './compaction.ts';
+import { compactRemoval, compactSample, expectAllDestinations, expectDestinations } from './compaction.ts';
 import { createSeries, type NewSeries, readNewSeries } from './create.ts';
 import * as errors from './errors.ts';
 import { reject, Rejection } from './errors.ts';
@@ -47,8 +47,12 @@ export function add(call: Call): void {
 
 export function madd(call: Call): void {
   if (call.argc % 3 !== 1) rejectArity(call);
-  // Keys that are on disk come back before the first change, since that may fail.
-  for (let i = 1; i < call.argc; i += 3) call.findForWrite(i);
+  // What fails the whole command comes before the first change: a value that cannot be read from disk, and TRYAGAIN.
+  for (let i = 1; i < call.argc; i += 3) {
+    const entry = call.findForWrite(i);
+    const keyspace = call.keyspaceOf(i);
+    if (entry !== 0 && typeOf(keyspace.arena, entry) === seriesType) expectAllDestinations(call, storeOf(keyspace).current(entry));
+  }
   call.reply.array((call.argc - 1) / 3);
   if (call.argc > 4) beginEffects(call);
   for (let i = 1; i < call.argc; i += 3) {

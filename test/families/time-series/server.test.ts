@@ -98,7 +98,7 @@ test('rules are applied to what Redis has logged, which is only the commands of 
   expect(await sums()).toEqual(inEach([0, '8']));
 });
 
-test('rules and labels move with their slot while samples come', async () => {
+test('rules and labels move with their slot while samples come, and back key by key', async () => {
   const cluster = await MixedCluster.start(['tessera', 'tessera'], {}, { shards: 2 });
   const [from, to] = cluster.members as [ClusterMember, ClusterMember];
   const [, busPort] = await to.client.call('CONFIG', 'GET', 'cluster-port') as string[];
@@ -119,5 +119,21 @@ test('rules and labels move with their slot while samples come', async () => {
   expect(written).toHaveLength(300);
   expect(written).toEqual(await rowsOf('AGGREGATION sum 2 FILTER t=raw'));
   expect(await from.client.call('TS.QUERYINDEX', 't=raw')).toEqual([]);
+
+  // Slot 0 goes back, and the first rule's keys are apart meanwhile.
+  const [raw, total] = pairs[0]!;
+  const keys = await to.client.call('CLUSTER', 'GETKEYSINSLOT', 0, 1000) as string[];
+  const move = (...moved: readonly string[]): Promise<unknown> => to.client.call('MIGRATE', '127.0.0.1', from.port, '', 0, 9000, 'KEYS', ...moved);
+  const next = (time + 4) * 2;
+  await from.client.call('CLUSTER', 'SETSLOT', 0, 'IMPORTING', await to.id());
+  await to.client.call('CLUSTER', 'SETSLOT', 0, 'MIGRATING', await from.id());
+  expect(await move(total)).toBe('OK');
+  const rejected = await to.client.pipeline([['TS.ADD', raw, next, 1], ['TS.MADD', raw, next, 1], ['TS.DEL', raw, 0, 1]]) as ReplyError[];
+  expect(rejected.map(({ text }) => text.split(' ')[0])).toEqual(['TRYAGAIN', 'TRYAGAIN', 'TRYAGAIN']);
+  expect(await move(...keys.filter((key) => key !== total))).toBe('OK');
+  const [, added, , source, , destination] = await from.client.pipeline([
+    ['ASKING'], ['TS.ADD', raw, next, 1], ['ASKING'], ['TS.RANGE', raw, '-', '+', 'AGGREGATION', 'sum', 2], ['ASKING'], ['TS.RANGE', total, '-', '+', 'LATEST'],
+  ]);
+  expect([added, destination]).toEqual([next, source]);
   await cluster.stop();
 });

@@ -106,6 +106,8 @@ argument must be a memory value`);
     ['unixsocketperm 8', "argument couldn't be parsed as an octal number"],
     ['unixsocketperm 1000', 'argument must be between 0 and 777 inclusive'],
     ['maxmemory-policy lru', 'argument(s) must be one of the following: volatile-lru, volatile-lfu, volatile-random, volatile-ttl, volatile-lrm, allkeys-lru, allkeys-lfu, allkeys-random, allkeys-lrm, noeviction'],
+    ['loadmodule /m/redistimeseries.so RETENTION_POLICY 5', 'this module is built in and takes no arguments: remove them, and use the directives ts-retention-policy, ' +
+      'ts-chunk-size-bytes, ts-duplicate-policy, ts-encoding, ts-ignore-max-time-diff, ts-ignore-max-val-diff'],
     ['loadmodule auth.so', 'this module is not built in, and none can be loaded: remove the line if nothing needs this one'],
     ['appendfilename a/b', "appendfilename can't be a path, just a filename"],
     ['appenddirname ""', "appenddirname can't be empty"],
