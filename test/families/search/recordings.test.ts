@@ -1,0 +1,48 @@
+/** Plays the recordings of Redis's search module. One shard has Redis's order of ties. */
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { stemOf } from '../../../src/families/search/text/words.ts';
+import { decodeReply } from '../../support/resp-reply.ts';
+import type { Server } from '../../support/server.ts';
+import { startTessera } from '../../support/start-server.ts';
+import { readScenes, replayScenes, type Step } from '../replay.ts';
+
+/** The replies that differ on purpose, with what we answer. */
+const exceptions: readonly (readonly [command: RegExp, reply: RegExp])[] = [
+  [/ (HIGHLIGHT|EXPLAINSCORE)\b/, /^-(HIGHLIGHT|EXPLAINSCORE) is not supported/],
+  [/ DIALECT 3$/, /^-DIALECT 3 is not supported for values of JSON documents/],
+  // LangChain writes no parentheses around a filter.
+  [/ @tags:\{hat\} @price:\[0 20\] => \[KNN .* DIALECT 2$/, /^[*%][^]*d:2\r/],
+  // Two documents tie for the last place.
+  [/=>\[KNN 3 @v \$q\] /, /d:1\r[^]*d:2\r[^]*d:4\r[^]*1\.46000003815/],
+  // Libraries look for these texts.
+  [/^FT\.(SEARCH|AGGREGATE) no /, /^-no: no such index/],
+  [/^FT\.DROPINDEX no$/, /^-Unknown Index name/],
+];
+const comparedInfo = ['index_name', 'index_options', 'index_definition', 'attributes', 'num_docs', 'hash_indexing_failures'];
+
+const isExcepted = ({ c }: Step, reply: string): boolean => exceptions.some(([command, ours]) => command.test(c.join(' ')) && ours.test(reply));
+
+let server: Server;
+beforeAll(async () => { server = await startTessera({ shards: 1 }); });
+afterAll(() => server.kill());
+
+test.each([2, 3] as const)('answers as Redis does in RESP%i', async (protocol) => {
+  expect(await replayScenes(server, readScenes('redis-8.0-search'), { protocol, comparable, isExcepted })).toEqual([]);
+});
+
+test('stems English words as Redis does', () => {
+  const pairs = readScenes('redis-8.0-stems') as unknown as [word: string, stem: string][];
+  expect(pairs.length).toBe(1626);
+  expect(pairs.filter(([word, stem]) => stemOf(word, 'english') !== stem)).toEqual([]);
+});
+
+/** Scores and distances are compared to five digits, sets in any order, and of FT.INFO what does not depend on the implementation, with its position. */
+function comparable(reply: string, { c: [command] }: Step): string {
+  const value = decodeReply(Buffer.from(reply, 'latin1'));
+  const flat = value instanceof Map ? [...value].flat() : value;
+  if (command === 'FT.TAGVALS' && Array.isArray(flat)) return JSON.stringify(flat.map(String).toSorted());
+  const compared = command === 'FT.INFO' && Array.isArray(flat) ? comparedInfo.map((name) => [flat.indexOf(name), flat[flat.indexOf(name) + 1]]) : value;
+  const types = command === 'FT.INFO' ? '' : reply.match(/^[-+*%~,:_$]/gm)!.join('');
+  return types + JSON.stringify(compared, (_, each) =>
+    (each instanceof Map ? [...each] : /^\d+\.\d{8,}$/.test(String(each)) && !Array.isArray(each) ? Number(each).toPrecision(5) : each));
+}
