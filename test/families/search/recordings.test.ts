@@ -12,8 +12,6 @@ const exceptions: readonly (readonly [command: RegExp, reply: RegExp])[] = [
   [/ DIALECT 3$/, /^-DIALECT 3 is not supported for values of JSON documents/],
   // LangChain writes no parentheses around a filter.
   [/ @tags:\{hat\} @price:\[0 20\] => \[KNN .* DIALECT 2$/, /^[*%][^]*d:2\r/],
-  // Two documents tie for the last place.
-  [/=>\[KNN 3 @v \$q\] /, /d:1\r[^]*d:2\r[^]*d:4\r[^]*1\.46000003815/],
   // Libraries look for these texts.
   [/^FT\.(SEARCH|AGGREGATE) no /, /^-no: no such index/],
   [/^FT\.DROPINDEX no$/, /^-Unknown Index name/],
@@ -27,7 +25,10 @@ beforeAll(async () => { server = await startTessera({ shards: 1 }); });
 afterAll(() => server.kill());
 
 test.each([2, 3] as const)('answers as Redis does in RESP%i', async (protocol) => {
-  expect(await replayScenes(server, readScenes('redis-8.0-search'), { protocol, comparable, isExcepted })).toEqual([]);
+  const excepted: Step[] = [];
+  const counted = (step: Step, reply: string): boolean => isExcepted(step, reply) && excepted.push(step) > 0;
+  expect(await replayScenes(server, readScenes('redis-8.0-search'), { protocol, comparable, isExcepted: counted })).toEqual([]);
+  expect(excepted.length).toBe(13);
 });
 
 test('stems English words as Redis does', () => {
