@@ -1,4 +1,4 @@
-/** A server loads no code of a family until it is used, from the sources and from the bundle. */
+/** The bundle loads no code of a family until it is used. For the sources, test/unit/layering.test.ts shows that nothing imports that code. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
@@ -19,10 +19,10 @@ function sourcesOf(map: URL): string[] {
   return existsSync(map) ? (JSON.parse(readFileSync(map, 'utf8')) as { sources: string[] }).sources : [];
 }
 
-test.each(['src/main.ts', 'dist/src/main.js'])('%s loads the code of a family with its first command', async (main) => {
+test('a server loads the code of a family with its first command', async () => {
   const dir = makeTempDir();
   writeFileSync(`${dir}/recorder.mjs`, recorder(`${dir}/loaded`));
-  const words = ['--import', `${dir}/recorder.mjs`, root + main, '--port', '0', '--unixsocket', `${dir}/socket`, '--dir', dir, '--shards', '2', '--save', ''];
+  const words = ['--import', `${dir}/recorder.mjs`, `${root}dist/src/main.js`, '--port', '0', '--unixsocket', `${dir}/socket`, '--dir', dir, '--shards', '2', '--save', ''];
   const child = spawn(process.execPath, words, { stdio: 'ignore' });
   onTestFinished(async () => { if (child.kill('SIGKILL')) await once(child, 'exit'); });
   let client: RespClient | undefined;
@@ -33,7 +33,7 @@ test.each(['src/main.ts', 'dist/src/main.js'])('%s loads the code of a family wi
   /** The families of which a loaded file holds more than the facts. A file of the bundle names its sources in its map. */
   const loadedFamilies = (): string[] => {
     const urls = new Set(readFileSync(`${dir}/loaded`, 'utf8').split('\n').filter((url) => url.startsWith('file:')));
-    const sources = [...urls].flatMap((url) => (url.endsWith('.js') ? sourcesOf(new URL(`${url}.map`)) : [url]));
+    const sources = [...urls].flatMap((url) => sourcesOf(new URL(`${url}.map`)));
     return [...new Set(sources.flatMap((source) => /src\/families\/([\w-]+)\/(?!family\.ts|[\w-]*rows\.ts)/.exec(source)?.[1] ?? []))];
   };
   await client!.pipeline([['COMMAND', 'DOCS'], ['ACL', 'CAT'], ['MODULE', 'LIST'], ['KEYS', '*'], ['INFO', 'everything'], ['FLUSHALL']]);

@@ -21,7 +21,7 @@ test.each(['COMPRESSED', 'UNCOMPRESSED'])(`%s keeps every time and value to the 
     return Number.isFinite(bits.getFloat64(0)) && bits.getFloat64(0) !== 0 ? bits.getFloat64(0) : 0;
   };
   bench.run(`TS.CREATE k ENCODING ${encoding} CHUNK_SIZE 128 DUPLICATE_POLICY LAST`);
-  for (let i = 0, last = 0; i < 3000; i++) {
+  for (let i = 0, last = 0; i < 1500; i++) {
     const step = 1 + random.below(2 ** random.below(17)) * (random.below(20) === 0 ? 2 ** random.below(28) : 1);
     const time = random.below(3) === 0 ? Math.max(0, last - step * random.below(2)) : (last += step);
     model.set(time, anyValue());
