@@ -27,7 +27,7 @@ afterAll(() => server.kill());
 test.each([2, 3] as const)('answers as Redis does in RESP%i', async (protocol) => {
   const excepted: Step[] = [];
   const counted = (step: Step, reply: string): boolean => isExcepted(step, reply) && excepted.push(step) > 0;
-  expect(await replayScenes(server, readScenes('redis-8.0-search'), { protocol, comparable, isExcepted: counted })).toEqual([]);
+  expect(await replayScenes(server, readScenes('redis-8.0-search').map(withWaitForScan), { protocol, comparable, isExcepted: counted })).toEqual([]);
   expect(excepted.length).toBe(13);
 });
 
@@ -36,6 +36,12 @@ test('stems English words as Redis does', () => {
   expect(pairs.length).toBe(1626);
   expect(pairs.filter(([word, stem]) => stemOf(word, 'english') !== stem)).toEqual([]);
 });
+
+/** A bad document that is written during the initial scan may count as two failures, so a search waits for the scan of the empty server. */
+function withWaitForScan(scene: readonly Step[]): Step[] {
+  const r3 = '%5\r\n+attributes\r\n*0\r\n+format\r\n+STRING\r\n+results\r\n*0\r\n+total_results\r\n:0\r\n+warning\r\n*0\r\n';
+  return scene.toSpliced(scene.findIndex(({ c }) => c[0] === 'FT.CREATE') + 1, 0, { c: ['FT.SEARCH', 'i', '*'], r2: '*1\r\n:0\r\n', r3 });
+}
 
 /** Scores and distances are compared to five digits, sets in any order, and of FT.INFO what does not depend on the implementation, with its position. */
 function comparable(reply: string, { c: [command] }: Step): string {
