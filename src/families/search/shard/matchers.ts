@@ -6,7 +6,10 @@ import { DocumentWord, fieldBits, TermEntry } from './document.ts';
 import type { Interval } from './number-lists.ts';
 import type { Scoring } from './scoring.ts';
 import type { Column, ShardIndex } from './shard-index.ts';
+import { Sieve } from './sieve.ts';
 import { Cursor } from './sorted-lists.ts';
+import type { Steps } from './steps.ts';
+import { Stretch } from './stretch.ts';
 
 /** What `next` returns at the end, and after a candidate that does not match. */
 export const end = 0;
@@ -15,8 +18,10 @@ export const passed = -1;
 export interface Matcher {
   /** About how many candidates `next` goes through. */
   readonly estimate: number;
-  /** Looks at one candidate. Each document that matches is returned once. */
-  next(): number;
+  /** Looks at a few candidates. Each document that matches is returned once, but one that is not in the sieve may be left out. */
+  next(sieve?: Sieve): number;
+  /** Adds at least all documents that match to a sieve, before `next` is called. Only what can do so from lists alone has this. */
+  readonly fill?: ((sieve: Sieve) => Steps) | undefined;
   has(document: number): boolean;
   /** The score of a document that matches. */
   score(document: number): number;
@@ -46,10 +51,7 @@ export class TermMatcher implements Matcher {
   readonly #scoring: Scoring;
   readonly #places: ReadonlyMap<number, number> | undefined;
   #listed = 0;
-  #cursor: Cursor;
-  /** While documents are tested in ascending order, the list of a single term answers without a look at them. */
-  readonly #probe: Cursor | undefined;
-  #probed = 0;
+  #stretch: Stretch;
   /** The entry in the document of the term that `#find` has found. */
   #entry = 0;
 
@@ -60,26 +62,26 @@ export class TermMatcher implements Matcher {
     this.#choice = choice;
     this.#scoring = scoring;
     this.#places = terms.length > fewTerms ? new Map(terms.map((term, place) => [term, place])) : undefined;
-    this.#cursor = index.terms.documentsOf(terms[0]!);
-    this.#probe = terms.length === 1 ? index.terms.documentsOf(terms[0]!) : undefined;
+    this.#stretch = new Stretch(index.terms.documentsOf(terms[0]!));
   }
 
-  next(): number {
+  next(sieve?: Sieve): number {
     const { terms, fields } = this.#choice;
-    const document = this.#cursor.take();
-    if (document !== end) return (this.#listed === 0 && fields === undefined) || this.#find(document) === this.#listed ? document : passed;
-    if (this.#listed + 1 === terms.length) return end;
-    this.#cursor = this.#index.terms.documentsOf(terms[++this.#listed]!);
-    return passed;
+    if (this.#stretch.isOver) {
+      if (this.#listed + 1 === terms.length) return end;
+      this.#stretch = new Stretch(this.#index.terms.documentsOf(terms[++this.#listed]!));
+    }
+    const entry = this.#stretch.next(sieve);
+    if (entry === 0) return passed;
+    const document = this.#index.documents.arena.i32[entry]!;
+    return (this.#listed === 0 && fields === undefined) || this.#find(document) === this.#listed ? document : passed;
+  }
+
+  *fill(sieve: Sieve): Steps {
+    for (const term of this.#choice.terms) yield* new Stretch(this.#index.terms.documentsOf(term)).fill(sieve);
   }
 
   has(document: number): boolean {
-    if (this.#probe !== undefined && document >= this.#probed) {
-      this.#probed = document;
-      this.#index.terms.lists.of(document);
-      if (!this.#probe.seek()) return false;
-      if (this.#choice.fields === undefined) return true;
-    }
     return this.#find(document) >= 0;
   }
 
@@ -144,8 +146,7 @@ export class ValueMatcher implements Matcher {
   readonly #index: ShardIndex;
   readonly #column: Column;
   readonly #test: ValueTest;
-  /** For each interval that has entries: a cursor at its first, and the Int32 index of the first behind it. */
-  readonly #stretches: { readonly cursor: Cursor; readonly behind: number }[] = [];
+  readonly #stretches: Stretch[] = [];
 
   constructor(index: ShardIndex, column: Column, test: ValueTest) {
     const { numbers } = index;
@@ -160,23 +161,26 @@ export class ValueMatcher implements Matcher {
       numbers.at(max, 2 ** 31 - 1);
       behind.seek();
       if (cursor.at === behind.at) continue;
-      this.#stretches.push({ cursor, behind: behind.at });
+      this.#stretches.push(new Stretch(cursor, behind.at));
       this.estimate += Math.ceil(behind.rank - cursor.rank);
     }
   }
 
-  next(): number {
-    const stretch = this.#stretches.at(-1);
+  next(sieve?: Sieve): number {
+    const stretch = this.#stretches[this.#stretches.length - 1];
     if (stretch === undefined) return end;
     const { numbers } = this.#index;
-    const { cursor } = stretch;
-    const entry = cursor.at;
+    const entry = stretch.next(sieve);
+    if (stretch.isOver) this.#stretches.pop();
+    if (entry === 0) return passed;
     const document = numbers.arena.i32[entry + 2]!;
-    cursor.next();
-    if (cursor.at === stretch.behind) this.#stretches.pop();
     // A document with several values is listed under the first that matches.
     const at = this.#find(document);
     return at !== 0 && numbers.at(this.#test.listedValue(numbers.arena.f64, at), document).compare(entry) === 0 ? document : passed;
+  }
+
+  *fill(sieve: Sieve): Steps {
+    for (const stretch of this.#stretches) yield* stretch.fill(sieve);
   }
 
   has(document: number): boolean {
@@ -216,7 +220,8 @@ export function among(documents: ReadonlySet<number> | ReadonlyMap<number, unkno
 export function weighted(inner: Matcher, weight: number): Matcher {
   return {
     estimate: inner.estimate,
-    next: () => inner.next(),
+    next: (sieve) => inner.next(sieve),
+    fill: inner.fill?.bind(inner),
     has: (document) => inner.has(document),
     score: (document) => weight * inner.score(document),
     ...(inner.positions && { positions: (document) => inner.positions!(document) }),
@@ -230,11 +235,15 @@ export interface Nearness {
   readonly isInOrder: boolean;
 }
 
+/** A sieve is filled from a list of at most so many times the candidates that it is for, and takes 2 bytes for each entry. */
+const [sievedMin, sievedRatioMax, sievedMax] = [64, 24, 2 ** 22];
+
 export class Intersection implements Matcher {
   readonly estimate: number = 0;
   readonly children: readonly Matcher[];
   readonly #bySize: readonly Matcher[];
   readonly #nearness: Nearness | undefined;
+  #sieve: Sieve | undefined;
 
   constructor(children: readonly Matcher[], nearness: Nearness | undefined) {
     this.children = children;
@@ -243,8 +252,16 @@ export class Intersection implements Matcher {
     this.#nearness = nearness;
   }
 
-  next(): number {
-    const document = this.#bySize[0]!.next();
+  /** Fills a sieve for the candidates from the next larger child, where that is cheaper than a look at each of them. */
+  *prepare(): Steps {
+    const other = this.#bySize.find(({ fill }, i) => i > 0 && fill !== undefined);
+    if (other === undefined || this.estimate < sievedMin || other.estimate > Math.min(sievedMax, this.estimate * sievedRatioMax)) return;
+    this.#sieve = new Sieve(other.estimate);
+    yield* other.fill!(this.#sieve);
+  }
+
+  next(sieve?: Sieve): number {
+    const document = this.#bySize[0]!.next(this.#sieve ?? sieve);
     return document <= 0 || this.#hasFrom(1, document) ? document : passed;
   }
 
@@ -274,6 +291,7 @@ export class Intersection implements Matcher {
 export class Union implements Matcher {
   readonly estimate: number = 0;
   readonly children: readonly Matcher[];
+  readonly fill: Matcher['fill'];
   readonly #takesBest: boolean;
   #listed = 0;
 
@@ -282,11 +300,14 @@ export class Union implements Matcher {
     this.estimate = children.reduce((sum, { estimate }) => sum + estimate, 0);
     this.children = children;
     this.#takesBest = takesBest;
+    this.fill = children.some(({ fill }) => fill === undefined) ? undefined : function* (sieve) {
+      for (const child of children) yield* child.fill!(sieve);
+    };
   }
 
-  next(): number {
+  next(sieve?: Sieve): number {
     const { children } = this;
-    const document = children[this.#listed]?.next() ?? end;
+    const document = children[this.#listed]?.next(sieve) ?? end;
     if (document === end) return ++this.#listed < children.length ? passed : end;
     if (document === passed) return passed;
     for (let i = 0; i < this.#listed; i++) if (children[i]!.has(document)) return passed;

@@ -51,7 +51,10 @@ export class Plan {
         const { slop, isInOrder = false } = query;
         const isNear = (slop !== undefined || isInOrder) && !index.definition.options.includes('NOOFFSETS');
         if (children.length < 2) return only;
-        return children.includes(nothing) ? nothing : new Intersection(children, isNear ? { slop: slop ?? Infinity, isInOrder } : undefined);
+        if (children.includes(nothing)) return nothing;
+        const intersection = new Intersection(children, isNear ? { slop: slop ?? Infinity, isInOrder } : undefined);
+        yield* intersection.prepare();
+        return intersection;
       }
       case 'or': {
         const some = children.filter((child) => child !== nothing);

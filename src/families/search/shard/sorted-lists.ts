@@ -61,7 +61,7 @@ export class SortedLists {
     }
     const index = this.chunkFor(root, 0);
     let chunk = this.chunkAt(root, index);
-    let place = this.placeIn(chunk, 0);
+    let place = this.placeIn(chunk);
     if (arena.i32[chunk] === chunkEntries) {
       // Entries that come in order leave full chunks behind.
       const kept = place === chunkEntries ? chunkEntries : chunkEntries >> 1;
@@ -84,7 +84,7 @@ export class SortedLists {
     const { arena: { i32 }, width } = this;
     const index = this.chunkFor(root, 0);
     const chunk = this.chunkAt(root, index);
-    const place = this.placeIn(chunk, 0);
+    const place = this.placeIn(chunk);
     if (place === i32[chunk] || this.compare(chunk + 1 + place * width) !== 0) return false;
     const left = --i32[chunk]!;
     for (let to = chunk + 1 + place * width, end = chunk + 1 + left * width; to < end; to++) i32[to] = i32[to + width]!;
@@ -127,9 +127,9 @@ export class SortedLists {
     return low;
   }
 
-  /** Returns the first place from `first` on whose entry is not less than `entry`. */
-  placeIn(chunk: number, first: number): number {
-    let low = first;
+  /** Returns the first place whose entry is not less than `entry`. */
+  placeIn(chunk: number): number {
+    let low = 0;
     let high = this.arena.i32[chunk]!;
     if (low < high && this.compare(chunk + 1 + (high - 1) * this.width) < 0) return high;
     while (low < high) {
@@ -199,61 +199,67 @@ export class SortedLists {
 
 /** A position in a list that does not change meanwhile. */
 export class Cursor {
-  /** The Int32 index of the entry at the position; 0 behind the last. */
+  readonly lists: SortedLists;
+  /** The Int32 index of the entry at the position, 0 behind the last; and the one behind the entries of its chunk. */
   at = 0;
-  readonly #lists: SortedLists;
+  chunkEnd = 0;
   readonly #root: number = 0;
   #index = 0;
   #chunk = 0;
-  #place = 0;
 
   /** Begins at the first entry. */
   constructor(lists: SortedLists, root: number) {
-    this.#lists = lists;
+    this.lists = lists;
     this.#root = root;
     this.#enter(0);
   }
 
   /** About the number of entries before the position. */
   get rank(): number {
-    const count = this.#lists.count(this.#root);
-    return this.at === 0 ? count : (this.#index + this.#place / this.#lists.arena.i32[this.#chunk]!) * count / this.#lists.chunkCount(this.#root);
+    const count = this.lists.count(this.#root);
+    const first = this.#chunk + 1;
+    return this.at === 0 ? count : (this.#index + (this.at - first) / (this.chunkEnd - first)) * count / this.lists.chunkCount(this.#root);
+  }
+
+  copy(): Cursor {
+    const copy = new Cursor(this.lists, this.#root);
+    copy.#enter(this.#index);
+    copy.at = this.at;
+    return copy;
   }
 
   /** Returns the first word of the entry and goes to the next; 0 at the end. */
   take(): number {
     if (this.at === 0) return 0;
-    const word = this.#lists.arena.i32[this.at]!;
+    const word = this.lists.arena.i32[this.at]!;
     this.next();
     return word;
   }
 
   next(): void {
-    if (++this.#place === this.#lists.arena.i32[this.#chunk]) this.#enter(this.#index + 1);
-    else this.at += this.#lists.width;
+    this.moveTo(this.at + this.lists.width);
   }
 
-  /** Goes forward to the first entry that is not less than the lists' `entry`. Returns whether it is equal. */
-  seek(): boolean {
-    const lists = this.#lists;
-    if (this.at === 0) return false;
-    if (lists.compare(this.at) < 0) {
-      let place = lists.placeIn(this.#chunk, this.#place);
-      if (place === lists.arena.i32[this.#chunk]) {
-        this.#enter(lists.chunkFor(this.#root, this.#index));
-        place = lists.placeIn(this.#chunk, 0);
-      }
-      this.#place = place;
-      this.at = this.#chunk + 1 + place * lists.width;
-      if (place === lists.arena.i32[this.#chunk]) this.#enter(this.#index + 1);
-    }
-    return this.at !== 0 && lists.compare(this.at) === 0;
+  /** Goes to an entry of the same chunk, or from its end to the next chunk. */
+  moveTo(at: number): void {
+    if (at === this.chunkEnd) this.#enter(this.#index + 1);
+    else this.at = at;
+  }
+
+  /** Goes forward to the first entry that is not less than the lists' `entry`. */
+  seek(): void {
+    const { lists } = this;
+    if (this.at === 0 || lists.compare(this.at) >= 0) return;
+    this.#enter(lists.chunkFor(this.#root, this.#index));
+    this.moveTo(this.at + lists.placeIn(this.#chunk) * lists.width);
   }
 
   #enter(index: number): void {
+    const { lists } = this;
+    const isThere = index < lists.chunkCount(this.#root);
     this.#index = index;
-    this.#place = 0;
-    this.#chunk = index < this.#lists.chunkCount(this.#root) ? this.#lists.chunkAt(this.#root, index) : 0;
-    this.at = this.#chunk === 0 ? 0 : this.#chunk + 1;
+    this.#chunk = isThere ? lists.chunkAt(this.#root, index) : 0;
+    this.at = isThere ? this.#chunk + 1 : 0;
+    this.chunkEnd = isThere ? this.at + lists.arena.i32[this.#chunk]! * lists.width : 0;
   }
 }
