@@ -116,7 +116,7 @@ describe('a cluster', () => {
     .then((reply) => first.client.call('CLUSTER', 'MEET', '127.0.0.1', member.port, (reply as string[])[1]!));
 
   beforeAll(async () => {
-    cluster = await MixedCluster.start(['tessera', 'tessera', 'tessera'], {}, { shards: 2 });
+    cluster = await MixedCluster.start(['tessera', 'tessera', 'tessera'], { 'cluster-node-timeout': '15000', 'cluster-allow-replica-migration': 'no', 'repl-diskless-sync-delay': '0' }, { shards: 2 });
     [first, second, late] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
     await run(first.client, 'CLUSTER ADDSLOTSRANGE 0 8191');
     await run(second.client, 'CLUSTER ADDSLOTSRANGE 8192 16383');
@@ -172,9 +172,23 @@ describe('a cluster', () => {
     expect(await run(second.client, 'FT.SEARCH i * LIMIT 0 0')).toEqual([count - lost]);
   });
 
+  test('leaves out a primary that has become a replica, before the others have heard of it', async () => {
+    await migrate(late, first, 0, 4000);
+    await agreed(cluster);
+    const total = await run(first.client, 'FT.SEARCH i * LIMIT 0 0');
+    await run(first.client, 'DEBUG DROP-CLUSTER-PACKET-FILTER -2');
+    await run(late.client, 'CLUSTER REPLICATE', await second.id());
+    const replies = await first.client.pipeline(['FT.SEARCH i * LIMIT 0 0', 'FT.ALTER i SCHEMA ADD more TAG', 'DEBUG DROP-CLUSTER-PACKET-FILTER -1'].map((line) => line.split(' ')));
+    expect(replies).toEqual([total, 'OK', 'OK']);
+    await until('the replica has its data', async () => String(await run(late.client, 'INFO replication')).includes('master_link_status:up'));
+    expect(await run(late.client, 'FT.SEARCH i -@more:{x} LIMIT 0 0')).toEqual(total);
+    expect(await run(late.client, 'FT.ALIASUPDATE alias i')).toBe('OK');
+  });
+
   test('answers with an error, and changes nothing, while a primary is missing', async () => {
     await late.kill();
-    for (const line of ['FT.SEARCH i *', 'FT.INFO i', 'FT.DROPINDEX i']) expect(errorOf(await run(second.client, line))).toContain(`127.0.0.1:${late.port}`);
-    expect([await ownIndexes(first), await ownIndexes(second)]).toEqual([['i,alias'], ['i,alias']]);
+    await second.kill();
+    for (const line of ['FT.SEARCH i *', 'FT.INFO i', 'FT.DROPINDEX i']) expect(errorOf(await run(first.client, line))).toContain(`127.0.0.1:${second.port}`);
+    expect(await ownIndexes(first)).toEqual(['i,alias']);
   });
 });

@@ -8,6 +8,7 @@
 import { OneAtATime } from '../../../base/one-at-a-time.ts';
 import type { DoorCall } from '../../../commands/call/door-call.ts';
 import type { Indexes } from '../../../commands/call/indexes.ts';
+import type { Primary } from '../../../commands/call/peers.ts';
 import type { DoorHandler } from '../../family-code.ts';
 import { createWords } from '../create-words.ts';
 import { changeCommands, changeLocally } from '../definition-commands.ts';
@@ -16,13 +17,13 @@ import { argumentsOf } from '../query/arguments.ts';
 import { perNode } from '../query/parked.ts';
 import { definitionNamed, type IndexDefinition } from '../schema.ts';
 import { noSuchIndex, SearchError } from '../search-error.ts';
-import { allOf, type Answerer, asking, isAlone, type Messages, needsPeers } from './messages.ts';
+import { allOf, type Answerer, asking, FormerPrimary, isAlone, type Messages, needsPeers, selfOf } from './messages.ts';
 
 /** `agreed` and `requested` name the primaries among which this node last made an agreement, and last asked for one. */
 const stateOf = perNode<Indexes, { turns: OneAtATime; agreed: string; requested: string }>(() => ({ turns: new OneAtATime(), agreed: '', requested: '' }));
 
 export const definitionAnswerers: { [Of in 'definitions' | 'apply' | 'agree']: Answerer<Of> } = {
-  definitions: async (node) => definitionsOf(node),
+  definitions: async (node) => selfOf(node) && definitionsOf(node),
   async apply(node, { words, writer }) {
     await changeLocally(node, words, writer);
     return null;
@@ -79,20 +80,29 @@ function agree(node: SearchNode, question: Messages['agree'][0]): Promise<readon
 }
 
 async function lead(node: SearchNode, { change, isRoutine }: Messages['agree'][0]): Promise<readonly IndexDefinition[]> {
-  const { primaries } = node.indexes.peers;
   const [state, members] = [stateOf(node.indexes), membersOf(node)];
   if (isRoutine === true && state.agreed === members) return [];
-  const held = await allOf(primaries.map((primary) => askDefinitions(node, primary, {})));
-  const wanted = unionOf(held.flat());
-  await allOf(primaries.map(async (primary, i) => {
-    for (const words of repairsOf(held[i]!, wanted)) await askApply(node, primary, { words });
+  const holders = (await allOf(node.indexes.peers.primaries.map((primary) => holderAt(node, primary)))).flat();
+  const wanted = unionOf(holders.flatMap(({ held }) => held));
+  await allOf(holders.map(async ({ primary, held }) => {
+    for (const words of repairsOf(held, wanted)) await askApply(node, primary, { words });
   }));
   state.agreed = members;
   if (change === undefined) return wanted;
   // The first primary refuses a wrong command before anything has changed.
-  await askApply(node, primaries[0]!, change);
-  await allOf(primaries.slice(1).map((primary) => askApply(node, primary, change)));
+  await askApply(node, holders[0]!.primary, change);
+  await allOf(holders.slice(1).map(({ primary }) => askApply(node, primary, change)));
   return [];
+}
+
+/** Returns a primary with its definitions, or nothing if it is none any more. */
+async function holderAt(node: SearchNode, primary: Primary): Promise<{ primary: Primary; held: readonly IndexDefinition[] }[]> {
+  try {
+    return [{ primary, held: await askDefinitions(node, primary, {}) }];
+  } catch (error) {
+    if (error instanceof FormerPrimary) return [];
+    throw error;
+  }
 }
 
 /** Of two definitions of one name the one with more fields counts, since FT.ALTER only adds, and else the first. So does an alias's first index. */

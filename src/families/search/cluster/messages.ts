@@ -53,6 +53,24 @@ export type Answerer<Of extends Kind> = (node: SearchNode, question: Messages[Of
 /** The errors of a node that does not share what a question takes for granted. The asking node tries again after them. */
 export const definitionDiffers = 'TRYAGAIN The nodes differ in the definition of the index';
 export const slotsDiffer = 'TRYAGAIN Slots have moved during the search';
+const noPrimary = 'TRYAGAIN A node is no longer a primary';
+
+/** A node that had lost its slots, and has since become a replica. Its keys and definitions are its primary's, so it is left out. */
+export class FormerPrimary extends SearchError {
+  readonly address: string;
+
+  constructor(address: string) {
+    super(noPrimary);
+    this.address = address;
+  }
+}
+
+/** Returns this node among the primaries. Throws if it is a replica. */
+export function selfOf({ indexes }: SearchNode): Primary {
+  const self = indexes.peers.primaries.find(({ isSelf }) => isSelf);
+  if (self === undefined) throw new SearchError(noPrimary);
+  return self;
+}
 
 /** Returns a function that asks a primary. This node answers for itself with `answerer`. */
 export function asking<Of extends Kind>(kind: Of, answerer: Answerer<Of>) {
@@ -61,8 +79,9 @@ export function asking<Of extends Kind>(kind: Of, answerer: Answerer<Of>) {
     const outcome = await node.indexes.peers.call(primary, ['_FT.PEER', kind, encode(question)], timeoutMs);
     if ('error' in outcome) throw new SearchError(outcome.error);
     const answer = JSON.parse(outcome.reply) as { value: Messages[Of][1] } | { refusal: string };
-    if ('refusal' in answer) throw new SearchError(answer.refusal);
-    return answer.value;
+    if ('value' in answer) return answer.value;
+    if (answer.refusal !== noPrimary) throw new SearchError(answer.refusal);
+    throw primary.ranges.length === 0 ? new FormerPrimary(primary.address) : new SearchError(slotsDiffer);
   };
 }
 

@@ -9,7 +9,7 @@ import { definitionsOf, findIndex, readerOf, type SearchNode } from '../node.ts'
 import type { IndexDefinition } from '../schema.ts';
 import { SearchError } from '../search-error.ts';
 import { agreedIndex, fingerprintOf, resolveIndex } from './definitions.ts';
-import { definitionDiffers, type Part, slotsDiffer } from './messages.ts';
+import { definitionDiffers, FormerPrimary, type Part, selfOf, slotsDiffer } from './messages.ts';
 
 export interface Target {
   readonly primary: Primary;
@@ -26,14 +26,16 @@ export async function overPrimaries<Result>(call: DoorCall, use: (index: IndexDe
   const { peers, clock } = server.indexes;
   const [name, reader] = [call.latin1(1), readerOf(call)];
   let index = await resolveIndex(call, name);
+  const leftOut = new Set<string>();
   for (let attempt = 1; ; attempt++) {
     if (peers.lacksSlots) throw new SearchError('CLUSTERDOWN The cluster is down');
     const part = { index: index.name, definition: fingerprintOf(index), reader };
     try {
-      return await use(index, peers.primaries.map((primary) => ({ primary, part: { ...part, slots: slotsOf(primary) } })));
+      return await use(index, peers.primaries.filter(({ address }) => !leftOut.has(address)).map((primary) => ({ primary, part: { ...part, slots: slotsOf(primary) } })));
     } catch (error) {
       if (!(error instanceof SearchError) || attempt === attemptsMax) throw error;
-      if (error.message === definitionDiffers) index = await agreedIndex(server, name);
+      if (error instanceof FormerPrimary) leftOut.add(error.address);
+      else if (error.message === definitionDiffers) index = await agreedIndex(server, name);
       else if (error.message === slotsDiffer) await new Promise<void>((resolve) => { callAt(clock, clock.now() + attempt * retryStepMs, resolve); });
       else throw error;
     }
@@ -42,17 +44,16 @@ export async function overPrimaries<Result>(call: DoorCall, use: (index: IndexDe
 
 /** Does this node's part of the work, if it is the node that the question takes it for. */
 export async function doPart<Result>(node: SearchNode, part: Part, work: (index: IndexDefinition) => Promise<Result>): Promise<Result> {
+  checkSlots(node, part);
   const definition = definitionsOf(node).find(({ name }) => name === part.index);
   if (definition === undefined || fingerprintOf(definition) !== part.definition) throw new SearchError(definitionDiffers);
-  checkSlots(node, part);
   const result = await work(findIndex(node, part.index));
   checkSlots(node, part);
   return result;
 }
 
-export function checkSlots({ indexes }: SearchNode, { slots }: Part): void {
-  const self = indexes.peers.primaries.find(({ isSelf }) => isSelf);
-  if ((self === undefined ? '' : slotsOf(self)) !== slots) throw new SearchError(slotsDiffer);
+export function checkSlots(node: SearchNode, { slots }: Part): void {
+  if (slotsOf(selfOf(node)) !== slots) throw new SearchError(slotsDiffer);
 }
 
 function slotsOf({ ranges }: Primary): string {
