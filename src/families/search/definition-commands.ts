@@ -12,7 +12,7 @@ import { definitionEffects } from './index-rows.ts';
 import { askAll, definitionsOf, openHits, type SearchNode, useOf } from './node.ts';
 import type { SearchRequest } from './query-tree.ts';
 import { definitionNamed, type IndexDefinition } from './schema.ts';
-import { noSuchIndex, SearchError } from './search-error.ts';
+import { noKeyPermission, noSuchIndex, SearchError } from './search-error.ts';
 
 /** `writer` has the patterns of the keys that the client may delete, as `readerOf` gives them. */
 type Change = (node: SearchNode, words: readonly string[], writer: string | undefined) => Promise<void>;
@@ -20,9 +20,11 @@ type Change = (node: SearchNode, words: readonly string[], writer: string | unde
 const turns = new OneAtATime();
 
 const changes: Readonly<Record<string, Change>> = {
-  async 'ft.create'(node, words) {
+  async 'ft.create'(node, words, writer) {
     if (definitionsOf(node).some(({ name }) => name === words[0])) throw new SearchError('Index already exists');
-    parseCreate(words);
+    const { temporarySeconds, prefixes } = parseCreate(words);
+    // The node deletes the documents of a temporary index, which must not do what its user may not.
+    if (temporarySeconds !== undefined && !prefixes.every((prefix) => coversPrefix(writer, prefix))) throw new SearchError(noKeyPermission);
     await execute(node, [[definitionEffects.create, ...words]]);
   },
   async 'ft.alter'(node, [name, ...words]) {
@@ -84,7 +86,7 @@ async function drop(node: SearchNode, name: string, deletesDocuments: boolean | 
 async function deleteDocuments(node: SearchNode, { name }: IndexDefinition, writer: string | undefined): Promise<void> {
   const all: SearchRequest = { index: name, query: { kind: 'all' }, order: 'age', load: [] };
   const allowed = writer === undefined ? all : { ...all, reader: writer };
-  if (writer !== undefined && await count(node, allowed) < await count(node, all)) throw new SearchError('NOPERM No permissions to access a key');
+  if (writer !== undefined && await count(node, allowed) < await count(node, all)) throw new SearchError(noKeyPermission);
   const sources = openHits(node, allowed);
   try {
     for (const source of sources) {
@@ -108,6 +110,11 @@ async function count(node: SearchNode, request: SearchRequest): Promise<number> 
 async function execute({ indexes }: SearchNode, commands: readonly (readonly string[])[]): Promise<void> {
   if (indexes.control.settings[Setting.followsPrimary] === 1) throw new SearchError(readOnlyReplica);
   await indexes.execute(commands).catch((error: Error) => { throw isDefect(error) ? error : new SearchError(error.message); });
+}
+
+/** Whether one of the patterns is a beginning of the prefix and a star. */
+function coversPrefix(patterns: string | undefined, prefix: string): boolean {
+  return patterns === undefined || (JSON.parse(patterns) as string[]).some((pattern) => /^[^*?[\\]*\*$/.test(pattern) && prefix.startsWith(pattern.slice(0, -1)));
 }
 
 function hasOption(options: readonly string[], name: string): boolean {

@@ -10,9 +10,9 @@ const changes = { place: 'door', flags: ['write'], since: '1.0.0' } as const;
 const reads = { place: 'door', flags: ['readonly'], since: '1.0.0' } as const;
 
 /** Redis Software sends these commands without the first underscore. */
-function replicated(name: string, arity: number, summary: string, syntax: string): Record<string, FamilyRow> {
+function replicated(name: string, arity: number, summary: string, syntax: string, flags: FamilyRow['flags'] = []): Record<string, FamilyRow> {
   return Object.fromEntries([name, name.slice(1)].map((each) => [each.toLowerCase(), {
-    place: 'every-shard', flags: ['write', 'noscript'], since: '2.0.0', arity, summary: `${summary} For logs and replicas.`, syntax: `${each} ${syntax}`,
+    place: 'every-shard', flags: ['write', ...flags, 'noscript'], since: '2.0.0', arity, summary: `${summary} For logs and replicas.`, syntax: `${each} ${syntax}`,
   }]));
 }
 
@@ -30,8 +30,8 @@ export const indexRows: Record<string, FamilyRow> = {
   'ft.info': { ...reads, arity: 2, summary: 'Returns the definition and the statistics of an index.', syntax: 'FT.INFO index' },
   'ft._list': { ...reads, arity: 1, since: '2.0.0', summary: 'Returns the names of all indexes.', syntax: 'FT._LIST' },
   'ft.tagvals': { ...reads, arity: 3, complexity: 'O(N) with N values', summary: 'Returns the values of a TAG field.', syntax: 'FT.TAGVALS index field' },
-  ...replicated(definitionEffects.create, -4, 'Creates an index unless it exists.', 'index argument [argument ...]'),
-  ...replicated(definitionEffects.alter, -5, 'Adds the fields that an index lacks.', 'index argument [argument ...]'),
+  ...replicated(definitionEffects.create, -4, 'Creates an index unless it exists.', 'index argument [argument ...]', ['denyoom']),
+  ...replicated(definitionEffects.alter, -5, 'Adds the fields that an index lacks.', 'index argument [argument ...]', ['denyoom']),
   ...replicated(definitionEffects.drop, -2, 'Drops an index if it exists, and keeps its documents.', 'index [option]'),
   ...replicated('_FT._DROPIFX', -2, 'Drops an index if it exists, and keeps its documents.', 'index [option]'),
   ...replicated(definitionEffects.addAlias, 3, 'Adds an alias unless it exists.', 'alias index'),

@@ -85,6 +85,18 @@ test('a user finds, counts and deletes only the keys that their rules allow', as
   user.close();
 });
 
+test('a TEMPORARY index, which deletes its documents, needs the right to write all of them', async () => {
+  await call('ACL SETUSER t on nopass +@search ~own:* %R~*');
+  await call('ACL SETUSER default -keys');
+  const user = await connect(server);
+  await user.call('AUTH', 't', 'any');
+  const create = (command: string, prefix: string) => user.call(command, prefix, 'PREFIX', 1, prefix, 'TEMPORARY', 1000, 'SCHEMA', 'g', 'TAG');
+  const refusal = { text: 'NOPERM No permissions to access a key' };
+  expect([await create('FT.CREATE', 'ow'), await create('_FT._CREATEIFNX', 'ow'), await create('FT.CREATE', 'own:a')]).toMatchObject([refusal, refusal, 'OK']);
+  await call('ACL SETUSER default +@all');
+  user.close();
+});
+
 test('an index counts as used memory, follows eviction, and gives all memory back', async () => {
   const empty = await infoOf('used_memory_dataset');
   await client.pipeline(documents(4000));
@@ -96,6 +108,8 @@ test('an index counts as used memory, follows eviction, and gives all memory bac
   expect(await infoOf('used_memory') - plain).toBeGreaterThan(indexBytes * 0.9);
   await call(`CONFIG SET maxmemory-policy allkeys-random maxmemory ${Math.floor(plain + indexBytes * 0.8)}`);
   await until('keys are evicted', async () => await infoOf('evicted_keys') > 0);
+  await call('CONFIG SET maxmemory-policy noeviction maxmemory 1');
+  expect(await call('FT.CREATE k SCHEMA t TEXT')).toMatchObject({ text: expect.stringMatching(/^OOM/) });
   await call('CONFIG SET maxmemory 0');
   expect(await keys('i', '*')).toEqual((await call('KEYS *') as string[]).toSorted());
   await call('FLUSHALL');

@@ -8,7 +8,7 @@ import type { Handler } from '../../family-code.ts';
 import { createWords } from '../create-words.ts';
 import { definitionEffects } from '../index-rows.ts';
 import { definitionNamed, fieldNamed, type IndexDefinition } from '../schema.ts';
-import { SearchError } from '../search-error.ts';
+import { noKeyPermission, SearchError } from '../search-error.ts';
 import { parseAlter, parseCreate, withFields } from './parse.ts';
 
 type Definitions = readonly IndexDefinition[];
@@ -19,7 +19,10 @@ const create: Change = (before, words, call) => {
   const definition = parseCreate(words);
   if (before.some(({ name }) => name === definition.name)) return before;
   // While a log is loaded there are no news, and the keys that it brings are found by a scan only.
-  return [...before, call.news === undefined ? withInitialScan(definition) : definition];
+  if (call.news === undefined) return [...before, withInitialScan(definition)];
+  // A user with restrictions has to send FT.CREATE, which checks that they may delete the documents.
+  if (definition.temporarySeconds !== undefined && call.control.userRules.userOfClient[call.connection] !== 0) throw new SearchError(noKeyPermission);
+  return [...before, definition];
 };
 
 const alter: Change = (before, [name, ...words]) => {

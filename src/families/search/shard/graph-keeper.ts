@@ -74,9 +74,9 @@ export function removeUnusedFiles(parts: ShardIndexesParts, keepers: readonly Gr
   const { shard, shardCount } = parts.keyspace;
   ignoringFileErrors(() => {
     for (const name of diskFiles.list(folder) ?? []) {
-      const count = /^[\da-f]+-\d+-of-(\d+)\.graph$/.exec(name)?.[1];
-      const isOwn = count !== undefined && (name.endsWith(suffixOf(parts)) || (shard === 0 && Number(count) !== shardCount));
-      if (isOwn && !keepers.some(({ fileName }) => fileName === name)) diskFiles.remove(`${folder}/${name}`);
+      const count = /^[\da-f]+-\d+-of-(\d+)\.graph/.exec(name)?.[1];
+      const isOwn = count !== undefined && (name.includes(suffixOf(parts)) || (shard === 0 && Number(count) !== shardCount));
+      if (isOwn && !keepers.some(({ fileName }) => name.startsWith(fileName))) diskFiles.remove(`${folder}/${name}`);
     }
   });
 }

@@ -2,10 +2,10 @@
  * One index over the keys of one shard. All that grows with the keys is in the arena; this object has the addresses and some counts,
  * and belongs to the shard's worker. An index does not change while it has readers, so a search in many steps sees one state.
  */
+import { InvariantError } from '../../../base/assert.ts';
 import { hasPrefix } from '../../../channel/definition-store.ts';
-import { ColdReadError } from '../../../cold/cold-files.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
-import { ArenaFullError, Purpose } from '../../../memory/arena.ts';
+import { Purpose } from '../../../memory/arena.ts';
 import { latin1 } from '../../../protocol/ascii.ts';
 import { writeKeyedHead } from '../../../structures/keyed-record.ts';
 import type { Failures, IndexFigures } from '../questions.ts';
@@ -184,11 +184,12 @@ export class ShardIndex {
       this.#keyspace.assureRoom(spareBytes + length + 4 * extract.textBytes + extract.texts.length * occurrenceBytes + valueBytes);
       return extract;
     } catch (error) {
-      if (!(error instanceof BadValue || error instanceof ColdReadError || error instanceof ArenaFullError)) throw error;
+      // Nothing has changed yet. A value that ended the node here would do so again at each start.
+      if (error instanceof InvariantError) throw error;
       const field = error instanceof BadValue ? error.field : '';
       const count = (this.#failures.get(field)?.count ?? 0) + 1;
       this.#failures.delete(field);
-      this.#failures.set(field, { field, count, reason: error.message, key: latin1(bytes, offset, Math.min(length, 1024)) });
+      this.#failures.set(field, { field, count, reason: (error as Error).message, key: latin1(bytes, offset, Math.min(length, 1024)) });
       return undefined;
     }
   }
