@@ -22,6 +22,7 @@ import { KeyAccesses } from './key-accesses.ts';
 import { ScriptStore } from './script-store.ts';
 import { Sequence } from './sequence.ts';
 import { ShardLocks } from './shard-locks.ts';
+import { SharedTexts } from './shared-texts.ts';
 import { UserRules } from './user-rules.ts';
 
 export const Setting = {
@@ -91,7 +92,7 @@ export const Setting = {
   /** The values of lfu-log-factor and lfu-decay-time. */
   lfuLogFactor: 32,
   lfuDecayMinutes: 33,
-  /** 1 once a value has named a key of another slot (`linkedKeys` in commands/table/row-facts.ts). Any thread may set it, and none clears it. */
+  /** 1 once a value may name a key of another slot (`linkedKeys` in commands/table/row-facts.ts). Any thread may set it, and none clears it. */
   linksCrossSlots: 47,
   /** The first of the limits of compact values, which follow in the order of keyspace/value-limits.ts. */
   valueLimits: 48,
@@ -165,6 +166,7 @@ export class Control {
   readonly sequence: Sequence;
   readonly i32: Int32Array;
   readonly settings: Float64Array;
+  readonly texts: SharedTexts;
   /** Holds SlotMark bits for each slot. */
   readonly slotMarks: Uint8Array;
   /** Holds a SlotAccess for each slot. */
@@ -215,6 +217,7 @@ export class Control {
     this.doorOfClient = new Uint8Array(buffer, places.doorOfClient, clientCount);
     this.scripts = new ScriptStore(buffer, places.scripts);
     this.definitions = new DefinitionStore(buffer, places.definitions);
+    this.texts = new SharedTexts(buffer, places.texts);
     this.audience = new Audience(buffer, places.audience);
     this.claims = new Int32Array(buffer, places.claims, clientCount);
     this.pendingReads = new Int32Array(buffer, places.pendingReads, clientCount);
@@ -323,7 +326,8 @@ function placesOf(shardCount: number, doorCount: number) {
   const doorOfClient = goneClients + clientCount;
   const scripts = doorOfClient + clientCount;
   const definitions = scripts + ScriptStore.byteLength;
-  const audience = definitions + DefinitionStore.byteLength;
+  const texts = definitions + DefinitionStore.byteLength;
+  const audience = texts + SharedTexts.byteLength;
   const claims = audience + Audience.byteLength;
   const pendingReads = claims + clientCount * 4;
   const restrictedUsers = pendingReads + clientCount * 4;
@@ -331,8 +335,8 @@ function placesOf(shardCount: number, doorCount: number) {
   const hotKeys = userRules + UserRules.byteLength;
   const keyAccesses = hotKeys + shardCount * hotKeyUsers.length * HotKeys.byteLength;
   return {
-    locks, sequence, settings, slotMarks, slotAccess, brokenWatches, goneClients, doorOfClient, scripts, definitions, audience, claims, pendingReads,
-    restrictedUsers, userRules, hotKeys, keyAccesses, end: keyAccesses + shardCount * KeyAccesses.byteLength,
+    locks, sequence, settings, slotMarks, slotAccess, brokenWatches, goneClients, doorOfClient, scripts, definitions, texts, audience, claims,
+    pendingReads, restrictedUsers, userRules, hotKeys, keyAccesses, end: keyAccesses + shardCount * KeyAccesses.byteLength,
   };
 }
 

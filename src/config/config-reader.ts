@@ -100,8 +100,15 @@ function readLine(place: Place, state: ReadState, depth: number): void {
   const name = first.toLowerCase();
   const found = findOption(name);
   if (found !== undefined) {
-    setOption(found.name, args, state);
-    const reason = found.option.ignoredReason(state.values[found.name]);
+    let reason: string | undefined;
+    try {
+      setOption(found.name, args, state);
+      reason = found.option.ignoredReason(state.values[found.name]);
+    } catch (error) {
+      const mayLeaveOut = found.option.onlyTunes && args.length === 1 && plainLine(place.line) === place.line;
+      if (!(error instanceof OptionError && mayLeaveOut)) throw error;
+      reason = error.message;
+    }
     if (reason === undefined) state.ignored.delete(found.name);
     else state.ignored.set(found.name, reason);
   } else if (name === 'include' && args.length === 1) {

@@ -44,6 +44,8 @@ export interface Traits<Value> {
    * is the same.
    */
   readonly namesFile?: boolean;
+  /** Whether a line of a file with a bad value is left out with a warning. CONFIG SET refuses such a value all the same. */
+  readonly onlyTunes?: boolean;
   /** The reason for the warning about an option that is accepted without effect. */
   readonly unused?: string;
   /** The value that asks for nothing, and so needs no warning. */
@@ -102,6 +104,7 @@ export function defineOption<Value>(shape: Shape<Value>, traits: Traits<Value>):
     denyLoading: traits.denyLoading ?? false,
     alwaysWritten: traits.alwaysWritten ?? false,
     namesFile: traits.namesFile ?? false,
+    onlyTunes: traits.onlyTunes ?? false,
     unused: traits.unused,
     ignoredReason(value) {
       const idleText = 'idle' in traits ? format(traits.idle!) : fallbackText;

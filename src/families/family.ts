@@ -79,7 +79,10 @@ export interface FamilyRow extends Omit<RowBase, 'name' | 'acl' | 'keys' | 'text
 }
 
 /** A directive that handlers read with `directiveValue` (family-code.ts). CONFIG SET may change it. */
-export type Directive = NumberDirective | ChoiceDirective;
+export type Directive = (NumberDirective | ChoiceDirective | TextDirective) & {
+  /** Whether it decides nothing about which data is kept. A bad value in a file then gets a warning, and does not stop the start. */
+  readonly onlyTunes?: true;
+};
 
 export interface NumberDirective {
   readonly name: string;
@@ -95,4 +98,16 @@ export interface ChoiceDirective {
   readonly kind: 'choice';
   readonly usual: string;
   readonly choices: readonly string[];
+}
+
+/** It is empty by default. Handlers read it from `call.control.texts`. */
+export interface TextDirective {
+  readonly name: string;
+  readonly kind: 'text';
+  /** The values that it accepts, in the words of the manual. */
+  readonly domain: string;
+  /** Returns the form that CONFIG GET shows and handlers get. Throws SyntaxError with the reason why a text is refused. */
+  readonly normalize: (text: string) => string;
+  /** Whether any value but the empty one has commands link their keys to others, in any slot (`linkedKeys` of rows). */
+  readonly linksKeys?: true;
 }

@@ -47,8 +47,15 @@ export function followSettings({ node, newsDesk, requestLimits, slotStatistics, 
   }
   for (const [i, directive] of familyDirectives.entries()) {
     const name = directive.name as OptionName;
-    follow([name], ({ [name]: value }) =>
-      node.setting(Setting.familyDirectives + i, directive.kind === 'choice' ? directive.choices.indexOf(value as string) : value as number));
+    follow([name], ({ [name]: value }) => {
+      if (directive.kind !== 'text') {
+        node.setting(Setting.familyDirectives + i, directive.kind === 'choice' ? directive.choices.indexOf(value as string) : value as number);
+        return;
+      }
+      // Doors have to lock all shards before any shard acts on the text.
+      if (directive.linksKeys === true && value !== '') node.setting(Setting.linksCrossSlots, 1);
+      node.pool.control.texts.set(name, value as string);
+    });
   }
   follow(['lazyfree-lazy-user-flush'], (values) => node.setting(Setting.lazyUserFlush, values['lazyfree-lazy-user-flush'] ? 1 : 0));
   follow(['notify-keyspace-events'], (values) => newsDesk.notifyOf(values['notify-keyspace-events']));

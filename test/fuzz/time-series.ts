@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import type { Random } from '../../src/base/random.ts';
-import { aggregators } from '../../src/families/time-series/aggregate.ts';
+import { aggregators } from '../../src/families/time-series/family.ts';
 import { SeriesBench } from '../families/time-series/series-bench.ts';
 import type { FuzzTarget } from './fuzz-target.ts';
 

@@ -55,6 +55,5 @@ export const memoryOptions = {
   'array-slice-size': integer(4096, 0, int64Max, awaits('arrays')),
   'array-sparse-kmin': integer(5, 0, int64Max, awaits('arrays')),
   'array-sparse-kmax': integer(10, 0, int64Max, awaits('arrays')),
-  'ts-compaction-policy': text('', refuses('default compaction rules', '', 'create the rules with TS.CREATERULE, and remove this line')),
   'vset-force-single-threaded-execution': yesNo(false, foreign('a search is executed by the thread that has the shard')),
 };

@@ -3,12 +3,7 @@
  * order of operations is Redis's, so that results agree to the last bit.
  */
 import type { Sample } from './chunk.ts';
-
-/** RDB files number the aggregators from 1, in this order. */
-export const aggregators = [
-  'min', 'max', 'sum', 'avg', 'count', 'first', 'last', 'range', 'std.p', 'std.s', 'var.p', 'var.s', 'twa', 'countnan', 'countall',
-] as const;
-export type Aggregator = (typeof aggregators)[number];
+import type { Aggregator } from './family.ts';
 
 /**
  *                        a               b

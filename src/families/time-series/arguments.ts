@@ -5,10 +5,9 @@ import { typeOf } from '../../keyspace/entry.ts';
 import { wordBytes } from '../../protocol/ascii.ts';
 import { wrongArity } from '../../protocol/errors.ts';
 import { directiveValue } from '../family-code.ts';
-import { type Aggregator, aggregators } from './aggregate.ts';
 import * as errors from './errors.ts';
 import { reject } from './errors.ts';
-import { chunkBytesMax, chunkBytesMin, duplicatePolicies } from './family.ts';
+import { type Aggregator, aggregators, chunkBytesMax, chunkBytesMin, duplicatePolicies } from './family.ts';
 import type { Series, Settings } from './series.ts';
 import { seriesType, storeOf } from './store.ts';
 

@@ -13,10 +13,10 @@
 import { expectFormat } from '../../persistence/rdb/bad-format.ts';
 import type { ModuleReader, ModuleWriter } from '../../persistence/rdb/module-items.ts';
 import { latin1 } from '../../protocol/ascii.ts';
-import { aggregators, State } from './aggregate.ts';
+import { State } from './aggregate.ts';
 import { BitReader, decode, Field, Sample, type Samples, Word } from './chunk.ts';
 import { plainSampleBytes } from './chunks.ts';
-import { chunkBytesMax, chunkBytesMin } from './family.ts';
+import { aggregators, chunkBytesMax, chunkBytesMin } from './family.ts';
 import { noBucket, type Rule } from './rule.ts';
 import { Policy, type Series } from './series.ts';
 import { bytesOf } from './texts.ts';

@@ -18,7 +18,7 @@ import { beginEffects } from './transaction.ts';
 
 const addedToDestination = eventNamed('ts.add:dest');
 /** More than a write into a destination of any chunk size takes. */
-const destinationBytesMax = 2 ** 23;
+export const destinationBytesMax = 2 ** 23;
 const views = new WeakMap<Series, Rule>();
 
 /** Rejects the command, or throws ArenaFullError, unless the destinations can take what a change at this time does to them. */

@@ -13,7 +13,7 @@ import { seriesType, storeOf } from './store.ts';
 
 const [created, altered] = [eventNamed('ts.create'), eventNamed('ts.alter')];
 /** More than the index takes for a label. */
-const labelBytesMax = 256;
+export const labelBytesMax = 256;
 
 export interface NewSeries {
   readonly settings: Settings;
@@ -44,19 +44,26 @@ export function readNewSeries(call: Call, first: number): NewSeries {
   return { labels: readLabels(call, first) ?? [], settings: { ...defaultSettings(call), ...readSettings(call, first) } };
 }
 
-/** Creates a series under key argument 1, and returns its entry. Its effect names every setting. */
-export function createSeries(call: Call, { settings, labels }: NewSeries, event: KeyEvent = KeyEvent.unnamed): number {
-  const keyspace = call.keyspaceOf(1);
+/** Stores a series under a key that does not exist, and returns its entry. It leaves no effect. */
+export function installSeries(call: Call, slot: number, key: Uint8Array, { settings, labels }: NewSeries): number {
+  const keyspace = call.keyspaceOfSlot(slot);
   const store = storeOf(keyspace);
-  const entry = keyspace.prepare(call.bytes, call.offset(1), call.length(1), seriesType, 'none');
+  const entry = keyspace.prepare(key, 0, key.length, seriesType, 'none');
   try {
     store.index.relabel(Object.assign(store.begin(entry), settings), labels);
   } catch (error) {
     keyspace.discard(entry);
     throw error;
   }
-  keyspace.install(call.db, call.slotOf(1), 0, entry);
+  keyspace.install(call.db, slot, 0, entry);
   call.touch(keyspace, entry);
+  return entry;
+}
+
+/** Creates a series under key argument 1, and returns its entry. Its effect names every setting. */
+export function createSeries(call: Call, wanted: NewSeries, event: KeyEvent = KeyEvent.unnamed): number {
+  const entry = installSeries(call, call.slotOf(1), call.bytes.subarray(call.offset(1), call.offset(1) + call.length(1)), wanted);
+  const { settings, labels } = wanted;
   if (!call.effects.enabled) return entry;
   const { retention, isPlain, chunkBytes, policy, ignoredTime, ignoredValue } = settings;
   const words = [

@@ -72,10 +72,56 @@ const rows: Record<string, FamilyRow> = {
   'ts.revrange': range('TS.REVRANGE', 'newest'),
 };
 
+/** RDB files number the aggregators from 1, in this order. */
+export const aggregators = [
+  'min', 'max', 'sum', 'avg', 'count', 'first', 'last', 'range', 'std.p', 'std.s', 'var.p', 'var.s', 'twa', 'countnan', 'countall',
+] as const;
+export type Aggregator = (typeof aggregators)[number];
 /** RDB files number the policies from 1, in this order. */
 export const duplicatePolicies = ['block', 'last', 'first', 'min', 'max', 'sum'] as const;
 export const chunkBytesMin = 48;
 export const chunkBytesMax = 2 ** 20;
+
+export const compactionPolicy = 'ts-compaction-policy';
+const policyRulesMax = 1000;
+/** The milliseconds of the units in a compaction policy, the largest first. */
+const units = new Map([['d', 86_400_000], ['h', 3_600_000], ['M', 60_000], ['s', 1000], ['m', 1]]);
+
+interface PolicyRule {
+  readonly aggregator: Aggregator;
+  readonly duration: number;
+  readonly retention: number;
+  readonly alignment: number;
+}
+
+/** Reads rules such as `avg:1M:7d;max:1d:0:6h`. Throws SyntaxError. */
+export function parseCompactionPolicy(text: string): PolicyRule[] {
+  const rules = text.split(';').filter((rule) => rule !== '');
+  if (rules.length > policyRulesMax) throw new SyntaxError(`a compaction policy has at most ${policyRulesMax} rules`);
+  return rules.map((rule) => {
+    const refuse = (reason: string): never => { throw new SyntaxError(`invalid compaction rule '${rule.slice(0, 128)}': ${reason}`); };
+    const [name, ...times] = rule.split(':').filter((part) => part !== '');
+    if (times.length < 2 || times.length > 3) refuse('it has to be aggregator:bucket:retention[:alignment]');
+    const aggregator = aggregators.find((own) => own === name!.toLowerCase()) ?? refuse('unknown aggregator');
+    const [duration, retention, alignment = 0] = times.map((time) => {
+      const [, count, unit = 'm'] = /^(\d+)([dhMsm])$/.exec(time) ?? /^(0+)$/.exec(time) ??
+        refuse('a time is a whole number with the unit m (milliseconds), s, M (minutes), h or d');
+      return Math.min(Number(count) * units.get(unit)!, Number.MAX_SAFE_INTEGER);
+    });
+    return duration === 0 ? refuse('the bucket must be longer than 0') : { aggregator, duration: duration!, retention: retention!, alignment };
+  });
+}
+
+/** Writes a time in the largest unit that divides it, as Redis does. */
+function timeText(ms: number): string {
+  const [unit, size] = [...units].find(([, each]) => ms % each === 0)!;
+  return `${ms / size}${unit}`;
+}
+
+function normalizeCompactionPolicy(text: string): string {
+  return parseCompactionPolicy(text).map(({ aggregator, duration, retention, alignment }) =>
+    [aggregator, ...[duration, retention, ...(alignment === 0 ? [] : [alignment])].map(timeText)].join(':')).join(';');
+}
 
 export const timeSeries: Family = {
   name: 'time-series',
@@ -91,10 +137,14 @@ export const timeSeries: Family = {
   },
   directives: [
     { name: 'ts-retention-policy', kind: 'integer', usual: 0, min: 0, max: Number.MAX_SAFE_INTEGER },
-    { name: 'ts-chunk-size-bytes', kind: 'integer', usual: 4096, min: chunkBytesMin, max: chunkBytesMax },
+    { name: 'ts-chunk-size-bytes', kind: 'integer', usual: 4096, min: chunkBytesMin, max: chunkBytesMax, onlyTunes: true },
     { name: 'ts-duplicate-policy', kind: 'choice', usual: 'block', choices: duplicatePolicies },
-    { name: 'ts-encoding', kind: 'choice', usual: 'compressed', choices: ['compressed', 'uncompressed'] },
+    { name: 'ts-encoding', kind: 'choice', usual: 'compressed', choices: ['compressed', 'uncompressed'], onlyTunes: true },
     { name: 'ts-ignore-max-time-diff', kind: 'integer', usual: 0, min: 0, max: Number.MAX_SAFE_INTEGER },
     { name: 'ts-ignore-max-val-diff', kind: 'real', usual: 0, min: 0, max: Number.MAX_VALUE },
+    {
+      name: compactionPolicy, kind: 'text', domain: 'aggregator:bucket:retention[:alignment], with ; between rules', normalize: normalizeCompactionPolicy,
+      linksKeys: true,
+    },
   ],
 };

@@ -100,7 +100,7 @@ export function openBucketOf(call: Call, series: Series): Sample | undefined {
 }
 
 /** Tells of a change of a peer, which is still to be made. Its effects follow. */
-export function announceChange(call: Call, { slot, key }: Peer, event: KeyEvent): void {
+export function announceChange(call: Call, { slot, key }: Pick<Peer, 'slot' | 'key'>, event: KeyEvent): void {
   changeMark.isSet = true;
   call.effects.change(event, changed.at(call.db, slot, key, 0, key.length));
 }

@@ -1,7 +1,8 @@
 /** TS.QUERYINDEX, TS.MGET, TS.MRANGE and TS.MREVRANGE, which find series by their labels. */
 import type { Call } from '../../commands/call/call.ts';
 import type { ReplyWriter } from '../../protocol/reply-writer.ts';
-import { Aggregate, type Aggregator, stateLength } from './aggregate.ts';
+import { Aggregate, stateLength } from './aggregate.ts';
+import type { Aggregator } from './family.ts';
 import { aggregatorNamed, findWord, isWord, rejectArity, textsOf } from './arguments.ts';
 import { Sample } from './chunk.ts';
 import * as errors from './errors.ts';

@@ -1,9 +1,9 @@
 /** What TS.RANGE, TS.MRANGE and their reverse forms ask of one series. */
 import type { Call } from '../../commands/call/call.ts';
-import type { Aggregator } from './aggregate.ts';
 import { doubleAt, findWord, integerAt, isWord, readAggregation, readBounds, rejectArity } from './arguments.ts';
 import * as errors from './errors.ts';
 import { reject } from './errors.ts';
+import type { Aggregator } from './family.ts';
 
 export interface RangeQuery {
   readonly from: number;

@@ -7,7 +7,8 @@
  *           5-    the state of the open bucket (aggregate.ts)
  */
 import { type Arena, Purpose } from '../../memory/arena.ts';
-import { Aggregate, type Aggregator, aggregators, bucketStart, stateLength } from './aggregate.ts';
+import { Aggregate, bucketStart, stateLength } from './aggregate.ts';
+import { type Aggregator, aggregators } from './family.ts';
 import { freeTexts, loadTexts, slotOfKey, storeTexts } from './texts.ts';
 
 const Word = { next: 0, destination: 1, slot: 2, aggregator: 3 } as const;

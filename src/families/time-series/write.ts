@@ -13,7 +13,8 @@ import { eventNamed } from '../family-code.ts';
 import { defaultPolicy, doubleAt, findWord, isPlainNumber, isWord, readBounds, readPolicy, rejectArity, seriesAt } from './arguments.ts';
 import { Sample } from './chunk.ts';
 import { compactRemoval, compactSample, expectAllDestinations, expectDestinations } from './compaction.ts';
-import { createSeries, type NewSeries, readNewSeries } from './create.ts';
+import { createSeries, readNewSeries } from './create.ts';
+import { addDefaultRule, planDefaultRules } from './default-rules.ts';
 import * as errors from './errors.ts';
 import { reject, Rejection } from './errors.ts';
 import { duplicatePolicies } from './family.ts';
@@ -34,7 +35,7 @@ export function add(call: Call): void {
     readSample(call, 2);
     const entry = call.findForWrite(1);
     if (entry === 0) {
-      call.reply.integer(addAt(call, 1, createSeries(call, readCreation(call, 4)), Policy.none));
+      call.reply.integer(addAt(call, 1, createForSample(call, 4), Policy.none));
     } else {
       const at = call.argc === 4 ? 0 : findWord(call, 4, 'on_duplicate');
       call.reply.integer(addAt(call, 1, entry, at === 0 ? Policy.none : readPolicy(call, at)));
@@ -100,7 +101,7 @@ function increment(call: Call, name: string, sign: number): void {
   const time = at === 0 ? call.countedFromMs : readTime(call, at + 1);
   if (found !== undefined && time < found.lastTime) reject(errors.incrementInPast);
   if (Number.isNaN(found?.lastValue)) reject(errors.incrementOfNan);
-  const series = found ?? seriesAt(call, 1, createSeries(call, readCreation(call, 3)));
+  const series = found ?? seriesAt(call, 1, createForSample(call, 3));
   const isStored = store(call, 1, series, sample.set(time, series.lastValue + sign * by), Policy.last);
   noteChange(call, 1, sign > 0 ? events.incrby : events.decrby);
   call.reply.integer(isStored ? time : series.lastTime);
@@ -111,12 +112,16 @@ function increment(call: Call, name: string, sign: number): void {
   call.effects.integer(time);
 }
 
-/** Reads the options of a series that is created for a sample, and makes sure that nothing fails between the two. */
-function readCreation(call: Call, first: number): NewSeries {
+/** Creates a series with the options from argument `first` on and the default rules, and makes sure that its sample does not fail then. */
+function createForSample(call: Call, first: number): number {
   const wanted = readNewSeries(call, first);
-  call.keyspaceOf(1).assureRoom(newSeriesBytes + call.spanBytes * 64 + roomFor(wanted.settings.chunkBytes));
+  const bytes = newSeriesBytes + call.spanBytes * 64 + roomFor(wanted.settings.chunkBytes);
+  call.keyspaceOf(1).assureRoom(bytes);
+  const rules = planDefaultRules(call, wanted, bytes);
   beginEffects(call);
-  return wanted;
+  const entry = createSeries(call, wanted);
+  for (const rule of rules) addDefaultRule(call, entry, rule);
+  return entry;
 }
 
 /** Stores `sample` under key argument `i`, and returns the time to answer with. */

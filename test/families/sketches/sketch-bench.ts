@@ -8,7 +8,7 @@ export class SketchBench extends CommandBench {
   constructor(options: BenchOptions = {}) {
     super(options);
     for (const directive of familyDirectives) {
-      if (directive.kind !== 'choice') this.configure(directive.name, directive.usual);
+      if (directive.kind === 'integer' || directive.kind === 'real') this.configure(directive.name, directive.usual);
     }
   }
 

@@ -1,7 +1,7 @@
 /** Time series against naive models, and at their limits. */
 import { afterEach, expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
-import { aggregators } from '../../../src/families/time-series/aggregate.ts';
+import { aggregators } from '../../../src/families/time-series/family.ts';
 import { timeSeriesTarget } from '../../fuzz/time-series.ts';
 import { seed } from '../../unit/base/seed.ts';
 import { fillUp, limitAllocations } from '../../unit/commands/scarce-memory.ts';

@@ -10,6 +10,7 @@ export class SeriesBench extends CommandBench {
   constructor(options: BenchOptions = { shards: 3 }) {
     super(options);
     for (const [i, directive] of familyDirectives.entries()) {
+      if (directive.kind === 'text') continue;
       this.control.settings[Setting.familyDirectives + i] = directive.kind === 'choice' ? directive.choices.indexOf(directive.usual) : directive.usual;
     }
     this.control.settings[Setting.linksCrossSlots] = 1;

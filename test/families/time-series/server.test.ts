@@ -98,6 +98,59 @@ test('rules are applied to what Redis has logged, which is only the commands of 
   expect(await sums()).toEqual(inEach([0, '8']));
 });
 
+const policy = 'sum:10m:1h;max:1s:0d:5m';
+const withPolicy = (own: RespClient, text: string): Promise<unknown> => own.call('CONFIG', 'SET', 'ts-compaction-policy', text);
+const keysOf = async (own: RespClient): Promise<string[]> => (await own.call('KEYS', '*') as string[]).toSorted();
+const withDestinations = (...keys: readonly string[]): string[] => keys.flatMap((key) => [key, `${key}_MAX_1000_5`, `${key}_SUM_10`]);
+
+test('a compaction policy gives rules to the series that samples create, which replicas and the AOF get whatever their own is', async () => {
+  await server.stop();
+  await start(3);
+  const follower = await startTessera({ shards: 2, config: { 'ts-compaction-policy': 'min:1s:0', replicaof: `127.0.0.1 ${server.address.port}` } });
+  const replica = await connect(follower);
+  await run('CONFIG SET repl-diskless-sync-delay 0');
+  await until('the replica follows', async () => String(await replica.call('INFO', 'replication')).includes('master_link_status:up'));
+  await run('TS.ADD before 1 1', 'MULTI', 'CONFIG SET ts-compaction-policy SUM:10m:60M;max:1000m:0:5m;sum:10m:0;', 'TS.ADD a 1 1 LABELS t x', 'EXEC');
+  expect(await withPolicy(client, 'sum:10m')).toBeInstanceOf(ReplyError);
+  expect(await client.call('CONFIG', 'GET', 'ts-compaction-policy')).toEqual(['ts-compaction-policy', `${policy};sum:10m:0d`]);
+  await run('SET b_SUM_10 over PXAT 1', 'SET taken_SUM_10 mine', 'TS.INCRBY b 1 TIMESTAMP 1', 'MULTI', 'TS.DECRBY c 1 TIMESTAMP 1', 'EXEC', 'TS.ADD taken 1 1');
+  await client.call('EVAL', 'return redis.call("TS.ADD", KEYS[1], 1, 1)', 1, 'd');
+  await run('TS.CREATE plain', 'TS.MADD a 2 2 a 11 1 b 11 1 c 11 1 d 11 1 taken 11 1 plain 1 1 before 11 1');
+  expect(await keysOf(client)).toEqual([...withDestinations('a', 'b', 'c', 'd', 'taken'), 'before', 'plain'].toSorted());
+  expect(await run('TS.GET a_SUM_10', 'TS.GET b_SUM_10', 'TS.GET c_SUM_10', 'TS.GET d_SUM_10', 'GET taken_SUM_10'))
+    .toEqual([[0, '3'], [0, '1'], [0, '-1'], [0, '1'], 'mine']);
+  const [source, destination] = await run('TS.INFO a', 'TS.INFO a_SUM_10') as unknown[][];
+  expect(source![23]).toEqual([['a_SUM_10', 10, 'SUM', 0], ['a_MAX_1000_5', 1000, 'MAX', 5]]);
+  expect([9, 19, 21].map((i) => destination![i])).toEqual([3_600_000, [['t', 'x'], ['aggregation', 'SUM'], ['time_bucket', '10']], 'a']);
+
+  const [, digest] = await run('WAIT 1 0', 'DEBUG DIGEST');
+  expect(await replica.call('DEBUG', 'DIGEST')).toBe(digest);
+  await replica.pipeline([['REPLICAOF', 'NO', 'ONE'], ['TS.ADD', 'a', 21, 1], ['TS.ADD', 'own', 1, 1]]);
+  expect(await replica.pipeline([['TS.GET', 'a_SUM_10'], ['EXISTS', 'own_MIN_1000']])).toEqual([[10, '1'], 1]);
+  await follower.stop();
+  await server.kill();
+  await start(3, server.dir);
+  expect(await run('DEBUG DIGEST', 'TS.ADD a 21 1', 'TS.GET a_SUM_10')).toEqual([digest, 21, [10, '1']]);
+});
+
+test('a snapshot is made while a compaction policy creates destinations', async () => {
+  await withPolicy(client, policy);
+  await run('DEBUG POPULATE 30000', 'BGSAVE', ...Array.from({ length: 300 }, (_, i) => `TS.ADD k${i} 1 1`));
+  await until('the snapshot is made', async () => String(await client.call('INFO', 'persistence')).includes('rdb_bgsave_in_progress:0'));
+  expect(await client.call('INFO', 'persistence')).toContain('rdb_last_bgsave_status:ok');
+  await withPolicy(client, '');
+  expect(await run('TS.ADD last 1 1', 'DBSIZE')).toEqual([1, 30_901]);
+});
+
+test('a compaction policy applies to the samples that Redis has logged', async () => {
+  const dir = makeTempDir();
+  writeFileSync(`${dir}/appendonly.aof`, Buffer.concat(['TS.ADD k 1 2', 'TS.ADD k 11 1'].map((line) => encodeCommand(line.split(' ')))));
+  await server.stop();
+  server = await startTessera({ shards: 3, dir, config: { ...config, 'ts-compaction-policy': policy } });
+  client = await connect(server);
+  expect([await keysOf(client), await client.call('TS.GET', 'k_SUM_10')]).toEqual([withDestinations('k'), [0, '2']]);
+});
+
 test('rules and labels move with their slot while samples come, and back key by key', async () => {
   const cluster = await MixedCluster.start(['tessera', 'tessera'], {}, { shards: 2 });
   const [from, to] = cluster.members as [ClusterMember, ClusterMember];
@@ -105,6 +158,11 @@ test('rules and labels move with their slot while samples come, and back key by 
   await from.client.pipeline([['CLUSTER', 'ADDSLOTSRANGE', 0, 16_383], ['CLUSTER', 'MEET', '127.0.0.1', to.port, busPort!]]);
   await agreed(cluster);
   for (const member of [from, to]) await member.isUp();
+  // Default rules need a hash tag.
+  await withPolicy(from.client, policy);
+  expect(await from.client.pipeline([['TS.ADD', 'bare', 1, 1], ['TS.ADD', '{t}k', 1, 1]])).toEqual([1, 1]);
+  expect(await keysOf(from.client)).toEqual(['bare', ...withDestinations('{t}k')]);
+
   const pairs = Array.from({ length: 300 }, (_, i) => [`{06S}raw${i}`, `{06S}sums${i}`] as const);
   await from.client.pipeline(pairs.flatMap(([raw, total]) =>
     [['TS.CREATE', raw, 'LABELS', 't', 'raw'], ['TS.CREATE', total, 'LABELS', 't', 'sums'], ['TS.CREATERULE', raw, total, 'AGGREGATION', 'sum', 2]]));
@@ -130,6 +188,8 @@ test('rules and labels move with their slot while samples come, and back key by 
   expect(await move(total)).toBe('OK');
   const rejected = await to.client.pipeline([['TS.ADD', raw, next, 1], ['TS.MADD', raw, next, 1], ['TS.DEL', raw, 0, 1]]) as ReplyError[];
   expect(rejected.map(({ text }) => text.split(' ')[0])).toEqual(['TRYAGAIN', 'TRYAGAIN', 'TRYAGAIN']);
+  const [, early] = await from.client.pipeline([['ASKING'], ['TS.ADD', '{06S}new', 1, 1]]) as ReplyError[];
+  expect(early!.text).toMatch(/^TRYAGAIN/);
   expect(await move(...keys.filter((key) => key !== total))).toBe('OK');
   const [, added, , source, , destination] = await from.client.pipeline([
     ['ASKING'], ['TS.ADD', raw, next, 1], ['ASKING'], ['TS.RANGE', raw, '-', '+', 'AGGREGATION', 'sum', 2], ['ASKING'], ['TS.RANGE', total, '-', '+', 'LATEST'],

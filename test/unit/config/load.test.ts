@@ -107,7 +107,12 @@ argument must be a memory value`);
     ['unixsocketperm 1000', 'argument must be between 0 and 777 inclusive'],
     ['maxmemory-policy lru', 'argument(s) must be one of the following: volatile-lru, volatile-lfu, volatile-random, volatile-ttl, volatile-lrm, allkeys-lru, allkeys-lfu, allkeys-random, allkeys-lrm, noeviction'],
     ['loadmodule /m/redistimeseries.so RETENTION_POLICY 5', 'this module is built in and takes no arguments: remove them, and use the directives ts-retention-policy, ' +
-      'ts-chunk-size-bytes, ts-duplicate-policy, ts-encoding, ts-ignore-max-time-diff, ts-ignore-max-val-diff'],
+      'ts-chunk-size-bytes, ts-duplicate-policy, ts-encoding, ts-ignore-max-time-diff, ts-ignore-max-val-diff, ts-compaction-policy'],
+    ['ts-compaction-policy avg:1M', "invalid compaction rule 'avg:1M': it has to be aggregator:bucket:retention[:alignment]"],
+    ['ts-compaction-policy max:1s:0;mean:1s:0', "invalid compaction rule 'mean:1s:0': unknown aggregator"],
+    ['ts-compaction-policy avg:0s:0', "invalid compaction rule 'avg:0s:0': the bucket must be longer than 0"],
+    ['ts-compaction-policy avg:10:0', "invalid compaction rule 'avg:10:0': a time is a whole number with the unit m (milliseconds), s, M (minutes), h or d"],
+    ['ts-retention-policy 30d', "argument couldn't be parsed into an integer"],
     ['loadmodule auth.so', 'this module is not built in, and none can be loaded: remove the line if nothing needs this one'],
     ['appendfilename a/b', "appendfilename can't be a path, just a filename"],
     ['appenddirname ""', "appenddirname can't be empty"],
@@ -149,6 +154,19 @@ describe('directives without effect', () => {
 
   it('need no attention while they have their defaults, as in the file that comes with Redis', () => {
     expect(loadText('hz 10\ndynamic-hz yes\noom-score-adj no\noom-score-adj-values 0 200 800\ndisable-thp yes\nlist-compress-depth 0\n').warnings).toEqual([]);
+  });
+
+  it('include a directive of a module that only tunes and has a bad value', () => {
+    const { config, warnings } = loadText('bf-error-rate 0\ncf-bucket-size 4\ncf-bucket-size 256\nts-encoding gorilla\nts-chunk-size-bytes \u201c128\u201d\n');
+    expect(warnings.map((warning) => warning.split(' ')[0])).toEqual(["'bf-error-rate'", "'cf-bucket-size'", "'ts-encoding'"]);
+    expect(warnings[1]).toContain('is accepted without effect: argument must be between 1 and 255 inclusive');
+    expect(config.values).toMatchObject({ 'bf-error-rate': 0.01, 'cf-bucket-size': 4, 'ts-encoding': 'compressed', 'ts-chunk-size-bytes': 128 });
+  });
+
+  it('do not include the longest times that Redis accepts for time series', () => {
+    const { config, warnings } = loadText('ts-retention-policy 9223372036854775807\nts-ignore-max-time-diff 9223372036854775807\n');
+    expect(warnings).toEqual([]);
+    expect(config.values).toMatchObject({ 'ts-retention-policy': 2 ** 53 - 1, 'ts-ignore-max-time-diff': 2 ** 53 - 1 });
   });
 
   it('include those of Redis that are no options, and bear the name that the file gives', () => {
