@@ -99,6 +99,7 @@ export class RdbAofReader extends AofReader {
   #make(...words: readonly (string | Uint8Array)[]): Item {
     const parts = [Buffer.from(`*${words.length}\r\n`)];
     let at = parts[0]!.length;
+    if (this.index.length < words.length * 2) this.index = new Int32Array(words.length * 2);
     for (const [i, word] of words.entries()) {
       const bytes = Buffer.from(word as Uint8Array);
       const head = Buffer.from(`$${bytes.length}\r\n`);

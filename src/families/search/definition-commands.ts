@@ -10,11 +10,10 @@ import { readOnlyReplica } from '../../protocol/replication-errors.ts';
 import { parseAlter, parseCreate, withFields } from './definitions/parse.ts';
 import { definitionEffects } from './index-rows.ts';
 import { askAll, definitionsOf, openHits, type SearchNode, useOf } from './node.ts';
-import type { SearchRequest } from './query-tree.ts';
 import { definitionNamed, type IndexDefinition } from './schema.ts';
 import { noKeyPermission, noSuchIndex, SearchError } from './search-error.ts';
 
-/** `writer` has the patterns of the keys that the client may delete, as `readerOf` gives them. */
+/** `writer` has the patterns of the keys that the client may write, as `readerOf` gives them. */
 type Change = (node: SearchNode, words: readonly string[], writer: string | undefined) => Promise<void>;
 
 const turns = new OneAtATime();
@@ -22,30 +21,30 @@ const turns = new OneAtATime();
 const changes: Readonly<Record<string, Change>> = {
   async 'ft.create'(node, words, writer) {
     if (definitionsOf(node).some(({ name }) => name === words[0])) throw new SearchError('Index already exists');
-    const { temporarySeconds, prefixes } = parseCreate(words);
-    // The node deletes the documents of a temporary index, which must not do what its user may not.
-    if (temporarySeconds !== undefined && !prefixes.every((prefix) => coversPrefix(writer, prefix))) throw new SearchError(noKeyPermission);
+    expectRights(parseCreate(words), writer);
     await execute(node, [[definitionEffects.create, ...words]]);
   },
-  async 'ft.alter'(node, [name, ...words]) {
+  async 'ft.alter'(node, [name, ...words], writer) {
     const definition = definitionNamed(definitionsOf(node), name!);
     if (definition === undefined) throw noSuchIndex(name!);
+    expectRights(definition, writer);
     withFields(definition, parseAlter(words, definition));
     await execute(node, [[definitionEffects.alter, definition.name, ...words]]);
   },
   'ft.dropindex': (node, [name, ...options], writer) => drop(node, name!, hasOption(options, 'DD') || undefined, writer),
   'ft.drop': (node, [name, ...options], writer) => drop(node, name!, !hasOption(options.filter((option) => option !== ''), 'KEEPDOCS'), writer),
-  async 'ft.aliasadd'(node, [alias, name]) {
-    expectOwnName(node, name!);
-    if (hasAlias(node, alias!)) throw new SearchError('Alias already exists');
+  async 'ft.aliasadd'(node, [alias, name], writer) {
+    expectRights(withOwnName(node, name!), writer);
+    if (withAlias(node, alias!) !== undefined) throw new SearchError('Alias already exists');
     await execute(node, [[definitionEffects.addAlias, alias!, name!]]);
   },
-  async 'ft.aliasupdate'(node, [alias, name]) {
-    expectOwnName(node, name!);
+  async 'ft.aliasupdate'(node, [alias, name], writer) {
+    for (const definition of [withOwnName(node, name!), withAlias(node, alias!)]) expectRights(definition, writer);
     await execute(node, [['_FT.ALIASUPDATE', alias!, name!]]);
   },
-  async 'ft.aliasdel'(node, [alias]) {
-    if (!hasAlias(node, alias!)) throw new SearchError('Alias does not exist');
+  async 'ft.aliasdel'(node, [alias], writer) {
+    if (withAlias(node, alias!) === undefined) throw new SearchError('Alias does not exist');
+    expectRights(withAlias(node, alias!), writer);
     await execute(node, [[definitionEffects.deleteAlias, alias!]]);
   },
 };
@@ -78,16 +77,14 @@ export async function dropIdleIndexes(indexes: Indexes): Promise<void> {
 async function drop(node: SearchNode, name: string, deletesDocuments: boolean | undefined, writer: string | undefined): Promise<void> {
   const definition = definitionNamed(definitionsOf(node), name);
   if (definition === undefined) throw new SearchError('Unknown Index name');
-  if (deletesDocuments ?? definition.temporarySeconds !== undefined) await deleteDocuments(node, definition, writer);
+  expectRights(definition, writer);
+  if (deletesDocuments ?? definition.temporarySeconds !== undefined) await deleteDocuments(node, definition);
   await execute(node, [[definitionEffects.drop, definition.name]]);
 }
 
 /** Deletes a page of keys at a time, so others are served in between. */
-async function deleteDocuments(node: SearchNode, { name }: IndexDefinition, writer: string | undefined): Promise<void> {
-  const all: SearchRequest = { index: name, query: { kind: 'all' }, order: 'age', load: [] };
-  const allowed = writer === undefined ? all : { ...all, reader: writer };
-  if (writer !== undefined && await count(node, allowed) < await count(node, all)) throw new SearchError(noKeyPermission);
-  const sources = openHits(node, allowed);
+async function deleteDocuments(node: SearchNode, { name }: IndexDefinition): Promise<void> {
+  const sources = openHits(node, { index: name, query: { kind: 'all' }, order: 'age', load: [] });
   try {
     for (const source of sources) {
       for (let isLast = false; !isLast;) {
@@ -101,15 +98,15 @@ async function deleteDocuments(node: SearchNode, { name }: IndexDefinition, writ
   }
 }
 
-async function count(node: SearchNode, request: SearchRequest): Promise<number> {
-  const pages = await Promise.all(openHits(node, { ...request, limit: 0 }).map((source) => source.next()));
-  return pages.reduce((sum, { total }) => sum + total, 0);
-}
-
 /** The node may have become a replica since the client's command was accepted. */
 async function execute({ indexes }: SearchNode, commands: readonly (readonly string[])[]): Promise<void> {
   if (indexes.control.settings[Setting.followsPrimary] === 1) throw new SearchError(readOnlyReplica);
   await indexes.execute(commands).catch((error: Error) => { throw isDefect(error) ? error : new SearchError(error.message); });
+}
+
+/** Only a user who may write all keys of an index changes it, since its documents can be deleted with it. */
+function expectRights(definition: IndexDefinition | undefined, writer: string | undefined): void {
+  if (definition?.prefixes.some((prefix) => !coversPrefix(writer, prefix)) === true) throw new SearchError(noKeyPermission);
 }
 
 /** Whether one of the patterns is a beginning of the prefix and a star. */
@@ -122,10 +119,12 @@ function hasOption(options: readonly string[], name: string): boolean {
   return options.length === 1;
 }
 
-function hasAlias(node: SearchNode, alias: string): boolean {
-  return definitionsOf(node).some(({ aliases }) => aliases.includes(alias));
+function withAlias(node: SearchNode, alias: string): IndexDefinition | undefined {
+  return definitionsOf(node).find(({ aliases }) => aliases.includes(alias));
 }
 
-function expectOwnName(node: SearchNode, name: string): void {
-  if (!definitionsOf(node).some((each) => each.name === name)) throw new SearchError('Unknown index name (or name is an alias itself)');
+function withOwnName(node: SearchNode, name: string): IndexDefinition {
+  const definition = definitionsOf(node).find((each) => each.name === name);
+  if (definition === undefined) throw new SearchError('Unknown index name (or name is an alias itself)');
+  return definition;
 }

@@ -73,7 +73,7 @@ test('a TEMPORARY index goes with its documents once it has been idle for its ti
   expect(await call('KEYS *')).toEqual(['other']);
 });
 
-test('a user finds, counts and deletes only the keys that their rules allow', async () => {
+test('a user finds and counts only the keys that their rules allow', async () => {
   await client.pipeline([['FT.CREATE', 'i', 'SCHEMA', 'g', 'TAG', 'n', 'NUMERIC'], ['HSET', 'own:1', 'g', 'seen'], ['HSET', 'secret:1', 'g', 'hidden'], ['HSET', 'secret:2', 'n', 'pin']]);
   await call('ACL SETUSER u on nopass +@search %R~own:* %W~secret:*', '(+set ~*)');
   const user = await connect(server);
@@ -85,14 +85,20 @@ test('a user finds, counts and deletes only the keys that their rules allow', as
   user.close();
 });
 
-test('a TEMPORARY index, which deletes its documents, needs the right to write all of them', async () => {
+test('only a user who may write all keys of an index changes it', async () => {
+  await client.pipeline([['FT.CREATE', 'other', 'PREFIX', 2, 'own:', 'other:', 'SCHEMA', 'g', 'TAG'], ['FT.ALIASADD', 'theirs', 'other']]);
   await call('ACL SETUSER t on nopass +@search ~own:* %R~*');
   await call('ACL SETUSER default -keys');
   const user = await connect(server);
   await user.call('AUTH', 't', 'any');
-  const create = (command: string, prefix: string) => user.call(command, prefix, 'PREFIX', 1, prefix, 'TEMPORARY', 1000, 'SCHEMA', 'g', 'TAG');
-  const refusal = { text: 'NOPERM No permissions to access a key' };
-  expect([await create('FT.CREATE', 'ow'), await create('_FT._CREATEIFNX', 'ow'), await create('FT.CREATE', 'own:a')]).toMatchObject([refusal, refusal, 'OK']);
+  const replies = (...lines: string[]) => user.pipeline(lines.map((line) => line.split(' ')));
+  const allowed = await replies('FT.CREATE i PREFIX 1 own:a TEMPORARY 1000 SCHEMA g TAG', 'FT.ALTER i SCHEMA ADD n NUMERIC', 'FT.ALIASADD mine i');
+  const refused = await replies(
+    'FT.CREATE k PREFIX 1 ow SCHEMA g TAG', '_FT._CREATEIFNX k TEMPORARY 1 SCHEMA g TAG', 'FT.ALTER other SCHEMA ADD n NUMERIC', 'FT.DROPINDEX theirs',
+    '_FT._DROPINDEXIFX other', 'FT.ALIASADD new other', 'FT.ALIASUPDATE mine other', 'FT.ALIASUPDATE theirs i', 'FT.ALIASDEL theirs',
+  );
+  expect([...allowed, ...await replies('FT.DROPINDEX mine DD')]).toEqual(['OK', 'OK', 'OK', 'OK']);
+  expect(refused).toMatchObject(refused.map(() => ({ text: 'NOPERM No permissions to access a key' })));
   await call('ACL SETUSER default +@all');
   user.close();
 });

@@ -32,6 +32,9 @@ test.each([[1, 4], [4, 1]])('with %i shards, through expiry, values on disk, rel
       await scan.check(client, 8);
     }
   }
+  // The base of the log is an RDB file with 1 shard, and commands with 4.
+  await client.pipeline([['CONFIG', 'SET', 'aof-use-rdb-preamble', shards === 1 ? 'yes' : 'no'], ['CONFIG', 'RESETSTAT'], ['BGREWRITEAOF']]);
+  await until('the log is rewritten', async () => /aof_rewrite_in_progress:0[^]*aof_rewrites:[1-9]/.test(String(await client.call('INFO', 'persistence'))));
   await client.pipeline(scan.writes(500));
   await pass(client, 5000);
   await scan.check(client, 1);

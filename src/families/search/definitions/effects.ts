@@ -19,10 +19,7 @@ const create: Change = (before, words, call) => {
   const definition = parseCreate(words);
   if (before.some(({ name }) => name === definition.name)) return before;
   // While a log is loaded there are no news, and the keys that it brings are found by a scan only.
-  if (call.news === undefined) return [...before, withInitialScan(definition)];
-  // A user with restrictions has to send FT.CREATE, which checks that they may delete the documents.
-  if (definition.temporarySeconds !== undefined && call.control.userRules.userOfClient[call.connection] !== 0) throw new SearchError(noKeyPermission);
-  return [...before, definition];
+  return [...before, call.news === undefined ? withInitialScan(definition) : definition];
 };
 
 const alter: Change = (before, [name, ...words]) => {
@@ -82,7 +79,9 @@ function dropEffects([name]: readonly string[]): string[][] {
 
 function handlerOf(change: Change, effectsOf: (words: readonly string[]) => string[][]): Handler {
   return (call) => {
-    const { definitions } = call.control;
+    const { definitions, userRules } = call.control;
+    // A user with restrictions has to send FT.CREATE and its kind, which check their rights.
+    if (call.news !== undefined && userRules.userOfClient[call.connection] !== 0) return call.fail(noKeyPermission);
     const words = Array.from({ length: call.argc - 1 }, (_, i) => call.latin1(i + 1));
     const before = definitions.all as Definitions;
     try {

@@ -237,6 +237,7 @@ export interface Nearness {
 
 /** A sieve is filled from a list of at most so many times the candidates that it is for, and takes 2 bytes for each entry. */
 const [sievedMin, sievedRatioMax, sievedMax] = [64, 24, 2 ** 22];
+const gatedRatioMin = 3;
 
 export class Intersection implements Matcher {
   readonly estimate: number = 0;
@@ -256,7 +257,11 @@ export class Intersection implements Matcher {
   *prepare(): Steps {
     const other = this.#bySize.find(({ fill }, i) => i > 0 && fill !== undefined);
     if (other === undefined || this.estimate < sievedMin || other.estimate > Math.min(sievedMax, this.estimate * sievedRatioMax)) return;
-    this.#sieve = new Sieve(other.estimate);
+    // A sieve for all of a much longer list would not stay in the processor's cache, so it takes only what may be a candidate.
+    const listed = this.#bySize[0]!;
+    const gate = listed.fill !== undefined && other.estimate > gatedRatioMin * this.estimate ? new Sieve(this.estimate) : undefined;
+    if (gate !== undefined) yield* listed.fill!(gate);
+    this.#sieve = new Sieve(gate === undefined ? other.estimate : this.estimate, gate);
     yield* other.fill!(this.#sieve);
   }
 
