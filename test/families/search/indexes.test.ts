@@ -194,3 +194,13 @@ test.each([['COSINE', 128], ['L2', 8]])(`a graph by %s finds the nearest, after 
   await linked();
   expect(await figure('i', 'restored_vectors')).toBe(0);
 });
+
+test('the largest definition survives a rewrite of the AOF, and a reload', async () => {
+  const fields = Array.from({ length: 1024 }, (_, i) => [`${'long'.repeat(20)}${i}`, 'AS', `f${i}`, 'TAG', 'SORTABLE']).flat();
+  await call('CONFIG SET appendonly yes');
+  expect(await call('FT.CREATE i SCHEMA', ...fields)).toBe('OK');
+  await client.pipeline([['HSET', 'k', fields.at(-5)!, 'x'], ['BGREWRITEAOF']]);
+  await until('the AOF is rewritten', async () => await infoOf('aof_rewrites') > 0 && await infoOf('aof_rewrite_in_progress') === 0);
+  for (const reload of ['DEBUG LOADAOF', 'DEBUG RELOAD']) expect([await call(reload), await keys('i', '@f1023:{x}')]).toEqual(['OK', ['k']]);
+  await call('CONFIG SET appendonly no');
+});
