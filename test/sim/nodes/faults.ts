@@ -265,7 +265,7 @@ function* moveKeys(scene: Scene): Task {
     const keys = (yield* source.primary.insist(['CLUSTER', 'GETKEYSINSLOT', slot, batchSize])) as string[];
     if (keys.length === 0) break;
     const reply = yield* source.primary.ask(['MIGRATE', target.primary.machine.ip, port, '', 0, 60_000, 'REPLACE', 'KEYS', ...keys]);
-    if (reply instanceof ReplyError && !/^(IOERR|ASK|TRYAGAIN|CLUSTERDOWN|LOADING)|CLUSTERDOWN|LOADING/.test(reply.text)) fail('replies', `MIGRATE is answered with ${reply.text}`);
+    if (reply instanceof ReplyError && !/IOERR|TRYAGAIN|CLUSTERDOWN|LOADING/.test(reply.text)) fail('replies', `MIGRATE is answered with ${reply.text}`);
   }
   for (const { primary } of [target, source]) yield* primary.insist(['CLUSTER', 'SETSLOT', slot, 'NODE', target.id]);
 }

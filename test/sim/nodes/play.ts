@@ -2,13 +2,14 @@
 import { hash } from 'node:crypto';
 import type { Realms } from '../platform/realm.ts';
 import { fail } from '../violation.ts';
+import { checkBallast, loadBallast } from './ballast.ts';
 import { Client } from './client.ts';
 import { checkCopies, checkLeftovers, checkRestart, readEnds, usedBytesOf } from './end-checks.ts';
 import { type Fault, faults } from './faults.ts';
 import { checkHistory } from './history.ts';
-import { form, ownerOf, type Pair, settle } from './operator.ts';
+import { form, type Pair, settle } from './operator.ts';
 import type { Topology } from './plan.ts';
-import { padded, Requests } from './requests.ts';
+import { Requests } from './requests.ts';
 import { StreamWatcher } from './stream-watcher.ts';
 import { patienceMs, type Task, World } from './world.ts';
 
@@ -63,7 +64,7 @@ function* story(world: World, lots: readonly Fault[], restMs: number): Task<numb
   yield* form(world);
   let pairs = yield* settle(world);
   const emptyBytes = yield* usedBytesOf(pairs[0]!.primary);
-  yield* loadBallast(world, pairs);
+  const ballastMs = yield* loadBallast(world, pairs);
   const requests = new Requests(world);
   const clients = Array.from({ length: plan.clientCount }, (_, i) => new Client(world, requests, `c${i + 1}`));
   const ends = clients.map((client) => world.spawn(client.run()));
@@ -86,18 +87,11 @@ function* story(world: World, lots: readonly Fault[], restMs: number): Task<numb
   pairs = yield* settle(world);
   const tokens = yield* readEnds(world, requests);
   const checkedCount = checkHistory(world.operations, world.losses, tokens, watcher.orders);
+  yield* checkBallast(world, pairs, ballastMs);
   yield* checkCopies(world, pairs);
   if (plan.topology === 'single') yield* checkRestart(world, pairs[0]!.primary);
   yield* checkLeftovers(world, pairs, emptyBytes);
   return checkedCount;
-}
-
-function* loadBallast(world: World, pairs: readonly Pair[]): Task {
-  const { groups, ballastCount } = world.plan;
-  for (const group of ballastCount === 0 ? [] : groups) {
-    const words = Array.from({ length: ballastCount / groups.length }, (_, i) => [`${group}ballast${i}`, padded(`b${i}`, (i * 37) % 400)]).flat();
-    yield* ownerOf(pairs, group).primary.insist(['MSET', ...words]);
-  }
 }
 
 /** Draws the few kinds of faults that a seed has. These then meet each other far more often than if each seed had all (swarm testing). */
