@@ -16,9 +16,17 @@ export class WholeEffects implements Effects {
     inner.beginTransaction();
   }
 
-  end(): void {
-    this.#inner.endTransaction();
+  /** Has the rest of the transaction go to the same log past other readers. */
+  continueWith(inner: Effects): void {
+    this.#inner = inner;
+  }
+
+  /** Returns where effects go from here on. */
+  end(): Effects {
+    const inner = this.#inner;
+    inner.endTransaction();
     this.#inner = noEffects;
+    return inner;
   }
 
   change(event: KeyEvent, key: ChangedKey): void {

@@ -14,6 +14,7 @@ import { flagsOf } from '../commands/table/table.ts';
 import type { EffectWriter } from '../effects/effect-writer.ts';
 import type { Effects } from '../effects/effects.ts';
 import { LeaseEffects } from '../effects/lease-effects.ts';
+import { WholeEffects } from '../effects/whole-effects.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
 import { Accounting } from './accounting.ts';
@@ -97,8 +98,12 @@ export class Shard {
       waits: waiters,
       tasks: this.#long,
       watchesChanged: () => {
+        const before = call.effects;
         this.#chooseEffects(this.#chosenEffects);
         this.#loop.forgetContext();
+        if (!(before instanceof WholeEffects)) return;
+        before.continueWith(call.effects);
+        call.effects = before;
       },
       noteUncalled: () => { accounting.uncalled++; },
       keepFromReplicas: (isKept) => parts.stream?.withhold(isKept),

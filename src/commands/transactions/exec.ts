@@ -30,12 +30,10 @@ function executePlan(call: Call): void {
   const isChanged = endWatches(call);
   if (mode !== PlanMode.part && !begins(call, mode, isChanged)) return;
   if (mode === PlanMode.judge || isEmpty) return;
-  const { effects } = call;
-  whole.begin(effects);
+  whole.begin(call.effects);
   call.effects = whole;
   call.executeParts();
-  call.effects = effects;
-  whole.end();
+  call.effects = whole.end();
 }
 
 /** Ends what a transaction has begun when its keys are not here. */
