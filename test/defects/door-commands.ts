@@ -20,12 +20,22 @@ const plain = [
   'SCRIPT DEBUG no', 'SCRIPT HELP', 'SCRIPT KILL', 'FUNCTION DUMP', 'FUNCTION HELP', 'FUNCTION KILL', 'FUNCTION LIST', 'FUNCTION STATS', 'XGROUP HELP', 'XINFO HELP',
   'PUBSUB CHANNELS', 'PUBSUB HELP', 'PUBSUB NUMPAT', 'PUBSUB NUMSUB a', 'PUBSUB SHARDCHANNELS', 'PUBSUB SHARDNUMSUB a', 'SAVE', 'BGSAVE', 'BACKUP SEAL', 'BACKUP ABORT',
   'BACKUP CLEANUP', 'PSYNC ? -1', 'SYNC', 'FAILOVER', 'DEBUG HELP', 'DEBUG ERROR x', 'DEBUG LOG x', 'DEBUG QUICKLIST-PACKED-THRESHOLD 0', 'DEBUG SET-ACTIVE-EXPIRE 1',
-  'DEBUG STRINGMATCH-LEN 10 x', 'DEBUG PROTOCOL string', 'DEBUG PARTITION',
+  'DEBUG STRINGMATCH-LEN 10 x', 'DEBUG PROTOCOL string', 'DEBUG PARTITION', 'CLIENT ACT-AS default x',
 ];
+
+const index = ['FT.DROPINDEX i', 'FT.CREATE i PREFIX 1 doc: SCHEMA t TEXT g TAG', 'HSET doc:1 t word g x'];
+const searches = [
+  'FT.ALTER i SCHEMA ADD n NUMERIC', 'FT.DROPINDEX i', 'FT.DROP i', 'FT.ALIASADD a i', 'FT.ALIASUPDATE a i', 'FT.ALIASDEL a', 'FT.INFO i', 'FT._LIST', 'FT.TAGVALS i g',
+  'FT.SEARCH i word', 'FT.AGGREGATE i * GROUPBY 1 @g', 'FT.CURSOR READ i 1', 'FT.EXPLAIN i word', 'FT.EXPLAINCLI i word', '_ft.peer x y', 'FT.CONFIG GET *',
+];
+/** These only answer that they are left out. */
+const refused = ['dictadd', 'dictdel', 'dictdump', 'hybrid', 'profile', 'spellcheck', 'sugadd', 'sugdel', 'sugget', 'suglen', 'syndump', 'synupdate'].map((name) => `ft.${name}`);
 
 /** What a server alone executes. */
 export const aloneCommands: readonly BrokenCommand[] = [
   ...plain.map((command) => ({ command })),
+  { command: index[1]!, before: [index[0]!] },
+  ...searches.map((command) => ({ command, before: index })),
   { command: 'CONFIG SET maxmemory 100mb hz 20 notify-keyspace-events KEA', before: ['CONFIG SET maxmemory 0 hz 10 notify-keyspace-events Kg'] },
   { command: 'CONFIG SET appendonly yes', before: ['CONFIG SET appendonly no'] },
   { command: 'CONFIG SET appendonly no', before: ['CONFIG SET appendonly yes'] },
@@ -75,4 +85,4 @@ export const clusterCommands: readonly BrokenCommand[] = [
 ]);
 
 /** Commands that stop the clock or end the process, and those that load all data anew, which reloads.ts tries. */
-export const others: readonly string[] = ['shutdown', 'debug loadaof', 'debug reload', 'debug segfault', 'debug advance-time', 'debug freeze-time'];
+export const others: readonly string[] = [...refused, 'shutdown', 'debug loadaof', 'debug reload', 'debug segfault', 'debug advance-time', 'debug freeze-time'];

@@ -28,11 +28,14 @@ const argumentsOf: Readonly<Record<string, string>> = {
   'latency|history': 'command', 'migrate': '127.0.0.1 PORT k 0 1000', 'module|load': 'x.so', 'module|loadex': 'x.so',
   'module|unload': 'x', 'psubscribe': 'x*', 'psync': '? -1', 'publish': 'x y', 'replicaof': 'no one',
   'script|debug': 'no', 'select': '1', 'shutdown': 'abort', 'slaveof': '127.0.0.1 PORT', 'spublish': 'x y', 'ssubscribe': 'x', 'subscribe': 'x',
-  'wait': '1 10', 'waitaof': '1 1 10',
+  'wait': '1 10', 'waitaof': '1 1 10', 'client|act-as': 'default x',
+  'ft.create': 'i schema t text', 'ft.alter': 'i schema add n numeric', 'ft.dropindex': 'none', 'ft.drop': 'none', 'ft.aliasadd': 'a i', 'ft.aliasupdate': 'a i',
+  'ft.aliasdel': 'a', 'ft.info': 'i', 'ft.tagvals': 'i t', 'ft.search': 'i word', 'ft.aggregate': 'i *', 'ft.explain': 'i word', 'ft.explaincli': 'i word',
+  '_ft.peer': 'x y', 'ft.cursor read': 'i 1', 'ft.cursor del': 'i 1',
 };
 
 /** All but the one that ends the process. */
-const names = rows.map((row, id) => (fullNames[id] === 'debug' ? (row as DoorCommand).text.syntax.toLowerCase() : fullNames[id]!))
+const names = rows.map((_, id) => nameOf(id))
   .filter((name, id) => placeOf[id] === Place.door && name !== 'debug' && name !== 'debug segfault');
 const readyTimeoutMs = 60_000;
 let servers: readonly Server[] = [];
@@ -90,6 +93,7 @@ test('a server survives them on the link of a replica', async () => {
 }, 120_000);
 
 function nameOf(id: number): string {
+  if (fullNames[id] === 'ft.cursor' && rows[id]!.name !== 'ft.cursor') return `ft.cursor ${rows[id]!.name}`;
   return fullNames[id] === 'debug' ? (rows[id] as DoorCommand).text.syntax.toLowerCase() : fullNames[id]!;
 }
 

@@ -34,5 +34,5 @@ describe.each(['package-lock.json', 'runtime/package-lock.json'])('%s', (path) =
 it('no package that comes with this one brings a command that users have themselves', () => {
   const { packages } = JSON.parse(readFileSync(new URL('../../package-lock.json', import.meta.url), 'utf8')) as { packages: Readonly<Record<string, LockedPackage>> };
   const commands = Object.values(packages).filter(({ dev }) => dev !== true).flatMap(({ bin }) => Object.keys(bin ?? {}));
-  expect(commands.toSorted()).toEqual(['pino', 'pino-pretty', 'tessera']);
+  expect(commands.toSorted()).toEqual(['double-metaphone', 'pino', 'pino-pretty', 'tessera']);
 });
