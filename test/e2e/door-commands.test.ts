@@ -37,6 +37,7 @@ const argumentsOf: Readonly<Record<string, string>> = {
 /** All but the one that ends the process. */
 const names = rows.map((_, id) => nameOf(id))
   .filter((name, id) => placeOf[id] === Place.door && name !== 'debug' && name !== 'debug segfault');
+const changesRole = /failover|replicaof|slaveof/;
 const readyTimeoutMs = 60_000;
 let servers: readonly Server[] = [];
 let [alone, primary, member, replica]: Server[] = [];
@@ -69,6 +70,11 @@ test.each([
     client.write(inTransaction(['SET', 'k', 1], words, ['GET', 'k']));
     client.write(Buffer.concat([inTransaction(words), encodeCommand(['EVAL', 'return redis.call(unpack(ARGV))', 0, ...words]), encodeCommand(words)]));
     expect(await troubleAfter(name, watcher)).toBe('');
+    // The last of these commands must not change the role after it has been restored.
+    if (changesRole.test(name)) {
+      client.socket.end();
+      await client.readToEnd();
+    }
     client.close();
     if (server === primary) await restore(watcher, name);
   }
@@ -114,7 +120,7 @@ async function troubleAfter(name: string, watcher: RespClient): Promise<string> 
 
 /** Makes the server lead again, and its replica follow it. */
 async function restore(watcher: RespClient, name: string): Promise<void> {
-  if (!/failover|replicaof|slaveof/.test(name)) return;
+  if (!changesRole.test(name)) return;
   await watcher.call('FAILOVER', 'ABORT');
   await watcher.call('REPLICAOF', 'NO', 'ONE');
   const other = await connect(replica!);

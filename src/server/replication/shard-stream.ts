@@ -27,6 +27,7 @@ export class ShardStream {
   readonly #sink: StreamSink;
   readonly #moments = new Map<number, (position: number) => void>();
   #nextMoment = -1;
+  #lastMoment: number | undefined;
 
   /** Opens a stream. All shards begin to write to it at the same place among the commands. */
   static async open(host: Surroundings, target: StreamTarget): Promise<ShardStream> {
@@ -81,19 +82,23 @@ export class ShardStream {
    * Marks this moment in the stream. The order for that is sent within the call, so orders that are sent right after it stand at
    * the same place. `atMoment` is called with the position, before anything behind it is taken in.
    */
-  mark(atMoment: (position: number) => void): Promise<void> {
-    return this.#mark('mark-stream', atMoment);
+  async mark(atMoment: (position: number) => void): Promise<void> {
+    await this.#reach(await this.#send('mark-stream', atMoment));
   }
 
-  /** Ends the stream. Resolves when all of it has been taken in. */
-  close(): Promise<void> {
-    return this.#mark('close-stream', () => {});
+  /** Ends the stream. Resolves when all of it has been taken in. It can be called again after a failure: shards mark a closed stream no more. */
+  async close(): Promise<void> {
+    await this.#reach(this.#lastMoment ??= await this.#send('close-stream', () => {}));
   }
 
-  async #mark(order: 'mark-stream' | 'close-stream', atMoment: (position: number) => void): Promise<void> {
+  async #send(order: 'mark-stream' | 'close-stream', atMoment: (position: number) => void): Promise<number> {
     const moment = this.#nextMoment--;
     this.#moments.set(moment, atMoment);
     await this.#host.order(() => ({ order, moment }));
+    return moment;
+  }
+
+  async #reach(moment: number): Promise<void> {
     // The door of an earlier batch may not have told yet that it is whole.
     for (this.pump(); this.#moments.has(moment); this.pump()) await sleep(1);
   }
