@@ -1,4 +1,7 @@
-/** Reads the arguments of FT.CREATE and FT.ALTER. Every function throws SearchError. */
+/**
+ * Reads the arguments of FT.CREATE and FT.ALTER. Every function throws SearchError. What has no effect and no place in RDB files gets its
+ * usual value, so that a definition is the same on nodes that have loaded it and on those that have not.
+ */
 import { parseDouble } from '../../../base/parse-double.ts';
 import { JsonError } from '../../json/errors.ts';
 import { compilePath } from '../../json/path/compile.ts';
@@ -15,7 +18,9 @@ const definitionBytesMax = 2 ** 20;
 type Writable<T> = { -readonly [Name in keyof T]: T[Name] };
 type Draft = Writable<IndexDefinition>;
 
-const plainOptions: readonly string[] = ['NOOFFSETS', 'NOHL', 'NOFIELDS', 'NOFREQS', 'MAXTEXTFIELDS', 'SKIPINITIALSCAN'] satisfies IndexOption[];
+const plainOptions: readonly IndexOption[] = ['NOFREQS', 'NOFIELDS', 'NOOFFSETS', 'NOHL', 'MAXTEXTFIELDS', 'SKIPINITIALSCAN'];
+/** RDB files cannot tell an index with more TEXT fields from one with MAXTEXTFIELDS. */
+const narrowTextFieldsMax = 32;
 const commonFlags: readonly FieldFlag[] = ['SORTABLE', 'UNF', 'NOINDEX', 'INDEXMISSING'];
 /** The flags that each type takes, in the order in which FT.INFO shows them. */
 const flagsOfType: Readonly<Record<Field['type'], readonly FieldFlag[]>> = {
@@ -67,7 +72,7 @@ export function parseCreate(given: readonly string[]): IndexDefinition {
     if (words.isOver) throw new SearchError('No schema found');
     const word = words.take('');
     const name = word.toUpperCase();
-    if (plainOptions.includes(name)) draft.options = [...new Set([...draft.options, name as IndexOption])];
+    if (plainOptions.includes(name as IndexOption)) draft.options = [...draft.options, name as IndexOption];
     else if (Object.hasOwn(options, name)) options[name]!(draft, words);
     else throw new SearchError(`Unknown argument \`${word}\``);
   }
@@ -92,7 +97,8 @@ export function withFields(definition: IndexDefinition, added: readonly Field[])
     if (names.has(name)) throw new SearchError(`Duplicate field in schema - ${name}`);
     names.add(name);
   }
-  return { ...definition, fields };
+  const implied = { NOHL: definition.options.includes('NOOFFSETS'), MAXTEXTFIELDS: fields.filter(({ type }) => type === 'TEXT').length > narrowTextFieldsMax };
+  return { ...definition, fields, options: plainOptions.filter((option) => definition.options.includes(option) || implied[option as keyof typeof implied]) };
 }
 
 /** Returns NaN for what is no number. */
@@ -157,7 +163,7 @@ function parseWeight(words: Words): number {
 
 function parseMatcher(words: Words): string {
   const matcher = words.take('PHONETIC');
-  if (/^dm:(en|fr|pt|es)$/.test(matcher)) return matcher;
+  if (/^dm:(en|fr|pt|es)$/.test(matcher)) return 'dm:en';
   throw new SearchError('Matcher Format: <2 chars algorithm>:<2 chars language>. Support algorithms: double metaphone (dm). '
     + 'Supported languages: English (en), French (fr), Portuguese (pt) and Spanish (es)');
 }
@@ -194,7 +200,7 @@ function parseVector(outer: Words): Omit<VectorField, 'path' | 'name' | 'flags'>
     throw new SearchError(`Missing mandatory parameter: cannot create ${algorithm} index without specifying ${name} argument`);
   };
   const { elementType = missing('TYPE'), dimension = missing('DIM'), metric = missing('DISTANCE_METRIC') } = found;
-  return { ...usualGraph, ...found, type: 'VECTOR', algorithm, elementType, dimension, metric };
+  return { ...usualGraph, ...found, epsilon: usualGraph.epsilon, type: 'VECTOR', algorithm, elementType, dimension, metric };
 }
 
 export const usualGraph = { m: 16, efConstruction: 200, efRuntime: 10, epsilon: 0.01 } as const;

@@ -66,7 +66,7 @@ export function readDefinitions(reader: ModuleReader, onLeftOut: (what: string) 
 function bitsOfIndex({ fields, options, stopWords, temporarySeconds }: IndexDefinition): number {
   const has: Partial<Record<keyof typeof IndexBit, boolean>> = {
     stopWords: stopWords !== undefined,
-    wide: options.includes('MAXTEXTFIELDS') || fields.filter(({ type }) => type === 'TEXT').length > 32,
+    wide: options.includes('MAXTEXTFIELDS'),
     temporary: temporarySeconds !== undefined,
     phonetic: fields.some((field) => 'phonetic' in field),
     alias: fields.some(({ name, path }) => name !== path),
@@ -74,7 +74,7 @@ function bitsOfIndex({ fields, options, stopWords, temporarySeconds }: IndexDefi
     suffixes: fields.some(({ type, flags }) => type === 'TEXT' && flags.includes('WITHSUFFIXTRIE')),
     nonEmpty: fields.some(({ type, flags }) => (type === 'TEXT' || type === 'TAG') && !flags.includes('INDEXEMPTY')),
   };
-  const isStored = (option: keyof typeof storedBits): boolean => !options.includes(option) && !(option === 'NOHL' && options.includes('NOOFFSETS'));
+  const isStored = (option: keyof typeof storedBits): boolean => !options.includes(option);
   return bitsWhere(IndexBit, (name) => has[name] === true) | bitsWhere(storedBits, isStored);
 }
 
