@@ -82,9 +82,9 @@ describe('files of redis-server', () => {
   });
 
   test('are refused with commands that are not known here, and left as they are', async () => {
-    const dir = directoryWith(['SET', 'a', 1], ['JSON.SET', 'doc', '$', '{}']);
+    const dir = directoryWith(['SET', 'a', 1], ['MOD.CALL', 'doc', '$', '{}']);
     await expect(startTessera({ dir, config: { appendonly } })).rejects.toThrow(
-      /Unknown command 'JSON.SET' reading the append only file .*appendonly\.aof at byte 50\. On the server that wrote it, run BGREWRITEAOF/);
+      /Unknown command 'MOD.CALL' reading the append only file .*appendonly\.aof at byte 50\. On the server that wrote it, run BGREWRITEAOF/);
     expect(readdirSync(dir)).toContain('appendonly.aof');
   });
 

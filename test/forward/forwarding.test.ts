@@ -249,7 +249,7 @@ test('commands over HTTP reach all nodes', async () => {
 test('a client that reads nothing is closed at its output limit', async () => {
   const [first] = members as [Member];
   const client = await plainClient(first);
-  await client.call('SET', 'a', Buffer.alloc(200_000));
+  await until('the owner is reached', async () => await client.call('SET', 'a', Buffer.alloc(200_000)) === 'OK');
   await first.own.call('CONFIG', 'SET', 'client-output-buffer-limit', 'normal 4mb 0 0');
   client.socket.pause();
   client.write('GET a\r\n'.repeat(5000));
