@@ -1,0 +1,31 @@
+/** The manual is current: its command reference, its links, and the examples of README. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, globSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect, test } from 'vitest';
+import { commandReference, referencePath } from './command-reference.ts';
+
+const root = join(import.meta.dirname, '../..');
+const read = (path: string) => readFileSync(join(root, path), 'utf8');
+
+test('the command reference is that of the command table (npm run docs:commands)', () => {
+  expect(readFileSync(referencePath, 'utf8') === commandReference()).toBe(true);
+});
+
+test('links lead to files and headings that exist, and README names every page', () => {
+  const pages = globSync('docs/*.md', { cwd: root });
+  const anchors = (path: string) => Array.from(read(path).matchAll(/^#+ (.*)$/gm), ([, title]) => title!.toLowerCase().replaceAll(/[^\w -]/g, '').replaceAll(' ', '-'));
+  const broken = [...globSync('*.md', { cwd: root }), ...pages].flatMap((page) =>
+    Array.from(read(page).replaceAll(/```[^]*?```|`[^`\n]*`/g, '').matchAll(/\]\((?!\w+:)([^)#]*)(?:#([^)]*))?\)/g)).filter(([, file, anchor]) => {
+      const path = file === '' ? page : join(dirname(page), file!);
+      return !existsSync(join(root, path)) || (anchor !== undefined && !anchors(path).includes(anchor));
+    }).map(([link]) => `${page}: ${link}`));
+  expect(broken).toEqual([]);
+  expect(pages.filter((page) => !read('README.md').includes(`(${page})`))).toEqual([]);
+});
+
+test("README's example of startServer() prints what it says", () => {
+  const [, code] = /```js\n([^]*?)```/.exec(read('README.md'))!;
+  const printed = execFileSync(process.execPath, ['--input-type=module', '--eval', code!], { cwd: root, encoding: 'utf8' });
+  expect(printed.trim()).toBe(/console\.log.*\/\/ (.*)/.exec(code!)![1]);
+});
