@@ -45,7 +45,7 @@ const requests: Readonly<Record<string, readonly string[]>> = {
     'DEBUG DIGEST-VALUE key:1 other', 'EXPIREAT other 4102444800', 'DEBUG DIGEST', 'FLUSHDB', 'SELECT 0', 'DEBUG DIGEST', 'FLUSHALL', 'DEBUG DIGEST', 'DEBUG DIGEST x',
   ],
   SHUTDOWN: ['SHUTDOWN x', 'SHUTDOWN NOSAVE SAVE', 'SHUTDOWN ABORT', 'SHUTDOWN ABORT NOW', 'SHUTDOWN ABORT FORCE SAVE'],
-  'the rest': ['INFO nosuch', 'INFO nosuch alsonot', 'INFO modules', 'TIME x', 'LOLWUT VERSION x', 'LOLWUT VERSION 5 x'],
+  'the rest': ['INFO nosuch', 'INFO nosuch alsonot', 'TIME x', 'LOLWUT VERSION x', 'LOLWUT VERSION 5 x'],
 };
 
 describe.runIf(hasReference())('beside redis-server', () => {
@@ -61,6 +61,11 @@ describe.runIf(hasReference())('beside redis-server', () => {
   it.each(cases)('%s answers alike in RESP%i', async (family, protocol) => {
     const [redis, ours] = await Promise.all(servers.map((server) => ask(server, protocol, requests[family]!)));
     expect(ours).toEqual(redis);
+  });
+
+  it('INFO modules names the built-in modules, which the reference may lack', async () => {
+    const [reply] = await ask(servers[1], 2, ['INFO modules']);
+    expect(reply!.match(/(?<=module:name=)\w+/g)).toEqual(['vectorset', 'ReJSON', 'bf', 'timeseries', 'search']);
   });
 
   it('DEBUG OBJECT tells of a value what redis-server tells', async () => {
