@@ -20,7 +20,7 @@ test('every command and option is in a script or a test', () => {
 /** Returns the lines of a file, or the commands of a recording. */
 function linesOf(file: string): string[] {
   if (!file.endsWith('.jsonl.gz')) return readFileSync(file, 'utf8').split('\n');
-  return readScenes(basename(file, '.jsonl.gz')).flat().map(({ c }) => c.join(' '));
+  return readScenes(basename(file, '.jsonl.gz')).flat().map((step) => step.c?.join(' ') ?? '');
 }
 
 function filesOf(folder: string): string[] {

@@ -12,7 +12,7 @@ test.each([
   [['GET', 'SET'], ' with 16 shards', ['--shards', '16']],
   [['GET'], ' while hot keys are counted', ['--hot-keys']],
 ])('the way of %s allocates nothing on the JavaScript heap%s', (names, _, options) => {
-  const args = [...flags, `${root}/bench/micro/request-path.ts`, '--pipeline', '1', '--passes', '0', '--samples', '4', ...options, ...names];
+  const args = [...flags, `${root}/bench/micro/request-path.ts`, '--pipeline', '1', '--passes', '0', '--samples', '10', ...options, ...names];
   const lines = execFileSync(process.execPath, args, { encoding: 'utf8' }).trim().split('\n');
   const bytes = lines.map((line) => /^(\w+) .* ([\d.]+) B$/.exec(line)!).map(([, name, each]) => [name, Number(each)]);
   expect(bytes.map(([name]) => name)).toEqual(names);

@@ -1,4 +1,5 @@
 /** What the live page is told of hot keys: those of the last seconds, over all shards. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { Control, Setting } from '../../../src/channel/control.ts';
 import { HotKeyTotal, HotKeyUser } from '../../../src/channel/hot-keys.ts';
@@ -30,27 +31,35 @@ function use(shard: number, key: string, us: number, bytes: number): void {
 }
 
 /** Returns what is told once the shards have been asked again. */
-async function next(recent: RecentHotKeys): Promise<Awaited<ReturnType<RecentHotKeys['look']>>> {
-  await recent.look();
-  return await recent.look();
+async function next(recent: RecentHotKeys): Promise<ReturnType<RecentHotKeys['look']>> {
+  await look(recent);
+  await look(recent);
+  return await look(recent);
+}
+
+/** Looks, and lets the shards answer. */
+async function look(recent: RecentHotKeys): Promise<ReturnType<RecentHotKeys['look']>> {
+  const keys = recent.look();
+  await nextTurn();
+  return keys;
 }
 
 test('keys have their shares in time and traffic of all shards, until others are hotter or nobody comes', async () => {
   control.settings[Setting.hotKeys] = HotKeyUser.session;
   const recent = new RecentHotKeys(host);
-  expect(await recent.look()).toEqual([]);
+  expect(await look(recent)).toEqual([]);
   expect(control.settings[Setting.hotKeys]).toBe(HotKeyUser.session | HotKeyUser.livePage);
   use(0, 'a', 10, 6000);
   use(1, 'a', 20, 2000);
   use(1, 'bb', 70, 1990);
   use(1, 'ccc', 0.5, 10);
   const [first, second, ...others] = await next(recent);
-  expect(first).toEqual({ name: 'a', timeShare: expect.closeTo(0.3, 2), trafficShare: 0.8 });
-  expect(second).toEqual({ name: 'bb', timeShare: expect.closeTo(0.7, 2), trafficShare: 0.199 });
+  expect(first).toEqual({ db: expect.any(Number), name: 'a', timeShare: expect.closeTo(0.3, 2), trafficShare: 0.8 });
+  expect(second).toEqual({ db: expect.any(Number), name: 'bb', timeShare: expect.closeTo(0.7, 2), trafficShare: 0.199 });
   expect(others).toEqual([]);
   use(0, 'dddd', 1000, 100_000);
   expect((await next(recent))[0]!.name).toBe('dddd');
-  for (let seconds = 0; seconds < 20; seconds++) await recent.look();
+  for (let seconds = 0; seconds < 20; seconds++) await look(recent);
   expect(await next(recent)).toEqual([]);
   recent.end();
   expect(control.settings[Setting.hotKeys]).toBe(HotKeyUser.session);

@@ -183,7 +183,7 @@ export class VectorSearch {
 
 function formOf(form: number, vector: Float32Array): Form {
   const bytes = Buffer.allocUnsafe(vectorBytes(form, vector.length)).fill(0);
-  return { form, bytes, range: encodeVector(form === VectorForm.bytes ? form : VectorForm.floats, vector, vector.length, bytes, 0) };
+  return { form, bytes, range: encodeVector(form, vector, vector.length, bytes, 0) };
 }
 
 function keep(heap: DistanceHeap, count: number, distance: number, ref: number): void {

@@ -42,7 +42,7 @@ export function normalize(vector: Float32Array, dimension: number): number {
 /** Writes a vector of length 1 in its form into zeroed bytes from `offset` on. Returns what 127 stands for in a vector of bytes, else 0. */
 export function encodeVector(form: number, vector: Float32Array, dimension: number, out: Uint8Array, offset: number): number {
   if (form === VectorForm.bytes) return encodeBytes(vector, dimension, out, offset);
-  if (form === VectorForm.floats) out.set(new Uint8Array(vector.buffer, vector.byteOffset, dimension * 4), offset);
+  if (form !== VectorForm.bits) out.set(new Uint8Array(vector.buffer, vector.byteOffset, dimension * 4), offset);
   else for (let i = 0; i < dimension; i++) if (vector[i]! > 0) out[offset + (i >>> 3)]! |= 1 << (i & 7);
   return 0;
 }
@@ -76,7 +76,7 @@ export function decodeVector(form: number, { bytes, offset, length, range }: Enc
     for (let i = 0; i < dimension; i++) out[i] = (bytes[offset + (i >>> 3)]! >>> (i & 7)) & 1 ? 1 : -1;
     return;
   }
-  if (form === VectorForm.floats) new Uint8Array(out.buffer, out.byteOffset, dimension * 4).set(bytes.subarray(offset, offset + dimension * 4));
+  if (form !== VectorForm.bytes) new Uint8Array(out.buffer, out.byteOffset, dimension * 4).set(bytes.subarray(offset, offset + dimension * 4));
   else for (let i = 0; i < dimension; i++) out[i] = fround(((bytes[offset + i]! << 24) >> 24) * range) / byteMax;
   for (let i = 0; i < dimension; i++) out[i] = out[i]! * length;
 }

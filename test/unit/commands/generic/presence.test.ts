@@ -85,5 +85,5 @@ test('TYPE names the type', () => {
   `)).toEqual([]);
   bench.nowMs += 1;
   expect(play(bench, 'TYPE a -> +none => DEL a')).toEqual([]);
-  expect(types.length).toBe(10);
+  expect(types.length).toBe(7);
 });

@@ -27,6 +27,7 @@ function makeNodes(arena: Arena, form: number, dimension: number): { readonly no
 }
 
 function distance(a: Float32Array, b: Float32Array, form: number): number {
+  if (form === VectorForm.points) return a.reduce((sum, component, i) => sum + (component - b[i]!) ** 2, 0);
   const product = a.reduce((sum, component, i) => sum + component * b[i]!, 0);
   const exact = 1 - (form === VectorForm.bits ? product / a.length : product);
   return form === VectorForm.bytes ? Math.min(2, Math.max(0, exact)) : exact;

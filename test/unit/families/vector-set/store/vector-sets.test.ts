@@ -18,7 +18,8 @@ function putsWith(fixture: VectorSetFixture, allowed: number, name: string): boo
   }
 }
 
-describe.each(Object.entries(VectorForm))('a vector set of %s', (_, form) => {
+// Only search indexes have points.
+describe.each(Object.entries(VectorForm).filter(([name]) => name !== 'points'))('a vector set of %s', (_, form) => {
   test('has what random changes have left, and gives all memory back', () => {
     const fixture = new VectorSetFixture(form + 1, form);
     for (let step = 0; step < 900; step++) {
