@@ -1,6 +1,6 @@
 /** One query vector against the vectors of a field. The graph is walked only where that compares fewer vectors than the filter has. */
 import { DistanceHeap } from '../../vector-set/graph/distance-heap.ts';
-import { encodeVector, normalize, vectorBytes, VectorForm } from '../../vector-set/graph/vector-form.ts';
+import { encodeVector, normalize, vectorBytes } from '../../vector-set/graph/vector-form.ts';
 import { GraphWord } from '../../vector-set/graph/vector-graph.ts';
 import type { Nearest } from '../query-tree.ts';
 import { elementBytes } from '../schema.ts';
