@@ -7,6 +7,7 @@ import { commandReference, referencePath } from './command-reference.ts';
 
 const root = join(import.meta.dirname, '../..');
 const read = (path: string) => readFileSync(join(root, path), 'utf8');
+const anchors = (path: string) => Array.from(read(path).matchAll(/^#+ (.*)$/gm), ([, title]) => title!.toLowerCase().replaceAll(/[^\w -]/g, '').replaceAll(' ', '-'));
 
 test('the command reference is that of the command table (npm run docs:commands)', () => {
   expect(readFileSync(referencePath, 'utf8') === commandReference()).toBe(true);
@@ -14,7 +15,6 @@ test('the command reference is that of the command table (npm run docs:commands)
 
 test('links lead to files and headings that exist, and README names every page', () => {
   const pages = globSync('docs/*.md', { cwd: root });
-  const anchors = (path: string) => Array.from(read(path).matchAll(/^#+ (.*)$/gm), ([, title]) => title!.toLowerCase().replaceAll(/[^\w -]/g, '').replaceAll(' ', '-'));
   const broken = [...globSync('*.md', { cwd: root }), ...pages].flatMap((page) =>
     Array.from(read(page).replaceAll(/```[^]*?```|`[^`\n]*`/g, '').matchAll(/\]\((?!\w+:)([^)#]*)(?:#([^)]*))?\)/g)).filter(([, file, anchor]) => {
       const path = file === '' ? page : join(dirname(page), file!);

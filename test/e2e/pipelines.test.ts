@@ -142,7 +142,7 @@ test('a pause of all clients can be made longer, then everything that waited is 
   expect(performance.now() - startMs).toBeGreaterThan(140);
   expect(await answers).toEqual(others.map((_, i) => ['OK', i + 1, 'PONG', String(i + 1)]));
   // Clients of other doors may go on before the second pause begins.
-  if (process.env['TEST_IO_THREADS'] === undefined) expect(performance.now() - startMs).toBeGreaterThan(290);
+  expect(performance.now() - startMs).toBeGreaterThan(process.env['TEST_IO_THREADS'] === undefined ? 290 : 140);
   for (const other of others) other.close();
 });
 
