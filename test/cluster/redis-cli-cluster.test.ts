@@ -28,11 +28,14 @@ describe.runIf(hasRedis()).each<[string, readonly Kind[], 'tessera' | 'redis', '
     await cluster.stop();
   });
 
-  /** Waits until all nodes see the same owners. */
+  /**
+   * Waits until all nodes see the same owners and epochs. A node that takes a slot before it knows the highest epoch may choose that one too, and
+   * lose the slot again when the collision is resolved.
+   */
   async function agree(): Promise<void> {
     for (const member of cluster.members) {
       await member.when('the nodes agree', async () => {
-        const views = await Promise.all(cluster.members.map(async (each) => (await each.nodes()).map(({ id, slots }) => `${id} ${slots.replaceAll(/\[.*?\]/g, '')}`.trim()).toSorted().join()));
+        const views = await Promise.all(cluster.members.map(async (each) => (await each.nodes()).map(({ id, epoch, slots }) => `${id} ${epoch} ${slots.replaceAll(/\[.*?\]/g, '')}`.trim()).toSorted().join()));
         return new Set(views).size === 1;
       });
     }
