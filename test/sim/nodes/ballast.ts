@@ -1,22 +1,48 @@
-/** Keys that are written once at the start, so that snapshots, syncs and slot migrations take several steps. */
+/** Keys that are written once at the start, so that snapshots, syncs and slot migrations take several steps. They have every family's types. */
+import { commandsOf, samples } from '../../families/samples.ts';
 import { fail } from '../violation.ts';
 import { ownerOf, type Pair } from './operator.ts';
 import { padded } from './requests.ts';
 import type { Task, World } from './world.ts';
 
-/** Returns the time at which all are written. */
-export function* loadBallast(world: World, pairs: readonly Pair[]): Task<number> {
-  for (const [group, entries] of ballastOf(world)) yield* ownerOf(pairs, group).primary.insist(['MSET', ...entries.flat()]);
-  return world.nowMs;
+export interface Ballast {
+  /** The time at which all keys were written. */
+  readonly loadedMs: number;
+  /** The digest of the value of each type. */
+  readonly digests: readonly string[];
 }
 
-export function* checkBallast(world: World, pairs: readonly Pair[], loadedMs: number): Task {
+export function* loadBallast(world: World, pairs: readonly Pair[]): Task<Ballast> {
+  for (const [group, entries] of ballastOf(world)) yield* ownerOf(pairs, group).primary.insist(['MSET', ...entries.flat()]);
+  const group = world.plan.groups[0]!;
+  for (const command of commandsOf(typesOf(world), 'make', group)) yield* ownerOf(pairs, group).primary.insist(command);
+  const digests = yield* digestsOf(world, pairs);
+  return { loadedMs: world.nowMs, digests };
+}
+
+export function* checkBallast(world: World, pairs: readonly Pair[], { loadedMs, digests }: Ballast): Task {
   const mayBeLost = world.losses.some(({ kind, fromMs }) => kind !== 'unsaved' && fromMs <= loadedMs);
   for (const [group, entries] of ballastOf(world)) {
     const values = (yield* ownerOf(pairs, group).primary.insist(['MGET', ...entries.map(([key]) => key)])) as (string | null)[];
     const wrong = entries.findIndex(([, value], i) => values[i] !== value && !(mayBeLost && values[i] === null));
     if (wrong >= 0) fail('acknowledged', `${entries[wrong]![0]} is ${values[wrong]?.slice(0, 40) ?? 'lost'}`);
   }
+  if (mayBeLost) return;
+  // MIGRATE merges the newest observations of a t-digest, as in Redis.
+  const mayDiffer = (i: number): boolean => typesOf(world)[i] === 'TDIS-TYPE' && world.scheduler.faults.has('slot moved key by key');
+  const changed = (yield* digestsOf(world, pairs)).findIndex((digest, i) => (digest !== digests[i] && !mayDiffer(i)) || /^0+$/.test(digest));
+  if (changed >= 0) fail('acknowledged', `the value of type ${typesOf(world)[changed]} is changed or lost`);
+}
+
+/** Only seeds with much ballast have them, since each simulated thread has to load their code. */
+function typesOf({ plan }: World): string[] {
+  return plan.ballastCount >= 200 ? Object.keys(samples) : [];
+}
+
+function* digestsOf(world: World, pairs: readonly Pair[]): Task<string[]> {
+  const group = world.plan.groups[0]!;
+  const keys = typesOf(world).map((type) => group + type);
+  return keys.length === 0 ? [] : (yield* ownerOf(pairs, group).primary.insist(['DEBUG', 'DIGEST-VALUE', ...keys])) as string[];
 }
 
 function ballastOf({ plan: { groups, ballastCount } }: World): [group: string, entries: [key: string, value: string][]][] {

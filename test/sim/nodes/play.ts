@@ -64,7 +64,7 @@ function* story(world: World, lots: readonly Fault[], restMs: number): Task<numb
   yield* form(world);
   let pairs = yield* settle(world);
   const emptyBytes = yield* usedBytesOf(pairs[0]!.primary);
-  const ballastMs = yield* loadBallast(world, pairs);
+  const ballast = yield* loadBallast(world, pairs);
   const requests = new Requests(world);
   const clients = Array.from({ length: plan.clientCount }, (_, i) => new Client(world, requests, `c${i + 1}`));
   const ends = clients.map((client) => world.spawn(client.run()));
@@ -87,7 +87,7 @@ function* story(world: World, lots: readonly Fault[], restMs: number): Task<numb
   pairs = yield* settle(world);
   const tokens = yield* readEnds(world, requests);
   const checkedCount = checkHistory(world.operations, world.losses, tokens, watcher.orders);
-  yield* checkBallast(world, pairs, ballastMs);
+  yield* checkBallast(world, pairs, ballast);
   yield* checkCopies(world, pairs);
   if (plan.topology === 'single') yield* checkRestart(world, pairs[0]!.primary);
   yield* checkLeftovers(world, pairs, emptyBytes);
