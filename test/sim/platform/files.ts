@@ -239,7 +239,7 @@ export const files = {
   accessSync: (path: string) => existing(path, 'access'),
   opendirSync: (path: string) => directoryAt(path, 'opendir') && { closeSync: () => undefined },
   fstatSync: (descriptor: number) => statOf(opened(descriptor).inode),
-  ftruncateSync: (descriptor: number, size: number) => changing() && (opened(descriptor).inode as File).truncate(size),
+  ftruncateSync: (descriptor: number, size = 0) => changing() && (opened(descriptor).inode as File).truncate(size),
   statfsSync: () => ({ bsize: 1, blocks: 2 ** 34, bavail: Math.min(2 ** 33, disk().roomBytes) }),
   open: (path: string, flags: string, done: Callback) => inBackground(() => openSync(path, flags), done),
   close: (descriptor: number, done?: Callback) => inBackground(() => closeSync(descriptor), done ?? (() => undefined)),
