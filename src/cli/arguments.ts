@@ -169,7 +169,6 @@ interface AccessValues {
 export function accessOf({ user, pass, tls, cert, key, cacert, sni, insecure }: AccessValues, usualPassword: string | undefined): Access {
   if ((cert === undefined) !== (key === undefined)) throw new UsageError('--cert and --key belong together');
   const password = pass ?? usualPassword;
-  if (user !== undefined && password === undefined) throw new UsageError('--user needs a password: --pass, or REDISCLI_AUTH');
   return {
     ...(tls ? { tls: { insecure, certFile: cert, keyFile: key, caFile: cacert, serverName: sni } } : {}),
     ...(password === undefined ? {} : { login: { user, password } }),
