@@ -5,6 +5,7 @@
 import type { Option } from './option.ts';
 import { clusterOptions } from './table/cluster.ts';
 import { familyOptions } from './table/families.ts';
+import { groupOptions } from './table/group.ts';
 import { memoryOptions } from './table/memory.ts';
 import { networkOptions } from './table/network.ts';
 import { observeOptions } from './table/observe.ts';
@@ -19,6 +20,7 @@ export const options = {
   ...memoryOptions,
   ...persistenceOptions,
   ...clusterOptions,
+  ...groupOptions,
   ...observeOptions,
   ...familyOptions,
 };

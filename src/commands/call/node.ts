@@ -20,6 +20,7 @@ import type { Tracking } from '../../messages/tracking.ts';
 import type { Request } from '../../protocol/request.ts';
 import type { Backups } from './backups.ts';
 import type { Client } from './client.ts';
+import type { Group } from './group.ts';
 import type { HotKeySession, KeyWindows } from './hot-keys.ts';
 import type { Indexes } from './indexes.ts';
 import type { Goal, Outcome } from './patience.ts';
@@ -64,6 +65,8 @@ export interface Node {
 
   readonly replication: Replication;
   readonly cluster: ClusterNode | undefined;
+  /** Undefined outside a group. CONFIG SET can make a running server a member. */
+  readonly group?: Group | undefined;
   readonly migrations: SlotMigrations | undefined;
   readonly keyMigrations: KeyMigrations;
   readonly slotStatistics: SlotStatistics;

@@ -1,0 +1,48 @@
+/** The group of which the node is a member, as commands and the node's other parts see it. */
+
+export interface Group {
+  view(): GroupView;
+  /**
+   * Calls back when `state` or `primary` of the view has changed: before the member gives up its role, and after it is ready to serve as the
+   * primary. Returns a function that ends this.
+   */
+  onChange(callback: () => void): () => void;
+  /** Takes another member's status, if there is one, and returns this member's. Both are JSON. Returns undefined if `status` is malformed. */
+  tell(status: string | undefined): string | undefined;
+  /** These resolve with an error for the client, or with nothing once it is done. */
+  add(name: string): Promise<string | undefined>;
+  remove(name: string): Promise<string | undefined>;
+  /** Has the primary hand its role to the member `name`, or to any that is in sync. */
+  handOver(name: string | undefined): Promise<string | undefined>;
+  /** Has this member stand for election although it is not in sync. */
+  takeOver(): Promise<string | undefined>;
+}
+
+/** Plain data: GROUP STATUS gives it as JSON. */
+export interface GroupView {
+  /** The value of group-name. */
+  readonly name: string;
+  /** This member's name. */
+  readonly me: string;
+  /** `following`: another member serves as the primary. `electing`: a majority answers, and has no primary yet. */
+  readonly state: 'leading' | 'following' | 'electing' | 'no-majority';
+  /** The error for clients while there is no primary; else ''. */
+  readonly trouble: string;
+  readonly epoch: number;
+  /** The member that serves as the primary, which may be this one. */
+  readonly primary: MemberView | undefined;
+  readonly members: readonly MemberView[];
+}
+
+export interface MemberView {
+  /** The member's address as the list has it: `host:port`. */
+  readonly name: string;
+  readonly host: string;
+  readonly port: number;
+  readonly role: 'primary' | 'replica' | 'witness';
+  readonly isReachable: boolean;
+  /** Whether it has every acknowledged write, and so can be elected. */
+  readonly isInSync: boolean;
+  /** The bytes of the primary's stream that it has not acknowledged; undefined if it does not follow the stream. */
+  readonly lagBytes: number | undefined;
+}
