@@ -9,7 +9,7 @@ export const patienceMs = 30_000;
 const pauseMinMs = 5;
 const pauseMaxMs = 50;
 /** The share of the time waited so far that passes until the next question. */
-const pauseShare = 0.02;
+const pauseShare = 0.1;
 
 /**
  * Resolves with the first value of `probe` that is not undefined, null or false. The longer it waits, the less often it asks, since

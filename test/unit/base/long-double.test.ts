@@ -12,6 +12,7 @@ import {
 } from '../../../src/base/long-double.ts';
 import type { LongDouble } from '../../../src/base/long-double.ts';
 import { Random } from '../../../src/base/random.ts';
+import { sized } from '../../support/long-run.ts';
 import { hasRedis } from '../../support/redis-binary.ts';
 import { connect, startRedis } from '../../support/start-server.ts';
 import { edgePairs, ourSum, randomPair, recordedAnswer, redisSums } from './long-double-pairs.ts';
@@ -109,7 +110,7 @@ describe.runIf(hasRedis())(`long double beside redis-server (seed ${seed})`, () 
     const server = await startRedis();
     const client = await connect(server);
     const random = new Random(seed);
-    for (let round = 0; round < 10; round++) {
+    for (let round = 0; round < sized(4, 10); round++) {
       const pairs = round === 0 ? edgePairs : Array.from({ length: 500 }, () => randomPair(random));
       const sums = await redisSums(client, pairs);
       expect(pairs.map((pair) => [...pair, ourSum(pair)])).toEqual(pairs.map((pair, index) => [...pair, sums[index]]));

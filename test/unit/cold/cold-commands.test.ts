@@ -9,12 +9,13 @@ import { lookup, Place, placeOf } from '../../../src/commands/table/table.ts';
 import { describeCommand, makeEpisode } from '../../generator/episode.ts';
 import { families } from '../../generator/grammar.ts';
 import { agree } from '../../generator/judge.ts';
+import { sized } from '../../support/long-run.ts';
 import { CommandBench } from '../commands/command-bench.ts';
 import { StrictArena } from '../memory/strict-arena.ts';
 import { makeColdFiles } from './cold-fixture.ts';
 
 const seed = Number(process.env['TEST_SEED'] ?? 20_261);
-const commandCount = 500;
+const commandCount = sized(200, 500);
 /** The words of an effect that do not depend on the order in which a table has its elements. */
 const fixedWords = 2;
 

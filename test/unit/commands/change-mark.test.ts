@@ -4,6 +4,7 @@ import { lookup, Place, placeOf } from '../../../src/commands/table/table.ts';
 import { changeMark } from '../../../src/keyspace/change-mark.ts';
 import { dumpValue } from '../../../src/persistence/rdb/value-codec.ts';
 import { makeEpisode } from '../../generator/episode.ts';
+import { sized } from '../../support/long-run.ts';
 import { CommandBench, type CommandLine } from './command-bench.ts';
 import { readEventLines } from './redis-events.ts';
 
@@ -59,8 +60,8 @@ test('the commands about vector sets, of which nobody is told', () => {
   bench.checkAndFlush();
 });
 
-test.each([1, 2])('random commands (seed %i)', (seed) => {
-  const commands = makeEpisode(seed, 700).filter(([name]) => {
+test.each(sized([1], [1, 2]))('random commands (seed %i)', (seed) => {
+  const commands = makeEpisode(seed, sized(400, 700)).filter(([name]) => {
     const id = lookup(Buffer.from(name!), 0, name!.length);
     return id >= 0 && placeOf[id] !== Place.door && placeOf[id] !== Place.container;
   });

@@ -5,6 +5,7 @@ import { SlotOpen, SlotOwner } from '../../../src/cluster/slot-table.ts';
 import { Wait } from '../../../src/door/clients/wait.ts';
 import { encodeRequest } from '../../../src/protocol/encode-request.ts';
 import { slotInputOf } from '../../../src/door/slot-decision.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { DoorRig, type RigClient } from './door-rig.ts';
 
 const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;
@@ -93,7 +94,7 @@ describe('half commands', () => {
       }
       for (let i = 0; i < 100; i++) await rig.drain();
       expect(clients.every(({ client, answers }) => client.received === answers)).toBe(true);
-    }), { numRuns: 40 });
+    }), { numRuns: roundsOf(40) });
   });
 });
 

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { EffectLog } from '../../../src/effects/effect-log.ts';
 import { EffectWriter } from '../../../src/effects/effect-writer.ts';
 import { LogControl } from '../../../src/effects/log-control.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { respCommand, takePublished } from './effect-bytes.ts';
 
 describe('an effect log', () => {
@@ -54,7 +55,7 @@ describe('an effect log', () => {
 
   test('loses and mixes nothing while it is emptied and begun again all the time', async () => {
     const log = EffectLog.create(1 << 10, LogControl.create());
-    const effectCount = 100_000;
+    const effectCount = roundsOf(100_000);
     const writer = new Worker(new URL('effect-writing-thread.ts', import.meta.url), { workerData: { handle: log.handle, valueBytes: 0, effectCount } });
     const ended = new Promise((resolve) => { writer.once('exit', resolve); });
     const expected = Buffer.concat([

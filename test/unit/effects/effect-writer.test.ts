@@ -5,6 +5,7 @@ import { EffectLog, LogWord } from '../../../src/effects/effect-log.ts';
 import { EffectWriter } from '../../../src/effects/effect-writer.ts';
 import { LeaseEffects } from '../../../src/effects/lease-effects.ts';
 import { LogControl } from '../../../src/effects/log-control.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { respCommand, takePublished } from './effect-bytes.ts';
 
 function makeLog(capacityBytes = 1 << 16, control = LogControl.create()): EffectLog {
@@ -133,7 +134,7 @@ describe('an effect writer', () => {
       writer.publish();
       received.push(takePublished(log));
       expect(Buffer.concat(received).equals(Buffer.concat(expected))).toBe(true);
-    }), { numRuns: 300 });
+    }), { numRuns: roundsOf(300) });
   });
 
   test('takes arguments from any place in their source', () => {

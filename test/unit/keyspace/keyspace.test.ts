@@ -11,6 +11,7 @@ import { lookAheadMax } from '../../../src/keyspace/look-ahead.ts';
 import { Arena } from '../../../src/memory/arena.ts';
 import { AddressList } from '../../../src/structures/address-list.ts';
 import { KeyHash } from '../../../src/structures/key-hash.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { seed } from '../base/seed.ts';
 import { databaseCount, keys, KeyspaceFixture, shardCount, slotOf, slots } from './keyspace-fixture.ts';
 
@@ -70,7 +71,7 @@ test('a keyspace holds what a map holds, whatever is done to it', () => {
     }
     expect(fixture.differences()).toEqual([]);
     fixture.close();
-  }), { seed, numRuns: 150 });
+  }), { seed, numRuns: roundsOf(150) });
 });
 
 test('keys that were looked up ahead are found as ever, whatever happened since', () => {
@@ -87,7 +88,7 @@ test('keys that were looked up ahead are found as ever, whatever happened since'
     }
     fixture.close();
   });
-  fc.assert(property, { seed, numRuns: 60 });
+  fc.assert(property, { seed, numRuns: roundsOf(60) });
 });
 
 describe('slots', () => {

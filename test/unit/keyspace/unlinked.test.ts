@@ -1,5 +1,6 @@
 /** Large values and databases that go are unlinked at once and freed in steps: each step is small, and in the end nothing is left. */
 import { describe, expect, test } from 'vitest';
+import { sized } from '../../support/long-run.ts';
 import { CommandBench } from '../commands/command-bench.ts';
 import { limitAllocations } from '../commands/scarce-memory.ts';
 
@@ -49,10 +50,12 @@ function freeInSteps(bench: CommandBench): number[] {
   return steps;
 }
 
-describe.each(Object.entries(values))('a large %s', (_, commands) => {
-  test.each([
+describe.each(Object.entries(values))('a large %s', (type, commands) => {
+  const ways = [
     ['DEL', 'DEL k'], ['UNLINK', 'UNLINK k'], ['SET', 'SET k v'], ['expiry on access', 'PEXPIRE k 1'], ['RENAME', 'RENAME other k'], ['a store', 'SUNIONSTORE k members'],
-  ])('is unlinked by %s without an allocation and freed in steps', (__, command) => {
+  ];
+
+  test.each(sized(type === 'set' ? ways : ways.slice(0, 1), ways))('is unlinked by %s without an allocation and freed in steps', (__, command) => {
     const bench = filled(commands);
     bench.run('SET other v');
     bench.run('SADD members a b');

@@ -7,6 +7,7 @@ import { assert } from '../../../src/base/assert.ts';
 import { Arena, ArenaFullError, Purpose, ROOT_WORDS } from '../../../src/memory/arena.ts';
 import { CLASS_PAGES, descriptorOf, FREE_LIST, LIVE, PAGE_SHIFT, USED_GRANULES } from '../../../src/memory/layout.ts';
 import { bufferOf, newWasmMemory } from '../../../src/memory/wasm-memory.ts';
+import { roundsOf } from '../../support/long-run.ts';
 
 const MIB = 2 ** 20;
 const purposes = Object.values(Purpose);
@@ -74,7 +75,7 @@ describe('blocks', () => {
         expect(arena.usedBytes).toBe(0);
         expect(arena.reservedBytes).toBe(0);
       }),
-      { numRuns: 150 },
+      { numRuns: roundsOf(150) },
     );
   });
 
@@ -165,7 +166,7 @@ describe('runs of pages', () => {
           expect(whole).toBeLessThan(guard);
         },
       ),
-      { numRuns: 60 },
+      { numRuns: roundsOf(60) },
     );
   });
 

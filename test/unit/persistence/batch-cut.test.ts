@@ -2,6 +2,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { droppedWritesMax } from '../../../src/persistence/batch-cut.ts';
 import { addIncrement, adoptBase } from '../../../src/persistence/compaction.ts';
+import { sized } from '../../support/long-run.ts';
 import { aof } from './aof-text.ts';
 import { acknowledged, History, keyOf, keysAfter, survivors } from './batch-history.ts';
 import { crashes, FaultyFiles } from './faulty-files.ts';
@@ -9,7 +10,7 @@ import { appendFilename, createGeneration, incrementPath, root } from './log-rig
 import { allKeys, startNode } from './model-node.ts';
 
 const seed = Number(process.env['CRASH_SEED'] ?? 20_261_226);
-const runs = Number(process.env['CRASH_RUNS'] ?? 30);
+const runs = Number(process.env['CRASH_RUNS'] ?? sized(10, 30));
 const [a, b, c] = [0, 1, 2].map((shard) => keyOf(shard, 3)) as [string, string, string];
 
 let lastSeed = seed;

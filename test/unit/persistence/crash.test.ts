@@ -3,6 +3,7 @@ import { Random } from '../../../src/base/random.ts';
 import type { Effects } from '../../../src/effects/effects.ts';
 import type { FsyncPolicyName } from '../../../src/effects/log-control.ts';
 import { LeaseEffects } from '../../../src/effects/lease-effects.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { crashes, FaultyFiles } from './faulty-files.ts';
 import { LogRig } from './log-rig.ts';
 import { allKeys, slotOf, startNode } from './model-node.ts';
@@ -20,7 +21,7 @@ interface Numbering {
 }
 
 const shardCount = 3;
-const runs = Number(process.env['CRASH_RUNS'] ?? 100);
+const runs = Number(process.env['CRASH_RUNS'] ?? roundsOf(100));
 
 /** A life of a node: what it served from the start, what was written, and what was acknowledged. */
 interface Life {

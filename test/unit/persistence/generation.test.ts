@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { beginGeneration, commitGeneration, folderAside } from '../../../src/persistence/generation.ts';
 import { readLayout } from '../../../src/persistence/layout.ts';
+import { sized } from '../../support/long-run.ts';
 import { aof } from './aof-text.ts';
 import { crashes, FaultyFiles } from './faulty-files.ts';
 import { createGeneration, incrementPath, root } from './log-rig.ts';
@@ -69,7 +70,7 @@ describe.each(Object.entries(situations))('%s', (_, { disk: makeDisk, shardCount
   test('that crashes at any operation, whatever the disk keeps, loses and doubles nothing', () => {
     const operations = operationsOf(disk(), (files) => startNode(files, shardCount));
     for (let crashAt = 1; crashAt <= operations; crashAt++) {
-      for (let seed = 1; seed <= 4; seed++) {
+      for (const seed of sized([1 + (crashAt % 4)], [1, 2, 3, 4])) {
         const files = disk();
         files.faults = { crashAt: files.operationCount + crashAt, shortWrites: true };
         expect(crashes(() => startNode(files, shardCount))).toBe(true);

@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { roundsOf } from '../../support/long-run.ts';
 import { aof } from './aof-text.ts';
 import { FaultyFiles } from './faulty-files.ts';
 import { createGeneration, incrementPath } from './log-rig.ts';
@@ -110,9 +111,9 @@ describe('recovery', () => {
       expect(again.completedCount).toBe(0);
       expect(again.highestId).toBe(node.highestId);
       expect(allKeys(again)).toEqual(allKeys(node));
-    }), { numRuns: 400 });
-    expect(completedCount).toBeGreaterThan(100);
-    expect(tornCount).toBeGreaterThan(100);
+    }), { numRuns: roundsOf(400) });
+    expect(completedCount).toBeGreaterThan(roundsOf(100));
+    expect(tornCount).toBeGreaterThan(roundsOf(100));
   });
 
   test('with another number of shards finds the same, torn or not', () => {
@@ -129,7 +130,7 @@ describe('recovery', () => {
       expect(again.plan).toMatchObject({ kind: 'own', generation: newCount === shardCount ? 1 : 2 });
       expect(again.highestId).toBe(node.highestId);
       expect(allKeys(again)).toEqual(allKeys(node));
-    }), { numRuns: 200 });
+    }), { numRuns: roundsOf(200) });
   });
 
   test('completes transactions at cuts all over one log while the others are whole', () => {

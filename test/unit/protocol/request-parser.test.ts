@@ -3,6 +3,7 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { defaultRequestLimits } from '../../../src/protocol/request-limits.ts';
 import { ParseStatus, RequestParser } from '../../../src/protocol/request-parser.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { EMPTY, feedParser } from './feed-parser.ts';
 import { frame } from './frame.ts';
 import { inputs } from './generate-requests.ts';
@@ -192,7 +193,7 @@ describe('pieces', () => {
         expect(feedParser(input, cuts)).toEqual(naiveParse(input, limits));
         expect(feedParser(input, cuts, { limits: small })).toEqual(naiveParse(input, small));
       }),
-      { numRuns: 3000 },
+      { numRuns: roundsOf(3000) },
     );
   });
 
@@ -241,9 +242,8 @@ describe('work and memory', () => {
     const bytes = Buffer.from(before + 'x'.repeat(60_000));
     const reads = countReads(bytes);
     const parser = new RequestParser(limits);
-    for (let end = 1; end <= bytes.length; end++) {
-      expect(parser.parseNext(reads.view, 0, end)).toBe(ParseStatus.Incomplete);
-    }
+    const statuses = new Set(Array.from(bytes, (_, last) => parser.parseNext(reads.view, 0, last + 1)));
+    expect([...statuses]).toEqual([ParseStatus.Incomplete]);
     expect(reads.count()).toBeLessThan(bytes.length * 10);
   });
 

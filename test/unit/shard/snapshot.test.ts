@@ -25,6 +25,7 @@ import { Spool } from '../../../src/persistence/snapshot/spool.ts';
 import { AddressList } from '../../../src/structures/address-list.ts';
 import { KeyHash } from '../../../src/structures/key-hash.ts';
 import { scanEnd } from '../../../src/structures/scan-end.ts';
+import { sized } from '../../support/long-run.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 import { ShardRig } from './shard-rig.ts';
 
@@ -199,7 +200,7 @@ function addLargeValues(rig: ShardRig): string[] {
 }
 
 describe('a snapshot', () => {
-  it.each([1, 2, 3])('is the data set of its moment, with others under way and writes in between (seed %i)', (seed) => {
+  it.each(sized([1], [1, 2, 3]))('is the data set of its moment, with others under way and writes in between (seed %i)', (seed) => {
     const random = new Random(seed);
     const rig = new ShardRig();
     const writers = new Writers(rig, random, 1500);
@@ -234,7 +235,7 @@ describe('a snapshot', () => {
     }
   });
 
-  it.each([1, 2])('writes large values in parts, with changes to them and to other keys in between (seed %i)', (seed) => {
+  it.each(sized([2], [1, 2]))('writes large values in parts, with changes to them and to other keys in between (seed %i)', (seed) => {
     const random = new Random(seed);
     const rig = new ShardRig();
     const writers = new Writers(rig, random, 300);

@@ -7,6 +7,7 @@ import { Random } from '../../../src/base/random.ts';
 import type { EffectLog } from '../../../src/effects/effect-log.ts';
 import { LogControl } from '../../../src/effects/log-control.ts';
 import { createTapLogs, doorAsReader, isTapEmpty, isWalkOver, takeFromTap } from '../../../src/effects/tap.ts';
+import { sized } from '../../support/long-run.ts';
 import { ShardRig } from './shard-rig.ts';
 
 const tags = ['{06S}', '{Qi}', '{5L5}'];
@@ -132,7 +133,7 @@ function valuesIn(rig: ShardRig, keys: readonly string[], slots: readonly number
 }
 
 describe('taps', () => {
-  it.each([1, 2, 3, 4])('give several readers each their own slots whole, with writes in between (seed %i)', (seed) => {
+  it.each(sized([1], [1, 2, 3, 4]))('give several readers each their own slots whole, with writes in between (seed %i)', (seed) => {
     const random = new Random(seed);
     const rig = new ShardRig();
     const writers = new Writers(rig, random, 6000);

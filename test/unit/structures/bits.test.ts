@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { Arena, Purpose } from '../../../src/memory/arena.ts';
 import { type BitOperation, type BitSource, combineBits } from '../../../src/structures/bit-operation.ts';
 import { countBits, countBitsBetween, countWord, findBit } from '../../../src/structures/bits.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { seed } from '../base/seed.ts';
 
 const arena = Arena.create({ initialBytes: 2 ** 20, maxBytes: 2 ** 26 });
@@ -38,7 +39,7 @@ test('bits are counted and found as in a string of digits', () => {
     const found = bits.slice(first, last + 1).indexOf(String(bit));
     expect(countBitsBetween(arena, offset, first, last)).toBe(ones(bits.slice(first, last + 1)));
     expect(findBit(arena, offset, first, last, bit)).toBe(found < 0 ? -1 : first + found);
-  }), { seed, numRuns: 500 });
+  }), { seed, numRuns: roundsOf(500) });
 });
 
 const modelOf: Record<BitOperation, (bits: readonly boolean[]) => boolean> = {
@@ -83,7 +84,7 @@ test.each(Object.keys(modelOf) as BitOperation[])('%s combines strings of differ
     combineBits(operation, placed, target, 3, length);
     expect(Buffer.compare(target.subarray(3, 3 + length), combineNaively(operation, sources, length))).toBe(0);
     expect([target[2], target[3 + length]]).toEqual([0xa5, 0xa5]);
-  }), { seed, numRuns: 100 });
+  }), { seed, numRuns: roundsOf(100) });
 });
 
 test.each(Object.keys(modelOf) as BitOperation[])('%s combines long strings piece by piece', (operation) => {

@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { roundsOf } from '../../support/long-run.ts';
 import { seed } from '../base/seed.ts';
 import { anyElement, edgeIntegers, edgeLengths, ListpackFixture, lookalikes, naiveListpack } from './listpack-fixture.ts';
 
@@ -23,7 +24,7 @@ describe(`a listpack agrees with an array, byte for byte (seed ${seed})`, () => 
         fixture.compare();
         expect(fixture.free()).toBe(0);
       }),
-      { seed, numRuns: 60 },
+      { seed, numRuns: roundsOf(60) },
     );
   });
 
@@ -91,7 +92,7 @@ describe('find', () => {
         const found = listpack.find(addr, listpack.seek(addr, from), fixture.valueOf(Buffer.from(wanted)), skip);
         expect(found).toBe(expected < 0 ? 0 : listpack.seek(addr, expected));
       }),
-      { seed, numRuns: 500 },
+      { seed, numRuns: roundsOf(500) },
     );
   });
 

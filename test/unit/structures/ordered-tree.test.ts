@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { OrderedTreeFixture } from './ordered-tree-fixture.ts';
 
 const chosenKey = fc.oneof(
@@ -35,7 +36,7 @@ describe('an ordered tree agrees with a sorted array', () => {
         fixture.removeRange(0, fixture.model.length);
         expect(fixture.expectNothingLeft()).toBe(0);
       }),
-      { numRuns: 60 },
+      { numRuns: roundsOf(60) },
     );
   });
 

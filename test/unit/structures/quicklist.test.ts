@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { assert } from '../../../src/base/assert.ts';
 import { Random } from '../../../src/base/random.ts';
 import { ArenaFullError } from '../../../src/memory/arena.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { seed } from '../base/seed.ts';
 import { FailingArena } from './failing-arena.ts';
 import { anyListElement, QuicklistFixture } from './quicklist-fixture.ts';
@@ -42,7 +43,7 @@ describe(`a quicklist agrees with an array (seed ${seed})`, () => {
       }
       fixture.compare();
       expect(fixture.free()).toBe(0);
-    }), { seed, numRuns: 25 });
+    }), { seed, numRuns: roundsOf(25) });
   });
 
   test.each([1, -2])('with tens of thousands of elements and fill %i', (fill) => {

@@ -4,6 +4,7 @@ import { Random } from '../../../src/base/random.ts';
 import { ArenaFullError, Purpose } from '../../../src/memory/arena.ts';
 import { KeyHash } from '../../../src/structures/key-hash.ts';
 import { directoryDepthOf } from '../../../src/structures/segments.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { ChosenHash, keyWithHash, TableFixture } from './table-fixture.ts';
 
 function depthOf(fixture: TableFixture): number {
@@ -34,7 +35,7 @@ describe('a large table', () => {
         }
         expect(fixture.expectNothingLeft()).toBe(0);
       }),
-      { numRuns: 25 },
+      { numRuns: roundsOf(25) },
     );
   });
 

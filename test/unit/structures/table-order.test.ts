@@ -5,6 +5,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { Purpose } from '../../../src/memory/arena.ts';
+import { longOnly } from '../../support/long-run.ts';
 import { passedPerEntry, TableFixture } from './table-fixture.ts';
 
 const orders: readonly (readonly [string, (ascending: readonly Buffer[]) => Buffer[]])[] = [
@@ -16,7 +17,7 @@ const orders: readonly (readonly [string, (ascending: readonly Buffer[]) => Buff
 ];
 
 describe.each(orders)('a table filled in %s order', (_, orderOf) => {
-  test.each([500, 5000, 100_000])('takes steps and memory in proportion to %i entries', (count) => {
+  test.each([500, 5000, ...longOnly(100_000)])('takes steps and memory in proportion to %i entries', (count) => {
     const fixture = new TableFixture();
     const { passed, copiedBytes } = fill(fixture, orderOf(inScanOrder(count)));
     expect(passed).toBeLessThan(4);
@@ -49,7 +50,7 @@ describe('of 300 000 keys in scan order', () => {
 });
 
 describe('room that is reserved', () => {
-  test.each([1, 11, 560, 561, 5000, 100_000])('is enough for %i entries in scan order, and takes no more than they need', (count) => {
+  test.each([1, 11, 560, 561, 5000, ...longOnly(100_000)])('is enough for %i entries in scan order, and takes no more than they need', (count) => {
     const fixture = new TableFixture();
     fixture.table.reserve(fixture.root, count);
     fixture.check();

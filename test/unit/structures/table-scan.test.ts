@@ -1,8 +1,10 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { assert } from '../../../src/base/assert.ts';
 import { Random } from '../../../src/base/random.ts';
 import { AddressList } from '../../../src/structures/address-list.ts';
 import { KeyHash } from '../../../src/structures/key-hash.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { ChosenHash, keyWithHash, TableFixture } from './table-fixture.ts';
 
 const END = 2 ** 32;
@@ -30,14 +32,14 @@ describe('a scan', () => {
           for (let left = Math.min(change.shrink, passing.length); left > 0; left--) fixture.remove(passing.pop()!);
           out.clear();
           const next = fixture.table.scan(fixture.root, position, out);
-          expect(next).toBeGreaterThan(position);
+          assert(next > position, 'a scan advances');
           position = next;
           for (let index = 0; index < out.length; index++) returned.add(out.at(index));
         }
         expect(stable.filter((addr) => !returned.has(addr))).toEqual([]);
         expect([...returned].filter((addr) => !ever.has(addr))).toEqual([]);
       }),
-      { numRuns: 60 },
+      { numRuns: roundsOf(60) },
     );
   });
 

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { Purpose } from '../../../src/memory/arena.ts';
 import { BUCKET_WORDS, PASSED_BY } from '../../../src/structures/bucket-array.ts';
+import { roundsOf } from '../../support/long-run.ts';
 import { ChosenHash, keyWithHash, TableFixture } from './table-fixture.ts';
 
 const chosenHash = fc.oneof(
@@ -27,7 +28,7 @@ describe('a table agrees with a map', () => {
         fixture.compare();
         fixture.drain();
       }),
-      { numRuns: 150 },
+      { numRuns: roundsOf(150) },
     );
   });
 

@@ -8,6 +8,7 @@ import { PacketAssembler } from '../../../../src/cluster/bus/packet-assembler.ts
 import { BusFormatError } from '../../../../src/cluster/bus/packet-cursor.ts';
 import { readPacket } from '../../../../src/cluster/bus/packet-reader.ts';
 import { writePacket } from '../../../../src/cluster/bus/packet-writer.ts';
+import { roundsOf } from '../../../support/long-run.ts';
 import { hasRedis } from '../../../support/redis-binary.ts';
 import { connect, startRedis } from '../../../support/start-server.ts';
 import { until } from '../../../support/until.ts';
@@ -92,7 +93,7 @@ describe('messages', () => {
   test(`are the same after a way over the bus (seed ${seed})`, () => {
     fc.assert(fc.property(anyMessage, (message) => {
       expect(normalised(readPacket(writePacket(message)))).toEqual(normalised(message));
-    }), { seed, numRuns: 300 });
+    }), { seed, numRuns: roundsOf(300) });
   });
 
   test(`come out of the assembler whole, however their bytes are cut (seed ${seed})`, () => {
@@ -102,7 +103,7 @@ describe('messages', () => {
       const packets = feed(...places.slice(1).map((end, i) => stream.subarray(places[i], end)));
       expect(Buffer.concat(packets).equals(stream)).toBe(true);
       expect(packets).toHaveLength(sent.length);
-    }), { seed, numRuns: 100 });
+    }), { seed, numRuns: roundsOf(100) });
   });
 });
 
@@ -114,7 +115,7 @@ describe('spoilt packets', () => {
       for (const [at, value] of changes) packet[at % packet.length] = value;
       const found = tryRead(packet);
       expect(found instanceof BusFormatError || writePacket(found).length > 0).toBe(true);
-    }), { seed, numRuns: 500 });
+    }), { seed, numRuns: roundsOf(500) });
   });
 
   test(`are refused when they are cut short, or have more than they say (seed ${seed})`, () => {
@@ -125,14 +126,14 @@ describe('spoilt packets', () => {
       expect(tryRead(withLength(short))).toBeInstanceOf(BusFormatError);
       expect(tryRead(Buffer.concat([packet, surplus]))).toBeInstanceOf(BusFormatError);
       expect(tryRead(withLength(Buffer.concat([packet, surplus])))).toBeInstanceOf(BusFormatError);
-    }), { seed, numRuns: 200 });
+    }), { seed, numRuns: roundsOf(200) });
   });
 
   test(`do no harm to the assembler, whatever comes (seed ${seed})`, () => {
     fc.assert(fc.property(fc.uint8Array({ maxLength: 400 }), fc.boolean(), (noise, hasSignature) => {
       const stream = hasSignature ? Buffer.concat([Buffer.from('RCmb'), noise]) : noise;
       expect(() => tryFeed(stream)).not.toThrow();
-    }), { seed, numRuns: 500 });
+    }), { seed, numRuns: roundsOf(500) });
   });
 
   test('hold no more memory than has come of them, byte by byte and whatever they claim', () => {

@@ -14,11 +14,12 @@ import { NodeFlag, isPrimary, isReplica } from '../../../../src/cluster/node-inf
 import { parseNodesConf, printNodesConf } from '../../../../src/cluster/nodes-conf.ts';
 import { SlotOwners } from '../../../../src/cluster/slot-owners.ts';
 import type { ClusterState } from '../../../../src/cluster/state.ts';
+import { roundsOf } from '../../../support/long-run.ts';
 import { idOf, me, settings, stateWith } from '../support.ts';
 import { peerOf } from './play.ts';
 
 const seed = Number(process.env['TEST_SEED'] ?? 20_261);
-const coreCount = 60;
+const coreCount = roundsOf(60);
 const stepsPerCore = 150;
 const startMs = 1_700_000_000_000;
 const strangers = ['7', '8', '9'];
@@ -32,7 +33,7 @@ test(`strange messages do no harm (TEST_SEED=${seed})`, () => {
 
 test('nor does the last epoch of all: nothing begins anew at 0', () => {
   const random = new Random(seed);
-  for (let i = 0; i < 30; i++) expect(new Strange(random, epochMax).run()).toBe(stepsPerCore);
+  for (let i = 0; i < coreCount / 2; i++) expect(new Strange(random, epochMax).run()).toBe(stepsPerCore);
 });
 
 /** One core among strange nodes. */

@@ -1,6 +1,7 @@
 /** Migrations under every kind of trouble, a thousand courses of events of them; and that a broken one would be seen. */
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
+import { roundsOf } from '../../../support/long-run.ts';
 import { World } from './world.ts';
 import type { Flaw } from './world.ts';
 
@@ -22,10 +23,11 @@ function play(seed: number, flaw: Flaw): World {
 }
 
 describe('a migration in a world of trouble', () => {
-  it('loses no acknowledged write, never has two owners, and ends with one, for a thousand seeds', () => {
+  it('loses no acknowledged write, never has two owners, and ends with one, for many seeds', () => {
+    const seedCount = roundsOf(1000);
     let completed = 0;
     let crashes = 0;
-    for (let seed = 1; seed <= 1000; seed++) {
+    for (let seed = 1; seed <= seedCount; seed++) {
       try {
         const world = play(seed, 'none');
         completed += world.completedCount;
@@ -34,8 +36,8 @@ describe('a migration in a world of trouble', () => {
         throw new Error(`seed ${seed}: ${(error as Error).message}`, { cause: error });
       }
     }
-    expect(completed).toBeGreaterThan(500);
-    expect(crashes).toBeGreaterThan(1000);
+    expect(completed).toBeGreaterThan(seedCount / 2);
+    expect(crashes).toBeGreaterThan(seedCount);
   });
 
   it.each(['grant-not-kept', 'answer-first', 'impatient', 'changes-lost', 'promise-broken'] as const)('is seen to be broken with the flaw %s', (flaw) => {

@@ -1,5 +1,6 @@
 /** Every command with keys that are unusual: empty, of any bytes, and longer than a short header can tell. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { sized } from '../../../support/long-run.ts';
 import { CommandBench } from '../command-bench.ts';
 
 const everyByte = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte)).toString('latin1');
@@ -7,6 +8,7 @@ const keys: readonly (readonly [string, string])[] = [
   ['empty', ''], ['NUL', '\0'], ['line ends', 'a\r\nb\r\n'], ['every byte', everyByte], ['braces', '{}{a}'], ['an open brace', '{'],
   ['65534 bytes', 'k'.repeat(65_534)], ['65535 bytes', 'k'.repeat(65_535)], ['65536 bytes', 'k'.repeat(65_536)], ['200000 bytes', everyByte.repeat(782)],
 ];
+const valueSizes = [0, 3, 2048, 2049, 70_000];
 
 describe.each(keys)('a key that is %s', (_, key) => {
   let bench: CommandBench;
@@ -16,7 +18,7 @@ describe.each(keys)('a key that is %s', (_, key) => {
   });
   afterEach(() => bench.checkAndFlush());
 
-  test.each([0, 3, 2048, 2049, 70_000])('goes through every command with a value of %i bytes', (valueBytes) => {
+  test.each(sized(key.length > 100_000 ? [2049] : valueSizes, valueSizes))('goes through every command with a value of %i bytes', (valueBytes) => {
     const value = 'v'.repeat(valueBytes);
     const ask = (...words: string[]): unknown => bench.read(words);
     expect(ask('SET', key, value)).toBe('OK');

@@ -4,6 +4,7 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
+import { roundsOf } from '../../../support/long-run.ts';
 import { hasRedis } from '../../../support/redis-binary.ts';
 import type { RespClient } from '../../../support/resp-client.ts';
 import type { Server } from '../../../support/server.ts';
@@ -11,7 +12,7 @@ import { connect, startReference } from '../../../support/start-server.ts';
 import { seed } from '../../base/seed.ts';
 import { CommandBench } from '../command-bench.ts';
 
-const commandCount = 4000;
+const commandCount = roundsOf(4000);
 const keys = ['a', 'key:1', 'key:2', '', '\0\r\n\xff', 'k'.repeat(66_000)];
 const values = ['', '0', '9999', '10000', '-7', 'hello', 'w'.repeat(2048), 'w'.repeat(3000)];
 const databases = ['0', '1', '2', '15', '16', '-1', 'x', '2147483648', '-2147483648', '9223372036854775808', ''];

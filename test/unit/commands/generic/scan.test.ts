@@ -3,6 +3,7 @@ import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
 import { ValueType } from '../../../../src/keyspace/entry.ts';
+import { roundsOf } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { CommandBench } from '../command-bench.ts';
 import { play } from '../play.ts';
@@ -114,7 +115,7 @@ describe('SCAN', () => {
         cursor = next;
       }
       throw new Error('a walk ends');
-    }), { seed, numRuns: 100 });
+    }), { seed, numRuns: roundsOf(100) });
   });
 
   test('checks the cursor, then the options in order', () => {
@@ -153,7 +154,7 @@ describe('SCAN', () => {
       expect(stable.filter((key) => !found.has(key))).toEqual([]);
       expect([...found].filter((key) => !/stays:|passes:/.test(key))).toEqual([]);
       own.checkAndFlush();
-    }), { seed, numRuns: 25 });
+    }), { seed, numRuns: roundsOf(25) });
   });
 });
 

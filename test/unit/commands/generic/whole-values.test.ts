@@ -2,11 +2,13 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { keySlot } from '../../../../src/base/crc16.ts';
 import { valueAddress } from '../../../../src/keyspace/entry.ts';
+import { sized } from '../../../support/long-run.ts';
 import { passedPerEntry } from '../../structures/table-fixture.ts';
 import { CommandBench, type CommandLine } from '../command-bench.ts';
 import { limitAllocations } from '../scarce-memory.ts';
 
-const names = Array.from({ length: 20_000 }, (_, index) => `m${index}`);
+const memberCount = sized(6000, 20_000);
+const names = Array.from({ length: memberCount }, (_, index) => `m${index}`);
 let bench: CommandBench;
 
 afterEach(() => bench.checkAndFlush());
@@ -20,19 +22,19 @@ describe('a set, hash or sorted set that is filled from another', () => {
   });
 
   test.each([
-    ['COPY set target', 20_000], ['COPY hash target', 20_000], ['COPY zset target', 20_000], ['SUNIONSTORE target few set', 20_000],
-    ['SINTERSTORE target set set', 20_000], ['SDIFFSTORE target set few', 20_000], ['ZUNIONSTORE target 2 zset set', 20_000],
-  ])('by %s finds its members at once', (command, count) => {
+    'COPY set target', 'COPY hash target', 'COPY zset target', 'SUNIONSTORE target few set',
+    'SINTERSTORE target set set', 'SDIFFSTORE target set few', 'ZUNIONSTORE target 2 zset set',
+  ])('by %s finds its members at once', (command) => {
     bench.run(command);
-    expect(countIn('target')).toBe(count);
+    expect(countIn('target')).toBe(memberCount);
     expect(passedIn('target')).toBeLessThan(1);
   });
 
   test.each([['SADD', 'SMEMBERS set', 1], ['HSET', 'HGETALL hash', 2], ['SADD', 'SUNION set few', 1], ['SADD', 'HKEYS hash', 1]])(
     'by %s of half of what %s returns finds them soon', (write, read, width) => {
       const words = bench.read(read) as string[];
-      bench.run([write, 'target', ...words.slice(0, 10_000 * width)]);
-      expect(countIn('target')).toBe(10_000);
+      bench.run([write, 'target', ...words.slice(0, (memberCount / 2) * width)]);
+      expect(countIn('target')).toBe(memberCount / 2);
       expect(passedIn('target')).toBeLessThan(10);
     });
 });

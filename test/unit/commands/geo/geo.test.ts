@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { geo } from '../../../generator/grammar-geo.ts';
 import { Pick } from '../../../generator/pick.ts';
 import { Random } from '../../../../src/base/random.ts';
+import { roundsOf, sized } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { CommandBench } from '../command-bench.ts';
 import { play } from '../play.ts';
@@ -69,14 +70,14 @@ describe('effects', () => {
       for (const key of keys) expect(copy.run(['ZRANGE', key, '0', '-1', 'WITHSCORES'])).toBe(bench.run(['ZRANGE', key, '0', '-1', 'WITHSCORES']));
       bench.checkAndFlush();
       copy.checkAndFlush();
-    }), { seed, numRuns: 40 });
+    }), { seed, numRuns: roundsOf(40) });
   });
 });
 
 test('the number of shards shows in no reply', () => {
   const one = new CommandBench({ shards: 1 });
   const three = new CommandBench({ shards: 3 });
-  for (const words of geoCommands(seed, 3000)) expect([words, three.run(words)]).toEqual([words, one.run(words)]);
+  for (const words of geoCommands(seed, roundsOf(3000))) expect([words, three.run(words)]).toEqual([words, one.run(words)]);
   one.checkAndFlush();
   three.checkAndFlush();
 });
@@ -155,10 +156,10 @@ test('a search that cannot be stored changes nothing', () => {
   bench.checkAndFlush();
 });
 
-test.each(['d', 'fresh', 'g'])('each allocation that storing under %s makes is refused in turn, and nothing has changed', (destination) => {
+test.each(sized(['g'], ['d', 'fresh', 'g']))('each allocation that storing under %s makes is refused in turn, and nothing has changed', (destination) => {
   const untouched = state(prepared());
   let reply = '-OOM';
-  for (let allowed = 0; reply.startsWith('-OOM'); allowed++) {
+  for (let allowed = 0; reply.startsWith('-OOM'); allowed += allowed < 20 ? 1 : sized(11, 1)) {
     const bench = prepared();
     let left = allowed;
     for (const { arena } of bench.keyspaces) {

@@ -4,6 +4,7 @@
  */
 import { array, assert, constant, constantFrom, oneof, property, record, tuple, type Arbitrary } from 'fast-check';
 import { expect, test } from 'vitest';
+import { roundsOf } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { CommandBench } from '../command-bench.ts';
 import { describeHash } from './describe-hash.ts';
@@ -58,7 +59,7 @@ test('a dataset comes back from its effects', () => {
     expect(contents(copy)).toEqual(contents(bench));
     bench.checkAndFlush();
     copy.checkAndFlush();
-  }), { seed, numRuns: 40 });
+  }), { seed, numRuns: roundsOf(40) });
 });
 
 test('effects are few, absolute, and of one key each', () => {
@@ -73,5 +74,5 @@ test('effects are few, absolute, and of one key each', () => {
       expect(['HSET', 'HDEL', 'HINCRBY', 'HPEXPIREAT', 'HPERSIST', 'DEL', 'RESTORE', 'PEXPIREAT', 'MULTI', 'EXEC']).toContain(effect);
     }
     bench.checkAndFlush();
-  }), { seed, numRuns: 60 });
+  }), { seed, numRuns: roundsOf(60) });
 });

@@ -3,6 +3,7 @@
  * comes through. A single change is also met by each refusal of an allocation.
  */
 import { expect, test } from 'vitest';
+import { sized } from '../../../support/long-run.ts';
 import { CommandBench } from '../command-bench.ts';
 import { fillUp, limitAllocations } from '../scarce-memory.ts';
 import { describeHash } from './describe-hash.ts';
@@ -54,7 +55,7 @@ test.each<[string, string[]]>([
   const untouched = contents(bench);
   bench.checkAndFlush();
   let isDone = false;
-  for (const pagesLeft of [0, 1, 2, 4, 8, 20, 40, 70, 256]) {
+  for (const pagesLeft of sized([0, 2, 20, 256], [0, 1, 2, 4, 8, 20, 40, 70, 256])) {
     prepared(bench);
     const giveBack = fillUp(bench, pagesLeft);
     isDone = isCarriedOut(bench, command, untouched);

@@ -6,6 +6,7 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
+import { sized } from '../../../support/long-run.ts';
 import { hasRedis } from '../../../support/redis-binary.ts';
 import type { RespClient } from '../../../support/resp-client.ts';
 import type { Server } from '../../../support/server.ts';
@@ -14,7 +15,7 @@ import { seed } from '../../base/seed.ts';
 import { CommandBench } from '../command-bench.ts';
 import { listCommand } from './list-words.ts';
 
-const commandCount = 2000;
+const commandCount = sized(800, 2000);
 
 describe.runIf(hasRedis())('beside redis-server', () => {
   let server: Server;

@@ -3,6 +3,7 @@
  * turn, and each time it must answer with OOM and have changed nothing.
  */
 import { expect, test } from 'vitest';
+import { sized } from '../../../support/long-run.ts';
 import { CommandBench } from '../command-bench.ts';
 import { limitAllocations } from '../scarce-memory.ts';
 import { describeList } from './describe-list.ts';
@@ -36,7 +37,7 @@ test.each([
   const untouched = bench.dataset(describeList);
   bench.checkAndFlush();
   let reply = oom;
-  for (let allowed = 0; reply === oom; allowed += allowed < 30 ? 1 : 7) {
+  for (let allowed = 0; reply === oom; allowed += allowed < sized(10, 30) ? 1 : sized(13, 7)) {
     prepared(bench);
     limitAllocations(bench, allowed);
     reply = bench.run(command);

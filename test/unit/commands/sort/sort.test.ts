@@ -4,6 +4,7 @@ import { Random } from '../../../../src/base/random.ts';
 import { Setting } from '../../../../src/channel/control.ts';
 import { sort } from '../../../generator/grammar-sort.ts';
 import { Pick } from '../../../generator/pick.ts';
+import { roundsOf } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { CommandBench } from '../command-bench.ts';
 import { play } from '../play.ts';
@@ -91,7 +92,7 @@ test('numbers are sorted as numbers, and texts as bytes', () => {
     const part = (all: string[]): string[] => (isDescending ? all.toReversed() : all).slice(offset, offset + count);
     expect(bench.read(`SORT l ${direction} LIMIT ${offset} ${count}`)).toEqual(part(byNumber));
     expect(bench.read(`SORT l ALPHA ${direction} LIMIT ${offset} ${count}`)).toEqual(part(byText));
-  }), { seed, numRuns: 100 });
+  }), { seed, numRuns: roundsOf(100) });
   bench.checkAndFlush();
 });
 

@@ -5,6 +5,7 @@
  */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { roundsOf } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { CommandBench, type DatasetEntry } from '../command-bench.ts';
 
@@ -63,7 +64,7 @@ test('a dataset comes back from its effects', () => {
     expect(withoutEncoding(copy.dataset())).toEqual(withoutEncoding(bench.dataset()));
     bench.checkAndFlush();
     copy.checkAndFlush();
-  }), { seed, numRuns: 200 });
+  }), { seed, numRuns: roundsOf(200) });
 });
 
 test('effects take no other keys than their first argument', () => {
@@ -75,5 +76,5 @@ test('effects take no other keys than their first argument', () => {
       expect(['SET', 'DEL', 'PEXPIREAT', 'PERSIST', 'APPEND', 'SETRANGE', 'INCR', 'DECR', 'INCRBY', 'DECRBY', 'MULTI', 'EXEC']).toContain(effect);
     }
     bench.checkAndFlush();
-  }), { seed, numRuns: 100 });
+  }), { seed, numRuns: roundsOf(100) });
 });

@@ -2,6 +2,7 @@
 import { array, assert as check, boolean, constantFrom, oneof, property, record, constant } from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
+import { roundsOf } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { FailingArena } from '../../structures/failing-arena.ts';
 import { HashesFixture, textOf } from '../hashes-fixture.ts';
@@ -36,7 +37,7 @@ describe('hashes', () => {
         fixture.compare();
         expect(fixture.usedBytes).toBe(fixture.keyspace.hashes.usedBytes(fixture.entry));
         expect(fixture.free()).toBe(0);
-      }), { seed, numRuns: 80 });
+      }), { seed, numRuns: roundsOf(80) });
     });
 
   it('are as before when there is no room for a change', () => {
@@ -53,7 +54,7 @@ describe('hashes', () => {
         }
       }
       expect(fixture.free()).toBe(0);
-    }), { seed, numRuns: 40 });
+    }), { seed, numRuns: roundsOf(40) });
   });
 
   it('keep small fields in the order in which they came, expiring ones first', () => {

@@ -10,6 +10,7 @@ import { defaultLimits } from '../../../../src/keyspace/value-limits.ts';
 import { Arena, ArenaFullError } from '../../../../src/memory/arena.ts';
 import { KeyHash } from '../../../../src/structures/key-hash.ts';
 import { ListpackValue } from '../../../../src/structures/listpack-value.ts';
+import { roundsOf } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { FailingArena } from '../../structures/failing-arena.ts';
 
@@ -105,7 +106,7 @@ test('sets hold what a model holds, whatever form they have', () => {
     }
     fixture.compare();
     expect(fixture.drain()).toBe(0);
-  }), { seed, numRuns: 300 });
+  }), { seed, numRuns: roundsOf(300) });
 });
 
 test('a set in a full arena keeps its members, and nothing leaks', () => {
@@ -124,7 +125,7 @@ test('a set in a full arena keeps its members, and nothing leaks', () => {
       fixture.compare();
     }
     expect(fixture.drain()).toBe(0);
-  }), { seed, numRuns: 200 });
+  }), { seed, numRuns: roundsOf(200) });
 });
 
 test.each([

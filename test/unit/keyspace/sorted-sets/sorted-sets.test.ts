@@ -6,6 +6,7 @@ import { Random } from '../../../../src/base/random.ts';
 import { PutFlag } from '../../../../src/keyspace/sorted-sets/sorted-sets.ts';
 import { ArenaFullError } from '../../../../src/memory/arena.ts';
 import { AddressList } from '../../../../src/structures/address-list.ts';
+import { roundsOf } from '../../../support/long-run.ts';
 import { seed } from '../../base/seed.ts';
 import { FailingArena } from '../../structures/failing-arena.ts';
 import { limits, SortedSetsFixture } from '../sorted-sets-fixture.ts';
@@ -69,7 +70,7 @@ describe('a sorted set', () => {
       for (const one of steps) expect(carryOut(fixture, one) || one).toBe(true);
       expectAgreement(fixture);
       fixture.close();
-    }), { seed, numRuns: 250 });
+    }), { seed, numRuns: roundsOf(250) });
   });
 
   test('finds members by their bytes where all have one score', () => {
@@ -81,7 +82,7 @@ describe('a sorted set', () => {
         expect(fixture.rankOfBytes(bound, true)).toBe(names.filter((member) => !isBefore(bound, member)).length);
       }
       fixture.close();
-    }), { seed, numRuns: 200 });
+    }), { seed, numRuns: roundsOf(200) });
   });
 
   test('of many members is exact, and gives its memory back as they go', () => {

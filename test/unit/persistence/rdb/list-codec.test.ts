@@ -7,6 +7,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { Crc64 } from '../../../../src/persistence/rdb/crc64.ts';
 import { RdbType } from '../../../../src/persistence/rdb/rdb-types.ts';
 import type { RdbWriter } from '../../../../src/persistence/rdb/rdb-writer.ts';
+import { roundsOf } from '../../../support/long-run.ts';
 import { hasRedis } from '../../../support/redis-binary.ts';
 import type { RespClient } from '../../../support/resp-client.ts';
 import type { Server } from '../../../support/server.ts';
@@ -241,6 +242,6 @@ describe('hostile payloads', () => {
       expect(bench.read('RPOP r 1000000') ?? []).toEqual(elements.toReversed());
       expect(elements.length > 0).toBe(isRestored);
       bench.checkAndFlush();
-    }), { seed, numRuns: 2000 });
+    }), { seed, numRuns: roundsOf(2000) });
   });
 });

@@ -1,0 +1,20 @@
+/**
+ * The two sizes of the suite. `npm test` runs every test, with few random rounds, small data and some of the combinations of options.
+ * `npm run test:long` sets TEST_LONG, and runs the same tests at their full size.
+ */
+const isLong = process.env['TEST_LONG'] !== undefined;
+
+/** Returns `long` in the long run, and otherwise `short`. */
+export function sized<T>(short: T, long: T): T {
+  return isLong ? long : short;
+}
+
+/** Returns how many of a randomized test's rounds to run: all in the long run, and otherwise a fifth. */
+export function roundsOf(all: number): number {
+  return sized(Math.ceil(all / 5), all);
+}
+
+/** Returns further cases for the table of a test, which only the long run has. */
+export function longOnly<const T>(...cases: T[]): T[] {
+  return sized([], cases);
+}
