@@ -1,8 +1,10 @@
 /**
- * Decides how healthy a node is, for the live page, `/health/ready` and `tessera cluster status` alike. It reads the texts of INFO, CLUSTER INFO
+ * Decides how healthy a node is, for the live page, `/health/ready` and the `status` commands alike. It reads the texts of INFO, CLUSTER INFO
  * and CLUSTER NODES and nothing else, so it works for a Redis or Valkey too.
  */
 import { clusterProblems } from './cluster-problems.ts';
+import { groupProblems } from './group-problems.ts';
+import { groupStateOf } from './group-state.ts';
 import { fieldsOf } from './info-fields.ts';
 import { nodeProblems } from './node-problems.ts';
 import { levels, type Problem } from './problem.ts';
@@ -23,10 +25,16 @@ export interface Health {
   readonly problems: readonly Problem[];
 }
 
-export const healthSections = ['clients', 'memory', 'persistence', 'replication', 'shards'] as const;
+export const healthSections = ['clients', 'memory', 'persistence', 'replication', 'group', 'shards'] as const;
 
 export function healthOf({ info, cluster }: HealthFacts): Health {
-  const found = [...nodeProblems(fieldsOf(info)), ...(cluster === undefined ? [] : clusterProblems(fieldsOf(cluster.info), cluster.nodes))];
+  const fields = fieldsOf(info);
+  const group = groupStateOf(fields);
+  const found = [
+    ...nodeProblems(fields),
+    ...(group === undefined ? [] : groupProblems(group)),
+    ...(cluster === undefined ? [] : clusterProblems(fieldsOf(cluster.info), cluster.nodes)),
+  ];
   return {
     isReady: found.every(({ level }) => level !== 'down'),
     isWell: found.every(({ level }) => level === 'advice'),

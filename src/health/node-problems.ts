@@ -34,9 +34,11 @@ function ofReplication(info: Fields, rejections: readonly string[]): Finding[] {
   const isClosed = rejections.includes('MASTERDOWN');
   const state = info.get('master_sync_in_progress') === '1' ? `This replica is copying all data of ${primary}.` : `This replica is not connected to ${primary}.`;
   return [
-    info.get('master_link_status') === 'down' && problem('primary-link-down', isClosed ? 'down' : 'error', 'the link to the primary is down',
+    // A member of a group passes commands on without this link, and is reported if it is not in sync.
+    info.get('master_link_status') === 'down' && !info.has('group_state') && problem('primary-link-down', isClosed ? 'down' : 'error', 'the link to the primary is down',
       `${state} ${isClosed ? 'Clients get MASTERDOWN (replica-serve-stale-data).' : 'Its data may be old.'}`),
     rejections.includes('NOREPLICAS') && problem('too-few-replicas', 'error', 'too few replicas are connected', 'Writes get NOREPLICAS (min-replicas-to-write).'),
+    rejections.includes('NOSYNCREPLICAS') && problem('too-few-in-sync', 'error', 'too few replicas are in sync', 'Writes get NOSYNCREPLICAS (min-sync-replicas).'),
     ...rowsNamed(info, /^slave\d+$/).map((row) => row.get('state') === 'online' && Number(row.get('lag')) > lagSecondsMax
       && problem('replica-silent', 'warning', `the replica ${row.get('ip')}:${row.get('port')} has been silent for ${row.get('lag')} seconds`, '')),
   ];

@@ -1,5 +1,5 @@
 /**
- * Something that is wrong with a node or its cluster.
+ * Something that is wrong with a node, or its cluster or group.
  *
  *   down      the node serves no data
  *   error     some commands fail, or read old data
@@ -13,12 +13,12 @@ export interface Problem {
   /** A name for programs, such as `cluster-down`. */
   readonly code: string;
   readonly level: Level;
-  /** Whether it is about the node that was asked, or about the cluster as that node sees it. */
-  readonly scope: 'node' | 'cluster';
+  /** Whether it is about the node that was asked, or about the cluster or group as that node sees it. */
+  readonly scope: 'node' | 'cluster' | 'group';
   /** What is wrong, as a clause in lower case: `the cluster is down`. */
   readonly summary: string;
   /** What follows from it or what helps, in sentences; may be empty. */
   readonly detail: string;
-  /** The id of the member of the cluster that it is about, if that is a single one. */
+  /** The member that it is about, if that is a single one: its id in a cluster, its address in a group. */
   readonly nodeId?: string;
 }

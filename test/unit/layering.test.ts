@@ -57,6 +57,8 @@ const mayKnow: Record<string, readonly string[]> = {
   door: ['config', 'forward'],
   forward: ['socket'],
   http: ['acl', 'door'],
+  observe: ['commands'],
+  testing: ['health'],
 };
 
 /** The edges: who may ask for the time, wait, or throw dice. Everything else is given these as values. */

@@ -241,6 +241,14 @@ const tessera = textsOf('tessera_', `
   thread_gc_pause_total_ms Time that a thread has spent on garbage collection.
   throttled_connections_total Connections that were delayed or rejected by a rate limit.
   throttled_commands_total Commands that were delayed or rejected by a rate limit.
+  group_info The name of the group, and this member's address.
+  group_epoch The epoch of the group, which grows with every election.
+  group_has_primary 1 while this member knows a primary that serves.
+  group_has_majority 1 while this member reaches a majority.
+  group_member_primary 1 for the member that serves as the primary.
+  group_member_reachable 1 if a member answers this one.
+  group_member_in_sync 1 if a member has every acknowledged write. Witnesses are left out.
+  group_member_lag_bytes Bytes of the replication stream that a member has not acknowledged.
   slot_key_count Keys of a slot, for the slots with the most.
   slot_memory_bytes Memory of a slot's keys.
   slot_cpu_usec Execution time of a slot's commands, in microseconds.

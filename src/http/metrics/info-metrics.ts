@@ -1,4 +1,5 @@
 /** Turns the text of INFO and CLUSTER INFO into figures with the names and labels of redis_exporter, and into those that only this server has. */
+import { type GroupState, groupStateOf } from '../../health/group-state.ts';
 import { fieldsOf, pairsOf } from '../../health/info-fields.ts';
 import { counters, gauges } from './exporter-names.ts';
 import type { Exposition, Labels } from './exposition.ts';
@@ -21,6 +22,21 @@ export function addInfo(metrics: Exposition, text: string, atSeconds: number): v
   metrics.add('gauge', 'redis_instance_info', 1, Object.fromEntries(labels.map((label) => [label, fields.get(label) ?? ''])));
   if (fields.get('role') === 'slave') {
     metrics.add('gauge', 'redis_slave_info', 1, { ...primaryOf(fields), read_only: fields.get('slave_read_only') ?? '' });
+  }
+  const group = groupStateOf(fields);
+  if (group !== undefined) addGroup(metrics, group);
+}
+
+function addGroup(metrics: Exposition, { name, myself, state, epoch, primary, members }: GroupState): void {
+  metrics.add('gauge', 'tessera_group_info', 1, { name, myself });
+  metrics.add('gauge', 'tessera_group_epoch', epoch);
+  metrics.add('gauge', 'tessera_group_has_primary', Number(primary !== null));
+  metrics.add('gauge', 'tessera_group_has_majority', Number(state !== 'no-majority'));
+  for (const { address: member, role, isReachable, isInSync, lagBytes } of members) {
+    metrics.add('gauge', 'tessera_group_member_primary', Number(member === primary), { member });
+    metrics.add('gauge', 'tessera_group_member_reachable', Number(isReachable), { member });
+    if (role !== 'witness') metrics.add('gauge', 'tessera_group_member_in_sync', Number(isInSync), { member });
+    if (lagBytes !== null) metrics.add('gauge', 'tessera_group_member_lag_bytes', lagBytes, { member });
   }
 }
 

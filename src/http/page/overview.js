@@ -3,6 +3,7 @@ import { exact } from './bytes.js';
 import { bars, legend, stack } from './charts.js';
 import { drawCluster } from './cluster.js';
 import { byId, make, note, show, table } from './elements.js';
+import { drawGroup, roleIn } from './group.js';
 import { keyLink } from './route.js';
 import { showTiles } from './tiles.js';
 import { typeName } from './types.js';
@@ -20,6 +21,7 @@ export function showOverview(frame) {
   if (figures) showTiles(frame);
   const panels = {
     cluster: cluster && drawCluster(cluster, frame.problems),
+    group: figures?.group && drawGroup(figures.group),
     threads: figures && drawThreads(figures.threads),
     memory: (figures || keys) && [...(keys ? drawTypes(keys) : []), ...(figures ? drawShards(figures) : [])],
     commands: figures && drawCommands(figures.commands),
@@ -101,8 +103,9 @@ function drawLarge({ largest, keyCount, isDone, ageSeconds }) {
   return [table(['Key…', 'Type>', 'Memory>'], rows), note(source)];
 }
 
-/** @param {{ primary: any, replicas: any[], files: any, savedSecondsAgo?: number | null }} figures */
-function safetyOf({ primary, replicas, files, savedSecondsAgo }) {
+/** @param {{ primary: any, replicas: any[], files: any, savedSecondsAgo?: number | null, group: any }} figures */
+function safetyOf({ primary, replicas, files, savedSecondsAgo, group }) {
+  if (roleIn(group) === 'witness') return ['This node is a witness, and holds no data.'];
   const changes = files.changesSince === null ? '' : `; ${counted(files.changesSince, 'change')} since`;
   return [
     !files.hasLog && 'Append-only files are off (appendonly).',

@@ -2,6 +2,7 @@
 import { showClients } from './clients.js';
 import { prepareConsole, showConsole } from './console.js';
 import { byId, make, show } from './elements.js';
+import { roleIn } from './group.js';
 import { prepareKeys, showKeys } from './keys.js';
 import { keepFrame } from './live.js';
 import { showOverview } from './overview.js';
@@ -29,7 +30,7 @@ function listen() {
     const frame = JSON.parse(data);
     keepFrame(frame);
     byId('overview').classList.remove('stale');
-    if (frame.figures !== undefined) showNode(frame.figures.node);
+    if (frame.figures !== undefined) showNode(frame.figures.node, roleIn(frame.figures.group));
     showState(frame.problems ?? [{ level: 'unknown', summary: 'your user may not see how the node is', detail: 'That needs INFO.' }]);
     showOverview(frame);
   });
@@ -47,10 +48,13 @@ function expectMore() {
   }, silenceMs);
 }
 
-/** @param {any} node */
-function showNode({ role, mode, port, uptimeSeconds, version }) {
+/**
+ * @param {any} node
+ * @param {string | undefined} groupRole
+ */
+function showNode({ role, mode, port, uptimeSeconds, version }, groupRole) {
   nodeName = `${location.hostname}:${port}`;
-  const place = `${role === 'slave' ? 'replica' : 'primary'}${mode === 'cluster' ? ' in a cluster' : ''}`;
+  const place = groupRole !== undefined ? `${groupRole} in a group` : `${role === 'slave' ? 'replica' : 'primary'}${mode === 'cluster' ? ' in a cluster' : ''}`;
   show(byId('node'), [new Text([nodeName, place, `up for ${longTime(uptimeSeconds)}`, `version ${version}`].join(' · '))]);
 }
 

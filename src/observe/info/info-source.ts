@@ -4,6 +4,7 @@
  */
 import type { LogControl } from '../../effects/log-control.ts';
 import type { ShardStats } from '../../channel/shard-stats.ts';
+import type { Group } from '../../commands/call/group.ts';
 import type { Broker } from '../../messages/broker.ts';
 import type { TrackedClient, Tracking } from '../../messages/tracking.ts';
 import type { ConfigValues } from '../../config/options.ts';
@@ -148,6 +149,7 @@ export interface InfoSource {
   /** What serves sockets without Node; undefined where Node's own sockets are used. */
   readonly wire?: { readonly turnCount: number; readonly driverName: string } | undefined;
   readonly cluster: { links(): readonly { readonly waitingBytes: number }[] } | undefined;
+  readonly group?: Pick<Group, 'view'> | undefined;
   readonly persistence?: {
     /** The load that is under way; undefined if there is none. */
     readonly loading: { readonly startMs: number; readonly totalBytes: number; readonly loadedBytes: number } | undefined;

@@ -5,6 +5,7 @@
 import { moduleVersions } from '../../families/list.ts';
 import { clientFields } from './clients-section.ts';
 import { commandFields, errorFields, latencyFields } from './command-sections.ts';
+import { groupFields } from './group-section.ts';
 import { memoryFields } from './memory-section.ts';
 import { persistenceFields } from './persistence-section.ts';
 import { replicationFields } from './replication-section.ts';
@@ -28,6 +29,7 @@ const sections: readonly Section[] = [
   { title: 'Threads', names: ['threads'], isDefault: true, fields: threadFields },
   { title: 'Stats', names: ['stats'], isDefault: true, fields: statsFields },
   { title: 'Replication', names: ['replication'], isDefault: true, fields: replicationFields },
+  { title: 'Group', names: ['group'], isDefault: true, isThere: ({ source }) => source.group !== undefined, fields: groupFields },
   { title: 'CPU', names: ['cpu'], isDefault: true, fields: cpuFields },
   { title: 'Hotkeys', names: ['hotkeys'], isDefault: true, fields: hotKeyFields },
   { title: 'Modules', names: ['modules', 'module_list'], isDefault: true, fields: () => modules },
@@ -46,7 +48,7 @@ const sections: readonly Section[] = [
  */
 export function infoText(wanted: readonly string[], context: InfoContext): string {
   const words = wanted.length === 0 ? ['default'] : wanted.map((word) => word.toLowerCase());
-  const chosen = sections.filter((section) => words.some((word) => asksFor(word, section)));
+  const chosen = sections.filter((section) => words.some((word) => asksFor(word, section)) && section.isThere?.(context) !== false);
   return chosen.map((section) => sectionText(section, context)).join('\r\n');
 }
 

@@ -24,6 +24,8 @@ export interface Section {
   readonly names: readonly string[];
   /** Whether the section is part of INFO without arguments. */
   readonly isDefault: boolean;
+  /** Whether this server has the section; every server does if this is absent. */
+  readonly isThere?: (context: InfoContext) => boolean;
   readonly fields: (context: InfoContext) => readonly Field[];
 }
 

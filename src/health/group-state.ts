@@ -1,0 +1,41 @@
+/** Reads a group, as one of its members sees it, from the fields of INFO. */
+import { type Fields, rowsNamed } from './info-fields.ts';
+
+export interface GroupState {
+  readonly name: string;
+  /** The address of the member that was asked. */
+  readonly myself: string;
+  /** `leading`, `following`, `electing` or `no-majority`. */
+  readonly state: string;
+  /** What clients get while there is no primary; else ''. */
+  readonly error: string;
+  readonly epoch: number;
+  /** The primary's address; null while none serves. */
+  readonly primary: string | null;
+  readonly members: readonly GroupMember[];
+}
+
+export interface GroupMember {
+  /** `host:port`, as the group's list has it. */
+  readonly address: string;
+  /** `primary`, `replica` or `witness`. */
+  readonly role: string;
+  readonly isReachable: boolean;
+  /** Whether it has every acknowledged write, and so can be elected. */
+  readonly isInSync: boolean;
+  /** The bytes of the replication stream that it has not acknowledged; null if it does not follow the stream. */
+  readonly lagBytes: number | null;
+}
+
+/** Returns undefined for a server that is in no group. */
+export function groupStateOf(info: Fields): GroupState | undefined {
+  if (!info.has('group_state')) return undefined;
+  const text = (name: string): string => info.get(`group_${name}`) ?? '';
+  return {
+    name: text('name'), myself: text('myself'), state: text('state'), error: text('error'), epoch: Number(text('epoch')), primary: text('primary') || null,
+    members: rowsNamed(info, /^member\d+$/).map((row) => ({
+      address: row.get('address')!, role: row.get('role')!, isReachable: row.get('reachable') === '1', isInSync: row.get('in_sync') === '1',
+      lagBytes: row.has('lag_bytes') ? Number(row.get('lag_bytes')) : null,
+    })),
+  };
+}

@@ -1,0 +1,21 @@
+/** Writes the section `group` of INFO, which only members of a group have: who leads, who is in sync, and the lag. health/group-state.ts reads it. */
+import type { Field, InfoContext } from './section.ts';
+
+export function groupFields({ source }: InfoContext): readonly Field[] {
+  const { name, me, state, trouble, epoch, primary, members } = source.group!.view();
+  return [
+    ['group_name', name],
+    ['group_myself', me],
+    ['group_state', state],
+    ['group_error', trouble],
+    ['group_epoch', epoch],
+    ['group_primary', primary?.name ?? ''],
+    ['group_members', members.length],
+    ['group_reachable_members', members.filter(({ isReachable }) => isReachable).length],
+    ['group_in_sync_members', members.filter(({ isInSync }) => isInSync).length],
+    ...members.map(({ name: address, role, isReachable, isInSync, lagBytes }, index): Field => [
+      `member${index}`,
+      `address=${address},role=${role},reachable=${Number(isReachable)},in_sync=${Number(isInSync)}${lagBytes === undefined ? '' : `,lag_bytes=${lagBytes}`}`,
+    ]),
+  ];
+}
