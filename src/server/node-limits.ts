@@ -1,6 +1,11 @@
-/** Takes back what the configuration asks for and this Node cannot do. */
+/** Takes back what the configuration asks for and this Node cannot do, or a witness does not need. */
 import type { ConfigValues } from '../config/options.ts';
 import { canHandOverSockets } from '../socket/can-hand-over.ts';
+
+/** A witness holds no data, so it may share its configuration with the members that do. Changes `values`, before any thread has started. */
+export function fitToWitness(values: ConfigValues): void {
+  if (values.witness) Object.assign(values, { 'shards': 1, 'io-threads': 1, 'appendonly': false, 'save': [], 'cold-directory': '' } satisfies Partial<ConfigValues>);
+}
 
 /** Changes `values`, before any thread has started. Returns warnings for the log. */
 export function fitToNode(values: ConfigValues): string[] {

@@ -117,7 +117,7 @@ export async function openServer(
   if (values['cluster-enabled']) await membership.join();
   const forwarding = values['cluster-forward'] ? startForwarding(node, membership.node!, wire?.soon ?? setImmediate) : undefined;
   door.loading = false;
-  pool.endThreadlessTime();
+  if (!values.witness) pool.endThreadlessTime();
   config.onChange(['bind'], (changed) => logged(listeners.reconfigure({ ...changed }), logger, 'Failed to bind to specified addresses.'));
   config.onChange(['port', 'tls-port', 'tcp-keepalive', 'max-new-connections-per-cycle'], (changed) => logged(listeners.reconfigure({ ...changed }), logger));
   config.onChange([...certificateOptions, 'max-new-tls-connections-per-cycle'], (changed) => logged(listeners.renewTls({ ...changed }), logger));

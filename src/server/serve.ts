@@ -1,7 +1,7 @@
 /**
  * Begins the process: reads its configuration, and goes into the background if it is a daemon. The shards' threads start before
- * the rest of the program is loaded, since both take their time and there is more than one core. The server of a test is to be quick and
- * to take little: it has one shard, whose thread starts when it is needed.
+ * the rest of the program is loaded, since both take their time and there is more than one core. A witness and the server of a test are
+ * to take little: they have one shard, whose thread starts when it is needed.
  */
 import { readFileSync } from 'node:fs';
 import { printableLines } from '../base/printable.ts';
@@ -15,7 +15,7 @@ import { findSupervisor } from '../lifecycle/supervisor.ts';
 import { startShardThreads } from '../door/shards/shard-threads.ts';
 import { addressSpaceWarnings, tooLittleAddressSpace } from './address-space.ts';
 import { openFilesMax, tooFewFiles } from './descriptor-limit.ts';
-import { fitToNode } from './node-limits.ts';
+import { fitToNode, fitToWitness } from './node-limits.ts';
 
 type RunCommandLine = Extract<CommandLine, { action: 'run' }>;
 
@@ -23,6 +23,7 @@ type RunCommandLine = Extract<CommandLine, { action: 'run' }>;
 export async function serve(commandLine: RunCommandLine): Promise<void> {
   let standardInput: Uint8Array | undefined;
   const { config, warnings } = loadConfig(commandLine, () => (standardInput = readFileSync(0)));
+  fitToWitness(config.values);
   const { daemonize, dir, shards, supervised } = config.values;
   if (daemonize && findSupervisor(supervised, process.env) === 'no' && !takeDaemonMark()) {
     await startDaemon(standardInput);
@@ -38,9 +39,9 @@ export async function serve(commandLine: RunCommandLine): Promise<void> {
   await runNode(config, [...warnings, ...reductions, ...addressSpaceWarnings(config.values)], threads);
 }
 
-/** Whether this is the server of a test that leaves its only shard alone at first: nothing is loaded or logged, and no primary sends anything. */
+/** Whether this is a witness, or a test's server that leaves its only shard alone at first: nothing is loaded or logged, and no primary sends anything. */
 function isSmall(values: ConfigValues): boolean {
-  return Leash.isThere(process.env) && values.shards === 1 && !values.appendonly && values.replicaof === undefined;
+  return values.witness || (Leash.isThere(process.env) && values.shards === 1 && !values.appendonly && values.replicaof === undefined);
 }
 
 function loadConfig(commandLine: RunCommandLine, readStandardInput: () => Uint8Array): ReturnType<typeof Config.load> {
