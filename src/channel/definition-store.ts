@@ -2,8 +2,8 @@
  * The definitions of the node's indexes, as all threads see them. Whoever finds that they have changed reads them anew. What a
  * definition means beyond its prefixes is the affair of the family that has indexes (families/family.ts).
  *
- *   int32 words: [0] lock   [1] generation   [2] bytes of the definitions   [3] the last id   [4] whether indexes may keep files
- *   then the definitions as JSON
+ *   int32 words: [0] lock   [1] generation   [2] bytes of the JSON   [3] the last id   [4] whether indexes may keep files   [5] the number of definitions
+ *   then the definitions and their version as JSON
  */
 import { locked } from './shared-lock.ts';
 
@@ -14,7 +14,7 @@ export interface StoredDefinition {
   readonly prefixes: readonly string[];
 }
 
-const Word = { lock: 0, generation: 1, length: 2, lastId: 3, keepsFiles: 4 } as const;
+const Word = { lock: 0, generation: 1, length: 2, lastId: 3, keepsFiles: 4, count: 5 } as const;
 const headBytes = 32;
 
 export class DefinitionStore {
@@ -25,6 +25,7 @@ export class DefinitionStore {
   readonly #text: Buffer;
   #generation = 0;
   #all: readonly StoredDefinition[] = [];
+  #version = '';
   #prefixes: readonly string[] = [];
 
   constructor(buffer: SharedArrayBuffer, byteOffset: number) {
@@ -38,13 +39,19 @@ export class DefinitionStore {
   }
 
   get isEmpty(): boolean {
-    return this.#words[Word.length] === 0;
+    return this.#words[Word.count] === 0;
   }
 
   /** All definitions, in the order in which they came. The array is the same until they change. */
   get all(): readonly StoredDefinition[] {
     this.#refresh();
     return this.#all;
+  }
+
+  /** A text by which the nodes of a cluster tell whose definitions are newer; '' if there is none. It outlasts the definitions. */
+  get version(): string {
+    this.#refresh();
+    return this.#version;
   }
 
   /** Whether the node persists its data, so that it is worth keeping files that speed up the next start. */
@@ -63,13 +70,14 @@ export class DefinitionStore {
   }
 
   /** Sets all definitions; those with the id 0 get a new one. Returns false if there is no room for them. */
-  replace(definitions: readonly StoredDefinition[]): boolean {
-    if (definitions.length === 0 && this.isEmpty) return true;
+  replace(definitions: readonly StoredDefinition[], version: string = this.version): boolean {
+    if (definitions.length === 0 && this.isEmpty && version === this.version) return true;
     const numbered = definitions.map((each) => (each.id === 0 ? { ...each, id: Atomics.add(this.#words, Word.lastId, 1) + 1 } : each));
-    const text = definitions.length === 0 ? '' : JSON.stringify(numbered);
+    const text = JSON.stringify([numbered, version]);
     if (Buffer.byteLength(text) > this.#text.length) return false;
     locked(this.#words, Word.lock, () => {
       Atomics.store(this.#words, Word.length, this.#text.write(text));
+      Atomics.store(this.#words, Word.count, numbered.length);
       Atomics.add(this.#words, Word.generation, 1);
     });
     return true;
@@ -81,7 +89,7 @@ export class DefinitionStore {
       this.#generation = this.generation;
       return this.#text.toString('utf8', 0, this.#words[Word.length]);
     });
-    this.#all = text === '' ? [] : JSON.parse(text) as StoredDefinition[];
+    [this.#all, this.#version] = JSON.parse(text) as [StoredDefinition[], string];
     this.#prefixes = [...new Set(this.#all.flatMap(({ prefixes }) => prefixes))];
   }
 }

@@ -37,6 +37,7 @@ export interface DumpReport {
   /** The sources of the function libraries in the file. */
   readonly functions: readonly Uint8Array[];
   readonly definitions: readonly StoredDefinition[];
+  readonly definitionsVersion: string;
   /** What the file says of its place in replication. */
   readonly facts: Readonly<Record<string, string>>;
   /** Modules that have left something in the file beside values. */
@@ -91,9 +92,10 @@ export class DumpLoad {
     this.#progress.note(this.#shard, this.#window.offset);
     if (keyDelayUs > 0 && this.#keys.keyCount > keyCount) Atomics.wait(neverWoken, 0, 0, keyDelayUs / 1000);
     if (isMore) return undefined;
-    const { functions, definitions, facts, leftOut: { modules, keys }, isAtCommand } = this.#file;
+    const { functions, definitions, definitionsVersion, facts, leftOut: { modules, keys }, isAtCommand } = this.#file;
     return {
-      keyCount: this.#keys.keyCount, expiredCount: this.#keys.expiredCount, functions, definitions, facts, modules: [...modules], leftOut: [...keys],
+      keyCount: this.#keys.keyCount, expiredCount: this.#keys.expiredCount, functions, definitions, definitionsVersion, facts,
+      modules: [...modules], leftOut: [...keys],
       hasCommands: isAtCommand,
     };
   }

@@ -75,7 +75,10 @@ export class RdbAofReader extends AofReader {
       this.#held = found;
       return this.#make('FUNCTION', 'LOAD', 'REPLACE', this.#keys.functions[this.#toldFunctions++]!);
     }
-    if (this.#keys.definitions.length > 0) this.#definitionCommands.push(...commandsOfDefinitions(this.#keys.definitions.splice(0)));
+    if (this.#keys.definitions.length > 0 || this.#keys.definitionsVersion !== '') {
+      this.#definitionCommands.push(...commandsOfDefinitions(this.#keys.definitions.splice(0), this.#keys.definitionsVersion));
+      this.#keys.definitionsVersion = '';
+    }
     if (this.#definitionCommands.length > 0) {
       this.#held = found;
       return this.#make(...this.#definitionCommands.shift()!.map((word) => Buffer.from(word, 'latin1')));

@@ -44,18 +44,21 @@ export class NodePeers implements Peers {
     return covered < SLOT_COUNT && this.#host.config.values['cluster-require-full-coverage'];
   }
 
-  async call({ address }: Primary, words: readonly string[], timeoutMs: number): ReturnType<Peers['call']> {
+  async call({ address }: Primary, words: readonly string[], timeoutMs: number, signal?: AbortSignal): ReturnType<Peers['call']> {
     const { clock } = this.#host;
     const peer = this.#view!.routes.find((node) => node.address === address && node.isUp);
-    if (peer === undefined) return { error: unreachable(address) };
+    if (peer === undefined || signal?.aborted === true) return { error: unreachable(address) };
     const link = this.#links.acquirePlain(peer);
     let isLate = false;
-    const cancel = timeoutMs === 0 ? undefined : callAt(clock, clock.now() + timeoutMs, () => {
+    const giveUp = (): void => {
       isLate = true;
       link.close();
-    });
+    };
+    const cancel = timeoutMs === 0 ? undefined : callAt(clock, clock.now() + timeoutMs, giveUp);
+    signal?.addEventListener('abort', giveUp);
     const outcome = await link.call(encodeWords(words.map((word) => Buffer.from(word, 'latin1'))), 1);
     cancel?.();
+    signal?.removeEventListener('abort', giveUp);
     this.#links.release(link);
     if (!Array.isArray(outcome)) return { error: isLate ? noAnswer(address) : outcome.error };
     const [reply] = outcome as [Buffer];

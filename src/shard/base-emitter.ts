@@ -20,7 +20,7 @@ export type NodeWide = Pick<Control, 'scripts' | 'definitions'>;
 /** Functions and the definitions of indexes belong to all shards: the base of the first one has them. */
 export function emitNodeWide({ scripts, definitions }: NodeWide, effects: Effects): void {
   for (const { source } of scripts.functions.libraries) logLibrary(effects, 0, source);
-  emitCommands(effects, commandsOfDefinitions(definitions.all));
+  emitCommands(effects, commandsOfDefinitions(definitions.all, definitions.version));
 }
 
 export function emitKeyspace(keyspace: Keyspace, effects: Effects): void {

@@ -64,7 +64,7 @@ export class SnapshotShare {
     if (this.#handle.isCommands) {
       emitNodeWide(nodeWide, this.#commands);
     } else {
-      writeIndexes(this.#pieces, nodeWide.definitions.all);
+      writeIndexes(this.#pieces, nodeWide.definitions);
       for (const source of nodeWide.scripts.functions.sources()) writeLibrary(this.#pieces, source);
     }
     this.#pieces.endRecord();

@@ -98,6 +98,11 @@ export const newerTypes: Readonly<Record<string, NewerTypes>> = {
       ['FT.SEARCH', 'docs', '*=>[KNN 2 @v $v AS d]', 'PARAMS', 2, 'v', 'aaa?aaa?', 'SORTBY', 'd', 'NOCONTENT', 'DIALECT', 2],
     ],
   },
+  'search-versions': {
+    base: [['FT.CREATE', 'first', 'SCHEMA', 't', 'TAG'], ['_FT._SETVERSION', '{"changes":{"1000":1000},"restored":[]}'], ['HSET', 'k', 't', 'x']],
+    increment: [['FT.CREATE', 'second', 'SCHEMA', 't', 'TEXT'], ['_FT._SETVERSION', '{"changes":{"1000":2000},"restored":["first"]}']],
+    questions: [['FT._LIST'], ['FT.SEARCH', 'first', '@t:{x}'], ['FT.SEARCH', 'second', 'x']],
+  },
   'path-hashes': {
     base: [
       ['PHMSET', 'paths', 'a/b', 'FIELDS', 2, 'f', '1', 'g', '2', 'a/bc', 'FIELDS', 1, 'f', '3'],

@@ -44,6 +44,8 @@ export interface Client {
   subscriptions: Subscriptions | undefined;
   /** Whether the connection closes when the replies are out. No further command is executed. */
   closing: boolean;
+  /** Whether the client has closed its side of the connection. */
+  readonly ended: boolean;
 
   /** What the client has queued since MULTI. */
   readonly transaction: { readonly count: number; readonly byteLength: number } | undefined;

@@ -16,6 +16,7 @@ export interface Peers {
   /**
    * Sends a command whose reply is a string. A character is a byte. Resolves with an error, in words for a client, if the node refuses the
    * command, cannot be reached, or does not answer within `timeoutMs`. With 0 it is waited for until the cluster suspects it.
+   * `signal` closes the connection.
    */
-  call(primary: Primary, words: readonly string[], timeoutMs: number): Promise<{ readonly reply: string } | { readonly error: string }>;
+  call(primary: Primary, words: readonly string[], timeoutMs: number, signal?: AbortSignal): Promise<{ readonly reply: string } | { readonly error: string }>;
 }

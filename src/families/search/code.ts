@@ -1,9 +1,9 @@
 /** The handlers of the search commands, and what the server and the shards call for indexes. */
 import type { DoorHandler, FamilyCode } from '../family-code.ts';
-import { definitionHandlers, spreadToNewPrimaries } from './cluster/definitions.ts';
-import { dropIdleIndexes } from './definition-commands.ts';
+import { definitionHandlers, maintainDefinitions } from './cluster/definitions.ts';
 import { commandsOf, effectHandlers } from './definitions/effects.ts';
 import { readDefinitions, writeDefinitions } from './definitions/rdb-codec.ts';
+import { definitionEffects } from './index-rows.ts';
 import { infoHandlers } from './info.ts';
 import { queryHandlers } from './query-handlers.ts';
 import type { IndexDefinition } from './schema.ts';
@@ -18,9 +18,10 @@ export const code: FamilyCode = {
   kinds: {},
   indexes: {
     openShard: (parts) => new Scheduler(parts),
-    everySecond: (indexes) => dropIdleIndexes(indexes).then(() => spreadToNewPrimaries(indexes)),
+    everySecond: maintainDefinitions,
     write: (writer, definitions) => writeDefinitions(writer, definitions as readonly IndexDefinition[]),
     read: readDefinitions,
+    versionCommand: (version) => [definitionEffects.setVersion, version],
     commandsOf: (definition) => commandsOf(definition as IndexDefinition),
   },
 };

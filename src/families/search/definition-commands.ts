@@ -5,9 +5,9 @@
 import { isDefect } from '../../base/assert.ts';
 import { OneAtATime } from '../../base/one-at-a-time.ts';
 import { Setting } from '../../channel/control.ts';
-import type { Indexes } from '../../commands/call/indexes.ts';
 import { readOnlyReplica } from '../../protocol/replication-errors.ts';
 import { parseAlter, parseCreate, withFields } from './definitions/parse.ts';
+import type { Version } from './definitions/version.ts';
 import { definitionEffects } from './index-rows.ts';
 import { askAll, definitionsOf, openHits, type SearchNode, useOf } from './node.ts';
 import { definitionNamed, type IndexDefinition } from './schema.ts';
@@ -56,21 +56,30 @@ export function changeLocally(node: SearchNode, [name, ...words]: readonly strin
   return turns.use(() => changes[name!.toLowerCase()]!(node, words, writer));
 }
 
-/** Drops the TEMPORARY indexes that have been neither used nor added to for their time. Replicas wait for their primary to do so. */
-export async function dropIdleIndexes(indexes: Indexes): Promise<void> {
-  const node = { indexes };
-  const { clock, control: { settings } } = indexes;
-  for (const definition of definitionsOf(node).filter(({ temporarySeconds }) => temporarySeconds !== undefined)) {
-    const use = useOf(node, definition);
-    const isIdle = (): boolean => clock.now() - use.lastMs > definition.temporarySeconds! * 1000;
-    if (settings[Setting.followsPrimary] === 1 || settings[Setting.pausedUntilMs]! > clock.now()) use.lastMs = clock.now();
-    if (!isIdle()) continue;
-    await turns.use(async () => {
-      const figures = await askAll(node, 'figures', { index: definition.name });
-      use.lastMs = Math.max(use.lastMs, ...figures.map(({ addedAtMs }) => addedAtMs));
-      if (isIdle() && definitionsOf(node).some(({ id }) => id === definition.id)) await drop(node, definition.name, true, undefined);
-    }).catch((error: unknown) => { if (!(error instanceof SearchError)) throw error; });
-  }
+export function setVersion(node: SearchNode, { changes: vector, restored }: Version): Promise<void> {
+  return execute(node, [[definitionEffects.setVersion, JSON.stringify({ changes: vector, restored })]]);
+}
+
+/** Whether an index is TEMPORARY, and has to go after so long a time without use. */
+export function isIdle({ temporarySeconds = Infinity }: IndexDefinition, idleMs: number): boolean {
+  return idleMs > temporarySeconds * 1000;
+}
+
+/** Returns the time since an index was last used or added to on this node. */
+export async function idleMsOf(node: SearchNode, definition: IndexDefinition): Promise<number> {
+  const use = useOf(node, definition);
+  const figures = await askAll(node, 'figures', { index: definition.name });
+  use.lastMs = Math.max(use.lastMs, ...figures.map(({ addedAtMs }) => addedAtMs));
+  return node.indexes.clock.now() - use.lastMs;
+}
+
+/** Drops an index on this node if it is idle. Returns whether it has. */
+export function dropIfIdle(node: SearchNode, definition: IndexDefinition): Promise<boolean> {
+  return turns.use(async () => {
+    const isDropped = isIdle(definition, await idleMsOf(node, definition)) && definitionsOf(node).some(({ id }) => id === definition.id);
+    if (isDropped) await drop(node, definition.name, true, undefined);
+    return isDropped;
+  });
 }
 
 /** Unless `deletesDocuments` says, those of a TEMPORARY index are deleted, as in Redis. */

@@ -1,9 +1,10 @@
 /** The rows of the commands that define indexes and describe them. */
 import type { FamilyRow } from '../family.ts';
 
-/** Changes of definitions as they are logged and replicated, under the names that Redis gives them. */
+/** Changes of definitions as they are logged and replicated, under the names that Redis gives them. It has no versions. */
 export const definitionEffects = {
   create: '_FT._CREATEIFNX', alter: '_FT._ALTERIFNX', drop: '_FT._DROPINDEXIFX', addAlias: '_FT._ALIASADDIFNX', deleteAlias: '_FT._ALIASDELIFX',
+  setVersion: '_FT._SETVERSION',
 } as const;
 
 const changes = { place: 'door', flags: ['write'], since: '1.0.0' } as const;
@@ -31,10 +32,12 @@ export const indexRows: Record<string, FamilyRow> = {
   'ft._list': { ...reads, arity: 1, since: '2.0.0', summary: 'Returns the names of all indexes.', syntax: 'FT._LIST' },
   'ft.tagvals': { ...reads, arity: 3, complexity: 'O(N) with N values', summary: 'Returns the values of a TAG field.', syntax: 'FT.TAGVALS index field' },
   ...replicated(definitionEffects.create, -4, 'Creates an index unless it exists.', 'index argument [argument ...]', ['denyoom']),
+  ...replicated('_FT._RESTOREIFNX', 4, 'Creates an index from its serialized definition unless it exists.', 'SCHEMA version payload', ['denyoom']),
   ...replicated(definitionEffects.alter, -5, 'Adds the fields that an index lacks.', 'index argument [argument ...]', ['denyoom']),
   ...replicated(definitionEffects.drop, -2, 'Drops an index if it exists, and keeps its documents.', 'index [option]'),
   ...replicated('_FT._DROPIFX', -2, 'Drops an index if it exists, and keeps its documents.', 'index [option]'),
   ...replicated(definitionEffects.addAlias, 3, 'Adds an alias unless it exists.', 'alias index'),
   ...replicated(definitionEffects.deleteAlias, 2, 'Removes an alias if it exists.', 'alias'),
   '_ft.aliasupdate': replicated('_FT.ALIASUPDATE', 3, 'Moves an alias.', 'alias index')['_ft.aliasupdate']!,
+  '_ft._setversion': replicated(definitionEffects.setVersion, 2, 'Sets the version of the definitions in a cluster.', 'version')['_ft._setversion']!,
 };

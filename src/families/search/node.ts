@@ -1,6 +1,8 @@
 /** The indexes of this node, as commands on the main thread use them. Each shard's worker answers for its own keys (shard/scheduler.ts). */
 import type { DoorCall } from '../../commands/call/door-call.ts';
 import type { Indexes } from '../../commands/call/indexes.ts';
+import { noVersion, parseVersion, type Version } from './definitions/version.ts';
+import { cancelledBy } from './query/watch-client.ts';
 import type { HitPage, HitSource, SearchRequest, Statistics } from './query-tree.ts';
 import type { Answer, Questions } from './questions.ts';
 import { definitionNamed, type IndexDefinition } from './schema.ts';
@@ -9,6 +11,8 @@ import { mergeStatistics, needsStatistics } from './statistics.ts';
 
 export interface SearchNode {
   readonly indexes: Indexes;
+  /** Ends what shards and other nodes are doing for a query. Its reason is a SearchError. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 export interface HitOptions {
@@ -26,9 +30,14 @@ export interface Use {
 /** The uses of each node's indexes, by their ids. */
 const uses = new WeakMap<Indexes, Map<number, Use>>();
 let searchCount = 0;
+let questionCount = 0;
 
 export function definitionsOf({ indexes }: SearchNode): readonly IndexDefinition[] {
   return indexes.control.definitions.all as readonly IndexDefinition[];
+}
+
+export function versionOf({ indexes }: SearchNode): Version {
+  return parseVersion(indexes.control.definitions.version) ?? noVersion;
 }
 
 /** Finds an index by its name or an alias, and counts that as a use. Throws SearchError. */
@@ -83,8 +92,12 @@ export function askAll<Kind extends keyof Questions>(node: SearchNode, kind: Kin
 }
 
 async function ask<Kind extends keyof Questions>(node: SearchNode, shard: number, kind: Kind, question: Questions[Kind][0]): Promise<Questions[Kind][1]> {
-  const answer = await node.indexes.ask(shard, { kind, ...question }) as Answer;
+  const { indexes, signal } = node;
+  const id = ++questionCount;
+  const cancel = (): void => void indexes.ask(shard, { kind: 'cancel', id }).catch(() => undefined);
+  const answer = await cancelledBy(signal, indexes.ask(shard, { kind, id, ...question }), cancel) as Answer;
   if ('value' in answer) return answer.value as Questions[Kind][1];
+  signal?.throwIfAborted();
   throw 'refusal' in answer ? new SearchError(answer.refusal) : answer.defect;
 }
 

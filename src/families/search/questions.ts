@@ -36,11 +36,13 @@ export interface Questions {
   search: [question: { readonly search: number; readonly request: SearchRequest; readonly statistics: Statistics | undefined; readonly timeoutMs: number }, answer: HitPage];
   page: [question: { readonly search: number }, answer: HitPage];
   close: [question: { readonly search: number }, answer: undefined];
+  /** Has the question of the same id refused, unless it has been answered. */
+  cancel: [question: object, answer: undefined];
   figures: [question: { readonly index: string }, answer: IndexFigures];
   tags: [question: { readonly index: string; readonly field: string; readonly reader: string | undefined }, answer: string[]];
 }
 
-export type Question = { [Kind in keyof Questions]: { readonly kind: Kind } & Questions[Kind][0] }[keyof Questions];
+export type Question = { [Kind in keyof Questions]: { readonly kind: Kind; readonly id: number } & Questions[Kind][0] }[keyof Questions];
 
 /** `refusal` is the message of a SearchError, and `defect` any other error. */
 export type Answer = { readonly value: unknown } | { readonly refusal: string } | { readonly defect: unknown };

@@ -14,7 +14,11 @@ export interface DefinitionCodec {
   read(reader: ModuleReader, onLeftOut: (what: string) => void): StoredDefinition[];
   /** Returns the commands that make a definition again. */
   commandsOf(definition: StoredDefinition): (readonly string[])[];
+  versionCommand(version: string): readonly string[];
 }
+
+/** The auxiliary field with the version of the definitions. Redis passes over it. */
+export const versionFact = 'tessera-indexes-version';
 
 /** A module's data says whether it stands before or behind the keys. */
 const beforeKeys = 1;
@@ -44,8 +48,9 @@ export function readDefinitions(reader: RdbReader, id: bigint, onLeftOut: (what:
   return items.unsigned() === beforeKeys ? loadIndexCode<DefinitionCodec>().read(items, onLeftOut) : [];
 }
 
-export function commandsOfDefinitions(definitions: readonly StoredDefinition[]): (readonly string[])[] {
-  return definitions.flatMap((definition) => loadIndexCode<DefinitionCodec>().commandsOf(definition));
+export function commandsOfDefinitions(definitions: readonly StoredDefinition[], version: string): (readonly string[])[] {
+  const commands = definitions.flatMap((definition) => loadIndexCode<DefinitionCodec>().commandsOf(definition));
+  return version === '' ? commands : [...commands, loadIndexCode<DefinitionCodec>().versionCommand(version)];
 }
 
 /** Leaves commands as effects of database 0. A character is a byte. */

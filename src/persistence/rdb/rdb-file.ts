@@ -14,7 +14,7 @@ import { Crc64 } from './crc64.ts';
 import { codecOfModule } from './family-codec.ts';
 import { BadFormatError } from './bad-format.ts';
 import { HashTemplateReferences, PACKED_REFERENCE, STRINGS_REFERENCE } from './hash-template-references.ts';
-import { isDefinitionsId, readDefinitions } from './index-definitions.ts';
+import { isDefinitionsId, readDefinitions, versionFact } from './index-definitions.ts';
 import { LeftOut } from './left-out.ts';
 import { moduleIdBytes, moduleName, readModuleId, skipKeyMetadata, skipModuleData } from './module-data.ts';
 import type { PlainString } from './plain-string.ts';
@@ -96,6 +96,7 @@ export class RdbFile {
   readonly functions: Uint8Array[] = [];
   /** The definitions of indexes met so far. */
   readonly definitions: StoredDefinition[] = [];
+  definitionsVersion = '';
   /** What the file has said so far of its place in replication (replication/place.ts). */
   readonly facts: Record<string, string> = {};
   #isOver = false;
@@ -253,6 +254,7 @@ export class RdbFile {
     const name = Buffer.from(scanner.string()).toString('latin1');
     if (name === blessedFact) this.#isBlessed = true;
     if (name.startsWith('repl-')) this.facts[name] = Buffer.from(scanner.string()).toString('latin1');
+    else if (name === versionFact) this.definitionsVersion = Buffer.from(scanner.string()).toString('latin1');
     else scanner.skip(['string']);
   }
 

@@ -1,11 +1,11 @@
 /** Writes keys as RDB files have them: whether the key is blessed, when it expires, how much it is used, its type, its name and its value. */
-import type { StoredDefinition } from '../../channel/definition-store.ts';
+import type { DefinitionStore } from '../../channel/definition-store.ts';
 import type { UseNotes } from '../../effects/snapshot-logs.ts';
 import { accessClock, expiryFlag, expiryOf, isBlessed, keyLength, keyOffset } from '../../keyspace/entry.ts';
 import { frequencyOf, idleSeconds } from '../../keyspace/access-clock.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { partsEnd } from '../../keyspace/value-parts.ts';
-import { writeDefinitions } from './index-definitions.ts';
+import { versionFact, writeDefinitions } from './index-definitions.ts';
 import { writeValuePart } from './part-codec.ts';
 import type { PieceWriter } from './piece-writer.ts';
 import { blessedFact, Opcode } from './rdb-file.ts';
@@ -19,8 +19,12 @@ export function writeLibrary(writer: PieceWriter, source: Uint8Array): void {
   writer.string(source, 0, source.length);
 }
 
-/** Writes nothing without indexes, so that servers without the module load the file. */
-export function writeIndexes(writer: PieceWriter, definitions: readonly StoredDefinition[]): void {
+/** Writes no data of the module without indexes, so that servers without the module load the file. */
+export function writeIndexes(writer: PieceWriter, { all: definitions, version }: DefinitionStore): void {
+  if (version !== '') {
+    writer.byte(Opcode.auxiliary);
+    for (const text of [versionFact, version]) writer.string(Buffer.from(text, 'latin1'), 0, text.length);
+  }
   if (definitions.length === 0) return;
   writer.byte(Opcode.moduleData);
   writeDefinitions(writer, definitions);

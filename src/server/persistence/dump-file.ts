@@ -56,7 +56,7 @@ export class DumpFile {
     await replaceFunctions(this.#server, reports[0]!.functions).catch((error: Error) => {
       throw new PersistenceError(`${path} holds a library of functions that cannot be loaded: ${error.message}`, { cause: error });
     });
-    pool.control.definitions.replace(reports[0]!.definitions);
+    pool.control.definitions.replace(reports[0]!.definitions, reports[0]!.definitionsVersion);
     this.loaded = { keyCount, expiredCount, facts: reports[0]!.facts };
     tellOddValues(path);
     tellLeftOut(this.#logger, path, allLeftOut(reports));

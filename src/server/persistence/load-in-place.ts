@@ -13,19 +13,19 @@ export async function loadInPlace<Result>(host: Surroundings, load: () => Promis
   const { scripts: { functions }, definitions } = host.pool.control;
   return await host.hiddenDatabases.use(async () => {
     const { libraries } = functions;
-    const indexes = definitions.all;
+    const { all: indexes, version } = definitions;
     let isLoaded = false;
     try {
       await host.order(() => ({ order: 'set-aside' }));
       functions.replace([]);
-      definitions.replace([]);
+      definitions.replace([], '');
       const result = await load();
       isLoaded = true;
       return result;
     } finally {
       await insist(host, 'a change of all data', async () => {
         if (!isLoaded) functions.replace(libraries);
-        if (!isLoaded) definitions.replace(indexes);
+        if (!isLoaded) definitions.replace(indexes, version);
         await host.order(() => ({ order: 'end-aside', isWanted: !isLoaded }));
       });
       host.tracking.noteFlush();

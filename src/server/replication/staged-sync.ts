@@ -51,7 +51,7 @@ async function takeStaged(host: TakeOverHost, file: ComingFile, beforeChange: ()
     beforeChange();
     if (reports.some(({ hasCommands }) => hasCommands)) return false;
     await replaceFunctions(host, reports[0]!.functions);
-    host.pool.control.definitions.replace(reports[0]!.definitions);
+    host.pool.control.definitions.replace(reports[0]!.definitions, reports[0]!.definitionsVersion);
     isWanted = true;
     return true;
   } finally {

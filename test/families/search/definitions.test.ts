@@ -43,11 +43,11 @@ function commandsOf(name: string): Word[][] {
   ];
 }
 
-/** Returns the definitions as an RDB file has them, up to the last alias. */
+/** Returns the version and the definitions as an RDB file has them, up to the last alias. */
 async function definitionsOf(client: RespClient, { dir }: Server): Promise<string> {
   await client.call('SAVE');
   const file = readFileSync(`${dir}/dump.rdb`);
-  return file.toString('hex', file.indexOf('f781', 0, 'hex'), file.lastIndexOf('alias of'));
+  return file.toString('hex', file.indexOf('tessera-indexes-version'), file.lastIndexOf('alias of'));
 }
 
 test(`a definition is read from its words and from an RDB file as it was (TEST_SEED=${seed})`, () => {
@@ -63,6 +63,7 @@ test(`definitions survive every way of saving and sending them (TEST_SEED=${seed
   const client = await connect(primary);
   const create = async (from: number) => {
     const replies = await client.pipeline(Array.from({ length: 20 }, (_, i) => commandsOf(`i${from + i}`)).flat());
+    replies.push(await client.call('_FT._SETVERSION', JSON.stringify({ changes: { 1: from }, restored: ['é'] })));
     expect(replies.filter((reply) => reply !== 'OK')).toEqual([]);
   };
   await create(0);

@@ -137,6 +137,19 @@ test('definitions are written to RDB files as Redis writes them', async () => {
   expect([await call('FT._LIST'), await keys('other', 'green'), await keys('json', '@tags:{hat}')]).toEqual([['odd', 'hash', 'json'], ['H:2'], ['J:2', 'J:4']]);
 });
 
+test('a definition that Redis has serialized is restored once', async () => {
+  // Redis serializes an index as it writes it to an RDB file. The recorded one has `hash` before `json`, each behind the mark and the length of its name.
+  const recorded = readFileSync(`${import.meta.dirname}/../recordings/redis-8.0-search.rdb`);
+  const payload = recorded.subarray(recorded.indexOf('hash\0') - 2, recorded.indexOf('json\0') - 2);
+  await loadRecordedFile(server, 'redis-8.0-search');
+  const attributes = await figure('hash', 'attributes');
+  await call('FT.DROPINDEX hash');
+  expect([await call('_FT._RESTOREIFNX SCHEMA 24', payload.subarray(0, 100)), await call('_FT._RESTOREIFNX SCHEMA 99', payload)])
+    .toMatchObject([{ text: 'ERR The schema cannot be read' }, { text: 'ERR Only the versions 20 to 27 of a schema can be read' }]);
+  expect([await call('_FT._RESTOREIFNX SCHEMA 24', payload), await call('FT._RESTOREIFNX SCHEMA 24', payload), await call('FT._LIST')]).toEqual(['OK', 'OK', ['odd', 'json', 'hash']]);
+  expect([await figure('hash', 'attributes'), await keys('other', 'green')]).toEqual([attributes, ['H:2']]);
+});
+
 test.each([
   ['FLOAT64', Float64Array], ['FLOAT16', Float16Array], ['INT8', Int8Array], ['UINT8', Uint8Array],
 ] as const)('vectors of %s have their distances', async (type, Elements) => {

@@ -20,7 +20,7 @@ const errorOf = (reply: Reply): string => (reply instanceof ReplyError ? reply.t
 const run = (client: RespClient, line: string, ...more: Word[]): Promise<Reply> => client.call(...line.split(' '), ...more);
 const isFirst = ([, key]: Word[]): boolean => keySlot(Buffer.from(String(key)), 0, String(key).length) < 8192;
 const ownIndexes = async ({ client }: ClusterMember): Promise<string[]> =>
-  JSON.parse(String(await run(client, '_FT.PEER definitions {}'))).value.map(({ name, aliases }: { name: string; aliases: string[] }) => [name, ...aliases].join());
+  JSON.parse(String(await run(client, '_FT.PEER holding {}'))).value.definitions.map(({ name, aliases }: { name: string; aliases: string[] }) => [name, ...aliases].join());
 
 let server: Server;
 let single: RespClient;
@@ -63,7 +63,7 @@ function answersForAll(clientOf: () => RespClient): void {
     const client = clientOf();
     await run(client, 'ACL SETUSER narrow on nopass +@all ~d:12?');
     const replies = await client.pipeline([
-      ['AUTH', 'narrow', 'x'], ['FT.SEARCH', 'i', '*', 'LIMIT', 0, 0], 'FT.AGGREGATE i * GROUPBY 0 REDUCE MAX 1 @n AS m'.split(' '), ['_FT.PEER', 'definitions', '{}'], ['AUTH', 'default', 'x'],
+      ['AUTH', 'narrow', 'x'], ['FT.SEARCH', 'i', '*', 'LIMIT', 0, 0], 'FT.AGGREGATE i * GROUPBY 0 REDUCE MAX 1 @n AS m'.split(' '), ['_FT.PEER', 'holding', '{}'], ['AUTH', 'default', 'x'],
     ]);
     expect(replies).toEqual(['OK', [10], [1, ['m', '129']], new ReplyError('NOPERM No permissions to access a key'), 'OK']);
   });

@@ -3,7 +3,7 @@ import type { DoorCall } from '../../../commands/call/door-call.ts';
 import type { Node } from '../../../commands/call/node.ts';
 import { resolveIndex } from '../cluster/definitions.ts';
 import { findHits } from '../cluster/hits.ts';
-import { readerOf } from '../node.ts';
+import { readerOf, type SearchNode } from '../node.ts';
 import { Arguments, argumentsOf } from '../query/arguments.ts';
 import { cursorsPerIndexMax } from '../query/limits.ts';
 import { Parked, perNode } from '../query/parked.ts';
@@ -21,8 +21,8 @@ interface Cursor extends CursorSettings {
 
 const cursorsOf = perNode(({ clock }: Node) => new Parked<Cursor>(clock));
 
-export async function aggregate(call: DoorCall): Promise<void> {
-  const { plan, source, work } = await findHits(call, 'aggregate', planAggregation);
+export async function aggregate(call: DoorCall, node: SearchNode): Promise<void> {
+  const { plan, source, work } = await findHits(call, node, 'aggregate', planAggregation);
   const aggregation = new Aggregation(plan, source, work);
   if (plan.cursor === undefined) return aggregation.write(call.reply, await aggregation.read(Infinity));
   const { index } = plan.request;

@@ -1,44 +1,61 @@
 /**
  * Keeps the definitions of indexes the same on all primaries. Replicas get theirs by replication.
  *
- * The first primary makes all changes, one at a time. Before each it collects the definitions of all primaries, and gives every index that
- * any of them has to those that lack it. A change needs all primaries, so a dropped index is gone everywhere, and one whose change failed
- * halfway is completed or restored. Nodes ask for this agreement when the primaries change, and whenever they miss an index.
+ * The first primary makes all changes, one at a time. Before each it collects the definitions of all primaries, and repairs those that
+ * differ from the agreed ones (agreement.ts). A node gets a new version only when it has all that the version stands for, so a change
+ * that fails halfway is completed or undone. Nodes ask for this agreement when they or the primaries change, and whenever they miss an index.
  */
 import { OneAtATime } from '../../../base/one-at-a-time.ts';
+import { Setting } from '../../../channel/control.ts';
 import type { DoorCall } from '../../../commands/call/door-call.ts';
 import type { Indexes } from '../../../commands/call/indexes.ts';
 import type { Primary } from '../../../commands/call/peers.ts';
 import type { DoorHandler } from '../../family-code.ts';
-import { createWords } from '../create-words.ts';
-import { changeCommands, changeLocally } from '../definition-commands.ts';
-import { definitionsOf, findIndex, readerOf, type SearchNode } from '../node.ts';
+import { changeCommands, changeLocally, dropIfIdle, idleMsOf, isIdle, setVersion } from '../definition-commands.ts';
+import { after, type Changes, includes, isEmpty } from '../definitions/version.ts';
+import { definitionsOf, findIndex, readerOf, type SearchNode, useOf, versionOf } from '../node.ts';
 import { argumentsOf } from '../query/arguments.ts';
 import { perNode } from '../query/parked.ts';
 import { definitionNamed, type IndexDefinition } from '../schema.ts';
 import { noSuchIndex, SearchError } from '../search-error.ts';
+import { agreedDefinitions, type Holding, repairsOf, restoredNames } from './agreement.ts';
 import { allOf, type Answerer, asking, FormerPrimary, isAlone, type Messages, needsPeers, selfOf } from './messages.ts';
 
-/** `agreed` and `requested` name the primaries among which this node last made an agreement, and last asked for one. */
+interface Holder extends Holding {
+  readonly primary: Primary;
+}
+
+/** `agreed` and `requested` describe the primaries and the definitions with which this node last made an agreement, and last asked for one. */
 const stateOf = perNode<Indexes, { turns: OneAtATime; agreed: string; requested: string }>(() => ({ turns: new OneAtATime(), agreed: '', requested: '' }));
 
-export const definitionAnswerers: { [Of in 'definitions' | 'apply' | 'agree']: Answerer<Of> } = {
-  definitions: async (node) => selfOf(node) && definitionsOf(node),
+export const definitionAnswerers: { [Of in 'holding' | 'apply' | 'version' | 'idle' | 'agree']: Answerer<Of> } = {
+  holding: async (node) => ({ hasSlots: selfOf(node).ranges.length > 0, definitions: definitionsOf(node), version: versionOf(node) }),
   async apply(node, { words, writer }) {
     await changeLocally(node, words, writer);
     return null;
   },
+  async version(node, version) {
+    await setVersion(node, version);
+    return null;
+  },
+  async idle(node, { index }) {
+    const definition = definitionsOf(node).find(({ name }) => name === index);
+    return definition === undefined ? Infinity : idleMsOf(node, definition);
+  },
   agree: (node, question) => stateOf(node.indexes).turns.use(() => lead(node, question)),
 };
 
-const askDefinitions = asking('definitions', definitionAnswerers.definitions);
+const askHolding = asking('holding', definitionAnswerers.holding);
 const askApply = asking('apply', definitionAnswerers.apply);
+const askVersion = asking('version', definitionAnswerers.version);
+const askIdle = asking('idle', definitionAnswerers.idle);
 const askAgree = asking('agree', definitionAnswerers.agree);
 
 export const definitionHandlers: Readonly<Record<string, DoorHandler>> = Object.fromEntries(changeCommands.map((name) => [name, async (call: DoorCall) => {
   if (name === 'ft.create' && call.session.modes.db !== 0) throw new SearchError('Cannot create index on db != 0');
+  const { server } = call;
   const [words, writer] = [[name, ...argumentsOf(call, 1)], readerOf(call, 'write')];
-  await (needsPeers(call) ? agree(call.server, { change: { words, writer } }) : changeLocally(call.server, words, writer));
+  await (needsPeers(call) ? agree(server, { change: { words, writer } }) : changeLocally(server, words, writer).then(() => advanceAlone(server)));
   call.reply.ok();
 }]));
 
@@ -58,83 +75,109 @@ export async function allDefinitions(call: DoorCall): Promise<readonly IndexDefi
   return needsPeers(call) ? agree(call.server, {}) : definitionsOf(call.server);
 }
 
-/** Is called every second on a node that has indexes. A failure is tried again at the next call. */
-export async function spreadToNewPrimaries(indexes: Indexes): Promise<void> {
-  const [state, members] = [stateOf(indexes), membersOf({ indexes })];
-  if (state.requested === members || isAlone({ indexes })) return;
+/** Is called every second on a node that has indexes. What fails is tried again at the next call. */
+export async function maintainDefinitions(indexes: Indexes): Promise<void> {
   try {
-    await agree({ indexes }, { isRoutine: true });
-    state.requested = members;
+    await agreeIfChanged({ indexes });
+    await dropIdleIndexes({ indexes });
   } catch (error) {
     if (!(error instanceof SearchError)) throw error;
   }
 }
 
-/** Returns a text that is the same for definitions that index alike. */
-export function fingerprintOf(definition: IndexDefinition): string {
-  return JSON.stringify(copyWords(definition));
+async function agreeIfChanged(node: SearchNode): Promise<void> {
+  const { peers, control } = node.indexes;
+  const [state, situation] = [stateOf(node.indexes), `${membersOf(peers.primaries)} ${control.definitions.generation}`];
+  if (state.requested === situation || isAlone(node)) return;
+  await agree(node, { unlessAgreed: versionOf(node) });
+  state.requested = situation;
+}
+
+/** Drops the TEMPORARY indexes that have been idle for their time on all primaries. */
+async function dropIdleIndexes(node: SearchNode): Promise<void> {
+  const { clock, control: { settings } } = node.indexes;
+  for (const definition of definitionsOf(node).filter(({ temporarySeconds }) => temporarySeconds !== undefined)) {
+    const use = useOf(node, definition);
+    // A replica waits for its primary, and a paused node for its clients.
+    if (settings[Setting.followsPrimary] === 1 || settings[Setting.pausedUntilMs]! > clock.now()) use.lastMs = clock.now();
+    if (!isIdle(definition, clock.now() - use.lastMs)) continue;
+    if (isAlone(node)) {
+      if (await dropIfIdle(node, definition)) await advanceAlone(node);
+    } else if (await isIdleEverywhere(node, definition)) {
+      await agree(node, { idleIndex: definition.name });
+    }
+  }
+}
+
+/** A use on another node counts as one here, so the others are not asked again before the time is over. */
+async function isIdleEverywhere(node: SearchNode, definition: IndexDefinition): Promise<boolean> {
+  const { clock, peers } = node.indexes;
+  const idleMs = Math.min(...await allOf(peers.primaries.map((primary) => askIdle(node, primary, { index: definition.name }))));
+  const use = useOf(node, definition);
+  use.lastMs = Math.max(use.lastMs, clock.now() - idleMs);
+  return isIdle(definition, idleMs);
+}
+
+/** The last primary of a cluster keeps its version up, since those that have left may come back. */
+async function advanceAlone(node: SearchNode): Promise<void> {
+  const { changes } = versionOf(node);
+  if (isEmpty(changes) || !node.indexes.peers.primaries.some(({ ranges }) => ranges.length > 0)) return;
+  await setVersion(node, { changes: after([changes], node.indexes.clock.now()), restored: [] });
 }
 
 function agree(node: SearchNode, question: Messages['agree'][0]): Promise<readonly IndexDefinition[]> {
   return askAgree(node, node.indexes.peers.primaries[0]!, question);
 }
 
-async function lead(node: SearchNode, { change, isRoutine }: Messages['agree'][0]): Promise<readonly IndexDefinition[]> {
-  const [state, members] = [stateOf(node.indexes), membersOf(node)];
-  if (isRoutine === true && state.agreed === members) return [];
-  const holders = (await allOf(node.indexes.peers.primaries.map((primary) => holderAt(node, primary)))).flat();
-  const wanted = unionOf(holders.flatMap(({ held }) => held));
-  await allOf(holders.map(async ({ primary, held }) => {
-    for (const words of repairsOf(held, wanted)) await askApply(node, primary, { words });
-  }));
-  state.agreed = members;
-  if (change === undefined) return wanted;
-  // The first primary refuses a wrong command before anything has changed.
-  await askApply(node, holders[0]!.primary, change);
-  await allOf(holders.slice(1).map(({ primary }) => askApply(node, primary, change)));
-  return [];
+async function lead(node: SearchNode, { change, idleIndex, unlessAgreed }: Messages['agree'][0]): Promise<readonly IndexDefinition[]> {
+  const state = stateOf(node.indexes);
+  const { clock, peers: { primaries } } = node.indexes;
+  if (unlessAgreed !== undefined && situationOf(primaries, unlessAgreed.changes) === state.agreed) return [];
+  const holders = (await allOf(primaries.map((primary) => holderAt(node, primary)))).flat();
+  const agreed = agreedDefinitions(holders);
+  const restored = holders.map((holder) => restoredNames(holder, holders, agreed));
+  let changes = holders[0]!.version.changes;
+  const advance = async (): Promise<void> => {
+    changes = after([changes, ...holders.map(({ version }) => version.changes)], clock.now());
+    await allOf(holders.map(({ primary }, i) => askVersion(node, primary, { changes, restored: restored[i]! })));
+  };
+  const wereRepaired = await allOf(holders.map((holder, i) => repair(node, holder, agreed, restored[i]!)));
+  const isOneVersion = holders.every(({ version }) => includes(version.changes, changes) && includes(changes, version.changes));
+  if (wereRepaired.includes(true) || !isOneVersion || (isEmpty(changes) && agreed.length > 0)) await advance();
+  const idle = definitionsOf(node).find(({ name }) => name === idleIndex);
+  const wanted = idle !== undefined && await isIdleEverywhere(node, idle) ? { words: ['FT.DROPINDEX', idle.name] } : change;
+  if (wanted !== undefined) {
+    // The first primary refuses a wrong command before anything has changed.
+    await askApply(node, holders[0]!.primary, wanted);
+    await allOf(holders.slice(1).map(({ primary }) => askApply(node, primary, wanted)));
+    await advance();
+  }
+  state.agreed = situationOf(primaries, changes);
+  return wanted === undefined ? agreed : [];
 }
 
-/** Returns a primary with its definitions, or nothing if it is none any more. */
-async function holderAt(node: SearchNode, primary: Primary): Promise<{ primary: Primary; held: readonly IndexDefinition[] }[]> {
+/** Returns a primary with what it holds, or nothing if it is none any more. */
+async function holderAt(node: SearchNode, primary: Primary): Promise<Holder[]> {
   try {
-    return [{ primary, held: await askDefinitions(node, primary, {}) }];
+    return [{ primary, ...await askHolding(node, primary, {}) }];
   } catch (error) {
     if (error instanceof FormerPrimary) return [];
     throw error;
   }
 }
 
-/** Of two definitions of one name the one with more fields counts, since FT.ALTER only adds, and else the first. So does an alias's first index. */
-function unionOf(all: readonly IndexDefinition[]): IndexDefinition[] {
-  const byName = new Map<string, IndexDefinition>();
-  const aliased = new Map<string, string>();
-  for (const definition of all) {
-    if (definition.fields.length > (byName.get(definition.name)?.fields.length ?? -1)) byName.set(definition.name, definition);
-    for (const alias of definition.aliases) if (!aliased.has(alias)) aliased.set(alias, definition.name);
-  }
-  return [...byName.values()].map((definition) => ({ ...definition, aliases: [...aliased.keys()].filter((alias) => aliased.get(alias) === definition.name) }));
+/** Returns whether anything was amiss. An index is marked as restored before it is there. */
+async function repair(node: SearchNode, { primary, definitions, version }: Holder, agreed: readonly IndexDefinition[], restored: readonly string[]): Promise<boolean> {
+  if (restored.some((name) => !version.restored.includes(name))) await askVersion(node, primary, { ...version, restored });
+  const repairs = repairsOf(definitions, agreed);
+  for (const words of repairs) await askApply(node, primary, { words });
+  return repairs.length > 0;
 }
 
-/** Returns the commands that make the wanted definitions of those that a node holds. None of them deletes a document. */
-function repairsOf(held: readonly IndexDefinition[], wanted: readonly IndexDefinition[]): string[][] {
-  return wanted.flatMap((definition) => {
-    const { name, aliases } = definition;
-    const own = held.find((each) => each.name === name);
-    const isSame = own !== undefined && fingerprintOf(own) === fingerprintOf(definition);
-    return [
-      ...(isSame || own === undefined ? [] : [['FT.DROP', name, 'KEEPDOCS']]),
-      ...(isSame ? [] : [['FT.CREATE', ...copyWords(definition)]]),
-      ...aliases.filter((alias) => !isSame || !own.aliases.includes(alias)).map((alias) => ['FT.ALIASUPDATE', alias, name]),
-    ];
-  });
+function situationOf(primaries: readonly Primary[], changes: Changes): string {
+  return `${membersOf(primaries)} ${Object.entries(changes).map(String).toSorted().join(' ')}`;
 }
 
-/** A node that gets an index late has to scan its keys, which may have been written since the index was created. */
-function copyWords(definition: IndexDefinition): string[] {
-  return createWords({ ...definition, options: definition.options.filter((option) => option !== 'SKIPINITIALSCAN') });
-}
-
-function membersOf({ indexes }: SearchNode): string {
-  return indexes.peers.primaries.map(({ address }) => address).toSorted().join(' ');
+function membersOf(primaries: readonly Primary[]): string {
+  return primaries.map(({ address }) => address).toSorted().join(' ');
 }

@@ -43,7 +43,7 @@ export const hitAnswerers: { [Of in 'survey' | 'open' | 'next' | 'close']: Answe
   open: (node, part) => doPart(node, part, async (index) => {
     const plan = planners[part.command](index, part.words);
     const request = requestOf(plan, part.reader);
-    const work = new Work(node.indexes.clock);
+    const work = new Work(node.indexes.clock, 0, node.signal);
     const source = mergeHits(openHits(node, request, { ...deadlineOf(node, plan), statistics: part.statistics }), request, work);
     const close = (): void => {
       source.close();
@@ -68,20 +68,21 @@ const askNext = asking('next', hitAnswerers.next);
 const askClose = asking('close', hitAnswerers.close);
 
 /** Starts the query of FT.SEARCH or FT.AGGREGATE. */
-export async function findHits<Of extends Plan>(call: DoorCall, command: QueryPart['command'], planOf: (index: IndexDefinition, words: string[]) => Of): Promise<Found<Of>> {
-  const { server } = call;
+export async function findHits<Of extends Plan>(
+  call: DoorCall, node: SearchNode, command: QueryPart['command'], planOf: (index: IndexDefinition, words: string[]) => Of,
+): Promise<Found<Of>> {
   const words = argumentsOf(call, 2);
   const found = (plan: Of, sources: readonly HitSource[]): Found<Of> => {
-    const work = new Work(server.clock, plan.timeoutMs);
+    const work = new Work(node.indexes.clock, plan.timeoutMs, node.signal);
     return { plan, work, source: mergeHits(sources, plan.request, work) };
   };
   if (!needsPeers(call)) {
-    const plan = planOf(findIndex(server, call.latin1(1)), words);
-    return found(plan, openHits(server, requestOf(plan, readerOf(call)), deadlineOf(server, plan)));
+    const plan = planOf(findIndex(node, call.latin1(1)), words);
+    return found(plan, openHits(node, requestOf(plan, readerOf(call)), deadlineOf(node, plan)));
   }
   return overPrimaries(call, async (index, targets) => {
     const plan = planOf(index, words);
-    return found(plan, await openOnAll(server, targets, plan, { command, words }));
+    return found(plan, await openOnAll(node, targets, plan, { command, words }));
   });
 }
 
@@ -111,7 +112,7 @@ function pagesOf(node: SearchNode, primary: Target['primary'], { id, page }: Mes
       return next;
     },
     close() {
-      if (!isOver) askClose(node, primary, { id }).catch(() => undefined);
+      if (!isOver) askClose({ indexes: node.indexes }, primary, { id }).catch(() => undefined);
       isOver = true;
     },
   };

@@ -4,15 +4,19 @@
  */
 import type { DoorCall } from '../../../commands/call/door-call.ts';
 import type { Primary } from '../../../commands/call/peers.ts';
+import type { Version } from '../definitions/version.ts';
 import type { SearchNode } from '../node.ts';
 import type { HitPage, Statistics } from '../query-tree.ts';
 import type { IndexFigures } from '../questions.ts';
 import type { IndexDefinition } from '../schema.ts';
 import { SearchError } from '../search-error.ts';
+import type { Holding } from './agreement.ts';
 
 /** A question about a node's keys, with what the asking node takes for granted. */
 export interface Part {
   readonly index: string;
+  /** The name or alias that the client has used. */
+  readonly name?: string;
   /** The definition's fingerprint. */
   readonly definition: string;
   /** The slots of the node that is asked. */
@@ -35,10 +39,13 @@ export interface Change {
 
 /** The question and the answer of each kind. */
 export interface Messages {
-  definitions: [object, readonly IndexDefinition[]];
+  holding: [object, Holding];
   apply: [Change, null];
-  /** Only for the first primary. A routine request is skipped if the same primaries have agreed before. */
-  agree: [{ readonly change?: Change; readonly isRoutine?: boolean }, readonly IndexDefinition[]];
+  version: [Version, null];
+  /** The milliseconds since the index was last used or added to. */
+  idle: [{ readonly index: string }, number];
+  /** Only for the first primary. It drops `idleIndex` if that is idle on all, and does nothing if the same primaries have agreed on `unlessAgreed`. */
+  agree: [{ readonly change?: Change; readonly idleIndex?: string; readonly unlessAgreed?: Version }, readonly IndexDefinition[]];
   figures: [Part, IndexFigures];
   tags: [Part & { readonly field: string }, readonly string[]];
   survey: [QueryPart, Statistics];
@@ -76,8 +83,11 @@ export function selfOf({ indexes }: SearchNode): Primary {
 export function asking<Of extends Kind>(kind: Of, answerer: Answerer<Of>) {
   return async (node: SearchNode, primary: Primary, question: Messages[Of][0], timeoutMs = 0): Promise<Messages[Of][1]> => {
     if (primary.isSelf) return answerer(node, question);
-    const outcome = await node.indexes.peers.call(primary, ['_FT.PEER', kind, encode(question)], timeoutMs);
-    if ('error' in outcome) throw new SearchError(outcome.error);
+    const outcome = await node.indexes.peers.call(primary, ['_FT.PEER', kind, encode(question)], timeoutMs, node.signal);
+    if ('error' in outcome) {
+      node.signal?.throwIfAborted();
+      throw new SearchError(outcome.error.startsWith('ERR unknown command') ? `ERR Search needs all primaries to be Tesseras, and the node at ${primary.address} is none` : outcome.error);
+    }
     const answer = JSON.parse(outcome.reply) as { value: Messages[Of][1] } | { refusal: string };
     if ('value' in answer) return answer.value;
     if (answer.refusal !== noPrimary) throw new SearchError(answer.refusal);

@@ -6,9 +6,10 @@ import { callAt } from '../../../base/clock.ts';
 import type { DoorCall } from '../../../commands/call/door-call.ts';
 import type { Primary } from '../../../commands/call/peers.ts';
 import { definitionsOf, findIndex, readerOf, type SearchNode } from '../node.ts';
-import type { IndexDefinition } from '../schema.ts';
+import { definitionNamed, type IndexDefinition } from '../schema.ts';
 import { SearchError } from '../search-error.ts';
-import { agreedIndex, fingerprintOf, resolveIndex } from './definitions.ts';
+import { fingerprintOf } from './agreement.ts';
+import { agreedIndex, resolveIndex } from './definitions.ts';
 import { definitionDiffers, FormerPrimary, type Part, selfOf, slotsDiffer } from './messages.ts';
 
 export interface Target {
@@ -29,7 +30,7 @@ export async function overPrimaries<Result>(call: DoorCall, use: (index: IndexDe
   const leftOut = new Set<string>();
   for (let attempt = 1; ; attempt++) {
     if (peers.lacksSlots) throw new SearchError('CLUSTERDOWN The cluster is down');
-    const part = { index: index.name, definition: fingerprintOf(index), reader };
+    const part = { index: index.name, name, definition: fingerprintOf(index), reader };
     try {
       return await use(index, peers.primaries.filter(({ address }) => !leftOut.has(address)).map((primary) => ({ primary, part: { ...part, slots: slotsOf(primary) } })));
     } catch (error) {
@@ -45,7 +46,7 @@ export async function overPrimaries<Result>(call: DoorCall, use: (index: IndexDe
 /** Does this node's part of the work, if it is the node that the question takes it for. */
 export async function doPart<Result>(node: SearchNode, part: Part, work: (index: IndexDefinition) => Promise<Result>): Promise<Result> {
   checkSlots(node, part);
-  const definition = definitionsOf(node).find(({ name }) => name === part.index);
+  const definition = definitionNamed(definitionsOf(node), part.name ?? part.index);
   if (definition === undefined || fingerprintOf(definition) !== part.definition) throw new SearchError(definitionDiffers);
   const result = await work(findIndex(node, part.index));
   checkSlots(node, part);

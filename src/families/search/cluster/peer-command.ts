@@ -1,7 +1,9 @@
 /** `_FT.PEER`, with which a node answers another (messages.ts). */
 import type { DoorCall } from '../../../commands/call/door-call.ts';
 import { changeCommands } from '../definition-commands.ts';
-import { readerOf } from '../node.ts';
+import { isVersion } from '../definitions/version.ts';
+import { readerOf, type SearchNode } from '../node.ts';
+import { whileConnected } from '../query/watch-client.ts';
 import { SearchError } from '../search-error.ts';
 import { definitionAnswerers } from './definitions.ts';
 import { figureAnswerers } from './figures.ts';
@@ -20,7 +22,7 @@ const shaped = (checks: Readonly<Record<string, Check>>): Check => (value) =>
   typeof value === 'object' && value !== null && Object.entries(checks).every(([name, check]) => check((value as Record<string, unknown>)[name]));
 
 const isPatterns: Check = (value) => typeof value === 'string' && listOf(isText)(parsed(value));
-const part = { index: isText, definition: isText, slots: isText, reader: optional(isPatterns) };
+const part = { index: isText, name: optional(isText), definition: isText, slots: isText, reader: optional(isPatterns) };
 const isChange = shaped({
   words: (value) => listOf(isText, 2)(value) && changeCommands.includes((value as string[])[0]!.toLowerCase()),
   writer: optional(isPatterns),
@@ -31,7 +33,8 @@ const isQueryPart = shaped({
 });
 
 const shapes: Readonly<Record<Kind, Check>> = {
-  definitions: shaped({}), apply: isChange, agree: shaped({ change: optional(isChange) }), figures: shaped(part), tags: shaped({ ...part, field: isText }),
+  holding: shaped({}), apply: isChange, version: isVersion, idle: shaped({ index: isText }),
+  agree: shaped({ change: optional(isChange), unlessAgreed: optional(isVersion) }), figures: shaped(part), tags: shaped({ ...part, field: isText }),
   survey: isQueryPart, open: isQueryPart, next: shaped({ id: isNumber }), close: shaped({ id: isNumber }),
 };
 
@@ -40,8 +43,10 @@ export async function answerPeer(call: DoorCall): Promise<void> {
   if (readerOf(call) !== undefined || readerOf(call, 'write') !== undefined) throw new SearchError('NOPERM No permissions to access a key');
   const [kind, question] = [call.latin1(1) as Kind, parsed(call.latin1(2))];
   if (!Object.hasOwn(shapes, kind) || !shapes[kind](question)) throw new SearchError('ERR syntax error');
+  const answer = (node: SearchNode): Promise<unknown> => (answerers[kind] as Answerer<Kind>)(node, question as Messages[Kind][0]);
   try {
-    call.reply.bulkLatin1(encode({ value: await (answerers[kind] as Answerer<Kind>)(call.server, question as Messages[Kind][0]) }));
+    // A change goes on without the node that has asked for it.
+    call.reply.bulkLatin1(encode({ value: await (kind in definitionAnswerers ? answer(call.server) : whileConnected(call, answer)) }));
   } catch (error) {
     if (!(error instanceof SearchError)) throw error;
     call.reply.bulkLatin1(encode({ refusal: error.message }));

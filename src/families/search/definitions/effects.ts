@@ -10,6 +10,8 @@ import { definitionEffects } from '../index-rows.ts';
 import { definitionNamed, fieldNamed, type IndexDefinition } from '../schema.ts';
 import { noKeyPermission, SearchError } from '../search-error.ts';
 import { parseAlter, parseCreate, withFields } from './parse.ts';
+import { readSerialized } from './rdb-codec.ts';
+import { parseVersion } from './version.ts';
 
 type Definitions = readonly IndexDefinition[];
 /** Returns the definitions after the change, which are the same array if nothing changes. */
@@ -20,6 +22,14 @@ const create: Change = (before, words, call) => {
   if (before.some(({ name }) => name === definition.name)) return before;
   // While a log is loaded there are no news, and the keys that it brings are found by a scan only.
   return [...before, call.news === undefined ? withInitialScan(definition) : definition];
+};
+
+/** Redis sends its definitions in this form to a node that imports slots, and that node to its replicas. */
+const restore: Change = (before, [what, version, payload]) => {
+  if (what!.toUpperCase() !== 'SCHEMA') throw new SearchError('ERR syntax error');
+  const definition = readSerialized(payload!, Number(version));
+  if (before.some(({ name }) => name === definition.name)) return before;
+  return [...before, { ...definition, aliases: definition.aliases.filter((alias) => !before.some(({ aliases }) => aliases.includes(alias))) }];
 };
 
 const alter: Change = (before, [name, ...words]) => {
@@ -46,6 +56,7 @@ const deleteAlias: Change = (before, [alias]) => {
 
 const handlers: Record<string, Handler> = {
   [definitionEffects.create]: handlerOf(create, (words) => [[definitionEffects.create, ...words]]),
+  '_FT._RESTOREIFNX': handlerOf(restore, (_, after) => commandsOf(after.at(-1)!)),
   [definitionEffects.alter]: handlerOf(alter, (words) => [[definitionEffects.alter, ...words]]),
   [definitionEffects.drop]: handlerOf(drop, dropEffects),
   '_FT._DROPIFX': handlerOf(drop, dropEffects),
@@ -58,6 +69,14 @@ export const effectHandlers: Readonly<Record<string, Handler>> = {
   '_ft.aliasupdate': handlerOf(
     (before, words, call) => addAlias(deleteAlias(before, words, call), words, call),
     (words) => [[definitionEffects.deleteAlias, words[0]!], [definitionEffects.addAlias, ...words]],
+  ),
+  '_ft._setversion': handlerOf(
+    (before, [version]) => {
+      if (parseVersion(version!) === undefined) throw new SearchError('ERR syntax error');
+      return [...before];
+    },
+    (words) => [[definitionEffects.setVersion, ...words]],
+    ([version]) => version,
   ),
 };
 
@@ -77,7 +96,7 @@ function dropEffects([name]: readonly string[]): string[][] {
   return [[definitionEffects.drop, name!, '_FORCEKEEPDOCS']];
 }
 
-function handlerOf(change: Change, effectsOf: (words: readonly string[]) => string[][]): Handler {
+function handlerOf(change: Change, effectsOf: (words: readonly string[], after: Definitions) => string[][], versionOf?: (words: readonly string[]) => string | undefined): Handler {
   return (call) => {
     const { definitions, userRules } = call.control;
     // A user with restrictions has to send FT.CREATE and its kind, which check their rights.
@@ -87,14 +106,14 @@ function handlerOf(change: Change, effectsOf: (words: readonly string[]) => stri
     try {
       const after = change(before, words, call);
       if (after === before) return call.reply.ok();
-      if (!definitions.replace(after)) throw new SearchError('There is no room for more definitions of indexes');
+      if (!definitions.replace(after, versionOf?.(words))) throw new SearchError('There is no room for more definitions of indexes');
     } catch (error) {
       if (!(error instanceof SearchError)) throw error;
       return call.fail(error.message);
     }
     call.effects.changeFunctions?.();
     call.effects.beginTransaction();
-    emitCommands(call.effects, effectsOf(words));
+    emitCommands(call.effects, effectsOf(words, definitions.all as Definitions));
     call.effects.endTransaction();
     call.changes++;
     // The next commands of a transaction have to note their keys for a first index.

@@ -3,8 +3,10 @@
  * byte. An index that needs what is not supported here is left out with a warning, since the keys matter more.
  */
 import { BadFormatError, expectFormat } from '../../../persistence/rdb/bad-format.ts';
-import type { ModuleReader, ModuleWriter } from '../../../persistence/rdb/module-items.ts';
+import { ModuleReader, type ModuleWriter } from '../../../persistence/rdb/module-items.ts';
+import { RdbReader } from '../../../persistence/rdb/rdb-reader.ts';
 import { createWords } from '../create-words.ts';
+import { search } from '../family.ts';
 import { elementBytes, type ElementType, type Field, type IndexDefinition, type IndexOption, type VectorField } from '../schema.ts';
 import { SearchError } from '../search-error.ts';
 import { orderedFlags, parseCreate, usualGraph } from './parse.ts';
@@ -51,9 +53,7 @@ export function readDefinitions(reader: ModuleReader, onLeftOut: (what: string) 
   for (let left = reader.countOf(1); left > 0; left--) {
     const name = readName(reader);
     try {
-      const found = readIndex(reader, name, onLeftOut);
-      // The parser holds what a valid definition is.
-      definitions.push({ ...parseCreate(createWords(found)), aliases: found.aliases });
+      definitions.push(validated(readIndex(reader, name, onLeftOut)));
     } catch (error) {
       if (!(error instanceof SearchError || error instanceof BadFormatError)) throw error;
       onLeftOut(error instanceof SearchError ? `the index ${name}: ${error.message}` : `${left} of its indexes, from ${name} on, which cannot be read`);
@@ -61,6 +61,23 @@ export function readDefinitions(reader: ModuleReader, onLeftOut: (what: string) 
     }
   }
   return definitions;
+}
+
+/** Reads one definition that stands alone, without its synonyms. A character is a byte. Throws SearchError. */
+export function readSerialized(payload: string, version: number): IndexDefinition {
+  const { oldest, newest } = search.indexes!.versions;
+  if (!Number.isInteger(version) || version < oldest || version > newest) throw new SearchError(`ERR Only the versions ${oldest} to ${newest} of a schema can be read`);
+  const reader = new ModuleReader(new RdbReader(Buffer.from(payload, 'latin1'), 0, payload.length), version);
+  try {
+    return validated(readIndex(reader, readName(reader), () => undefined));
+  } catch (error) {
+    throw error instanceof BadFormatError ? new SearchError('ERR The schema cannot be read') : error;
+  }
+}
+
+/** The parser holds what a valid definition is. */
+function validated(definition: IndexDefinition): IndexDefinition {
+  return { ...parseCreate(createWords(definition)), aliases: definition.aliases };
 }
 
 function bitsOfIndex({ fields, options, stopWords, temporarySeconds }: IndexDefinition): number {

@@ -13,6 +13,7 @@ export interface Results<Result> {
 /** Never throws SearchError, so that no error follows half a reply. */
 export async function writeResults<Result>(reply: ReplyWriter, { total, results, elementsEach, write }: Results<Result>, work: Work): Promise<void> {
   work.restart(0);
+  work.signal = undefined;
   if (reply.resp === 2) {
     reply.array(1 + results.length * elementsEach);
     reply.integer(total);

@@ -4,6 +4,7 @@ import type { DoorCall } from '../../../commands/call/door-call.ts';
 import type { ReplyWriter } from '../../../protocol/reply-writer.ts';
 import { resolveIndex } from '../cluster/definitions.ts';
 import { findHits } from '../cluster/hits.ts';
+import type { SearchNode } from '../node.ts';
 import type { Hit } from '../query-tree.ts';
 import { argumentsOf } from './arguments.ts';
 import { explain } from './explain.ts';
@@ -12,8 +13,8 @@ import { printNumber } from './numbers.ts';
 import { addContent, endResult, label, writeResults } from './results-reply.ts';
 import { planSearch, type SearchPlan } from './search-plan.ts';
 
-export async function search(call: DoorCall): Promise<void> {
-  const { plan, source, work } = await findHits(call, 'search', planSearch);
+export async function search(call: DoorCall, node: SearchNode): Promise<void> {
+  const { plan, source, work } = await findHits(call, node, 'search', planSearch);
   const results: Hit[] = [];
   let total = 0;
   try {

@@ -12,6 +12,8 @@ const sortedAtOnce = 512;
 const memoryOf = perNode<object, { heldBytes: number }>(() => ({ heldBytes: 0 }));
 
 export class Work {
+  /** Ends the query at its next pause. */
+  signal: AbortSignal | undefined;
   /** Is the query's own once it has ended. */
   #memory: { heldBytes: number };
   readonly #clock: Pick<Clock, 'uptimeMs'>;
@@ -20,7 +22,8 @@ export class Work {
   #deadlineMs = Infinity;
   #heldBytes = 0;
 
-  constructor(clock: Pick<Clock, 'uptimeMs'>, timeoutMs = 0) {
+  constructor(clock: Pick<Clock, 'uptimeMs'>, timeoutMs = 0, signal?: AbortSignal) {
+    this.signal = signal;
     this.#clock = clock;
     this.#memory = memoryOf(clock);
     this.restart(timeoutMs);
@@ -49,6 +52,7 @@ export class Work {
 
   async pause(): Promise<void> {
     await giveWay();
+    this.signal?.throwIfAborted();
     const nowMs = this.#clock.uptimeMs();
     if (nowMs > this.#deadlineMs) throw new SearchError('Timeout limit was reached');
     this.#stepEndMs = nowMs + stepMs;

@@ -22,7 +22,7 @@ import type { Steps } from './steps.ts';
 import { Upkeep } from './upkeep.ts';
 
 interface Asked {
-  readonly question: Question;
+  readonly question: Exclude<Question, { kind: 'cancel' }>;
   readonly answer: (answer: Answer) => void;
   /** The `appliedCount` at which all earlier writes are in the indexes, and the time of the question. */
   readonly ticket: number;
@@ -30,6 +30,7 @@ interface Asked {
 }
 
 interface Reading {
+  readonly id: number;
   readonly answer: Asked['answer'];
   readonly steps: Steps<unknown>;
   leftMs: number;
@@ -58,7 +59,9 @@ export class Scheduler implements ShardIndexes {
 
   ask(question: unknown, answer: (result: unknown) => void): void {
     const { keyspace, clock } = this.#parts;
-    this.#waiting.push({ question: question as Question, answer, ticket: this.#upkeep.appliedCount + keyspace.changedKeys.count, askedMs: clock.now() });
+    const { kind, id } = question as Question;
+    if (kind === 'cancel') return answer({ value: this.#cancel(id) });
+    this.#waiting.push({ question: question as Asked['question'], answer, ticket: this.#upkeep.appliedCount + keyspace.changedKeys.count, askedMs: clock.now() });
   }
 
   step(): boolean {
@@ -74,6 +77,13 @@ export class Scheduler implements ShardIndexes {
     return hasChanges || isBehind || isUntidy || this.#readings.length > 0 || this.#waiting.length > 0 || this.#parts.keyspace.changedKeys.first !== 0;
   }
 
+  /** A reading ends as if its time were over. Questions about open results are let through, so that those are freed. */
+  #cancel(id: number): void {
+    for (const reading of this.#readings) if (reading.id === id) reading.leftMs = 0;
+    const at = this.#waiting.findIndex(({ question }) => question.id === id && question.kind !== 'close' && question.kind !== 'page');
+    if (at >= 0) this.#waiting.splice(at, 1)[0]!.answer({ refusal: 'The search has been cancelled' });
+  }
+
   /** Does pieces of work for about so long, and at least one. Returns whether there may be more. */
   #repeat(mostMs: number, stride: number, piece: () => boolean): boolean {
     const { clock } = this.#parts;
@@ -85,7 +95,7 @@ export class Scheduler implements ShardIndexes {
   /** Begins to answer a question, unless it has to wait. */
   #admit({ question, answer, ticket, askedMs }: Asked): boolean {
     const begin = (steps: Steps<unknown>): true => {
-      this.#readings.push({ answer, steps, leftMs: 'timeoutMs' in question ? question.timeoutMs : Infinity });
+      this.#readings.push({ id: question.id, answer, steps, leftMs: 'timeoutMs' in question ? question.timeoutMs : Infinity });
       return true;
     };
     if (question.kind === 'page') return begin(this.#page(question.search));
