@@ -9,9 +9,9 @@ import { Random } from '../../src/base/random.ts';
 import { MixedCluster } from '../../test/cluster/mixed-cluster.ts';
 import type { ClusterMember } from '../../test/cluster/mixed-cluster.ts';
 import { connect } from '../../test/support/start-server.ts';
-import { round } from '../support/report.ts';
+import { round, spread } from '../support/report.ts';
 import type { Report } from '../support/report.ts';
-import { median, quantile } from '../support/statistics.ts';
+import { median } from '../support/statistics.ts';
 import { TimerWatch } from '../support/timer-watch.ts';
 
 export interface FailoverOptions {
@@ -55,7 +55,7 @@ export async function measureFailover(options: FailoverOptions, report: Report):
 }
 
 async function measureQuiet(members: readonly ClusterMember[], shards: readonly Shard[], { quietMinutes: minutes, nodeTimeoutMs }: FailoverOptions, report: Report): Promise<void> {
-  report.section(`3 + 3 under load for ${minutes} minutes, shards busy for ${busySeconds} s now and then, cluster-node-timeout ${nodeTimeoutMs} ms`);
+  report.section(`3 + 3 under load for ${round(minutes * 60)} s, shards busy for ${busySeconds} s now and then, cluster-node-timeout ${nodeTimeoutMs} ms`);
   const endMs = performance.now() + minutes * 60_000;
   const timers = new TimerWatch();
   const epochs = (): Promise<number[]> => Promise.all(members.map(epochOf));
@@ -107,10 +107,11 @@ async function measureKills(shards: readonly Shard[], { killCount, nodeTimeoutMs
   let lostInTheEnd = 0;
   for (const { isBack } of shards) await isBack;
   for (const { primary, acknowledged } of shards) lostInTheEnd += await countLost(primary, acknowledged);
-  report.table(['until the replica takes writes, ms: median', 'p95', 'most', 'acknowledged writes', 'lost', 'lost in the end', 'timers late by at most, ms'], [[
-    round(median(outagesMs)), round(quantile(outagesMs, 0.95)), round(Math.max(...outagesMs)), String(shards.reduce((sum, { acknowledged }) => sum + acknowledged.length, 0)),
+  report.table(['until the replica takes writes, ms', 'longest', 'writes confirmed by WAIT 1', 'lost', 'lost in the end', 'timers late by at most, ms'], [[
+    spread(outagesMs), round(Math.max(...outagesMs)), String(shards.reduce((sum, { acknowledged }) => sum + acknowledged.length, 0)),
     String(lostAtOnce), String(lostInTheEnd), round(timersMs),
   ]]);
+  report.figure(`seconds, timeout ${nodeTimeoutMs}`, (median(outagesMs) / 1000).toFixed(1));
 }
 
 async function shardsOf(members: readonly ClusterMember[]): Promise<Shard[]> {

@@ -27,7 +27,7 @@ interface Costs {
   /** The number of messages sent by each node in a second. */
   readonly messages: number;
   readonly bytes: number;
-  /** The processor time of each node in a second. */
+  /** The CPU time of each node in a second. */
   readonly processorMs: number;
   readonly residentBytes: number;
 }
@@ -75,7 +75,7 @@ const rows: readonly Row[] = [
   ['messages a node and second', ({ messages }) => round(messages), ({ messages }) => `<= ${round(messages)}`],
   ['KiB a node and second', ({ bytes }) => round(bytes / 1024), ({ bytes }) => `<= ${round(bytes / 1024)}`],
   ['bytes a message', ({ bytes, messages }) => (bytes / messages).toFixed(0), ({ packetBytes }) => `${packetBytes}, 48 of them since Redis 7.2`],
-  ['processor time, ms a node and second', ({ processorMs }) => round(processorMs), () => '-'],
+  ['CPU time, ms a node and second', ({ processorMs }) => round(processorMs), () => '-'],
   ['resident MiB a node', ({ residentBytes }) => round(residentBytes / 1024 / 1024), () => '-'],
   ['killed: the first suspects it, s', ({ suspectedMs }) => seconds(suspectedMs), ({ killedMs }) => `<= ${seconds(killedMs)}`],
   ['killed: first, median, last say fail, s', ({ failedMs }) => spread(failedMs), ({ knownMs }) => `<= ${seconds(knownMs)}`],

@@ -3,7 +3,7 @@ import { type Contestant, withServer } from '../support/contestants.ts';
 import { info } from '../support/info.ts';
 import { processorSeconds } from '../support/processor-time.ts';
 import { redisBenchmark } from '../support/redis-benchmark.ts';
-import { grouped, type Report, round, times } from '../support/report.ts';
+import { grouped, type Report, spread, times } from '../support/report.ts';
 import { median } from '../support/statistics.ts';
 
 const keyCount = 100_000;
@@ -39,6 +39,7 @@ export async function measureJson(contestant: Contestant, rounds: number, reques
       sizes.push([what, grouped((Number((await info(client, 'memory')).get('used_memory')) - before) / count)]);
     }
     report.table(['value', 'bytes with its key'], sizes);
+    for (const [what, bytes] of sizes) report.figure(what, bytes);
     await client.call('JSON.SET', 'small', '$', list(6));
     const samples = new Map(Object.keys(commands).map((name) => [name, [] as number[]]));
     // The first round warms up.
@@ -51,6 +52,6 @@ export async function measureJson(contestant: Contestant, rounds: number, reques
     }
     const microseconds = (name: string): number => median(samples.get(name)!);
     report.table(['command', 'µs of CPU time', 'compared with', 'ratio'], Object.entries(commands).map(([name, { beside }]) =>
-      [name, round(microseconds(name)), beside ?? '', beside === undefined ? '' : times(microseconds(name) / microseconds(beside))]));
+      [name, spread(samples.get(name)!), beside ?? '', beside === undefined ? '' : times(microseconds(name) / microseconds(beside))]));
   });
 }

@@ -1,42 +1,84 @@
-/** Measures the memory of a key: what a million keys of 16 bytes add, as the kernel counts it and as the server does. */
+/** Measures the memory of the whole process as the kernel counts it, and that of a key and of an element as the server does. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { RespClient } from '../../test/support/resp-client.ts';
 import type { Server } from '../../test/support/server.ts';
-import { withServer } from '../support/contestants.ts';
-import type { Contestant } from '../support/contestants.ts';
+import { type Contestant, tessera, withClient, withServers } from '../support/contestants.ts';
+import { collections, send } from '../support/data-set.ts';
 import { info } from '../support/info.ts';
 import { loadKeys } from '../support/loader.ts';
-import { grouped, round } from '../support/report.ts';
-import type { Report } from '../support/report.ts';
+import { grouped, type Report, round, spread } from '../support/report.ts';
+import { median } from '../support/statistics.ts';
+import type { Effort } from '../support/workloads.ts';
 
-/** How long servers get to free memory, which they do on timers of their own. */
-const settleMs = 500;
-const valueSizes = [3, 64];
+/** How long servers get to free memory after a start and after a load, which they do on timers of their own. */
+const [afterStartMs, afterLoadMs] = [3000, 500];
+const mb = 2 ** 20;
 
 interface Used {
   readonly residentBytes: number;
-  readonly usedMemoryBytes: number;
+  readonly countedBytes: number;
 }
 
-export async function measureMemory(contestants: readonly Contestant[], keyCount: number, report: Report): Promise<void> {
-  report.section(`Memory a key: ${grouped(keyCount)} keys of 16 bytes`);
-  const rows: string[][] = [];
-  for (const valueBytes of valueSizes) {
-    for (const contestant of contestants) {
-      const [before, after] = await withServer(contestant, async (server, client) => {
-        const empty = await used(server, client);
-        await loadKeys(server.address.port, keyCount, valueBytes);
-        return [empty, await used(server, client)] as const;
-      });
-      const perKey = (pick: (one: Used) => number): string => round((pick(after) - pick(before)) / keyCount);
-      rows.push([contestant.name, `${valueBytes} B`, perKey((one) => one.residentBytes), perKey((one) => one.usedMemoryBytes)]);
-    }
+export async function measureMemory(contestants: readonly Contestant[], keyCount: number, effort: Effort, report: Report): Promise<void> {
+  await measureKeys(contestants, keyCount, effort, report);
+  await measureElements(contestants, Math.ceil(keyCount / 2), report);
+}
+
+async function measureKeys(contestants: readonly Contestant[], keyCount: number, { rounds, hurry }: Effort, report: Report): Promise<void> {
+  report.section(`Keys of 16 bytes: ${rounds} rounds, each with new processes`);
+  const loads = [{ first: 0, count: keyCount, valueBytes: 3 }, { first: keyCount, count: 2 * keyCount, valueBytes: 64 }];
+  const steps = ['empty', ...loads.map(({ count, valueBytes }) => `+ ${grouped(count)} values of ${valueBytes} bytes`)];
+  /** By step, contestant and round. */
+  const used = steps.map(() => contestants.map((): Used[] => []));
+  const threaded = tessera(4, 4);
+  const threadedMb: number[] = [];
+  for (let turn = 0; turn < rounds; turn++) {
+    await withServers([...contestants, threaded], {}, async (all) => {
+      const servers = all.slice(0, -1);
+      await delay(afterStartMs / hurry);
+      threadedMb.push(all.at(-1)!.residentBytes() / mb);
+      for (const [step, load] of [undefined, ...loads].entries()) {
+        if (load !== undefined) await Promise.all(servers.map(({ address }) => loadKeys(address.port, load.count, load.valueBytes, load.first)));
+        await delay(afterLoadMs / hurry);
+        for (const [i, server] of servers.entries()) used[step]![i]!.push(await usedBy(server));
+      }
+    });
   }
-  report.table(['server', 'value', 'resident B a key', 'used_memory B a key'], rows);
+  const names = contestants.map(({ name }) => name);
+  const resident = used.map((ofStep) => ofStep.map((own) => own.map(({ residentBytes }) => residentBytes / mb)));
+  const perKey = (at: number, field: keyof Used): number[][] =>
+    used[at + 1]!.map((own, i) => own.map((after, turn) => (after[field] - used[at]![i]![turn]![field]) / loads[at]!.count));
+  report.table(['the whole process, resident MB', ...names], steps.map((step, at) => [step, ...resident[at]!.map((values) => spread(values))]));
+  report.remark(`${threaded.name}, empty: ${spread(threadedMb)} MB.`);
+  report.chart({ title: 'Resident memory of the whole process in MB (less is better)', series: names, groups: steps.map((name, at) => ({ name, values: resident[at]! })) });
+  report.table(['bytes per key', ...names], loads.flatMap(({ valueBytes }, at) => ([['used_memory', 'countedBytes'], ['resident', 'residentBytes']] as const)
+    .map(([name, field]) => [`value of ${valueBytes} bytes, ${name}`, ...perKey(at, field).map((values) => spread(values))])));
+  for (const [i, { kind }] of contestants.entries()) {
+    report.figure(`short key, ${kind}`, grouped(median(perKey(0, 'countedBytes')[i]!)));
+    report.figure(`empty, ${kind}`, grouped(median(resident[0]![i]!)));
+    report.figure(`full, ${kind}`, grouped(median(resident.at(-1)![i]!)));
+  }
+  report.figure('empty, 4 cores', grouped(median(threadedMb)));
 }
 
-async function used(server: Server, client: RespClient): Promise<Used> {
-  await delay(settleMs);
-  const fields = await info(client, 'memory');
-  return { residentBytes: server.residentBytes(), usedMemoryBytes: Number(fields.get('used_memory')) };
+async function measureElements(contestants: readonly Contestant[], count: number, report: Report): Promise<void> {
+  report.section(`Collections with ${grouped(count)} elements of 16 bytes: one count of \`used_memory\` each`);
+  const columns = await withServers(contestants, {}, (servers) => Promise.all(servers.map((server) => withClient(server, async (client) => {
+    const sizes: string[] = [];
+    for (const { commands } of collections) {
+      await client.call('FLUSHALL', 'SYNC');
+      // A server allocates some memory with its first key, which must not count for the elements.
+      await client.call('SET', 'first', '1');
+      const before = await usedBy(server);
+      await send(client, commands(count));
+      await delay(afterLoadMs);
+      sizes.push(round(((await usedBy(server)).countedBytes - before.countedBytes) / count));
+    }
+    return sizes;
+  }))));
+  report.table(['bytes per element', ...contestants.map(({ name }) => name)], collections.map(({ name }, at) => [name, ...columns.map((sizes) => sizes[at]!)]));
+}
+
+async function usedBy(server: Server): Promise<Used> {
+  const fields = await withClient(server, (client) => info(client, 'memory'));
+  return { residentBytes: server.residentBytes(), countedBytes: Number(fields.get('used_memory')) };
 }

@@ -7,6 +7,7 @@ import type { Server } from '../../test/support/server.ts';
 import { connect } from '../../test/support/start-server.ts';
 import { until } from '../../test/support/until.ts';
 import type { Contestant } from '../support/contestants.ts';
+import { loadKeys } from '../support/loader.ts';
 import { PacedWriters } from '../support/paced-writers.ts';
 import type { Latencies } from '../support/paced-writers.ts';
 import { grouped, round } from '../support/report.ts';
@@ -15,7 +16,6 @@ import type { Report } from '../support/report.ts';
 const config = { 'cluster-enabled': 'yes', 'cluster-require-full-coverage': 'no', 'cluster-node-timeout': '5000', appendonly: 'no' };
 const patienceMs = 300_000;
 const valueBytes = 64;
-const keysPerBatch = 1000;
 /** The time for which the load runs first, so that both programs are compiled and the garbage of filling them is collected. */
 const warmUpSeconds = 5;
 const quietSeconds = 5;
@@ -35,13 +35,13 @@ export async function measureMigration(contestants: readonly Contestant[], keyCo
   const ours = await withPair(tessera!, (pair) => moveAtOnce(pair, keyCount, writesPerSecond, report));
   const theirs = redis === undefined ? NaN : await withPair(redis, (pair) => moveByKey(pair, keyCount));
   report.table(['server', 'how', 'keys/s', 'ratio'], [
-    ['tessera', 'CLUSTER MIGRATESLOTS under load', grouped(ours), round(ours / theirs)],
-    ['redis', 'MIGRATE key by key, no load', grouped(theirs), '1.00'],
+    [tessera!.name, 'CLUSTER MIGRATESLOTS under load', grouped(ours), round(ours / theirs)],
+    [redis?.name ?? 'Redis', 'MIGRATE key by key, no load', grouped(theirs), '1.00'],
   ]);
 }
 
 async function moveAtOnce({ servers, clients: [from, to], ids }: Pair, keyCount: number, writesPerSecond: number, report: Report): Promise<number> {
-  await fill(from, keyCount);
+  await loadKeys(servers[0].address.port, keyCount, valueBytes);
   const writers = await PacedWriters.start(servers.map(({ address }) => address.port), writesPerSecond, keyCount);
   await writers.forSeconds(warmUpSeconds);
   writers.takeLatencies();
@@ -75,7 +75,7 @@ async function stateOf(client: RespClient): Promise<string | undefined> {
 }
 
 async function moveByKey({ servers, clients: [from, to], ids }: Pair, keyCount: number): Promise<number> {
-  await fill(from, keyCount);
+  await loadKeys(servers[0].address.port, keyCount, valueBytes);
   const { port } = servers[1].address;
   let moved = 0;
   const startedMs = performance.now();
@@ -88,14 +88,6 @@ async function moveByKey({ servers, clients: [from, to], ids }: Pair, keyCount: 
     moved += keys.length;
   }
   return moved / ((performance.now() - startedMs) / 1000);
-}
-
-async function fill(client: RespClient, keyCount: number): Promise<void> {
-  const value = 'x'.repeat(valueBytes);
-  for (let i = 0; i < keyCount; i += keysPerBatch) {
-    const size = Math.min(keysPerBatch, keyCount - i);
-    await client.pipelineRaw(Array.from({ length: size }, (_, n) => ['SET', `key:${String(i + n).padStart(8, '0')}`, value]));
-  }
 }
 
 /** Runs `use` with two nodes in a cluster. The first one has all slots. */

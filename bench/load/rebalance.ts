@@ -3,20 +3,18 @@
  * `tessera cluster rebalance` beside `redis-cli --cluster rebalance` on the newest Redis of this host.
  */
 import { execFile, spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { slotOfKey } from '../../src/base/slot-of-key.ts';
 import { withClient } from '../../src/cli/connect.ts';
 import { form, Node, succeeds } from '../../test/fleet/support.ts';
 import { newestOf } from '../../test/support/redis-binary.ts';
-import { processorSeconds } from '../support/processor-time.ts';
+import { childSeconds, processorSeconds } from '../support/processor-time.ts';
 import { grouped, round } from '../support/report.ts';
 import type { Report } from '../support/report.ts';
 
 const launcher = new URL('../../src/launch.sh', import.meta.url).pathname;
 const value = 'x'.repeat(64);
 const keysPerBatch = 10_000;
-const ticksPerSecond = 100;
 
 export async function measureRebalance(keyCount: number, report: Report): Promise<void> {
   report.section(`Rebalancing from 3 primaries to 4: ${grouped(keyCount)} keys with values of ${value.length} bytes`);
@@ -65,10 +63,4 @@ async function fill(nodes: readonly Node[], keyCount: number): Promise<void> {
       for (let at = 0; at < own.length; at += keysPerBatch) await client.pipeline(own.slice(at, at + keysPerBatch).map((key) => ['SET', key, value]));
     });
   }
-}
-
-/** Returns the CPU time of the children of a process that have ended. */
-function childSeconds(pid: number): number {
-  const [user, system] = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ').slice(13, 15);
-  return (Number(user) + Number(system)) / ticksPerSecond;
 }

@@ -1,4 +1,4 @@
-/** Compares the processor time of a request of a user with restricted rights with that of a user who may do everything. */
+/** Compares the CPU time of a request of a user with restricted rights with that of a user who may do everything. */
 import { withServer } from '../support/contestants.ts';
 import type { Contestant } from '../support/contestants.ts';
 import { processorSeconds } from '../support/processor-time.ts';
@@ -12,7 +12,7 @@ const worker = { name: 'worker', password: 'secret' };
 const rules = ['on', `>${worker.password}`, '~key:*', '+@read', '+@write', '+config|get'];
 
 export async function measureRights(contestants: readonly Contestant[], rounds: number, requestCount: number, report: Report): Promise<void> {
-  report.section('Users who may not do everything: processor µs a request, pipelines of 16');
+  report.section('Users who may not do everything: CPU µs a request, pipelines of 16');
   const rows: string[][] = [];
   for (const contestant of contestants) {
     await withServer(contestant, async (server, client) => {

@@ -1,96 +1,86 @@
 /**
- * Measures a snapshot while clients write: how they notice it, how long it takes, the processor time and the memory beside the
- * data, the size of the file, and how long a start with it takes. redis-server copies its process for a snapshot, so its child
- * counts too.
+ * Measures a snapshot while clients write: their latency, its duration, CPU time and extra memory, the size of the file, and the time to load
+ * it. The peers fork for a snapshot, so their child processes count too.
  */
-import { readFileSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RespClient } from '../../test/support/resp-client.ts';
 import type { Server } from '../../test/support/server.ts';
 import { until } from '../../test/support/until.ts';
-import { type Contestant, withServer } from '../support/contestants.ts';
+import { type Contestant, withClient, withServer, withServers } from '../support/contestants.ts';
 import { info } from '../support/info.ts';
-import { type Latencies, PacedWriters } from '../support/paced-writers.ts';
-import { processorSeconds } from '../support/processor-time.ts';
-import { grouped, type Report, round } from '../support/report.ts';
+import { loadKeys } from '../support/loader.ts';
+import { PacedWriters } from '../support/paced-writers.ts';
+import { childSeconds, processorSeconds } from '../support/processor-time.ts';
+import { grouped, type Report, round, spread } from '../support/report.ts';
+import { median } from '../support/statistics.ts';
+import { byTurns, type Effort } from '../support/workloads.ts';
 
-const patienceMs = 600_000;
-const quietSeconds = 3;
-const valueBytes = 64;
-const keysPerBatch = 1000;
+const timeoutMs = 600_000;
+const [writesPerSecond, valueBytes] = [20_000, 64];
+const [warmUpSeconds, quietSeconds] = [2, 1];
 const memoryPeriodMs = 50;
+const mb = 2 ** 20;
 
-interface Figures {
-  readonly latencies: [string, Latencies][];
-  readonly seconds: number;
-  readonly processorSeconds: number;
-  readonly extraBytes: number;
-  readonly dataBytes: number;
-  readonly fileBytes: number;
-  readonly loadSeconds: number;
-}
+const titles = {
+  extraMb: 'extra memory, MB', seconds: 'duration, s', cpuSeconds: 'CPU time with the writes, s', fileMb: 'file, MB',
+  p50BeforeMs: 'p50 of writes before, ms', p50Ms: 'p50 of writes meanwhile, ms', p99BeforeMs: 'p99 of writes before, ms', p99Ms: 'p99 of writes meanwhile, ms',
+  maxMs: 'slowest write meanwhile, ms',
+};
+type Figures = Readonly<Record<keyof typeof titles, number>>;
 
-export async function measureSnapshots(contestants: readonly Contestant[], keyCount: number, writesPerSecond: number, report: Report): Promise<void> {
-  report.section(`Snapshots: ${grouped(keyCount)} keys with values of ${valueBytes} bytes, ${grouped(writesPerSecond)} writes/s`);
-  const all: [string, Figures][] = [];
-  for (const contestant of contestants) all.push([contestant.name, await measure(contestant, keyCount, writesPerSecond)]);
-  report.table(['server', 'writes', 'count', 'p50 ms', 'p99.9 ms', 'max ms', 'stall of the load ms'], all.flatMap(([name, { latencies }]) =>
-    latencies.map(([when, { count, p50, p999, max, stall }]) => [name, when, grouped(count), round(p50), round(p999), round(max), round(stall)])));
-  report.table(['server', 'seconds', 'processor seconds', 'extra memory', 'of the data', 'file', 'seconds to load'], all.map(([name, one]) => [
-    name, round(one.seconds), round(one.processorSeconds), megabytes(one.extraBytes), `${round((one.extraBytes * 100) / one.dataBytes)}%`, megabytes(one.fileBytes), round(one.loadSeconds),
-  ]));
-}
-
-async function measure(contestant: Contestant, keyCount: number, writesPerSecond: number): Promise<Figures> {
-  const { dir, ...figures } = await withServer(contestant, async (server, client) => {
-    await fill(client, keyCount);
-    const writers = await PacedWriters.start([server.address.port], writesPerSecond, keyCount);
-    await writers.forSeconds(quietSeconds);
-    writers.takeLatencies();
-    await writers.forSeconds(quietSeconds);
-    const before = writers.takeLatencies();
-    const saved = await save(server, client);
-    const during = writers.takeLatencies();
-    const lost = await writers.stop();
-    if (lost > 0) throw new Error(`${contestant.name} has lost ${lost} writes`);
-    const dataBytes = Number((await info(client, 'memory')).get('used_memory'));
-    return { ...saved, dataBytes, latencies: [['before', before], ['meanwhile', during]] satisfies Figures['latencies'], dir: server.dir };
+export async function measureSnapshots(contestants: readonly Contestant[], keyCount: number, { rounds, hurry }: Effort, report: Report): Promise<void> {
+  report.section(`BGSAVE of ${grouped(keyCount)} keys with values of ${valueBytes} bytes, at ${grouped(writesPerSecond)} writes per second, ${rounds} rounds`);
+  const [saved, dirs] = await withServers(contestants, {}, async (servers) => {
+    await Promise.all(servers.map(({ address }) => loadKeys(address.port, keyCount, valueBytes)));
+    for (const server of servers) await whileWriting(server, keyCount, (writers) => writers.forSeconds(warmUpSeconds / hurry));
+    // Every round is compared with the memory before the first, since a process may keep what a snapshot has taken.
+    const idleBytes = servers.map((server) => server.residentBytes());
+    const figures = await byTurns(servers, rounds, (server, i) => whileWriting(server, keyCount, async (writers) => {
+      await writers.forSeconds(quietSeconds / hurry);
+      return await withClient(server, (client) => save(server, client, writers, idleBytes[i]!));
+    }));
+    return [figures, servers.map(({ dir }) => dir)] as const;
   });
-  const loadSeconds = await withServer(contestant, async (server) => Number(/DB loaded from disk: ([\d.]+) seconds/.exec(server.log)![1]), { dir });
-  return { ...figures, loadSeconds };
-}
+  const loadSeconds = await byTurns(contestants, 1, (contestant, i) =>
+    withServer(contestant, async ({ log }) => Number(/DB loaded from disk: ([\d.]+) seconds/.exec(log)![1]), { dir: dirs[i]! }));
 
-async function save(server: Server, client: RespClient): Promise<Pick<Figures, 'seconds' | 'processorSeconds' | 'extraBytes' | 'fileBytes'>> {
-  const idleBytes = residentBytes(server.pid);
-  let mostBytes = idleBytes;
-  const watching = setInterval(() => { mostBytes = Math.max(mostBytes, residentBytes(server.pid)); }, memoryPeriodMs);
-  const usedSeconds = processorSeconds(server.pid);
-  const startedMs = performance.now();
-  await client.call('BGSAVE');
-  await until('the snapshot is written', async () => (await info(client, 'persistence')).get('rdb_bgsave_in_progress') === '0', patienceMs);
-  const seconds = (performance.now() - startedMs) / 1000;
-  clearInterval(watching);
-  const cowBytes = Number((await info(client, 'persistence')).get('rdb_last_cow_size'));
-  return {
-    seconds, processorSeconds: processorSeconds(server.pid) - usedSeconds,
-    extraBytes: Math.max(mostBytes - idleBytes, cowBytes), fileBytes: statSync(join(server.dir, 'dump.rdb')).size,
-  };
-}
-
-/** Returns the memory of a process, without the part that a child shares with it. */
-function residentBytes(pid: number): number {
-  const kilobytes = /^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'));
-  return Number(kilobytes?.[1]) * 1024;
-}
-
-async function fill(client: RespClient, keyCount: number): Promise<void> {
-  const value = 'x'.repeat(valueBytes);
-  for (let i = 0; i < keyCount; i += keysPerBatch) {
-    const size = Math.min(keysPerBatch, keyCount - i);
-    await client.pipelineRaw(Array.from({ length: size }, (_, n) => ['SET', `key:${String(i + n).padStart(8, '0')}`, value]));
+  const names = contestants.map(({ name }) => name);
+  const of = (field: keyof Figures): number[][] => saved.map((own) => own.map((figures) => figures[field]));
+  report.table(['', ...names], [
+    ...Object.entries(titles).map(([field, title]) => [title, ...of(field as keyof Figures).map((values) => spread(values))]),
+    ['loading the file, s (once)', ...loadSeconds.map((values) => spread(values))],
+  ]);
+  report.chart({
+    title: 'A snapshot under load (less is better)', series: names,
+    groups: (['extraMb', 'seconds', 'cpuSeconds', 'p99Ms'] as const).map((field) => ({ name: titles[field], values: of(field) })),
+  });
+  for (const [i, { kind }] of contestants.entries()) {
+    report.figure(`extra MB, ${kind}`, grouped(median(of('extraMb')[i]!)));
+    report.figure(`p99, ${kind}`, round(median(of('p99Ms')[i]!)));
   }
 }
 
-function megabytes(bytes: number): string {
-  return `${round(bytes / 2 ** 20)} MB`;
+async function whileWriting<T>({ address }: Server, keyCount: number, use: (writers: PacedWriters) => Promise<T>): Promise<T> {
+  const writers = await PacedWriters.start([address.port], writesPerSecond, keyCount);
+  const result = await use(writers);
+  const lost = await writers.stop();
+  if (lost > 0) throw new Error(`the server on port ${address.port} has lost ${lost} writes`);
+  return result;
+}
+
+async function save(server: Server, client: RespClient, writers: PacedWriters, idleBytes: number): Promise<Figures> {
+  const cpuSeconds = (): number => processorSeconds(server.pid) + childSeconds(server.pid);
+  let mostBytes = idleBytes;
+  const watching = setInterval(() => { mostBytes = Math.max(mostBytes, server.residentBytes()); }, memoryPeriodMs);
+  const [before, cpuBefore, startMs] = [writers.takeLatencies(), cpuSeconds(), performance.now()];
+  await client.call('BGSAVE');
+  await until('the snapshot is written', async () => (await info(client, 'persistence')).get('rdb_bgsave_in_progress') === '0', timeoutMs);
+  const [during, cpuAfter, endMs] = [writers.takeLatencies(), cpuSeconds(), performance.now()];
+  clearInterval(watching);
+  const cowBytes = Number((await info(client, 'persistence')).get('rdb_last_cow_size') ?? 0);
+  return {
+    extraMb: Math.max(mostBytes - idleBytes, cowBytes) / mb, seconds: (endMs - startMs) / 1000, cpuSeconds: cpuAfter - cpuBefore,
+    fileMb: statSync(join(server.dir, 'dump.rdb')).size / mb, p50BeforeMs: before.p50, p50Ms: during.p50, p99BeforeMs: before.p99, p99Ms: during.p99, maxMs: during.max,
+  };
 }

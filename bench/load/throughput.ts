@@ -1,117 +1,66 @@
-/**
- * Measures requests per second and latencies with redis-benchmark, with Tessera and redis-server in turn within the same minutes.
- * The processor time of a request, summed over all threads, is meaningful even if others use the machine.
- */
+/** Measures the CPU time, the rate and the p99 of commands on strings, without and with an AOF. */
+import { Random } from '../../src/base/random.ts';
+import { encodeRequest } from '../../src/protocol/encode-request.ts';
 import type { Server } from '../../test/support/server.ts';
-import { limitOf, limitRemark } from '../support/blind-server.ts';
-import type { Contestant } from '../support/contestants.ts';
-import { redisBenchmark } from '../support/redis-benchmark.ts';
-import type { Load, Measured } from '../support/redis-benchmark.ts';
-import { processorSeconds } from '../support/processor-time.ts';
-import { grouped, percent, round, times } from '../support/report.ts';
-import type { Report } from '../support/report.ts';
-import { median, medianRatio } from '../support/statistics.ts';
+import type { StartOptions } from '../../test/support/start-server.ts';
+import { type Contestant, withServers } from '../support/contestants.ts';
+import { flood } from '../support/flood.ts';
+import { loadKeys } from '../support/loader.ts';
+import { grouped, type Report } from '../support/report.ts';
+import { benchmark, compare, type Compared, type Effort, quoteRatios, reportCosts, reportLatencies, usualLoad, type Workload } from '../support/workloads.ts';
 
-export interface ThroughputOptions {
-  readonly tests: readonly string[];
-  readonly pipelines: readonly number[];
-  readonly valueSizes: readonly number[];
-  readonly rounds: number;
-  /** The number of requests in one run; undefined for as many as take about a second. */
-  readonly requestCount: number | undefined;
-  /** The number of keys from which random ones are used; 100,000 by default. */
-  readonly keyCount?: number;
-  /** The default number of requests is divided by this. */
-  readonly hurry: number;
+const { clientCount, keyCount, valueBytes } = usualLoad;
+const setting = `${clientCount} clients, ${grouped(keyCount)} random keys, values of ${valueBytes} bytes`;
+export const value = 'x'.repeat(valueBytes);
+
+export async function measureThroughput(contestants: readonly Contestant[], effort: Effort, report: Report): Promise<void> {
+  report.section(`Strings: ${setting}, ${effort.rounds} rounds`);
+  const execReplies = '+OK\r\n+QUEUED\r\n+QUEUED\r\n+QUEUED\r\n*3\r\n+OK\r\n+OK\r\n+OK\r\n';
+  reportAll(contestants, await compareOnKeys(contestants, {}, [
+    ...[1, 16, 64].flatMap((pipeline) => [pipelined('get', pipeline), pipelined('set', pipeline)]),
+    benchmark('MGET of 10 -P 16', ['MGET', ...Array<string>(10).fill('key:__rand_int__')]),
+    flooded('MULTI of 3 SETs -P 4', 4, execReplies.length, (key) => [['MULTI'], ...[0, 1, 2].map(() => ['SET', key(), value]), ['EXEC']]),
+    benchmark('SET of 1 KB -P 16', 'set', { valueBytes: 1024 }),
+  ], effort), report);
 }
 
-interface NamedLoad extends Load {
-  readonly test: string;
+/** All servers write to the same disk before they answer, and the figures include their syncs. */
+export async function measureLogged(contestants: readonly Contestant[], effort: Effort, report: Report): Promise<void> {
+  report.section(`With \`appendonly yes\` and \`appendfsync everysec\`: ${setting}, ${effort.rounds} rounds`);
+  const config = { appendonly: 'yes', appendfsync: 'everysec', 'auto-aof-rewrite-percentage': '0' };
+  reportAll(contestants, await compareOnKeys(contestants, config, [pipelined('set', 1), pipelined('set', 16)], effort), report);
 }
 
-interface Run extends Measured {
-  readonly processorUs: number;
+/** Compares new servers that have all the keys for which the workloads ask. */
+export async function compareOnKeys(contestants: readonly Contestant[], config: StartOptions['config'], workloads: readonly Workload[], effort: Effort): Promise<Compared[]> {
+  return await withServers(contestants, config, async (servers) => {
+    for (const { address } of servers) await loadKeys(address.port, keyCount, valueBytes);
+    return await compare(contestants, servers, workloads, effort);
+  });
 }
 
-const clientCount = 50;
-const usualKeyCount = 100_000;
-/** Tests that have no value. */
-const valueless = new Set(['incr']);
-/** Returns the number of requests that take about a second at a pipeline depth. A request of MSET sets ten keys. */
-const usualRequestCount = (pipeline: number, test: string): number =>
-  Math.round(pipeline < 4 ? 50_000 : pipeline < 32 ? 500_000 : 1_000_000) / (test === 'mset' ? 5 : 1);
-
-export async function measureThroughput(contestants: readonly Contestant[], options: ThroughputOptions, report: Report): Promise<void> {
-  report.section(`Throughput: ${clientCount} clients, ${grouped(options.keyCount ?? usualKeyCount)} random keys, medians of ${options.rounds} rounds`);
-  const servers: Server[] = [];
-  try {
-    for (const contestant of contestants) servers.push(await contestant.start());
-    const rows: string[][] = [];
-    for (const load of loads(options)) {
-      const { done, limits } = await runs(servers, load, options.rounds);
-      const row = rowOf(load, done, limits);
-      console.log(row.join('  '));
-      rows.push(row);
-    }
-    report.table(headings(contestants.map(({ name }) => name)), rows);
-    if (contestants.length > 1) report.remark(limitRemark);
-  } finally {
-    for (const server of servers) await server.kill();
-  }
+/** Returns a workload whose clients each send the same `depth` requests again and again, which takes the load generator next to no CPU time. */
+export function flooded(name: string, depth: number, replyBytes: number, request: (key: () => string) => string[][]): Workload {
+  const random = new Random(1);
+  const key = (): string => `key:${String(random.below(keyCount)).padStart(12, '0')}`;
+  const prepared = Array.from({ length: clientCount }, () => Buffer.concat(Array.from({ length: depth }, () => request(key)).flat().map((words) => encodeRequest(...words))));
+  return {
+    name,
+    run: async ({ address }: Server, wanted) => {
+      const pipelineCount = Math.ceil(wanted / (clientCount * depth));
+      const seconds = await flood(address.port, { clientCount, pipelineCount, pipeline: (client) => prepared[client]!, replyBytes: replyBytes * depth });
+      const count = clientCount * pipelineCount * depth;
+      return { count, perSecond: count / seconds };
+    },
+  };
 }
 
-function headings(names: readonly string[]): string[] {
-  const perServer = (unit: string): string[] => names.map((name) => `${name} ${unit}`);
-  const ratio = names.length > 1 ? ['ratio', 'limit'] : [];
-  return ['test', 'value', 'pipeline', ...perServer('req/s'), ...ratio, ...['p50 ms', 'p99 ms', 'CPU µs/req', 'load busy'].flatMap(perServer)];
+function pipelined(test: string, pipeline: number): Workload {
+  return benchmark(`${test.toUpperCase()} -P ${pipeline}`, test, { pipeline });
 }
 
-function loads({ tests, pipelines, valueSizes, requestCount, keyCount = usualKeyCount, hurry }: ThroughputOptions): NamedLoad[] {
-  return tests.flatMap((test) => (valueless.has(test) ? [valueSizes[0]!] : valueSizes).flatMap((valueBytes) => pipelines.map((pipeline) => ({
-    test, pipeline, valueBytes, clientCount, keyCount,
-    requestCount: requestCount ?? Math.ceil(usualRequestCount(pipeline, test) / hurry),
-  }))));
-}
-
-/**
- * Returns the runs of each server, and the limits that no server could exceed. The order is reversed each time, so that no server
- * always runs on a warmer machine.
- */
-async function runs(servers: readonly Server[], load: Load, roundCount: number): Promise<{ done: Run[][]; limits: number[] }> {
-  const done: Run[][] = servers.map(() => []);
-  const limits: number[] = [];
-  for (const { address } of servers) await warmUp(address.port, load);
-  for (let turn = 0; turn < roundCount; turn++) {
-    const order = [...servers.keys()];
-    for (const index of turn % 2 === 0 ? order : order.toReversed()) done[index]!.push(await run(servers[index]!, load));
-    limits.push(await limitOf(servers[0]!, load));
-  }
-  return { done, limits };
-}
-
-async function run({ pid, address }: Server, load: Load): Promise<Run> {
-  const beforeSeconds = processorSeconds(pid);
-  const measured = await redisBenchmark(address.port, load);
-  return { ...measured, processorUs: ((processorSeconds(pid) - beforeSeconds) / load.requestCount) * 1e6 };
-}
-
-/**
- * Runs the load before it is measured. Reads then find their values, and no round includes Node's compiling, which goes on for
- * the first 60 000 requests.
- */
-async function warmUp(port: number, load: Load): Promise<void> {
-  if (load.test === 'get') await redisBenchmark(port, { ...load, test: 'set', pipeline: 16, requestCount: 5 * load.keyCount });
-  await redisBenchmark(port, load);
-}
-
-function rowOf(load: NamedLoad, done: readonly (readonly Run[])[], limits: readonly number[]): string[] {
-  const medians = (pick: (one: Run) => number): number[] => done.map((some) => median(some.map(pick)));
-  const [rates, reference] = done.map((some) => some.map(({ requestsPerSecond }) => requestsPerSecond));
-  return [
-    load.test.toUpperCase(), valueless.has(load.test) ? '-' : `${load.valueBytes} B`, String(load.pipeline),
-    ...medians(({ requestsPerSecond }) => requestsPerSecond).map(grouped),
-    ...(reference === undefined ? [] : [rates!, limits].map((some) => times(medianRatio(some, reference)))),
-    ...medians(({ p50Ms }) => p50Ms).map(round), ...medians(({ p99Ms }) => p99Ms).map(round),
-    ...medians(({ processorUs }) => processorUs).map(round), ...medians(({ loadBusy }) => loadBusy).map(percent),
-  ];
+function reportAll(contestants: readonly Contestant[], compared: readonly Compared[], report: Report): void {
+  reportCosts(contestants, compared, 'request', report);
+  reportLatencies(contestants, compared, report);
+  quoteRatios(contestants, compared, report);
 }

@@ -1,5 +1,5 @@
 /**
- * Compares vector sets: processor time of VADD and VSIM, memory an element, and how many of the really nearest elements a search finds. The
+ * Compares vector sets: CPU time of VADD and VSIM, memory an element, and how many of the really nearest elements a search finds. The
  * servers take turns, and get the same vectors. Those are made of a few directions that all share, with some noise, as embeddings are.
  * A redis-server before version 8 has no vector sets. Later ones search in threads whose time is lost with them, so NOTHREAD keeps them from that.
  */
@@ -112,7 +112,7 @@ export class VectorSource {
   }
 }
 
-/** Returns the microseconds of processor time that the server takes for each command. */
+/** Returns the microseconds of CPU time that the server takes for each command. */
 async function cost({ client, server }: Subject, commands: readonly (readonly Word[])[]): Promise<number> {
   await delay(restMs);
   const before = processorSeconds(server.pid);

@@ -54,12 +54,12 @@ export async function measureWaiting(contestants: readonly Contestant[], hurry: 
     const [ours, theirs] = figures.map(of);
     return [name, show(median(ours!)), theirs === undefined ? '-' : show(median(theirs)), theirs === undefined ? '-' : times(medianRatio(ours!, theirs))];
   };
-  report.table(['', 'tessera', 'redis-server', 'ratio'], [
+  report.table(['', contestants[0]!.name, contestants[1]?.name ?? 'Redis', 'ratio'], [
     row('LPUSH to BLPOP and back, p50 µs', ({ p50Us }) => p50Us, round),
     row('the same, p99 µs', ({ p99Us }) => p99Us, round),
     row(`elements a second, ${consumerCount} consumers`, ({ elementsPerSecond }) => elementsPerSecond, grouped),
-    row('processor µs an element', ({ usPerElement }) => usPerElement, round),
-    row(`processor % of ${grouped(10_000 / hurry)} clients that wait`, ({ idlePercent }) => [idlePercent], round),
+    row('CPU µs an element', ({ usPerElement }) => usPerElement, round),
+    row(`CPU % of ${grouped(10_000 / hurry)} clients that wait`, ({ idlePercent }) => [idlePercent], round),
     row('bytes of the process for each of them', ({ bytesPerClient }) => [bytesPerClient], grouped),
   ]);
 }

@@ -1,6 +1,6 @@
 /**
  * Measures what commands that read, copy, combine or free whole collections cost, by the size of the collection. Tessera and
- * redis-server take turns. A figure is the server's processor time for each element, so it stays the same if the time grows in
+ * redis-server take turns. A figure is the server's CPU time for each element, so it stays the same if the time grows in
  * proportion. It includes neither the client nor other work on the machine.
  */
 import { setTimeout as pause } from 'node:timers/promises';
@@ -63,7 +63,7 @@ const probes: readonly Probe[] = [
 ];
 
 export async function measureWholeValues(contestants: readonly Contestant[], sizes: readonly number[], rounds: number, only: readonly string[], report: Report): Promise<void> {
-  report.section(`Whole collections: µs of processor time an element by size, medians of ${rounds} rounds`);
+  report.section(`Whole collections: µs of CPU time an element by size, medians of ${rounds} rounds`);
   const wanted = probes.filter(({ name }) => only.length === 0 || only.some((word) => name.includes(word)));
   const rows: string[][] = wanted.map(({ name }) => [name]);
   const servers: Server[] = [];
@@ -106,7 +106,7 @@ async function compare(servers: readonly Server[], clients: readonly RespClient[
   return row;
 }
 
-/** Returns the milliseconds of the server's processor time that a probe's commands take beyond those of a PING. */
+/** Returns the milliseconds of the server's CPU time that a probe's commands take beyond those of a PING. */
 async function timeOf(server: Server, client: RespClient, { before, commands }: Probe): Promise<number> {
   await send(client, [clearing, ...(before ?? [])]);
   const timed = await commands(client);

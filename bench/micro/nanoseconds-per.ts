@@ -1,4 +1,4 @@
-/** Returns the nanoseconds of this thread's processor time for each operation. Other processes affect that less than a clock. */
+/** Returns the nanoseconds of this thread's CPU time for each operation. Other processes affect that less than a clock. */
 export function nanosecondsPer(operations: number, work: () => void): number {
   const before = process.threadCpuUsage();
   work();

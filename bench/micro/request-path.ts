@@ -1,5 +1,5 @@
 /**
- * Measures the nanoseconds of processor time of a request in our own code, and the bytes that it allocates on the JavaScript
+ * Measures the nanoseconds of CPU time of a request in our own code, and the bytes that it allocates on the JavaScript
  * heap. A request is parsed, routed, executed by the door on a shard whose lock is free, and answered, with sockets that take everything at
  * once. What redis-benchmark measures beyond that is the system's work between sockets. The flags of src/node-options.txt
  * make a difference.

@@ -1,5 +1,5 @@
 /**
- * Measures what reading and writing a socket costs: the processor time of a server that only answers PING, under redis-benchmark,
+ * Measures what reading and writing a socket costs: the CPU time of a server that only answers PING, under redis-benchmark,
  * for several ways to read ('data' events; the listeners, which read into one shared buffer) and to write. Processor time is
  * measured because the load generator shares the machine. The ways take turns, and medians are shown.
  *
@@ -68,10 +68,10 @@ async function compare(): Promise<void> {
   }
   const rows = ways.map((way) => [...way.split(':'), round(median(costs.get(way)!)), ...[...costs.get(way)!].toSorted((a, b) => a - b).map(round)]);
   const rounds = Array.from({ length: Number(values.rounds) }, (_, index) => String(index + 1));
-  new Report().table(['read', 'write', 'CPU µs a request', ...rounds], rows);
+  new Report('socket-read').table(['read', 'write', 'CPU µs a request', ...rounds], rows);
 }
 
-/** Returns the microseconds of the server's processor time for each request. */
+/** Returns the microseconds of the server's CPU time for each request. */
 async function processorUs(way: string): Promise<number> {
   const serving: Serving = { way, port: await claimPort(), tls: values.tls ? certificates() : undefined };
   const server = fork(import.meta.filename, ['--serve', JSON.stringify(serving)]);

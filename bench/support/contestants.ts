@@ -1,13 +1,15 @@
-/** The two servers that are compared, on free ports of this host and with nothing kept on disk. */
-import { cpus, loadavg } from 'node:os';
+/** The servers that are compared, on free ports of this host and with nothing kept on disk. */
+import { cpus, release, type } from 'node:os';
 import { thisHost, usualDoors } from '../../src/config/thread-counts.ts';
-import { redisVersion, valkeyVersion } from '../../test/support/redis-binary.ts';
+import { newestOf } from '../../test/support/redis-binary.ts';
 import type { RespClient } from '../../test/support/resp-client.ts';
 import type { Server } from '../../test/support/server.ts';
-import { connect, startRedis, startTessera } from '../../test/support/start-server.ts';
+import { connect, startProgram, startTessera } from '../../test/support/start-server.ts';
 import type { StartOptions } from '../../test/support/start-server.ts';
 
 export interface Contestant {
+  readonly kind: 'tessera' | 'redis' | 'valkey';
+  /** For a peer this includes its version. */
   readonly name: string;
   readonly start: (config?: StartOptions['config'], port?: number) => Promise<Server>;
 }
@@ -16,15 +18,44 @@ const logTailLength = 4000;
 /** How long a start may take. Some servers load much data first. */
 const readyTimeoutMs = 300_000;
 
-/** Returns Tessera. If `shards` is undefined, it has its default. */
-export function tessera(shards: number | undefined): Contestant {
-  return { name: 'tessera', start: (config, port) => startTessera(startOptions({ 'io-threads': String(usualDoors(thisHost())), ...config }, port, shards)) };
+/** Returns Tessera. What is undefined has its default. */
+export function tessera(shards: number | undefined, doors?: number): Contestant {
+  const counts = [[shards, 'shard'], [doors, 'door']].flatMap(([count, unit]) => (count === undefined ? [] : `${count} ${unit}${count === 1 ? '' : 's'}`));
+  return {
+    kind: 'tessera', name: ['Tessera', ...counts].join(', '),
+    start: (config, port) => startTessera(startOptions({ 'io-threads': String(doors ?? usualDoors(thisHost())), ...config }, port, shards)),
+  };
 }
 
-/** Returns the redis-server of this host, or undefined if there is none. */
-export function redis(): Contestant | undefined {
-  if (redisVersion() === undefined) return undefined;
-  return { name: 'redis', start: (config, port) => startRedis(startOptions(config, port, undefined)) };
+/** Returns the newest server of each kind that this host has. */
+export function peers(kinds: readonly ('redis' | 'valkey')[] = ['redis', 'valkey']): Contestant[] {
+  return kinds.flatMap((kind): Contestant[] => {
+    const newest = newestOf(kind);
+    if (newest === undefined) return [];
+    const name = newest.name.replace(/^\S+/, kind === 'redis' ? 'Redis' : 'Valkey');
+    return [{ kind, name, start: (config, port) => startProgram(newest.command, startOptions(config, port, undefined)) }];
+  });
+}
+
+/** Runs `use` with a new server of each contestant, and kills them after that. */
+export async function withServers<T>(contestants: readonly Contestant[], config: StartOptions['config'], use: (servers: Server[]) => Promise<T>): Promise<T> {
+  const servers: Server[] = [];
+  try {
+    for (const { start } of contestants) servers.push(await start(config));
+    return await use(servers);
+  } finally {
+    await Promise.all(servers.map((server) => server.kill()));
+  }
+}
+
+/** Runs `use` with a new client of a server, and closes that. */
+export async function withClient<T>(server: Server, use: (client: RespClient) => Promise<T>): Promise<T> {
+  const client = await connect(server, 'tcp', 120_000);
+  try {
+    return await use(client);
+  } finally {
+    client.close();
+  }
 }
 
 /** Runs `use` with a new server and a client of it. Both end after that. */
@@ -46,19 +77,13 @@ export async function withServer<T>(
   }
 }
 
-/**
- * Returns the facts on which the figures depend, one in each line. They are collected before the run, so that the load average is
- * that of other work.
- */
+/** Returns the facts on which the figures depend, one in each line. */
 export function machineFacts(): string[] {
-  const processors = cpus();
+  const cores = cpus();
   return [
-    `CPU: ${processors[0]?.model ?? 'unknown'}, ${processors.length} cores`,
-    `Node: ${process.version}`,
-    `redis-server: ${redisVersion() ?? 'not installed'}`,
-    `valkey-server: ${valkeyVersion() ?? 'not installed'}`,
-    `Date: ${new Date().toISOString()}`,
-    `Load average before the run: ${loadavg()[0]!.toFixed(2)}`,
+    `Date: ${new Date().toISOString().slice(0, 16).replace('T', ' ')} UTC`,
+    `Machine: ${cores[0]?.model ?? 'unknown CPU'}, ${cores.length} cores, ${type()} ${/^[\d.]*/.exec(release())![0]}, Node ${process.version}`,
+    `Peers installed: ${peers().map(({ name }) => name).join(', ') || 'none'}`,
   ];
 }
 

@@ -12,8 +12,8 @@ const windowBatches = 4;
 const keyDigits = 12;
 const reply = Buffer.from('+OK\r\n');
 
-/** Loads the keys. Rejects if a reply is not OK. */
-export async function loadKeys(port: number, keyCount: number, valueBytes: number): Promise<void> {
+/** Loads the keys from the number `firstKey` on. Rejects if a reply is not OK. */
+export async function loadKeys(port: number, keyCount: number, valueBytes: number, firstKey = 0): Promise<void> {
   const socket = connect({ port, host: '127.0.0.1', noDelay: true });
   await once(socket, 'connect');
   let answeredBytes = 0;
@@ -34,7 +34,7 @@ export async function loadKeys(port: number, keyCount: number, valueBytes: numbe
   for (let first = 0; first < keyCount; first += batchCount) {
     const count = Math.min(batchCount, keyCount - first);
     await untilAnswered(first - windowBatches * batchCount);
-    socket.write(batch(first, count, valueBytes));
+    socket.write(batch(firstKey + first, count, valueBytes));
   }
   await untilAnswered(keyCount);
   failed.catch(() => undefined);

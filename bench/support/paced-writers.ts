@@ -186,7 +186,7 @@ export class PacedWriters {
     const keys = Array.from(this.#acknowledged.keys()).filter((key) => this.#acknowledged[key] !== 0);
     const replies = linesOf(socket, keys.length * 2);
     for (let i = 0; i < keys.length; i += 1000) {
-      const isTaken = socket.write(keys.slice(i, i + 1000).map((key) => `*2\r\n$3\r\nGET\r\n$12\r\n${nameOf(key)}\r\n`).join(''));
+      const isTaken = socket.write(keys.slice(i, i + 1000).map((key) => `*2\r\n$3\r\nGET\r\n$16\r\n${nameOf(key)}\r\n`).join(''));
       if (!isTaken) await once(socket, 'drain');
     }
     const lines = await replies;
@@ -198,8 +198,9 @@ export class PacedWriters {
   }
 }
 
+/** The keys are those of loader.ts. */
 function nameOf(key: number): string {
-  return `key:${String(key).padStart(8, '0')}`;
+  return `key:${String(key).padStart(12, '0')}`;
 }
 
 async function linesOf(socket: Socket, count: number): Promise<string[]> {

@@ -1,5 +1,7 @@
-/** Measures the processor time of another process. */
+/** Measures the CPU time of another process. */
 import { readdirSync, readFileSync } from 'node:fs';
+
+const ticksPerSecond = 100;
 
 /**
  * Returns the seconds that all current threads of the process have used, or NaN if the system does not tell. It is the
@@ -26,4 +28,10 @@ export function threadTimes(pid: number): ThreadTime[] {
     name: readFileSync(`${folder}/${thread}/comm`, 'utf8').trim(),
     seconds: Number(readFileSync(`${folder}/${thread}/schedstat`, 'utf8').split(' ')[0]) / 1e9,
   }));
+}
+
+/** Returns the seconds that the ended children of a process have used. */
+export function childSeconds(pid: number): number {
+  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').replace(/^.*\) /s, '').split(' ');
+  return (Number(fields[13]) + Number(fields[14])) / ticksPerSecond;
 }

@@ -1,11 +1,22 @@
 /**
- * The report of a run: tables with titles, and remarks. They are shown as they come, and kept as Markdown for the results file.
+ * The report of a part: tables with titles, charts and remarks. They are shown as they come, and kept as Markdown for the results file.
  * Columns of figures are aligned right.
  */
+import { type Chart, drawChart } from './chart.ts';
+import { median } from './statistics.ts';
+
 export type Cell = string | number;
 
 export class Report {
+  readonly part: string;
+  /** SVG by file name. */
+  readonly charts = new Map<string, string>();
+  readonly figures = new Map<string, string>();
   readonly #parts: string[] = [];
+
+  constructor(part: string) {
+    this.part = part;
+  }
 
   section(title: string): void {
     this.#add(`\n## ${title}\n`);
@@ -25,6 +36,17 @@ export class Report {
     this.#add(`${line(headings)}\n${rule}\n${cells.slice(1).map(line).join('\n')}\n`);
   }
 
+  chart(chart: Chart, show = round): void {
+    const file = `${this.part}${this.charts.size === 0 ? '' : `-${this.charts.size + 1}`}.svg`;
+    this.charts.set(file, drawChart(chart, show));
+    this.#parts.push(`![${chart.title}](${file})\n`);
+  }
+
+  /** Keeps a figure that the docs can quote by its name (results.ts). */
+  figure(name: string, text: string): void {
+    this.figures.set(name, text);
+  }
+
   get markdown(): string {
     return this.#parts.join('\n');
   }
@@ -40,6 +62,13 @@ export function round(value: number): string {
   if (!Number.isFinite(value)) return '-';
   const digits = Math.abs(value) >= 100 ? 0 : Math.abs(value) >= 10 ? 1 : 2;
   return value.toFixed(digits);
+}
+
+/** Returns the median of the rounds' values, and half their range as a share of it, such as `1.20 ±4%`. */
+export function spread(values: readonly number[], show = round): string {
+  const middle = median(values);
+  if (values.length < 2 || !(middle > 0)) return show(middle);
+  return `${show(middle)} ±${percent((Math.max(...values) - Math.min(...values)) / 2 / middle)}`;
 }
 
 /** Returns a share as text, such as `97%` for `0.973`. */

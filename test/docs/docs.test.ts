@@ -1,8 +1,9 @@
-/** The manual is current: its command reference, its links, and the examples of README. */
+/** The manual is current: its command reference, its links, its figures, and the examples of README. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
+import { stalePages } from '../../bench/support/results.ts';
 import { commandReference, referencePath } from './command-reference.ts';
 
 const root = join(import.meta.dirname, '../..');
@@ -15,13 +16,18 @@ test('the command reference is that of the command table (npm run docs:commands)
 
 test('links lead to files and headings that exist, and README names every page', () => {
   const pages = globSync('docs/*.md', { cwd: root });
-  const broken = [...globSync('*.md', { cwd: root }), ...pages].flatMap((page) =>
-    Array.from(read(page).replaceAll(/```[^]*?```|`[^`\n]*`/g, '').matchAll(/\]\((?!\w+:)([^)#]*)(?:#([^)]*))?\)/g)).filter(([, file, anchor]) => {
+  const broken = [...globSync(['*.md', 'bench/results/*.md'], { cwd: root }), ...pages].flatMap((page) =>
+    Array.from(read(page).replaceAll(/```[^]*?```|`[^`\n]*`/g, '').matchAll(/\]\((?!\w+:)([^)# ]*)(?:#([^) ]*))?(?: "[^"]*")?\)/g)).filter(([, file, anchor]) => {
       const path = file === '' ? page : join(dirname(page), file!);
       return !existsSync(join(root, path)) || (anchor !== undefined && !anchors(path).includes(anchor));
     }).map(([link]) => `${page}: ${link}`));
   expect(broken).toEqual([]);
   expect(pages.filter((page) => !read('README.md').includes(`(${page})`))).toEqual([]);
+});
+
+test('the figures and charts that pages quote are those of bench/results', () => {
+  expect(stalePages().map(({ path }) => path)).toEqual([]);
+  expect(globSync(['*.md', 'docs/*.md'], { cwd: root }).filter((page) => read(page).includes('[?]('))).toEqual([]);
 });
 
 test("README's example of startServer() prints what it says", () => {

@@ -1,0 +1,46 @@
+/** A queue of BullMQ. The package comes from a folder outside of this tree: `npm install --prefix DIR bullmq`. */
+import { createRequire } from 'node:module';
+import { join, resolve } from 'node:path';
+
+/** A queue with one client that adds jobs, and a worker that does nothing for them. */
+export interface WorkedQueue {
+  /** Adds jobs as fast as the server takes them, and resolves when all are completed. */
+  doJobs(count: number): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** The parts of the package that are used here. */
+interface Client {
+  add(name: string, data: object): Promise<unknown>;
+  on(event: 'completed', listener: () => void): unknown;
+  waitUntilReady(): Promise<unknown>;
+  close(): Promise<void>;
+}
+type ClientClass = new (name: string, ...more: unknown[]) => Client;
+
+export const [addedAtOnce, concurrency] = [50, 20];
+let queueCount = 0;
+
+export function bullMqVersion(folder: string): string {
+  return (load(folder, 'bullmq/package.json') as { version: string }).version;
+}
+
+export async function openQueue(folder: string, port: number): Promise<WorkedQueue> {
+  const { Queue, Worker } = load(folder, 'bullmq') as Record<'Queue' | 'Worker', ClientClass>;
+  const [name, connection] = [`queue${queueCount++}`, { host: '127.0.0.1', port, maxRetriesPerRequest: null }];
+  const [adder, worker] = [new Queue(name, { connection }), new Worker(name, () => Promise.resolve(), { connection, concurrency })];
+  await Promise.all([adder.waitUntilReady(), worker.waitUntilReady()]);
+  return {
+    doJobs: async (count) => {
+      let missing = count;
+      const completed = new Promise<void>((done) => worker.on('completed', () => { if (--missing === 0) done(); }));
+      for (let left = count; left > 0; left -= addedAtOnce) await Promise.all(Array.from({ length: Math.min(left, addedAtOnce) }, () => adder.add('job', { left })));
+      await completed;
+    },
+    close: async () => { for (const client of [worker, adder]) await client.close(); },
+  };
+}
+
+function load(folder: string, name: string): unknown {
+  return createRequire(join(resolve(folder), 'package.json'))(name);
+}
