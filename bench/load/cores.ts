@@ -22,7 +22,6 @@ async function measureGain(effort: Effort, report: Report): Promise<void> {
     flooded('GET', depth, '$-1\r\n'.length, (key) => [['GET', `no${key()}`]]), flooded('SET', depth, '+OK\r\n'.length, (key) => [['SET', key(), value]]),
   ], effort);
   const names = contestants.map(({ name }) => name);
-  const gain = (row: Compared): number => medianRatio(rates(row)[1]!, rates(row)[0]!);
   report.table(['', ...names, '2 doors ÷ 1'], compared.map((row) => [row.name, ...rates(row).map((values) => spread(values, grouped)), times(gain(row))]));
   report.chart({ title: `Requests per second in pipelines of ${depth} (more is better)`, series: names, groups: compared.map((row) => ({ name: row.name, values: rates(row) })) }, grouped);
   for (const row of compared) report.figure(`${row.name}, 2 doors`, gain(row).toFixed(1));
@@ -37,4 +36,9 @@ async function measureCost(effort: Effort, report: Report): Promise<void> {
 
 function rates({ runs }: Compared): number[][] {
   return runs.map((own) => own.map(({ perSecond }) => perSecond));
+}
+
+/** Returns the rate of two doors as a multiple of that of one. */
+function gain(row: Compared): number {
+  return medianRatio(rates(row)[1]!, rates(row)[0]!);
 }
