@@ -11,7 +11,7 @@
  *
  * A server that several tests share belongs to the process that runs them, which TESSERA_LEASH_OWNER names, and ends after that one.
  */
-import { readSync, rmSync, writeSync } from 'node:fs';
+import { existsSync, readSync, rmSync, writeSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { advanceClocks, holdClocks } from '../base/clock.ts';
@@ -99,13 +99,18 @@ export class Leash {
 
   /** Ends with the process that ran the tests. The folder of its servers is of no more use. */
   #endWithRun(): never {
-    if (this.#directory !== undefined) rmSync(dirname(this.#directory), { recursive: true, force: true });
+    if (this.#directory !== undefined) removeSharedFolder(dirname(this.#directory));
     process.exit(0);
   }
 
   #removeFiles(): void {
     if (this.#directory !== undefined) rmSync(this.#directory, { recursive: true, force: true });
   }
+}
+
+/** Removes a folder that other servers may be removing too. rmSync stops without an error at an entry that another process has just removed. */
+export function removeSharedFolder(path: string): void {
+  while (existsSync(path)) rmSync(path, { recursive: true, force: true });
 }
 
 function isRunning(pid: number): boolean {

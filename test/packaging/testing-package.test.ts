@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, wr
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
 import { makeTempDir } from '../support/temp-dir.ts';
-import { until } from '../support/until.ts';
+import { patienceMs } from '../support/until.ts';
 
 const root = new URL('../..', import.meta.url).pathname;
 const megabyte = 1024 * 1024;
@@ -92,5 +92,6 @@ it.each(['vitest', 'jest'])('each file of %s begins with a clean server, and non
   writeFileSync(join(folder, 'jest.config.cjs'), "module.exports = { setupFiles: ['tessera-testing/jest'], testMatch: ['**/*.test.cjs'], maxWorkers: 2 };");
   const command = runner === 'jest' ? ['../node_modules/jest/bin/jest.js'] : ['../node_modules/vitest/vitest.mjs', 'run'];
   expect(run(command, folder)).toBe('passed');
-  await until('the servers and their files have gone', () => readdirSync(temporary).filter((name) => name.startsWith('tessera-')).length === 0, 20_000);
+  const leftFiles = () => readdirSync(temporary, { recursive: true, encoding: 'utf8' }).filter((path) => path.startsWith('tessera-'));
+  await expect.poll(leftFiles, { timeout: patienceMs }).toEqual([]);
 });
