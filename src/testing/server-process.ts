@@ -4,7 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -40,6 +40,8 @@ export class ServerProcess {
   constructor(words: readonly string[], directory = makeDirectory(), owner?: number) {
     this.#directory = directory;
     const { program, words: before, environment } = launchCommand();
+    // An attempt before this one, whose port was taken, has removed it.
+    mkdirSync(directory, { recursive: true });
     this.#child = spawn(program, [...before, '--dir', directory, ...words], {
       stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
       env: {
@@ -136,5 +138,7 @@ export class ServerProcess {
 }
 
 export function makeDirectory(): string {
+  // This throws where no server can be started, before anything is left behind.
+  launchCommand();
   return mkdtempSync(join(tmpdir(), 'tessera-'));
 }
