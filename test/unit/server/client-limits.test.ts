@@ -1,0 +1,18 @@
+/** A client that is closed at its output limit counts once, however long its socket takes to close. */
+import { expect, test } from 'vitest';
+import type { Session } from '../../../src/door/clients/session.ts';
+import { ClientLimits } from '../../../src/server/client-limits.ts';
+
+test('a client at its output limit is counted and logged once', () => {
+  const session = { connection: { isClosed: false, output: { pendingBytes: 200 } }, replies: { earlyBytes: 0 }, wait: {}, noteTaken: () => {} } as unknown as Session;
+  const events: string[] = [];
+  const limits = new ClientLimits({
+    config: { values: { timeout: 0, 'client-output-buffer-limit': { normal: { hardBytes: 100, softBytes: 0, softSeconds: 0 } } } },
+    replication: { isReplicaOf: () => false },
+    stats: { add: () => events.push('counted') },
+    logger: { warning: () => events.push('logged') },
+    door: { sessions: [session], closeNow: () => Object.assign(session.connection, { isClosed: true }) },
+  } as unknown as ConstructorParameters<typeof ClientLimits>[0]);
+  for (const nowMs of [1000, 2000]) limits.everySecond(nowMs);
+  expect([events, session.connection.isClosed]).toEqual([['counted', 'logged'], true]);
+});
