@@ -4,6 +4,7 @@
  */
 import { SLOT_COUNT } from '../base/crc16.ts';
 import type { Health } from '../health/health.ts';
+import { isWitness } from './replies.ts';
 import type { NodeLine } from './replies.ts';
 import type { NodeFigures } from './node-figures.ts';
 import { countSlots, rangesOf, rangesText, slotsOutside } from './slot-ranges.ts';
@@ -34,7 +35,7 @@ export type NodeState = 'ok' | 'suspected' | 'failed' | 'joining' | 'no address'
 export interface NodeView {
   readonly id: string;
   readonly address: string;
-  readonly role: 'primary' | 'replica';
+  readonly role: 'primary' | 'replica' | 'witness';
   readonly primaryId?: string;
   readonly state: NodeState;
   /** Why the node could not be asked. */
@@ -65,7 +66,7 @@ export interface ClusterView {
   /** The number of slots whose nodes have not failed. */
   readonly slotsCovered: number;
   readonly epoch: number;
-  /** The nodes: primaries in the order of their slots, each followed by its replicas. */
+  /** The nodes: primaries in the order of their slots, each followed by its replicas, and then witnesses. */
   readonly nodes: readonly NodeView[];
   readonly slotsWithoutNode: readonly SlotRange[];
   readonly moves: readonly Move[];
@@ -106,7 +107,7 @@ function viewNode(line: NodeLine, answer: NodeAnswer | undefined): NodeView {
   return {
     id,
     address: addressText(host, port),
-    role: line.flags.includes('slave') ? 'replica' : 'primary',
+    role: line.flags.includes('slave') ? 'replica' : isWitness(line) ? 'witness' : 'primary',
     ...(primaryId === undefined ? {} : { primaryId }),
     state: stateOf(line.flags, answer),
     ...(answer !== undefined && 'failure' in answer ? { failure: answer.failure } : {}),
@@ -134,6 +135,7 @@ function inOrder(nodes: readonly NodeView[]): NodeView[] {
   return [
     ...primaries.flatMap((primary) => [primary, ...replicas.filter(({ primaryId }) => primaryId === primary.id)]),
     ...replicas.filter(({ primaryId }) => primaryId === undefined || !known.has(primaryId)),
+    ...nodes.filter(({ role }) => role === 'witness').toSorted(byPlace),
   ];
 }
 
@@ -145,7 +147,7 @@ function withSuccession(nodes: readonly NodeView[], lines: readonly NodeLine[]):
   const mayLead = new Set(lines.filter(({ flags }) => !flags.includes('nofailover')).map(({ id }) => id));
   const offsetOf = ({ figures }: NodeView): number => figures?.replicationOffset ?? -1;
   return nodes.map((node) => {
-    if (node.role === 'primary' || node.figures === undefined) return node;
+    if (node.role !== 'replica' || node.figures === undefined) return node;
     const primary = nodes.find(({ id }) => id === node.primaryId);
     const candidates = nodes.filter((other) =>
     other.primaryId === node.primaryId && other.state === 'ok' && other.figures?.isLinked === true && mayLead.has(other.id));

@@ -49,8 +49,8 @@ export function recallCluster(nodes: readonly LocalNode[], failure: string): Col
 
 async function askSeed({ address, access }: Seed): Promise<Pick<Collected, 'lines' | 'state' | 'epoch'>> {
   return await withClient(address, access, async (client) => {
-    const info = parseInfo(await client.text('CLUSTER', 'INFO'));
-    const lines = parseNodeLines(await client.text('CLUSTER', 'NODES'));
+    const clusterInfo = await client.text('CLUSTER', 'INFO');
+    const [info, lines] = [parseInfo(clusterInfo), parseNodeLines(await client.text('CLUSTER', 'NODES'), clusterInfo)];
     const own = 'socketPath' in address ? { host: '127.0.0.1' } : address;
     return {
       // A node that is alone does not know its own address, and others may know it by one that cannot be reached from here.

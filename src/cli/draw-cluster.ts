@@ -46,9 +46,10 @@ export function drawCluster(view: ClusterView, canvas: Canvas): string[] {
 function headLine({ state, isWell, nodes, slotsAssigned, slotsCovered, epoch }: ClusterView, paint: Paint): string {
   const countOf = (role: NodeView['role']): number => nodes.filter((node) => node.role === role).length;
   const replicas = countOf('replica') === 0 ? '' : `, ${plural(countOf('replica'), 'replica')}`;
+  const witnesses = countOf('witness') === 0 ? '' : `, ${plural(countOf('witness'), 'witness', 'witnesses')}`;
   const [count, word] = state === 'down' ? [slotsAssigned, ''] : [slotsCovered, ' covered'];
   const slots = count === SLOT_COUNT ? `all ${SLOT_COUNT} slots` : `${count} of ${SLOT_COUNT} slots${word}`;
-  const facts = [slots, `${plural(countOf('primary'), 'primary', 'primaries')}${replicas}`, `epoch ${epoch}`];
+  const facts = [slots, `${plural(countOf('primary'), 'primary', 'primaries')}${replicas}${witnesses}`, `epoch ${epoch}`];
   const [style, words] = isWell ? (['green', 'ok'] as const) : headWords[state];
   return paintParts([[style, '●'], ' Cluster ', [style, words], ['dim', ` · ${facts.join(' · ')}`]], paint);
 }
@@ -62,6 +63,7 @@ function slotTable({ nodes, slotsWithoutNode }: ClusterView, { width, paint }: C
   const rows = nodes.map((node): StretchCell[] => {
     const { id, role, state, slots, slotCount } = node;
     const about: StretchCell[] = [nameCell(node), ['dim', id.slice(0, 8)], role, [stateStyles[state], state]];
+    if (role === 'witness') return [...about, '', ''];
     if (role === 'replica') return [...about, '', copyCell(node)];
     return [...about, String(slotCount), (places) => slotBar(slots, places, state === 'ok' ? styles.get(id)! : stateStyles[state])];
   });

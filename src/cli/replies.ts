@@ -17,8 +17,15 @@ export interface NodeLine {
   readonly open: readonly { readonly slot: number; readonly direction: 'to' | 'from'; readonly nodeId: string }[];
 }
 
-export function parseNodeLines(text: string): NodeLine[] {
-  return text.split('\n').map((line) => line.trim()).filter((line) => line !== '' && !line.startsWith('vars ')).map(parseNodeLine);
+/** Reads CLUSTER NODES or nodes.conf. The witnesses that `clusterInfo` or the file names get the flag `witness`, which no line has. */
+export function parseNodeLines(text: string, clusterInfo = ''): NodeLine[] {
+  const witnessIds = /witnesses[: ](\S*)/.exec(clusterInfo || text)?.[1] ?? '';
+  return text.split('\n').map((line) => line.trim()).filter((line) => line !== '' && !line.startsWith('vars ')).map(parseNodeLine)
+    .map((line) => (witnessIds.includes(line.id) ? { ...line, flags: [...line.flags, 'witness'] } : line));
+}
+
+export function isWitness({ flags }: NodeLine): boolean {
+  return flags.includes('witness');
 }
 
 export function isMyself({ flags }: NodeLine): boolean {

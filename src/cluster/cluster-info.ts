@@ -1,6 +1,7 @@
 /** Writes the text of CLUSTER INFO, line for line as Redis 7.0 does. */
 import { myself } from './state.ts';
 import type { SlotTable } from './slot-table.ts';
+import { votersOf, votingWitness, witnessesOf } from './voters.ts';
 
 /** The number of messages that have passed over the bus since the start, by their type in the bus's words: `ping`, `meet`, ... */
 export interface BusCounts {
@@ -31,6 +32,7 @@ export function clusterInfoText(table: SlotTable, counts: BusCounts, forming?: F
     ...messages('sent', counts.sentByType),
     ...messages('received', counts.receivedByType),
     `total_cluster_links_buffer_limit_exceeded:${counts.linksOverLimit}`,
+    ...witnessLines(table),
     ...(forming === undefined ? [] : [`cluster_forming_status:${forming.status}`]),
     ...(forming?.plan === undefined ? [] : [`cluster_forming_plan:${forming.plan}`]),
     '',
@@ -41,6 +43,12 @@ export function clusterInfoText(table: SlotTable, counts: BusCounts, forming?: F
 function myEpoch({ state }: SlotTable): bigint {
   const me = myself(state);
   return (state.nodes.get(me.primaryId) ?? me).configEpoch;
+}
+
+function witnessLines({ state }: SlotTable): string[] {
+  const ids = witnessesOf(state).map(({ id }) => id);
+  if (ids.length === 0) return [];
+  return [`cluster_witnesses:${ids.join()}`, `cluster_voting_witness:${votingWitness(state)?.id ?? ''}`, `cluster_voters:${votersOf(state).length}`];
 }
 
 function messages(direction: string, byType: ReadonlyMap<string, number>): string[] {

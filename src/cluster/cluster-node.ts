@@ -13,9 +13,9 @@ import { ClusterCore } from './core/cluster-core.ts';
 import type { Output } from './core/output.ts';
 import type { BusMessage } from './bus/message.ts';
 import { bumpEpoch, resetNode, setConfigEpoch } from './epoch-operations.ts';
-import { asReplica, withoutMember } from './member-operations.ts';
+import { announcing, asReplica, misuseOfWitness, withoutMember } from './member-operations.ts';
 import type { FailoverKind } from './core/manual-failover.ts';
-import { NodeFlag, clientAddressOf, clientIp, clientPort, clientPorts, isReplica } from './node-info.ts';
+import { clientIp, clientPort, clientPorts, isReplica } from './node-info.ts';
 import type { NodeInfo } from './node-info.ts';
 import { nodeLines } from './node-lines.ts';
 import type { ReplicationPort } from './replication-port.ts';
@@ -30,7 +30,7 @@ import type { Handover, SlotTable } from './slot-table.ts';
 import { StateKeeper } from './state-keeper.ts';
 import type { StateFile } from './state-keeper.ts';
 import { NO_OWNER } from './slot-owners.ts';
-import { memberOf, myself, replicasOf, withMyAddress, withNode } from './state.ts';
+import { memberOf, myself, replicasOf } from './state.ts';
 import type { ClusterState, Outcome } from './state.ts';
 import { clusterShards, servedRanges } from './topology.ts';
 import type { ClusterShard, ServedRange } from './topology.ts';
@@ -278,6 +278,8 @@ export class ClusterNode {
   adopt(outcome: Outcome, canWait = false): string | undefined {
     if (typeof outcome === 'string') return outcome;
     if (outcome === this.state) return undefined;
+    const misuse = misuseOfWitness(outcome);
+    if (misuse !== undefined && misuseOfWitness(this.state) === undefined) return misuse;
     const failure = this.#keeper.keep(outcome);
     if (failure !== undefined) return failure;
     this.#core.adopt(this.#host.now(), outcome, canWait);
@@ -455,15 +457,6 @@ export class ClusterNode {
     if (!this.#isLoading) this.#role.follow(state, this.#settings.overTls);
     for (const listener of this.#listeners) listener(this.#table);
   }
-}
-
-function announcing(state: ClusterState, settings: ClusterSettings, ip: string): ClusterState {
-  const next = withMyAddress(state, { ...settings.address, ip });
-  const me = myself(next);
-  const flags = (me.flags & ~NodeFlag.noFailover) | (settings.replicaNoFailover ? NodeFlag.noFailover : 0);
-  const told = { humanName: settings.humanName, flags, ...clientAddressOf(settings) };
-  const fields = Object.keys(told) as (keyof typeof told)[];
-  return fields.every((field) => told[field] === me[field]) ? next : withNode(next, next.myId, told);
 }
 
 function isVote(output: Output): boolean {

@@ -45,7 +45,7 @@ export function resetNode(state: ClusterState, hard: boolean, ids: ResetIds, key
   const me = myself(state);
   if (!isReplica(me) && keyCount > 0) return clusterErrors.clusterResetNotEmpty;
   const fresh = newClusterState(hard ? ids.nodeId : state.myId, hard || isReplica(me) ? ids.shardId : me.shardId);
-  const flags = myself(fresh).flags | (me.flags & NodeFlag.noFailover);
+  const flags = myself(fresh).flags | (me.flags & (NodeFlag.noFailover | NodeFlag.witness));
   const alone = withNode(withMyAddress(fresh, me), fresh.myId, { flags, humanName: me.humanName, ...clientAddressOf(me) });
   if (hard) return alone;
   const kept = withNode(alone, state.myId, { configEpoch: me.configEpoch });

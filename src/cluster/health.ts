@@ -1,7 +1,7 @@
 /**
  * Tells whether the cluster, as this node sees it, may serve, and computes the counts that CLUSTER INFO shows.
  *
- * The cluster is up if a majority of the primaries with slots can be reached and, with cluster-require-full-coverage, every slot
+ * The cluster is up if a majority of the voters (voters.ts) can be reached and, with cluster-require-full-coverage, every slot
  * has an owner that has not failed. A primary that comes back from a minority also waits for a time, which core/serving.ts sees
  * to.
  */
@@ -9,10 +9,11 @@ import { SLOT_COUNT } from '../base/crc16.ts';
 import { NodeFlag, hasFailed, isPrimary } from './node-info.ts';
 import { nodeOf } from './state.ts';
 import type { ClusterState } from './state.ts';
+import { votersOf } from './voters.ts';
 
 export interface ClusterHealth {
   readonly up: boolean;
-  /** Whether most primaries with slots can be reached. */
+  /** Whether most voters can be reached. */
   readonly inMajority: boolean;
   readonly slotsAssigned: number;
   /** The number of assigned slots whose owner can be reached. */
@@ -25,15 +26,10 @@ export interface ClusterHealth {
 
 export function clusterHealth(state: ClusterState, requireFullCoverage: boolean): ClusterHealth {
   const slots = countSlots(state);
-  let size = 0;
-  let reachable = 0;
-  for (const id of state.owners.ids()) {
-    if (!isPrimary(nodeOf(state, id))) continue;
-    size++;
-    if ((nodeOf(state, id).flags & (NodeFlag.failed | NodeFlag.maybeFailed)) === 0) reachable++;
-  }
+  const size = [...state.owners.ids()].filter((id) => isPrimary(nodeOf(state, id))).length;
+  const voters = votersOf(state);
   const covered = slots.slotsAssigned === SLOT_COUNT && slots.slotsFailed === 0;
-  const inMajority = reachable >= Math.floor(size / 2) + 1;
+  const inMajority = voters.filter(({ flags }) => (flags & (NodeFlag.failed | NodeFlag.maybeFailed)) === 0).length > voters.length / 2;
   return { up: inMajority && (covered || !requireFullCoverage), inMajority, ...slots, size };
 }
 

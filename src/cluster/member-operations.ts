@@ -1,8 +1,11 @@
 /** Changes of the members: nodes come, go, get their names and change their roles. All functions are pure. */
-import { NodeFlag, isPrimary } from './node-info.ts';
+import * as clusterErrors from '../protocol/cluster-errors.ts';
+import { NodeFlag, WITNESS_FLAGS, clientAddressOf, isPrimary, isReplica, isWitness } from './node-info.ts';
 import type { NodeInfo } from './node-info.ts';
-import { nodeOf, withNode } from './state.ts';
+import type { ClusterSettings } from './settings.ts';
+import { myself, nodeOf, withMyAddress, withNode } from './state.ts';
 import type { ClusterState } from './state.ts';
+import { witnessesOf } from './voters.ts';
 
 export function withMember(state: ClusterState, node: NodeInfo): ClusterState {
   return { ...state, nodes: new Map(state.nodes).set(node.id, node) };
@@ -46,4 +49,24 @@ export function asReplica(state: ClusterState, id: string, primaryId: string): C
 export function withoutSlotsOf(state: ClusterState, id: string): ClusterState {
   const owners = state.owners.without(id);
   return owners === state.owners ? state : { ...state, owners };
+}
+
+/** Returns `state` with what the settings say about this node. It is the same object if nothing changes. */
+export function announcing(state: ClusterState, settings: ClusterSettings, ip: string): ClusterState {
+  const next = withMyAddress(state, { ...settings.address, ip });
+  const me = myself(next);
+  // A node that becomes a witness has no vote yet.
+  const kept = me.flags & ~NodeFlag.noFailover & (isWitness(me) === settings.isWitness ? ~0 : ~WITNESS_FLAGS);
+  const flags = kept | (settings.replicaNoFailover ? NodeFlag.noFailover : 0) | (settings.isWitness ? NodeFlag.witness : 0);
+  const told = { humanName: settings.humanName, flags, ...clientAddressOf(settings) };
+  const fields = Object.keys(told) as (keyof typeof told)[];
+  return fields.every((field) => told[field] === me[field]) ? next : withNode(next, next.myId, told);
+}
+
+/** Returns the text of an error reply if a witness would have slots, a primary, or this node as its replica. */
+export function misuseOfWitness(state: ClusterState): string | undefined {
+  const me = myself(state);
+  if (isWitness(me) && (isReplica(me) || state.owners.owns(me.id) || state.importingFrom.size > 0)) return clusterErrors.onWitness;
+  const isUsed = ({ id }: NodeInfo): boolean => id === me.primaryId || state.owners.owns(id) || [...state.migratingTo.values()].includes(id);
+  return witnessesOf(state).some(isUsed) ? clusterErrors.targetIsWitness : undefined;
 }

@@ -14,7 +14,14 @@ export const NodeFlag = {
   handshake: 32,
   noAddress: 64,
   noFailover: 512,
+  /** The member has no slots and no data, and is there to vote. */
+  witness: 1 << 16,
+  /** The member counts a witness among the voters. A witness with this flag votes. */
+  countsWitness: 1 << 17,
 } as const;
+
+/** The flags that only Tesseras know. A node tells its own among the message flags of its headers, and no line of a node shows them. */
+export const WITNESS_FLAGS = NodeFlag.witness | NodeFlag.countsWitness;
 
 /** What a node announces about itself. */
 export interface AnnouncedAddress {
@@ -102,6 +109,10 @@ export function isReplica(node: NodeInfo): boolean {
 
 export function isPrimary(node: NodeInfo): boolean {
   return (node.flags & NodeFlag.primary) !== 0;
+}
+
+export function isWitness(node: NodeInfo): boolean {
+  return (node.flags & NodeFlag.witness) !== 0;
 }
 
 export function hasFailed(node: NodeInfo): boolean {

@@ -1,6 +1,6 @@
 /**
  * The text of nodes.conf, which keeps a node's id, epochs, members and slots over a restart: one line for each member as in
- * node-lines.ts, and `vars currentEpoch N lastVoteEpoch N` with the moves of migration/moves.ts. The format is that of Redis, so
+ * node-lines.ts, and `vars currentEpoch N lastVoteEpoch N` with what Redis does not know (moves, witnesses). The format is that of Redis, so
  * that a file can be taken over from Redis or Valkey and back; fields of newer versions that mean nothing here are skipped. All
  * functions are pure; nodes-file.ts reads and writes the file.
  *
@@ -19,6 +19,7 @@ import { parseSlot } from './slot-operations.ts';
 import { NO_OWNER, SlotOwners } from './slot-owners.ts';
 import { maxEpoch, myself, newNode, withNode } from './state.ts';
 import type { ClusterState } from './state.ts';
+import { printWitnessFlags, witnessFlagsIn } from './voters.ts';
 
 /** Tells that a file cannot be trusted. */
 export class NodesConfError extends Error {
@@ -28,7 +29,7 @@ export class NodesConfError extends Error {
 /** Returns the text of the file, with a line end at its end. */
 export function printNodesConf(state: ClusterState): string {
   const epochs = `vars currentEpoch ${state.currentEpoch} lastVoteEpoch ${state.lastVoteEpoch}`;
-  const vars = [epochs, ...printMoves(state.moves)].join(' ');
+  const vars = [epochs, ...printMoves(state.moves), ...printWitnessFlags(state)].join(' ');
   return [...nodeLines(state, knownNodes(state), 'file'), vars, ''].join('\n');
 }
 
@@ -40,6 +41,7 @@ export function printNodesConf(state: ClusterState): string {
 export function parseNodesConf(text: string, nowMs: number, newShardId: string): ClusterState {
   const draft: Draft = {
     nodes: new Map(), owners: Array<string>(SLOT_COUNT).fill(NO_OWNER), migratingTo: new Map(), importingFrom: new Map(), moves: new Map(),
+    variables: new Map(),
   };
   for (const [index, line] of splitLines(text).entries()) {
     const words = line.text.split(/\s+/).filter((word) => word !== '');
@@ -61,6 +63,7 @@ interface Draft {
   readonly migratingTo: Map<number, string>;
   readonly importingFrom: Map<number, string>;
   readonly moves: Map<string, SlotMove>;
+  readonly variables: Map<string, string>;
 }
 
 interface Place {
@@ -91,7 +94,7 @@ function readLine(draft: Draft, words: readonly string[], place: Place): void {
 
 function readVars(draft: Draft, words: readonly string[], place: Place): { currentEpoch: bigint; lastVoteEpoch: bigint } {
   if (words.length % 2 === 0) fail(place, 'a variable has no value');
-  const values = new Map<string, string>();
+  const values = draft.variables;
   for (let i = 1; i < words.length; i += 2) {
     const [name, value] = [words[i]!.toLowerCase(), words[i + 1]!];
     values.set(name, value);
@@ -186,6 +189,7 @@ function finish(draft: Draft, newShardId: string): ClusterState {
   const named = [...Array.from(nodes.values(), (node) => node.primaryId), ...migratingTo.values(), ...importingFrom.values()];
   const unknown = named.find((id) => id !== '' && !nodes.has(id));
   if (unknown !== undefined) throw new NodesConfError(`node ${unknown} is named but has no line`);
+  for (const [id, node] of nodes) nodes.set(id, { ...node, flags: node.flags | witnessFlagsIn(draft.variables, id) });
   const state = { myId, ...epochs, nodes, owners: SlotOwners.of(owners), migratingTo, importingFrom, moves };
   const me = myself(state);
   const shardId = me.shardId || nodes.get(me.primaryId)?.shardId || newShardId;

@@ -25,6 +25,7 @@ export interface ClusterSettings extends ClientAddress {
   /** How often a primary tells its replicas that it is alive. */
   readonly replicaPingMs: number;
   readonly manualFailoverMs: number;
+  readonly isWitness: boolean;
   /** Whether the bus speaks TLS. */
   readonly overTls: boolean;
   /** Whether to go on if nodes.conf cannot be written. Votes are withheld then. */

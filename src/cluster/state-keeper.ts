@@ -9,6 +9,7 @@
  *   own id                               synced             bring a node back that has told others it is another one
  *   atomic migrations and their slots    synced             leave slots with two owners, or with none
  *   who is a member                      synced             leave this node alone with others who believe that it knows them
+ *   which witness votes                  synced             have this node count another majority than it has told
  *   whose replica this node is           synced             bring a replica back as a primary without slots, for good
  *   owners and marks of single slots     written            undo the last second of ADDSLOTS, SETSLOT and their like, as it
  *                                                           does with the last second of writes under appendfsync everysec:
@@ -19,6 +20,7 @@
  */
 import { systemReason } from '../config/system-reason.ts';
 import * as clusterErrors from '../protocol/cluster-errors.ts';
+import { WITNESS_FLAGS } from './node-info.ts';
 import { knownNodes } from './node-lines.ts';
 import { printNodesConf } from './nodes-conf.ts';
 import { myself } from './state.ts';
@@ -143,5 +145,6 @@ function mustBeSynced(synced: ClusterState, state: ClusterState): boolean {
 function haveSameMembers(one: ClusterState, other: ClusterState): boolean {
   if (one.nodes === other.nodes) return true;
   const members = knownNodes(other);
-  return members.length === knownNodes(one).length && members.every(({ id }) => one.nodes.has(id));
+  return members.length === knownNodes(one).length &&
+    members.every(({ id, flags }) => one.nodes.has(id) && ((one.nodes.get(id)!.flags ^ flags) & WITNESS_FLAGS) === 0);
 }

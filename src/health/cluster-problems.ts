@@ -6,7 +6,9 @@ import type { Level, Problem } from './problem.ts';
 
 /** `info` has the fields of CLUSTER INFO, and `nodes` is the text of CLUSTER NODES. */
 export function clusterProblems(info: Fields, nodes: string): Problem[] {
-  const members = membersOf(nodes).filter(({ flags }) => !flags.includes('handshake'));
+  const witnessIds = info.get('cluster_witnesses') ?? '';
+  const members = membersOf(nodes).filter(({ flags }) => !flags.includes('handshake'))
+    .map((member) => (witnessIds.includes(member.id) ? { ...member, flags: [...member.flags, 'witness'] } : member));
   const unassignedCount = SLOT_COUNT - members.reduce((sum, { slotCount }) => sum + slotCount, 0);
   const forming = unassignedCount === SLOT_COUNT ? info.get('cluster_forming_status') : undefined;
   return [
@@ -14,6 +16,8 @@ export function clusterProblems(info: Fields, nodes: string): Problem[] {
     info.get('cluster_state') !== 'ok'
       && problem('cluster-down', 'down', 'the cluster is down', `Clients get CLUSTERDOWN. ${causeOfOutage(members, unassignedCount)}`),
     unassignedCount > 0 && problem('slots-unassigned', 'error', `no node has ${slotsText(unassignedCount)}`, 'Commands for their keys fail.'),
+    info.get('cluster_voting_witness') === ''
+      && problem('witness-without-vote', 'warning', 'the witness does not vote', 'It has to be the only one, among Tesseras alone. Its log tells why.'),
     ...members.map((member) => memberProblem(member, members)),
   ].filter((found) => found !== false);
 }
@@ -30,7 +34,7 @@ function causeOfOutage(members: readonly Member[], unassignedCount: number): str
 function memberProblem(member: Member, members: readonly Member[]): Problem | false {
   if (isReached(member)) return false;
   const { id, address, flags, primaryId, slotCount } = member;
-  const role = flags.includes('slave') ? 'replica' : 'primary';
+  const role = flags.includes('slave') ? 'replica' : flags.includes('witness') ? 'witness' : 'primary';
   const [code, summary] = flags.includes('fail') ? ['node-failed', `the ${role} ${address} has failed`]
     : flags.includes('noaddr') ? ['node-without-address', `the address of the ${role} ${id.slice(0, 8)} is not known`]
       : ['node-unreachable', `the ${role} ${address} does not answer`];

@@ -180,6 +180,8 @@ export const replicateNotEmpty = 'ERR To set a master the node must be empty and
 export const replicateWithoutLink = 'ERR This node cannot follow another one yet, so it stays a primary';
 export const setSlotOnReplica = 'ERR Please use SETSLOT only with masters.';
 export const targetNotPrimary = 'ERR Target node is not a master';
+export const onWitness = 'ERR This node is a witness, which has no slots and no data';
+export const targetIsWitness = 'ERR Target node is a witness, which has no slots and no data';
 export const notPrimary = 'ERR The specified node is not a master';
 
 /** `reason` has the system's words, such as 'No space left on device'. */

@@ -30,7 +30,7 @@ export class Forming {
     if (values['cluster-announce-ip'] === '') node.adopt(withNode(node.state, node.state.myId, { ip: '' }));
     this.#formation = new Formation({
       shape: { primaries: values['cluster-primaries'], replicas: values['cluster-replicas'] },
-      view: this.#view(), hasKeys: host.pool.keyCount(0) > 0, silenceMsMax: values['cluster-node-timeout'],
+      view: this.#view(), hasKeys: host.pool.keyCount(0) > 0, isWitness: values.witness, silenceMsMax: values['cluster-node-timeout'],
     });
     node.forming = this.#formation;
     node.onChange(() => this.#formation.observe(this.#view()));

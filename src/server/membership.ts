@@ -8,6 +8,7 @@ import { Random } from '../base/random.ts';
 import { systemRandom } from '../base/system-random.ts';
 import type { FileLock } from '../base/file-lock.ts';
 import type { ClusterNode } from '../cluster/cluster-node.ts';
+import { isReplica } from '../cluster/node-info.ts';
 import { lockNodesFile } from '../cluster/nodes-file-lock.ts';
 import { openClusterNode } from '../cluster/open-cluster-node.ts';
 import type { ReplicationPort } from '../cluster/replication-port.ts';
@@ -83,6 +84,9 @@ export class Membership {
    */
   async join(): Promise<void> {
     const node = this.node!;
+    if (node.settings.isWitness && (node.isVoter || isReplica(node.myself) || this.#host.pool.keyCount(0) > 0)) {
+      throw new StartError('a witness has no slots, no primary and no keys, and this node has: remove it from its cluster, or start the witness in an empty directory');
+    }
     const failure = node.claimSlotsWithKeys();
     if (failure !== undefined) throw new Error(failure);
     node.setLoading(false);
@@ -175,6 +179,7 @@ function settings(values: ConfigValues): ClusterSettings {
     replicaValidityFactor: values['cluster-replica-validity-factor'],
     replicaPingMs: values['repl-ping-replica-period'] * 1000,
     manualFailoverMs: values['cluster-manual-failover-timeout'],
+    isWitness: values.witness,
     overTls: values['tls-cluster'],
     savesBestEffort: values['cluster-config-save-behavior'] === 'best-effort',
   };

@@ -20,6 +20,7 @@ import type { BusMessage } from '../../src/cluster/bus/message.ts';
 import { NodeFlag, hasFailed, isPrimary, isReplica } from '../../src/cluster/node-info.ts';
 import { myself } from '../../src/cluster/state.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
+import { votersOf } from '../../src/cluster/voters.ts';
 import { OwnerWatch } from './owner-watch.ts';
 import type { SimNode } from './sim-node.ts';
 import { fail } from './violation.ts';
@@ -99,6 +100,7 @@ export class Watcher {
   says(node: SimNode, message: BusMessage, to: SimNode | undefined): void {
     if (message.kind === 'auth-ack') this.#castVote(node, message.header.currentEpoch, to);
     if (message.kind === 'auth-req' && (message.header.messageFlags & MessageFlag.forceAck) !== 0) this.#memoryOf(node).chosenInEpoch = message.header.currentEpoch;
+    if (message.kind === 'auth-req' && node.state.lastVoteEpoch === message.header.currentEpoch) this.#votes.set(`${node.state.myId} ${node.state.lastVoteEpoch}`, node.name);
     if (message.kind !== 'fail') return;
     // The step may have changed who is a voter and who is a member, before that or after it.
     const states = [node.state, this.#memoryOf(node).state];
@@ -128,7 +130,7 @@ export class Watcher {
 
   #elected(node: SimNode, former: ClusterState, epoch: bigint): void {
     const real = [...this.#votes].filter(([vote, candidate]) => candidate === node.name && vote.endsWith(` ${epoch}`));
-    const needed = Math.floor(votersOf(node.state) / 2) + 1;
+    const needed = Math.floor(votersOf(node.state).length / 2) + 1;
     if (real.length < needed) fail('majority', `${node.name} wins in epoch ${epoch} with ${real.length} of ${needed} votes`);
     const winner = this.#winners.get(epoch);
     if (winner !== undefined) fail('majority', `${node.name} wins in epoch ${epoch}, which ${winner} has won`);
@@ -201,8 +203,8 @@ export class Watcher {
     const oldestMs = node.now() - this.#world.settings.nodeTimeoutMs * reportValidity;
     const reporters = [...reports.get(id) ?? []].filter(([by, { atMs, asVoterMs }]) =>
       state.nodes.has(by) && (asVoterMs >= oldestMs || (atMs >= oldestMs && isVoter(state, by))));
-    const mine = isPrimary(myself(state)) ? 1 : 0;
-    return reporters.length + mine > Math.floor(votersOf(state) / 2);
+    const mine = isPrimary(myself(state)) || isVoter(state, state.myId) ? 1 : 0;
+    return reporters.length + mine > Math.floor(votersOf(state).length / 2);
   }
 
   #remember(memory: Memory, state: ClusterState): void {
@@ -241,10 +243,5 @@ function checkConsistent(node: SimNode, state: ClusterState): void {
 }
 
 function isVoter(state: ClusterState, id: string): boolean {
-  const node = state.nodes.get(id);
-  return node !== undefined && isPrimary(node) && state.owners.owns(id);
-}
-
-function votersOf(state: ClusterState): number {
-  return [...state.nodes.keys()].filter((id) => isVoter(state, id)).length;
+  return votersOf(state).some((voter) => voter.id === id);
 }

@@ -1,13 +1,14 @@
 /** `tessera cluster add`: joins empty nodes to a cluster. It moves no slots. */
 import { lookup } from 'node:dns/promises';
 import { plural } from '../amounts.ts';
+import { isWitness } from '../replies.ts';
 import { CommandError } from '../usage.ts';
 import { assignmentStep, assignReplicas, chooseAssignments, noteSharedHosts } from './assign-replicas.ts';
 import type { Assignment } from './assign-replicas.ts';
 import type { AddTask } from './fleet-arguments.ts';
 import type { Fleet } from './fleet.ts';
 import { copyFunctions } from './functions.ts';
-import { answers, findNamed, findUnsettled, hasSlots, isPrimary } from './members.ts';
+import { answers, findNamed, findUnsettled, hasSlots, isPrimary, isReplica } from './members.ts';
 import type { Member } from './members.ts';
 import type { Plan } from './report.ts';
 
@@ -21,7 +22,8 @@ export async function planAdd(fleet: Fleet, task: AddTask): Promise<Plan> {
   const members = await fleet.settled(nodes);
   const strangers = nodes.filter((node) => !members.some(({ id }) => id === node.id));
   for (const node of strangers) checkStranger(node, [...members, ...nodes]);
-  const [primaries, replicas] = [nodes.slice(0, task.primaries.length), nodes.slice(task.primaries.length)];
+  const [primaries, replicas] = [nodes.slice(0, task.primaries.length).filter((node) => !isWitness(node)), nodes.slice(task.primaries.length)];
+  checkWitnesses([...members, ...strangers], strangers, replicas);
   const misfit = primaries.find((node) => !isPrimary(node)) ?? replicas.find(hasSlots);
   if (misfit !== undefined) throw new CommandError(`${misfit.name} is a member already, ${isPrimary(misfit) ? 'and has slots' : 'as a replica'}: remove it first`);
   const assignments = placeReplicas([...members.filter((member) => answers(member) && !nodes.some(({ id }) => id === member.id)), ...primaries], replicas, task);
@@ -48,6 +50,17 @@ function checkStranger(node: Member, allowed: readonly Member[]): void {
   if (node.figures.keys > 0) throw new CommandError(`${node.name} has ${plural(node.figures.keys, 'key')}: only an empty node can join`);
 }
 
+/** Throws CommandError if a witness would be of no use with the new nodes. */
+function checkWitnesses(all: readonly Member[], strangers: readonly Member[], replicas: readonly Member[]): void {
+  const misfit = replicas.find(isWitness);
+  if (misfit !== undefined) throw new CommandError(`${misfit.name} is a witness, which holds no data: add it without --replica`);
+  const [witness, second] = all.filter(isWitness);
+  if (witness === undefined) return;
+  if (second !== undefined && strangers.some(isWitness)) throw new CommandError(`a cluster has one witness at most, and ${witness.name} and ${second.name} are two`);
+  const foreign = (strangers.includes(witness) ? all : strangers).find((node) => answers(node) && !node.info.has('tessera_version'));
+  if (foreign !== undefined) throw new CommandError(`the witness ${witness.name} votes only where all members are Tesseras, and ${foreign.name} is none`);
+}
+
 async function checkLogin(fleet: Fleet, replica: Member): Promise<void> {
   if (await fleet.setting(replica, 'requirepass') && await fleet.setting(replica, 'masterauth') === '') {
     throw new CommandError(`${replica.name} has requirepass but no masterauth, with which it would log in at its primary: set that first`);
@@ -60,7 +73,7 @@ function placeReplicas(others: readonly Member[], replicas: readonly Member[], {
   if (primaryName === undefined) {
     // Primaries without slots come first among equals: a replica that is added with a primary is meant for it.
     const ordered = primaries.toSorted((a, b) => Number(hasSlots(a)) - Number(hasSlots(b)));
-    return chooseAssignments(ordered, [...others.filter((node) => !isPrimary(node)), ...replicas].map((node) => ({ ...node, isFixed: !isPrimary(node) })));
+    return chooseAssignments(ordered, [...others.filter(isReplica), ...replicas].map((node) => ({ ...node, isFixed: !isPrimary(node) })));
   }
   const primary = findNamed(primaries, primaryName);
   if (primary === undefined) throw new CommandError(`${primaryName} is none of the primaries: ${primaries.map(({ name }) => name).join(', ')}`);
@@ -83,7 +96,7 @@ async function join(fleet: Fleet, nodes: readonly Member[]): Promise<void> {
     }
     const missing = nodes.find((node) => !members.some(({ id }) => id === node.id));
     if (missing !== undefined) return `${missing.name} has not joined yet; it and the members have to reach each other's ports, also those of the bus`;
-    return findUnsettled(members, members.filter((member) => !isPrimary(member) && nodes.some(({ id }) => id === member.id)));
+    return findUnsettled(members, members.filter((member) => isReplica(member) && nodes.some(({ id }) => id === member.id)));
   });
   for (const { name } of nodes) fleet.report.progress(`${name} is a member`);
 }

@@ -14,7 +14,7 @@ import { isMyself, parseInfo, parseNodeLines, parsePairs } from '../replies.ts';
 import type { NodeLine } from '../replies.ts';
 import { CommandError } from '../usage.ts';
 import type { HostPort } from './fleet-arguments.ts';
-import { answers, findStaleRole, findUnsettled, hasSlots, isCatchingUp, isPrimary, silenceText } from './members.ts';
+import { answers, findStaleRole, findUnsettled, hasSlots, isCatchingUp, isPrimary, isReplica, silenceText } from './members.ts';
 import type { Member, Peer } from './members.ts';
 import type { Report } from './report.ts';
 
@@ -196,7 +196,7 @@ export class Fleet {
       for (const { level, summary } of member.problems) if (level !== 'advice') this.report.note(`${member.name}: ${summary}`);
     }
     const primaryCount = members.filter((member) => answers(member) && isPrimary(member)).length;
-    const replicaCount = members.filter(answers).length - primaryCount;
+    const replicaCount = members.filter((member) => answers(member) && isReplica(member)).length;
     return `Checked: all slots are served; ${plural(primaryCount, 'primary', 'primaries')} and ${plural(replicaCount, 'replica')} agree.`;
   }
 
@@ -212,7 +212,7 @@ export class Fleet {
       if (line.flags.includes('fail')) throw new Error('the cluster has declared it failed');
       const client = await this.#client(line, 'state');
       const [nodes, state, figures] = await Promise.all([client.text('CLUSTER', 'NODES'), client.text('CLUSTER', 'INFO'), client.text('INFO')]);
-      const [view, info] = [parseNodeLines(nodes), parseInfo(figures)];
+      const [view, info] = [parseNodeLines(nodes, state), parseInfo(figures)];
       const own = view.find(isMyself)!;
       if (own.id !== line.id) throw new Error('it has been reset');
       const { problems } = healthOf({ info: figures });

@@ -33,7 +33,11 @@ export interface Member extends NodeLine {
 const idLengthMin = 4;
 
 export function isPrimary({ flags }: NodeLine): boolean {
-  return !flags.includes('slave');
+  return !flags.includes('slave') && !flags.includes('witness');
+}
+
+export function isReplica({ flags }: NodeLine): boolean {
+  return flags.includes('slave');
 }
 
 export function answers({ failure }: Member): boolean {
@@ -98,7 +102,7 @@ export function silenceText({ name, failure }: Member): string {
 function ownProblem(member: Member): string | undefined {
   if (isCatchingUp(member)) return 'is loading its data';
   if (!member.isServing) return 'says that the cluster is down';
-  if (!isPrimary(member) && member.figures.isLinked !== true) return 'is not connected to its primary';
+  if (isReplica(member) && member.figures.isLinked !== true) return 'is not connected to its primary';
   return undefined;
 }
 

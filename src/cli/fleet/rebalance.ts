@@ -5,7 +5,7 @@ import { slotsIn } from '../slot-ranges.ts';
 import { assignmentStep, assignReplicas, chooseAssignments, noteSharedHosts } from './assign-replicas.ts';
 import type { Measure, RebalanceTask } from './fleet-arguments.ts';
 import type { Fleet } from './fleet.ts';
-import { answers, isPrimary } from './members.ts';
+import { answers, isPrimary, isReplica } from './members.ts';
 import type { Member } from './members.ts';
 import { chooseMoves, findUnmoved, finishEarlierMoves, moveSlots, moveStep } from './move-slots.ts';
 import type { Move } from './move-slots.ts';
@@ -30,7 +30,7 @@ export async function planRebalance(fleet: Fleet, { measure, tolerance, sampleMs
   const shares = primaries.map((primary) => shareOf(primary, moves, weights));
   for (const { node, before, after } of shares) fleet.report.progress(`  ${node}  ${measure} ${formats[measure](before)} -> ${formats[measure](after)}`);
   noteHeavySlot(fleet, weights, primaries.length, measure);
-  const assignments = chooseAssignments(primaries, members.filter((member) => answers(member) && !isPrimary(member)));
+  const assignments = chooseAssignments(primaries, members.filter((member) => answers(member) && isReplica(member)));
   return {
     steps: [...moves.map((move) => moveStep(move, sizes)), ...assignments.map(assignmentStep)],
     async run() {

@@ -5,13 +5,14 @@
 import { plural } from '../amounts.ts';
 import { parseAddress } from '../arguments.ts';
 import { addressText } from '../cluster-view.ts';
+import { isWitness } from '../replies.ts';
 import { CommandError } from '../usage.ts';
 import { assignmentStep, assignReplicas, chooseAssignments, noteSharedHosts } from './assign-replicas.ts';
 import type { Assignment } from './assign-replicas.ts';
 import type { RemoveTask } from './fleet-arguments.ts';
 import { ignoring } from './fleet.ts';
 import type { Fleet } from './fleet.ts';
-import { answers, findNamed, hasSlots, isPrimary, silenceText } from './members.ts';
+import { answers, findNamed, hasSlots, isPrimary, isReplica, silenceText } from './members.ts';
 import type { Member, Peer } from './members.ts';
 import { chooseMoves, findUnmoved, finishEarlierMoves, moveSlots, moveStep } from './move-slots.ts';
 import type { Plan } from './report.ts';
@@ -88,13 +89,14 @@ async function unsettledByRemoval(fleet: Fleet, leavers: readonly Leaver[]): Pro
 /** Chooses primaries for the replicas whose own are not among the nodes. */
 function placeOrphans(nodes: readonly Member[]): Assignment[] {
   const primaries = nodes.filter(isPrimary);
-  const replicas = nodes.filter((node) => !isPrimary(node));
+  const replicas = nodes.filter(isReplica);
   return chooseAssignments(primaries, replicas.map((node) => ({ ...node, isFixed: primaries.some(({ id }) => id === node.primaryId) })));
 }
 
 function noteRisks({ report }: Fleet, members: readonly Member[], stays: (node: Peer) => boolean, assignments: readonly Assignment[]): void {
   const primaries = members.filter((member) => stays(member) && isPrimary(member));
-  if (primaries.length < primaryCountForMajority && primaries.length < members.filter(hasSlots).length) {
+  const losesVoter = primaries.length < members.filter(hasSlots).length || members.some(isWitness);
+  if (primaries.length < primaryCountForMajority && losesVoter && !members.filter(stays).some(isWitness)) {
     report.note(`with fewer than ${primaryCountForMajority} primaries, no replica can be elected when one of them fails`);
   }
   for (const { id, name } of primaries) {

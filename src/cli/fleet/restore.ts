@@ -17,7 +17,7 @@ import type { Contents } from './backup-files.ts';
 import type { RestoreTask } from './fleet-arguments.ts';
 import type { Fleet } from './fleet.ts';
 import { loadFunctions } from './functions.ts';
-import { answers, hasSlots, isPrimary, memberOf } from './members.ts';
+import { answers, hasSlots, isPrimary, isReplica, memberOf } from './members.ts';
 import type { Member } from './members.ts';
 import { refuseOpenSlots } from './move-by-key.ts';
 import { untilNoneMigrates } from './move-slots.ts';
@@ -82,7 +82,7 @@ async function checkKept(fleet: Fleet, before: readonly Member[]): Promise<strin
     if (evicted > 0) throw new CommandError(`${node.name} has evicted ${plural(evicted, 'key')} during the restore: raise its maxmemory, and run it again`);
   }
   return await fleet.check((members) => {
-    const behind = members.find((member) => answers(member) && !isPrimary(member) &&
+    const behind = members.find((member) => answers(member) && isReplica(member) &&
       member.figures.replicationOffset < (loaded.find(({ id }) => id === member.primaryId)?.figures.replicationOffset ?? 0));
     return behind && `${behind.name} does not have all keys of its primary yet`;
   });

@@ -15,7 +15,7 @@ export type MessageKind = (typeof messageKinds)[number];
 /** The kinds that may come with the light header. */
 export const LIGHT_HEADER_KINDS = ['publish', 'publishshard'] as const satisfies readonly MessageKind[];
 
-/** The bits of `messageFlags`. */
+/** The bits of `messageFlags`, beside WITNESS_FLAGS. Those from 16 on are Tessera's own, in a byte that Redis and Valkey do not read. */
 export const MessageFlag = {
   /** The sender has paused its clients for a manual failover. */
   paused: 1,
@@ -23,6 +23,10 @@ export const MessageFlag = {
   forceAck: 2,
   /** The sender understands extensions. Those of this packet follow the gossip. */
   extensions: 4,
+  /** In the answer to a ping of a witness: the sender knows what a witness is. */
+  knowsWitnesses: 1 << 18,
+  /** In the same answer: the sender knows this witness, and no other. */
+  acceptsWitness: 1 << 19,
 } as const;
 
 /** A bit of the node flags in a header: the sender can read publish packets with the light header. */

@@ -96,8 +96,7 @@ function readHeader(cursor: PacketCursor, { port }: PacketPrefix): { header: Mes
   const busPort = cursor.u16();
   const flags = cursor.u16();
   const clusterIsUp = cursor.u8() === 0;
-  const messageFlags = cursor.u8();
-  cursor.skip(2);
+  const messageFlags = cursor.u8() | (cursor.u8() << 8) | (cursor.u8() << 16);
   const header = {
     sender, currentEpoch, configEpoch, replicationOffset, slots, primaryId, announcedIp, port, otherPort, busPort, flags, clusterIsUp,
     messageFlags,

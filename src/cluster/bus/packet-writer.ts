@@ -108,8 +108,7 @@ function writeHeader(writer: PacketWriter, header: MessageHeader, extensionCount
   writer.u16(header.busPort);
   writer.u16(header.flags);
   writer.u8(header.clusterIsUp ? 0 : 1);
-  writer.u8(header.messageFlags | withExtensions);
-  writer.skip(2);
+  for (const shift of [0, 8, 16]) writer.u8(((header.messageFlags | withExtensions) >> shift) & 0xff);
 }
 
 function writeData(writer: PacketWriter, message: BusMessage, extensions: readonly Extension[]): void {

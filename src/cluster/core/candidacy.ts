@@ -1,7 +1,7 @@
 /**
  * How a replica takes its failed primary's place. It waits a little, so that all voters know of the failure, and it waits longer
  * the more other replicas have newer data. Then it takes a new epoch and asks everybody for a vote. With the votes of a majority
- * of the primaries with slots, it takes the place and the slots under that epoch.
+ * of the voters, it takes the place and the slots under that epoch.
  *
  *   failed ──500 to 1000 ms + 1 s for each better replica──▶ asks ──votes──▶ leads
  *                                                              └──two node timeouts without──▶ waits for two more, and begins again
@@ -17,6 +17,7 @@ import { replicasOf, withNode } from '../state.ts';
 import { broadcastPong, composeHeader, sendPing } from './compose.ts';
 import type { CoreContext } from './context.ts';
 import { majority } from './failure.ts';
+import { voteForMyself } from './vote.ts';
 
 const delayMinMs = 500;
 const delaySpreadMs = 500;
@@ -117,9 +118,9 @@ function ask(core: CoreContext, candidacy: Candidacy, isManual: boolean): void {
   core.state = { ...core.state, currentEpoch };
   candidacy.epoch = currentEpoch;
   core.log('notice', `Starting a failover election for epoch ${currentEpoch}.`);
-  const header = composeHeader(core);
-  const request = isManual ? { ...header, messageFlags: header.messageFlags | MessageFlag.forceAck } : header;
-  for (const { id } of core.members()) core.send(core.peer(id).outLink, { kind: 'auth-req', header: request });
+  const header = composeHeader(core, isManual ? MessageFlag.forceAck : 0);
+  for (const { id } of core.members()) core.send(core.peer(id).outLink, { kind: 'auth-req', header });
+  if (voteForMyself(core, header)) candidacy.votes.add(core.me.id);
 }
 
 export function takeVote(core: CoreContext, voter: NodeInfo, { currentEpoch }: MessageHeader): void {

@@ -1,7 +1,7 @@
 /** Composes the messages that this node sends: the header with its own configuration, and the gossip about others. */
 import { LIGHT_HEADER_FLAG, MessageFlag } from '../bus/message.ts';
 import type { GossipEntry, MessageHeader, PingExtensions, PingMessage, UpdateMessage } from '../bus/message.ts';
-import { NodeFlag } from '../node-info.ts';
+import { NodeFlag, WITNESS_FLAGS } from '../node-info.ts';
 import type { AnnouncedAddress, NodeInfo } from '../node-info.ts';
 import { rangesInMoves } from '../migration/moves.ts';
 import { withoutSlots } from '../slot-bitmap.ts';
@@ -21,7 +21,7 @@ const drawsPerEntry = 3;
  */
 const shardIdTrialsMax = 3;
 
-export function composeHeader(core: CoreContext): MessageHeader {
+export function composeHeader(core: CoreContext, messageFlags = 0): MessageHeader {
   const { state, me, settings } = core;
   const primary = state.nodes.get(me.primaryId) ?? me;
   return {
@@ -35,7 +35,7 @@ export function composeHeader(core: CoreContext): MessageHeader {
     ...portsOf(core, me),
     flags: (me.flags & (toldFlags | NodeFlag.myself)) | LIGHT_HEADER_FLAG,
     clusterIsUp: core.isUp,
-    messageFlags: MessageFlag.extensions | (core.manual?.isPaused === true ? MessageFlag.paused : 0),
+    messageFlags: messageFlags | MessageFlag.extensions | (core.manual?.isPaused === true ? MessageFlag.paused : 0) | (me.flags & WITNESS_FLAGS),
   };
 }
 
@@ -50,12 +50,12 @@ function claimedSlots(state: ClusterState, id: string): Uint8Array {
 }
 
 /** Sends a ping, pong or meet over a link, whoever is at its end. */
-export function sendPing(core: CoreContext, linkId: number, kind: PingMessage['kind']): void {
+export function sendPing(core: CoreContext, linkId: number, kind: PingMessage['kind'], messageFlags = 0): void {
   const link = core.links.get(linkId);
   if (link === undefined) return;
   const peer = core.peers.get(link.nodeId);
   if (kind === 'ping' && !link.isInbound && peer !== undefined) peer.pingSentMs = core.nowMs;
-  core.send(linkId, { kind, header: composeHeader(core), gossip: composeGossip(core, link.nodeId), extensions: composeExtensions(core, peer) });
+  core.send(linkId, { kind, header: composeHeader(core, messageFlags), gossip: composeGossip(core, link.nodeId), extensions: composeExtensions(core, peer) });
 }
 
 /** Sends a pong to every member, to tell them at once of a change of our configuration. */

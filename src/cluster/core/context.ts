@@ -13,6 +13,7 @@ import type { NodeInfo } from '../node-info.ts';
 import type { ClusterSettings } from '../settings.ts';
 import { myself, withNode } from '../state.ts';
 import type { ClusterState } from '../state.ts';
+import { votersOf } from '../voters.ts';
 import type { ReplicationProgress } from '../replication-port.ts';
 import type { Candidacy } from './candidacy.ts';
 import type { ManualFailover } from './manual-failover.ts';
@@ -58,7 +59,7 @@ export class CoreContext {
   manual: ManualFailover | undefined;
   /** The shard whose data this replica has received from a primary since the start. */
   copyOf = '';
-  /** The last reason that was logged why this replica does not stand for election. */
+  /** The last reason that was logged why this replica does not stand for election, or this witness does not vote. */
   hindrance = { reason: '', atMs: 0 };
   /** `isUp` tells whether this node serves, and `isHeld` whether only a wait keeps it from that (serving.ts). */
   isUp = false;
@@ -76,6 +77,7 @@ export class CoreContext {
   /** The time of the last ping to a node chosen at random. */
   lastRandomPingMs = 0;
   #nextLink = 1;
+  #voters: { readonly state: ClusterState; readonly ids: ReadonlySet<string> } | undefined;
   #health: ClusterHealth | undefined;
   #healthOf: { readonly state: ClusterState; readonly settings: ClusterSettings } | undefined;
 
@@ -139,9 +141,15 @@ export class CoreContext {
     return this.state.owners.owns(id);
   }
 
-  /** Whether the node is a primary with slots, whose word counts in votes. */
-  isVoter(node: NodeInfo): boolean {
-    return isPrimary(node) && this.ownsSlots(node.id);
+  /** Returns the ids of the nodes whose word counts in votes, which are computed once for each state. */
+  voters(): ReadonlySet<string> {
+    const { state } = this;
+    if (this.#voters?.state !== state) this.#voters = { state, ids: new Set(votersOf(state).map(({ id }) => id)) };
+    return this.#voters.ids;
+  }
+
+  isVoter({ id }: NodeInfo): boolean {
+    return this.voters().has(id);
   }
 
   addLink(isInbound: boolean, nodeId: string, peerIp: string, localIp: string): CoreLink {

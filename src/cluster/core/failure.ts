@@ -1,6 +1,6 @@
 /**
  * Failure detection. If a node leaves a ping unanswered for the node timeout, this node alone suspects it (fail?). If a majority
- * of the primaries with slots suspects it, it has failed, and everybody is told. Reports expire. A failed node that answers again
+ * of the voters (voters.ts) suspects it, it has failed, and everybody is told. Reports expire. A failed node that answers again
  * is taken back: at once if nobody needs it replaced, and after twice the timeout otherwise.
  */
 import { NodeFlag, hasFailed, isPrimary, isReplica } from '../node-info.ts';
@@ -36,11 +36,11 @@ export function countReports(core: CoreContext, { reports }: Peer): number {
 export function failIfAgreed(core: CoreContext, id: string): void {
   const node = nodeOf(core.state, id);
   if ((node.flags & NodeFlag.maybeFailed) === 0 || hasFailed(node)) return;
-  const mine = core.isPrimary ? 1 : 0;
-  if (countReports(core, core.peer(id)) + mine < majority(core)) return;
+  const hasVoice = core.isPrimary || core.isVoter(core.me);
+  if (countReports(core, core.peer(id)) + Number(hasVoice) < majority(core)) return;
   core.log('notice', `Marking node ${id} as failing (quorum reached).`);
   markFailed(core, node);
-  if (core.isPrimary) broadcastFail(core, id);
+  if (hasVoice) broadcastFail(core, id);
 }
 
 export function markFailed(core: CoreContext, node: NodeInfo): void {
@@ -61,8 +61,7 @@ export function forgiveIfDue(core: CoreContext, id: string): void {
   core.setFlags(node, 0, NodeFlag.failed);
 }
 
-/** Returns how many primaries are more than half of those with slots. */
+/** Returns how many voters are more than half. */
 export function majority(core: CoreContext): number {
-  const size = [...core.state.nodes.values()].filter((node) => core.isVoter(node)).length;
-  return Math.floor(size / 2) + 1;
+  return Math.floor(core.voters().size / 2) + 1;
 }

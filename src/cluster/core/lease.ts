@@ -1,23 +1,16 @@
 /**
  * Decides how long a primary may take writes without hearing from others. A replica can only be elected by a majority that has
  * not heard the primary for the node timeout, and not before half a second after that. So a primary stops earlier: when it has
- * not heard most primaries with slots for the node timeout. What it has answered is then not lost to a failover that it knows
+ * not heard most voters for the node timeout. What it has answered is then not lost to a failover that it knows
  * nothing of.
  */
-import { isPrimary } from '../node-info.ts';
-import { nodeOf } from '../state.ts';
 import type { CoreContext } from './context.ts';
 import type { Peer } from './peer.ts';
 
-export function hearsMajority({ state, settings, peers, uptimeMs }: CoreContext): boolean {
-  const sinceMs = uptimeMs() - settings.nodeTimeoutMs;
-  let [voterCount, heardCount] = [0, 0];
-  for (const id of state.owners.ids()) {
-    if (!isPrimary(nodeOf(state, id))) continue;
-    voterCount++;
-    if (id === state.myId || peers.get(id)!.heardAtUptimeMs >= sinceMs) heardCount++;
-  }
-  return heardCount > voterCount / 2;
+export function hearsMajority(core: CoreContext): boolean {
+  const sinceMs = core.uptimeMs() - core.settings.nodeTimeoutMs;
+  const voters = [...core.voters()];
+  return voters.filter((id) => id === core.state.myId || core.peer(id).heardAtUptimeMs >= sinceMs).length > voters.length / 2;
 }
 
 /**

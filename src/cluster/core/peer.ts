@@ -26,6 +26,8 @@ export interface Peer {
   /** How often the node was told our shard id without being known to understand it. */
   shardIdTrials: number;
   takesLightHeader: boolean;
+  /** The message flags of the node's last answer to a ping; undefined before the first. */
+  pongFlags: number | undefined;
   /** The ids of the links to and from the node; 0 for none. */
   outLink: number;
   inLink: number;
@@ -39,7 +41,7 @@ export function newPeer({ id, pingSentMs, pongReceivedMs, replicationOffset }: N
     id, knownSinceMs: nowMs, pingSentMs, pongReceivedMs, dataReceivedMs: 0, heardAtUptimeMs, failedSinceMs: 0,
     replicationOffset: BigInt(replicationOffset),
     hasHadReplicas: false, orphanedSinceMs: 0, needsMeet: false, takesExtensions: false, tellsShardId: false, shardIdTrials: 0,
-    takesLightHeader: false, outLink: 0, inLink: 0,
+    takesLightHeader: false, pongFlags: undefined, outLink: 0, inLink: 0,
     reports: new Map(),
   };
 }

@@ -18,6 +18,7 @@ import { noteEndOffset, takeFailoverRequest } from './manual-failover.ts';
 import type { CoreLink } from './output.ts';
 import { correctClaim, disownReplicas, follow, resolveCollision, takeClaim } from './ownership.ts';
 import { voteIfDue } from './vote.ts';
+import { answerToWitness, noteWitnessFlags } from './witness.ts';
 
 export function receive(core: CoreContext, link: CoreLink, message: BusMessage): void {
   core.count(core.received, message.kind);
@@ -65,6 +66,7 @@ function noteSender(core: CoreContext, id: string, header: MessageHeader): void 
   if ((header.messageFlags & MessageFlag.extensions) !== 0) peer.takesExtensions = true;
   peer.takesLightHeader = (header.flags & LIGHT_HEADER_FLAG) !== 0;
   peer.replicationOffset = header.replicationOffset;
+  noteWitnessFlags(core, id, header);
   takeEpoch(core, header.currentEpoch);
   takeEpoch(core, header.configEpoch);
   const isNewer = header.primaryId === '' && header.configEpoch > nodeOf(core.state, id).configEpoch;
@@ -81,7 +83,7 @@ function receivePing(core: CoreContext, link: CoreLink, message: PingMessage, kn
   if (kind !== 'pong') {
     learnMyIp(core, link, kind === 'meet');
     if (kind === 'meet') receiveMeet(core, link, header, knownId);
-    sendPing(core, link.id, 'pong');
+    sendPing(core, link.id, 'pong', answerToWitness(core, header));
   }
   if (!link.isInbound && !checkWhoAnswers(core, link, header)) return;
   const senderId = knownId ?? identify(core, link, header);
@@ -90,7 +92,7 @@ function receivePing(core: CoreContext, link: CoreLink, message: PingMessage, kn
   const sender = nodeOf(core.state, senderId);
   core.setFlags(sender, header.flags & NodeFlag.noFailover, NodeFlag.noFailover & ~header.flags);
   if (kind === 'ping') updateAddress(core, nodeOf(core.state, senderId), link, header);
-  if (kind === 'pong' && !link.isInbound) takePong(core, senderId);
+  if (kind === 'pong' && !link.isInbound) takePong(core, senderId, header);
   // No node has a config epoch beyond the current epoch that it knows. So this message was sent before something that others have
   // already told about its sender.
   if (header.currentEpoch < nodeOf(core.state, senderId).configEpoch) return;
@@ -111,8 +113,9 @@ function receiveMeet(core: CoreContext, link: CoreLink, header: MessageHeader, k
   if (core.nowMs - peer.knownSinceMs > handshakeTimeoutMs(core)) core.closeLink(peer.outLink);
 }
 
-function takePong(core: CoreContext, id: string): void {
+function takePong(core: CoreContext, id: string, { messageFlags }: MessageHeader): void {
   const peer = core.peer(id);
+  peer.pongFlags = messageFlags;
   peer.pongReceivedMs = core.nowMs;
   peer.pingSentMs = 0;
   const node = nodeOf(core.state, id);

@@ -3,7 +3,7 @@
  * most, if that primary keeps `cluster-migration-barrier` of them. Of all replicas that could go, the one with the smallest id
  * does.
  */
-import { NodeFlag, hasFailed, isReplica } from '../node-info.ts';
+import { NodeFlag, hasFailed, isPrimary, isReplica } from '../node-info.ts';
 import type { NodeInfo } from '../node-info.ts';
 import { nodeOf } from '../state.ts';
 import type { CoreContext } from './context.ts';
@@ -28,7 +28,7 @@ export function migrateIfMissed(core: CoreContext): void {
 function isOrphaned(core: CoreContext, node: NodeInfo, working: readonly NodeInfo[]): boolean {
   const peer = core.peer(node.id);
   if (working.length > 0) peer.hasHadReplicas = true;
-  if (working.length > 0 || !peer.hasHadReplicas || hasFailed(node) || !core.isVoter(node)) return false;
+  if (working.length > 0 || !peer.hasHadReplicas || hasFailed(node) || !isPrimary(node) || !core.ownsSlots(node.id)) return false;
   if (peer.orphanedSinceMs === 0) peer.orphanedSinceMs = core.nowMs;
   return true;
 }

@@ -19,6 +19,7 @@ import { hearsMajority } from './lease.ts';
 import { advanceFailover } from './manual-failover.ts';
 import { openLink } from './open-link.ts';
 import { migrateIfMissed } from './replica-migration.ts';
+import { countWitness } from './witness.ts';
 
 /** The number of nodes chosen at random, of which the one with the oldest pong is pinged. */
 const sampleSize = 5;
@@ -43,6 +44,7 @@ export function begin(core: CoreContext): void {
 
 export function tick(core: CoreContext): void {
   const isLate = excuseOwnDelay(core);
+  countWitness(core);
   core.hearsMajority = hearsMajority(core);
   dropOld(core);
   if (!isLate) dropLateHandshakes(core);
@@ -121,8 +123,8 @@ function watch(core: CoreContext, id: string): void {
 }
 
 /**
- * Suspects all primaries that have not been heard for the node timeout, including those whose ping is younger. Called when most
- * primaries are silent: this node has stopped serving, and so shows why. A node that it has not heard since its start gets its
+ * Suspects all voters that have not been heard for the node timeout, including those whose ping is younger. Called when most
+ * voters are silent: this node has stopped serving, and so shows why. A node that it has not heard since its start gets its
  * full time.
  */
 function suspectUnheard(core: CoreContext): void {

@@ -22,10 +22,21 @@ export function voteIfDue(core: CoreContext, candidate: NodeInfo, request: Messa
     core.log('warning', `Failover auth denied to ${candidate.id}: ${refusal}`);
     return;
   }
-  core.votedMs.set(candidate.primaryId, core.nowMs);
-  core.state = { ...core.state, lastVoteEpoch: core.state.currentEpoch };
+  noteVote(core, candidate);
   core.log('notice', `Failover auth granted to ${candidate.id} for epoch ${core.state.currentEpoch}`);
   core.send(core.peer(candidate.id).outLink, { kind: 'auth-ack', header: composeHeader(core) });
+}
+
+/** Gives this replica its own vote if it is a voter, as it is beside a single primary with a witness. Returns whether it has. */
+export function voteForMyself(core: CoreContext, request: MessageHeader): boolean {
+  if (!core.isVoter(core.me) || refusalOf(core, core.me, request) !== undefined) return false;
+  noteVote(core, core.me);
+  return true;
+}
+
+function noteVote(core: CoreContext, { primaryId }: NodeInfo): void {
+  core.votedMs.set(primaryId, core.nowMs);
+  core.state = { ...core.state, lastVoteEpoch: core.state.currentEpoch };
 }
 
 function refusalOf(core: CoreContext, candidate: NodeInfo, request: MessageHeader): string | undefined {

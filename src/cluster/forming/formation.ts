@@ -7,7 +7,7 @@
  * There is no leader, and nothing is saved but the roles themselves, so any node may stop at any moment. A node takes only its own role, and
  * only if every member proposed the same plan during a survey throughout which this node proposed it too. Of two nodes that act by different
  * plans, one has therefore seen what the other did, and a plan keeps the roles that are taken. Replicas come first, so a cluster that has
- * all slots is complete, and nobody takes a role after that.
+ * all slots is complete, and nobody takes a role after that. A witness is in no plan, and joins a cluster that is complete.
  */
 import { crypto } from '../../base/lazy-modules.ts';
 import type { Range } from '../migration/ranges.ts';
@@ -24,6 +24,7 @@ export interface FormationParts {
   /** The node's view and whether it has keys, at its start. */
   readonly view: View;
   readonly hasKeys: boolean;
+  readonly isWitness?: boolean;
   /** The time after which a member that does not answer is left out. */
   readonly silenceMsMax: number;
 }
@@ -43,13 +44,15 @@ export class Formation {
   status = 'asking the seeds';
   readonly #shape: Shape;
   readonly #silenceMsMax: number;
+  readonly #isWitness: boolean;
   #mayForm: boolean;
   #proposal: Proposal | undefined;
   /** The members that may have taken a role without anybody having heard of it. They are waited for however long they are silent. */
   readonly #mayHaveRole: Set<string>;
   readonly #silentSinceMs = new Map<string, number>();
 
-  constructor({ shape, view, hasKeys, silenceMsMax }: FormationParts) {
+  constructor({ shape, view, hasKeys, isWitness = false, silenceMsMax }: FormationParts) {
+    this.#isWitness = isWitness;
     this.#shape = shape;
     this.#silenceMsMax = silenceMsMax;
     this.#mayForm = !hasKeys;
@@ -78,7 +81,7 @@ export class Formation {
   /** Decides by a survey that has begun after the last call. The actions have to be carried out before the node answers anybody. */
   decide(view: View, { reports: all, silentSeeds }: Survey, nowMs: number): Action[] {
     this.observe(view);
-    const reports = all.filter(({ me }) => me.id !== view.me.id);
+    const reports = all.filter((report) => report.me.id !== view.me.id && (!this.#mayForm || (this.#isWitness ? hasAllSlots(report) : report.isWitness !== true)));
     const owning = [view, ...reports].filter(hasSlots);
     const areSeveral = owning.some(({ members }) => !members.some(({ id }) => knows(owning[0]!, id)));
     const meetings = reports.filter((report) => (isMisplaced(view, report) || (!areSeveral && this.#wantsToMeet(view, report, owning.length > 0))))
@@ -108,6 +111,7 @@ export class Formation {
     const complete = reports.find(hasAllSlots);
     if (complete !== undefined) return `joining the cluster of ${nameOf(complete.address)}`;
     if (silentSeeds.length > 0) return `waiting for the seeds ${silentSeeds.join(', ')}`;
+    if (this.#isWitness) return 'waiting for the other nodes to form the cluster';
     const unwilling = reports.find(({ plan }) => plan === undefined);
     if (unwilling !== undefined) return `waiting for ${nameOf(unwilling.address)}, which has data, is starting, was reset, or has no cluster-seeds`;
     if (missing !== undefined) {

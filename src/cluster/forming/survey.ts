@@ -34,6 +34,7 @@ export interface Report extends View {
   readonly address: Address;
   /** The digest of the plan that the node proposes; '' if it has none yet, and undefined if it takes no part in forming a cluster. */
   readonly plan: string | undefined;
+  readonly isWitness?: boolean;
 }
 
 export interface Survey {
@@ -60,7 +61,8 @@ export function viewOf(state: ClusterState, overTls: boolean, nowMs: number): Vi
 export function reportOf(address: Address, info: string, nodes: string): Report {
   const lines = nodes.split('\n').filter((line) => line.split(' ')[2]?.includes('handshake') !== true);
   const state = parseNodesConf([...lines, 'vars currentEpoch 0 lastVoteEpoch 0'].join('\n'), 0, '');
-  return { ...viewOf(state, false, 0), address, plan: /^cluster_forming_plan:(\w*)/m.exec(info)?.[1] };
+  const isWitness = /^cluster_witnesses:(.*)/m.exec(info)?.[1]!.includes(state.myId) === true;
+  return { ...viewOf(state, false, 0), address, plan: /^cluster_forming_plan:(\w*)/m.exec(info)?.[1], isWitness };
 }
 
 export function hasSlots({ members }: View): boolean {

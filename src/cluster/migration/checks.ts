@@ -4,7 +4,7 @@
  */
 import * as clusterErrors from '../../protocol/cluster-errors.ts';
 import * as errors from '../../protocol/errors.ts';
-import { isNodeId, isReplica } from '../node-info.ts';
+import { isNodeId, isReplica, isWitness } from '../node-info.ts';
 import { parseSlot } from '../slot-operations.ts';
 import { NO_OWNER } from '../slot-owners.ts';
 import { memberOf, myself } from '../state.ts';
@@ -39,6 +39,7 @@ export function checkImport(
   state: ClusterState, wanted: readonly Range[], imports: readonly Busy[],
 ): { readonly ranges: readonly Range[]; readonly sourceId: string } | { readonly error: string } {
   if (isReplica(myself(state))) return { error: clusterErrors.migrationOnReplica };
+  if (isWitness(myself(state))) return { error: clusterErrors.onWitness };
   const ranges = joined(wanted);
   const repeated = ranges.find((range, i) => i > 0 && ranges[i - 1]!.end >= range.start);
   if (repeated !== undefined) return { error: clusterErrors.slotRepeated(repeated.start) };
@@ -88,6 +89,7 @@ export function checkRequest(state: ClusterState, targetId: string, ranges: read
 /** Checks whether another node may send slots to this one, as it wants. Returns what speaks against it, or undefined. */
 export function checkEstablish(state: ClusterState, sourceId: string, ranges: readonly Range[], imports: readonly Busy[]): string | undefined {
   if (isReplica(myself(state))) return 'the node is a replica';
+  if (isWitness(myself(state))) return 'the node is a witness';
   if (!state.nodes.has(sourceId)) return 'the source is not known here';
   const busy = rangesInMoves(state, 'receiving', 'trimming', 'granted', 'taken');
   for (const slot of slotsOfRanges(ranges)) {
@@ -142,6 +144,7 @@ function checkTarget(state: ClusterState, nodeId: string): string | undefined {
   const node = memberOf(state, nodeId);
   if (node === undefined) return clusterErrors.migrationUnknownNode(nodeId);
   if (nodeId === state.myId) return clusterErrors.migrationToItself;
+  if (isWitness(node)) return clusterErrors.targetIsWitness;
   return isReplica(node) ? clusterErrors.migrationTargetReplica : undefined;
 }
 

@@ -49,6 +49,7 @@ export const settings: ClusterSettings = {
   replicaValidityFactor: 10,
   replicaPingMs: 10_000,
   manualFailoverMs: 5000,
+  isWitness: false,
   overTls: false,
   savesBestEffort: false,
 };
