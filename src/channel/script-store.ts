@@ -153,6 +153,11 @@ export class ScriptStore {
     });
   }
 
+  /** Returns the texts of all scripts. */
+  texts(): string[] {
+    return this.#locked(() => [...this.#index.keys()]).flatMap((digest) => this.find(digest)?.text ?? []);
+  }
+
   /** Returns the traits of the script whose digest lies in these bytes, or 0 if there is none. */
   traitsAt(bytes: Uint8Array, offset: number, length: number): number {
     this.#forgetChanged();

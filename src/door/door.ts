@@ -82,6 +82,7 @@ export class Door {
   readonly #events: ConnectionEvents;
   readonly #stats: ShardStats;
   readonly #rules: ThreadRules | undefined;
+  #passesCommandsOn = false;
 
   constructor(given: DoorParts) {
     const { links, control, stats, clock, limits, readBuffer, services, thread } = given;
@@ -190,9 +191,16 @@ export class Door {
     this.#judge.forwarding = forwarding;
   }
 
+  /** Whether the node is a member of a group and not its primary. */
+  set passesCommandsOn(passesOn: boolean) {
+    if (passesOn === this.#passesCommandsOn) return;
+    this.#passesCommandsOn = passesOn;
+    this.onChange(passesOn);
+  }
+
   /** Whether the main thread has to see the commands of all clients. */
   get wantsAllCommands(): boolean {
-    return this.sessions.areMonitored || this.throttle.limitsCommands;
+    return this.sessions.areMonitored || this.throttle.limitsCommands || this.#passesCommandsOn;
   }
 
   /** Returns what other doors have to know of this one. */
@@ -380,6 +388,7 @@ export class Door {
     }
     this.#defects.takeAll(
       session,
+      () => session.relay?.leave(),
       () => { if (!session.who.isInternal) this.services.onDisconnect(session); },
       () => this.keyWaits.leave(session),
       () => this.waiting.end(session),

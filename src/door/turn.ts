@@ -245,6 +245,7 @@ export class Turn {
     // What shards answer in this turn leaves with it.
     else if (replies.batch !== undefined && connection.output.hasNews) this.#parts.agenda.resume(session);
     else this.#write(session);
+    session.relay?.followFlow();
     return session.home?.offer();
   }
 

@@ -1,7 +1,7 @@
 /** Commands as they are sent to other nodes. */
 import { Extent } from '../commands/call/extent-kinds.ts';
-import { CommandFlag } from '../commands/table/command.ts';
-import { extentOf, flagsOf } from '../commands/table/table.ts';
+import { CommandFlag, type ShardCommand } from '../commands/table/command.ts';
+import { extentOf, flagsOf, rows } from '../commands/table/table.ts';
 import type { ReplyWriter } from '../protocol/reply-writer.ts';
 import type { Request } from '../protocol/request.ts';
 
@@ -37,4 +37,8 @@ export function writeRequest(writer: ReplyWriter, request: Request): void {
 
 export function wordsOf(request: Request): Uint8Array[] {
   return Array.from({ length: request.argc }, (_, i) => request.bytes.subarray(request.offset(i), request.offset(i) + request.length(i)));
+}
+
+export function mayBlock(request: Request): boolean {
+  return (rows[request.id] as ShardCommand).mayWait?.(request) ?? (flagsOf[request.id]! & CommandFlag.blocking) !== 0;
 }

@@ -6,8 +6,7 @@
  *
  * The door has checked the client's rights before. Links log in as this node, and only for scripts as the client's user.
  */
-import { CommandFlag, type ShardCommand } from '../commands/table/command.ts';
-import { execId, flagsOf, rows } from '../commands/table/table.ts';
+import { execId, rows } from '../commands/table/table.ts';
 import type { Session } from '../door/clients/session.ts';
 import { Wait } from '../door/clients/wait.ts';
 import type { Door } from '../door/door.ts';
@@ -15,7 +14,7 @@ import type { Forwarding } from '../door/forwarding.ts';
 import { encodeWords } from '../protocol/encode-request.ts';
 import { backlog } from '../protocol/forward-errors.ts';
 import type { Request } from '../protocol/request.ts';
-import { commandOf, isScriptOf, wordsOf } from './command.ts';
+import { commandOf, isScriptOf, mayBlock, wordsOf } from './command.ts';
 import { Exchange, type ExchangeParts } from './exchange.ts';
 import { fanOutOf } from './fan-out.ts';
 import { Pipeline } from './pipeline.ts';
@@ -37,6 +36,7 @@ const orphanBytesMax = 64 * 1024 * 1024;
 const mayNeedExchange = Uint8Array.from(rows, (row, id) => (id === execId || 'mayWait' in row || 'leavesWatches' in row ? 1 : 0));
 
 export class Forwarder implements Forwarding {
+  readonly takesAllData = false;
   readonly #parts: ForwarderParts & ExchangeParts;
   readonly #pool: Pipeline[] = [];
   /** Where the command goes that `takes` has last accepted. */
@@ -130,8 +130,4 @@ function wantsForwarding({ modes, who, wait }: Session): boolean {
 
 function needsExchange(request: Request): boolean {
   return !('mayWait' in rows[request.id]!) || mayBlock(request);
-}
-
-function mayBlock(request: Request): boolean {
-  return (rows[request.id] as ShardCommand).mayWait?.(request) ?? (flagsOf[request.id]! & CommandFlag.blocking) !== 0;
 }

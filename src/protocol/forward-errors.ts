@@ -24,3 +24,26 @@ export const actAsRestricted = 'NOPERM Only a user with all rights may act as an
 export const slotMoving = 'TRYAGAIN The slot is moving to another node';
 export const backlog = 'TRYAGAIN Too many forwarded commands are waiting for other nodes';
 export const localCommandInTransaction = 'ERR A transaction for another node cannot have commands about this node or the connection';
+
+// Members of a group.
+
+export function primaryUnreachable(address: string): string {
+  return `MASTERDOWN The primary at ${address} cannot be reached`;
+}
+
+export function redirect(address: string): string {
+  return `REDIRECT ${address}`;
+}
+
+export function noSuchUser(user: string): string {
+  return `NOPERM User ${user} does not exist on the primary, or is off`;
+}
+
+export function noSentinelSubcommand(name: string): string {
+  return `ERR unknown subcommand '${name.slice(0, 128)}'. A group answers only what clients ask a Sentinel, and is operated with GROUP.`;
+}
+
+export const notPrimary = 'ERR This node is not the primary of a group';
+export const memberStops = 'MASTERDOWN This member is shutting down';
+export const noSuchMaster = 'ERR No such master with that name';
+export const mixedSubscriptions = 'ERR A connection that listens to the channels of Sentinel cannot subscribe to others on this member';

@@ -19,6 +19,7 @@ import type { ShardThreads } from '../door/shards/shard-threads.ts';
 import { ListenError } from '../socket/listen-error.ts';
 import { arenaBytes } from './address-space.ts';
 import { startForwarding } from './forwarding.ts';
+import { GroupClients } from './group-clients.ts';
 import { HttpPort } from './http-port.ts';
 import { limitClients, openFilesMax } from './descriptor-limit.ts';
 import { CertificateWatch } from './certificate-watch.ts';
@@ -116,6 +117,7 @@ export async function openServer(
   await replication.begin();
   if (values['cluster-enabled']) await membership.join();
   const forwarding = values['cluster-forward'] ? startForwarding(node, membership.node!, wire?.soon ?? setImmediate) : undefined;
+  const groupClients = node.group && new GroupClients(node, node.group, wire?.soon);
   door.loading = false;
   if (!values.witness) pool.endThreadlessTime();
   config.onChange(['bind'], (changed) => logged(listeners.reconfigure({ ...changed }), logger, 'Failed to bind to specified addresses.'));
@@ -144,12 +146,14 @@ export async function openServer(
     server,
     stopSteps: (isForced) => [
       ...leavingSteps(server, isForced),
+      { name: 'pass the last commands on to the primary', timeoutMs: 5000, run: () => groupClients?.drain() },
       { name: 'sync the append only files', timeoutMs: 60_000, mustSucceed: !isForced, run: () => persistence.sync() },
       { name: 'save the DB on disk', timeoutMs: savingMsMax, mustSucceed: !isForced, run: () => persistence.saves.saveBeforeEnd() },
       { name: 'close the listeners', timeoutMs: 5000, run: async () => { await Promise.all([http.close(), listeners.close()]); } },
       { name: 'take up no more commands', timeoutMs: 100, run: () => endCommands(door) },
       { name: 'end what other servers are waited for', timeoutMs: 100, run: () => server.keyMigrations.stop() },
       { name: 'answer what was asked', timeoutMs: 10_000, run: () => answerAll(door, server.doorThreads) },
+      { name: 'close the links to the primary', timeoutMs: 100, run: () => groupClients?.stop() },
       { name: 'stop the timers', timeoutMs: 100, run: () => { [everySecond, sampling].forEach(clearInterval); server.keyWindows.end(); } },
       ...(forwarding === undefined ? [] : [{ name: 'close the links for forwarded commands', timeoutMs: 100, run: () => forwarding.stop() }]),
       ...(values['cluster-enabled'] ? [{ name: 'leave the cluster', timeoutMs: 5000, run: () => membership.leave() }] : []),

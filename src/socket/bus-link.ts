@@ -49,6 +49,12 @@ export class BusLink {
     this.#socket.write(bytes, onTaken);
   }
 
+  /** Stops or resumes reading. The end of the connection may go unnoticed while nothing is read. */
+  setReading(isWanted: boolean): void {
+    if (isWanted) this.#socket.resume();
+    else this.#socket.pause();
+  }
+
   /** Tells the other end that nothing more will be sent. Its bytes are still read. */
   endSending(): void {
     this.#socket.end();

@@ -28,7 +28,7 @@ const argumentsOf: Readonly<Record<string, string>> = {
   'latency|history': 'command', 'migrate': '127.0.0.1 PORT k 0 1000', 'module|load': 'x.so', 'module|loadex': 'x.so',
   'module|unload': 'x', 'psubscribe': 'x*', 'psync': '? -1', 'publish': 'x y', 'replicaof': 'no one',
   'script|debug': 'no', 'select': '1', 'shutdown': 'abort', 'slaveof': '127.0.0.1 PORT', 'spublish': 'x y', 'ssubscribe': 'x', 'subscribe': 'x',
-  'wait': '1 10', 'waitaof': '1 1 10', 'client|act-as': 'default x',
+  'wait': '1 10', 'waitaof': '1 1 10', 'client|act-as': 'default x', 'client|relay': 'member 1 default name 0 2 0 0',
   'ft.create': 'i schema t text', 'ft.alter': 'i schema add n numeric', 'ft.dropindex': 'none', 'ft.drop': 'none', 'ft.aliasadd': 'a i', 'ft.aliasupdate': 'a i',
   'ft.aliasdel': 'a', 'ft.info': 'i', 'ft.tagvals': 'i t', 'ft.search': 'i word', 'ft.aggregate': 'i *', 'ft.explain': 'i word', 'ft.explaincli': 'i word',
   '_ft.peer': 'x y', 'ft.cursor read': 'i 1', 'ft.cursor del': 'i 1',

@@ -44,6 +44,8 @@ export interface Client {
   subscriptions: Subscriptions | undefined;
   /** Whether the connection closes when the replies are out. No further command is executed. */
   closing: boolean;
+  /** The client's link to the primary of a group, which has to hear of HELLO and RESET. */
+  readonly relay?: { refresh(): void; leave(): void } | undefined;
   /** Whether the client has closed its side of the connection. */
   readonly ended: boolean;
 
@@ -79,6 +81,8 @@ export interface ClientIdentity {
   readonly isPrimary: boolean;
   /** Whether the client brings what another server has executed, such as the stream of a primary. */
   readonly isReplaying: boolean;
+  /** The member of the group whose client the connection stands for, and that client's id there. */
+  relayed?: { readonly member: string; readonly id: number } | undefined;
 }
 
 export interface ClientModes {

@@ -214,14 +214,14 @@ export const container = containerRow('cluster', {
   subcommands,
 });
 
-export const readonly = clusterRow('readonly', {
+export const readonly = doorRow('readonly', {
   arity: 1, flags: session, acl: ['connection'],
   since: '3.0.0', summary: 'Allows reads of a replica\'s slots.', syntax: 'READONLY',
   execute: readonlyMode(true),
   executeInScript: agree,
 });
 
-export const readwrite = clusterRow('readwrite', {
+export const readwrite = doorRow('readwrite', {
   arity: 1, flags: session, acl: ['connection'],
   since: '3.0.0', summary: 'Ends READONLY.', syntax: 'READWRITE',
   execute: readonlyMode(false),
@@ -389,10 +389,12 @@ function help(call: DoorCall): void {
   for (const line of clusterHelp) call.reply.simple(line);
 }
 
-function readonlyMode(wanted: boolean): Handler {
+/** The members of a group have replicas' reads too. */
+function readonlyMode(wanted: boolean): DoorCommand['execute'] {
   return (call) => {
+    if (call.server.cluster === undefined && call.server.group === undefined) return call.fail(clusterErrors.clusterDisabled);
     call.session.modes.readonlyMode = wanted;
-    call.reply.ok();
+    return call.reply.ok();
   };
 }
 

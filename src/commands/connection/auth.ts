@@ -47,6 +47,7 @@ export const hello = clientRow('hello', {
     if (!call.session.who.authenticated) return call.fail(errors.helloNoAuth);
     if (nameAt !== 0) setName(call, nameAt);
     call.session.modes.resp = version;
+    call.session.relay?.refresh();
     call.reply.resp = version;
     replyServer(call);
   },

@@ -8,6 +8,7 @@ import { CommandOptions } from '../call/options.ts';
 
 interface Asked {
   redirect: Client | undefined;
+  redirectId: number;
   isBroadcast: boolean;
   isOptIn: boolean;
   isOptOut: boolean;
@@ -24,7 +25,7 @@ const options = new CommandOptions<Asked, DoorCall>()
   .on('noloop', 0, (asked) => { asked.isNoLoop = true; });
 
 export function track(call: DoorCall): void {
-  const asked: Asked = { redirect: undefined, isBroadcast: false, isOptIn: false, isOptOut: false, isNoLoop: false, prefixes: [] };
+  const asked: Asked = { redirect: undefined, redirectId: 0, isBroadcast: false, isOptIn: false, isOptOut: false, isNoLoop: false, prefixes: [] };
   if (!options.read(call, 3, asked)) return undefined;
   const word = call.latin1(2).toLowerCase();
   if (word !== 'on' && word !== 'off') return call.fail(errors.syntax);
@@ -37,7 +38,7 @@ export function track(call: DoorCall): void {
   if (refusal !== undefined) return call.fail(refusal);
   server.tracking.begin(session, {
     redirect: asked.redirect,
-    redirectId: asked.redirect?.id ?? 0,
+    redirectId: asked.redirectId,
     isBroadcast: asked.isBroadcast,
     prefixes: asked.isBroadcast && asked.prefixes.length === 0 ? [''] : asked.prefixes,
     option: asked.isOptIn ? 'optin' : asked.isOptOut ? 'optout' : 'none',
@@ -51,7 +52,11 @@ function takeRedirect(asked: Asked, call: DoorCall, i: number): void {
   if (asked.redirect !== undefined) return call.fail(messageErrors.oneRedirect);
   const id = call.int(i);
   if (Number.isNaN(id)) return call.fail(errors.notInteger);
-  asked.redirect = call.server.door.sessions.byId(id);
+  const { sessions } = call.server.door;
+  // A client of another member of the group names clients by their ids there.
+  const member = call.session.who.relayed?.member;
+  asked.redirect = member === undefined ? sessions.byId(id) : sessions.clients().findLast(({ who: { relayed } }) => relayed?.member === member && relayed.id === id);
+  asked.redirectId = id;
   if (asked.redirect === undefined) call.fail(messageErrors.noRedirectTarget);
 }
 

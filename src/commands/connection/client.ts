@@ -6,6 +6,7 @@ import { clientHelp } from './client-help.ts';
 import { info, kill, list } from './client-list.ts';
 import { addCapabilities, importSource, noEvict, noTouch, pause, setInfo, setReplies, unblock, unpause } from './client-modes.ts';
 import { setName } from './client-name.ts';
+import { relay } from './client-relay.ts';
 import { cacheNext, showRedirect, showTracking, track } from './client-tracking.ts';
 import { clientRow, containerRow, doorRow, helpRow } from './family.ts';
 
@@ -87,6 +88,13 @@ export const client = containerRow('client', {
       arity: -3, flags: admin,
       since: '3.0.0', summary: 'Holds commands back for a time.', syntax: 'CLIENT PAUSE timeout [WRITE | ALL]',
       execute: pause,
+    }),
+    doorRow('relay', {
+      arity: 10, flags: [...admin, 'no_multi', 'no_auth', 'allow_busy'],
+      since: '9.0.0', summary: 'Has a connection between members of a group stand for a client.',
+      syntax: 'CLIENT RELAY member client-id username connection-name index protover no-touch keeps-watch',
+      isInternal: true, inSubscription: true,
+      execute: relay,
     }),
     clientRow('reply', {
       arity: 3, flags: own,

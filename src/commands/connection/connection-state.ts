@@ -36,6 +36,7 @@ export const reset = clientRow('reset', {
   inTransaction: 'runs', inSubscription: true,
   execute({ session, server, reply }) {
     server.door.discardTransaction(session);
+    session.relay?.leave();
     const { defaultUser, needsPassword } = server.access;
     if (session.subscriptions !== undefined) server.messages.leave(session);
     if (session.modes.tracking !== undefined) server.tracking.end(session);

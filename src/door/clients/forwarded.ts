@@ -21,3 +21,15 @@ export interface Forwarded {
 export interface RemoteWatch {
   release(): void;
 }
+
+/** A client's own link to the primary of a group (src/forward/group/relay.ts). */
+export interface SessionRelay {
+  /** Whether the link is open, which ties the client to the main thread. */
+  readonly isLinked: boolean;
+  /** Called whenever the door has looked at the client, whose replies may have left. */
+  followFlow(): void;
+  /** Called when the client has changed its protocol. */
+  refresh(): void;
+  /** Ends all that the primary keeps for the client, which has gone or sent RESET. */
+  leave(): void;
+}

@@ -19,6 +19,8 @@ export class Identity {
   isInternal = false;
   /** Whether what the client sends was logged by another node, or is the node's own (RequestFlag.replay). */
   isReplaying = false;
+  /** The member of the group whose client the connection stands for, and that client's id there. */
+  relayed: { readonly member: string; readonly id: number } | undefined;
 
   constructor(account: User, authenticated: boolean, createdMs: number) {
     this.account = account;

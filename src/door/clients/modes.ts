@@ -5,7 +5,7 @@ import type { TrackedClient, TrackingMode } from '../../messages/tracking.ts';
 const ReplyMode = { on: 0, off: 1, skipNext: 2, skip: 3 } as const;
 
 /** The modes that a front door goes by, as plain data. */
-export type SavedModes = Pick<Modes, 'db' | 'resp' | 'noEvict' | 'noTouch' | 'readonlyMode' | 'asking' | 'redirects'> & { readonly replyMode: number };
+export type SavedModes = Pick<Modes, 'db' | 'resp' | 'noEvict' | 'noTouch' | 'readonlyMode' | 'asking' | 'redirects' | 'isRelayed'> & { readonly replyMode: number };
 
 export class Modes {
   db = 0;
@@ -17,6 +17,8 @@ export class Modes {
   asking = false;
   /** Whether a replica outside a cluster may answer -REDIRECT, which CLIENT CAPA redirect allows (slot-decision.ts). */
   redirects = false;
+  /** Whether the connection stands for a client of another member (CLIENT RELAY), to which that member applies `timeout`. */
+  isRelayed = false;
   tracking: TrackingMode<TrackedClient> | undefined;
   /** Whether the client has sent CLIENT CACHING, which holds for the next command or transaction. */
   isCachingSwitched = false;
@@ -56,8 +58,8 @@ export class Modes {
   }
 
   save(): SavedModes {
-    const { db, resp, noEvict, noTouch, readonlyMode, asking, redirects } = this;
-    return { db, resp, noEvict, noTouch, readonlyMode, asking, redirects, replyMode: this.#replyMode };
+    const { db, resp, noEvict, noTouch, readonlyMode, asking, redirects, isRelayed } = this;
+    return { db, resp, noEvict, noTouch, readonlyMode, asking, redirects, isRelayed, replyMode: this.#replyMode };
   }
 
   restore({ replyMode, ...modes }: SavedModes): void {

@@ -9,7 +9,7 @@ import { RequestParser } from '../../protocol/request-parser.ts';
 import type { Request } from '../../protocol/request.ts';
 import type { Connection } from '../../socket/connection.ts';
 import { Transaction } from '../transactions/transaction.ts';
-import type { RemoteWatch } from './forwarded.ts';
+import type { RemoteWatch, SessionRelay } from './forwarded.ts';
 import { Identity } from './identity.ts';
 import { Modes } from './modes.ts';
 import { Replies } from './replies.ts';
@@ -90,6 +90,8 @@ export class Session implements Client {
   ended = false;
   /** What the client watches on another node. */
   remoteWatch: RemoteWatch | undefined;
+  /** Undefined until the client has a command for the primary of a group. */
+  relay: SessionRelay | undefined;
   /** What the client watches; undefined while that is nothing, as most clients never watch keys. */
   #watchedShards: Set<number> | undefined;
   #watchedKeys: Set<string> | undefined;
@@ -125,7 +127,7 @@ export class Session implements Client {
   /** Whether the client waits for nothing, so that `timeout` counts. */
   get isIdle(): boolean {
     const { who, modes, wait } = this;
-    const isListener = this.#subscriptions !== undefined || modes.isMonitor || who.isReplica;
+    const isListener = this.#subscriptions !== undefined || modes.isMonitor || who.isReplica || modes.isRelayed;
     return !isListener && this.replies.isSettled && wait.reason === Wait.nothing && !who.isInternal && this.reader === undefined;
   }
 

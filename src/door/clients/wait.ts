@@ -32,5 +32,7 @@ export const Wait = {
   keys: 14,
   /** The client waits for another node, on which its command may block (forwarding.ts). */
   remote: 15,
+  /** The client waits until its group has a primary, and this member a link to it (src/forward/group). */
+  primary: 16,
 } as const;
 export type Wait = (typeof Wait)[keyof typeof Wait];

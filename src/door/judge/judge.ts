@@ -170,6 +170,7 @@ export class Judge {
   }
 
   #ofQueueing(session: Session, request: Request): Outcome {
+    if (this.forwarding?.takesAllData === true) return Outcome.queue;
     const flags = flagsOfCall(request, this.#scripts);
     const isTooMuch = (flags & CommandFlag.denyoom) !== 0 && this.#services.isOutOfMemory();
     const refusal = isTooMuch ? errors.oom : this.#refusals.now(session.who, flags);
@@ -201,7 +202,8 @@ export class Judge {
    */
   #ofRefusals(session: Session, request: Request): Outcome {
     const text = this.#refusals.now(session.who, flagsOfCall(request, this.#scripts));
-    if (text === '') return Outcome.none;
+    // A member that passes commands on serves whatever the state of its own data, and says so to PING.
+    if (text === '' || (this.forwarding?.takesAllData === true && 'needsOnlySession' in rows[request.id]!)) return Outcome.none;
     const outcome = this.keys.situations === undefined ? Outcome.none : this.keys.locate(session, request);
     return outcome === Outcome.none || outcome === Outcome.shardsDecide ? this.verdict.refuse(request.id, text) : outcome;
   }

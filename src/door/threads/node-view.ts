@@ -28,7 +28,7 @@ export interface NodeView {
   readonly refusals: SavedRefusals;
   /** Whether a transaction has the node to itself. */
   readonly isExclusive: boolean;
-  /** Whether the main thread has to see every command: somebody monitors them, or they have a rate limit. */
+  /** Whether the main thread has to see every command: somebody monitors them, they have a rate limit, or they go to a group's primary. */
   readonly wantsAll: boolean;
   /** Whether the node stops, and takes up no more commands. */
   readonly isClosed: boolean;

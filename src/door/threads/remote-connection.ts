@@ -184,7 +184,8 @@ function isFree(session: Session): boolean {
   // The command for which the client was lent may be among those whose values have been read, and would have it lent again.
   const isAtRest = replies.isSettled && wait.reason === Wait.nothing && wait.keys === undefined && !wait.isAlone && wait.prefetched === 0;
   const isEnding = session.closing || session.ended || session.failure !== undefined;
-  const listens = session.subscriptions !== undefined || modes.tracking !== undefined || modes.isMonitor || who.isReplica || session.reader !== undefined;
+  const listens = session.subscriptions !== undefined || modes.tracking !== undefined || modes.isMonitor || who.isReplica || session.reader !== undefined ||
+    session.relay?.isLinked === true;
   const isInTheMiddle = session.transaction !== undefined || session.watchedShards.size > 0 || session.remoteWatch !== undefined || modes.fieldsets !== undefined;
   return isAtRest && who.authenticated && !isEnding && !listens && !isInTheMiddle && needsMainThread[lastCommand] !== 1;
 }

@@ -1,0 +1,34 @@
+/**
+ * CLIENT RELAY, by which a member of a group makes its connection to the primary stand for one of its own clients (src/forward/group). The
+ * connection has that client's user, database and protocol from then on, until the member says otherwise.
+ */
+import * as errors from '../../protocol/errors.ts';
+import * as forwardErrors from '../../protocol/forward-errors.ts';
+import type { DoorCall } from '../call/door-call.ts';
+import { mayBeName, setName } from './client-name.ts';
+
+const at = { member: 2, id: 3, user: 4, name: 5, db: 6, resp: 7, noTouch: 8, keepsWatch: 9 } as const;
+
+/** Replies with the connection's id. The user of the connection may have any rights by then, so ACL rules do not apply to the command. */
+export function relay(call: DoorCall): void {
+  const { session, server: { access, config, door, group } } = call;
+  const { who, modes } = session;
+  if (who.relayed === undefined) {
+    if (!who.authenticated) return call.fail(errors.noAuth);
+    if (who.account.isRestricted) return call.fail(forwardErrors.actAsRestricted);
+    if (group?.view().state !== 'leading') return call.fail(forwardErrors.notPrimary);
+  }
+  const user = access.find(call.latin1(at.user));
+  const db = call.int(at.db);
+  const resp = call.int(at.resp);
+  if (user === undefined || !user.flags.includes('on')) return call.fail(forwardErrors.noSuchUser(call.latin1(at.user)));
+  if (!(db >= 0 && db < config.values.databases)) return call.fail(errors.dbIndexOutOfRange);
+  if (resp !== 2 && resp !== 3) return call.fail(errors.noProto);
+  if (!mayBeName(call, at.name)) return undefined;
+  if (call.int(at.keepsWatch) !== 1) door.unwatch(session);
+  setName(call, at.name);
+  session.authenticate(user);
+  who.relayed = { member: call.latin1(at.member), id: call.int(at.id) };
+  Object.assign(modes, { db, resp, noTouch: call.int(at.noTouch) === 1, isRelayed: true });
+  return call.reply.integer(session.id);
+}

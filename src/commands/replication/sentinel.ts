@@ -1,0 +1,81 @@
+/**
+ * SENTINEL: what clients that are made for Redis Sentinel ask in order to find the primary. Each member of a group answers as one Sentinel of it
+ * would. Outside a group the command is unknown.
+ */
+import * as errors from '../../protocol/errors.ts';
+import * as forwardErrors from '../../protocol/forward-errors.ts';
+import type { ReplyWriter } from '../../protocol/reply-writer.ts';
+import type { DoorCall } from '../call/door-call.ts';
+import type { GroupView, MemberView } from '../call/group.ts';
+import { doorRow } from './family.ts';
+
+type Fields = Record<string, string | number>;
+type Answer = (reply: ReplyWriter, view: GroupView) => void;
+
+const replicas: Answer = (reply, view) => writeList(reply, view.members.filter(({ role }) => role === 'replica').map((member) => replicaFields(view, member)));
+const masters: Answer = (reply, view) => writeList(reply, view.primary === undefined ? [] : [primaryFields(view, view.primary)]);
+const master: Answer = (reply, view) => (view.primary === undefined ? reply.error(view.trouble) : writeFields(reply, primaryFields(view, view.primary)));
+const sentinels: Answer = (reply, { members, me }) => writeList(reply, members.filter(({ name }) => name !== me).map((member) => memberFields(member, 'sentinel')));
+
+/** The subcommands, and whether each takes the group's name. */
+const subcommands = new Map<string, readonly [answer: Answer, isNamed: boolean]>([
+  ['get-master-addr-by-name', [address, true]], ['get-primary-addr-by-name', [address, true]], ['master', [master, true]], ['primary', [master, true]],
+  ['masters', [masters, false]], ['primaries', [masters, false]], ['replicas', [replicas, true]], ['slaves', [replicas, true]], ['sentinels', [sentinels, true]],
+]);
+
+export const sentinel = doorRow('sentinel', {
+  arity: -1, flags: ['noscript', 'loading', 'stale'], acl: ['connection'],
+  since: '2.8.4', summary: 'Tells clients that are made for Sentinel of a group\'s members.',
+  syntax: 'SENTINEL <GET-MASTER-ADDR-BY-NAME name | MASTER name | MASTERS | REPLICAS name | SLAVES name | SENTINELS name>',
+  refusal(_, { group }, request) {
+    if (group !== undefined) return undefined;
+    return errors.unknownCommand(request.text(0), Array.from({ length: Math.min(request.argc - 1, 64) }, (__, i) => request.text(i + 1)));
+  },
+  execute(call: DoorCall) {
+    if (call.argc === 1) return call.fail(errors.wrongArity('sentinel'));
+    const word = call.latin1(1).toLowerCase();
+    const [answer, isNamed] = subcommands.get(word) ?? [];
+    if (answer === undefined) return call.fail(forwardErrors.noSentinelSubcommand(call.latin1(1)));
+    if (call.argc !== (isNamed ? 3 : 2)) return call.fail(errors.wrongArity(`sentinel|${word}`));
+    const view = call.server.group!.view();
+    if (!isNamed || call.latin1(2) === view.name) return answer(call.reply, view);
+    return answer === address ? call.reply.nilArray() : call.fail(forwardErrors.noSuchMaster);
+  },
+});
+
+/** Without a primary the answer is nil, at which clients ask the next Sentinel and try again. */
+function address(reply: ReplyWriter, { primary }: GroupView): void {
+  if (primary === undefined) return reply.nilArray();
+  reply.array(2);
+  reply.bulkString(primary.host);
+  return reply.bulkString(String(primary.port));
+}
+
+function memberFields({ name, host, port, isReachable }: MemberView, role: string, isDown = !isReachable): Fields {
+  return { name, ip: host, port, runid: '', flags: isDown ? `s_down,${role},disconnected` : role };
+}
+
+function primaryFields({ name, epoch, members }: GroupView, primary: MemberView): Fields {
+  return {
+    ...memberFields(primary, 'master', false), name, 'role-reported': 'master', 'config-epoch': epoch,
+    'num-slaves': members.filter(({ role }) => role === 'replica').length, 'num-other-sentinels': members.length - 1, quorum: (members.length >> 1) + 1,
+  };
+}
+
+function replicaFields({ primary }: GroupView, member: MemberView): Fields {
+  return {
+    ...memberFields(member, 'slave'), 'role-reported': 'slave', 'master-link-status': member.isInSync || member.lagBytes !== undefined ? 'ok' : 'err',
+    'master-host': primary?.host ?? '?', 'master-port': primary?.port ?? 0,
+  };
+}
+
+function writeList(reply: ReplyWriter, list: readonly Fields[]): void {
+  reply.array(list.length);
+  for (const fields of list) writeFields(reply, fields);
+}
+
+function writeFields(reply: ReplyWriter, fields: Fields): void {
+  const entries = Object.entries(fields);
+  reply.map(entries.length);
+  for (const word of entries.flat()) reply.bulkString(String(word));
+}

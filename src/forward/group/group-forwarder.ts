@@ -1,0 +1,173 @@
+/**
+ * Has the primary of a group execute the commands of another member's clients. Only the main thread's door does so: the other doors lend it
+ * their clients while the member is not the primary, so a change of role is one step for all of them.
+ *
+ * Commands cannot circle between members that disagree. A link is accepted only by a member that is the primary at that moment, so a command
+ * takes a further hop only if the primary has changed once more.
+ */
+import { CommandFlag, type ShardCommand } from '../../commands/table/command.ts';
+import { execId, rows } from '../../commands/table/table.ts';
+import { subscriptionChangeOf } from '../../door/clients/remote-subscriptions.ts';
+import type { Session } from '../../door/clients/session.ts';
+import { Wait } from '../../door/clients/wait.ts';
+import type { Door } from '../../door/door.ts';
+import type { Forwarding } from '../../door/forwarding.ts';
+import { localCommandInTransaction, mixedSubscriptions, notPrimary, redirect } from '../../protocol/forward-errors.ts';
+import type { Request } from '../../protocol/request.ts';
+import { mayBlock } from '../command.ts';
+import { written } from '../replies.ts';
+import type { Peer } from '../router.ts';
+import type { KnownScripts } from './known-scripts.ts';
+import { isForPrimary, isRedirected, isReplicaRead, isSentinelChannel, namesSentinelChannels, redirectIdOf, trackingId, travelsInTransaction } from './places.ts';
+import { closeBehindReplies, Relay, type RelayParts } from './relay.ts';
+
+export interface GroupForwarderParts extends RelayParts {
+  readonly door: RelayParts['door'] & Pick<Door, 'sessions' | 'local' | 'discardTransaction' | 'refusals' | 'passesCommandsOn'>;
+  readonly scripts: KnownScripts;
+  /** Whether the member keeps a copy of the data, as all but a witness do. */
+  readonly hasData: boolean;
+}
+
+/** What the member is to its group at the moment. */
+export type Standing =
+  | { readonly kind: 'leading' }
+  | { readonly kind: 'following'; readonly primary: Peer }
+  /** `error` returns what commands get, at once or when they have waited long enough. */
+  | { readonly kind: 'waiting' | 'failing'; readonly error: () => string };
+
+const leavesWatches = Uint8Array.from(rows, (row) => Number((row as ShardCommand).leavesWatches === true));
+
+export class GroupForwarder implements Forwarding {
+  /** Whether the member is not the primary. */
+  takesAllData = false;
+  /** The number of commands that have been passed on. */
+  sentCount = 0;
+  readonly #parts: GroupForwarderParts;
+  #standing: Standing = { kind: 'waiting', error: () => notPrimary };
+
+  constructor(parts: GroupForwarderParts) {
+    this.#parts = parts;
+  }
+
+  follow(standing: Standing): void {
+    const { door, links } = this.#parts;
+    const stepsDown = standing.kind === 'following' || (this.#standing.kind === 'leading' && standing.kind !== 'leading');
+    this.#standing = standing;
+    door.passesCommandsOn = this.takesAllData = standing.kind !== 'leading';
+    links.follow(standing.kind === 'following' ? standing.primary : undefined);
+    for (const session of door.sessions) {
+      if (stepsDown && hasStateHere(session)) closeBehindReplies(door, session);
+      (session.relay as Relay | undefined)?.retireIfOutdated();
+    }
+  }
+
+  takes(session: Session, request: Request): boolean {
+    if (request.id === execId) return this.#takesTransaction(session);
+    if (!this.takesAllData || isForPrimary[request.id] === 0 || session.who.isInternal || session.wait.isAlone) return false;
+    const relay = session.relay as Relay | undefined;
+    if (subscriptionChangeOf[request.id] !== undefined) {
+      if (relay?.isSubscribed === true) return true;
+      return subscriptionChangeOf[request.id]!.isEnd ? session.subscriptions === undefined : !namesSentinelChannels(request);
+    }
+    // The primary has to see the reads of a client that watches or tracks keys.
+    if (!session.modes.readonlyMode || isReplicaRead[request.id] === 0 || session.remoteWatch !== undefined || relay?.isBound === true) return true;
+    return !this.#parts.hasData || this.#parts.door.refusals.now(session.who, CommandFlag.readonly) !== '';
+  }
+
+  queues(): boolean {
+    return false;
+  }
+
+  forward(session: Session, request: Request): Wait {
+    const { replies } = session;
+    const relay = this.#relayOf(session);
+    const commands = request.id === execId ? session.transaction!.commands : undefined;
+    const isAlone = subscriptionChangeOf[request.id] !== undefined;
+    if (!replies.isSettled && (replies.forwarded === undefined || isAlone || !relay.hasRoom || !relay.isReady)) return Wait.replies;
+    if (commands !== undefined && hasLostWatch(session, relay)) return this.#failTransaction(session);
+    const refusal = this.#refusalOf(session, request, commands);
+    if (refusal !== undefined) return this.#refuse(session, request, refusal);
+    if (this.#standing.kind !== 'following') return Wait.primary;
+    if (!relay.isReady && relay.failure === undefined) relay.prepare();
+    const { failure } = relay;
+    relay.failure = undefined;
+    if (failure !== undefined) return this.#refuse(session, request, failure);
+    if (!relay.isReady || !(commands?.every(this.#hasTarget) ?? this.#hasTarget(request))) return Wait.primary;
+    this.#send(session, relay, request, commands);
+    return Wait.nothing;
+  }
+
+  #send(session: Session, relay: Relay, request: Request, commands: readonly Request[] | undefined): void {
+    const { door, scripts } = this.#parts;
+    session.commandCount++;
+    this.sentCount++;
+    if (commands !== undefined) {
+      for (const command of commands) scripts.note(command);
+      relay.sendTransaction(commands, request);
+      door.discardTransaction(session);
+    } else if (session.wait.isAbandoned && mayBlock(request)) {
+      session.closing = true;
+    } else {
+      scripts.note(request);
+      relay.send(request, leavesWatches[request.id] === 1);
+    }
+  }
+
+  #takesTransaction({ transaction, remoteWatch, watchedShards, who }: Session): boolean {
+    if (transaction === undefined || transaction.isBroken || who.isInternal) return false;
+    if (remoteWatch !== undefined) return true;
+    return this.takesAllData && (watchedShards.size > 0 || transaction.commands.some(({ id }) => isForPrimary[id] === 1));
+  }
+
+  #relayOf(session: Session): Relay {
+    return (session.relay ??= new Relay(this.#parts, session)) as Relay;
+  }
+
+  /** Returns the error with which the member itself answers a command for the primary, if there is one. */
+  #refusalOf(session: Session, { id }: Request, commands: readonly Request[] | undefined): string | undefined {
+    const standing = this.#standing;
+    if (commands?.some((command) => travelsInTransaction[command.id] === 0) === true) return localCommandInTransaction;
+    if (subscriptionChangeOf[id] !== undefined && session.subscriptions !== undefined && !this.#relayOf(session).isSubscribed) return mixedSubscriptions;
+    if (standing.kind === 'following') return session.modes.redirects && isRedirected[id] === 1 ? redirect(standing.primary.address) : undefined;
+    return standing.kind === 'leading' || (standing.kind === 'waiting' && this.#parts.links.mayWait()) ? undefined : standing.error();
+  }
+
+  #refuse(session: Session, { id }: Request, error: string): Wait {
+    const { door } = this.#parts;
+    door.local.refuse(session, id, error);
+    if (id === execId) door.discardTransaction(session);
+    return Wait.nothing;
+  }
+
+  /** Answers EXEC as if a watched key had been changed, which nobody can tell any more. */
+  #failTransaction(session: Session): Wait {
+    const reply = written((writer) => writer.nilArray(), session.modes.resp);
+    if (!session.modes.isSilent) session.replies.deliverLocal(reply, reply.length);
+    this.#parts.door.discardTransaction(session);
+    return Wait.nothing;
+  }
+
+  /** Whether the primary knows the client to which a command redirects invalidations, if it is such a command. If not, it is told. */
+  readonly #hasTarget = (request: Request): boolean => {
+    const target = request.id === trackingId ? this.#parts.door.sessions.byId(redirectIdOf(request)) : undefined;
+    if (target === undefined) return true;
+    const relay = this.#relayOf(target);
+    if (relay.isReady) return (relay.isBound = true);
+    if (target.replies.forwarded === undefined) relay.prepare();
+    // In the end the primary answers that there is no such client.
+    return !this.#parts.links.mayWait();
+  };
+}
+
+/** Whether keys were watched on a former primary, which may be this member. */
+function hasLostWatch({ watchedShards, remoteWatch }: Session, relay: Relay): boolean {
+  return watchedShards.size > 0 || (remoteWatch !== undefined && !relay.keepsWatch);
+}
+
+/** Whether a client of the primary relies on something that the next primary will not have. */
+function hasStateHere({ subscriptions, modes, who, relay }: Session): boolean {
+  if (who.isInternal) return false;
+  if (modes.tracking !== undefined || modes.fieldsets !== undefined) return true;
+  if (subscriptions === undefined || (relay as Relay | undefined)?.isSubscribed === true) return false;
+  return ![...subscriptions.channels, ...subscriptions.patterns, ...subscriptions.shardChannels].every(isSentinelChannel);
+}

@@ -1,0 +1,63 @@
+/** Which commands a member of a group leaves to the primary, and what it has to know of those that change the connection. */
+import { CommandFlag, type CommandRow } from '../../commands/table/command.ts';
+import { flagsOf, fullNames, Place, placeOf, rows } from '../../commands/table/table.ts';
+import { subscriptionChangeOf } from '../../door/clients/remote-subscriptions.ts';
+import type { Request } from '../../protocol/request.ts';
+
+export const selectId = fullNames.indexOf('select');
+export const trackingId = fullNames.indexOf('client|tracking');
+export const prepareId = fullNames.indexOf('himport|prepare');
+const trackingIds = new Set([trackingId, ...['caching', 'getredir', 'trackinginfo'].map((word) => fullNames.indexOf(`client|${word}`))]);
+
+/** The groups whose door commands are about the member or the connection. */
+const ownGroups = new Set(['connection', 'server', 'cluster', 'transactions']);
+
+/** The channels on which a Sentinel announces changes, and the patterns by which clients ask for them. */
+const sentinelChannel = /^(?:switch-master|(?:[-+]|\[-\+\]|\[\+-\])(?:switch-master|[so]down|sentinel|(?:slave|replica)(?:-reconf-done)?))$/;
+
+/** Holds 1 for each command that the primary executes. */
+export const isForPrimary = Uint8Array.from(rows, (row, id) => Number(needsPrimary(row, id)));
+
+/** Holds 1 for each of those for which a client is redirected if it wants that. As in Valkey, messages are not among them. */
+export const isRedirected = Uint8Array.from(rows, (_, id) => Number(isForPrimary[id] === 1 && !has(id, CommandFlag.pubsub) && !trackingIds.has(id)));
+
+/** Holds 1 for each command that a transaction can take along to the primary. */
+export const travelsInTransaction = Uint8Array.from(rows, (row, id) => {
+  if (isForPrimary[id] === 1) return Number(subscriptionChangeOf[id] === undefined);
+  return Number('needsOnlySession' in row || (!has(id, CommandFlag.admin) && ['server', 'transactions'].includes(row.text.group)));
+});
+
+/** Holds 1 for each command that a replica answers from its own data after READONLY. */
+export const isReplicaRead = Uint8Array.from(rows, (_, id) => Number(has(id, CommandFlag.readonly)));
+
+/** Whether a SUBSCRIBE or one of its kind names only channels of Sentinel, for which each member speaks itself. */
+export function namesSentinelChannels(request: Request): boolean {
+  for (let i = 1; i < request.argc; i++) if (request.length(i) > 32 || !isSentinelChannel(request.text(i))) return false;
+  return true;
+}
+
+export function isSentinelChannel(name: string): boolean {
+  return sentinelChannel.test(name);
+}
+
+/** Returns the id of the client to which a CLIENT TRACKING redirects; NaN if there is none. */
+export function redirectIdOf(request: Request): number {
+  for (let i = 3; i < request.argc - 1; i++) {
+    const word = request.text(i).toLowerCase();
+    if (word === 'redirect') return Number(request.text(i + 1));
+    if (word === 'prefix') i++;
+  }
+  return Number.NaN;
+}
+
+function needsPrimary(row: CommandRow, id: number): boolean {
+  if (placeOf[id] === Place.container) return false;
+  if (has(id, CommandFlag.write | CommandFlag.blocking) || trackingIds.has(id)) return true;
+  // DEBUG DIGEST and its kind are about the member's own data.
+  if (has(id, CommandFlag.admin)) return false;
+  return placeOf[id] !== Place.door || !ownGroups.has(row.text.group);
+}
+
+function has(id: number, flags: number): boolean {
+  return (flagsOf[id]! & flags) !== 0;
+}

@@ -1,0 +1,117 @@
+/** Has a member of a group serve any client: it passes commands on to the primary (src/forward/group), and announces a new one as a Sentinel does. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { randomHexId } from '../base/random-hex.ts';
+import type { Group, GroupView, MemberView } from '../commands/call/group.ts';
+import { Wait } from '../door/clients/wait.ts';
+import { GroupForwarder, type Standing } from '../forward/group/group-forwarder.ts';
+import { KnownScripts } from '../forward/group/known-scripts.ts';
+import { PrimaryLinks } from '../forward/group/primary-links.ts';
+import type { Peer } from '../forward/router.ts';
+import { Message } from '../messages/message.ts';
+import { encodeWords } from '../protocol/encode-request.ts';
+import { memberStops, primaryUnreachable } from '../protocol/forward-errors.ts';
+import { connectToNode, loginWords } from '../socket/node-connection.ts';
+import type { Host } from './host.ts';
+import { runInternally } from './internal-client.ts';
+
+type Surroundings = Pick<Host, 'config' | 'door' | 'clock' | 'logger' | 'messages'>;
+
+/** Commands wait for a primary for so many times group-timeout, and at least so long. */
+const waitedTimeouts = 5;
+const waitMsMin = 5000;
+/** The longest time for which a member that stops goes on passing commands to the new primary. */
+const drainMsMax = 500;
+/** The time without forwarded commands after which the other members are taken to have turned to the new primary. */
+const quietMs = 50;
+
+export class GroupClients {
+  readonly #host: Surroundings;
+  readonly #links: PrimaryLinks;
+  readonly #scripts = new KnownScripts();
+  readonly #forwarder: GroupForwarder;
+  readonly #stopFollowing: () => void;
+  /** The last primary that was announced, and the last that was given the scripts, with its epoch. */
+  #announced: MemberView | undefined;
+  #prepared = '';
+  #changeCount = 0;
+
+  constructor(host: Surroundings, group: Pick<Group, 'view' | 'onChange'>, soon: (callback: () => void) => void = setImmediate) {
+    const { config, door, clock, logger } = host;
+    const links = this.#links = new PrimaryLinks({
+      logger, after, soon,
+      connect: (peer, onConnected) => connectToNode({ ...config.values, 'tls-cluster': config.values['tls-replication'] }, peer.host, peer.port, onConnected),
+      login: () => loginWords(config.values),
+      uptimeMs: () => clock.uptimeMs(),
+      waitMsMax: Math.max(waitMsMin, waitedTimeouts * config.values['group-timeout']),
+      retry: () => door.waiting.over(Wait.primary),
+    });
+    this.#host = host;
+    this.#forwarder = new GroupForwarder({ door, links, scripts: this.#scripts, memberId: randomHexId(), hasData: !config.values.witness });
+    door.forwardBy(this.#forwarder);
+    this.#stopFollowing = group.onChange(() => this.#follow(group));
+    this.#follow(group);
+  }
+
+  /** Resolves when the commands that have come before the member handed over are answered. */
+  async drain(): Promise<void> {
+    const { door, clock } = this.#host;
+    const endMs = clock.uptimeMs() + drainMsMax;
+    let busyMs = clock.uptimeMs();
+    while (this.#forwarder.takesAllData && clock.uptimeMs() < Math.min(endMs, busyMs + quietMs)) {
+      const { sentCount } = this.#forwarder;
+      await delay(5);
+      if (this.#forwarder.sentCount > sentCount || door.waiting.for(Wait.primary).size > 0) busyMs = clock.uptimeMs();
+    }
+  }
+
+  stop(): void {
+    this.#stopFollowing();
+    this.#changeCount++;
+    this.#forwarder.follow({ kind: 'failing', error: () => memberStops });
+  }
+
+  #follow(group: Pick<Group, 'view'>): void {
+    const view = group.view();
+    const { state, primary, trouble, epoch } = view;
+    const change = ++this.#changeCount;
+    if (primary === undefined || (state !== 'leading' && state !== 'following')) {
+      return this.#forwarder.follow({ kind: state === 'no-majority' ? 'failing' : 'waiting', error: () => group.view().trouble || trouble });
+    }
+    this.#announce(view, primary);
+    const peer: Peer = { host: primary.host, port: primary.port, address: `${primary.host}:${primary.port}`, isUp: true };
+    const standing: Standing = state === 'leading' ? { kind: 'leading' } : { kind: 'following', primary: peer };
+    const term = `${epoch} ${primary.name}`;
+    // The member's own scripts are those of the time when it was the primary.
+    const texts = term === this.#prepared ? [] : [...new Set([...(state === 'leading' ? [] : this.#host.door.scripts.texts()), ...this.#scripts.texts])];
+    const serve = (): void => {
+      if (change !== this.#changeCount) return;
+      this.#prepared = term;
+      this.#forwarder.follow(standing);
+    };
+    if (texts.length === 0) return serve();
+    this.#forwarder.follow({ kind: 'waiting', error: () => primaryUnreachable(peer.address) });
+    return void this.#load(texts, state === 'leading' ? undefined : peer).then(serve);
+  }
+
+  /** Loads scripts into another member, or into this one. A script that cannot be loaded is left to its clients, who get NOSCRIPT. */
+  async #load(texts: readonly string[], peer: Peer | undefined): Promise<void> {
+    const commands = texts.map((text) => ['SCRIPT', 'LOAD', Buffer.from(text, 'latin1')]);
+    if (peer === undefined) await Promise.allSettled(commands.map((words) => runInternally(this.#host.door, ...words)));
+    else await this.#links.call(peer, commands.map(encodeWords));
+  }
+
+  #announce({ name }: GroupView, primary: MemberView): void {
+    const before = this.#announced;
+    this.#announced = primary;
+    if (before === undefined || before.name === primary.name) return;
+    const tell = (channel: string, text: string): void => void this.#host.messages.deliver(new Message().to(Buffer.from(channel)).of(Buffer.from(text)));
+    tell('+switch-master', `${name} ${before.host} ${before.port} ${primary.host} ${primary.port}`);
+    // Some clients, such as node-redis, look for the primary anew only at this message.
+    tell('+slave', `slave ${before.name} ${before.host} ${before.port} @ ${name} ${primary.host} ${primary.port}`);
+  }
+}
+
+function after(ms: number, callback: () => void): () => void {
+  const timer = setTimeout(callback, ms);
+  return () => clearTimeout(timer);
+}
