@@ -71,6 +71,10 @@ it.each(['ioredis-mock', 'tessera-testing/ioredis'])('an application has the sam
   expect(run(['node_modules/vitest/vitest.mjs', 'run'], application)).toBe('passed');
 });
 
+function leftFiles(): string[] {
+  return readdirSync(temporary, { recursive: true, encoding: 'utf8' }).filter((path) => path.startsWith('tessera-'));
+}
+
 it.each(['vitest', 'jest'])('each file of %s begins with a clean server, and none is left after the run', async (runner) => {
   const folder = join(application, runner);
   mkdirSync(folder);
@@ -92,6 +96,5 @@ it.each(['vitest', 'jest'])('each file of %s begins with a clean server, and non
   writeFileSync(join(folder, 'jest.config.cjs'), "module.exports = { setupFiles: ['tessera-testing/jest'], testMatch: ['**/*.test.cjs'], maxWorkers: 2 };");
   const command = runner === 'jest' ? ['../node_modules/jest/bin/jest.js'] : ['../node_modules/vitest/vitest.mjs', 'run'];
   expect(run(command, folder)).toBe('passed');
-  const leftFiles = () => readdirSync(temporary, { recursive: true, encoding: 'utf8' }).filter((path) => path.startsWith('tessera-'));
   await expect.poll(leftFiles, { timeout: patienceMs }).toEqual([]);
 });
