@@ -5,7 +5,7 @@
  *     line 0            node: [0] 1 = workers must stop, [1] the number of doors
  *     line 1 + d        door d: [0] signal, [1] DoorState, [2] the bell that wakes it instead of the signal, or 0, [3] 1 while it waits
  *                       for a horizon or for the AOF
- *   then the shards' locks, the sequence, float64 settings (see `Setting`), two bytes for each slot (see `SlotMark` and `SlotAccess`), three for
+ *   then the shards' locks, the sequence, the rounds, float64 settings (see `Setting`), two bytes for each slot (see `SlotMark` and `SlotAccess`), three for
  *   each client, the scripts, who is subscribed, three words for each client (see `claims`, `pendingReads` and `userRules`), the rules of users,
  *   and each shard's hot keys
  *
@@ -19,6 +19,7 @@ import { Audience } from './audience.ts';
 import { DefinitionStore } from './definition-store.ts';
 import { HotKeys, hotKeyUsers } from './hot-keys.ts';
 import { KeyAccesses } from './key-accesses.ts';
+import { Rounds } from './rounds.ts';
 import { ScriptStore } from './script-store.ts';
 import { Sequence } from './sequence.ts';
 import { ShardLocks } from './shard-locks.ts';
@@ -164,6 +165,7 @@ export class Control {
   readonly doorCount: number;
   readonly locks: ShardLocks;
   readonly sequence: Sequence;
+  readonly rounds: Rounds;
   readonly i32: Int32Array;
   readonly settings: Float64Array;
   readonly texts: SharedTexts;
@@ -208,6 +210,7 @@ export class Control {
     this.i32 = new Int32Array(buffer, 0, places.locks / 4);
     this.locks = new ShardLocks(buffer, places.locks, shardCount);
     this.sequence = new Sequence(buffer, places.sequence, shardCount, doorCount);
+    this.rounds = new Rounds(buffer, places.rounds);
     this.settings = new Float64Array(buffer, places.settings, settingCount);
     shareMovedTime(this.settings.subarray(Setting.timeAheadMs, Setting.timeHeldAtMs + 1));
     this.slotMarks = new Uint8Array(buffer, places.slotMarks, SLOT_COUNT);
@@ -318,7 +321,8 @@ export class Control {
 function placesOf(shardCount: number, doorCount: number) {
   const locks = doorLine(doorCount) * 4;
   const sequence = locks + ShardLocks.byteLength(shardCount);
-  const settings = sequence + Sequence.byteLength(shardCount, doorCount);
+  const rounds = sequence + Sequence.byteLength(shardCount, doorCount);
+  const settings = rounds + Rounds.byteLength;
   const slotMarks = settings + settingCount * 8;
   const slotAccess = slotMarks + SLOT_COUNT;
   const brokenWatches = slotAccess + SLOT_COUNT;
@@ -335,7 +339,7 @@ function placesOf(shardCount: number, doorCount: number) {
   const hotKeys = userRules + UserRules.byteLength;
   const keyAccesses = hotKeys + shardCount * hotKeyUsers.length * HotKeys.byteLength;
   return {
-    locks, sequence, settings, slotMarks, slotAccess, brokenWatches, goneClients, doorOfClient, scripts, definitions, texts, audience, claims,
+    locks, sequence, rounds, settings, slotMarks, slotAccess, brokenWatches, goneClients, doorOfClient, scripts, definitions, texts, audience, claims,
     pendingReads, restrictedUsers, userRules, hotKeys, keyAccesses, end: keyAccesses + shardCount * KeyAccesses.byteLength,
   };
 }

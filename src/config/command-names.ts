@@ -1,5 +1,5 @@
 /**
- * The names of all commands of Redis 8 and Valkey 9, whether or not this server has them. They are the names that rename-command
+ * The names of all commands of Redis 8 and Valkey 9, whether or not this server has them, and of its own. They are the names that rename-command
  * may use. The configuration is read before the program's own table of commands is loaded.
  */
 import { families } from '../families/list.ts';
@@ -10,7 +10,7 @@ const coreNames = `
   commandlog config copy dbsize debug decr decrby del delex delifeq digest discard dump echo eval eval_ro evalsha
   evalsha_ro exec exists expire expireat expiretime failover fcall fcall_ro flushall flushdb function geoadd geodist
   geohash geopos georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore get getbit
-  getdel getex getrange getset hdel hello hexists hexpire hexpireat hexpiretime hget hgetall hgetdel hgetex himport
+  getdel getex getrange getset group hdel hello hexists hexpire hexpireat hexpiretime hget hgetall hgetdel hgetex himport
   hincrby hincrbyfloat hkeys hlen hmget hmset hotkeys hpersist hpexpire hpexpireat hpexpiretime hpttl hrandfield hscan
   hset hsetex hsetnx hstrlen httl hvals incr incrby incrbyfloat increx info keys lastsave latency lcs lindex linsert
   llen lmove lmovem lmpop lolwut lpop lpos lpush lpushx lrange lrem lset ltrim memory mget migrate module monitor move

@@ -80,10 +80,10 @@ export class ClientPause {
    * Whether a client's command with these CommandFlag bits has to wait. Clients within the process never wait, nor do replicas that
    * tell how far they are: whoever pauses clients may wait for just that.
    */
-  holds({ who: { isInternal, isReplica } }: Session, flags: number): boolean {
+  holds({ who: { isInternal, isReplica, isMember } }: Session, flags: number): boolean {
     const { writesUntilMs, allUntilMs } = this.#pauses;
     const isWrite = (flags & mayWrite) !== 0;
-    if (isInternal || (isReplica && !isWrite)) return false;
+    if (isInternal || ((isReplica || isMember) && !isWrite)) return false;
     const untilMs = isWrite ? writesUntilMs : allUntilMs;
     return untilMs !== 0 && this.#clock.now() < untilMs;
   }

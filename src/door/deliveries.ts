@@ -48,16 +48,20 @@ export class Deliveries {
     if (replies.hasMore) return true;
     let horizon = control.sequence.horizon(Horizon.executed);
     let stop = Infinity;
+    let uncommitted = Infinity;
     for (let i = 0; i < queued.length; i++) {
       const batch = queued[i]!;
       if (gate.isNewlySaved(batch)) return true;
       if (!batch.isDirty || stop !== Infinity) continue;
-      const verdict = gate.ofBatch(batch, horizon);
+      const verdict = this.#ofBatch(batch, horizon, uncommitted);
       if (verdict === Verdict.waits) stop = batch.place;
       else if (verdict === Verdict.later) horizon = Math.min(horizon, batch.place);
+      else if (verdict === Verdict.uncommitted) uncommitted = Math.min(uncommitted, batch.place);
       else return true;
     }
-    return replies.messages.length > 0 && this.#verdictOf(replies.messages[0]!, horizon, stop) !== undefined;
+    if (replies.messages.length === 0) return false;
+    const first = replies.messages[0]!;
+    return (control.rounds.isOn && first.round === 0) || this.#verdictOf(first, Math.min(horizon, uncommitted), stop) !== undefined;
   }
 
   /** Delivers everything that may leave. */
@@ -72,24 +76,51 @@ export class Deliveries {
     gate.moveHorizons(queued);
     horizon = Math.min(horizon, control.sequence.horizon(Horizon.executed));
     let stop = Infinity;
+    let uncommitted = Infinity;
     for (let i = 0; i < queued.length; i++) {
       const batch = queued[i]!;
       if (!batch.isDirty) continue;
-      const verdict = stop === Infinity ? gate.ofBatch(batch, horizon) : Verdict.later;
+      const verdict = stop === Infinity ? this.#ofBatch(batch, horizon, uncommitted) : Verdict.later;
       if (verdict === Verdict.waits) stop = batch.place;
       // No message overtakes replies that have come: it may serve a client whom they block, or be about a value that they tell.
       else if (verdict === Verdict.later) horizon = Math.min(horizon, batch.place);
-      else this.#deliverBatch(batch, verdict === Verdict.unsaved);
+      else if (verdict === Verdict.uncommitted) uncommitted = Math.min(uncommitted, batch.place);
+      else this.#deliverBatch(batch, verdict);
       batch.hasWaited = true;
     }
     replies.release();
     batches.retire();
-    if (replies.messages.length > 0) this.#deliverMessages(horizon, stop);
+    if (replies.messages.length > 0) this.#deliverMessages(Math.min(horizon, uncommitted), stop);
     control.setGated(links.door, queued.length > 0 || replies.messages.length > 0);
   }
 
-  #deliverBatch(batch: Batch, isUnsaved: boolean): void {
+  /** Judges what has come of a batch, and stamps it if it has to wait for replicas. The first batch that does has the place `uncommitted`. */
+  #ofBatch(batch: Batch, horizon: number, uncommitted: number): Verdict {
+    const { links: { gate }, control } = this.#parts;
+    if (!control.rounds.isOn || this.#isNodesOwn(batch)) return gate.ofBatch(batch, horizon);
+    gate.stampBatch(batch);
+    const verdict = gate.ofRound(batch, gate.ofBatch(batch, horizon));
+    return verdict === Verdict.leaves && batch.hasNews && batch.place > uncommitted ? Verdict.uncommitted : verdict;
+  }
+
+  /** Whether no client learns of the replies. Such a batch never waits for replicas, which may be waiting for it. */
+  #isNodesOwn(batch: Batch): boolean {
+    if (batch.clientCount === 0 || batch.unaskedFor >= 0) return true;
+    return batch.isPrivate && this.#parts.sessions.at(batch.positionOf(0))?.who.isInternal === true;
+  }
+
+  #cutOffAll(batch: Batch): void {
+    for (let client = 0; client < batch.clientCount; client++) {
+      const position = batch.positionOf(client);
+      const session = position < 0 ? undefined : this.#parts.sessions.at(position);
+      if (session !== undefined) this.#cutOff(session);
+    }
+  }
+
+  #deliverBatch(batch: Batch, verdict: Verdict): void {
     const { sessions } = this.#parts;
+    const isUnsaved = verdict === Verdict.unsaved;
+    if (verdict === Verdict.void) this.#cutOffAll(batch);
     batch.isDirty = false;
     for (let client = 0; client < batch.clientCount; client++) {
       const position = batch.positionOf(client);
@@ -148,23 +179,27 @@ export class Deliveries {
   }
 
   #deliverMessages(horizon: number, stop: number): void {
-    const { messages } = this.#parts.links.replies;
+    const { links: { replies: { messages }, gate }, control } = this.#parts;
+    if (control.rounds.isOn) gate.stampMessages(messages);
     let count = 0;
     for (let verdict; count < messages.length && (verdict = this.#verdictOf(messages[count]!, horizon, stop)) !== undefined; count++) {
-      this.#deliverMessage(messages[count]!, verdict === Verdict.unsaved);
+      this.#deliverMessage(messages[count]!, verdict);
     }
     messages.splice(0, count);
   }
 
   /** Returns undefined if the message has to wait. Batches from place `stop` on do. */
   #verdictOf(message: ShardMessage, horizon: number, stop: number): Verdict | undefined {
-    const verdict = message.place < stop ? this.#parts.links.gate.ofMessage(message, horizon) : Verdict.later;
-    return verdict === Verdict.waits || verdict === Verdict.later ? undefined : verdict;
+    const { links: { gate }, control } = this.#parts;
+    let verdict = message.place < stop ? gate.ofMessage(message, horizon) : Verdict.later;
+    if (control.rounds.isOn) verdict = gate.ofRound(message, verdict);
+    return verdict === Verdict.waits || verdict === Verdict.later || verdict === Verdict.uncommitted ? undefined : verdict;
   }
 
-  #deliverMessage({ kind, connection, bytes, words, offset, length }: ShardMessage, isUnsaved: boolean): void {
+  #deliverMessage({ kind, connection, bytes, words, offset, length }: ShardMessage, verdict: Verdict): void {
     const { sessions, services, keyWaits, defects, agenda } = this.#parts;
     if (kind === ReplyKind.news) {
+      if (verdict === Verdict.void) return undefined;
       this.#news.connection = connection;
       this.#news.start(words, bytes, offset, length);
       return services.node.tell(this.#news);
@@ -172,7 +207,7 @@ export class Deliveries {
     const session = sessions.at(connection);
     if (kind === ReplyKind.call) return session === undefined ? undefined : defects.attempt(session, () => keyWaits.onCall(session));
     if (session !== undefined) {
-      if (isUnsaved && length > 0) this.#cutOff(session);
+      if (verdict !== Verdict.leaves && length > 0) this.#cutOff(session);
       else defects.attempt(session, () => session.replies.unblock(bytes, offset, length));
       agenda.touch(session);
     }
@@ -181,7 +216,7 @@ export class Deliveries {
   }
 
   /**
-   * Closes a client. One whose write took effect and cannot be saved learns nothing of it, as after a crash: an error would say that it
+   * Closes a client. One whose write took effect and cannot be saved or committed learns nothing of it, as after a crash: an error would say that it
    * did not.
    */
   #cutOff(session: Session): void {

@@ -6,8 +6,8 @@ import type { Clock } from '../base/clock.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import { Counter, type ShardStats } from '../channel/shard-stats.ts';
 import { DoorCall } from '../commands/call/door-call.ts';
-import type { DoorCommand } from '../commands/table/command.ts';
-import { fullNames, rows, topLevelCount } from '../commands/table/table.ts';
+import { CommandFlag, type DoorCommand } from '../commands/table/command.ts';
+import { flagsOf, fullNames, rows, topLevelCount } from '../commands/table/table.ts';
 import { BufferSink } from '../protocol/buffer-sink.ts';
 import { defect } from '../protocol/defect-errors.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
@@ -62,7 +62,8 @@ export class LocalCommands {
     if (refusal !== undefined) call.fail(refusal);
     // What the command itself has its client told leaves behind the reply.
     session.replies.holdPushes();
-    const outcome = refusal === undefined ? this.#start(session, call, row) : undefined;
+    let outcome = refusal === undefined ? this.#start(session, call, row) : undefined;
+    if (this.#waitsForReplicas(session, request.id)) outcome = this.#commit(session, outcome);
     if (session.transaction !== undefined) session.modes.asking ||= asking;
     if (outcome === undefined) this.#finish(session, call, from);
     else this.#finishLater(session, call, outcome, from).catch((error: unknown) => this.#parts.onUnanswered(session, error));
@@ -98,6 +99,16 @@ export class LocalCommands {
     stats.countFailed(id);
     stats.add(Counter.commandsProcessed, 1);
     if (control.settings[Setting.latencyTracking] === 1) stats.countLatency(id, 0, 1);
+  }
+
+  /** Whether the command reads or changes data under synchronous replication, as those of search do. */
+  #waitsForReplicas({ who }: Session, id: number): boolean {
+    return this.#parts.control.rounds.isOn && (flagsOf[id]! & (CommandFlag.write | CommandFlag.readonly)) !== 0 && !who.isInternal;
+  }
+
+  async #commit(session: Session, outcome: Promise<void> | undefined): Promise<void> {
+    const { node } = this.#parts.services;
+    if (!await node.replication.sync.commit(outcome)) node.door.closeNow(session);
   }
 
   #start(session: Session, call: DoorCall, row: DoorCommand): Promise<void> | undefined {

@@ -1,11 +1,11 @@
 /** Tells why the door refuses what it would execute at other times: data is being loaded, may be old, or cannot be changed. */
 import { CommandFlag } from '../commands/table/command.ts';
 import * as errors from '../protocol/errors.ts';
-import { primaryDown } from '../protocol/replication-errors.ts';
 
 export interface SavedRefusals {
   readonly demands: number;
   readonly ofWrites: string;
+  readonly ofStale: string;
 }
 
 export class Refusals {
@@ -13,11 +13,12 @@ export class Refusals {
   onChange: () => void = () => {};
   /** The CommandFlag bits that a client's command must have to be served now. */
   #demands = 0;
-  /** Whether some writes are refused. */
-  #concernWrites = false;
+  /** What `ofWrites` was at the last change. */
+  #ofWrites = '';
   #unsaved = '';
   #unsavedSnapshot = '';
   #unwanted = '';
+  #ofStale = '';
 
   /** Whether data is being loaded. Only commands that allow it are served then. */
   set isLoading(isLoading: boolean) {
@@ -28,9 +29,12 @@ export class Refusals {
     return (this.#demands & CommandFlag.loading) !== 0;
   }
 
-  /** Whether the data may be old. Only commands that allow it are served then. */
-  set isStale(isStale: boolean) {
-    this.#demand(CommandFlag.stale, isStale);
+  /** The answer to commands that need current data while it may be old; '' while it is not. */
+  set stale(text: string) {
+    const isReworded = text !== this.#ofStale && text !== '' && this.#ofStale !== '';
+    this.#ofStale = text;
+    this.#demand(CommandFlag.stale, text !== '');
+    if (isReworded) this.onChange();
   }
 
   /** The answer to writes while they cannot be saved; '' while they can be. */
@@ -62,7 +66,7 @@ export class Refusals {
 
   /** Whether any command is refused now. */
   get areSome(): boolean {
-    return this.#concernWrites || this.#demands !== 0;
+    return this.#ofWrites !== '' || this.#demands !== 0;
   }
 
   /** The answer to a command with these flags now; '' if it is executed. */
@@ -70,24 +74,25 @@ export class Refusals {
     if (isInternal) return (flags & CommandFlag.write) === 0 ? '' : this.#unsaved;
     if ((flags & CommandFlag.write) !== 0 && this.ofWrites !== '') return this.ofWrites;
     const missing = this.#demands & ~flags;
-    if ((missing & CommandFlag.stale) !== 0) return primaryDown;
+    if ((missing & CommandFlag.stale) !== 0) return this.#ofStale;
     return missing === 0 ? '' : errors.loading;
   }
 
   save(): SavedRefusals {
-    return { demands: this.#demands, ofWrites: this.ofWrites };
+    return { demands: this.#demands, ofWrites: this.ofWrites, ofStale: this.#ofStale };
   }
 
   /** Takes over what another door refuses. */
-  follow({ demands, ofWrites }: SavedRefusals): void {
+  follow({ demands, ofWrites, ofStale }: SavedRefusals): void {
+    this.#ofStale = ofStale;
     this.#demands = demands;
     this.unwanted = ofWrites;
   }
 
   #noteWrites(): void {
-    const before = this.#concernWrites;
-    this.#concernWrites = this.ofWrites !== '';
-    if (this.#concernWrites !== before) this.onChange();
+    const before = this.#ofWrites;
+    this.#ofWrites = this.ofWrites;
+    if (this.#ofWrites !== before) this.onChange();
   }
 
   #demand(flag: number, isOn: boolean): void {

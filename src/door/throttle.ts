@@ -83,8 +83,8 @@ export class Throttle {
   }
 
   /** Whether there is a limit for the client's commands. */
-  concerns({ who: { isInternal, isReplica } }: Session): boolean {
-    return this.#isOn && !isInternal && !isReplica;
+  concerns({ who: { isInternal, isReplica, isMember } }: Session): boolean {
+    return this.#isOn && !isInternal && !isReplica && !isMember;
   }
 
   get limitsConnections(): boolean {

@@ -4,9 +4,12 @@ export const invalidPrimaryPort = 'ERR Invalid master port';
 export const readOnlyReplica = "READONLY You can't write against a read only replica.";
 export const writerOnReplica = 'READONLY Can not run script with write flag on readonly replica';
 export const tooFewReplicas = 'NOREPLICAS Not enough good replicas to write.';
+export const tooFewSyncReplicas = 'NOSYNCREPLICAS Not enough in-sync replicas to write.';
 /** The reasons why clients may not write. The first one means that they may. */
-export const writeRefusals: readonly string[] = ['', readOnlyReplica, tooFewReplicas];
+export const writeRefusals: readonly string[] = ['', readOnlyReplica, tooFewReplicas, tooFewSyncReplicas];
 export const primaryDown = "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
+export const noPrimary = 'MASTERDOWN This node is not the primary, and has no link to one.';
+export const notInTerm = 'NOMASTERLINK This node is not an elected primary';
 export const failingOver = "NOMASTERLINK Can't SYNC while failing over";
 export const notInSync = "NOMASTERLINK Can't SYNC while not connected with my master";
 

@@ -28,6 +28,8 @@ interface Held {
   ripe: number;
   seen: number;
   taken: number;
+  /** The number of marks taken before this round. */
+  takenBefore: number;
 }
 
 const selectPrefix = Buffer.from('*2\r\n$6\r\nSELECT\r\n');
@@ -40,7 +42,7 @@ export class StreamMerger {
   readonly #sink: StreamSink;
 
   constructor(logs: readonly StreamLog[], sink: StreamSink) {
-    this.#shards = logs.map((log) => ({ log, pieces: [], db: -1, mark: { position: 0, db: 0, place: 0, run: 0, moment: 0 }, ripe: 0, seen: 0, taken: 0 }));
+    this.#shards = logs.map((log) => ({ log, pieces: [], db: -1, mark: { position: 0, db: 0, place: 0, run: 0, moment: 0 }, ripe: 0, seen: 0, taken: 0, takenBefore: 0 }));
     this.#sink = sink;
   }
 
@@ -53,6 +55,12 @@ export class StreamMerger {
   pump(horizon: () => number): void {
     while (this.#takeRound(horizon));
     for (const shard of this.#shards) makeRoom(shard);
+  }
+
+  /** Returns a function that tells whether all has been taken that the logs have now. */
+  watchEnd(): () => boolean {
+    const ends = this.#shards.map(({ log, takenBefore }) => takenBefore + log.markCount);
+    return () => this.#shards.every(({ takenBefore }, shard) => takenBefore >= ends[shard]!);
   }
 
   /**
@@ -82,6 +90,7 @@ export class StreamMerger {
     for (const shard of shards) {
       if (shard.taken < shard.ripe) this.isBehind = true;
       if (shard.taken > 0) shard.log.take(shard.taken);
+      shard.takenBefore += shard.taken;
       shard.taken = 0;
     }
     return isInTheWay;

@@ -24,6 +24,8 @@ export interface Host extends Node {
   /** The front doors that have threads of their own (doors/door-threads.ts); undefined where the main thread is the only door. */
   readonly doorThreads: {
     readonly figures: readonly DoorFigures[];
+    /** Whether some command that they have taken up is not answered yet. */
+    readonly isAnswering: boolean;
     refreshClients(): void;
     prepareStream(stream: StreamHandle): void;
     forwardBy(view: ForwardingView): void;

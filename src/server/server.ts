@@ -30,6 +30,7 @@ import type { Wire } from '../socket/wire/wire.ts';
 import { ClientLimits } from './client-limits.ts';
 import { CommandRecords } from './command-records.ts';
 import { DoorThreads } from './doors/door-threads.ts';
+import { GroupMembership } from './group/group-membership.ts';
 import { Guard } from './guard.ts';
 import type { Host } from './host.ts';
 import { HotKeySession } from './hot-keys.ts';
@@ -74,6 +75,7 @@ export interface Server {
   readonly newsDesk: NewsDesk<Client>;
   readonly requestLimits: RequestLimits;
   readonly membership: Membership;
+  readonly groupMembership: GroupMembership;
   readonly persistence: Persistence;
   readonly replication: Replication;
   readonly keyMigrations: KeyMigrations;
@@ -87,7 +89,7 @@ export interface Server {
 type KnownNode = Host & ObservedNode;
 type LateParts = Pick<KnownNode,
   'door' | 'monitors' | 'listeners' | 'observer' | 'access' | 'cluster' | 'migrations' | 'persistence' | 'replication' | 'keyMigrations' | 'slotStatistics' | 'indexes' | 'hotKeys' |
-  'keyWindows' | 'lostSlots' | 'doorThreads'
+  'keyWindows' | 'lostSlots' | 'doorThreads' | 'group'
 >;
 
 export function makeServer({ config, logger, clock, pool, logControl, readBuffer, wire, onFault, requestStop }: ServerParts): Server {
@@ -115,6 +117,7 @@ export function makeServer({ config, logger, clock, pool, logControl, readBuffer
     get observer() { return observer; },
     get access() { return guard.access; },
     get cluster() { return membership.node; },
+    get group() { return groupMembership.node; },
     get migrations() { return membership.migrations; },
     get persistence() { return persistence; },
     get replication() { return replication; },
@@ -161,6 +164,7 @@ export function makeServer({ config, logger, clock, pool, logControl, readBuffer
   const membership = new Membership(node);
   const persistence = new Persistence(node, logger);
   const replication = new Replication(node);
+  const groupMembership = new GroupMembership(node, replication);
   const keyMigrations = new KeyMigrations(node);
   const slotStatistics = new SlotStatistics(node);
   const hotKeys = new HotKeySession(node);
@@ -209,6 +213,6 @@ export function makeServer({ config, logger, clock, pool, logControl, readBuffer
   }
 
   return {
-    node, guard, clientLimits, newsDesk, requestLimits, membership, persistence, replication, keyMigrations, slotStatistics, keyWindows, listeners, doorThreads,
+    node, guard, clientLimits, newsDesk, requestLimits, membership, groupMembership, persistence, replication, keyMigrations, slotStatistics, keyWindows, listeners, doorThreads,
   };
 }

@@ -1,4 +1,5 @@
 /** The group of which the node is a member, as commands and the node's other parts see it. */
+import type { Client } from './client.ts';
 
 export interface Group {
   view(): GroupView;
@@ -8,7 +9,7 @@ export interface Group {
    */
   onChange(callback: () => void): () => void;
   /** Takes another member's status, if there is one, and returns this member's. Both are JSON. Returns undefined if `status` is malformed. */
-  tell(status: string | undefined): string | undefined;
+  tell(client: Client, status: string | undefined): string | undefined;
   /** These resolve with an error for the client, or with nothing once it is done. */
   add(name: string): Promise<string | undefined>;
   remove(name: string): Promise<string | undefined>;
@@ -43,6 +44,8 @@ export interface MemberView {
   readonly isReachable: boolean;
   /** Whether it has every acknowledged write, and so can be elected. */
   readonly isInSync: boolean;
+  /** False for a replica with `sync-eligible no`, which is never in sync. */
+  readonly isEligible?: boolean;
   /** The bytes of the primary's stream that it has not acknowledged; undefined if it does not follow the stream. */
   readonly lagBytes: number | undefined;
 }

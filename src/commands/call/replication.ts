@@ -11,6 +11,12 @@ export interface Replication {
 
   readonly isReplica: boolean;
   readonly end: StopWait;
+  readonly sync: {
+    /** Undefined unless the node is an elected primary under synchronous replication. */
+    readonly primary: object | undefined;
+    /** Resolves with whether a command's reply may leave, once `outcome` has and all that the command has seen is committed. */
+    commit(outcome: Promise<void> | undefined): Promise<boolean>;
+  };
   /** Whether the client is a replica of this node. */
   isReplicaOf(client: Client): boolean;
   /** Takes note of what a client says of itself before it becomes a replica. */
@@ -30,6 +36,10 @@ export interface Replication {
   abortFailover(): boolean;
   /** Notes that a replica has executed the stream up to `offset`, and has it on disk up to `synced`. */
   acknowledge(client: Client, offset: number, synced: number | undefined): void;
+  /** Takes a synchronous replica's answer to the note that was sent at `sentAtMs`. */
+  takeLease(client: Client, sentAtMs: number, copyId: string): void;
+  /** Has a synchronous replica told as soon as `offset` is committed. */
+  awaitCommit(client: Client, offset: number): void;
 
   /** Resolves when everything that was taken up so far is executed and counted in the stream; undefined if nobody counts. */
   settle(): Promise<void> | undefined;
@@ -60,6 +70,9 @@ export interface ReplicaFacts {
   readonly knowsNewIds?: boolean;
   /** Whether it is a Valkey that has types of its own in data sets. */
   readonly isValkey?: boolean;
+  /** The name of a synchronous replica among those who elect, and whether it may be in sync. */
+  readonly syncName?: string;
+  readonly isSyncEligible?: boolean;
   /** Which node of the cluster the replica is. */
   readonly nodeId?: string;
   /** Whether the replica wants the data set and nothing behind it. */

@@ -1,6 +1,7 @@
 /** FAILOVER: the server changes places with one of its replicas. */
 import { wordBytes } from '../../protocol/ascii.ts';
 import * as common from '../../protocol/errors.ts';
+import { failoverInGroup } from '../../protocol/group-errors.ts';
 import * as errors from '../../protocol/replication-errors.ts';
 import type { DoorCall } from '../call/door-call.ts';
 import { CommandOptions } from '../call/options.ts';
@@ -33,6 +34,7 @@ export const failover = doorRow('failover', {
   execute(call) {
     const { replication, config } = call.server;
     if (config.values['cluster-enabled']) return call.fail(errors.failoverInCluster);
+    if (call.server.group !== undefined) return call.fail(failoverInGroup);
     if (call.argc === 2 && call.is(1, abort)) return replication.abortFailover() ? call.reply.ok() : call.fail(errors.noFailover);
     const request: Asked = { target: undefined, isForced: false, timeoutMs: 0 };
     if (!options.read(call, 1, request)) return undefined;

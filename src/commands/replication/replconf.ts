@@ -4,7 +4,7 @@
  */
 import { clusterDisabled, clusterUnknownNode } from '../../protocol/cluster-errors.ts';
 import * as errors from '../../protocol/errors.ts';
-import { unknownReplconfOption, unsupportedFilter } from '../../protocol/replication-errors.ts';
+import { notInTerm, unknownReplconfOption, unsupportedFilter } from '../../protocol/replication-errors.ts';
 import type { DoorCall } from '../call/door-call.ts';
 import { CommandOptions } from '../call/options.ts';
 import { doorRow } from './family.ts';
@@ -29,6 +29,7 @@ const options = new CommandOptions<Answering, DoorCall>({ unknown: (call, i) => 
     const capability = call.latin1(i).toLowerCase();
     if (capability === 'eof') introduce(call, { knowsEndMark: true });
     if (capability === 'psync2') introduce(call, { knowsNewIds: true });
+    if (capability === 'sync-replica') introduce(call, { isSyncEligible: true });
   })
   .on('ack', 1, (answering, call, i) => {
     const [offset, hasSynced] = [call.int(i), i + 2 < call.argc && call.latin1(i + 1).toLowerCase() === 'fack'];
@@ -36,6 +37,18 @@ const options = new CommandOptions<Answering, DoorCall>({ unknown: (call, i) => 
     return endSilently(answering, call);
   })
   .on('getack', 1, endSilently)
+  .on('sync-name', 1, (_, call, i) => {
+    if (call.server.replication.sync.primary === undefined) return call.fail(notInTerm);
+    introduce(call, { syncName: call.latin1(i) });
+  })
+  .on('lease', 1, (answering, call, i) => {
+    if (i + 2 < call.argc) call.server.replication.takeLease(call.session, call.int(i), call.latin1(i + 2));
+    return endSilently(answering, call);
+  })
+  .on('await-commit', 1, (answering, call, i) => {
+    call.server.replication.awaitCommit(call.session, call.int(i));
+    return endSilently(answering, call);
+  })
   .on('rdb-only', 1, (_, call, i) => {
     const value = call.int(i);
     if (value !== 0 && value !== 1) return call.fail(errors.notInteger);

@@ -1,5 +1,6 @@
 /** REPLICAOF and its old name SLAVEOF: whom the server follows. */
 import { wordBytes } from '../../protocol/ascii.ts';
+import { replicaofInGroup } from '../../protocol/group-errors.ts';
 import * as errors from '../../protocol/replication-errors.ts';
 import type { DoorCall } from '../call/door-call.ts';
 import type { DoorCommand } from '../table/command.ts';
@@ -23,6 +24,7 @@ function row(name: string, since: string): DoorCommand {
 function execute(call: DoorCall): void | Promise<void> {
   const { replication, config, logger } = call.server;
   if (config.values['cluster-enabled']) return call.fail(errors.replicaofInCluster);
+  if (call.server.group !== undefined) return call.fail(replicaofInGroup);
   const { following, failover } = replication.figures();
   if (failover !== 'no-failover') return call.fail(errors.replicaofWhileFailingOver);
   const client = call.session.connection.peerAddress;

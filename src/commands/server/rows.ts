@@ -6,6 +6,7 @@ import { command } from './command.ts';
 import { commandlog, slowlog } from './command-logs.ts';
 import { config } from './config.ts';
 import { debug } from './debug/debug.ts';
+import { group } from './group.ts';
 import { hotkeys } from './hotkeys.ts';
 import { info } from './info.ts';
 import { latency } from './latency.ts';
@@ -19,5 +20,5 @@ import { time } from './time.ts';
 
 export const serverCommands: readonly CommandRow[] = [
   bgrewriteaof, bgsave, lastsave, save,
-  acl, backup, command, commandlog, config, debug, hotkeys, info, latency, lolwut, memory, module, monitor, shutdown, slowlog, time,
+  acl, backup, command, commandlog, config, debug, group, hotkeys, info, latency, lolwut, memory, module, monitor, shutdown, slowlog, time,
 ];

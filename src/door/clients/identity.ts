@@ -13,6 +13,8 @@ export class Identity {
   isRestricted = false;
   /** Whether the client is sent the stream of what changes (PSYNC). */
   isReplica = false;
+  /** Whether the client is another member of this node's group, which no pause or limit holds up. */
+  isMember = false;
   /** Whether the client executes the stream of this node's primary, whose connection CLIENT LIST shows. */
   isPrimary = false;
   /** Whether the client is within this process. Such a client is not limited, and not shown unless it stands for the primary. */

@@ -74,6 +74,8 @@ export class Batch {
   hasWaited = false;
   /** Whether all that the batch has written is known to be saved. */
   isSaved = false;
+  /** The round with which the replies so far leave (channel/rounds.ts); 0 if the newest have none yet. */
+  round = 0;
 
   clientCount = 0;
   clientsLeft = 0;
@@ -221,7 +223,7 @@ export class Batch {
   /** Forgets everything. The parts have been taken away. */
   clear(): void {
     this.isPrivate = this.#isCrossed = this.#hasCrossedWrites = this.hasNews = this.isDirty = this.hasWaited = this.isSaved = false;
-    this.transactions = this.commands = this.runs = this.size = this.traits = this.clientCount = this.#segmentEnd = this.#localBytes = 0;
+    this.transactions = this.commands = this.runs = this.size = this.traits = this.clientCount = this.round = this.#segmentEnd = this.#localBytes = 0;
     this.onlyShard = anyShard;
     this.coordinator = this.unaskedFor = -1;
     this.lent = undefined;

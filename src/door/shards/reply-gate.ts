@@ -4,6 +4,8 @@
  * such batches either.
  *
  * What cannot be saved has been executed all the same. Its reply never leaves; replies to reads do.
+ *
+ * Under synchronous replication everything also waits for its round (channel/rounds.ts).
  */
 import type { Control } from '../../channel/control.ts';
 import { Trait } from '../../channel/records.ts';
@@ -22,6 +24,10 @@ export const Verdict = {
   later: 2,
   /** The effects cannot be saved, so that no reply to a write would be true. */
   unsaved: 3,
+  /** It waits for replicas. What is behind it may go first. */
+  uncommitted: 4,
+  /** It may be lost with a change of primary, so that no reply would be true. */
+  void: 5,
 } as const;
 export type Verdict = (typeof Verdict)[keyof typeof Verdict];
 
@@ -54,6 +60,24 @@ export class ReplyGate {
     return this.#logControl!.error === 0 ? Verdict.waits : Verdict.unsaved;
   }
 
+  /** Stamps what has come of a batch, unless a shard is in the middle of it: what that has written is not in the stream yet. */
+  stampBatch(batch: Batch): void {
+    if (batch.round === 0 && !isMidway(batch)) batch.round = this.#stamp();
+  }
+
+  stampMessages(messages: readonly ShardMessage[]): void {
+    let round = 0;
+    for (let i = 0; i < messages.length; i++) if (messages[i]!.round === 0) messages[i]!.round = round ||= this.#stamp();
+  }
+
+  /** Judges by its round what the files let leave with `verdict`. */
+  ofRound({ round, place }: Pick<Batch, 'round' | 'place'>, verdict: Verdict): Verdict {
+    const { rounds } = this.#control;
+    if (verdict === Verdict.waits || verdict === Verdict.later) return verdict;
+    if (!rounds.isReleased(round)) return Verdict.uncommitted;
+    return rounds.isVoid(place) ? Verdict.void : verdict;
+  }
+
   /** Moves this door's horizons behind those of its batches that are executed, and saved. */
   moveHorizons(queued: readonly Batch[]): void {
     let executed = Infinity;
@@ -78,6 +102,12 @@ export class ReplyGate {
   /** Whether a batch has been saved since `moveHorizons` was called. */
   isNewlySaved(batch: Batch): boolean {
     return batch.writesAcross && !batch.isSaved && this.#isWhole(batch);
+  }
+
+  #stamp(): number {
+    const round = this.#control.rounds.stamp();
+    this.#control.wakeDoor();
+    return round;
   }
 
   #isWhole(batch: Batch): boolean {
@@ -108,4 +138,12 @@ export class ReplyGate {
     for (let shard = 0; shard < this.#links.length; shard++) if (this.#links[shard]!.effects?.words[LogWord.enabled] === 1) return true;
     return false;
   }
+}
+
+function isMidway({ shards, replies }: Batch): boolean {
+  for (let i = 0; i < shards.length; i++) {
+    const { hasBegun, isAnswered } = replies[shards[i]!]!;
+    if (hasBegun && !isAnswered) return true;
+  }
+  return false;
 }

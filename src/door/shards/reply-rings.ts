@@ -21,6 +21,8 @@ export interface ShardMessage {
   /** The shard, and the position in its effect log that the message has to wait for. */
   readonly shard: number;
   readonly effectPosition: number;
+  /** The round with which it leaves (channel/rounds.ts); 0 if it has none yet. */
+  round: number;
   /** The payload is `bytes[offset, offset + length)`. `words` is the same memory. */
   readonly bytes: Uint8Array;
   readonly words: Int32Array;
@@ -102,6 +104,7 @@ export class ReplyRings {
     part.take(ring, index);
     this.#inRings.push(part);
     batch.isDirty = true;
+    batch.round = 0;
     if (flags === ReplyFlag.beforeNews) {
       batch.hasNews = part.awaitsNews = true;
       batch.awaitedNews++;
@@ -127,7 +130,7 @@ export class ReplyRings {
     copyBytes(this.#slab, to, u8, from, lastBytes);
     this.messages.push({
       kind, connection: i32[index + replyWord.connection]!, run: i32[index + replyWord.run]!, place: f64[(index + replyWord.place) >> 1]!,
-      shard, effectPosition: i32[index + replyWord.effectPosition]!, bytes: this.#slab, words: this.#slabWords, offset, length,
+      shard, effectPosition: i32[index + replyWord.effectPosition]!, round: 0, bytes: this.#slab, words: this.#slabWords, offset, length,
     });
     // A large message has its memory to itself.
     if (this.#slab.length > slabBytes) this.#begin(0);

@@ -42,8 +42,8 @@ export class Feed {
   #question = { start: -1, end: -1 };
   /** When the last replica or reader has gone, or the stream was begun. */
   #lonelySinceMs = 0;
-  /** Called when a replica has said how far it is. */
-  onAcknowledged: () => void = () => {};
+  /** Called when a replica has gone. */
+  onRemoved: (replica: Replica) => void = () => {};
 
   constructor(host: SendingHost, history: History) {
     this.#host = host;
@@ -81,8 +81,11 @@ export class Feed {
   }
 
   remove(client: Client): void {
-    if (!this.#replicas.delete(client)) return;
+    const replica = this.#replicas.get(client);
+    if (replica === undefined) return;
+    this.#replicas.delete(client);
     this.#lonelySinceMs = this.#host.clock.now();
+    this.onRemoved(replica);
   }
 
   addReader(reader: StreamReader): void {
@@ -183,14 +186,18 @@ export class Feed {
   #send(replica: Replica, backlog: Backlog): boolean {
     const { door } = this.#host;
     const { session } = replica;
-    while (replica.position < backlog.end) {
+    for (;;) {
+      if (replica.note?.position === replica.position) {
+        door.push(session, replica.note.bytes);
+        replica.note = undefined;
+      }
+      if (replica.position >= backlog.end) return true;
       if (session.connection.output.pendingBytes >= waitingBytesMax) return false;
-      const bytes = backlog.read(replica.position, pieceBytes);
+      const bytes = backlog.read(replica.position, Math.min(pieceBytes, (replica.note?.position ?? Infinity) - replica.position));
       replica.position += bytes.length;
       this.#host.stats.add(Counter.replicationBytesOut, bytes.length);
       door.push(session, bytes);
     }
-    return true;
   }
 
   async #lookAgain(): Promise<void> {

@@ -16,12 +16,14 @@ import type { History } from '../../replication/history.ts';
 import { Payload } from '../../protocol/payload.ts';
 import { streamDatabaseOf } from '../../replication/stream-database.ts';
 import { ReceivedStream } from '../../replication/received-stream.ts';
+import { loginWords } from '../../socket/node-connection.ts';
 import type { Host } from '../host.ts';
 import { type Loss, lossTo } from '../../replication/loss.ts';
 import { ReplayClient } from '../slot-migration/replay-client.ts';
 import type { Feed } from './feed.ts';
 import { type PrimaryAddress, PrimaryConnection } from './primary-connection.ts';
 import { type TakeOverHost, takeOver } from './staged-sync.ts';
+import type { SyncReplica } from './sync-replica.ts';
 import { SyncedOffset } from './synced-offset.ts';
 
 /** What is needed of the node to follow a primary. */
@@ -35,6 +37,8 @@ export interface FollowerParts {
   readonly primary: PrimaryAddress;
   /** Counts the stream, and passes it on to this node's own replicas. */
   readonly feed: Feed;
+  /** Undefined where replication is asynchronous. */
+  readonly sync?: SyncReplica | undefined;
   /** Called when the link has come up or gone. */
   readonly onChange: () => void;
   /** Whether this node has led until now, so that it may have data that the primary never had. */
@@ -47,6 +51,8 @@ export interface FollowerParts {
 }
 
 const retryMs = 1000;
+/** A synchronous replica is missed more, so it tries again after this time at first, and doubles it. */
+const firstSyncRetryMs = 25;
 const diskLookMs = 50;
 /** The size of the part at the beginning of a data set that holds what is said about it. */
 const headBytes = 4096;
@@ -103,6 +109,7 @@ export class Follower {
   }
 
   start(): void {
+    if (this.#parts.sync !== undefined) this.#parts.sync.isFollowing = true;
     this.#done ??= this.#run();
   }
 
@@ -148,7 +155,8 @@ export class Follower {
       } catch (error) {
         this.#parts.host.noteDefect('the link to the primary', error);
       }
-      if (!this.#isStopped) await delay(retryMs, undefined, { signal: this.#stopping.signal }).catch(() => {});
+      const pauseMs = this.#parts.sync === undefined ? retryMs : Math.min(retryMs, firstSyncRetryMs * 2 ** this.attempts.current);
+      if (!this.#isStopped) await delay(pauseMs, undefined, { signal: this.#stopping.signal }).catch(() => {});
     }
   }
 
@@ -162,6 +170,7 @@ export class Follower {
   }
 
   #tidyUp(): void {
+    this.#parts.sync?.endLink();
     this.#connection?.close('');
     this.#client?.close();
     this.#isToDisconnect = false;
@@ -195,12 +204,12 @@ export class Follower {
   }
 
   async #introduce(connection: PrimaryConnection): Promise<void> {
-    const { values } = this.#parts.host.config;
+    const { host: { config: { values } }, sync } = this.#parts;
     const pong = await ask(connection, 'PING');
     if (!/^(\+|-NOAUTH|-NOPERM|-ERR operation not permitted)/.test(pong)) throw new Error(`it answers PING with '${pong}'`);
-    const { masteruser, masterauth } = values;
-    if (masterauth !== '') {
-      const reply = await ask(connection, 'AUTH', ...(masteruser === '' ? [] : [masteruser]), masterauth);
+    const login = values.masterauth === '' && sync === undefined ? [] : loginWords(values);
+    if (login.length > 0) {
+      const reply = await ask(connection, ...login);
       if (reply.startsWith('-')) throw new Error(`it does not accept masterauth: ${reply}`);
     }
     const port = values['replica-announce-port'] || (values['tls-replication'] && values['tls-port']) || values.port || values['tls-port'];
@@ -212,6 +221,9 @@ export class Follower {
     await ask(connection, 'REPLCONF', 'version', valkeyVersion);
     const { cluster } = this.#parts.host;
     if (cluster !== undefined) await ask(connection, 'REPLCONF', 'SET-CLUSTER-NODE-ID', cluster.state.myId);
+    const answer = sync === undefined ? '+OK' : await ask(connection, 'REPLCONF', ...sync.introduction);
+    // Any other server at this address would replace the data here with its own.
+    if (answer !== '+OK') throw new Error(`it is not the elected primary (${answer.slice(1)})`);
   }
 
   async #findLoss(connection: PrimaryConnection): Promise<void> {
@@ -265,7 +277,7 @@ export class Follower {
   #next = { id: '', offset: 0 };
 
   async #sync(connection: PrimaryConnection): Promise<void> {
-    const { host, history, feed } = this.#parts;
+    const { host, history, feed, sync } = this.#parts;
     const next = this.#next;
     const path = resolve(host.config.values.dir, `temp-${process.pid}.replication.rdb`);
     this.#change('sync');
@@ -275,6 +287,7 @@ export class Follower {
       // Whoever awaits `whole` gets its failure, which may be some time after it has failed.
       whole.catch(() => undefined);
       const placeAtEnd = await takeOver(host, { path, arrival, whole, expectGoingOn: () => this.#expectGoingOn(connection) }, () => {
+        sync?.copy.renew();
         history.isExact = false;
         feed.end();
       });
@@ -282,6 +295,7 @@ export class Follower {
       const offset = Number(placeAtEnd?.['repl-offset'] ?? next.offset);
       await host.persistence.rebase();
       history.replace(next.id, offset, db);
+      sync?.copy.keep();
       this.#synced = new SyncedOffset(host.pool.effectLogs);
       feed.begin();
       host.logger.notice('MASTER <-> REPLICA sync: Finished with success');
@@ -322,7 +336,7 @@ export class Follower {
   }
 
   async #execute(connection: PrimaryConnection): Promise<void> {
-    const { history, feed, host } = this.#parts;
+    const { history, feed, host, sync } = this.#parts;
     const stream = new ReceivedStream({ databaseCount: host.config.values['cluster-enabled'] ? 1 : host.pool.keyspaces[0]!.databaseCount });
     const client = new ReplayClient(host.door, (error) => this.#noteError(error), connection.address);
     client.onClose = () => connection.close('its client was closed here');
@@ -333,10 +347,13 @@ export class Follower {
       while (connection.hasMore);
       for (let piece = stream.next(); piece !== undefined; piece = stream.next()) {
         if (this.#isStopped) return;
+        if (piece.isQuestion && sync?.takeNote(piece.bytes, history.offset, connection) === true) continue;
+        if (sync !== undefined) sync.executedOffset = history.offset + piece.bytes.length;
         if (piece.isQuestion) this.#acknowledge(connection);
         else await this.#perform(client, piece.bytes, connection);
         feed.append(piece.bytes, 0, piece.bytes.length);
         history.db = client.db;
+        if (sync !== undefined) this.#acknowledge(connection);
         feed.pump();
         this.#useRest();
         if (this.#isToDisconnect) throw new Error('its client was closed here');
@@ -352,6 +369,7 @@ export class Follower {
     try {
       await client.feed(bytes);
     } catch (error) {
+      this.#parts.sync?.copy.renew();
       this.#parts.history.isExact = false;
       this.#parts.feed.end();
       throw error;

@@ -14,6 +14,8 @@ export interface PrimaryAddress {
   readonly port: number;
   /** Whether to connect over TLS. By default tls-replication decides. */
   readonly overTls?: boolean;
+  /** Whether the node only stands by, and does not connect. */
+  readonly isIdle?: boolean;
 }
 
 const lineBytesMax = 64 * 1024;

@@ -23,6 +23,15 @@ export class Replica {
   usesPsync = false;
   /** Which node of the cluster it is; '' if it does not say. */
   nodeId = '';
+  /** Its name among those who elect, and whether it may be in sync; '' if it follows asynchronously. */
+  syncName = '';
+  isSyncEligible = false;
+  /** The id of its copy of the data; '' until it has answered a note (sync-primary.ts). */
+  copyId = '';
+  /** The note that it gets when it has been sent the stream up to `position`. */
+  note: { readonly position: number; readonly bytes: Uint8Array } | undefined;
+  /** The offset of whose commit it wants to know at once. */
+  awaitedCommit = Infinity;
   /** Whether it wants the data set and nothing after it. */
   wantsDataOnly = false;
   /** Whether it wants a data set without keys, and whether that is to hold the libraries of functions. */

@@ -3,7 +3,6 @@
  * primary, it executes the primary's stream and passes it on; clients may not write then, and nothing expires by itself. Changes
  * of place are carried out one after the other, so that the commands of two primaries never mix.
  */
-import { isDefect } from '../../base/assert.ts';
 import type { Client } from '../../commands/call/client.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import type { FailoverRequest, Replication as Commands, ReplicaFacts } from '../../commands/call/replication.ts';
@@ -17,21 +16,21 @@ import type { Host } from '../host.ts';
 import { Feed } from './feed.ts';
 import { Failover } from './failover.ts';
 import { Follower, type FollowerParts, type FollowingHost } from './follower.ts';
-import { sendDataSet, takeDataSet } from './full-sync.ts';
 import { handSlotsOver } from './hand-slots-over.ts';
 import type { Message } from '../../messages/message.ts';
 import type { PrimaryAddress } from './primary-connection.ts';
-import { Replica, type SendingHost } from './replica.ts';
+import { Replica } from './replica.ts';
+import { type IntakeHost, ReplicaIntake } from './replica-intake.ts';
 import { logDirectory, takeHistory } from './kept-history.ts';
 import { beginAtPlace, type PlaceOptions } from './saved-place.ts';
 import { ShardStream } from './shard-stream.ts';
 import { StreamEnd } from './stream-end.ts';
 import type { StreamReader, StreamSource } from './stream-source.ts';
-import { SyncQueue } from './sync-queue.ts';
+import { type SyncHost, SyncReplication } from './sync-replication.ts';
 import { tellDoor } from './tell-door.ts';
 
 /** What is needed of the node: for following a primary, and for having replicas. */
-type Surroundings = FollowingHost & SendingHost & Pick<Host, 'messages' | 'replication' | 'settleWrites' | 'stopWaits' | 'doorThreads'>;
+type Surroundings = FollowingHost & IntakeHost & SyncHost & Pick<Host, 'messages' | 'replication' | 'settleWrites' | 'stopWaits' | 'doorThreads'>;
 
 /** A change of place that is being carried out. */
 interface Change {
@@ -59,16 +58,22 @@ export class Replication implements Commands, StreamSource {
   readonly #strangers = new WeakMap<Client, Replica>();
   readonly #waiting = new Set<() => void>();
   readonly #failover: Failover;
-  readonly #queue: SyncQueue;
-  readonly #syncs = { full: 0, continued: 0, refused: 0 };
+  readonly #intake: ReplicaIntake;
+  readonly sync: SyncReplication;
   readonly end: StreamEnd;
 
   constructor(host: Surroundings) {
     this.#host = host;
     this.#feed = new Feed(host, this.history);
     this.end = new StreamEnd(host, this.#feed);
-    this.#queue = new SyncQueue({
-      host, connectedCount: () => this.#feed.count, begin: (replicas) => { this.#sync(replicas).catch((error: Error) => this.#dropUnserved(replicas, error)); },
+    this.sync = new SyncReplication(host, { feed: this.#feed, findEnd: (found) => this.findEnd(found), tellDoor: () => this.#tellDoor() });
+    this.#feed.onRemoved = (replica) => this.sync.primary?.giveUp(replica);
+    this.#intake = new ReplicaIntake(host, {
+      feed: this.#feed, source: this,
+      onOnline: (replica) => {
+        this.sync.primary?.greet(replica);
+        this.#tellDoor();
+      },
     });
     this.#failover = new Failover({
       host, feed: this.#feed,
@@ -84,12 +89,14 @@ export class Replication implements Commands, StreamSource {
     });
     host.messages.onPublish((message) => this.#publish(message));
     host.config.onChange(['replica-read-only', 'replica-serve-stale-data', 'min-replicas-to-write', 'min-replicas-max-lag'], () => this.#tellDoor());
+    host.config.onChange(['sync-eligible'], () => (this.sync.isOn ? this.disconnectPrimary() : undefined));
   }
 
   /** Reads the history that was kept at the last stop. Called before the data is loaded, which then stands still until `begin`. */
   recall(): void {
     const { config: { values }, door } = this.#host;
     door.pause.isFollowing = true;
+    this.sync.copy.recall();
     const kept = values.appendonly ? takeHistory(logDirectory(values)) : undefined;
     if (kept !== undefined) Object.assign(this.history, kept, { isExact: true });
   }
@@ -102,11 +109,16 @@ export class Replication implements Commands, StreamSource {
     this.#feed.append(command, 0, command.length);
   }
 
-  /** Takes the place that the configuration names. Called once the data is loaded, before clients are served. */
-  async begin(): Promise<void> {
+  /**
+   * Takes the place that the configuration names. Called once the data is loaded, before clients are served. Under synchronous replication
+   * `syncName` is the node's name among those who elect, and they decide its place.
+   */
+  async begin(syncName = ''): Promise<void> {
     const { config: { values: { replicaof, 'cluster-enabled': isInCluster } }, persistence: { dump } } = this.#host;
     const place = placeIn(dump?.facts ?? {});
     if (place !== undefined) this.history.replace(place.id, place.offset, place.db);
+    if (syncName !== '') return this.sync.turnOn(syncName);
+    this.sync.copy.begin('');
     if (replicaof !== undefined && !isInCluster) void this.#change(replicaof, undefined);
     else if (this.history.isExact) await this.#openStream();
     // In a cluster the data stands still until the node knows its role there.
@@ -137,15 +149,16 @@ export class Replication implements Commands, StreamSource {
   /** Called in each turn of the door. */
   pump(): void {
     this.#stream?.pump();
+    this.sync.pump();
     this.#feed.pump();
   }
 
   everySecond(nowMs: number): void {
     this.#follower?.everySecond(nowMs);
     this.#failover.look();
-    this.#queue.everySecond();
+    this.#intake.everySecond();
     const isLeading = this.#stream !== undefined && this.#follower === undefined;
-    if (this.#feed.everySecond(nowMs, isLeading)) void (this.#feed.isForReadersAlone ? this.beginAnew() : this.#forget());
+    if (this.#feed.everySecond(nowMs, isLeading) && !this.sync.isOn) void (this.#feed.isForReadersAlone ? this.beginAnew() : this.#forget());
     this.#tellDoor();
   }
 
@@ -161,7 +174,7 @@ export class Replication implements Commands, StreamSource {
     const { backlog } = this.#feed;
     const sizeBytes = this.#host.config.values['repl-backlog-size'];
     return {
-      history: this.history, following: this.#follower, replicas: this.#feed.figures(), failover: this.#failover.state, stopsAtMs: this.end.untilMs, syncs: this.#syncs,
+      history: this.history, following: this.#follower, replicas: this.#feed.figures(), failover: this.#failover.state, stopsAtMs: this.end.untilMs, syncs: this.#intake.counts,
       backlog: backlog === undefined ? undefined : {
         sizeBytes, firstByte: backlog.start + 1, keptBytes: backlog.end - backlog.start, usedBytes: backlog.usedBytes,
       },
@@ -174,6 +187,11 @@ export class Replication implements Commands, StreamSource {
 
   lead(): Promise<void> {
     return this.#change(undefined, { replicaof: undefined });
+  }
+
+  /** Neither leads nor connects to a primary. ROLE and INFO name `primary`. */
+  standBy(primary: PrimaryAddress): Promise<void> {
+    return this.#change({ ...primary, isIdle: true }, undefined);
   }
 
   get isReplica(): boolean {
@@ -197,31 +215,20 @@ export class Replication implements Commands, StreamSource {
     if (this.#follower !== undefined && !this.#follower.isConnected) return errors.notInSync;
     if (this.#failover.state !== 'no-failover') return errors.failingOver;
     const replica = this.#replicaFor(client);
-    const { logger } = this.#host;
-    this.#feed.add(replica);
-    replica.usesPsync = id !== undefined;
-    replica.acknowledgedMs = this.#host.clock.now();
-    if (id !== undefined && this.history.isExact && this.history.includes(id, next) && this.#feed.has(next)) {
-      logger.notice(`Partial resynchronization request from ${replica.name} accepted. Sending ${this.history.offset - next + 1} bytes of backlog starting from offset ${next}.`);
-      this.#host.door.push(replica.session, Buffer.from(replica.knowsNewIds ? `+CONTINUE ${this.history.id}\r\n` : '+CONTINUE\r\n'));
-      replica.position = next - 1;
-      replica.state = 'online';
-      this.#syncs.continued++;
-      this.#tellDoor();
-      this.#feed.pump();
-    } else {
-      this.#syncs.full++;
-      // A replica that names no history does not ask to go on.
-      if (id !== undefined && id !== '?') this.#syncs.refused++;
-      logger.notice(`Full resync requested by replica ${replica.name}`);
-      replica.state = 'wait_bgsave';
-      this.#queue.add(replica);
-    }
+    if (replica.syncName !== '' && this.sync.primary === undefined) return errors.notInTerm;
+    // An earlier link of the same replica may not have been found dead yet.
+    for (const { syncName, session } of this.#feed.replicas) if (syncName !== '' && syncName === replica.syncName) this.#dropReplica(session);
+    if (!this.#intake.take(replica, id, next)) this.sync.primary?.giveUp(replica);
     return undefined;
   }
 
+  #dropReplica(session: Session): void {
+    this.#feed.remove(session);
+    this.#host.door.closeNow(session);
+  }
+
   async takePlace(id: string): Promise<string | undefined> {
-    if (this.#follower === undefined) return errors.failoverToPrimary;
+    if (this.#follower === undefined || this.sync.isOn) return errors.failoverToPrimary;
     if (id !== this.history.id) return errors.failoverOfOtherData;
     this.#host.logger.notice(`MASTER MODE enabled (failover request for replid ${id})`);
     await this.lead();
@@ -245,9 +252,22 @@ export class Replication implements Commands, StreamSource {
     replica.synced = Math.max(replica.synced, synced ?? 0);
     replica.acknowledgedMs = this.#host.clock.now();
     // This first message after the data set asks for the stream that follows.
-    if (replica.state === 'loading') this.#goOnline(replica);
+    if (replica.state === 'loading') this.#intake.goOnline(replica);
+    this.sync.primary?.acknowledge(replica);
     for (const callback of this.#waiting) callback();
     this.#failover.look();
+  }
+
+  takeLease(client: Client, sentAtMs: number, copyId: string): void {
+    const replica = this.#feed.replicaOf(client);
+    if (replica !== undefined) this.sync.primary?.takeLease(replica, sentAtMs, copyId);
+  }
+
+  awaitCommit(client: Client, offset: number): void {
+    const replica = this.#feed.replicaOf(client);
+    if (replica?.isOnline !== true || replica.syncName === '') return;
+    replica.awaitedCommit = offset;
+    this.sync.primary?.tellCommit();
   }
 
   settle(): Promise<void> | undefined {
@@ -302,11 +322,13 @@ export class Replication implements Commands, StreamSource {
     const former = this.#follower;
     const follower = primary === undefined ? undefined : new Follower({
       host: this.#host, history: this.history, feed: this.#feed, primary, asksToLead, hasLed: former === undefined, onChange: () => this.#tellDoor(),
+      sync: this.sync.isOn ? this.sync.replica : undefined,
     });
     const before = this.#settled;
     Object.assign(this.#host.config.values, settings);
     this.#follower = follower;
     this.#isSettled = false;
+    this.sync.leaveRole();
     const carryOut = (): Promise<void> => this.#carryOut({ before, former, follower, asksToLead });
     this.#settled = carryOut().catch(async (error: unknown) => {
       this.#host.noteDefect('a change of place in replication', error);
@@ -326,13 +348,13 @@ export class Replication implements Commands, StreamSource {
     this.#feed.disconnectAll();
     if (follower === undefined) await this.#begin();
     else await this.#endStream();
-    if (follower !== undefined) this.history.follow(this.#syncs.full + this.#syncs.continued > 0);
+    if (follower !== undefined) this.history.follow(this.#intake.counts.full + this.#intake.counts.continued > 0);
     if (this.#follower !== follower) return;
     if (asksToLead !== undefined && this.history.offset > asksToLead.knownOffset) {
       asksToLead.onAnswer('clients wrote something that it does not have');
       return;
     }
-    follower?.start();
+    if (follower?.primary.isIdle !== true) follower?.start();
     this.#isSettled = true;
     this.#tellDoor();
   }
@@ -342,8 +364,8 @@ export class Replication implements Commands, StreamSource {
    * can continue with it.
    */
   async #begin(): Promise<void> {
-    if (this.history.isExact) await this.#openStream();
-    else this.#feed.end();
+    if (!this.history.isExact) this.#feed.end();
+    if (this.history.isExact || this.sync.isOn) await this.#openStream();
   }
 
   async #openStream(): Promise<void> {
@@ -390,44 +412,6 @@ export class Replication implements Commands, StreamSource {
     this.history.isExact = false;
     this.#feed.end();
     await this.#endStream();
-  }
-
-  // These methods serve replicas.
-
-  /** Sends all of `replicas` the same data set. */
-  async #sync(replicas: readonly Replica[]): Promise<void> {
-    const state = await sendDataSet(this.#host, replicas, await takeDataSet(this.#host, this, replicas));
-    for (const replica of replicas) this.#follow(replica, state);
-  }
-
-  /** Closes replicas that were promised a data set and do not get it. */
-  #dropUnserved(replicas: readonly Replica[], error: Error): void {
-    const names = replicas.map(({ name }) => name).join(', ');
-    const stack = isDefect(error) ? { error } : {};
-    this.#host.logger.warning(`The data set for ${names} was lost: ${error.message}. Whoever needs it has to ask again`, stack);
-    for (const { session } of replicas) this.#host.door.closeNow(session);
-  }
-
-  /** Goes on with a replica that has been sent the data set. */
-  #follow(replica: Replica, state: 'loading' | 'online'): void {
-    const { door, clock } = this.#host;
-    replica.acknowledgedMs = clock.now();
-    if (replica.wantsDataOnly) {
-      replica.position = -1;
-      replica.session.closing = true;
-      door.resume(replica.session);
-      return;
-    }
-    if (state === 'online') this.#goOnline(replica);
-    else replica.state = state;
-    this.#tellDoor();
-  }
-
-  /** Begins to send a replica the stream. */
-  #goOnline(replica: Replica): void {
-    replica.state = 'online';
-    this.#host.logger.notice(`Synchronization with replica ${replica.name} succeeded`);
-    this.#feed.pump();
   }
 
   // These methods are StreamSource, which backups use too.
@@ -488,6 +472,7 @@ export class Replication implements Commands, StreamSource {
       isFollowing: follower !== undefined || !this.#isSettled,
       isCutOff: follower?.isConnected === false,
       goodCount: goodReplicaCount(config.values, this.#feed.figures(), clock.now()),
+      sync: this.sync,
     });
   }
 }

@@ -26,6 +26,7 @@ export class ShardStream {
   readonly #merger: StreamMerger;
   readonly #sink: StreamSink;
   readonly #moments = new Map<number, (position: number) => void>();
+  readonly #ends: { readonly isReached: () => boolean; readonly found: (position: number) => void }[] = [];
   #nextMoment = -1;
   #lastMoment: number | undefined;
 
@@ -69,12 +70,13 @@ export class ShardStream {
   /** Takes in what shards have written. */
   pump(): void {
     this.#merger.pump(this.#horizon);
+    while (this.#ends.length > 0 && this.#ends[0]!.isReached()) this.#ends.shift()!.found(this.#target.position);
   }
 
   /** Calls back with a position that lies behind everything executed so far. That is within the call, unless an earlier batch is not whole yet. */
   findEnd(found: (position: number) => void): void {
     this.pump();
-    if (this.#merger.isBehind) this.mark(found).catch(() => {});
+    if (this.#merger.isBehind) this.#ends.push({ isReached: this.#merger.watchEnd(), found });
     else found(this.#target.position);
   }
 

@@ -1,7 +1,7 @@
 /**
  * Lets replicas that need the whole data set wait for each other, so that one snapshot is enough for all of them. They wait for
  * repl-diskless-sync-delay seconds from the first one on, or until repl-diskless-sync-max-replicas are there. In a cluster nobody
- * waits once all replicas are connected that the cluster knows of this node.
+ * waits once all replicas are connected that the cluster knows of this node, and a synchronous replica never waits.
  */
 import { replicasOf } from '../../cluster/state.ts';
 import type { ClusterState } from '../../cluster/state.ts';
@@ -60,6 +60,7 @@ export class SyncQueue {
     const { host: { clock, config: { values }, cluster }, connectedCount } = this.#parts;
     const enoughCount = values['repl-diskless-sync-max-replicas'] || Infinity;
     const isLongEnough = clock.now() - this.#sinceMs >= values['repl-diskless-sync-delay'] * 1000;
+    if (this.#waiting.some(({ syncName }) => syncName !== '')) return true;
     return !values['repl-diskless-sync'] || isLongEnough || this.#waiting.length >= enoughCount || connectedCount() >= replicaCountIn(cluster?.state);
   }
 }

@@ -8,7 +8,7 @@ import * as errors from '../../protocol/replication-errors.ts';
 /** What is told. */
 interface Told {
   readonly config: { readonly values: ConfigValues };
-  readonly door: { readonly pause: Pick<ClientPause, 'isFollowing'>; readonly refusals: Pick<Refusals, 'unwanted' | 'isStale'> };
+  readonly door: { readonly pause: Pick<ClientPause, 'isFollowing'>; readonly refusals: Pick<Refusals, 'unwanted' | 'stale'> };
   readonly setting: (setting: number, value: number) => void;
 }
 
@@ -19,24 +19,27 @@ export interface ReplicationPlace {
   readonly isCutOff: boolean;
   /** The number of replicas that count for `min-replicas-to-write`; undefined if writes need none. */
   readonly goodCount: number | undefined;
+  readonly sync: { readonly isOn: boolean; readonly refusal: string; readonly lacksReplicas: boolean };
 }
 
 export function tellDoor({ config: { values }, door, setting }: Told, place: ReplicationPlace): void {
-  const { isFollowing } = place;
-  const refusal = refusalOfWrites(values, place);
+  const { sync } = place;
+  const isFollowing = place.isFollowing || sync.refusal !== '';
+  const refusal = refusalOfWrites(values, { ...place, isFollowing });
   door.pause.isFollowing = isFollowing;
   setting(Setting.followsPrimary, Number(isFollowing));
   // In a cluster the door redirects clients to the primary, so only scripts can get as far as a write. The setting below is for
   // them.
-  door.refusals.unwanted = refusal === errors.readOnlyReplica && values['cluster-enabled'] ? '' : refusal;
+  door.refusals.unwanted = refusal === errors.readOnlyReplica && values['cluster-enabled'] ? '' : sync.refusal || refusal;
   setting(Setting.clientWriteRefusal, errors.writeRefusals.indexOf(refusal));
-  const isStale = place.isCutOff && !values['replica-serve-stale-data'];
-  door.refusals.isStale = isStale;
-  setting(Setting.isStale, Number(isStale));
+  const stale = sync.refusal || (place.isCutOff && !values['replica-serve-stale-data'] ? errors.primaryDown : '');
+  door.refusals.stale = stale;
+  setting(Setting.isStale, Number(stale !== ''));
 }
 
 /** Returns the error for clients that write; '' if they may. */
-function refusalOfWrites(values: ConfigValues, { isFollowing, goodCount }: ReplicationPlace): string {
-  if (isFollowing) return values['replica-read-only'] ? errors.readOnlyReplica : '';
+function refusalOfWrites(values: ConfigValues, { isFollowing, goodCount, sync }: ReplicationPlace): string {
+  if (isFollowing) return values['replica-read-only'] || sync.isOn ? errors.readOnlyReplica : '';
+  if (sync.lacksReplicas) return errors.tooFewSyncReplicas;
   return goodCount !== undefined && goodCount < values['min-replicas-to-write'] ? errors.tooFewReplicas : '';
 }

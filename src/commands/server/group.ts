@@ -1,0 +1,74 @@
+/** GROUP: the members of a group, and who leads it. */
+import { wordBytes } from '../../protocol/ascii.ts';
+import { syntax } from '../../protocol/errors.ts';
+import * as errors from '../../protocol/group-errors.ts';
+import type { DoorCall } from '../call/door-call.ts';
+import type { Group } from '../call/group.ts';
+import type { FlagName } from '../table/command.ts';
+import { containerRow, doorRow, helpRow } from './family.ts';
+
+const since = '8.0.0';
+const force = wordBytes('force');
+const changing: readonly FlagName[] = ['admin', 'noscript', 'stale', 'no_multi'];
+
+export const group = containerRow('group', {
+  since, summary: 'Holds the commands about the group of this server.', syntax: 'GROUP', complexity: 'Depends on subcommand.',
+  subcommands: [
+    doorRow('add', {
+      arity: 3, flags: changing,
+      since, summary: 'Adds a member to the group.', syntax: 'GROUP ADD host:port',
+      execute: (call) => change(call, (own) => own.add(call.text(2))),
+    }),
+    doorRow('failover', {
+      arity: -2, flags: changing,
+      since, summary: 'Has another member become the primary.', syntax: 'GROUP FAILOVER [host:port | FORCE]',
+      execute(call) {
+        if (call.argc > 3) return call.fail(syntax);
+        if (call.argc === 3 && call.is(2, force)) return change(call, (own) => own.takeOver());
+        return change(call, (own) => own.handOver(call.argc === 3 ? call.text(2) : undefined));
+      },
+    }),
+    helpRow('GROUP', since, [
+      'ADD <host:port>',
+      '    On the primary: add a server that was started with the members and itself as its group.',
+      'FAILOVER [<host:port>]',
+      '    On the primary: hand the role to a replica that is in sync.',
+      'FAILOVER FORCE',
+      '    On a member of a group without a primary: stand for election, and lose the writes that it lacks.',
+      'REMOVE <host:port>',
+      '    On the primary: remove a member.',
+      'STATUS',
+      '    Return the members, who leads and who is in sync, as JSON.',
+    ]),
+    doorRow('remove', {
+      arity: 3, flags: changing,
+      since, summary: 'Removes a member from the group.', syntax: 'GROUP REMOVE host:port',
+      execute: (call) => change(call, (own) => own.remove(call.text(2))),
+    }),
+    doorRow('status', {
+      arity: 2, flags: ['noscript', 'loading', 'stale', 'allow_busy'], acl: ['dangerous'],
+      since, summary: 'Tells the members of the group, who leads, and who is in sync.', syntax: 'GROUP STATUS', tips: ['nondeterministic_output'],
+      execute(call) {
+        const own = call.server.group;
+        return own === undefined ? call.fail(errors.noGroup) : call.reply.bulkString(JSON.stringify(own.view()));
+      },
+    }),
+    doorRow('tell', {
+      arity: -2, flags: ['admin', 'noscript', 'loading', 'stale', 'allow_busy', 'no_multi', 'skip_slowlog'],
+      since, summary: 'Exchanges statuses between the members of a group.', syntax: 'GROUP TELL [status]',
+      execute(call) {
+        const own = call.server.group;
+        if (own === undefined) return call.fail(errors.noGroup);
+        const status = call.argc > 3 ? undefined : own.tell(call.session, call.argc === 3 ? call.latin1(2) : undefined);
+        return status === undefined ? call.fail(errors.malformedStatus) : call.reply.bulkString(status);
+      },
+    }),
+  ],
+});
+
+async function change(call: DoorCall, carryOut: (own: Group) => Promise<string | undefined>): Promise<void> {
+  const own = call.server.group;
+  const refusal = own === undefined ? errors.noGroup : await carryOut(own);
+  if (refusal === undefined) call.reply.ok();
+  else call.fail(refusal);
+}

@@ -1,0 +1,294 @@
+/**
+ * A member's part in the decisions of its group: a state machine without clock, network or disk. Members only tell each other their status.
+ * It is Raft's election with one value, the roster, in place of a log, as in "Design and Analysis of a Logless Dynamic Reconfiguration
+ * Protocol" (Schultz et al., 2021):
+ *
+ * - A member votes once in an epoch, and never for a candidate whose roster is older than its own.
+ * - A roster is stored once a majority has it and knows of no later epoch. The next one is written only then, with one member more or less at most.
+ * - The winner of an election first stores a roster of its own epoch.
+ *
+ * So a new primary knows the newest stored roster, and it stands only if that lists it as in sync (candidates.ts).
+ */
+import type { Logger } from '../base/logger.ts';
+import { nameInCopyId, timeoutTicks } from '../replication/in-sync.ts';
+import { type Candidates, candidatesOf } from './candidates.ts';
+import { compareRosters, fitsList, type Holdings, type Kept, majorityOf, type Role, type Roster, type Status } from './status.ts';
+
+export interface MemberParts {
+  readonly name: string;
+  readonly run: string;
+  /** The members that the directive names, sorted. */
+  readonly list: readonly string[];
+  readonly kept: Kept | undefined;
+  readonly logger: Pick<Logger, 'notice' | 'warning'>;
+  holdings(): Holdings;
+  /** Whether it has promised a primary not to stand yet. */
+  isPromised(): boolean;
+  /** Puts the state on disk. Returns false if that has failed. */
+  save(kept: Kept): boolean;
+  /** Called after each step, before anybody can be told of it. */
+  onStep(): void;
+}
+
+/** A change of the roster that the primary wants. It is given the roster at that time. */
+export type Change = (roster: Roster) => Partial<Pick<Roster, 'members' | 'inSync'>>;
+
+/** The ticks by which each candidate waits longer than the one before it. */
+const rankTicks = 3;
+/** A primary resigns if a roster is not stored after so many ticks. */
+const storingTicksMax = 3 * timeoutTicks;
+/** Stands for a vote that may have been given before the member lost its file. */
+const forgottenVote = '?';
+
+export class Member {
+  role: Role = 'follower';
+  kept: Kept | undefined;
+  readonly #parts: MemberParts;
+  readonly #peers = new Map<string, { status: Status; silentTicks: number }>();
+  /** Changes of the roster. The first has been written if `#isWriting`. */
+  readonly #writes: { readonly change: Change; readonly settle: (isStored: boolean) => void }[] = [];
+  #isWriting = false;
+  #serial = 0;
+  #successor = '';
+  #ageTicks = 0;
+  /** The ticks since it could have stood, has stood, or has written a roster. */
+  #waitedTicks = 0;
+
+  constructor(parts: MemberParts) {
+    this.#parts = parts;
+    this.kept = parts.kept;
+  }
+
+  get members(): readonly string[] {
+    return this.kept?.roster.members ?? this.#parts.list;
+  }
+
+  /** Whether it has run for so short a time that others may not have answered yet. */
+  get isStarting(): boolean {
+    return this.#ageTicks <= timeoutTicks;
+  }
+
+  /** The status of the primary, if that is another member and answers. */
+  get primary(): Status | undefined {
+    const status = this.#formerPrimary();
+    return status !== undefined && isPrimary(status.role) ? status : undefined;
+  }
+
+  get hasMajority(): boolean {
+    return this.voters().length >= majorityOf(this.members);
+  }
+
+  status(): Status {
+    const { name, run } = this.#parts;
+    const hearsPrimary = isPrimary(this.role) || this.primary !== undefined;
+    return { name, run, serial: ++this.#serial, list: this.members, kept: this.kept, role: this.role, hearsPrimary, successor: this.#successor, ...this.#parts.holdings() };
+  }
+
+  /** Returns the status of another member if it has answered within the timeout. */
+  statusOf(name: string): Status | undefined {
+    const peer = this.#peers.get(name);
+    return peer !== undefined && peer.silentTicks < timeoutTicks ? peer.status : undefined;
+  }
+
+  /** Returns the statuses of the members that answer and can vote, this one's too. */
+  voters(): Status[] {
+    return this.members.map((name) => (name === this.#parts.name ? this.status() : this.statusOf(name)))
+      .filter((status): status is Status => status?.kept !== undefined);
+  }
+
+  candidates(): Candidates {
+    return candidatesOf(this.kept!.roster, this.voters());
+  }
+
+  tick(): void {
+    this.#ageTicks++;
+    this.#waitedTicks++;
+    for (const peer of this.#peers.values()) peer.silentTicks++;
+    this.#step();
+  }
+
+  /** Takes another member's status. Returns false if that is of another group. */
+  hear(status: Status): boolean {
+    if (!this.#belongs(status)) return false;
+    const known = this.#peers.get(status.name)?.status;
+    if (known?.run === status.run && known.serial > status.serial) return true;
+    if (this.kept !== undefined && status.kept !== undefined) this.#learn(this.kept, status, status.kept);
+    if (this.members.includes(status.name)) this.#peers.set(status.name, { status, silentTicks: 0 });
+    this.#step();
+    return true;
+  }
+
+  /** Has a majority store a change. Resolves with false if this member is not the primary, or stops being it first. */
+  write(change: Change): Promise<boolean> {
+    if (!isPrimary(this.role)) return Promise.resolve(false);
+    const { promise, resolve } = Promise.withResolvers<boolean>();
+    this.#writes.push({ change, settle: resolve });
+    this.#step();
+    return promise;
+  }
+
+  /** Whether a majority has this member's roster, and knows of no later epoch. */
+  get isRosterStored(): boolean {
+    const { epoch, roster } = this.kept!;
+    return this.voters().filter(({ kept }) => kept!.epoch === epoch && compareRosters(kept!.roster, roster) === 0).length >= majorityOf(roster.members);
+  }
+
+  /** Notes that the elected primary serves. */
+  lead(): void {
+    this.role = 'leading';
+    this.#step();
+  }
+
+  /** Gives the role of primary up. It never takes it again in the same epoch. */
+  resign(successor: string): void {
+    this.#stepDown();
+    this.#successor = successor;
+    this.#step();
+  }
+
+  /** Stands for election, whatever data it has. */
+  force(): void {
+    this.#parts.logger.warning('This member stands for election by force. Writes that it lacks are lost');
+    this.#stand();
+    this.#step();
+  }
+
+  #belongs(status: Status): boolean {
+    const { name, list } = this.#parts;
+    if (status.name === name) return false;
+    if (this.kept === undefined) return fitsList(name, list, status);
+    return status.kept === undefined || status.kept.roster.origin === this.kept.roster.origin;
+  }
+
+  /** Takes over a newer epoch and roster, and votes if it is asked to and may. */
+  #learn(own: Kept, { name, role }: Status, theirs: Kept): void {
+    const order = compareRosters(theirs.roster, own.roster);
+    const epoch = Math.max(own.epoch, theirs.epoch);
+    const former = epoch > own.epoch ? '' : own.votedFor;
+    const votes = role === 'candidate' && theirs.epoch === epoch && former === '' && order >= 0;
+    if (!votes && order <= 0 && epoch === own.epoch) return;
+    if (isPrimary(this.role)) this.#parts.logger.warning(`This member is no longer the primary: ${name} is in epoch ${epoch}`);
+    this.#stepDown();
+    this.#successor = '';
+    if (votes) this.#waitedTicks = -timeoutTicks;
+    const isSaved = this.#keep({ epoch, votedFor: votes ? name : former, roster: order > 0 ? theirs.roster : own.roster });
+    if (isSaved && votes) this.#parts.logger.notice(`Voted for ${name} in epoch ${epoch}`);
+  }
+
+  #step(): void {
+    if (this.kept === undefined) this.#recover();
+    if (this.kept !== undefined && this.role === 'follower') this.#standIfDue(this.kept.roster);
+    if (this.role === 'candidate') this.#countVotes(this.kept!);
+    if (isPrimary(this.role)) this.#govern();
+    this.#parts.onStep();
+  }
+
+  /**
+   * Makes a member without a file a voter. It may have lost votes and rosters, so it has to hear somebody of each majority that it can have been
+   * part of: all others, or enough that have their files, after what was under way at its start has timed out.
+   */
+  #recover(): void {
+    const { name, list } = this.#parts;
+    const heard = list.flatMap((other) => this.statusOf(other) ?? []);
+    const states = heard.flatMap(({ kept }) => kept ?? []);
+    const hearsAll = heard.length === list.filter((other) => other !== name).length;
+    if (!hearsAll && (this.#ageTicks < 2 * timeoutTicks || states.length <= list.length - majorityOf(list))) return;
+    const first: Roster = { origin: list.join(' '), epoch: 0, version: 0, primary: '', members: list, witnesses: [], inSync: [] };
+    const roster = states.map((state) => state.roster).toSorted(compareRosters).at(-1) ?? first;
+    this.#keep({ epoch: Math.max(0, ...states.map(({ epoch }) => epoch)), votedFor: forgottenVote, roster });
+  }
+
+  /** Stands only if a majority has no primary either, so that a member that is cut off does not depose one. */
+  #standIfDue(roster: Roster): void {
+    const { name, logger } = this.#parts;
+    const hasResigned = roster.primary === '' || roster.primary === name || this.#formerPrimary() !== undefined;
+    const isFree = this.primary === undefined && (hasResigned || !this.#parts.isPromised()) &&
+      this.voters().filter(({ hearsPrimary }) => !hearsPrimary).length >= majorityOf(roster.members);
+    const candidates = isFree ? this.candidates() : undefined;
+    const rank = candidates?.names.indexOf(name) ?? -1;
+    if (rank < 0 || (rank > 0 && !this.#parts.holdings().isEligible)) {
+      this.#waitedTicks = this.primary === undefined ? Math.min(0, this.#waitedTicks) : 0;
+      return;
+    }
+    if (this.#waitedTicks < rank * rankTicks) return;
+    if (candidates!.mayLackWrites) logger.warning('All members that were in sync have restarted. This one has the most of their data, and stands for election');
+    this.#stand();
+  }
+
+  #stand(): void {
+    const { epoch, roster } = this.kept!;
+    this.#waitedTicks = 0;
+    this.#successor = '';
+    if (!this.#keep({ epoch: epoch + 1, votedFor: this.#parts.name, roster })) return;
+    this.role = 'candidate';
+    this.#parts.logger.notice(`Standing for election in epoch ${epoch + 1}`);
+  }
+
+  #countVotes({ epoch, votedFor, roster }: Kept): void {
+    const { name, logger } = this.#parts;
+    const voters = this.voters();
+    if (voters.filter(({ kept }) => kept!.epoch === epoch && kept!.votedFor === name).length < majorityOf(roster.members)) {
+      if (this.#waitedTicks >= timeoutTicks) this.#stepDown();
+      return;
+    }
+    const { copyId } = this.#parts.holdings();
+    // A member that was not in sync has other data than those that were.
+    const others = roster.inSync.includes(copyId) ? voters.filter((voter) => voter.name !== name && voter.isEligible && roster.inSync.includes(voter.copyId)) : [];
+    const inSync = [copyId, ...others.map((other) => other.copyId)];
+    this.#stepDown();
+    if (!this.#keep({ epoch, votedFor, roster: { ...roster, epoch, version: 1, primary: name, witnesses: this.#witnesses(roster), inSync } })) return;
+    this.role = 'elected';
+    logger.notice(`Elected as the primary in epoch ${epoch}`);
+  }
+
+  /** Writes the changes of the roster, each once the one before is stored. */
+  #govern(): void {
+    while (this.isRosterStored) {
+      this.#waitedTicks = 0;
+      if (this.#isWriting) this.#writes.shift()!.settle(true);
+      this.#isWriting = this.#writes.length > 0;
+      if (!this.#isWriting) break;
+      if (!this.#writeNext(this.kept!, this.#writes[0]!.change)) return this.#stepDown();
+    }
+    if (this.hasMajority && this.#waitedTicks < storingTicksMax) return undefined;
+    this.#parts.logger.warning('This member is no longer the primary: no majority answers');
+    return this.#stepDown();
+  }
+
+  #writeNext(kept: Kept, change: Change): boolean {
+    const changed = { ...kept.roster, ...change(kept.roster), version: kept.roster.version + 1 };
+    const inSync = changed.inSync.filter((copyId) => changed.members.includes(nameInCopyId(copyId)));
+    return this.#keep({ ...kept, roster: { ...changed, inSync, witnesses: this.#witnesses(changed) } });
+  }
+
+  #witnesses({ members, witnesses }: Roster): string[] {
+    return members.filter((name) => {
+      const status = this.statusOf(name);
+      return status === undefined ? witnesses.includes(name) : status.copyId === '';
+    });
+  }
+
+  /** Returns the status of the member that the roster names as the primary, if it has told one since it was elected. */
+  #formerPrimary(): Status | undefined {
+    const roster = this.kept?.roster;
+    const status = roster === undefined ? undefined : this.statusOf(roster.primary);
+    return status?.kept?.roster.epoch === roster?.epoch ? status : undefined;
+  }
+
+  #stepDown(): void {
+    this.role = 'follower';
+    this.#waitedTicks = 0;
+    this.#isWriting = false;
+    for (const { settle } of this.#writes.splice(0)) settle(false);
+  }
+
+  #keep(kept: Kept): boolean {
+    const isSaved = this.#parts.save(kept);
+    if (isSaved) this.kept = kept;
+    return isSaved;
+  }
+}
+
+function isPrimary(role: Role): boolean {
+  return role === 'elected' || role === 'leading';
+}

@@ -1,0 +1,135 @@
+/** What the members of a group keep on disk and tell each other. All of it is JSON. */
+
+/** What a majority decides. Only the primary of an epoch writes it, and counts its versions. */
+export interface Roster {
+  /** The list with which the group was formed, which tells it from others. */
+  readonly origin: string;
+  /** 0 before the first election. */
+  readonly epoch: number;
+  readonly version: number;
+  /** '' before the first election. */
+  readonly primary: string;
+  /** Sorted names, each `host:port`. */
+  readonly members: readonly string[];
+  readonly witnesses: readonly string[];
+  /** The copy ids of the members that have every acknowledged write, the primary's first. */
+  readonly inSync: readonly string[];
+}
+
+/** What a member has on disk before it tells anybody of it. */
+export interface Kept {
+  /** The highest epoch that it has heard of, and its vote in that; '' if it has given none. */
+  readonly epoch: number;
+  readonly votedFor: string;
+  readonly roster: Roster;
+}
+
+/** What a member has of the data. */
+export interface Holdings {
+  /** '' on a witness. */
+  readonly copyId: string;
+  /** Whether it wants to be in sync, and to be elected. */
+  readonly isEligible: boolean;
+  /** Its place in the stream; -1 if that is not known. */
+  readonly offset: number;
+  readonly hasKeys: boolean;
+  /** Whether its data is what its append-only files had at its start. */
+  readonly isFromLog: boolean;
+  /** On the primary, the bytes that each replica has not acknowledged. */
+  readonly lags: Readonly<Record<string, number>>;
+}
+
+/** `elected`: it has won the election, and does not serve yet. */
+export const roles = ['follower', 'candidate', 'elected', 'leading'] as const;
+export type Role = (typeof roles)[number];
+
+export interface Status extends Holdings {
+  readonly name: string;
+  /** The id of the process, and the number of this status in it. */
+  readonly run: string;
+  readonly serial: number;
+  /** The members as it knows them: by its roster, or else by its directive. */
+  readonly list: readonly string[];
+  /** Absent while it is new, or has lost its file. It does not vote then. */
+  readonly kept?: Kept | undefined;
+  readonly role: Role;
+  readonly hearsPrimary: boolean;
+  /** The member that is to stand first, after this one has resigned; else ''. */
+  readonly successor: string;
+}
+
+/** Compares two rosters of a group. Above 0 if `one` is the newer. */
+export function compareRosters(one: Roster, other: Roster): number {
+  return one.epoch - other.epoch || one.version - other.version;
+}
+
+export function majorityOf(members: readonly string[]): number {
+  return Math.floor(members.length / 2) + 1;
+}
+
+/**
+ * Whether a new member that was started with `list` belongs to the group of the member that tells `status`. Their lists are the same, but a
+ * group that has elected a primary need not have added the new one yet.
+ */
+export function fitsList(name: string, list: readonly string[], status: Status): boolean {
+  const isFormed = (status.kept?.roster.epoch ?? 0) > 0;
+  const theirs = status.list.join(' ');
+  return theirs === list.join(' ') || (isFormed && theirs === list.filter((member) => member !== name).join(' '));
+}
+
+type Check = (value: unknown) => boolean;
+
+const isText: Check = (value) => typeof value === 'string' && /^[!-~]{0,2000}( [!-~]{1,300})*$/.test(value);
+const isName: Check = (value) => typeof value === 'string' && /^(\[[\w:.%]+\]|[\w.-]+):\d{1,5}$/.test(value) && portOf(value) <= 0xffff;
+const isFlag: Check = (value) => typeof value === 'boolean';
+const isNumber: Check = Number.isSafeInteger;
+const listOf = (check: Check): Check => (value) => Array.isArray(value) && value.length <= 100 && value.every(check);
+const isObject = (value: unknown): value is Record<string, unknown> => typeof value === 'object' && value !== null;
+const shaped = <T>(checks: Record<keyof T, Check>): Check => (value) => isObject(value) && Object.entries<Check>(checks).every(([key, check]) => check(value[key]));
+
+const isKept = shaped<Kept>({
+  epoch: isNumber,
+  votedFor: isText,
+  roster: shaped<Roster>({
+    origin: isText, epoch: isNumber, version: isNumber, primary: isText, members: listOf(isName), witnesses: listOf(isName), inSync: listOf(isText),
+  }),
+});
+
+const isStatus = shaped<Status>({
+  name: isName, run: isText, serial: isNumber, list: listOf(isName), kept: (value) => value === undefined || isKept(value),
+  role: (value) => roles.includes(value as Role), hearsPrimary: isFlag, successor: isText,
+  copyId: isText, isEligible: isFlag, offset: isNumber, hasKeys: isFlag, isFromLog: isFlag, lags: (value) => isObject(value) && Object.values(value).every(isNumber),
+});
+
+/** Returns undefined if the text is no status. Fields that a later release may add are passed over. */
+export function parseStatus(text: string): Status | undefined {
+  return parse(text, isStatus) as Status | undefined;
+}
+
+/** The content of a member's file. */
+export interface StateFile extends Kept {
+  readonly format: 1;
+  readonly name: string;
+}
+
+export function parseStateFile(text: string): StateFile | undefined {
+  return parse(text, (value) => isKept(value) && (value as StateFile).format === 1 && isName((value as StateFile).name)) as StateFile | undefined;
+}
+
+/** Splits a member's name. */
+export function addressOf(name: string): { readonly host: string; readonly port: number } {
+  return { host: name.slice(0, name.lastIndexOf(':')).replace(/^\[(.*)\]$/, '$1'), port: portOf(name) };
+}
+
+function portOf(name: string): number {
+  return Number(name.slice(name.lastIndexOf(':') + 1));
+}
+
+function parse(text: string, check: Check): unknown {
+  try {
+    const value: unknown = JSON.parse(text);
+    return check(value) ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}

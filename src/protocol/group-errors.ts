@@ -1,0 +1,61 @@
+/** Error replies about groups. */
+export const noGroup = 'ERR This server is not a member of a group';
+export const replicaofInGroup = 'ERR REPLICAOF not allowed in a group.';
+export const failoverInGroup = 'ERR FAILOVER not allowed in a group. Use GROUP FAILOVER command instead.';
+export const malformedStatus = 'ERR Malformed status of a group member';
+export const primaryChanged = 'ERR This member has stopped being the primary. GROUP STATUS tells whether the change was made';
+export const removingPrimary = 'ERR The primary cannot be removed. Use GROUP FAILOVER first';
+export const noSuccessor = 'ERR No replica is in sync';
+export const handOverFailed = 'ERR The replica was not elected in time';
+export const forceWithPrimary = 'ERR The group has a primary. Use GROUP FAILOVER on that one';
+export const forceOnWitness = 'ERR A witness holds no data, and cannot be the primary';
+
+export const electing = 'MASTERDOWN The group is electing a primary';
+
+export function notLinked(primary: string): string {
+  return `MASTERDOWN This member has no link to the primary ${primary}`;
+}
+
+export function noMajority(heardCount: number, memberCount: number, silent: string): string {
+  return `MASTERDOWN The group has no majority: ${heardCount} of ${memberCount} members can vote, and it waits for ${silent}`;
+}
+
+export function notFormed(silent: string): string {
+  return `MASTERDOWN This member is new to the group, and waits for ${silent}`;
+}
+
+export function notListed(name: string): string {
+  return `MASTERDOWN This server is not among the group's members. GROUP ADD ${name} on the primary adds it`;
+}
+
+export function nobodyInSync(names: readonly string[]): string {
+  return `MASTERDOWN The group waits for ${names.join(' or ')}, since no other member is known to have all acknowledged writes`;
+}
+
+export function severalWithData(names: readonly string[]): string {
+  return `MASTERDOWN A group begins with the data of one member, but ${names.join(' and ')} have keys`;
+}
+
+export function notPrimary(primary: string | undefined): string {
+  return `ERR This member is not the primary${primary === undefined ? '' : `, ${primary} is`}`;
+}
+
+export function invalidMember(word: string): string {
+  return `ERR Invalid member '${word}': it has to be host or host:port`;
+}
+
+export function notMember(name: string): string {
+  return `ERR ${name} is not a member of the group`;
+}
+
+export function notInSync(name: string): string {
+  return `ERR ${name} is not in sync`;
+}
+
+export function cannotAdd(name: string, reason: string): string {
+  return `ERR Can't add ${name}: ${reason}`;
+}
+
+export function losesMajority(name: string): string {
+  return `ERR Without ${name} too few members answer to make a majority`;
+}

@@ -1,0 +1,158 @@
+/** Carries out what operators ask of a group: to add or remove a member, and to have another one lead. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { OneAtATime } from '../../base/one-at-a-time.ts';
+import type { Group } from '../../commands/call/group.ts';
+import { OptionError } from '../../config/option.ts';
+import { parseSeed } from '../../config/seeds.ts';
+import { memberCountMax } from '../../config/table/group.ts';
+import { isAnswering } from '../../door/closing.ts';
+import type { Member } from '../../group/member.ts';
+import { majorityOf } from '../../group/status.ts';
+import * as errors from '../../protocol/group-errors.ts';
+import type { Host } from '../host.ts';
+import type { Replication } from '../replication/replication.ts';
+import { surveyMember } from './member-link.ts';
+import { memberName } from './member-names.ts';
+
+/** What is needed of the node. */
+export type ChangesHost = Pick<Host, 'clock' | 'config' | 'door' | 'doorThreads' | 'logger' | 'onFault'>;
+
+export interface ChangesParts {
+  readonly member: Member;
+  readonly replication: Replication;
+  readonly group: Pick<Group, 'view'>;
+}
+
+/** The number of timeouts for which an election is waited. */
+const electionTimeouts = 3;
+
+export class GroupChanges {
+  /** Whether this member is about to stop, so that it is not to be elected. */
+  isLeaving = false;
+  readonly #host: ChangesHost;
+  readonly #parts: ChangesParts;
+  readonly #changes = new OneAtATime();
+
+  constructor(host: ChangesHost, parts: ChangesParts) {
+    this.#host = host;
+    this.#parts = parts;
+  }
+
+  add(word: string): Promise<string | undefined> {
+    return this.#asPrimary(word, async (name) => {
+      const { member } = this.#parts;
+      if (member.members.includes(name)) return undefined;
+      const refusal = await this.#refusalOf(name);
+      return refusal === undefined ? await this.#setMembers([...member.members, name].toSorted()) : errors.cannotAdd(name, refusal);
+    });
+  }
+
+  remove(word: string): Promise<string | undefined> {
+    return this.#asPrimary(word, async (name) => {
+      const { member, group } = this.#parts;
+      if (!member.members.includes(name)) return errors.notMember(name);
+      if (name === group.view().me) return errors.removingPrimary;
+      const members = member.members.filter((other) => other !== name);
+      if (member.voters().filter((voter) => voter.name !== name).length < majorityOf(members)) return errors.losesMajority(name);
+      return await this.#setMembers(members);
+    });
+  }
+
+  handOver(word: string | undefined): Promise<string | undefined> {
+    return this.#asPrimary(word, async (name) => {
+      const { me, members } = this.#parts.group.view();
+      if (name === me) return undefined;
+      if (name !== '' && !members.some((other) => other.name === name)) return errors.notMember(name);
+      const successor = members.filter((other) => other.role === 'replica' && other.isInSync && other.isReachable && (name === '' || other.name === name))
+        .toSorted((one, other) => (one.lagBytes ?? Infinity) - (other.lagBytes ?? Infinity))[0];
+      if (successor === undefined) return name === '' ? errors.noSuccessor : errors.notInSync(name);
+      return await this.#handTo(successor.name);
+    });
+  }
+
+  async takeOver(): Promise<string | undefined> {
+    const { member, group } = this.#parts;
+    const { state, trouble, me } = group.view();
+    if (this.#host.config.values.witness) return errors.forceOnWitness;
+    if (state === 'leading' || state === 'following') return errors.forceWithPrimary;
+    if (!member.hasMajority || !member.members.includes(me)) return trouble;
+    member.force();
+    return await this.#until(() => member.role === 'leading', electionTimeouts) ? undefined : errors.handOverFailed;
+  }
+
+  /** Has another member lead, if this one does and one is in sync. Called as the node stops. */
+  async leave(): Promise<void> {
+    if (this.#parts.member.role !== 'leading') return;
+    this.isLeaving = true;
+    const refusal = await this.handOver(undefined);
+    this.isLeaving = false;
+    if (refusal !== undefined) this.#host.logger.warning(`The group has no primary while this member is stopped: ${refusal.replace(/^\w+ /, '')}`);
+  }
+
+  /** Carries out one change at a time. `change` is given the name that `word` stands for; '' if there is none. */
+  #asPrimary(word: string | undefined, change: (name: string) => Promise<string | undefined>): Promise<string | undefined> {
+    return this.#changes.use(async () => {
+      const { state, primary } = this.#parts.group.view();
+      if (state !== 'leading') return errors.notPrimary(primary?.name);
+      const name = word === undefined ? '' : this.#nameOf(word);
+      return name === undefined ? errors.invalidMember(word!) : await change(name);
+    });
+  }
+
+  #nameOf(word: string): string | undefined {
+    try {
+      return memberName(parseSeed(word, 'member'), this.#host.config.values);
+    } catch (error) {
+      if (error instanceof OptionError) return undefined;
+      throw error;
+    }
+  }
+
+  /** Returns why a server cannot be added. It has to be able to vote at once, or the group could lose its majority by it. */
+  async #refusalOf(name: string): Promise<string | undefined> {
+    const { member } = this.#parts;
+    if (member.members.length >= memberCountMax) return `a group has at most ${memberCountMax} members`;
+    let status = await surveyMember(this.#host, name);
+    // One that has just started is still learning the state of the group.
+    for (let tries = 0; tries < 30 && typeof status !== 'string' && status.kept === undefined; tries++) {
+      await delay(this.#host.config.values['group-timeout'] / 10);
+      status = await surveyMember(this.#host, name);
+    }
+    if (typeof status === 'string') return status;
+    if (status.kept?.roster.origin !== member.kept!.roster.origin) return `start it with group "${[...member.members, name].join(' ')}"`;
+    // A former member has a place in the stream. Keys without one are data that the group knows nothing of.
+    return status.hasKeys && status.offset < 0 && status.copyId !== '' ? 'it has keys, which would be replaced' : undefined;
+  }
+
+  async #setMembers(members: readonly string[]): Promise<string | undefined> {
+    if (!await this.#parts.member.write(() => ({ members }))) return errors.primaryChanged;
+    this.#host.logger.notice(`The members of the group are ${members.join(' ')}`);
+    return undefined;
+  }
+
+  /** Holds all commands back, and resigns once those under way are answered, so that no client has to be closed. */
+  async #handTo(successor: string): Promise<string | undefined> {
+    const { door, doorThreads, logger } = this.#host;
+    const { member, replication: { sync }, group } = this.#parts;
+    logger.notice(`Handing the role of primary to ${successor}`);
+    door.pause.begin('failover', Infinity, true);
+    try {
+      doorThreads?.confirm();
+      await this.#until(() => !isAnswering(door) && doorThreads?.isAnswering !== true && (sync.primary?.lags()[successor] ?? 0) === 0, 1);
+      if (member.role !== 'leading') return errors.primaryChanged;
+      member.resign(successor);
+    } finally {
+      door.pause.end('failover');
+    }
+    await this.#until(() => group.view().primary !== undefined, electionTimeouts);
+    return group.view().primary?.name === successor ? undefined : errors.handOverFailed;
+  }
+
+  /** Resolves with whether the condition is met within so many timeouts. */
+  async #until(isMet: () => boolean, timeouts: number): Promise<boolean> {
+    const { clock, config: { values } } = this.#host;
+    const endMs = clock.uptimeMs() + timeouts * values['group-timeout'];
+    while (!isMet() && clock.uptimeMs() < endMs) await delay(1);
+    return isMet();
+  }
+}

@@ -1,0 +1,119 @@
+/** Makes the node a member of a group, at its start or by CONFIG SET, after checking that the directives and the other members agree. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { ConfigValues } from '../../config/options.ts';
+import { isAnswering } from '../../door/closing.ts';
+import { fitsList } from '../../group/status.ts';
+import { attempt, StartError } from '../../lifecycle/start-error.ts';
+import type { Replication } from '../replication/replication.ts';
+import { type GroupHost, GroupNode, type Seat } from './group-node.ts';
+import { surveyMember } from './member-link.ts';
+import { findOwnName, listedNames } from './member-names.ts';
+import { readStateFile, stateFilePath } from './state-file.ts';
+
+/** The number of timeouts for which clients wait while a running server becomes the first primary. */
+const formingTimeouts = 5;
+
+export class GroupMembership {
+  /** Undefined outside a group. */
+  node: GroupNode | undefined;
+  /** Called when the node has become a member, before it takes a role. */
+  onJoin: (node: GroupNode) => void = () => {};
+  readonly #host: GroupHost;
+  readonly #replication: Replication;
+  #seat: Seat | undefined;
+
+  constructor(host: GroupHost, replication: Replication) {
+    this.#host = host;
+    this.#replication = replication;
+  }
+
+  /** The node's name in its group; '' outside one. */
+  get name(): string {
+    return this.#seat?.name ?? '';
+  }
+
+  /** Reads the member's file, or checks its list against the others. Called before the data is loaded. Throws StartError. */
+  async open(): Promise<void> {
+    const { values } = this.#host.config;
+    checkGroupDirectives(values);
+    const path = stateFilePath(values);
+    const state = await attempt(`read ${path}`, () => readStateFile(path));
+    if (values.group.length === 0) {
+      if (state !== undefined) throw new StartError(`${path} says that this server is a member of a group: set the group directive, or remove the file to run it alone`);
+      return;
+    }
+    const list = listedNames(values);
+    if (state !== undefined && !list.includes(state.name)) throw new StartError(`The group "${list.join(' ')}" lacks this server, which ${path} calls ${state.name}`);
+    const name = state?.name ?? await findOwnName(list, values);
+    if (state === undefined) await this.#checkOthers(name, list, false);
+    else if (state.roster.members.join(' ') !== list.join(' ')) this.#host.logger.warning(`The members are ${state.roster.members.join(' ')}, as ${path} says, and not those of the group directive`);
+    this.#seat = { name, list, kept: state && { epoch: state.epoch, votedFor: state.votedFor, roster: state.roster }, path, hasServed: false };
+  }
+
+  /** Called once the data is loaded. */
+  start(): void {
+    if (this.#seat !== undefined) this.#join(this.#seat);
+    this.#host.config.onChange(['group'], (values) => this.#follow(values));
+  }
+
+  #join(seat: Seat): void {
+    this.#seat = seat;
+    this.node = new GroupNode(this.#host, this.#replication, seat);
+    this.onJoin(this.node);
+    this.node.start();
+  }
+
+  async #follow(values: ConfigValues): Promise<void> {
+    if (this.node === undefined) return values.group.length === 0 ? undefined : await this.#found(values);
+    if (listedNames(values).join(' ') === this.node.view().members.map(({ name }) => name).join(' ')) return undefined;
+    throw new Error('The members of a group are changed with GROUP ADD and GROUP REMOVE');
+  }
+
+  /** Makes this server, which has run alone, the first primary. Its clients wait meanwhile. */
+  async #found(values: ConfigValues): Promise<void> {
+    const { door, doorThreads, clock } = this.#host;
+    checkGroupDirectives(values);
+    const list = listedNames(values);
+    const name = await findOwnName(list, values);
+    await this.#checkOthers(name, list, true);
+    const endMs = clock.uptimeMs() + formingTimeouts * values['group-timeout'];
+    const until = async (isMet: () => boolean): Promise<void> => {
+      while (!isMet() && clock.uptimeMs() < endMs) await delay(1);
+    };
+    door.pause.begin('failover', Infinity, false);
+    try {
+      await until(() => !isAnswering(door) && doorThreads?.isAnswering !== true);
+      this.#replication.sync.turnOn(name);
+      this.#join({ name, list, kept: undefined, path: stateFilePath(values), hasServed: true });
+      await until(() => this.node!.view().state === 'leading');
+    } finally {
+      door.pause.end('failover');
+    }
+  }
+
+  /** Throws StartError if another member has another list. With `isFounding` all have to answer, and be new and empty. */
+  async #checkOthers(name: string, list: readonly string[], isFounding: boolean): Promise<void> {
+    const others = list.filter((other) => other !== name);
+    const answers = await Promise.all(others.map((other) => surveyMember(this.#host, other)));
+    for (const [i, answer] of answers.entries()) {
+      if (typeof answer === 'string') {
+        if (isFounding) throw new StartError(`Start the other members first: ${others[i]} does not answer (${answer})`);
+      } else if (!fitsList(name, list, answer)) {
+        throw new StartError(`The group is "${list.join(' ')}" here, but "${answer.list.join(' ')}" at ${answer.name}`);
+      } else if (isFounding && (answer.hasKeys || (answer.kept?.epoch ?? 0) > 0)) {
+        throw new StartError(`The other members have to be new and empty, and ${answer.name} is not`);
+      }
+    }
+  }
+}
+
+/** Throws StartError. */
+function checkGroupDirectives(values: ConfigValues): void {
+  const isInGroup = values.group.length > 0;
+  if (isInGroup && values['cluster-enabled']) throw new StartError('group and cluster-enabled exclude each other');
+  if (isInGroup && values.replicaof !== undefined) throw new StartError('group and replicaof exclude each other, since a group elects its primary');
+  if (values['cluster-enabled'] && values['sync-replication'] === 'yes') throw new StartError('sync-replication yes does not work in a cluster yet');
+  if (isInGroup || values['cluster-enabled']) return;
+  if (values.witness) throw new StartError('witness yes needs group or cluster-enabled yes');
+  if (values['sync-replication'] === 'yes') throw new StartError('sync-replication yes needs group or cluster-enabled yes, since a majority has to decide who is in sync');
+}

@@ -1,0 +1,51 @@
+/** Tells what a member knows of its group, as commands and operators see it. */
+import type { GroupView, MemberView } from '../../commands/call/group.ts';
+import type { Member } from '../../group/member.ts';
+import { addressOf } from '../../group/status.ts';
+import * as errors from '../../protocol/group-errors.ts';
+import { nameInCopyId } from '../../replication/in-sync.ts';
+
+export interface Viewed {
+  readonly member: Member;
+  readonly me: string;
+  /** Returns why another member does not answer; '' if that is not known. */
+  readonly failureOf: (name: string) => string;
+}
+
+export type Situation = Pick<GroupView, 'state' | 'trouble'> & { readonly primary: string | undefined };
+
+export function situationOf({ member, me, failureOf }: Viewed): Situation {
+  const { primary, members, kept } = member;
+  if (member.role === 'leading') return { state: 'leading', trouble: '', primary: me };
+  if (primary?.role === 'leading' && members.includes(me)) return { state: 'following', trouble: '', primary: primary.name };
+  if (!members.includes(me)) return without('no-majority', errors.notListed(me));
+  if (member.hasMajority) return without('electing', primary === undefined && member.role === 'follower' ? member.candidates().trouble : errors.electing);
+  const silent = members.filter((name) => name !== me && member.statusOf(name)?.kept === undefined && (kept !== undefined || member.statusOf(name) === undefined))
+    .map((name) => (failureOf(name) === '' ? name : `${name} (${failureOf(name)})`)).join(', ');
+  const trouble = kept === undefined ? errors.notFormed(silent) : errors.noMajority(member.voters().length, members.length, silent);
+  return without(member.isStarting ? 'electing' : 'no-majority', trouble);
+}
+
+function without(state: GroupView['state'], trouble: string): Situation {
+  return { state, trouble, primary: undefined };
+}
+
+export function viewOf({ member, me }: Viewed, name: string, { state, trouble, primary }: Situation): GroupView {
+  const own = member.status();
+  const roster = member.kept?.roster;
+  const lags = (primary === me ? own : member.primary)?.lags ?? {};
+  const members = member.members.map((other): MemberView => {
+    const status = other === me ? own : member.statusOf(other);
+    const isWitness = status === undefined ? roster?.witnesses.includes(other) === true : status.copyId === '';
+    return {
+      name: other,
+      ...addressOf(other),
+      role: other === primary ? 'primary' : isWitness ? 'witness' : 'replica',
+      isReachable: status !== undefined,
+      isInSync: roster?.inSync.some((copyId) => (status === undefined ? nameInCopyId(copyId) === other : copyId === status.copyId)) === true,
+      isEligible: status?.isEligible !== false,
+      lagBytes: other === primary ? 0 : lags[other],
+    };
+  });
+  return { name, me, state, trouble, epoch: roster?.epoch ?? 0, primary: members.find(({ role }) => role === 'primary'), members };
+}

@@ -1,0 +1,138 @@
+/**
+ * The link to another member of the group, at its port for clients. It asks GROUP TELL with this member's status and is answered with the
+ * other's, one question at a time.
+ */
+import { parseStatus, type Status, addressOf } from '../../group/status.ts';
+import { timeoutTicks } from '../../replication/in-sync.ts';
+import { loginWords } from '../../socket/node-connection.ts';
+import type { Host } from '../host.ts';
+import { PrimaryConnection } from '../replication/primary-connection.ts';
+
+type Surroundings = Pick<Host, 'clock' | 'config' | 'logger' | 'onFault'>;
+
+export interface LinkHooks {
+  readonly status: () => Status;
+  /** Returns false if the status is of another group. */
+  readonly onStatus: (status: Status) => boolean;
+}
+
+export class MemberLink {
+  /** Why the member does not answer; '' if it does, or nothing is known. */
+  failure = '';
+  readonly #host: Surroundings;
+  readonly #name: string;
+  readonly #hooks: LinkHooks;
+  #connection: PrimaryConnection | undefined;
+  #isAsking = false;
+  /** Whether there is a newer status than the one under way. */
+  #isDue = false;
+  #askedTicks = 0;
+  #hasWoken = false;
+
+  constructor(host: Surroundings, name: string, hooks: LinkHooks) {
+    this.#host = host;
+    this.#name = name;
+    this.#hooks = hooks;
+  }
+
+  tick(): void {
+    this.#hasWoken = false;
+    if (this.#isAsking && ++this.#askedTicks > timeoutTicks) this.#connection?.close('no answer');
+    this.tell();
+  }
+
+  /** Sends the status as soon as the link is free. */
+  tell(): void {
+    this.#isDue = true;
+    if (!this.#isAsking) this.#ask().catch(this.#host.onFault);
+  }
+
+  /** Connects without waiting for the next tick, since the member has been heard. */
+  wake(): void {
+    if (this.#connection !== undefined || this.#hasWoken) return;
+    this.#hasWoken = true;
+    this.tell();
+  }
+
+  close(): void {
+    this.#isDue = false;
+    this.#connection?.close('');
+  }
+
+  async #ask(): Promise<void> {
+    this.#isAsking = true;
+    while (this.#isDue) {
+      this.#askedTicks = 0;
+      const answer = await this.#exchange().catch((error: Error) => error.message);
+      if (typeof answer !== 'string' && this.#hooks.onStatus(answer)) this.#note('');
+      else this.#fail(typeof answer === 'string' ? answer : `it belongs to the group of ${answer.list.join(' ')}`);
+    }
+    this.#isAsking = false;
+  }
+
+  async #exchange(): Promise<Status> {
+    if (this.#connection === undefined) {
+      this.#connection = connectTo(this.#host, this.#name);
+      await logIn(this.#host, this.#connection);
+    }
+    this.#isDue = false;
+    return await askStatus(this.#connection, this.#name, JSON.stringify(this.#hooks.status()));
+  }
+
+  #fail(reason: string): void {
+    this.close();
+    this.#connection = undefined;
+    if (this.failure === '') this.#hasWoken = false;
+    if (reason !== '') this.#note(reason);
+  }
+
+  #note(failure: string): void {
+    if (failure === this.failure) return;
+    this.failure = failure;
+    if (failure === '') this.#host.logger.notice(`The member ${this.#name} answers`);
+    else this.#host.logger.warning(`The member ${this.#name} does not answer: ${failure}`);
+  }
+}
+
+/** Asks a server once for its status. Resolves with the reason instead if it gives none within group-timeout. */
+export async function surveyMember(host: Surroundings, name: string): Promise<Status | string> {
+  let connection: PrimaryConnection | undefined;
+  const timer = setTimeout(() => connection?.close('no answer'), host.config.values['group-timeout']);
+  try {
+    connection = connectTo(host, name);
+    await logIn(host, connection);
+    return await askStatus(connection, name);
+  } catch (error) {
+    return (error as Error).message;
+  } finally {
+    clearTimeout(timer);
+    connection?.close('');
+  }
+}
+
+function connectTo({ config, clock }: Surroundings, name: string): PrimaryConnection {
+  return new PrimaryConnection(config.values, addressOf(name), () => clock.now(), () => {});
+}
+
+async function logIn({ config }: Surroundings, connection: PrimaryConnection): Promise<void> {
+  await connection.connected();
+  const login = loginWords(config.values);
+  if (login.length === 0) return;
+  connection.send(...login);
+  const reply = await connection.line();
+  if (reply.startsWith('-')) throw new Error(reasonIn(reply));
+}
+
+async function askStatus(connection: PrimaryConnection, name: string, ...own: readonly string[]): Promise<Status> {
+  connection.send('GROUP', 'TELL', ...own);
+  const reply = await connection.text();
+  const status = parseStatus(reply);
+  if (status === undefined) throw new Error(reply.startsWith('-') ? reasonIn(reply) : 'its status is malformed');
+  if (status.name !== name) throw new Error(`it is the member ${status.name}`);
+  return status;
+}
+
+/** Returns the first sentence of an error reply. */
+function reasonIn(reply: string): string {
+  return reply.slice(1, 200).replace(/\.( .*)?$/, '').replace(/[^ -~]/g, '?');
+}

@@ -1,0 +1,81 @@
+/**
+ * The id of this node's copy of the data, by which it is listed as in sync. It gets a new one whenever it may lack something that it has
+ * acknowledged. Only under `appendfsync always` does the id outlive the process: it is then kept beside the append-only files.
+ */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { randomHexId } from '../../base/random-hex.ts';
+import type { Config } from '../../config/config.ts';
+import { diskFiles } from '../../persistence/files.ts';
+import { readTextFile, replaceTextFile } from '../../persistence/text-file.ts';
+import { copyIdOf, nameInCopyId } from '../../replication/in-sync.ts';
+import { logDirectory } from './kept-history.ts';
+
+const fileName = 'replication.copy';
+const randomDigits = 16;
+
+export class Copy {
+  /** The node's name among those who elect. */
+  name = '';
+  /** '' until the data is loaded, and where replication is asynchronous. */
+  id = '';
+  /** Whether the data is still what the append-only files had at the start. */
+  isFromLog = false;
+  readonly #config: Config;
+  #keptId = '';
+
+  constructor(config: Config) {
+    this.#config = config;
+    // This hook comes before those that stop syncing.
+    config.onChange(['appendonly', 'appendfsync'], () => (this.#isDurable() ? undefined : this.#forget()));
+  }
+
+  /** Reads the id that was kept. Called before the data is loaded. */
+  recall(): void {
+    if (!this.#config.values.appendonly) return;
+    this.isFromLog = existsSync(join(logDirectory(this.#config.values), 'tessera.layout'));
+    if (this.isFromLog) this.#keptId = readTextFile(diskFiles, this.#path)?.trim() ?? '';
+  }
+
+  /** Called once the data is loaded, and before it changes. `name` is '' where replication is asynchronous. */
+  begin(name: string): void {
+    this.name = name;
+    if (name !== '') this.id = this.#keptId !== '' && nameInCopyId(this.#keptId) === name ? this.#keptId : this.#newId();
+    this.keep();
+  }
+
+  /** Takes a new id, before the data is replaced or after it was harmed. */
+  renew(): void {
+    this.isFromLog = false;
+    this.id = this.#newId();
+    this.#forget();
+  }
+
+  /** Keeps the id if all that the node acknowledges from now on is synced first. The files have to hold all that is in memory. */
+  keep(): void {
+    if (this.id === '' || !this.#isDurable()) return this.#forget();
+    if (this.#keptId !== this.id) replaceTextFile(diskFiles, this.#path, `${this.#path}.new`, `${this.id}\n`);
+    this.#keptId = this.id;
+    return undefined;
+  }
+
+  get #path(): string {
+    return join(logDirectory(this.#config.values), fileName);
+  }
+
+  #newId(): string {
+    return copyIdOf(this.name, randomHexId().slice(0, randomDigits));
+  }
+
+  #isDurable(): boolean {
+    const { values } = this.#config;
+    return values.appendonly && values.appendfsync === 'always';
+  }
+
+  #forget(): void {
+    if (this.#keptId === '') return;
+    diskFiles.remove(this.#path);
+    diskFiles.syncDirectory(logDirectory(this.#config.values));
+    this.#keptId = '';
+  }
+}

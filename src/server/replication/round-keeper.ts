@@ -1,0 +1,85 @@
+/** Closes and releases the rounds in which replies leave (channel/rounds.ts). Each closed round waits for an offset in the stream. */
+import type { Rounds } from '../../channel/rounds.ts';
+import type { Host } from '../host.ts';
+
+/** What is needed of the node. */
+type Surroundings = Pick<Host, 'pool' | 'door' | 'doorThreads' | 'order'>;
+
+/** Calls back, at once or later, with an offset behind all that has been executed. */
+export type FindEnd = (found: (offset: number) => void) => void;
+
+export class RoundKeeper {
+  /** The number of times that replies were voided. */
+  voidCount = 0;
+  readonly #host: Surroundings;
+  readonly #rounds: Rounds;
+  readonly #closed: { readonly round: number; offset: number }[] = [];
+  /** Commands of the main thread that wait for a round. */
+  readonly #waiting: { readonly round: number; readonly resolve: () => void }[] = [];
+  #voiding: Promise<void> = Promise.resolve();
+
+  constructor(host: Surroundings) {
+    this.#host = host;
+    this.#rounds = host.pool.control.rounds;
+  }
+
+  /** The offset that the oldest closed round waits for; undefined if there is none. */
+  get awaitedOffset(): number | undefined {
+    return this.#closed[0]?.offset;
+  }
+
+  /** Resolves when the voiding so far is complete. */
+  get settled(): Promise<void> {
+    return this.#voiding;
+  }
+
+  /** Closes the open round if a door waits for it. */
+  close(findEnd: FindEnd): void {
+    const round = this.#rounds.close();
+    if (round === 0) return;
+    const closed = { round, offset: Infinity };
+    this.#closed.push(closed);
+    findEnd((offset) => { closed.offset = offset; });
+  }
+
+  /** Releases the rounds that need the stream up to `commitOffset` at most. */
+  release(commitOffset: number): void {
+    const closed = this.#closed;
+    let round = 0;
+    while (closed.length > 0 && closed[0]!.offset <= commitOffset && closed[0]!.offset !== Infinity) round = closed.shift()!.round;
+    if (round !== 0) this.#publish(round);
+  }
+
+  /** Resolves when all that has been executed so far is committed or void. */
+  passed(): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#waiting.push({ round: this.#rounds.stamp(), resolve });
+    this.#host.door.planTurn();
+    return promise;
+  }
+
+  /**
+   * Has every client closed that waits for the reply to a command taken up so far, since nobody knows whether it will last. Doors have to refuse
+   * further commands of that kind by now. Shards may still be at those taken up, so all replies are void until an order behind them is answered.
+   */
+  voidAll(): void {
+    this.#host.doorThreads?.confirm();
+    this.#rounds.voidBefore(Infinity);
+    const last = this.#closed.splice(0).at(-1);
+    if (last !== undefined) this.#publish(last.round);
+    this.#voiding = this.#endVoiding(++this.voidCount);
+  }
+
+  async #endVoiding(count: number): Promise<void> {
+    await this.#host.order(() => ({ order: 'hello' }));
+    if (count === this.voidCount) this.#rounds.voidBefore(this.#host.door.links.newestPlace + 1);
+  }
+
+  #publish(round: number): void {
+    const { door, pool: { control } } = this.#host;
+    this.#rounds.release(round);
+    door.planTurn();
+    control.wakeGatedDoors();
+    while (this.#waiting.length > 0 && this.#rounds.isReleased(this.#waiting[0]!.round)) this.#waiting.shift()!.resolve();
+  }
+}

@@ -1,0 +1,171 @@
+/**
+ * A primary's side of synchronous replication, for one term. At each tick it sends its replicas a note, between two commands of the stream and
+ * not counted in it. The answer renews the lease, and shows that the replica has executed all before the note.
+ *
+ *   to the replica:   REPLCONF COMMIT offset LEASE milliseconds sent-at
+ *   to the primary:   REPLCONF LEASE sent-at COPY id      it stands for no election for so many milliseconds
+ *                     REPLCONF AWAIT-COMMIT offset        it wants a note as soon as this offset is committed
+ */
+import { encodeRequest } from '../../protocol/encode-request.ts';
+import { InSync, nameInCopyId, timeoutTicks } from '../../replication/in-sync.ts';
+import type { Host } from '../host.ts';
+import type { Feed } from './feed.ts';
+import type { Replica } from './replica.ts';
+import { SyncedOffset } from './synced-offset.ts';
+
+/** What is needed of the node. */
+type Surroundings = Pick<Host, 'clock' | 'config' | 'logger' | 'pool' | 'onFault'>;
+
+/** What the primary is given by those who have elected it. */
+export interface Term {
+  /** The copy ids of the replicas that are stored as in sync. */
+  readonly inSync: readonly string[];
+  readonly timeoutMs: number;
+  /** Has a majority store that these replicas are in sync, and no others. Resolves with false if the term is over. One call is made at a time. */
+  store(inSync: readonly string[]): Promise<boolean>;
+}
+
+export interface PrimaryHooks {
+  /** Called when more may be committed than before. */
+  readonly onProgress: () => void;
+  /** Called when `inSyncCount` has changed, before anything is committed without a replica that has left. */
+  readonly onCount: () => void;
+}
+
+/** The share of a lease that the primary relies on. The rest is for clocks that run at different rates. */
+const leaseShare = 0.9;
+/** A replica has caught up if it answers a note within this share of the timeout. */
+const caughtUpShare = 0.25;
+
+export class SyncPrimary {
+  readonly #host: Surroundings;
+  readonly #feed: Feed;
+  readonly #term: Term;
+  readonly #hooks: PrimaryHooks;
+  readonly #inSync: InSync;
+  readonly #synced: SyncedOffset;
+  readonly #timer: NodeJS.Timeout;
+  #stored: readonly string[];
+  #isStoring = false;
+  #isOver = false;
+
+  constructor(host: Surroundings, feed: Feed, term: Term, hooks: PrimaryHooks) {
+    this.#host = host;
+    this.#feed = feed;
+    this.#term = term;
+    this.#hooks = hooks;
+    this.#inSync = new InSync(term.inSync);
+    this.#stored = term.inSync;
+    this.#synced = new SyncedOffset(host.pool.effectLogs);
+    this.#timer = setInterval(() => this.#tick(), term.timeoutMs / timeoutTicks).unref();
+  }
+
+  end(): void {
+    this.#isOver = true;
+    clearInterval(this.#timer);
+  }
+
+  get inSyncCount(): number {
+    return this.#stored.length;
+  }
+
+  /** Replies that depend on the stream up to this offset may leave now; -1 while another primary could have been elected. */
+  get releasedOffset(): number {
+    if (this.#host.clock.uptimeMs() >= this.#inSync.leaseUntilMs) return -1;
+    return this.#commitOffset();
+  }
+
+  /** Returns the bytes that each replica has not acknowledged, by its name. */
+  lags(): Record<string, number> {
+    const { offset } = this.#feed.history;
+    return Object.fromEntries(this.#replicas().map(({ syncName, acknowledged }) => [syncName, Math.max(0, offset - acknowledged)]));
+  }
+
+  /** Sends a note to a replica that has begun to get the stream. */
+  greet(replica: Replica): void {
+    if (replica.syncName !== '') this.#sendNote(replica);
+  }
+
+  /** Stops counting on a replica whose link has ended, or that needs all data again. */
+  giveUp(replica: Replica): void {
+    if (replica.syncName === '') return;
+    replica.copyId = '';
+    this.#inSync.giveUp(replica.syncName);
+    this.#store();
+  }
+
+  takeLease(replica: Replica, sentAtMs: number, copyId: string): void {
+    const { timeoutMs } = this.#term;
+    const ageMs = this.#host.clock.uptimeMs() - sentAtMs;
+    if (!replica.isOnline || nameInCopyId(copyId) !== replica.syncName || !(ageMs >= 0 && ageMs < timeoutMs * leaseShare)) return;
+    replica.copyId = copyId;
+    this.#inSync.giveUp(replica.syncName, replica.isSyncEligible ? copyId : '');
+    if (replica.isSyncEligible && ageMs < timeoutMs * caughtUpShare) this.#inSync.join(copyId, this.#feed.history.offset);
+    this.#inSync.renewLease(copyId, sentAtMs + timeoutMs * leaseShare);
+    this.#store();
+    this.acknowledge(replica);
+  }
+
+  acknowledge(replica: Replica): void {
+    if (this.#inSync.acknowledge(replica.copyId, replica.acknowledged)) this.#store();
+    this.#hooks.onProgress();
+    this.tellCommit();
+  }
+
+  /** Sends a note to replicas whose clients wait for what is committed by now. */
+  tellCommit(): void {
+    for (const replica of this.#feed.replicas) if (replica.awaitedCommit !== Infinity && replica.awaitedCommit <= this.#toldOffset()) this.#sendNote(replica);
+  }
+
+  #commitOffset(): number {
+    return this.#host.config.values['sync-replication'] === 'no' ? Infinity : this.#inSync.commitOffset;
+  }
+
+  /** The offset up to which replicas may show data. Under `appendfsync always` this node may be elected again with what its disk has. */
+  #toldOffset(): number {
+    const { appendonly, appendfsync } = this.#host.config.values;
+    const { offset } = this.#feed.history;
+    return Math.min(this.#commitOffset(), appendonly && appendfsync === 'always' ? this.#synced.at(offset) : offset);
+  }
+
+  #replicas(): Replica[] {
+    return [...this.#feed.replicas].filter(({ syncName, isOnline }) => syncName !== '' && isOnline);
+  }
+
+  #tick(): void {
+    this.#inSync.tick();
+    this.#store();
+    for (const replica of this.#replicas()) this.#sendNote(replica);
+  }
+
+  #sendNote(replica: Replica): void {
+    if (replica.note !== undefined) return;
+    replica.awaitedCommit = Infinity;
+    const sentAtMs = Math.floor(this.#host.clock.uptimeMs());
+    const bytes = encodeRequest('REPLCONF', 'COMMIT', String(this.#toldOffset()), 'LEASE', String(this.#term.timeoutMs), String(sentAtMs));
+    replica.note = { position: this.#feed.history.offset, bytes };
+    this.#feed.pump();
+  }
+
+  /** Has the list stored if it has changed. */
+  #store(): void {
+    if (this.#isStoring || this.#isOver) return;
+    const { list, leaving } = this.#inSync;
+    if (leaving.length === 0 && list.length === this.#stored.length) return;
+    this.#isStoring = true;
+    this.#storeList(list, leaving).catch(this.#host.onFault);
+  }
+
+  async #storeList(list: readonly string[], left: readonly string[]): Promise<void> {
+    if (!await this.#term.store(list) || this.#isOver) return;
+    const { logger } = this.#host;
+    for (const copyId of this.#stored) if (!list.includes(copyId)) logger.warning(`The replica ${nameInCopyId(copyId)} is no longer in sync`);
+    for (const copyId of list) if (!this.#stored.includes(copyId)) logger.notice(`The replica ${nameInCopyId(copyId)} is in sync`);
+    this.#stored = list;
+    this.#hooks.onCount();
+    this.#inSync.forget(left);
+    this.#isStoring = false;
+    this.#store();
+    this.#hooks.onProgress();
+  }
+}

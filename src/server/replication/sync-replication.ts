@@ -1,0 +1,136 @@
+/**
+ * Synchronous replication, as those use it who elect primaries: a group, or a cluster. Clients are given data only by a primary in its term
+ * (sync-primary.ts) or by a replica that is linked to one (sync-replica.ts), and only what is committed (round-keeper.ts).
+ *
+ *   turnOn        once the data is loaded
+ *   beginTerm     after Replication's `lead`. Any change of role ends the term, and closes the clients whose replies are still owed
+ *   copy.id       what has to be listed as in sync for this node to be elected
+ *   replica.promisedUntilMs    before which it must not stand. After a start it has to wait a timeout, since it has forgotten its promise
+ */
+import * as errors from '../../protocol/replication-errors.ts';
+import type { Host } from '../host.ts';
+import { Copy } from './copy.ts';
+import type { Feed } from './feed.ts';
+import { type FindEnd, RoundKeeper } from './round-keeper.ts';
+import { SyncPrimary, type Term } from './sync-primary.ts';
+import { SyncReplica } from './sync-replica.ts';
+
+/** What is needed of the node. */
+export type SyncHost = Pick<Host, 'clock' | 'config' | 'door' | 'doorThreads' | 'logger' | 'onFault' | 'order' | 'pool'>;
+
+export interface SyncParts {
+  readonly feed: Feed;
+  /** Finds the end of this node's own stream. */
+  readonly findEnd: FindEnd;
+  /** Called when `refusal` or `lacksReplicas` may have changed. */
+  readonly tellDoor: () => void;
+}
+
+export class SyncReplication {
+  isOn = false;
+  readonly copy: Copy;
+  readonly replica: SyncReplica;
+  /** Undefined outside a term. */
+  primary: SyncPrimary | undefined;
+  readonly #host: SyncHost;
+  readonly #parts: SyncParts;
+  readonly #rounds: RoundKeeper;
+  readonly #findReplicaEnd: FindEnd = (found) => found(this.replica.isLinked ? this.replica.executedOffset : 0);
+  #trouble = errors.noPrimary;
+  #lackedReplicas = false;
+  /** The number of changes of role. */
+  #changeCount = 0;
+
+  constructor(host: SyncHost, parts: SyncParts) {
+    this.#host = host;
+    this.#parts = parts;
+    this.#rounds = new RoundKeeper(host);
+    this.copy = new Copy(host.config);
+    this.replica = new SyncReplica(host, this.copy, {
+      onProgress: () => this.pump(),
+      onLink: () => (this.replica.isLinked ? parts.tellDoor() : this.#withdraw()),
+    });
+    host.config.onChange(['min-sync-replicas'], () => this.#count());
+  }
+
+  /** `name` is the node's among those who elect. */
+  turnOn(name: string): void {
+    this.copy.begin(name);
+    this.isOn = true;
+    this.#host.pool.control.rounds.turnOn();
+    this.#parts.tellDoor();
+  }
+
+  /** The error for commands about data; '' while they are served. */
+  get refusal(): string {
+    return !this.isOn || this.primary !== undefined || this.replica.isLinked ? '' : this.#trouble;
+  }
+
+  /** Sets the text of `refusal`. */
+  set trouble(text: string) {
+    this.#trouble = text;
+    this.#parts.tellDoor();
+  }
+
+  /** Whether writes are refused because of min-sync-replicas. */
+  get lacksReplicas(): boolean {
+    return this.primary !== undefined && this.primary.inSyncCount < this.#host.config.values['min-sync-replicas'];
+  }
+
+  /** Begins to serve as the primary. Resolves with false if the role has changed meanwhile. */
+  async beginTerm(term: Term): Promise<boolean> {
+    const count = this.#changeCount;
+    await this.#rounds.settled;
+    if (count !== this.#changeCount) return false;
+    this.copy.isFromLog = false;
+    this.primary = new SyncPrimary(this.#host, this.#parts.feed, term, { onProgress: () => this.pump(), onCount: () => this.#count() });
+    this.#lackedReplicas = this.lacksReplicas;
+    this.#parts.tellDoor();
+    return true;
+  }
+
+  /** Gives no client data any more, and renews no lease. */
+  leaveRole(): void {
+    this.#changeCount++;
+    this.replica.isFollowing = false;
+    this.replica.endLink();
+    if (this.primary === undefined) return;
+    this.primary.end();
+    this.primary = undefined;
+    this.#withdraw();
+  }
+
+  /** Closes the open round, and releases what is committed. */
+  pump(): void {
+    if (!this.isOn) return;
+    const { primary, replica } = this;
+    const rounds = this.#rounds;
+    rounds.close(primary === undefined ? this.#findReplicaEnd : this.#parts.findEnd);
+    if (rounds.awaitedOffset === undefined) return;
+    if (primary !== undefined) return rounds.release(primary.releasedOffset);
+    // What is executed without a primary or a link has seen no data.
+    rounds.release(replica.isLinked ? replica.commitOffset : Infinity);
+    if (rounds.awaitedOffset !== undefined) replica.awaitCommit(rounds.awaitedOffset);
+  }
+
+  /** Resolves with whether the reply to a command of the main thread may leave, once `outcome` has and all that it has seen is committed. */
+  async commit(outcome: Promise<void> | undefined): Promise<boolean> {
+    const { voidCount } = this.#rounds;
+    await outcome;
+    await this.#rounds.passed();
+    return voidCount === this.#rounds.voidCount;
+  }
+
+  /** Writes that were taken up while enough replicas were in sync are not acknowledged with fewer. */
+  #count(): void {
+    const hasBegunToLack = this.lacksReplicas && !this.#lackedReplicas;
+    this.#lackedReplicas = this.lacksReplicas;
+    if (hasBegunToLack) this.#withdraw();
+    else this.#parts.tellDoor();
+  }
+
+  #withdraw(): void {
+    this.#parts.tellDoor();
+    this.#rounds.voidAll();
+  }
+}
