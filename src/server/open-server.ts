@@ -91,7 +91,7 @@ export async function openServer(
   const wire = openWire(values, logger);
   freeStartGarbage();
   const server = makeServer({ config, logger, clock, pool, logControl, readBuffer, wire, onFault, requestStop });
-  const { node, guard, listeners, membership, persistence, replication } = server;
+  const { node, guard, listeners, membership, groupMembership, persistence, replication } = server;
   const { door } = node;
   listenToBell(wire, node);
   followSettings(server, logger);
@@ -105,6 +105,7 @@ export async function openServer(
   if (values['cluster-enabled']) {
     await attempt(`open the cluster config file ${resolve(values.dir, values['cluster-config-file'])}`, () => membership.open());
   }
+  await groupMembership.open();
   if (threads !== undefined) await node.order(() => ({ order: 'hello' }));
   const loading = attempt(`open the append only files in ${join(values.dir, values.appenddirname)}`, () => {
     replication.recall();
@@ -114,10 +115,11 @@ export async function openServer(
   await Promise.race([loading, nextTurn()]);
   onLoading();
   await loading;
-  await replication.begin();
+  await replication.begin(groupMembership.name);
+  let groupClients: GroupClients | undefined;
+  groupMembership.start((group) => { groupClients = new GroupClients(node, group, wire?.soon); });
   if (values['cluster-enabled']) await membership.join();
   const forwarding = values['cluster-forward'] ? startForwarding(node, membership.node!, wire?.soon ?? setImmediate) : undefined;
-  const groupClients = node.group && new GroupClients(node, node.group, wire?.soon);
   door.loading = false;
   if (!values.witness) pool.endThreadlessTime();
   config.onChange(['bind'], (changed) => logged(listeners.reconfigure({ ...changed }), logger, 'Failed to bind to specified addresses.'));
@@ -157,6 +159,7 @@ export async function openServer(
       { name: 'stop the timers', timeoutMs: 100, run: () => { [everySecond, sampling].forEach(clearInterval); server.keyWindows.end(); } },
       ...(forwarding === undefined ? [] : [{ name: 'close the links for forwarded commands', timeoutMs: 100, run: () => forwarding.stop() }]),
       ...(values['cluster-enabled'] ? [{ name: 'leave the cluster', timeoutMs: 5000, run: () => membership.leave() }] : []),
+      { name: 'leave the group', timeoutMs: 100, run: () => groupMembership.node?.stop() },
       { name: 'leave the primary', timeoutMs: 5000, run: () => replication.stop() },
       { name: 'bring the replicas up to date', timeoutMs: values['shutdown-timeout'] * 1000 + 1000, run: () => replication.finish() },
       { name: 'end what is written in the background', timeoutMs: 10_000, run: () => persistence.endBackgroundWork() },
@@ -170,13 +173,15 @@ export async function openServer(
 }
 
 /** The steps before anything is closed. A member of a cluster sees to its slots, as `safe` and `failover` want it. */
-function leavingSteps({ node: { cluster, config: { values } }, replication }: Server, isForced: boolean): ShutdownStep[] {
+function leavingSteps({ node: { cluster, config: { values } }, replication, groupMembership }: Server, isForced: boolean): ShutdownStep[] {
   const { isSafe, handsOver } = cluster?.atEnd ?? { isSafe: false, handsOver: false };
+  const group = groupMembership.node;
   const refuse = (): void => {
     if (cluster?.isVoter === true) throw new Error('this is a voting primary, and the cluster may go down without it');
   };
   return [
     ...(isSafe && !isForced ? [{ name: 'find the cluster well without this node', timeoutMs: 100, mustSucceed: true, run: refuse }] : []),
+    ...(replication.end.isWanted && group !== undefined ? [{ name: 'hand the group to a replica', timeoutMs: values['group-timeout'] * 10, run: () => group.changes.leave() }] : []),
     // Everybody is answered until the replicas have all that clients have written, so that the stop can still be called off.
     { name: 'wait for replicas', timeoutMs: values['shutdown-timeout'] * 1000 + spareMs, run: () => replication.end.prepare() },
     ...(handsOver ? [{ name: 'hand the slots to a replica', timeoutMs: values['shutdown-timeout'] * 1000 + handOverMsMax, run: () => replication.handSlotsOver() }] : []),

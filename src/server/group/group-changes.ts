@@ -75,7 +75,7 @@ export class GroupChanges {
     const { state, trouble, me } = group.view();
     if (this.#host.config.values.witness) return errors.forceOnWitness;
     if (state === 'leading' || state === 'following') return errors.forceWithPrimary;
-    if (!member.hasMajority || !member.members.includes(me)) return trouble;
+    if (!member.hasMajority || member.kept === undefined || !member.members.includes(me)) return trouble;
     member.force();
     return await this.#until(() => member.role === 'leading', electionTimeouts) ? undefined : errors.handOverFailed;
   }

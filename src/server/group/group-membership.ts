@@ -1,7 +1,6 @@
 /** Makes the node a member of a group, at its start or by CONFIG SET, after checking that the directives and the other members agree. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ConfigValues } from '../../config/options.ts';
-import { isAnswering } from '../../door/closing.ts';
 import { fitsList } from '../../group/status.ts';
 import { attempt, StartError } from '../../lifecycle/start-error.ts';
 import type { Replication } from '../replication/replication.ts';
@@ -10,17 +9,16 @@ import { surveyMember } from './member-link.ts';
 import { findOwnName, listedNames } from './member-names.ts';
 import { readStateFile, stateFilePath } from './state-file.ts';
 
-/** The number of timeouts for which clients wait while a running server becomes the first primary. */
+/** The number of timeouts for which CONFIG SET waits until the server is the first primary. */
 const formingTimeouts = 5;
 
 export class GroupMembership {
   /** Undefined outside a group. */
   node: GroupNode | undefined;
-  /** Called when the node has become a member, before it takes a role. */
-  onJoin: (node: GroupNode) => void = () => {};
   readonly #host: GroupHost;
   readonly #replication: Replication;
   #seat: Seat | undefined;
+  #onJoin: (node: GroupNode) => void = () => {};
 
   constructor(host: GroupHost, replication: Replication) {
     this.#host = host;
@@ -50,8 +48,9 @@ export class GroupMembership {
     this.#seat = { name, list, kept: state && { epoch: state.epoch, votedFor: state.votedFor, roster: state.roster }, path, hasServed: false };
   }
 
-  /** Called once the data is loaded. */
-  start(): void {
+  /** Called once the data is loaded. `onJoin` is called when the node becomes a member, now or later, before it takes a role. */
+  start(onJoin: (node: GroupNode) => void): void {
+    this.#onJoin = onJoin;
     if (this.#seat !== undefined) this.#join(this.#seat);
     this.#host.config.onChange(['group'], (values) => this.#follow(values));
   }
@@ -59,7 +58,7 @@ export class GroupMembership {
   #join(seat: Seat): void {
     this.#seat = seat;
     this.node = new GroupNode(this.#host, this.#replication, seat);
-    this.onJoin(this.node);
+    this.#onJoin(this.node);
     this.node.start();
   }
 
@@ -71,24 +70,15 @@ export class GroupMembership {
 
   /** Makes this server, which has run alone, the first primary. Its clients wait meanwhile. */
   async #found(values: ConfigValues): Promise<void> {
-    const { door, doorThreads, clock } = this.#host;
+    const { clock } = this.#host;
     checkGroupDirectives(values);
     const list = listedNames(values);
     const name = await findOwnName(list, values);
     await this.#checkOthers(name, list, true);
     const endMs = clock.uptimeMs() + formingTimeouts * values['group-timeout'];
-    const until = async (isMet: () => boolean): Promise<void> => {
-      while (!isMet() && clock.uptimeMs() < endMs) await delay(1);
-    };
-    door.pause.begin('failover', Infinity, false);
-    try {
-      await until(() => !isAnswering(door) && doorThreads?.isAnswering !== true);
-      this.#replication.sync.turnOn(name);
-      this.#join({ name, list, kept: undefined, path: stateFilePath(values), hasServed: true });
-      await until(() => this.node!.view().state === 'leading');
-    } finally {
-      door.pause.end('failover');
-    }
+    this.#replication.sync.turnOn(name);
+    this.#join({ name, list, kept: undefined, path: stateFilePath(values), hasServed: true });
+    while (this.node!.view().state !== 'leading' && clock.uptimeMs() < endMs) await delay(1);
   }
 
   /** Throws StartError if another member has another list. With `isFounding` all have to answer, and be new and empty. */

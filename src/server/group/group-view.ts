@@ -19,7 +19,7 @@ export function situationOf({ member, me, failureOf }: Viewed): Situation {
   if (member.role === 'leading') return { state: 'leading', trouble: '', primary: me };
   if (primary?.role === 'leading' && members.includes(me)) return { state: 'following', trouble: '', primary: primary.name };
   if (!members.includes(me)) return without('no-majority', errors.notListed(me));
-  if (member.hasMajority) return without('electing', primary === undefined && member.role === 'follower' ? member.candidates().trouble : errors.electing);
+  if (member.hasMajority && kept !== undefined) return without('electing', primary === undefined && member.role === 'follower' ? member.candidates().trouble : errors.electing);
   const silent = members.filter((name) => name !== me && member.statusOf(name)?.kept === undefined && (kept !== undefined || member.statusOf(name) === undefined))
     .map((name) => (failureOf(name) === '' ? name : `${name} (${failureOf(name)})`)).join(', ');
   const trouble = kept === undefined ? errors.notFormed(silent) : errors.noMajority(member.voters().length, members.length, silent);

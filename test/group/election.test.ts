@@ -1,0 +1,67 @@
+/** Who leads a group after members have died, and with which data. */
+import { expect, it } from 'vitest';
+import { ReplyError } from '../support/resp-reply.ts';
+import type { Server } from '../support/server.ts';
+import { connect } from '../support/start-server.ts';
+import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
+import { ask, nameOf, never, restart, settled, startMembers, viewOf } from './members.ts';
+
+/** Asks until the reply is no error, since a slow machine may cause an election at any time. */
+async function served(servers: readonly Server[], ...words: string[]) {
+  return (await until(`${words[0]} is served`, async () => {
+    const reply = await ask((await settled(servers))[0]!, ...words).catch(() => new ReplyError('closed'));
+    return !(reply instanceof ReplyError) && { reply };
+  })).reply;
+}
+
+it('elects the replica with the help of a witness, and a paused primary answers nothing from its old data', async () => {
+  const [primary, replica, witness] = await startMembers({ requirepass: 'secret' }, { witness: 'yes', shards: '1' });
+  await served([primary, replica, witness], 'SET', 'a', 'old');
+  const [first, second] = await settled([primary, replica, witness]) as [Server, Server];
+  const stale = await connect(first);
+  await stale.call('AUTH', 'secret');
+  process.kill(first.pid, 'SIGSTOP');
+  await served([second, witness], 'SET', 'a', 'new');
+  const read = stale.call('GET', 'a').catch(() => 'closed');
+  process.kill(first.pid, 'SIGCONT');
+  expect(await read).not.toBe('old');
+  expect(await served([first, second, witness], 'GET', 'a')).toBe('new');
+  await Promise.all([first.kill(), witness.kill()]);
+  const { trouble } = await until('the majority is gone', async () => viewOf(second).then((view) => view.state === 'no-majority' && view));
+  expect(trouble).toMatch(/^MASTERDOWN The group has no majority: 1 of 3 members can vote/);
+  expect((await ask(second, 'GET', 'a') as ReplyError).text).toMatch(/^MASTERDOWN The group has no majority/);
+});
+
+it('does not elect a primary again that has come back empty', async () => {
+  const [primary, replica, third] = await startMembers(never);
+  await ask(primary, 'SET', 'a', '1');
+  await primary.kill();
+  const again = await restart(primary, { dir: makeTempDir() });
+  const [next] = await settled([again, replica, third]);
+  expect(next).not.toBe(again);
+  expect(await ask(next!, 'GET', 'a')).toBe('1');
+});
+
+it('keeps all writes when all members die together under appendfsync always, and does not wait for all of them', async () => {
+  const members = await startMembers({ appendonly: 'yes', appendfsync: 'always', 'group-timeout': '3000' });
+  await served(members, 'SET', 'a', '1');
+  const [, ...replicas] = await settled(members);
+  await Promise.all(members.map((member) => member.kill()));
+  const back = await Promise.all(replicas.map((member) => restart(member)));
+  expect(await served(back, 'GET', 'a')).toBe('1');
+  expect(back.map(({ log }) => log).join()).not.toContain('have restarted');
+});
+
+it('waits for the only member that was in sync, until an operator gives its writes up', async () => {
+  const [primary, replica, witness] = await startMembers({ appendonly: 'yes' }, { witness: 'yes', shards: '1' });
+  await served([primary, replica, witness], 'SET', 'a', 'both');
+  const [first, second] = await settled([primary, replica, witness]) as [Server, Server];
+  await second.kill();
+  await served([first, witness], 'SET', 'a', 'one');
+  await first.kill();
+  const back = await restart(second);
+  await until('it says whom it waits for', async () => (await viewOf(back)).trouble.includes(`waits for ${nameOf(first)}, since no other member`));
+  await until('it is elected', async () => await ask(back, 'GROUP', 'FAILOVER', 'FORCE') === 'OK' || (await viewOf(back)).state === 'leading');
+  expect(await served([back, witness], 'GET', 'a')).toBe('both');
+});

@@ -1,0 +1,64 @@
+/** How a group begins, and how its members change. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { ReplyError } from '../support/resp-reply.ts';
+import { connect, startTessera } from '../support/start-server.ts';
+import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
+import { ask, claimPorts, listOf, nameAt, nameOf, never, refusalOf, settled, startMember, viewOf } from './members.ts';
+
+it('makes a running server the first primary, and replaces a member, while a client writes', async () => {
+  const [b, c, a, d] = await claimPorts(4) as [number, number, number, number];
+  const first = await startTessera({ shards: 2, port: a, config: never });
+  const client = await connect(first);
+  const writing = { count: 0, isOn: true };
+  const writer = (async () => {
+    while (writing.isOn) expect(await client.call('INCR', 'count')).toBe(++writing.count);
+  })();
+  expect((await ask(first, 'CONFIG', 'SET', 'group', listOf([a, b, c])) as ReplyError).text).toContain(`Start the other members first: ${nameAt(b)} does not answer`);
+  const [second, third] = await Promise.all([b, c].map((port) => startMember(port, [a, b, c], never)));
+  expect(await ask(first, 'CONFIG', 'SET', 'group', listOf([a, b, c]))).toBe('OK');
+  expect((await settled([first, second!, third!]))[0]).toBe(first);
+
+  await third!.kill();
+  expect((await ask(first, 'GROUP', 'ADD', nameAt(d)) as ReplyError).text).toMatch(/^ERR Can't add .*ECONNREFUSED/);
+  expect(await ask(first, 'GROUP', 'REMOVE', nameAt(a))).toEqual(new ReplyError('ERR The primary cannot be removed. Use GROUP FAILOVER first'));
+  expect(await ask(first, 'GROUP', 'REMOVE', nameAt(c))).toBe('OK');
+  const fourth = await startMember(d, [a, b, d], never);
+  await until('it waits to be added', async () => (await viewOf(fourth)).trouble.includes(`GROUP ADD ${nameAt(d)}`));
+  expect(await ask(first, 'GROUP', 'ADD', nameAt(d))).toBe('OK');
+  await settled([first, second!, fourth]);
+  writing.isOn = false;
+  await writer;
+  expect(await ask(second!, 'CONFIG', 'GET', 'group')).toEqual(['group', listOf([b, a, d])]);
+  expect((await ask(first, 'CONFIG', 'SET', 'group', listOf([a, b])) as ReplyError).text).toContain('GROUP ADD and GROUP REMOVE');
+  expect(await ask(first, 'GROUP', 'FAILOVER', nameOf(fourth))).toBe('OK');
+  expect(await ask(fourth, 'GET', 'count')).toBe(String(writing.count));
+
+  await first.kill();
+  expect(await refusalOf({ port: a, dir: first.dir })).toContain('says that this server is a member of a group');
+});
+
+it('stops the start with one sentence where lists or directives do not fit', async () => {
+  const [a, b, c, d] = await claimPorts(4) as [number, number, number, number];
+  await startMember(a, [a, b, c], never, { shards: 1 });
+  const refusals = [
+    [{ group: listOf([a, b, d]) }, `The group is "${listOf([a, b, d])}" here, but "${listOf([a, b, c])}" at ${nameAt(a)}`],
+    [{ group: listOf([a, c, d]) }, `The group "${listOf([a, c, d])}" lacks this server`],
+    [{ group: listOf([a, b, b]) }, `names ${nameAt(b)} twice`],
+    [{ group: listOf([a, b, c]), 'cluster-enabled': 'yes' }, 'group and cluster-enabled exclude each other'],
+    [{ 'sync-replication': 'yes' }, 'sync-replication yes needs group or cluster-enabled yes'],
+  ] as const;
+  for (const [config, sentence] of refusals) expect(await refusalOf({ port: b, config: { ...never, ...config } })).toContain(sentence);
+});
+
+it('opens the file of format 1, also as an editor saves it', async () => {
+  const [port] = await claimPorts(1) as [number];
+  const dir = makeTempDir();
+  const text = readFileSync(new URL('../formats/group-1/group-7001.json', import.meta.url), 'utf8').replaceAll('7001', String(port));
+  writeFileSync(join(dir, `group-${port}.json`), `\ufeff${text.replaceAll('\n', '\r\n')}\r\n`);
+  const server = await startMember(port, [port], never, { dir, shards: 1 });
+  await settled([server]);
+  expect((await viewOf(server)).epoch).toBe(4);
+});

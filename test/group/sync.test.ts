@@ -1,0 +1,107 @@
+/** What waits for replicas in a group, with real processes. No timeout is ever reached here. */
+import { beforeAll, expect, it } from 'vitest';
+import { ReplyError } from '../support/resp-reply.ts';
+import type { Server } from '../support/server.ts';
+import { connect, startTessera } from '../support/start-server.ts';
+import { until } from '../support/until.ts';
+import { ask, nameOf, never, restart, settled, startMembers, viewOf } from './members.ts';
+
+let [primary, replica, third] = [] as unknown as [Server, Server, Server];
+
+beforeAll(async () => {
+  [primary, replica, third] = await startMembers({ ...never, 'io-threads': '2', 'notify-keyspace-events': 'E$' });
+});
+
+const callsOf = async (server: Server, command: string) => Number(new RegExp(`cmdstat_${command}:calls=(\\d+)`).exec(await ask(server, 'INFO', 'commandstats') as string)?.[1] ?? 0);
+
+/** Returns what tells whether the promise has settled. */
+function watch<T>(promise: Promise<T>) {
+  const watched = { promise, isDone: false };
+  void promise.catch(() => undefined).finally(() => { watched.isDone = true; });
+  return watched;
+}
+
+it('holds back replies, reads, served clients and events until every in-sync replica has the write', async () => {
+  const [writer, reader, blocked, listener, onReplica] = await Promise.all([connect(primary), connect(primary), connect(primary), connect(primary), connect(replica)]);
+  await listener.call('SUBSCRIBE', '__keyevent@0__:set');
+  await onReplica.call('READONLY');
+  const popped = watch(blocked.call('BLPOP', 'queue', '0'));
+  await until('the client is blocked', async () => (await ask(primary, 'INFO', 'clients') as string).includes('blocked_clients:1'));
+  process.kill(third.pid, 'SIGSTOP');
+  const written = watch(writer.pipeline([['SET', 'a', '1'], ['RPUSH', 'queue', 'job']]));
+  const event = watch(listener.readReply());
+  await until('one replica has executed the writes', async () => await callsOf(replica, 'rpush') === 1);
+  const [read, readThere] = [watch(reader.call('GET', 'a')), watch(onReplica.call('GET', 'a'))];
+  await until('the reads are executed', async () => await callsOf(primary, 'get') === 1 && await callsOf(replica, 'get') === 1);
+  expect(await ask(primary, 'PING')).toBe('PONG');
+  const doneEarly = [written, read, readThere, popped, event].map(({ isDone }) => isDone);
+  process.kill(third.pid, 'SIGCONT');
+  expect(doneEarly).toEqual([false, false, false, false, false]);
+  expect(await Promise.all([written, read, readThere, popped].map(({ promise }) => promise))).toEqual([['OK', 1], '1', '1', ['queue', 'job']]);
+  expect(String(await event.promise)).toContain('__keyevent@0__:set');
+});
+
+it('holds back the commands of search too', async () => {
+  await ask(primary, 'FT.CREATE', 'i', 'SCHEMA', 't', 'TAG');
+  process.kill(third.pid, 'SIGSTOP');
+  const written = watch(ask(primary, 'HSET', 'doc', 't', 'x'));
+  await until('one replica has executed the write', async () => await callsOf(replica, 'hset') === 1);
+  const found = watch(ask(primary, 'FT.SEARCH', 'i', '@t:{x}', 'NOCONTENT'));
+  await until('the search waits', async () => (await ask(primary, 'CLIENT', 'LIST') as string).toLowerCase().includes('cmd=ft.search'));
+  const wasDone = found.isDone;
+  process.kill(third.pid, 'SIGCONT');
+  expect([wasDone, await written.promise, await found.promise]).toEqual([false, 1, [1, 'doc']]);
+  await ask(primary, 'FT.DROPINDEX', 'i');
+});
+
+it('carries values that are larger than every buffer', async () => {
+  const value = 'v'.repeat(20 * 2 ** 20);
+  expect(await ask(primary, 'SET', 'large', value)).toBe('OK');
+  expect(await ask(primary, 'GETDEL', 'large') === value).toBe(true);
+});
+
+it('refuses writes below min-sync-replicas, and acknowledges none that was under way', async () => {
+  await ask(primary, 'CONFIG', 'SET', 'min-sync-replicas', '2');
+  process.kill(third.pid, 'SIGSTOP');
+  const written = ask(primary, 'INCR', 'unknown').catch(() => 'closed');
+  await until('one replica has executed the write', async () => await callsOf(replica, 'incr') + await callsOf(replica, 'incrby') === 1);
+  await third.kill();
+  expect(await written).toBe('closed');
+  expect(await ask(primary, 'SET', 'a', '2')).toEqual(new ReplyError('NOSYNCREPLICAS Not enough in-sync replicas to write.'));
+  third = await restart(third);
+  await settled([primary, replica, third]);
+  await until('writes are taken again', async () => await ask(primary, 'SET', 'a', '2') === 'OK');
+  await ask(primary, 'CONFIG', 'SET', 'min-sync-replicas', '0');
+});
+
+it('does not wait for a replica that is not eligible, nor for one outside the group', async () => {
+  const outsider = await startTessera({ shards: 1, config: { replicaof: `127.0.0.1 ${primary.address.port}` } });
+  await ask(third, 'CONFIG', 'SET', 'sync-eligible', 'no');
+  await until('it has left the set', async () => (await viewOf(primary)).members.some(({ name, isInSync, lagBytes }) => name === nameOf(third) && !isInSync && lagBytes !== undefined));
+  await until('the outsider has the data', async () => await ask(outsider, 'GET', 'a') === '2');
+  for (const { pid } of [third, outsider]) process.kill(pid, 'SIGSTOP');
+  const reply = await ask(primary, 'SET', 'a', '3').finally(() => { for (const { pid } of [third, outsider]) process.kill(pid, 'SIGCONT'); });
+  expect(reply).toBe('OK');
+  expect(await ask(primary, 'GROUP', 'FAILOVER', nameOf(third))).toEqual(new ReplyError(`ERR ${nameOf(third)} is not in sync`));
+  await until('the outsider has the write', async () => await ask(outsider, 'GET', 'a') === '3');
+  expect(outsider.log).not.toContain('answered with an error');
+  await outsider.kill();
+  await ask(third, 'CONFIG', 'SET', 'sync-eligible', 'yes');
+  await settled([primary, replica, third]);
+});
+
+it('hands the role over without a full sync, on GROUP FAILOVER and on SIGTERM', async () => {
+  expect(await ask(primary, 'GROUP', 'FAILOVER', nameOf(replica))).toBe('OK');
+  expect((await settled([primary, replica, third]))[0]).toBe(replica);
+  expect(await ask(replica, 'INFO', 'stats')).toContain('sync_full:0');
+  expect(await ask(replica, 'INCR', 'a')).toBe(4);
+  await replica.stop();
+  const [next] = await settled([primary, third]);
+  expect(await ask(next!, 'INCR', 'a')).toBe(5);
+});
+
+it('refuses the commands that would choose a primary past the majority', async () => {
+  expect(await ask(primary, 'REPLICAOF', 'NO', 'ONE')).toEqual(new ReplyError('ERR REPLICAOF not allowed in a group.'));
+  expect(await ask(primary, 'FAILOVER')).toEqual(new ReplyError('ERR FAILOVER not allowed in a group. Use GROUP FAILOVER command instead.'));
+  expect(await ask(primary, 'GROUP', 'TELL', '{"name":1}')).toEqual(new ReplyError('ERR Malformed status of a group member'));
+});
