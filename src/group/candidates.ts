@@ -33,10 +33,12 @@ function afterLoss(roster: Roster, heard: readonly Status[]): Candidates {
   const silent = missing(roster.members.filter((name) => !roster.witnesses.includes(name)));
   const isFirst = roster.epoch === 0;
   if (isFirst && withKeys.length > 1) return none(errors.severalWithData(withKeys));
-  // An empty member must not replace data that one has which does not answer.
-  if (silent.length > 0 && (isFirst || withKeys.length === 0)) return none(isFirst ? errors.notFormed(silent.join(', ')) : errors.nobodyInSync(silent));
-  const best = ranked(holders, ({ name, isFromLog, offset, hasKeys, isEligible }) =>
-    (isFirst ? [Number(hasKeys), Number(isEligible)] : [Number(isFromLog && listed.includes(name)), offset, Number(hasKeys), Number(name === roster.primary)]));
+  const hasLog = ({ name, isFromLog }: Status): boolean => isFromLog && listed.includes(name);
+  // A member that has come back empty must not replace the data of one that does not answer.
+  if (silent.length > 0 && (isFirst || (withKeys.length === 0 && !holders.some(hasLog)))) return none(isFirst ? errors.notFormed(silent.join(', ')) : errors.nobodyInSync(silent));
+  const best = ranked(holders, (status) => (isFirst
+    ? [Number(status.hasKeys), Number(status.isEligible)]
+    : [Number(hasLog(status)), status.offset, Number(status.hasKeys), Number(status.name === roster.primary)]));
   return some(best.slice(0, 1), !isFirst);
 }
 

@@ -44,8 +44,8 @@ it('stops the start with one sentence where lists or directives do not fit', asy
   const [a, b, c, d] = await claimPorts(4) as [number, number, number, number];
   await startMember(a, [a, b, c], never, { shards: 1 });
   const refusals = [
-    [{ group: listOf([a, b, d]) }, `The group is "${listOf([a, b, d])}" here, but "${listOf([a, b, c])}" at ${nameAt(a)}`],
-    [{ group: listOf([a, c, d]) }, `The group "${listOf([a, c, d])}" lacks this server`],
+    [{ group: listOf([a, b, d]) }, `The group is '${listOf([a, b, d])}' here, but '${listOf([a, b, c])}' at ${nameAt(a)}`],
+    [{ group: listOf([a, c, d]) }, `The group '${listOf([a, c, d])}' lacks this server`],
     [{ group: listOf([a, b, b]) }, `names ${nameAt(b)} twice`],
     [{ group: listOf([a, b, c]), 'cluster-enabled': 'yes' }, 'group and cluster-enabled exclude each other'],
     [{ 'sync-replication': 'yes' }, 'sync-replication yes needs group or cluster-enabled yes'],

@@ -119,7 +119,7 @@ export class GroupChanges {
       status = await surveyMember(this.#host, name);
     }
     if (typeof status === 'string') return status;
-    if (status.kept?.roster.origin !== member.kept!.roster.origin) return `start it with group "${[...member.members, name].join(' ')}"`;
+    if (status.kept?.roster.origin !== member.kept!.roster.origin) return `start it with group '${[...member.members, name].join(' ')}'`;
     // A former member has a place in the stream. Keys without one are data that the group knows nothing of.
     return status.hasKeys && status.offset < 0 && status.copyId !== '' ? 'it has keys, which would be replaced' : undefined;
   }

@@ -41,7 +41,7 @@ export class GroupMembership {
       return;
     }
     const list = listedNames(values);
-    if (state !== undefined && !list.includes(state.name)) throw new StartError(`The group "${list.join(' ')}" lacks this server, which ${path} calls ${state.name}`);
+    if (state !== undefined && !list.includes(state.name)) throw new StartError(`The group '${list.join(' ')}' lacks this server, which ${path} calls ${state.name}`);
     const name = state?.name ?? await findOwnName(list, values);
     if (state === undefined) await this.#checkOthers(name, list, false);
     else if (state.roster.members.join(' ') !== list.join(' ')) this.#host.logger.warning(`The members are ${state.roster.members.join(' ')}, as ${path} says, and not those of the group directive`);
@@ -89,7 +89,7 @@ export class GroupMembership {
       if (typeof answer === 'string') {
         if (isFounding) throw new StartError(`Start the other members first: ${others[i]} does not answer (${answer})`);
       } else if (!fitsList(name, list, answer)) {
-        throw new StartError(`The group is "${list.join(' ')}" here, but "${answer.list.join(' ')}" at ${answer.name}`);
+        throw new StartError(`The group is '${list.join(' ')}' here, but '${answer.list.join(' ')}' at ${answer.name}`);
       } else if (isFounding && (answer.hasKeys || (answer.kept?.epoch ?? 0) > 0)) {
         throw new StartError(`The other members have to be new and empty, and ${answer.name} is not`);
       }

@@ -29,7 +29,7 @@ export async function findOwnName(names: readonly string[], values: ConfigValues
   }
   if (found.length === 1) return found[0]!;
   throw new StartError(found.length === 0
-    ? `The group "${names.join(' ')}" lacks this server, which has port ${port}: add its address, or name it with replica-announce-ip and replica-announce-port`
+    ? `The group '${names.join(' ')}' lacks this server, which has port ${port}: add its address, or name it with replica-announce-ip and replica-announce-port`
     : `This server could be ${found.join(' or ')} in the group: say which with bind or replica-announce-ip`);
 }
 
