@@ -1,5 +1,4 @@
-/** The manual is current: its command reference, its links, its figures, and the examples of README. */
-import { execFileSync } from 'node:child_process';
+/** The manual is current: its command reference, its links and its figures. */
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -28,10 +27,4 @@ test('links lead to files and headings that exist, and README names every page',
 test('the figures and charts that pages quote are those of bench/results', () => {
   expect(stalePages().map(({ path }) => path)).toEqual([]);
   expect(globSync(['*.md', 'docs/*.md'], { cwd: root }).filter((page) => read(page).includes('[?]('))).toEqual([]);
-});
-
-test("README's example of startServer() prints what it says", () => {
-  const [, code] = /```js\n([^]*?)```/.exec(read('README.md'))!;
-  const printed = execFileSync(process.execPath, ['--input-type=module', '--eval', code!], { cwd: root, encoding: 'utf8' });
-  expect(printed.trim()).toBe(/console\.log.*\/\/ (.*)/.exec(code!)![1]);
 });

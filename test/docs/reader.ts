@@ -1,0 +1,141 @@
+/**
+ * Follows the shell examples of a page as a reader would. Commands run in a real shell, with loopback addresses for the page's hosts, free
+ * ports for its ports, and its paths below a temporary directory.
+ */
+import { execFile } from 'node:child_process';
+import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { quickCommand } from '../../src/testing/launch-command.ts';
+import { processesIn } from '../e2e/cluster-command.ts';
+import { atExit } from '../support/at-exit.ts';
+import { claimPort, claimPortRow } from '../support/free-port.ts';
+import { Server } from '../support/server.ts';
+import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
+
+const root = join(import.meta.dirname, '../..');
+const waitMs = 120_000;
+
+export interface Block {
+  readonly language: string;
+  readonly text: string;
+}
+
+/** Returns the code blocks of a page, or of its section with a heading. */
+export function blocksOf(page: string, heading?: string): Block[] {
+  const text = readFileSync(join(root, page), 'utf8');
+  const section = heading === undefined ? text : text.split(/^## /m).find((part) => part.startsWith(`${heading}\n`));
+  const blocks = Array.from(section?.matchAll(/^```(\w*)\n([^]*?)^```/gm) ?? [], ([, language, code]) => ({ language: language!, text: code! }));
+  if (blocks.length === 0) throw new Error(`${page} has no examples under '${heading}'`);
+  return blocks;
+}
+
+export class Reader {
+  readonly #dir = makeTempDir('reader');
+  readonly #ports: ReadonlyMap<number, number>;
+  readonly #servers: Server[] = [];
+  #exports = '';
+
+  /** Each row is a port of the page and the number of ports from it on that the examples use. */
+  static async withPorts(...rows: readonly (readonly [first: number, count: number])[]): Promise<Reader> {
+    const ports = new Map<number, number>();
+    for (const [first, count] of rows) {
+      const ours = await claimPortRow(count);
+      for (let i = 0; i < count; i++) ports.set(first + i, ours + i);
+    }
+    // A command that names no port means 6379, which must never be the host's own.
+    if (!ports.has(6379)) ports.set(6379, await claimPort());
+    return new Reader(ports);
+  }
+
+  private constructor(ports: ReadonlyMap<number, number>) {
+    this.#ports = ports;
+    atExit(() => this.#kill());
+  }
+
+  /** Returns a text of the page as it applies here. The host 10.0.N.M becomes 127.0.N.(M + 1). */
+  here(text: string): string {
+    const local = text
+      .replaceAll(/\b10\.0\.(\d+)\.(\d+)/g, (_, net: string, host: string) => `127.0.${net}.${Number(host) + 1}`).replaceAll('localhost', '127.0.0.1')
+      .replaceAll(/\b\d{4}\b/g, (port) => String(this.#ports.get(Number(port)) ?? port))
+      .replaceAll(/(?<=^|\s)\/(?=(etc|var|tmp|backup)\/)/g, `${this.#dir}/`);
+    if (/\b(?!127\.)\d+\.\d+\.\d+\.\d+\b/.test(local)) throw new Error(`an example names an address outside this host: ${text}`);
+    return local;
+  }
+
+  write(path: string, text: string): void {
+    mkdirSync(dirname(this.here(path)), { recursive: true });
+    writeFileSync(this.here(path), this.here(text));
+  }
+
+  /**
+   * Runs the commands of a block, except those of npm, and throws if one fails. A command has to print the first line of output that the page
+   * shows, and is repeated until it prints what its comment says to wait for. Servers bind `host`.
+   */
+  async follow({ language, text }: Block, host = '127.0.0.1'): Promise<void> {
+    for (const { command, awaited } of stepsOf(language, text)) {
+      if (command.startsWith('npm ')) continue;
+      if (command.startsWith('export ')) this.#exports += `${command}\n`;
+      else if (awaited === undefined || !/ (status|INFO) /.test(command)) expectOutput(command, await this.run(command, host), awaited && this.here(awaited));
+      else await this.waitFor(command, awaited);
+    }
+  }
+
+  async waitFor(command: string, text: string): Promise<void> {
+    let last: unknown;
+    const says = (output: string): boolean => (last = output).includes(this.here(text));
+    await until(`it says ${text}`, () => this.run(command).then(says, (error: unknown) => void (last = error)), waitMs)
+      .catch((error: Error) => { throw new Error(`${command}: ${error.message}\n${String(last)}`); });
+  }
+
+  /** Returns the output of a command. The shell only notes the arguments of servers, which are started here so that none outlives the test. */
+  async run(command: string, host = '127.0.0.1'): Promise<string> {
+    const noted = join(this.#dir, 'servers');
+    const script = `set -e
+tessera() { case $1 in cluster|group|backup) sh '${root}/src/launch.sh' "$@";; *) printf '%s\\t' "$@" >> '${noted}'; echo >> '${noted}';; esac; }
+redis_cli() { command redis-cli --no-raw -p ${this.#ports.get(6379)} "$@"; }
+${this.#exports}${this.here(command).replaceAll(/^redis-cli /gm, 'redis_cli ')}`;
+    const env = { PATH: process.env['PATH'], NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'], HOME: this.#dir, LANG: 'C.UTF-8' };
+    const output = await new Promise<string>((resolve, reject) => {
+      execFile('sh', ['-c', script], { cwd: this.#dir, env }, (error, stdout, stderr) => (error === null ? resolve(stdout) : reject(new Error(`${command}\n${stdout}${stderr}`))));
+    });
+    if (existsSync(noted)) {
+      const starts = readFileSync(noted, 'utf8').split('\t\n').slice(0, -1);
+      rmSync(noted);
+      await Promise.all(starts.map((words) => this.#start(words.split('\t'), this.here(host))));
+    }
+    return output;
+  }
+
+  /** Kills the servers of a host. */
+  async stopOn(host: string): Promise<void> {
+    await Promise.all(this.#servers.filter(({ address }) => address.host === this.here(host)).map((server) => server.kill()));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#kill());
+  }
+
+  async #start(words: readonly string[], host: string): Promise<void> {
+    const { program, words: launch, environment } = quickCommand(root);
+    const ours = { bind: host, 'bind-source-addr': host, 'cluster-announce-ip': host, daemonize: 'no', logfile: '', shards: '1', 'io-threads': '1' };
+    const args = [...launch, ...words, ...Object.entries(ours).flatMap(([name, value]) => [`--${name}`, value])];
+    const server = new Server({ command: program, args, environment, address: { host, port: 0 }, dir: this.#dir });
+    this.#servers.push(server);
+    await server.ready();
+  }
+
+  #kill(): Promise<void>[] {
+    for (const dir of globSync(join(this.#dir, 'tmp/*'))) for (const pid of processesIn(dir)) process.kill(pid, 'SIGKILL');
+    return this.#servers.map((server) => server.kill());
+  }
+}
+
+function stepsOf(language: string, text: string): { command: string; awaited: string | undefined }[] {
+  if (language === 'console') return Array.from(text.matchAll(/^\$ (.*)\n([^$\n].*)?/gm), ([, command, awaited]) => ({ command: command!, awaited }));
+  return Array.from(text.matchAll(/^for [^]*?^done$|^.+$/gm), ([command]) => ({ command, awaited: /# (?:wait for|repeat until it says) (.*)/.exec(command)?.[1] }));
+}
+
+function expectOutput(command: string, output: string, shown = ''): void {
+  if (/^\(error\)|^\{"error"/m.test(output) || !output.includes(shown)) throw new Error(`${command}\nprinted\n${output}`);
+}
