@@ -31,7 +31,7 @@ test('the commands that the pages on data types and users show are accepted', as
     await client.call('FLUSHALL');
     for (const line of blocksOf(`docs/${page}.md`).filter(({ language }) => language === '').flatMap(({ text }) => text.split('\n').filter(Boolean))) {
       const reply = await client.call(...splitWords(line.replace(/ +# .*/, ''))!);
-      if (reply instanceof ReplyError) rejected.push(`${line}: ${reply.message}`);
+      if (reply instanceof ReplyError) rejected.push(`${line}: ${reply.text}`);
     }
   }
   await server.kill();
