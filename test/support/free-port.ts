@@ -8,8 +8,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { Server } from 'node:net';
 
-const FIRST_PORT = 12_000;
-const PAIR_COUNT = 10_000;
+const FIRST_PORT = 16_000;
+const PAIR_COUNT = 8000;
 const ATTEMPTS_MAX = 200;
 
 /** A free port on 127.0.0.1 that no other caller gets while this process lives. */
@@ -33,12 +33,12 @@ export async function claimPort(): Promise<number> {
 
 const FIRST_ROW_PORT = 2000;
 const ROW_LENGTH = 8;
-const ROW_COUNT = 1000;
+const ROW_COUNT = 500;
 const BUS_OFFSET = 10_000;
 
 /**
- * The first of `count` free ports in a row, whose bus ports are free too. Rows lie below the pairs; the last port of a
- * row is the claim.
+ * The first of `count` free ports in a row, whose bus ports are free too. Rows and their bus ports lie below the pairs; the last
+ * port of a row is the claim.
  */
 export async function claimPortRow(count: number): Promise<number> {
   if (count >= ROW_LENGTH) throw new Error(`a row has ${ROW_LENGTH - 1} ports at most`);

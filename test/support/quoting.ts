@@ -5,6 +5,7 @@
 
 /** The words of a line as bytes; throws when a quote is left open. */
 export function splitWords(line: string): Buffer[] {
+  if (/^[ !#-&(-~]*$/.test(line)) return line.split(' ').filter((word) => word !== '').map((word) => Buffer.from(word));
   const words: Buffer[] = [];
   let at = 0;
   for (;;) {

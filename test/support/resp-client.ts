@@ -137,15 +137,19 @@ export class RespClient {
 
 /** A command as a RESP array of bulk strings. */
 export function encodeCommand(words: readonly Word[]): Buffer {
-  const parts: Buffer[] = [Buffer.from(`*${words.length}\r\n`)];
+  const parts: Uint8Array[] = [];
+  // One text is made much faster than a buffer for each word.
+  let text = `*${words.length}\r\n`;
   for (const word of words) {
-    const bytes = word instanceof Uint8Array ? word : Buffer.from(String(word));
-    parts.push(Buffer.from(`$${bytes.length}\r\n`), Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), CRLF);
+    if (word instanceof Uint8Array) {
+      parts.push(Buffer.from(`${text}$${word.length}\r\n`), word);
+      text = '\r\n';
+    } else {
+      text += `$${Buffer.byteLength(String(word))}\r\n${word}\r\n`;
+    }
   }
-  return Buffer.concat(parts);
+  return parts.length === 0 ? Buffer.from(text) : Buffer.concat([...parts, Buffer.from(text)]);
 }
-
-const CRLF = Buffer.from('\r\n');
 
 function open(target: Target): Socket {
   if ('path' in target) return connectTcp({ path: target.path });
