@@ -4,6 +4,7 @@
  */
 import type { Cluster } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { sized } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import { until } from '../support/until.ts';
 import { agreed, beginMigration, clusterClient, jobs, migrate, tasks, whenIdle, WriteLoad } from './migration-support.ts';
@@ -93,8 +94,8 @@ describe.runIf(hasRedis())('atomic slot migration', () => {
   });
 
   test('loses no acknowledged write under load, there and back, and no error reaches the application', async () => {
-    const load = new WriteLoad(client, 4000, 16);
-    await until('the load is on', () => load.count > 2000, 30_000);
+    const load = new WriteLoad(client, sized(1000, 4000), 16);
+    await until('the load is on', () => load.count > sized(500, 2000), 30_000);
     await migrate(first, second, 0, 2700);
     await migrate(second, first, 0, 2700);
     await load.stop();
@@ -105,7 +106,7 @@ describe.runIf(hasRedis())('atomic slot migration', () => {
   });
 
   test('keeps changes of every kind in their order while keys are copied', async () => {
-    const keys = Array.from({ length: 300 }, (_, i) => `{06S}order:${i}`);
+    const keys = Array.from({ length: sized(60, 300) }, (_, i) => `{06S}order:${i}`);
     const appended = new Map<string, string>();
     const end = new AbortController();
     const writers = keys.map(async (key, writer) => {
@@ -128,7 +129,7 @@ describe.runIf(hasRedis())('atomic slot migration', () => {
   });
 
   test('does not show keys before they are this node\'s, and drops them when it is cancelled', async () => {
-    const words = Array.from({ length: 60_000 }, (_, i) => [`{Qi}many:${i}`, 'x'.repeat(200)]).flat();
+    const words = Array.from({ length: sized(30_000, 60_000) }, (_, i) => [`{Qi}many:${i}`, 'x'.repeat(200)]).flat();
     for (let i = 0; i < words.length; i += 2000) await first.client.call('MSET', ...words.slice(i, i + 2000));
     const sizes = async (): Promise<number[]> => await Promise.all([first, second].map(async (member) => Number(await member.client.call('DBSIZE'))));
     const before = await sizes();
@@ -163,7 +164,7 @@ describe.runIf(hasRedis())('atomic slot migration', () => {
         await new Promise((resolve) => { setTimeout(resolve, 100); });
       }
     })();
-    for (let round = 0; round < 3; round++) {
+    for (let round = 0; round < sized(1, 3); round++) {
       await migrate(first, second, 5, 5);
       await migrate(second, first, 5, 5);
     }

@@ -10,6 +10,7 @@ import { NodeFlag } from '../../src/cluster/node-info.ts';
 import { printNodesConf } from '../../src/cluster/nodes-conf.ts';
 import { writePacket } from '../../src/cluster/bus/packet-writer.ts';
 import { claimPort } from '../support/free-port.ts';
+import { sized } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
@@ -23,7 +24,7 @@ import { seed } from '../unit/base/seed.ts';
 import { idOf, me } from '../unit/cluster/support.ts';
 
 const patienceMs = 30_000;
-const barrageCount = 4000;
+const barrageCount = sized(1000, 4000);
 const linksAtATime = 50;
 const packetsPerLink = 4;
 const servers: Server[] = [];

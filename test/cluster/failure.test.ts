@@ -3,6 +3,7 @@
  * are found out by the others and taken back.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { longOnly } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import { until } from '../support/until.ts';
 import { MixedCluster, redisCli } from './mixed-cluster.ts';
@@ -22,7 +23,7 @@ async function linksOf({ client }: ClusterMember): Promise<unknown[][]> {
 
 describe.runIf(hasRedis()).each<[string, readonly Kind[]]>([
   ['two Tesseras and a redis-server', ['tessera', 'tessera', 'redis']],
-  ['a Tessera and two redis-servers', ['tessera', 'redis', 'redis']],
+  ...longOnly<[string, Kind[]]>(['a Tessera and two redis-servers', ['tessera', 'redis', 'redis']]),
 ])('%s', (_, kinds) => {
   let cluster: MixedCluster;
   let tessera: ClusterMember;

@@ -1,12 +1,13 @@
 /** Slots that move to a node whose disk has no room for them, and a node that is stopped while it deletes what has moved. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { claimPort } from '../support/free-port.ts';
+import { sized } from '../support/long-run.ts';
 import { smallDisk } from '../support/small-disk.ts';
 import { beginMigration, jobs, whenIdle } from './migration-support.ts';
 import { ClusterMember } from './mixed-cluster.ts';
 
 const half = 8192;
-const keyCount = 12_000;
+const keyCount = sized(6000, 12_000);
 const valueBytes = 2000;
 
 async function startMember(dir?: string): Promise<ClusterMember> {
@@ -79,12 +80,13 @@ describe('two nodes', () => {
 describe('a node that deletes slots which have moved', () => {
   test('stops in order, and goes on deleting at the next start', async () => {
     const [source, destination] = [await startMember(), await startMember()];
+    const count = sized(9000, 30_000);
     try {
       await source.client.call('CLUSTER', 'ADDSLOTSRANGE', 0, 16383);
       await source.client.call('CLUSTER', 'SET-CONFIG-EPOCH', 1);
       await source.client.call('CLUSTER', 'MEET', '127.0.0.1', destination.port, destination.options.config!['cluster-port'] as string);
       for (const member of [source, destination]) await member.isUp();
-      for (let i = 0; i < 30_000; i += 3000) await source.client.pipeline(Array.from({ length: 3000 }, (_, n) => ['SET', `k${i + n}`, 'v']));
+      for (let i = 0; i < count; i += 3000) await source.client.pipeline(Array.from({ length: 3000 }, (_, n) => ['SET', `k${i + n}`, 'v']));
       await beginMigration(source, destination, 0, 16382);
       // Where nobody looked while keys were being deleted, the node is stopped behind that.
       await source.when('keys are being deleted', async () =>
@@ -94,7 +96,7 @@ describe('a node that deletes slots which have moved', () => {
       await source.start();
       await whenIdle(source, destination);
       const left = Number(await source.client.call('CLUSTER', 'COUNTKEYSINSLOT', 16383));
-      expect([Number(await source.client.call('DBSIZE')), Number(await destination.client.call('DBSIZE'))]).toEqual([left, 30_000 - left]);
+      expect([Number(await source.client.call('DBSIZE')), Number(await destination.client.call('DBSIZE'))]).toEqual([left, count - left]);
     } finally {
       for (const { client, server } of [source, destination]) {
         client.close();

@@ -84,6 +84,7 @@ describe.runIf(hasRedis())('in a cluster of redis-server and Tessera', () => {
       return (await asking.nodes()).some(({ port, flags }) => port === asking.port && primary.test(flags));
     });
     await leading.sees(leading.port, replica);
+    await asking.isUp();
     expect(await valuesOf(asking, tags[former]!)).toEqual(values);
   }, 120_000);
 });

@@ -8,14 +8,15 @@ import { promisify } from 'node:util';
 import { Cluster } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { keySlot } from '../../src/base/crc16.ts';
+import { sized } from '../support/long-run.ts';
 import { hasRedis, valkeyVersion } from '../support/redis-binary.ts';
 import { MixedCluster, redisCli } from './mixed-cluster.ts';
 import type { ClusterMember, Kind } from './mixed-cluster.ts';
 
 const run = promisify(execFile);
 /** The number of slots that move, which are the first ones of a node, since redis-cli takes these. */
-const movedSlots = 40;
-const keysPerSlot = 12;
+const movedSlots = sized(20, 40);
+const keysPerSlot = sized(6, 12);
 const tags = tagsOfSlots(movedSlots);
 const keys = tags.flatMap((tag) => Array.from({ length: keysPerSlot }, (_, i) => `{${tag}}${i}`));
 

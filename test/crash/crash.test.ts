@@ -1,6 +1,7 @@
 /** kill -9 under load: nothing acknowledged is lost, and the check would notice. `npm run crash -- --kills 100` kills more often. */
 import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { longOnly, sized } from '../support/long-run.ts';
 import { startSubject } from '../support/start-server.ts';
 import { seed } from '../unit/base/seed.ts';
 import { startColdSubject } from './cold-subject.ts';
@@ -12,13 +13,13 @@ import { WriteOrder } from './write-order.ts';
 
 const killCount = 2;
 
-test.each(POLICIES)(`under %s, ${killCount} kills lose no acknowledged write (TEST_SEED=${seed})`, async (policy) => {
+test.each(sized<readonly (typeof POLICIES)[number][]>(['always', 'no'], POLICIES))(`under %s, ${killCount} kills lose no acknowledged write (TEST_SEED=${seed})`, async (policy) => {
   const summary = await runCrashes({ seed, killCount, policy, start: startSubject });
   expect(summary.acknowledgedCount).toBeGreaterThan(50 * killCount);
   expect(summary.pendingCount).toBeGreaterThan(killCount);
 }, 120_000);
 
-test.each(['yes', 'no'])(`compaction (aof-use-rdb-preamble %s) loses nothing wherever a kill meets it (TEST_SEED=${seed})`, async (preamble) => {
+test.each(['yes', ...longOnly('no')])(`compaction (aof-use-rdb-preamble %s) loses nothing wherever a kill meets it (TEST_SEED=${seed})`, async (preamble) => {
   const summary = await runCrashes({ seed, killCount: 2, policy: 'everysec', start: startSubject, compacts: true, config: { 'aof-use-rdb-preamble': preamble } });
   expect(summary.acknowledgedCount).toBeGreaterThan(100);
 }, 120_000);

@@ -5,13 +5,14 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { Random } from '../../src/base/random.ts';
+import { longOnly, sized } from '../support/long-run.ts';
 import { CLOSED, encodeCommand, type RespClient, type Word } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
 import { seed } from '../unit/base/seed.ts';
 
-const killCount = Number(process.env['TEST_KILLS'] ?? 2);
+const killCount = Number(process.env['TEST_KILLS'] ?? sized(1, 2));
 /** Hash tags of the shards 2, 0 and 1 of three. */
 const tags = ['{mail}', '{image}', '{video}'];
 const lapsAtOnce = 40;
@@ -55,7 +56,7 @@ async function follow(replica: RespClient, primary: Server, client: RespClient):
 }
 
 test.each([
-  { appendfsync: 'everysec', rewrites: false }, { appendfsync: 'everysec', rewrites: true }, { appendfsync: 'always', rewrites: true },
+  { appendfsync: 'everysec', rewrites: false }, { appendfsync: 'always', rewrites: true }, ...longOnly({ appendfsync: 'everysec', rewrites: true }),
 ])(`files and replica hold a prefix after a kill, appendfsync $appendfsync, AOF rewrites: $rewrites (TEST_SEED=${seed})`, async ({ appendfsync, rewrites }) => {
   const random = new Random(seed);
   const options = { shards: 3, config: { appendonly: 'yes', appendfsync, 'repl-diskless-sync-delay': '0' } };

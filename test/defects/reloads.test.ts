@@ -1,12 +1,13 @@
 /** Commands that load all data anew meet defects, and nothing is lost. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Random } from '../../src/base/random.ts';
+import { sized } from '../support/long-run.ts';
 import { startWithReplica } from './broken-servers.ts';
 import type { BrokenServer } from './broken-servers.ts';
 import { breakReloads } from './reloads.ts';
 
 const seed = 7;
-const reloads = 12;
+const reloads = sized(4, 12);
 
 let its: BrokenServer;
 beforeAll(async () => { its = await startWithReplica(); }, 200_000);

@@ -5,12 +5,13 @@
 import { once } from 'node:events';
 import { expect, test } from 'vitest';
 import { Random } from '../../src/base/random.ts';
+import { sized } from '../support/long-run.ts';
 import { encodeCommand, type RespClient, type Word } from '../support/resp-client.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
 
 const seed = Number(process.env['TEST_SEED'] ?? 20_261);
-const [clientCount, batchCount, keyCount] = [8, 40, 6];
+const [clientCount, batchCount, keyCount] = [8, sized(15, 40), 6];
 const padding = 'x'.repeat(150);
 const join = 'local all = "" for i = 1, #KEYS do all = all .. redis.call("GET", KEYS[i]) end return all';
 const config = { maxmemory: '1gb', 'cold-directory': 'cold' };

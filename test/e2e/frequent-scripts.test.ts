@@ -6,6 +6,7 @@ import { afterEach, expect, test } from 'vitest';
 import { Random } from '../../src/base/random.ts';
 import { callsOfOften } from '../../src/scripting/script-engine.ts';
 import { haveSameData } from '../replication/same-data.ts';
+import { roundsOf } from '../support/long-run.ts';
 import type { RespClient, Word } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -13,7 +14,7 @@ import { until } from '../support/until.ts';
 
 const seed = Number(process.env['TEST_SEED'] ?? 5);
 const waitMs = 60_000;
-const [callers, rounds, pipeline] = [4, 200, 8];
+const [callers, rounds, pipeline] = [4, roundsOf(200), 8];
 /** Counts up so many times, and tells others where it has got. */
 const script = `
 for _ = 1, tonumber(ARGV[1]) do redis.call('INCR', KEYS[1]) end

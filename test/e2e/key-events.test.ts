@@ -1,5 +1,6 @@
 /** Keyspace notifications as subscribers get them: names, classes, databases and order of redis-server. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { longOnly } from '../support/long-run.ts';
 import { decodeReply } from '../support/resp-reply.ts';
 import { splitWords } from '../support/quoting.ts';
 import { hasReference } from '../support/redis-binary.ts';
@@ -7,7 +8,7 @@ import type { Server } from '../support/server.ts';
 import { connect, startSubject } from '../support/start-server.ts';
 import { eventsOfRedis, eventsOfServer, readEventLines } from '../unit/commands/redis-events.ts';
 
-test.each([1, 3])('subscribers are told of every event as by redis-server, with %i shards', async (shards) => {
+test.each([...longOnly(1), 3])('subscribers are told of every event as by redis-server, with %i shards', async (shards) => {
   const lines = readEventLines();
   const events = await eventsOfServer(await startSubject({ shards }), lines);
   const told = lines.map(({ before, commands }, i) => `${[...before, '|', ...commands].join('; ')} => ${events[i]}`);

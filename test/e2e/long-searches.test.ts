@@ -4,10 +4,11 @@
  */
 import { expect, test } from 'vitest';
 import { Random } from '../../src/base/random.ts';
+import { sized } from '../support/long-run.ts';
 import type { RespClient, Word } from '../support/resp-client.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 
-const [clientCount, batchCount, elementCount] = [4, 12, 3000];
+const [clientCount, batchCount, elementCount] = [4, sized(4, 12), 3000];
 /** Every element is compared and judged, which takes a few milliseconds. */
 const longSearch = (query: readonly Word[], least: number): Word[] => ['VSIM', 'large', ...query, 'TRUTH', 'COUNT', 1, 'FILTER', `.n >= ${least} and .n * 2 >= 0`];
 const columnCount = 55;

@@ -1,14 +1,15 @@
-/** Ten thousand clients wait for lists of two shards, one of which is busy for as long as it takes. */
+/** Thousands of clients wait for lists of two shards, one of which is busy for as long as it takes. */
 import { once } from 'node:events';
 import { connect as connectSocket } from 'node:net';
 import type { Socket } from 'node:net';
 import { expect, test } from 'vitest';
+import { sized } from '../support/long-run.ts';
 import { encodeCommand } from '../support/resp-client.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
 
-const clientCount = 10_000;
+const clientCount = sized(2000, 10_000);
 const connectedAtOnce = 250;
 const pushedAtOnce = 500;
 /** Hash tags whose slots belong to different shards if there are two. */

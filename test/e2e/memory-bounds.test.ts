@@ -1,6 +1,7 @@
 /** Clients that do not read, or send slowly, or send much: bounded memory, and nobody else notices. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { sized } from '../support/long-run.ts';
 import { RespClient, encodeCommand } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startSubject } from '../support/start-server.ts';
@@ -17,6 +18,9 @@ const OTHERS_MS_MAX = 300;
 
 /** Commands of one client that are executed before the sizes of its replies limit them. */
 const FIRST_WINDOW = 64;
+/** The largest value that the server takes: its default in the long run. */
+const LARGEST_BYTES = sized(64, 512) * MB;
+const LARGEST_REPLY_BYTES = `$${LARGEST_BYTES}\r\n\r\n`.length + LARGEST_BYTES;
 
 let server: Server;
 let other: RespClient;
@@ -82,7 +86,7 @@ test('a connection goes on after replies of every size', async () => {
   client.close();
 });
 
-describe('values of 512 MB', () => {
+describe('values of the largest size', () => {
   test('announced by many and sent slowly, they cost what was sent', async () => {
     const senders = await Promise.all(Array.from({ length: 20 }, async () => await connect(server)));
     for (const sender of senders) sender.write(`*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$${512 * MB}\r\n`);
@@ -99,19 +103,20 @@ describe('values of 512 MB', () => {
   });
 
   test('one is stored and read whole, and one byte more is refused', async () => {
+    await other.call('CONFIG', 'SET', 'proto-max-bulk-len', LARGEST_BYTES);
     const sender = await connect(server, 'tcp', 60_000);
     const chunk = Buffer.alloc(4 * MB, 'abcdefgh');
-    sender.write(`*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$${512 * MB}\r\n`);
-    for (let i = 0; i < 128; i++) if (!sender.socket.write(chunk)) await new Promise((resolve) => sender.socket.once('drain', resolve));
+    sender.write(`*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$${LARGEST_BYTES}\r\n`);
+    for (let i = 0; i < LARGEST_BYTES / chunk.length; i++) if (!sender.socket.write(chunk)) await new Promise((resolve) => sender.socket.once('drain', resolve));
     sender.write('\r\n');
     expect(String(await sender.readReply())).toBe('+OK\r\n');
-    expect(await other.call('STRLEN', 'k')).toBe(512 * MB);
+    expect(await other.call('STRLEN', 'k')).toBe(LARGEST_BYTES);
     expect(await other.call('GETRANGE', 'k', -9, -1)).toBe('habcdefgh');
     expect(await other.call('APPEND', 'k', 'x')).toMatchObject({ text: 'ERR string exceeds maximum allowed size (proto-max-bulk-len)' });
-    expect(server.residentBytes() - idleBytes).toBeLessThan(3 * 512 * MB + SLACK_BYTES);
+    expect(server.residentBytes() - idleBytes).toBeLessThan(3 * LARGEST_BYTES + SLACK_BYTES);
 
-    expect(await lengthOfReply(sender, ['GET', 'k'])).toBe(512 * MB + 14);
-    sender.write(`*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$${512 * MB + 1}\r\n`);
+    expect(await lengthOfReply(sender, ['GET', 'k'])).toBe(LARGEST_REPLY_BYTES);
+    sender.write(`*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$${LARGEST_BYTES + 1}\r\n`);
     expect(String(await sender.readToEnd())).toBe('-ERR Protocol error: invalid bulk length\r\n');
     expect(await other.call('DEL', 'k')).toBe(1);
   }, 180_000);
@@ -126,7 +131,7 @@ async function lengthOfReply(client: RespClient, words: string[]): Promise<numbe
   const counted = new Promise<void>((resolve) => {
     socket.on('data', (chunk: Buffer) => {
       length += chunk.length;
-      if (length >= 512 * MB + 14) resolve();
+      if (length >= LARGEST_REPLY_BYTES) resolve();
     });
   });
   client.write(encodeCommand(words));

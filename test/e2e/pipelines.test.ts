@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { Random } from '../../src/base/random.ts';
 import { maxRingArguments, maxRingCommandBytes } from '../../src/channel/records.ts';
+import { sized } from '../support/long-run.ts';
 import { seed } from '../unit/base/seed.ts';
 import { encodeCommand, type RespClient, type Word } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
@@ -71,7 +72,7 @@ test('large values of many clients do not mix, whatever memory they share on the
   const sizes = [20_000, 200_000, maxRingCommandBytes - 88, maxRingCommandBytes + 5000, 1_500_000];
   await Promise.all(Array.from({ length: 8 }, async (_, index) => {
     const own = await connect(server);
-    for (let round = 0; round < 5; round++) {
+    for (let round = 0; round < sized(2, 5); round++) {
       const values = Array.from({ length: 4 }, (__, i) => Buffer.alloc(random.below(sizes[random.below(sizes.length)]!), index * 32 + round * 4 + i));
       const keys = values.map((__, i) => `${index}:${i}`);
       const [first, ...others] = keys.map((key, i) => [key, values[i]!] as const);
@@ -91,7 +92,7 @@ test('the largest commands that go through a ring find room wherever it begins a
   const commands = [[largest], [['SET', '{a}', Buffer.alloc(maxRingCommandBytes - 100)]], Array.from({ length: 1000 }, () => ['GET', '{a}b'])];
   await Promise.all(Array.from({ length: 8 }, async () => {
     const own = await connect(server);
-    for (let round = 0; round < 7; round++) {
+    for (let round = 0; round < sized(2, 7); round++) {
       const some = Array.from({ length: 4 }, () => commands[random.below(commands.length)]!).flat();
       expect(await own.pipelineRaw(some)).toHaveLength(some.length);
     }

@@ -2,6 +2,7 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { certificates } from '../support/certificates.ts';
+import { roundsOf } from '../support/long-run.ts';
 import { encodeCommand } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startSubject } from '../support/start-server.ts';
@@ -92,11 +93,11 @@ describe.runIf(installed)('redis-cli --cluster', () => {
 
 describe.runIf(installed)('redis-benchmark', () => {
   test.each([
-    ['one request at a time', ['-c', '20', '-n', '4000']],
-    ['pipelines of 16 over random keys', ['-c', '20', '-n', '20000', '-P', '16', '-r', '1000']],
-    ['large values', ['-c', '10', '-n', '2000', '-d', '20000']],
-    ['several threads', ['-c', '20', '-n', '4000', '--threads', '2']],
-    ['RESP3', ['-c', '10', '-n', '2000', '-3']],
+    ['one request at a time', ['-c', '20', '-n', String(roundsOf(4000))]],
+    ['pipelines of 16 over random keys', ['-c', '20', '-n', String(roundsOf(20_000)), '-P', '16', '-r', '1000']],
+    ['large values', ['-c', '10', '-n', String(roundsOf(2000)), '-d', '20000']],
+    ['several threads', ['-c', '20', '-n', String(roundsOf(4000)), '--threads', '2']],
+    ['RESP3', ['-c', '10', '-n', String(roundsOf(2000)), '-3']],
   ])('runs its default tests to the end: %s', async (_, options) => {
     const run = await benchmark(server, ['-t', 'ping_inline,ping_mbulk,set,get,incr,mset', ...options]);
     expect(run).toMatchObject({ code: 0, err: '' });

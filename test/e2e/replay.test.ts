@@ -3,6 +3,7 @@
  * before and after a restart, also with another number of shards, whose bases are then written anew.
  */
 import { afterEach, expect, test } from 'vitest';
+import { sized } from '../support/long-run.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -10,7 +11,7 @@ import { makeTempDir } from '../support/temp-dir.ts';
 import { makeEpisode, perform } from '../generator/episode.ts';
 import { seed } from '../unit/base/seed.ts';
 
-const commandCount = 8000;
+const commandCount = sized(2500, 8000);
 const config = { appendonly: 'yes', appendfsync: 'no' };
 
 let server: Server | undefined;

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, rmSync, statfsSync, statSync, writeFileSync 
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, describe, expect, test } from 'vitest';
+import { sized } from '../support/long-run.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { setWritable, smallDisk } from '../support/small-disk.ts';
@@ -92,7 +93,7 @@ describe.skipIf(disk === undefined)('on a disk that is full', () => {
 test('a process that is killed while it writes a snapshot leaves the one before', async () => {
   const dir = makeTempDir('killed');
   const { server, client } = await start({ dir });
-  await client.call('DEBUG', 'POPULATE', '30000', 'key', '50');
+  await client.call('DEBUG', 'POPULATE', sized(10_000, 30_000), 'key', '50');
   let digest: unknown;
   do {
     [digest] = await client.pipeline([['DEBUG', 'DIGEST'], ['SAVE'], ['INCR', 'later']]);

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, describe, expect, test } from 'vitest';
 import { basePart, incrementPart } from '../formats/dataset.ts';
+import { sized } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
@@ -112,11 +113,12 @@ describe('a snapshot', () => {
 
   test('of many keys takes in none of the writes that come meanwhile, and several may be under way', async () => {
     const dir = makeTempDir('snapshot');
+    const keyCount = sized(12_000, 60_000);
     const digest = await use({ dir, shards: 2 }, async (client) => {
-      await client.call('DEBUG', 'POPULATE', '60000', 'key', '50');
+      await client.call('DEBUG', 'POPULATE', keyCount, 'key', '50');
       const before = await client.call('DEBUG', 'DIGEST');
       client.write('*1\r\n$6\r\nBGSAVE\r\n');
-      for (let i = 0; i < 40; i++) await client.pipeline(Array.from({ length: 500 }, (_, j) => ['SET', `key:${(i * 7919 + j * 97) % 60_000}`, `new ${i}`]));
+      for (let i = 0; i < sized(12, 40); i++) await client.pipeline(Array.from({ length: 500 }, (_, j) => ['SET', `key:${(i * 7919 + j * 97) % keyCount}`, `new ${i}`]));
       await until('it is written', async () => (await infoOf(client))['rdb_saves'] === '1', 60_000);
       expect(await client.call('DEBUG', 'DIGEST')).not.toBe(before);
       await client.call('CONFIG', 'SET', 'save', '');
@@ -128,7 +130,7 @@ describe('a snapshot', () => {
 });
 
 describe('append only files', () => {
-  test.each([['yes', 100_000, 3], ['no', 20_000, 2]])('are compacted by themselves when they have grown (aof-use-rdb-preamble %s, %i INCR of one key), and open with %i shards', async (preamble, count, shards) => {
+  test.each([['yes', sized(45_000, 100_000), 3], ['no', 20_000, 2]])('are compacted by themselves when they have grown (aof-use-rdb-preamble %s, %i INCR of one key), and open with %i shards', async (preamble, count, shards) => {
     const dir = makeTempDir('compaction');
     const config = { appendonly: 'yes', 'aof-use-rdb-preamble': preamble, 'auto-aof-rewrite-min-size': '100kb' };
     const digest = await use({ dir, shards: 2, config }, async (client) => {

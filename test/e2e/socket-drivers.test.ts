@@ -7,6 +7,7 @@ import { linuxFfi } from '../../src/base/ffi.ts';
 import { Random } from '../../src/base/random.ts';
 import { encodeRequest } from '../../src/protocol/encode-request.ts';
 import { Wire } from '../../src/socket/wire/wire.ts';
+import { sized } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { pass } from '../support/server-time.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -183,9 +184,9 @@ describe.each([
     client.close();
   });
 
-  test('forgets 1200 clients that come and go in every way', async () => {
+  test('forgets hundreds of clients that come and go in every way', async () => {
     const client = await connect(server);
-    const waves = 6;
+    const waves = sized(2, 6);
     for (let wave = 0; wave < waves; wave++) {
       await Promise.all(Array.from({ length: 200 }, async (_, i) => {
         const { socket, received } = await open();

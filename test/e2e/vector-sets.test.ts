@@ -1,19 +1,20 @@
 /** Vector sets survive restarts from every kind of file, and are the same on replicas, with their links. */
 import { expect, test } from 'vitest';
 import { Random } from '../../src/base/random.ts';
+import { sized } from '../support/long-run.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
 
 const patienceMs = 60_000;
 const keys = ['bytes', 'floats', 'bits', 'reduced'];
-const names = Array.from({ length: 80 }, (_, i) => `element ${i}`);
+const names = Array.from({ length: sized(32, 80) }, (_, i) => `element ${i}`);
 
 /** Sends some additions, changes and removals. */
 async function change(client: RespClient, random: Random): Promise<void> {
   const vector = (): (string | number)[] => ['VALUES', 8, ...Array.from({ length: 8 }, () => random.below(200) - 100)];
   const name = (): string => names[random.below(names.length)]!;
-  const commands = Array.from({ length: 150 }, (_, i) => [
+  const commands = Array.from({ length: sized(60, 150) }, (_, i) => [
     ['VADD', 'bytes', ...vector(), name(), 'SETATTR', `{"n":${i}}`],
     ['VADD', 'floats', ...vector(), name(), 'NOQUANT', 'M', 6],
     ['VADD', 'bits', ...vector(), name(), 'BIN'],

@@ -3,6 +3,7 @@ import { cpSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import { claimPort } from '../support/free-port.ts';
+import { longOnly } from '../support/long-run.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -21,12 +22,11 @@ describe.each(formats)('%s', (format) => {
   const folder = join(import.meta.dirname, format);
 
   test.each([
-    ['shards-1', 1, 'takes writes and opens again'],
-    ['shards-1', 3, 'takes writes and opens again'],
+    ['shards-1', 1, 'takes writes'],
     ['shards-3', 3, 'takes writes and opens again'],
     // Where there are fewer shards, this version has written all files anew as well.
-    ['shards-3', 1, 'takes writes'],
     ['shards-3', 2, 'takes writes'],
+    ...longOnly<[string, number, string]>(['shards-1', 1, 'takes writes and opens again'], ['shards-1', 3, 'takes writes and opens again'], ['shards-3', 1, 'takes writes']),
   ])('%s opens with %i shards, %s', async (name, shards, then) => {
     const dir = makeTempDir('format');
     cpSync(join(folder, name), dir, { recursive: true });
@@ -66,7 +66,7 @@ describe.each(formats)('%s', (format) => {
 });
 
 // They were written with two shards.
-test.each(Object.keys(newerTypes).flatMap((name) => [2, 3].map((shards) => [name, shards] as const)))(
+test.each(Object.keys(newerTypes).flatMap((name) => [2, ...longOnly(3)].map((shards) => [name, shards] as const)))(
   'the files in %s open whole with %i shards, and so do those that this version makes of them', async (name, shards) => {
     const dir = makeTempDir('format');
     const folder = join(import.meta.dirname, name);

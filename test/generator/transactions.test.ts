@@ -1,6 +1,7 @@
 /** The recorded random commands of every family once more, in transactions: each is answered as it is alone. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Random } from '../../src/base/random.ts';
+import { sized } from '../support/long-run.ts';
 import type { RespClient, Word } from '../support/resp-client.ts';
 import { splitElements } from '../support/resp-reply.ts';
 import type { Server } from '../support/server.ts';
@@ -12,7 +13,7 @@ import type { Command } from './grammar.ts';
 import { agree } from './judge.ts';
 import { readRecordedReplies, recordedEpisode } from './recording.ts';
 
-const commandCount = 800;
+const commandCount = sized(300, 800);
 const lengthMax = 40;
 /** The error of a command that is refused when it is queued, and that so breaks the transaction. */
 const refusal = /^-ERR (?:wrong number of arguments|unknown)/;

@@ -103,12 +103,7 @@ export function together(name: string, sets: readonly DataSet[]): DataSet {
 }
 
 export async function fill(client: RespClient, set: DataSet): Promise<void> {
-  for (const words of set.commands()) {
-    // One text is made much faster than a buffer for each word.
-    const isText = words.every((word) => !(word instanceof Uint8Array));
-    client.write(isText ? `*${words.length}\r\n${words.map((word) => `$${String(word).length}\r\n${String(word)}\r\n`).join('')}` : encodeCommand(words));
-    accepted(words, await client.readReply());
-  }
+  for (const words of set.commands()) await ask(client, ...words);
 }
 
 /** Sends a command and returns the bytes of its reply. Throws if that is an error. */

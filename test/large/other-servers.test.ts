@@ -2,12 +2,13 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { whenIdle } from '../cluster/migration-support.ts';
 import { type ClusterMember, MixedCluster } from '../cluster/mixed-cluster.ts';
+import { sized } from '../support/long-run.ts';
 import { hasRedis, valkeyVersion } from '../support/redis-binary.ts';
 import { connect, startRedis, startTessera } from '../support/start-server.ts';
 import { collections, fill, fingerprint, halfEmptyString, list, mib, strings, together } from './data-sets.ts';
 import { slot } from './paths.ts';
 
-const set = together('all', [strings(1, 2 * mib), halfEmptyString(2 * mib), list(50_000), list(2, mib), collections(20_000)]);
+const set = together('all', [strings(1, 2 * mib), halfEmptyString(2 * mib), list(sized(20_000, 50_000)), list(2, mib), collections(sized(5000, 20_000))]);
 
 test.runIf(hasRedis())('redis-server loads them from a snapshot', async () => {
   const tessera = await startTessera({ shards: 2 });

@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { connect as connectTcp } from 'node:net';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { sized } from '../support/long-run.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
@@ -13,7 +14,8 @@ import { fill, fingerprint, mib, strings, tag, together } from './data-sets.ts';
 const [markAt, markEnd, headBytes] = [5, 45, 47];
 
 test('the data set is whole although all of it is deleted while the replica reads nothing', async () => {
-  const set = together('all', [strings(1, 40 * mib), strings(200, mib / 4)]);
+  // Both sizes are more than the sockets and the spool hold in memory.
+  const set = together('all', [strings(1, sized(20, 40) * mib), strings(200, mib / sized(16, 4))]);
   const primary = await startTessera({ shards: 2, config: { 'cluster-enabled': 'yes' } });
   const client = await connect(primary);
   const replica = connectTcp(primary.address);

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Random } from '../../src/base/random.ts';
 import { makeEpisode, perform } from '../generator/episode.ts';
+import { sized } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
@@ -18,7 +19,7 @@ import { until } from '../support/until.ts';
 import { haveSameData } from './same-data.ts';
 
 const seed = Number(process.env['TEST_SEED'] ?? 31);
-const stepCount = Number(process.env['MIXED_STEPS'] ?? 3);
+const stepCount = Number(process.env['MIXED_STEPS'] ?? sized(2, 3));
 const programs = process.env['MIXED_SERVERS']?.split(',') ?? (hasRedis() ? ['redis-server'] : []);
 const timeoutMs = 240_000;
 const waitMs = 60_000;

@@ -4,6 +4,7 @@ import { Random } from '../../src/base/random.ts';
 import { makeEpisode, perform } from '../generator/episode.ts';
 import type { Command } from '../generator/grammar.ts';
 import { FrayedRelay } from '../support/frayed-relay.ts';
+import { longOnly } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
@@ -135,7 +136,7 @@ describe.runIf(hasRedis())('blessed keys', () => {
     watcher.close();
   }, timeoutMs);
 
-  it.each([1, 2, 3])('are the same on every replica after random commands and transactions (%i)', async (run) => {
+  it.each([1, ...longOnly(2, 3)])('are the same on every replica after random commands and transactions (%i)', async (run) => {
     const random = new Random(seed + run);
     const commands = makeEpisode(seed + run, commandCount).flatMap((command) =>
       (random.below(4) === 0 ? [bless(random.below(4) === 0 ? 'CLEAR' : 'SET', command[1] ?? ''), command] : [command]));

@@ -4,6 +4,7 @@
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Random } from '../../src/base/random.ts';
+import { sized } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
@@ -11,7 +12,7 @@ import { connect, startRedis, startTessera } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
 
 const seed = 5;
-const stepCount = 6;
+const stepCount = sized(2, 6);
 const timeoutMs = 240_000;
 const waitMs = 60_000;
 const config = { save: '3600 1000000', 'repl-diskless-sync-delay': '0' };

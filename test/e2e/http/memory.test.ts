@@ -4,6 +4,7 @@ import { text } from 'node:stream/consumers';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { claimPort } from '../../support/free-port.ts';
 import { ask } from '../../support/http-request.ts';
+import { sized } from '../../support/long-run.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
@@ -78,7 +79,7 @@ test('a value below the limit passes in both directions', async () => {
 });
 
 test('pipelined requests are executed in order, each when the response before it has left', async () => {
-  const count = 3000;
+  const count = sized(1500, 3000);
   const padded = head('POST /rpush/order', 'Content-Length: 1000\r\n') + 'x'.repeat(1000);
   const socket = send(head('GET /blpop/go/0'), padded.repeat(count), head('GET /llen/order', 'Connection: close\r\n'));
   await until('the first waits', async () => await statistic('blocked_clients:') === 1);

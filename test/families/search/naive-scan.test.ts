@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { keySlot } from '../../../src/base/crc16.ts';
 import { agreed, migrate } from '../../cluster/migration-support.ts';
 import { type ClusterMember, MixedCluster } from '../../cluster/mixed-cluster.ts';
+import { longOnly } from '../../support/long-run.ts';
 import { freeze, pass } from '../../support/server-time.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
@@ -11,7 +12,7 @@ import { creations, NaiveScan } from './naive-scan.ts';
 
 const rounds = Number(process.env['SEARCH_ROUNDS'] ?? 1);
 
-test.each([[1, 4], [4, 1]])('with %i shards, through expiry, values on disk, reloads, and a restart with %i', async (shards, laterShards) => {
+test.each<[number, number]>([[4, 1], ...longOnly<[number, number]>([1, 4])])('with %i shards, through expiry, values on disk, reloads, and a restart with %i', async (shards, laterShards) => {
   const scan = new NaiveScan();
   const config = { 'appendonly': 'yes', 'cold-directory': makeTempDir('cold') };
   let server = await startTessera({ shards, config });

@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { beforeAll, beforeEach, expect, test } from 'vitest';
 import { agreed, beginMigration, whenIdle } from '../../cluster/migration-support.ts';
 import { type ClusterMember, MixedCluster } from '../../cluster/mixed-cluster.ts';
+import { sized } from '../../support/long-run.ts';
 import { encodeCommand, type RespClient } from '../../support/resp-client.ts';
 import { ReplyError } from '../../support/resp-reply.ts';
 import type { Server } from '../../support/server.ts';
@@ -14,6 +15,9 @@ const config = { appendonly: 'yes', loadmodule: '/usr/local/lib/redis/modules//r
 /** Some of them are on other shards than `k`, whatever their number. */
 const destinations = ['d1', 'd2', 'd3', 'd4'];
 const linking = ['TS.CREATE k', ...destinations.flatMap((key) => [`TS.CREATE ${key} LABELS t sums`, `TS.CREATERULE k ${key} AGGREGATION sum 10`])];
+/** So many keys keep a snapshot under way for a while. */
+const keyCount = sized(10_000, 30_000);
+
 let server: Server;
 let client: RespClient;
 
@@ -51,7 +55,7 @@ test('a change of a destination ends a WATCH on it', async () => {
 });
 
 test('a snapshot is made while rules write', async () => {
-  await run(...linking, 'DEBUG POPULATE 30000', 'BGSAVE', ...Array.from({ length: 2000 }, (_, i) => `TS.ADD k ${i * 5} 1`));
+  await run(...linking, `DEBUG POPULATE ${keyCount}`, 'BGSAVE', ...Array.from({ length: 2000 }, (_, i) => `TS.ADD k ${i * 5} 1`));
   await until('the snapshot is made', async () => String(await client.call('INFO', 'persistence')).includes('rdb_bgsave_in_progress:0'));
   expect(await client.call('INFO', 'persistence')).toContain('rdb_last_bgsave_status:ok');
   await run('DEBUG RELOAD NOSAVE');
@@ -135,11 +139,11 @@ test('a compaction policy gives rules to the series that samples create, which r
 
 test('a snapshot is made while a compaction policy creates destinations', async () => {
   await withPolicy(client, policy);
-  await run('DEBUG POPULATE 30000', 'BGSAVE', ...Array.from({ length: 300 }, (_, i) => `TS.ADD k${i} 1 1`));
+  await run(`DEBUG POPULATE ${keyCount}`, 'BGSAVE', ...Array.from({ length: 300 }, (_, i) => `TS.ADD k${i} 1 1`));
   await until('the snapshot is made', async () => String(await client.call('INFO', 'persistence')).includes('rdb_bgsave_in_progress:0'));
   expect(await client.call('INFO', 'persistence')).toContain('rdb_last_bgsave_status:ok');
   await withPolicy(client, '');
-  expect(await run('TS.ADD last 1 1', 'DBSIZE')).toEqual([1, 30_901]);
+  expect(await run('TS.ADD last 1 1', 'DBSIZE')).toEqual([1, keyCount + 901]);
 });
 
 test('a compaction policy applies to the samples that Redis has logged', async () => {
