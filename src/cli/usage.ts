@@ -28,9 +28,9 @@ create   makes a cluster on this machine: a node on each port from the base port
          --http-port P among them gives the first node P, and the others the next ports.
 stop     stops the nodes of DIR; their files stay.
 start    starts the nodes of DIR that do not run.
-status   draws slots, nodes, versions, shards and load of a cluster. Exit code 0: it is well, 1: it is not.
+status   draws slots, nodes, versions, shards and load of a cluster. Exit code 0: it is healthy, 1: it is not.
 
-For a cluster on any hosts; "tessera cluster add --help" and so on tell more:
+For a cluster on any hosts; "tessera cluster add --help" and so on have the details:
 add        joins empty nodes to it, as primaries or replicas.
 remove     moves the slots of nodes to the others, and takes the nodes out.
 rebalance  evens out memory or load, and puts replicas on other hosts than their primaries.
@@ -44,7 +44,7 @@ Options of create:
   -r, --replicas N     how many replicas each of them has, which take its place when it fails (0)
   -p, --base-port P    client port of the first node; the others have the next ones (7000)
       --bus-port P     bus port of the first node (its client port + 10000)
-      --shards N       shards of each node (the cores of this machine, dealt out over the nodes)
+      --shards N       shards of each node (the cores of this machine, divided among the nodes)
       --tls            clients and nodes talk over TLS alone, with certificates that you have:
                        --tls-cert-file FILE --tls-key-file FILE --tls-ca-cert-file FILE
 
@@ -62,7 +62,7 @@ export const backupUsage = `Usage: tessera backup HOST:PORT FILE
 
 Writes all keys of a node as they are at this moment into FILE, while the node serves its clients. FILE is only replaced once all is there and on
 the disk. To restore it, start a node with it as dump.rdb in an empty data directory: a tessera, or a redis-server from 7.0 on.
-A node that has only a part of a cluster's keys is refused: "tessera cluster backup" saves them all.
+For a node that has only a part of a cluster's keys it warns: "tessera cluster backup" saves them all.
 
   -s, --socket PATH    the node at this unix socket
       --node-only      do not warn that the node's cluster has other keys

@@ -28,7 +28,7 @@ function causeOfOutage(members: readonly Member[], unassignedCount: number): str
   if (owners.length === 0) return 'It has not been formed yet, or this node has not joined it.';
   if (reachedCount <= owners.length / 2) return `This node reaches ${reachedCount} of ${owners.length} primaries, and needs a majority.`;
   if (unassignedCount > 0 || reachedCount < owners.length) return 'Every slot needs a primary that works (cluster-require-full-coverage).';
-  return 'This node waits until it is in touch with most primaries.';
+  return 'This node waits until it reaches a majority of the primaries.';
 }
 
 function memberProblem(member: Member, members: readonly Member[]): Problem | false {

@@ -25,14 +25,14 @@ function ofFiles(info: Fields, rejections: readonly string[]): Finding[] {
     hasFailed('rdb_last_bgsave_status') && problem('snapshot-failed', stopsWrites ? 'error' : 'warning', 'the last snapshot could not be written',
       stopsWrites ? `Writes are rejected until one succeeds (stop-writes-on-bgsave-error). ${seeLog}` : seeLog),
     info.get('aof_enabled') === '1' && hasFailed('aof_last_bgrewrite_status')
-      && problem('rewrite-failed', 'warning', 'the append-only files could not be compacted', `They go on growing. ${seeLog}`),
+      && problem('rewrite-failed', 'warning', 'the append-only files could not be rewritten', `They go on growing. ${seeLog}`),
   ];
 }
 
 function ofReplication(info: Fields, rejections: readonly string[]): Finding[] {
   const primary = `${info.get('master_host')}:${info.get('master_port')}`;
   const isClosed = rejections.includes('MASTERDOWN');
-  const state = info.get('master_sync_in_progress') === '1' ? `This replica is copying all data of ${primary}.` : `This replica is not connected to ${primary}.`;
+  const state = info.get('master_sync_in_progress') === '1' ? `This replica is in a full sync with ${primary}.` : `This replica is not connected to ${primary}.`;
   return [
     // A member of a group passes commands on without this link, and is reported if it is not in sync.
     info.get('master_link_status') === 'down' && !info.has('group_state') && problem('primary-link-down', isClosed ? 'down' : 'error', 'the link to the primary is down',

@@ -26,7 +26,7 @@ import { makeRequestServer } from './request-server.ts';
 import { sendText } from './send-body.ts';
 
 const methods = ['GET', 'HEAD', 'POST', 'PUT'];
-const defectLine = "A defect of Tessera's own ended a request over HTTP. Please report this line to its developers";
+const defectLine = "An internal error ended a request over HTTP. Please report this line as a bug";
 const missingHeader = 'ERR commands need a header such as Authorization: Bearer PASSWORD, with any word if there is no password';
 
 export class HttpDoor {

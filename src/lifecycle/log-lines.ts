@@ -28,7 +28,7 @@ export const insistedLine = 'You insist... exiting now.';
 
 /** Tells why a server goes on that was asked to stop, and how to end it all the same. `step` is what it could not do. */
 export function goesOnLine(step: string, pid: number): string {
-  return `Could not ${step}, so the server goes on and keeps the data in memory. Mend the reason and stop it again, or end it without saving: SHUTDOWN NOSAVE FORCE, or kill -9 ${pid}`;
+  return `Could not ${step}, so the server goes on and keeps the data in memory. Fix the cause and stop it again, or end it without saving: SHUTDOWN NOSAVE FORCE, or kill -9 ${pid}`;
 }
 
 export const calledOffLine = 'Shutdown manually aborted.';
@@ -38,5 +38,5 @@ export const byeLine = 'Tessera is now ready to exit, bye bye...';
 /** The line for a defect of ours. The error is logged with it. */
 export function faultLine(keepsData: boolean): string {
   const data = keepsData ? 'it comes back with what its append only files hold' : 'without append only files it comes back with its last snapshot, if there is one';
-  return `Tessera has met a defect of its own and stops. Start it again: ${data}. Please report this line to its developers.`;
+  return `Tessera has hit an internal error and stops. Start it again: ${data}. Please report this line as a bug.`;
 }

@@ -15,7 +15,7 @@ export function systemAdvice(backlog: number, read: ReadSetting = readSetting): 
   const longest = Number(read(backlogPath) ?? Infinity);
   return [
     ...(longest < backlog ? [
-      `At most ${longest} connections can wait to be accepted, not the ${backlog} of tcp-backlog: in a rush the others are refused or delayed. ` +
+      `At most ${longest} connections can wait to be accepted, not the ${backlog} of tcp-backlog: in a burst the others are refused or delayed. ` +
       `To change it: sysctl -w net.core.somaxconn=${backlog}`,
     ] : []),
     ...(read(overcommitPath) === '2' ? [

@@ -47,8 +47,8 @@ function age(seconds: number): string {
 
 function advice(event: string): string {
   switch (event) {
-    case 'command': return 'SLOWLOG GET shows which commands; those that touch many keys or large values hold up their shard.';
-    case 'fast-command': return 'Quick commands were slow: the machine may lack processors for its threads, or swap.';
+    case 'command': return 'SLOWLOG GET shows which commands; those that touch many keys or large values block their shard.';
+    case 'fast-command': return 'Fast commands were slow: the machine may lack cores for its threads, or be swapping.';
     case 'expire-cycle': return 'Many keys expire together; lower active-expire-effort or spread their expiry times.';
     default: return '';
   }

@@ -216,7 +216,7 @@ export class ScriptExecutor {
   /** Returns the reply after a defect of ours. One between two commands harms no data: the script ends, and the log tells. */
   #defect(thrown: unknown): string {
     if (thrown === this.#caller.fatal) throw thrown;
-    this.#parts.log('warning', `A defect of Tessera's own ended a script. Please report this line to its developers: ${sourceStack(String((thrown as Error).stack))}`);
+    this.#parts.log('warning', `An internal error ended a script. Please report this line as a bug: ${sourceStack(String((thrown as Error).stack))}`);
     return errors.scriptDefect;
   }
 

@@ -32,5 +32,5 @@ export function isOutOfMemory({ control: { settings }, keyspaces }: { control: C
 
 /** Logs that a defect of ours has ended a command with an error. The command has changed nothing. */
 export function logDefect(logger: Logger, command: string, error: unknown, details: object = {}): void {
-  logger.warning(`A defect of Tessera's own ended ${command} with an error. No data was changed and the server goes on. Please report this line to its developers`, { error, ...details });
+  logger.warning(`An internal error ended ${command} with an error. No data was changed and the server goes on. Please report this line as a bug`, { error, ...details });
 }

@@ -106,7 +106,7 @@ export function makeServer({ config, logger, clock, pool, logControl, readBuffer
     clientAt: (connection) => door.sessions.at(connection),
     onWanted: (classes) => wantEvents(classes),
     onScriptCall: (db, command) => monitors.noteScriptCall(db, command),
-    onDefect: (error) => records.noteDefect('news of the shards', error),
+    onDefect: (error) => records.noteDefect('push messages of the shards', error),
   });
 
   // The parts below know each other, so none can be the first. They find each other here, and not before they are made.

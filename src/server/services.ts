@@ -87,7 +87,7 @@ export class Services implements DoorServices {
   }
 
   onForeignProtocol(session: Session): void {
-    this.node.logger.warning('Possible SECURITY ATTACK: a client sends POST or Host:, as a browser does that was made to (cross protocol scripting). Closing it', {
+    this.node.logger.warning('Possible SECURITY ATTACK: a client sends POST or Host:, as a browser does in an attack (cross protocol scripting). Closing it', {
       address: session.connection.peerAddress,
     });
     this.node.door.closeNow(session);

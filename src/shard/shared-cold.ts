@@ -42,7 +42,7 @@ export function tellOfUnreadable(keyspaces: readonly Keyspace[], log: (line: Scr
       told.add(key);
       log({
         kind: 'script-line', level: 'warning',
-        text: `The value of the key ${JSON.stringify(key)} cannot be read from cold-directory: ${reason}. Commands that need it fail until the key is set anew or deleted.`,
+        text: `The value of the key ${JSON.stringify(key)} cannot be read from cold-directory: ${reason}. Commands that need it fail until the key is set again or deleted.`,
       });
     };
   }

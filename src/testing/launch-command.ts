@@ -60,7 +60,7 @@ function findRoot(): string {
   let directory = dirname(fileURLToPath(import.meta.url));
   while (!existsSync(join(directory, 'src/node-options.txt'))) {
     const parent = dirname(directory);
-    if (parent === directory) throw new ServerError('The package has lost some of its files: install it anew.');
+    if (parent === directory) throw new ServerError('The package has lost some of its files: install it again.');
     directory = parent;
   }
   return directory;

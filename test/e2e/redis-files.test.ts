@@ -90,7 +90,7 @@ describe('files of redis-server', () => {
 
   test('are refused if they need more databases', async () => {
     const dir = directoryWith(['SELECT', 20], ['SET', 'a', 1]);
-    await expect(startTessera({ dir, config: { appendonly } })).rejects.toThrow(/holds keys of a database that there is not, at byte 47: set databases to more/);
+    await expect(startTessera({ dir, config: { appendonly } })).rejects.toThrow(/holds keys of a database that does not exist, at byte 47: set databases to more/);
     await use({ dir, config: { appendonly, databases: '21' } }, async (client) => {
       expect(await client.pipeline([['SELECT', 20], ['GET', 'a']])).toEqual(['OK', '1']);
     });

@@ -13,7 +13,7 @@ test('a stop keeps data that cannot be saved', async () => {
   mkdirSync(join(server.dir, 'dump.rdb/taken'), { recursive: true });
   await client.call('SET', 'a', '1');
   process.kill(server.pid, 'SIGINT');
-  const line = `Could not save the DB on disk, so the server goes on and keeps the data in memory. Mend the reason and stop it again, or end it without saving: SHUTDOWN NOSAVE FORCE, or kill -9 ${server.pid}`;
+  const line = `Could not save the DB on disk, so the server goes on and keeps the data in memory. Fix the cause and stop it again, or end it without saving: SHUTDOWN NOSAVE FORCE, or kill -9 ${server.pid}`;
   await until('the log tells how to end it', () => server.log.includes(line));
   expect(await client.call('GET', 'a')).toBe('1');
   client.write(encodeCommand(['SHUTDOWN', 'NOSAVE', 'FORCE']));

@@ -83,7 +83,7 @@ function excuseOwnDelay(core: CoreContext): boolean {
   core.tickedMs = core.nowMs;
   if (delayMs <= lateMs) return false;
   for (const peer of core.peers.values()) if (peer.pingSentMs !== 0) peer.pingSentMs = Math.min(core.nowMs, peer.pingSentMs + delayMs);
-  if (delayMs > core.settings.nodeTimeoutMs * tellingPart) core.log('warning', `This node did not run for ${Math.round(delayMs)} ms. Whoever was silent for that time is not suspected for it`);
+  if (delayMs > core.settings.nodeTimeoutMs * tellingPart) core.log('warning', `This node did not run for ${Math.round(delayMs)} ms. Other nodes are not suspected for their silence in that time`);
   return true;
 }
 

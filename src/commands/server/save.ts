@@ -45,7 +45,7 @@ export const lastsave = doorRow('lastsave', {
 
 export const bgrewriteaof = doorRow('bgrewriteaof', {
   arity: 1, flags: ['admin', 'noscript', 'no_async_loading'],
-  since: '1.0.0', summary: 'Writes the append-only files anew, without what is over.', syntax: 'BGREWRITEAOF',
+  since: '1.0.0', summary: 'Rewrites the append-only files, dropping what is obsolete.', syntax: 'BGREWRITEAOF',
   execute(call) {
     const { compaction } = call.server.persistence;
     if (compaction.isRunning) return call.fail(persistenceErrors.rewriting);

@@ -55,7 +55,7 @@ export const clusterOptions = {
   'cluster-slot-migration-log-max-len': integer(1000, 0, int64Max),
   'slot-migration-max-failover-repl-bytes': integer(0, -1, int64Max, migration),
   'availability-zone': text(''),
-  'hash-seed': text('', { ...atStart, ...foreign('the order of keys is drawn anew at each start, and cursors say whose they are') }),
+  'hash-seed': text('', { ...atStart, ...foreign('the hash seed is random at each start, and cursors identify it') }),
 
   replicaof: primaryAddress({ ...atStart, aliases: ['slaveof'] }),
   masterauth: text('', { sensitive: true, takesBytes: true, aliases: ['primaryauth'] }),

@@ -19,7 +19,7 @@ export const persistenceOptions = {
   'aof-rewrite-incremental-fsync': yesNo(true),
   'auto-aof-rewrite-min-size': memory(64 * 2 ** 20, 0, int64Max),
   'auto-aof-rewrite-percentage': integer(100, 0, int32Max),
-  'no-appendfsync-on-rewrite': yesNo(false, foreign('files are synced in small steps while they are written anew')),
+  'no-appendfsync-on-rewrite': yesNo(false, foreign('files are synced in small steps while they are rewritten')),
 
   backupdirname: text('backupdir', { ...atStart, check: (name) => baseNameReason('backupdirname', 'dirname', name) }),
   'backup-sealed-ttl': integer(0, 0, int32Max),

@@ -144,7 +144,7 @@ function problemsOf({ id, address }: Member, facts: HealthFacts): Problem[] {
 }
 
 function silence({ id, address }: Member, reason: string): Problem {
-  return { code: 'node-silent', level: 'warning', scope: 'cluster', summary: `${address} does not answer on its port for clients`, detail: `Reason: ${reason}.`, nodeId: id };
+  return { code: 'node-silent', level: 'warning', scope: 'cluster', summary: `${address} does not answer on its client port`, detail: `Reason: ${reason}.`, nodeId: id };
 }
 
 export function loadOf(info: Fields): NodeLoad {

@@ -108,7 +108,7 @@ export class Collector {
       const collected = await this.#collect();
       if (!isFirst) for (const audience of this.#audiences.values()) await this.#tell(audience, collected);
     } catch (error) {
-      this.#host.logger.verbose('The live page could not be told how the node is', { error });
+      this.#host.logger.verbose('The node\'s state could not be collected for the live page', { error });
     }
     this.#plan(isFirst ? firstPeriodMs : periodMs);
   }

@@ -80,7 +80,7 @@ function drawErrors(errors) {
 
 /** @param {any[]} commands */
 function drawSlow(commands) {
-  if (commands.length === 0) return [note('None so far. SLOWLOG notes what takes longer than slowlog-log-slower-than.')];
+  if (commands.length === 0) return [note('None so far. SLOWLOG records what takes longer than slowlog-log-slower-than.')];
   return [table(['When', 'Took>', 'Command…'], commands.map(({ atSeconds, us, words }) => {
     const [at, line] = [new Date(atSeconds * 1000), exact(words.join(' '))];
     const when = at.toDateString() === new Date().toDateString() ? at.toLocaleTimeString() : at.toLocaleDateString();
@@ -115,7 +115,7 @@ function safetyOf({ primary, replicas, files, savedSecondsAgo, group }) {
     primary !== null && `This node is a replica of ${primary.address}${primary.isUp ? '' : ', and not connected to it'}.`,
     primary === null && replicas.length === 0 && 'No replica is connected.',
     ...replicas.map(({ address, isOnline, behindBytes }) => {
-      if (!isOnline) return `The replica ${address} is being sent all data, and has no complete copy yet.`;
+      if (!isOnline) return `The replica ${address} is in a full sync, and has no complete copy yet.`;
       return `The replica ${address} ${behindBytes === 0 ? 'has everything' : `has yet to confirm ${size(behindBytes)}`}.`;
     }),
   ].filter((sentence) => sentence !== false);

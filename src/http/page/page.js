@@ -31,7 +31,7 @@ function listen() {
     keepFrame(frame);
     byId('overview').classList.remove('stale');
     if (frame.figures !== undefined) showNode(frame.figures.node, roleIn(frame.figures.group));
-    showState(frame.problems ?? [{ level: 'unknown', summary: 'your user may not see how the node is', detail: 'That needs INFO.' }]);
+    showState(frame.problems ?? [{ level: 'unknown', summary: 'your user may not see the state of the node', detail: 'That needs INFO.' }]);
     showOverview(frame);
   });
   return stream;
@@ -41,7 +41,7 @@ function expectMore() {
   clearTimeout(silence);
   silence = setTimeout(() => {
     byId('overview').classList.add('stale');
-    showState([{ level: 'down', summary: 'the node does not answer', detail: 'The figures below are old. The page goes on by itself when the node is back.' }]);
+    showState([{ level: 'down', summary: 'the node does not answer', detail: 'The figures below are old. The page resumes when the node is back.' }]);
     // Browsers give up after an answer that is no stream, as from a node that has no room for another client.
     if (source.readyState === EventSource.CLOSED) source = listen();
     expectMore();

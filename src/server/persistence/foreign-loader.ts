@@ -161,7 +161,7 @@ class Failures {
   }
 
   note({ name, key, path, offset }: Command, reply: string): void {
-    if (name === 'SELECT') throw new PersistenceError(`The append only file ${path} holds keys of a database that there is not, at byte ${offset}: set databases to more`);
+    if (name === 'SELECT') throw new PersistenceError(`The append only file ${path} holds keys of a database that does not exist, at byte ${offset}: set databases to more`);
     if (reply.startsWith('OOM ')) throw new PersistenceError(`There is not enough memory for the data in the append only file ${path}`);
     if (reply === errors.badDumpFormat || reply === errors.badDumpPayload) {
       if (this.#leftOut.takesRest) return this.#leftOut.noteKey('a value that is damaged');

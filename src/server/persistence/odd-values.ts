@@ -12,7 +12,7 @@ export function watchValues({ pool, logger }: Pick<Host, 'pool' | 'logger'>): (p
   return (path) => {
     const mended = countOf(Counter.mendedValues) - mendedBefore;
     const empty = countOf(Counter.emptyValues) - emptyBefore;
-    if (mended > 0) logger.warning(`${path} holds ${keys(mended)} with a value that contradicts itself, such as a wrong count or an element that is there twice. What can be read was taken, and the rest put right`);
+    if (mended > 0) logger.warning(`${path} holds ${keys(mended)} with a value that contradicts itself, such as a wrong count or an element that is there twice. What can be read was loaded, and the rest repaired`);
     if (empty > 0) logger.warning(`${path} holds ${keys(empty)} with a collection that has no elements. They are left out, as redis-server does it`);
   };
 }

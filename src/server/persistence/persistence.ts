@@ -221,7 +221,7 @@ export class Persistence {
     if (logControl.staleError !== 0) return;
     this.#setStale(fullDiskErrno(error) ?? Math.abs((error as NodeJS.ErrnoException).errno ?? constants.errno.EIO));
     const { message } = readableError(error) as Error;
-    this.#logger.warning(`The append only files could not be begun anew with the data in memory. Writes are refused until they are: ${message}`, isDefect(error) ? { error } : {});
+    this.#logger.warning(`The append only files could not be rewritten from the data in memory. Writes are refused until they are: ${message}`, isDefect(error) ? { error } : {});
   }
 
   /** Writes append-only files with what is in memory, and leaves them at that. Throws PersistenceError. */

@@ -89,7 +89,7 @@ export class Failover {
     const ready = this.#isSettled ? candidates.find(({ acknowledged }) => acknowledged >= feed.history.offset) : undefined;
     if (ready !== undefined) this.#handOver({ host: ready.ip, port: ready.port }, ready.acknowledged);
     else if (isOver && isForced) this.#handOver(target!, Infinity);
-    else if (isOver) this.abort('no replica had everything in time');
+    else if (isOver) this.abort('no replica caught up in time');
   }
 
   /** Ends the failover: the replica leads, and this node is its replica. */
@@ -109,7 +109,7 @@ export class Failover {
   /** Ends the failover after a defect of ours, so that writes do not wait for ever. */
   #giveUpAfter(error: unknown): void {
     this.#parts.host.noteDefect('FAILOVER', error);
-    if (this.state !== 'no-failover') this.abort('of a defect');
+    if (this.state !== 'no-failover') this.abort('an internal error');
   }
 
   #handOver(to: PrimaryAddress, knownOffset: number): void {

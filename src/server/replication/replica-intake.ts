@@ -80,7 +80,7 @@ export class ReplicaIntake {
   #dropUnserved(replicas: readonly Replica[], error: Error): void {
     const names = replicas.map(({ name }) => name).join(', ');
     const stack = isDefect(error) ? { error } : {};
-    this.#host.logger.warning(`The data set for ${names} was lost: ${error.message}. Whoever needs it has to ask again`, stack);
+    this.#host.logger.warning(`The data set for ${names} was lost: ${error.message}. Replicas that need it have to ask again`, stack);
     for (const { session } of replicas) this.#host.door.closeNow(session);
   }
 

@@ -102,7 +102,7 @@ export class StreamEnd implements StopWait {
     if (!values.appendonly || !history.isExact || (!history.isOwn && hasOwnKeysNow(this.#host))) return;
     const isSaved = effectLogs.every(({ written, durable }) => written === durable);
     if (isSaved && this.#positions === this.#written()) keepHistory(logDirectory(values), history);
-    else logger.warning('The append only files do not end where the replication stream does, so replicas will have to fetch all data again');
+    else logger.warning('The append only files do not end where the replication stream does, so replicas will need a full sync');
   }
 
   #written(): string {

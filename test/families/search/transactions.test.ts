@@ -13,6 +13,6 @@ test.each([1, 2])('a replica with %d shards follows changes of indexes among the
   ].map((line) => line.split(' ')));
   await until('all are found', async () => String(await reader.call('FT.SEARCH', 'alias', 'word', 'LIMIT', 0, 0)) === '4');
   expect(await reader.call('DEBUG', 'DIGEST')).toEqual(await writer.call('DEBUG', 'DIGEST'));
-  expect(replica.log).not.toContain('defect');
+  expect(replica.log).not.toContain('internal error');
   await Promise.all([primary.kill(), replica.kill()]);
 });

@@ -8,7 +8,7 @@ import { type Directives, drawThreads } from './plan.ts';
 import { patienceMs, type Task, type World } from './world.ts';
 
 /** What the log says when the node has noticed a bug of its own. */
-const bugLine = /defect|has failed|data may differ|Bad packet/i;
+const bugLine = /internal error|has failed|data may differ|Bad packet/i;
 const routineLine = /ulimit -v|^Running mode|^Server initialized|^IP address| reported node /;
 /** What `everysec` may lose, with some time to spare. */
 const unsyncedMs = 2500;

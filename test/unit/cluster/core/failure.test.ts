@@ -106,7 +106,7 @@ describe('a node that does not answer', () => {
     play.pass(600, 'bcde');
     play.nowMs += 10 * nodeTimeoutMs;
     const lines = play.pass(100, 'bcde');
-    expect(lines.filter((line) => line.startsWith('log '))).toEqual(['log This node did not run for 10000 ms. Whoever was silent for that time is not suspected for it']);
+    expect(lines.filter((line) => line.startsWith('log '))).toEqual(['log This node did not run for 10000 ms. Other nodes are not suspected for their silence in that time']);
     for (const letter of 'bcde') expect(play.flags(letter)).toBe('master');
     pass(play, nodeTimeoutMs + 200, 'bcd');
     expect(play.flags('e')).toBe('master,fail?');
