@@ -117,7 +117,7 @@ export async function openServer(
   await loading;
   await replication.begin(groupMembership.name);
   let groupClients: GroupClients | undefined;
-  groupMembership.start((group) => { groupClients = new GroupClients(node, group, wire?.soon); });
+  await groupMembership.start((group) => { groupClients = new GroupClients(node, group, wire?.soon); });
   if (values['cluster-enabled']) await membership.join();
   const forwarding = values['cluster-forward'] ? startForwarding(node, membership.node!, wire?.soon ?? setImmediate) : undefined;
   door.loading = false;

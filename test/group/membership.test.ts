@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { certificates } from '../support/certificates.ts';
 import { ReplyError } from '../support/resp-reply.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -51,6 +52,21 @@ it('stops the start with one sentence where lists or directives do not fit', asy
     [{ 'sync-replication': 'yes' }, 'sync-replication yes needs group or cluster-enabled yes'],
   ] as const;
   for (const [config, sentence] of refusals) expect(await refusalOf({ port: b, config: { ...never, ...config } })).toContain(sentence);
+});
+
+it('has members talk over TLS, and log in as a user of their own', async () => {
+  const ports = await claimPorts(2);
+  const { certFile, keyFile, caFile } = certificates();
+  const members = await Promise.all(ports.map((port) => startTessera({
+    shards: 1,
+    config: {
+      ...never, group: listOf(ports), 'tls-port': String(port), 'tls-replication': 'yes', 'tls-cert-file': certFile, 'tls-key-file': keyFile, 'tls-ca-cert-file': caFile,
+      masteruser: 'member', masterauth: 'secret', user: ['member', 'on', '>secret', '~*', '&*', '+@all'],
+    },
+  })));
+  await until('both are in sync', async () => (await viewOf(members[0]!)).members.every(({ isInSync }) => isInSync));
+  for (const [i, member] of members.entries()) expect(await ask(member, 'INCR', 'count')).toBe(i + 1);
+  expect(await ask(members[0]!, 'CLIENT', 'LIST')).toMatch(new RegExp(`laddr=${nameAt(ports[0]!)} .*cmd=group\\|tell user=member`));
 });
 
 it('opens the file of format 1, also as an editor saves it', async () => {

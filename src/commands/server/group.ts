@@ -1,6 +1,6 @@
 /** GROUP: the members of a group, and who leads it. */
 import { wordBytes } from '../../protocol/ascii.ts';
-import { syntax } from '../../protocol/errors.ts';
+import { loading, syntax } from '../../protocol/errors.ts';
 import * as errors from '../../protocol/group-errors.ts';
 import type { DoorCall } from '../call/door-call.ts';
 import type { Group } from '../call/group.ts';
@@ -50,7 +50,7 @@ export const group = containerRow('group', {
       since, summary: 'Tells the members of the group, who leads, and who is in sync.', syntax: 'GROUP STATUS', tips: ['nondeterministic_output'],
       execute(call) {
         const own = call.server.group;
-        return own === undefined ? call.fail(errors.noGroup) : call.reply.bulkString(JSON.stringify(own.view()));
+        return own === undefined ? call.fail(withoutGroup(call)) : call.reply.bulkString(JSON.stringify(own.view()));
       },
     }),
     doorRow('tell', {
@@ -58,7 +58,7 @@ export const group = containerRow('group', {
       since, summary: 'Exchanges statuses between the members of a group.', syntax: 'GROUP TELL [status]',
       execute(call) {
         const own = call.server.group;
-        if (own === undefined) return call.fail(errors.noGroup);
+        if (own === undefined) return call.fail(withoutGroup(call));
         const status = call.argc > 3 ? undefined : own.tell(call.session, call.argc === 3 ? call.latin1(2) : undefined);
         return status === undefined ? call.fail(errors.malformedStatus) : call.reply.bulkString(status);
       },
@@ -68,7 +68,12 @@ export const group = containerRow('group', {
 
 async function change(call: DoorCall, carryOut: (own: Group) => Promise<string | undefined>): Promise<void> {
   const own = call.server.group;
-  const refusal = own === undefined ? errors.noGroup : await carryOut(own);
+  const refusal = own === undefined ? withoutGroup(call) : await carryOut(own);
   if (refusal === undefined) call.reply.ok();
   else call.fail(refusal);
+}
+
+/** A member takes part in its group only once its data is loaded. */
+function withoutGroup({ server: { config, door } }: DoorCall): string {
+  return door.loading && config.values.group.length > 0 ? loading : errors.noGroup;
 }

@@ -30,7 +30,7 @@ export class GroupMembership {
     return this.#seat?.name ?? '';
   }
 
-  /** Reads the member's file, or checks its list against the others. Called before the data is loaded. Throws StartError. */
+  /** Reads the member's file, or finds it in its list. Called before the data is loaded. Throws StartError. */
   async open(): Promise<void> {
     const { values } = this.#host.config;
     checkGroupDirectives(values);
@@ -43,23 +43,29 @@ export class GroupMembership {
     const list = listedNames(values);
     if (state !== undefined && !list.includes(state.name)) throw new StartError(`The group '${list.join(' ')}' lacks this server, which ${path} calls ${state.name}`);
     const name = state?.name ?? await findOwnName(list, values);
-    if (state === undefined) await this.#checkOthers(name, list, false);
-    else if (state.roster.members.join(' ') !== list.join(' ')) this.#host.logger.warning(`The members are ${state.roster.members.join(' ')}, as ${path} says, and not those of the group directive`);
+    const members = (state?.roster.members ?? list).join(' ');
+    if (members !== list.join(' ')) this.#host.logger.warning(`The members are ${members}, as ${path} says, and not those of the group directive`);
     this.#seat = { name, list, kept: state && { epoch: state.epoch, votedFor: state.votedFor, roster: state.roster }, path, hasServed: false };
   }
 
-  /** Called once the data is loaded. `onJoin` is called when the node becomes a member, now or later, before it takes a role. */
-  start(onJoin: (node: GroupNode) => void): void {
+  /** Called once the data is loaded. `onJoin` is called when the node becomes a member, now or later, before it takes a role. Throws StartError. */
+  async start(onJoin: (node: GroupNode) => void): Promise<void> {
+    const seat = this.#seat;
     this.#onJoin = onJoin;
-    if (this.#seat !== undefined) this.#join(this.#seat);
+    if (seat !== undefined) {
+      const node = this.#join(seat);
+      // It answers before it asks, so that of two members that start together at least one sees the other's list.
+      if (seat.kept === undefined) await this.#checkOthers(seat.name, seat.list, false);
+      node.start();
+    }
     this.#host.config.onChange(['group'], (values) => this.#follow(values));
   }
 
-  #join(seat: Seat): void {
+  #join(seat: Seat): GroupNode {
     this.#seat = seat;
     this.node = new GroupNode(this.#host, this.#replication, seat);
     this.#onJoin(this.node);
-    this.node.start();
+    return this.node;
   }
 
   async #follow(values: ConfigValues): Promise<void> {
@@ -77,8 +83,9 @@ export class GroupMembership {
     await this.#checkOthers(name, list, true);
     const endMs = clock.uptimeMs() + formingTimeouts * values['group-timeout'];
     this.#replication.sync.turnOn(name);
-    this.#join({ name, list, kept: undefined, path: stateFilePath(values), hasServed: true });
-    while (this.node!.view().state !== 'leading' && clock.uptimeMs() < endMs) await delay(1);
+    const node = this.#join({ name, list, kept: undefined, path: stateFilePath(values), hasServed: true });
+    node.start();
+    while (node.view().state !== 'leading' && clock.uptimeMs() < endMs) await delay(1);
   }
 
   /** Throws StartError if another member has another list. With `isFounding` all have to answer, and be new and empty. */
