@@ -43,6 +43,7 @@ export class GroupClients {
       login: () => loginWords(config.values),
       uptimeMs: () => clock.uptimeMs(),
       waitMsMax: Math.max(waitMsMin, waitedTimeouts * config.values['group-timeout']),
+      retiringMs: config.values['group-timeout'],
       retry: () => door.waiting.over(Wait.primary),
     });
     this.#host = host;

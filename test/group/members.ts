@@ -62,7 +62,7 @@ export async function settled(servers: readonly Server[]) {
   return await until('the group has settled', async () => {
     const views = await Promise.all(servers.map(viewOf));
     const at = views.findIndex(({ state }) => state === 'leading');
-    const members = views[at]?.members.filter(({ name }) => servers.some((server) => nameOf(server) === name));
+    const members = views[at]?.members.filter(({ name }) => views.some(({ me }) => me === name));
     const isSettled = members?.length === servers.length && members.every(({ role, isInSync, lagBytes }) => role === 'witness' || (isInSync && lagBytes !== undefined)) &&
       views.every(({ primary }) => primary?.name === views[at]!.me);
     return isSettled && [servers[at]!, ...servers.toSpliced(at, 1)];

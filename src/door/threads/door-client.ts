@@ -130,6 +130,8 @@ export class DoorClient implements ConnectionOwner {
     const pendingBytes = isSent ? 0 : Math.min(this.#outputBytes, connection.output.pendingBytes);
     const takenBytes = progress[at] = this.#outputBytes - pendingBytes;
     progress[at + 1] = pendingBytes === 0 ? 0 : connection.output.backlogBytes - connection.output.pendingBytes;
+    // What was taken for sent may turn out to be pending. The main thread has to hear again when it has left.
+    this.#reportedBytes = Math.min(this.#reportedBytes, takenBytes);
     if (pendingBytes > reportedBytes || takenBytes - this.#reportedBytes < reportedBytes) return;
     this.#reportedBytes = takenBytes;
     this.#post({ kind: 'writable', client: this.serial });

@@ -116,7 +116,10 @@ export class GroupForwarder implements Forwarding {
   #takesTransaction({ transaction, remoteWatch, watchedShards, who }: Session): boolean {
     if (transaction === undefined || transaction.isBroken || who.isInternal) return false;
     if (remoteWatch !== undefined) return true;
-    return this.takesAllData && (watchedShards.size > 0 || transaction.commands.some(({ id }) => isForPrimary[id] === 1));
+    if (!this.takesAllData) return false;
+    // A transaction stays here if it has a command about this member, and none for the primary.
+    const { commands } = transaction;
+    return watchedShards.size > 0 || commands.some(({ id }) => isForPrimary[id] === 1) || commands.every(({ id }) => 'needsOnlySession' in rows[id]!);
   }
 
   #relayOf(session: Session): Relay {

@@ -18,6 +18,8 @@ export interface PrimaryLinksParts {
   readonly logger: Logger;
   /** The longest time that commands wait for a primary. */
   readonly waitMsMax: number;
+  /** The time for which a former primary may still answer. */
+  readonly retiringMs: number;
   /** Lets the commands try again that wait for the primary. */
   readonly retry: () => void;
 }

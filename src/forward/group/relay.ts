@@ -43,8 +43,6 @@ class Watch implements RemoteWatch {
 const requestBytesMax = 1024 * 1024;
 /** Replies are not read while the client has yet to take so many bytes. */
 const pendingBytesMax = 1024 * 1024;
-/** The time for which a former primary may still answer. */
-const retiringMs = 1000;
 const multi = encodeRequest('MULTI');
 const confirmation = /^[*>]3\r\n\$\d+\r\n[ps]?(?:un)?subscribe\r\n/;
 
@@ -177,7 +175,8 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
     if (link === undefined || !this.#isOutdated(link)) return;
     if (this.#session.replies.forwarded === undefined) return link.close();
     this.#cancelTimeout?.();
-    this.#cancelTimeout = this.#parts.links.parts.after(retiringMs, () => { if (this.#isOutdated(link)) link.close(); });
+    const { after, retiringMs } = this.#parts.links.parts;
+    this.#cancelTimeout = after(retiringMs, () => { if (this.#isOutdated(link)) link.close(); });
     return undefined;
   }
 

@@ -1,0 +1,220 @@
+/** Clients that know no group, at a replica with several front doors and at a witness. */
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { say } from '../forward/support.ts';
+import { ask, claimPorts, nameOf, never, startMember } from '../group/members.ts';
+import { claimPort } from '../support/free-port.ts';
+import { ask as askOverHttp } from '../support/http-request.ts';
+import { encodeCommand, type RespClient } from '../support/resp-client.ts';
+import type { Server } from '../support/server.ts';
+import { until } from '../support/until.ts';
+import { blockedCount, lead, next, open } from './support.ts';
+
+const password = 'secret';
+let servers: Server[] = [];
+let [primary, replica, witness]: Server[] = [];
+let httpPort: number;
+let direct: RespClient;
+
+async function logIn(server: Server, ...login: string[]): Promise<RespClient> {
+  const client = await open(server);
+  await client.call('AUTH', ...(login.length === 0 ? [password] : login));
+  return client;
+}
+
+const everywhere = (...words: string[]) => Promise.all(servers.map((server) => ask(server, ...words)));
+const untilBlocked = (count: number) => until(`${count} clients are blocked`, async () => await blockedCount(primary!) === count);
+/** Returns the bytes of replies that a member keeps for the client called `slow`. */
+const waitingOn = async (server: Server): Promise<number> => Number(/name=slow .*omem=(\d+)/.exec(String(await ask(server, 'CLIENT', 'LIST')))?.[1]);
+
+beforeAll(async () => {
+  httpPort = await claimPort();
+  const ports = await claimPorts(3);
+  const config = { ...never, requirepass: password };
+  [primary, replica, witness] = servers = await Promise.all([
+    startMember(ports[0]!, ports, { ...config, 'io-threads': '2' }),
+    startMember(ports[1]!, ports, { ...config, 'io-threads': '2' }, { shards: 1 }),
+    startMember(ports[2]!, ports, { ...config, witness: 'yes', 'http-port': String(httpPort) }, { shards: 1, tls: true, unixSocket: true }),
+  ]);
+  await lead(primary!, servers);
+});
+
+afterAll(() => Promise.all(servers.map((server) => server.kill())));
+
+beforeEach(async () => {
+  direct = await logIn(primary!);
+  await direct.call('FLUSHALL');
+});
+
+describe.each([['replica', 1], ['witness', 2]])('a %s', (_, index) => {
+  let entry: Server;
+  let client: RespClient;
+
+  beforeEach(async () => {
+    entry = servers[index]!;
+    client = await logIn(entry);
+  });
+
+  test.each([2, 3])('answers a pipeline as the primary does, in RESP%i', async (resp) => {
+    const lines = [
+      'SET a 1', 'INCR a', 'PING', 'HSET h f v', 'HGETALL h', 'NOSUCH x', 'GET', 'LPUSH a x', 'MSET b 1 c 2', 'MGET a b none', 'SELECT 3', 'DBSIZE', 'ZADD z 1.5 m',
+      'ZSCORE z m', 'SELECT 99', 'KEYS *', 'SELECT 0', 'EVAL return(redis.call("INCR",KEYS[1])) 1 a', 'BLPOP none 0.01', 'ECHO x', 'WAIT 1 0', 'PUBLISH ch m',
+      'MULTI', 'INCR a', 'PING', 'LPUSH a x', 'EXEC', 'MULTI', 'GET', 'SET a 0', 'EXEC', 'MULTI', 'SET a 0', 'DISCARD', 'MULTI', 'EXEC', 'EXEC',
+      'MULTI', 'SELECT 5', 'SET in 5', 'SELECT 99', 'EXEC', 'GET in', 'SELECT 0', 'GET in', 'WATCH a', 'INCR a', 'MULTI', 'EXEC', 'WATCH a', 'INCR a', 'UNWATCH', 'WATCH b',
+      'MULTI', 'GET a', 'EXEC', 'HIMPORT PREPARE set f g', 'HIMPORT SET i set 1 2', 'HGET i g', 'UNSUBSCRIBE', 'FUNCTION LIST', 'PUBSUB NUMPAT', 'FLUSHALL',
+    ];
+    await Promise.all([client, direct].map((each) => each.call('HELLO', resp)));
+    expect(await say(client, ...lines)).toEqual(await say(direct, ...lines));
+  });
+
+  test('keeps a long pipeline in order', async () => {
+    const replies = await client.pipeline(Array.from({ length: 3000 }, (__, i) => (i % 500 === 0 ? ['ECHO', i] : ['RPUSH', 'list', i])));
+    expect(replies.map(Number)).toEqual(Array.from({ length: 3000 }, (__, i) => (i % 500 === 0 ? i : i - Math.floor(i / 500))));
+  });
+
+  test('answers INFO and CONFIG itself, and takes neither into a transaction for the primary', async () => {
+    expect(String(await client.call('INFO', 'server'))).toContain(`tcp_port:${entry.address.port}`);
+    expect(await say(client, 'MULTI', 'CONFIG GET port', 'EXEC')).toEqual(['+OK', '+QUEUED', expect.stringContaining(String(entry.address.port))]);
+    expect((await say(client, 'MULTI', 'SET a 1', 'CONFIG SET timeout 5', 'EXEC', 'GET a')).slice(3)).toEqual([expect.stringMatching(/^-ERR A transaction for another node/), '$-1']);
+  });
+
+  test('fails a transaction whose watched key another client has changed', async () => {
+    await say(client, 'WATCH a', 'INFO');
+    await direct.call('SET', 'a', 1);
+    expect(await say(client, 'MULTI', 'SET a 2', 'EXEC', 'MULTI', 'INCR a', 'EXEC')).toEqual(['+OK', '+QUEUED', '*-1', '+OK', '+QUEUED', '*1 :2']);
+  });
+
+  test('leaves out the replies that CLIENT REPLY does not want', async () => {
+    client.write('CLIENT REPLY SKIP\r\nINCR n\r\nINCR n\r\nCLIENT REPLY OFF\r\nINCR n\r\nMULTI\r\nINCR n\r\nEXEC\r\nCLIENT REPLY ON\r\nINCR n\r\n');
+    expect([await next(client), await next(client), await next(client)]).toEqual([':2', '+OK', ':5']);
+  });
+
+  test('blocks a client until it is served, unblocked or gone', async () => {
+    const id = Number(await client.call('CLIENT', 'ID'));
+    client.write('BLPOP list 0\r\nBLPOP list 0\r\nBLPOP list 0\r\n');
+    await untilBlocked(1);
+    await direct.call('RPUSH', 'list', 'x');
+    expect(await next(client)).toBe('*2 $4 list $1 x');
+    await untilBlocked(1);
+    expect(await ask(entry, 'CLIENT', 'UNBLOCK', id, 'ERROR')).toBe(1);
+    expect(await next(client)).toMatch(/^-UNBLOCKED/);
+    await untilBlocked(1);
+    client.close();
+    await untilBlocked(0);
+  });
+
+  test.each([2, 3])('subscribes as the primary does, in RESP%i', async (resp) => {
+    const heard = await Promise.all([client, await logIn(primary!)].map(async (each) => {
+      await each.call('HELLO', resp);
+      each.write('SET a 1\r\nSUBSCRIBE one two\r\nPSUBSCRIBE t*\r\nSSUBSCRIBE s\r\nPING\r\nGET a\r\n');
+      return { each, frames: await Array.fromAsync({ length: 7 }, () => next(each)) };
+    }));
+    expect(await say(direct, 'PUBLISH two hello', 'SPUBLISH s there')).toEqual([':4', ':2']);
+    for (const { each, frames } of heard) {
+      frames.push(...await Array.fromAsync({ length: 3 }, () => next(each)));
+      each.write('UNSUBSCRIBE\r\nPUNSUBSCRIBE\r\nSUNSUBSCRIBE s other\r\nMGET a\r\nSUBSCRIBE one\r\nRESET\r\n');
+      frames.push(...await Array.fromAsync({ length: 8 }, () => next(each)));
+    }
+    expect(heard[0]!.frames).toEqual(heard[1]!.frames);
+    await until('the subscriptions have ended', async () => await direct.call('PUBLISH', 'one', 'x') === 0);
+  });
+
+  test('passes on invalidations, also to another client by its id', async () => {
+    await client.call('HELLO', 3);
+    expect(await say(client, 'CLIENT TRACKING on OPTIN', 'GET a', 'CLIENT CACHING yes', 'GET b')).toEqual(['+OK', '_', '+OK', '_']);
+    const [reader, listener] = [await logIn(entry), await logIn(entry)];
+    const id = Number(await listener.call('CLIENT', 'ID'));
+    expect(await say(reader, 'CLIENT TRACKING on REDIRECT 999999', `CLIENT TRACKING on REDIRECT ${id}`, 'CLIENT GETREDIR', 'GET a')).toEqual([
+      '-ERR The client ID you want redirect to does not exist', '+OK', `:${id}`, '$-1',
+    ]);
+    await listener.call('SUBSCRIBE', '__redis__:invalidate');
+    await say(direct, 'SET a 1', 'SET b 1');
+    expect(await next(client)).toBe('>2 $10 invalidate *1 $1 b');
+    expect(await next(listener)).toBe('*3 $7 message $20 __redis__:invalidate *1 $1 a');
+  });
+
+  test('gives a client its own rights, also within scripts', async () => {
+    await everywhere('ACL', 'SETUSER', 'app', 'reset', 'on', '>pw', '~app:*', '+get', '+set', '+eval', '+select');
+    const app = await logIn(entry, 'app', 'pw');
+    expect(await say(app, 'SET app:a 1', 'SET other 1', 'EVAL return(redis.call("SET","other",1)) 0', 'SELECT 1', 'GET app:a', `AUTH ${password}`, 'SET other 1')).toEqual([
+      '+OK', expect.stringMatching(/^-NOPERM/), expect.stringMatching(/^-ERR ACL failure/), '+OK', '$-1', '+OK', '+OK',
+    ]);
+    await ask(entry, 'ACL', 'SETUSER', `only${index}`, 'on', '>pw', '~*', '+@all');
+    expect(await say(await logIn(entry, `only${index}`, 'pw'), 'GET a', 'PING')).toEqual([expect.stringMatching(/NOPERM User only\d does not exist on the primary/), '+PONG']);
+    expect(await say(await open(entry), 'GET a')).toEqual([expect.stringMatching(/^-NOAUTH/)]);
+  });
+
+  test('carries large values, also for a client that reads only when it has sent everything', async () => {
+    const value = Buffer.alloc(4 * 1024 * 1024, 'abcdefg');
+    client.socket.pause();
+    for (let i = 0; i < 4; i++) client.write(Buffer.concat([encodeCommand(['SET', 'big', value]), encodeCommand(['GET', 'big'])]));
+    await new Promise((resolve) => { client.socket.write('PING\r\n', resolve); });
+    client.socket.resume();
+    for (let i = 0; i < 4; i++) {
+      expect(await next(client)).toBe('+OK');
+      expect((await client.readReply() as Buffer).subarray(10, -2).equals(value)).toBe(true);
+    }
+  });
+
+  test('takes no more of a large reply from the primary than its client reads', async () => {
+    const bytes = 64 * 1024 * 1024;
+    await direct.call('SETRANGE', 'piece', bytes / 64 - 1, 'x');
+    await client.call('CLIENT', 'SETNAME', 'slow');
+    client.socket.pause();
+    client.write(`MGET${' piece'.repeat(64)}\r\n`);
+    await until('the reply waits at both', async () => await waitingOn(entry) > 0 && await waitingOn(primary!) > 0);
+    expect(await waitingOn(entry)).toBeLessThan(bytes / 4);
+    let readBytes = 0;
+    client.socket.removeAllListeners('data').on('data', ({ length }) => { readBytes += length; }).resume();
+    await until('the whole reply has come', () => readBytes > bytes);
+  });
+
+  test('redirects a client that asks for it', async () => {
+    const redirect = `-REDIRECT ${nameOf(primary!)}`;
+    expect(await say(client, 'CLIENT CAPA redirect', 'GET a', 'MULTI', 'SET a 1', 'EXEC', 'PING', 'PUBLISH ch m')).toEqual(['+OK', redirect, '+OK', '+QUEUED', redirect, '+PONG', ':0']);
+  });
+
+  test('reads after READONLY from its own data if it has any, and still passes writes on', async () => {
+    expect(await say(client, 'READONLY', 'SET a 1')).toEqual(['+OK', '+OK']);
+    await direct.call('CONFIG', 'RESETSTAT');
+    expect(await say(client, 'GET a', 'READWRITE', 'GET a')).toEqual(['$1 1', '+OK', '$1 1']);
+    expect(String(await direct.call('INFO', 'commandstats'))).toContain(`cmdstat_get:calls=${entry === replica ? 1 : 2},`);
+  });
+
+  test('answers as a Sentinel', async () => {
+    const port = String(primary!.address.port);
+    expect(await client.call('SENTINEL', 'get-master-addr-by-name', 'mymaster')).toEqual(['127.0.0.1', port]);
+    expect(await client.call('SENTINEL', 'MASTERS')).toEqual([expect.arrayContaining(['mymaster', port, 'master'])]);
+    expect(await client.call('SENTINEL', 'REPLICAS', 'mymaster')).toEqual([expect.arrayContaining([String(replica!.address.port), 'slave'])]);
+    expect(await client.call('SENTINEL', 'SENTINELS', 'mymaster')).toHaveLength(2);
+    expect(await say(client, 'SENTINEL get-master-addr-by-name other', 'SENTINEL MASTER other', 'SENTINEL MASTER', 'SENTINEL MONITOR x', 'SUBSCRIBE +switch-master', 'SUBSCRIBE news')).toEqual([
+      '*-1', '-ERR No such master with that name', expect.stringMatching(/^-ERR wrong number/), expect.stringMatching(/^-ERR unknown subcommand/),
+      '*3 $9 subscribe $14 +switch-master :1', expect.stringMatching(/^-ERR A connection that listens/),
+    ]);
+  });
+
+  test('accepts no link of another member', async () => {
+    expect(await say(client, 'CLIENT RELAY m 1 default name 0 2 0 0')).toEqual(['-ERR This node is not the primary of a group']);
+  });
+});
+
+test('clients come over TLS, unix sockets and HTTP', async () => {
+  for (const transport of ['tls', 'unix'] as const) {
+    await say(await open(witness!, transport), `AUTH ${password}`, 'INCR n');
+  }
+  const { body } = await askOverHttp(httpPort, '/multi-exec', { method: 'POST', headers: { authorization: `Bearer ${password}` }, body: JSON.stringify([['INCR', 'n']]) });
+  expect(JSON.parse(body)).toEqual([{ result: 3 }]);
+});
+
+test('a link that serves the next client has nothing of the one before', async () => {
+  const first = await logIn(witness!);
+  await first.call('HELLO', 3, 'SETNAME', 'first');
+  await say(first, 'SELECT 2', 'SET a 2', 'WATCH a', 'SET a 3', 'QUIT');
+  await first.readToEnd();
+  expect(await say(await logIn(witness!), 'GET a', 'MULTI', 'SET b 1', 'EXEC')).toEqual(['$-1', '+OK', '+QUEUED', '*1 +OK']);
+});
+
+test('the primary lets only a user with all rights speak for others', async () => {
+  await direct.call('ACL', 'SETUSER', 'limited', 'on', '>pw', '+@all', '~app:*');
+  const relay = 'CLIENT RELAY m 1 default name 0 2 0 0';
+  expect(await say(await open(primary!), relay, 'AUTH limited pw', relay)).toEqual([expect.stringMatching(/^-NOAUTH/), '+OK', expect.stringMatching(/^-NOPERM/)]);
+});
