@@ -14,12 +14,12 @@ function primaryProblem({ state, error, members }: GroupState): Problem | false 
   );
 }
 
-function memberProblem({ address, role, isReachable, isInSync, lagBytes }: GroupMember, { primary }: GroupState): Problem | false {
-  if (!isReachable) {
+function memberProblem({ address, role, condition, lagBytes }: GroupMember, { primary }: GroupState): Problem | false {
+  if (condition === 'unreachable') {
     return { ...problem('member-unreachable', 'warning', `the ${role} ${address} does not answer`, 'Start it again, or replace it.'), nodeId: address };
   }
   // Without a primary there is nobody to be in sync with.
-  if (role !== 'replica' || isInSync || primary === null) return false;
+  if (condition !== 'not in sync' || primary === null) return false;
   const detail = `It cannot be elected until it has ${lagBytes === null ? 'connected to the primary and copied its data' : 'caught up'}.`;
   return { ...problem('member-not-in-sync', 'warning', `the replica ${address} is not in sync`, detail), nodeId: address };
 }

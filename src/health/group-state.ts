@@ -20,6 +20,8 @@ export interface GroupMember {
   readonly address: string;
   /** `primary`, `replica` or `witness`. */
   readonly role: string;
+  /** How it is, for people. A replica with `sync-eligible no` is `asynchronous`. */
+  readonly condition: 'leads' | 'in sync' | 'votes' | 'asynchronous' | 'not in sync' | 'unreachable';
   readonly isReachable: boolean;
   /** Whether it has every acknowledged write, and so can be elected. */
   readonly isInSync: boolean;
@@ -34,8 +36,16 @@ export function groupStateOf(info: Fields): GroupState | undefined {
   return {
     name: text('name'), myself: text('myself'), state: text('state'), error: text('error'), epoch: Number(text('epoch')), primary: text('primary') || null,
     members: rowsNamed(info, /^member\d+$/).map((row) => ({
-      address: row.get('address')!, role: row.get('role')!, isReachable: row.get('reachable') === '1', isInSync: row.get('in_sync') === '1',
-      lagBytes: row.has('lag_bytes') ? Number(row.get('lag_bytes')) : null,
+      address: row.get('address')!, role: row.get('role')!, condition: conditionOf(row, text('primary')),
+      isReachable: row.get('reachable') === '1', isInSync: row.get('in_sync') === '1', lagBytes: row.has('lag_bytes') ? Number(row.get('lag_bytes')) : null,
     })),
   };
+}
+
+function conditionOf(row: Fields, primary: string): GroupMember['condition'] {
+  if (row.get('reachable') !== '1') return 'unreachable';
+  if (row.get('role') === 'witness') return 'votes';
+  if (row.get('address') === primary) return 'leads';
+  if (row.get('in_sync') === '1') return 'in sync';
+  return row.get('eligible') === '0' ? 'asynchronous' : 'not in sync';
 }

@@ -3,13 +3,15 @@ import { make, note, table } from './elements.js';
 import { size } from './units.js';
 
 const roles = ['primary', 'replica', 'witness'];
+/** @type {Record<string, string>} */
+const levels = { 'unreachable': 'error', 'not in sync': 'warning' };
 
-/** @param {{ name: string, myself: string, epoch: number, primary: string | null, members: any[] }} group */
-export function drawGroup({ name, myself, epoch, primary, members }) {
+/** @param {{ name: string, myself: string, epoch: number, members: any[] }} group */
+export function drawGroup({ name, myself, epoch, members }) {
   const rows = members.toSorted((a, b) => roles.indexOf(a.role) - roles.indexOf(b.role)).map((member) => [
     member.address === myself ? make('span', {}, make('b', {}, myself), make('span', { class: 'quiet' }, ' this node')) : member.address,
     member.role,
-    stateCell(member, primary),
+    make('span', { class: `state ${levels[member.condition] ?? ''}` }, member.condition),
     member.role === 'replica' && member.lagBytes !== null ? size(member.lagBytes) : '',
   ]);
   return [table(['Member', 'Role', 'State', 'Lag>'], rows), note(`${name}, epoch ${epoch}. Members that are in sync have every acknowledged write, and can be elected.`)];
@@ -21,15 +23,4 @@ export function drawGroup({ name, myself, epoch, primary, members }) {
  */
 export function roleIn(group) {
   return group?.members.find(({ address }) => address === group.myself)?.role;
-}
-
-/**
- * @param {any} member
- * @param {string | null} primary
- */
-function stateCell({ address, role, isReachable, isInSync }, primary) {
-  if (!isReachable) return make('span', { class: 'state error' }, 'unreachable');
-  if (role === 'witness') return make('span', { class: 'state' }, 'votes');
-  if (address === primary) return make('span', { class: 'state' }, 'leads');
-  return isInSync ? make('span', { class: 'state' }, 'in sync') : make('span', { class: 'state warning' }, 'not in sync');
 }

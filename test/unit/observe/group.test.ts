@@ -25,9 +25,9 @@ test('INFO has the section by default, and only in a group', () => {
   expect(infoOf({})).toContain([
     '# Group', 'group_name:shop', 'group_myself:a:6379', 'group_state:leading', 'group_error:', 'group_epoch:4', 'group_primary:a:6379',
     'group_members:3', 'group_reachable_members:3', 'group_in_sync_members:2',
-    'member0:address=a:6379,role=primary,reachable=1,in_sync=1',
-    'member1:address=b:6379,role=replica,reachable=1,in_sync=1,lag_bytes=2048',
-    'member2:address=[::1]:6379,role=witness,reachable=1,in_sync=0', '',
+    'member0:address=a:6379,role=primary,reachable=1,eligible=1,in_sync=1',
+    'member1:address=b:6379,role=replica,reachable=1,eligible=1,in_sync=1,lag_bytes=2048',
+    'member2:address=[::1]:6379,role=witness,reachable=1,eligible=0,in_sync=0', '',
   ].join('\r\n'));
   const node = new FakeNode();
   const plain = new Observer(node, commandNames, node.startedMs);
@@ -39,6 +39,7 @@ test.each<[string, Partial<GroupView>, string[]]>([
   ['all members', {}, []],
   ['a witness that is gone', { members: [primary, replica, { ...witness, ...gone }] }, ['warning member-unreachable']],
   ['a replica that catches up', { members: [primary, { ...replica, isInSync: false }, witness] }, ['warning member-not-in-sync']],
+  ['a replica that is never waited for', { members: [primary, { ...replica, isInSync: false, isEligible: false }, witness] }, []],
   ['an election', { state: 'electing', primary: undefined, members: [{ ...primary, ...gone }, replica, witness] }, ['down group-electing', 'warning member-unreachable']],
   ['no majority', alone, ['down group-no-majority', 'warning member-unreachable', 'warning member-unreachable']],
 ])('the health of a member that sees %s', (_, change, expected) => {
@@ -48,13 +49,14 @@ test.each<[string, Partial<GroupView>, string[]]>([
   expect(health.isReady).toBe(change.state === undefined);
 });
 
+function linesOf(change: Partial<GroupView>): string[] {
+  const metrics = new Exposition();
+  addInfo(metrics, infoOf(change, 'group'), 1000);
+  expect(metrics.toString()).not.toMatch(/HELP tessera_group_\w+ A field/);
+  return metrics.toString().split('\n').filter((line) => line.startsWith('tessera_group_')).map((line) => line.slice('tessera_group_'.length));
+}
+
 test('metrics tell who leads, who is in sync, and the lag', () => {
-  const linesOf = (change: Partial<GroupView>): string[] => {
-    const metrics = new Exposition();
-    addInfo(metrics, infoOf(change, 'group'), 1000);
-    expect(metrics.toString()).not.toMatch(/HELP tessera_group_\w+ A field/);
-    return metrics.toString().split('\n').filter((line) => line.startsWith('tessera_group_')).map((line) => line.slice('tessera_group_'.length));
-  };
   expect(linesOf({})).toEqual([
     'info{name="shop",myself="a:6379"} 1', 'epoch 4', 'has_primary 1', 'has_majority 1',
     'member_primary{member="a:6379"} 1', 'member_primary{member="b:6379"} 0', 'member_primary{member="[::1]:6379"} 0',
