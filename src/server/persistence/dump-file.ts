@@ -28,11 +28,11 @@ export class DumpFile {
     this.#watch = watch;
   }
 
-  /** The path of the file; undefined if there is none. */
+  /** The path of the file; undefined if there is none, or this is a witness, which loads no data. */
   get path(): string | undefined {
     const { values } = this.#server.config;
     const path = resolve(values.dir, values.dbfilename);
-    return existsSync(path) ? path : undefined;
+    return !values.witness && existsSync(path) ? path : undefined;
   }
 
   /** Makes all shards take their keys from the file at `path`. Shards may have keys already if `isMerged`. Throws PersistenceError. */
