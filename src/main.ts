@@ -1,4 +1,4 @@
-/** The program: answers --version and --help at once, looks after a local cluster, fetches a backup, else reads the configuration and serves. */
+/** The program: answers --version and --help at once, looks after a cluster or a group, fetches a backup, else reads the configuration and serves. */
 import { parseCommandLine } from './config/command-line.ts';
 import { usageText, versionText } from './config/version.ts';
 
@@ -6,6 +6,9 @@ const words = process.argv.slice(2);
 if (words[0] === 'cluster') {
   const { runClusterCommand } = await import('./cli/cluster-command.ts');
   await runClusterCommand(words.slice(1));
+} else if (words[0] === 'group') {
+  const { runGroupCommand } = await import('./cli/group/group-command.ts');
+  await runGroupCommand(words.slice(1));
 } else if (words[0] === 'backup') {
   const { runBackupCommand } = await import('./cli/backup-command.ts');
   await runBackupCommand(words.slice(1));

@@ -14,9 +14,19 @@ export interface TlsFiles {
   readonly caFile: string;
 }
 
-export interface CreateRequest {
-  readonly action: 'create';
+/** What `create` is told for a cluster and for a group alike. */
+export interface LocalPlan {
   readonly dir: string;
+  /** The number of shards of each node; undefined for an even share of the cores. */
+  readonly shardCount: number | undefined;
+  /** The certificates; undefined for nodes without TLS. */
+  readonly tls: TlsFiles | undefined;
+  /** Lines of configuration for every node. */
+  readonly directives: readonly string[];
+}
+
+export interface CreateRequest extends LocalPlan {
+  readonly action: 'create';
   /** The number of nodes that share the slots. */
   readonly nodeCount: number;
   /** The number of replicas of each of them. */
@@ -24,12 +34,6 @@ export interface CreateRequest {
   readonly basePort: number;
   /** The bus port of the first node. */
   readonly baseBusPort: number;
-  /** The number of shards of each node; undefined for an even share of the cores. */
-  readonly shardCount: number | undefined;
-  /** The certificates; undefined for nodes without TLS. */
-  readonly tls: TlsFiles | undefined;
-  /** Lines of configuration for every node. */
-  readonly directives: readonly string[];
 }
 
 export interface StatusRequest {
@@ -51,11 +55,9 @@ export interface BackupRequest {
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-export type ClusterRequest =
-  | { readonly action: 'help' }
-  | CreateRequest
-  | StatusRequest
-  | { readonly action: 'start' | 'stop'; readonly dir: string };
+type DirRequest = { readonly action: 'help' } | { readonly action: 'start' | 'stop'; readonly dir: string };
+
+export type ClusterRequest = DirRequest | CreateRequest | StatusRequest;
 
 export const nodeCountMax = 100;
 /** The distance from a node's client port to its bus port, unless another is given. */
@@ -65,16 +67,48 @@ const shardCountMax = 128;
 
 /** Reads `argv`, the words after `tessera cluster`. Throws UsageError. */
 export function parseClusterArguments(argv: readonly string[], environment: Environment): ClusterRequest {
+  return parseDirAction(argv, (action, words, directives) => {
+    if (action === 'create') return parseCreate(words, directives);
+    return action === 'status' ? parseStatus(words, environment) : undefined;
+  });
+}
+
+/** Reads `help`, `start` and `stop`, and leaves other actions to `parseOther`, which returns undefined for those that it does not know. */
+export function parseDirAction<Request>(
+  argv: readonly string[], parseOther: (action: string, words: readonly string[], directives: readonly string[]) => Request | undefined,
+): Request | DirRequest {
   const [action, ...rest] = argv;
   const end = rest.includes('--') ? rest.indexOf('--') : rest.length;
   const [words, directives] = [rest.slice(0, end), rest.slice(end + 1)];
   if (action === undefined) throw new UsageError('what to do is missing');
   if (action === 'help' || [action, ...words].some((word) => word === '-h' || word === '--help')) return { action: 'help' };
-  if (action === 'create') return parseCreate(words, directives);
-  if (end < rest.length) throw new UsageError(`directives after -- are for create, not for ${action}`);
+  if (action !== 'create' && end < rest.length) throw new UsageError(`directives after -- are for create, not for ${action}`);
   if (action === 'start' || action === 'stop') return { action, dir: parseDir(action, words) };
-  if (action === 'status') return parseStatus(words, environment);
-  throw new UsageError(`there is no '${action}'`);
+  const request = parseOther(action, words, directives);
+  if (request === undefined) throw new UsageError(`there is no '${action}'`);
+  return request;
+}
+
+/** The options of `create` that make a LocalPlan, and the first port. */
+export const createOptions = {
+  dir: { type: 'string', short: 'd' },
+  'base-port': { type: 'string', short: 'p', default: '7000' },
+  shards: { type: 'string' },
+  tls: { type: 'boolean', default: false },
+  'tls-cert-file': { type: 'string' },
+  'tls-key-file': { type: 'string' },
+  'tls-ca-cert-file': { type: 'string' },
+} as const;
+
+type CreateValues = { readonly tls: boolean } & { readonly [Name in 'dir' | 'shards' | `tls-${'cert' | 'key' | 'ca-cert'}-file`]?: string | undefined };
+
+export function localPlanOf(values: CreateValues, positionals: readonly string[], directives: readonly string[]): LocalPlan {
+  return {
+    dir: onlyDir('create', values.dir, positionals),
+    shardCount: values.shards === undefined ? undefined : integer('--shards', values.shards, 1, shardCountMax),
+    tls: tlsFiles(values.tls, values['tls-cert-file'], values['tls-key-file'], values['tls-ca-cert-file']),
+    directives: parseDirectives(directives),
+  };
 }
 
 function parseCreate(words: readonly string[], directives: readonly string[]): CreateRequest {
@@ -82,16 +116,10 @@ function parseCreate(words: readonly string[], directives: readonly string[]): C
     args: [...words],
     allowPositionals: true,
     options: {
-      dir: { type: 'string', short: 'd' },
+      ...createOptions,
       nodes: { type: 'string', short: 'n', default: '3' },
       replicas: { type: 'string', short: 'r', default: '0' },
-      'base-port': { type: 'string', short: 'p', default: '7000' },
       'bus-port': { type: 'string' },
-      shards: { type: 'string' },
-      tls: { type: 'boolean', default: false },
-      'tls-cert-file': { type: 'string' },
-      'tls-key-file': { type: 'string' },
-      'tls-ca-cert-file': { type: 'string' },
     },
   }));
   const nodeCount = integer('--nodes', values.nodes, 1, nodeCountMax);
@@ -104,17 +132,7 @@ function parseCreate(words: readonly string[], directives: readonly string[]): C
   if (Math.abs(basePort - baseBusPort) < portCount) {
     throw new UsageError(`--base-port and --bus-port are less than ${portCount} apart: each node needs one of both`);
   }
-  return {
-    action: 'create',
-    dir: onlyDir('create', values.dir, positionals),
-    nodeCount,
-    replicaCount,
-    basePort,
-    baseBusPort,
-    shardCount: values.shards === undefined ? undefined : integer('--shards', values.shards, 1, shardCountMax),
-    tls: tlsFiles(values.tls, values['tls-cert-file'], values['tls-key-file'], values['tls-ca-cert-file']),
-    directives: parseDirectives(directives),
-  };
+  return { action: 'create', nodeCount, replicaCount, basePort, baseBusPort, ...localPlanOf(values, positionals, directives) };
 }
 
 function tlsFiles(isWanted: boolean, certFile: string | undefined, keyFile: string | undefined, caFile: string | undefined): TlsFiles | undefined {
@@ -175,22 +193,23 @@ export function accessOf({ user, pass, tls, cert, key, cacert, sni, insecure }: 
   };
 }
 
-function parseStatus(words: readonly string[], environment: Environment): StatusRequest {
-  const text = { type: 'string' } as const;
-  const flag = { type: 'boolean', default: false } as const;
-  const { values, positionals } = inWords(() => parseArgs({
-    args: [...words],
-    allowPositionals: true,
-    options: { ...accessOptions, dir: { ...text, short: 'd' }, socket: { ...text, short: 's' }, json: flag, shards: flag },
-  }));
+/** The options that say which cluster or group is meant, beside an address, and how to get in. */
+export const sourceOptions = { ...accessOptions, dir: { type: 'string', short: 'd' }, socket: { type: 'string', short: 's' } } as const;
+
+export function sourceOf(
+  action: string, values: AccessValues & { readonly dir?: string | undefined; readonly socket?: string | undefined }, positionals: readonly string[], environment: Environment,
+): Pick<StatusRequest, 'from' | 'access'> {
   return {
-    action: 'status',
-    from: statusSource(values.dir, values.socket, positionals),
+    from: statusSource(action, values.dir, values.socket, positionals),
     // The nodes of a directory have their passwords in their configuration files.
     access: accessOf(values, values.dir === undefined ? environment['REDISCLI_AUTH'] : undefined),
-    asJson: values.json,
-    showsShards: values.shards,
   };
+}
+
+function parseStatus(words: readonly string[], environment: Environment): StatusRequest {
+  const flag = { type: 'boolean', default: false } as const;
+  const { values, positionals } = inWords(() => parseArgs({ args: [...words], allowPositionals: true, options: { ...sourceOptions, json: flag, shards: flag } }));
+  return { action: 'status', ...sourceOf('status', values, positionals, environment), asJson: values.json, showsShards: values.shards };
 }
 
 /** Reads `argv`, the words after `tessera backup`. Throws UsageError. */
@@ -207,10 +226,10 @@ export function parseBackupArguments(argv: readonly string[], environment: Envir
   return { action: 'backup', from, access: accessOf(values, environment['REDISCLI_AUTH']), path, isNodeOnly: values['node-only'] };
 }
 
-function statusSource(dir: string | undefined, socketPath: string | undefined, positionals: readonly string[]): StatusRequest['from'] {
+function statusSource(action: string, dir: string | undefined, socketPath: string | undefined, positionals: readonly string[]): StatusRequest['from'] {
   const given = [dir, socketPath, ...positionals].filter((value) => value !== undefined);
   if (given.length !== 1) {
-    throw new UsageError(given.length === 0 ? 'status of what? HOST:PORT or --dir DIR' : 'status takes one of HOST:PORT, --dir and --socket');
+    throw new UsageError(given.length === 0 ? `${action} of what? HOST:PORT or --dir DIR` : `${action} takes one of HOST:PORT, --dir and --socket`);
   }
   if (dir !== undefined) return { dir };
   if (socketPath !== undefined) return { socketPath };

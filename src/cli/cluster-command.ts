@@ -1,25 +1,17 @@
 /** Runs `tessera cluster …`. Exit codes: 0 all is well, 1 the command failed or the cluster is not well, 2 wrong arguments. */
 import { parseClusterArguments } from './arguments.ts';
-import { createCluster } from './create-cluster.ts';
 import { isFleetAction } from './fleet/fleet-arguments.ts';
 import { interruption } from './interrupt.ts';
+import { createCluster, startCluster } from './local-cluster.ts';
+import { runCommand } from './run-command.ts';
 import { showStatus } from './show-status.ts';
-import { startCluster } from './start-cluster.ts';
-import { stopCluster } from './stop-cluster.ts';
-import { processTerminal } from './terminal.ts';
+import { stopNodes } from './stop-nodes.ts';
 import type { Terminal } from './terminal.ts';
-import { clusterUsage, failureText, UsageError } from './usage.ts';
+import { clusterUsage } from './usage.ts';
 
 /** Runs the command. `argv` has the words after `tessera cluster`. */
 export async function runClusterCommand(argv: readonly string[]): Promise<void> {
-  const terminal = processTerminal();
-  try {
-    process.exitCode = (await run(argv, terminal)) ? 0 : 1;
-  } catch (error) {
-    process.exitCode = error instanceof UsageError ? 2 : 1;
-    if (argv.includes('--json')) terminal.say(JSON.stringify({ isOk: false, error: failureText(error) }));
-    terminal.complain(messageOf(error));
-  }
+  await runCommand('cluster', argv, (terminal) => run(argv, terminal));
 }
 
 /** Does what is asked for, and returns whether all is well. */
@@ -34,12 +26,7 @@ async function run(argv: readonly string[], terminal: Terminal): Promise<boolean
   if (request.action === 'status') return await showStatus(request, terminal);
   if (request.action === 'create') await createCluster(request, terminal);
   else if (request.action === 'start') await startCluster(request.dir, terminal);
-  else if (request.action === 'stop') await stopCluster(request.dir, terminal);
+  else if (request.action === 'stop') await stopNodes(request.dir, 'cluster', terminal);
   else terminal.say(clusterUsage.trimEnd());
   return true;
-}
-
-function messageOf(error: unknown): string {
-  if (error instanceof UsageError) return `tessera cluster: ${error.message}\n"tessera cluster --help" tells how.`;
-  return `tessera cluster: ${failureText(error)}`;
 }

@@ -84,6 +84,6 @@ async function answersOf(client: Client): Promise<NodeAnswer> {
   return { lines: parseNodeLines(nodes), figures: figuresOf(parseInfo(info)), health, migrations: parseMigrations(migrations) };
 }
 
-function seedName(address: Address): string {
+export function seedName(address: Address): string {
   return 'socketPath' in address ? address.socketPath : addressText(address.host, address.port);
 }

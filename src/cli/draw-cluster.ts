@@ -39,7 +39,7 @@ const primaryStyles = ['cyan', 'magenta', 'green', 'blue'] as const satisfies re
 export function drawCluster(view: ClusterView, canvas: Canvas): string[] {
   return [
     headLine(view, canvas.paint), '', ...slotTable(view, canvas), ...versionLines(view, canvas), ...loadTable(view, canvas),
-    ...moveTable(view, canvas), ...problemLines(view, canvas),
+    ...moveTable(view, canvas), ...problemLines(view.problems, canvas.paint),
   ];
 }
 
@@ -167,7 +167,7 @@ function moveTable({ moves }: ClusterView, { width, paint }: Canvas): string[] {
     [shortened(rangesText(slots)), from, to, [stage.startsWith('open') ? 'red' : 'yellow', stage]]), width, paint)];
 }
 
-function problemLines({ problems }: ClusterView, { paint }: Canvas): string[] {
+export function problemLines(problems: readonly string[], paint: Paint): string[] {
   return problems.length === 0 ? [] : ['', ...problems.map((problem) => paintParts(['  ', ['red', '✗'], ` ${problem}`], paint))];
 }
 

@@ -7,6 +7,7 @@ import type { ChildProcess } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { withClient } from './connect.ts';
+import { interruptible } from './interrupt.ts';
 import { notedPid } from './local-nodes.ts';
 import type { LocalNode } from './local-nodes.ts';
 import { nodeFailure } from './node-failure.ts';
@@ -22,6 +23,22 @@ interface Started {
   readonly node: LocalNode;
   readonly child: ChildProcess;
   readonly exit: Promise<string>;
+}
+
+/** Waits until the nodes work together, and resolves with the lines to show. `pids` are those of the nodes that were started. */
+export type Settle = (nodes: readonly LocalNode[], signal: AbortSignal, pids: readonly number[]) => Promise<readonly string[]>;
+
+/** Starts the nodes, and lets them go once they have settled. */
+export async function launch(nodes: readonly LocalNode[], settle: Settle): Promise<readonly string[]> {
+  const launcher = new Launcher();
+  try {
+    const lines = await interruptible(async (signal) => await settle(nodes, signal, await Promise.all(nodes.map((node) => launcher.start(node, signal)))));
+    launcher.letGo();
+    return lines;
+  } catch (error) {
+    await launcher.takeBack();
+    throw error;
+  }
 }
 
 export class Launcher {

@@ -1,5 +1,5 @@
 /**
- * A cluster in a directory. DIR/<port>/ holds a node's node.conf and what the node writes itself: nodes.conf, tessera.log,
+ * A cluster or a group in a directory. DIR/<port>/ holds a node's node.conf and what the node writes itself: nodes.conf, tessera.log,
  * tessera.pid, and data. Nodes run in their directory, so DIR may be moved while they are stopped.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
@@ -10,6 +10,7 @@ import type { ConfigValues } from '../config/options.ts';
 import { quoteIfNeeded, splitWords } from '../base/words.ts';
 import { busPortOffset } from './arguments.ts';
 import type { TlsFiles } from './arguments.ts';
+import { addressText } from './cluster-view.ts';
 import type { Access } from './connect.ts';
 import { isMyself, parseNodeLines } from './replies.ts';
 import type { NodeLine } from './replies.ts';
@@ -18,7 +19,10 @@ import { CommandError } from './usage.ts';
 /** What of a node's data is in files: every write, what it had when a snapshot was made or it was stopped, or nothing. */
 export type KeptData = 'writes' | 'snapshots' | 'nothing';
 
+export type Kind = 'cluster' | 'group';
+
 export interface LocalNode {
+  readonly kind: Kind;
   readonly host: string;
   readonly port: number;
   readonly busPort: number;
@@ -32,9 +36,16 @@ export interface LocalNode {
   readonly kept: KeptData;
 }
 
-export interface NodeConf {
+/** A node's place in its cluster, or in its group. */
+export interface Place {
   readonly port: number;
-  readonly busPort: number;
+  readonly busPort?: number;
+  readonly group?: { readonly ports: readonly number[]; readonly isWitness: boolean };
+}
+
+export interface NodeConf extends Place {
+  /** The address at which the members of a group reach each other. */
+  readonly host?: string;
   /** The node's port for HTTP, if it has one. It takes the place of that among the directives. */
   readonly httpPort?: number | undefined;
   readonly shardCount: number;
@@ -49,13 +60,15 @@ const ownDirectives = [
   'port', 'tls-port', 'unixsocket', 'dir', 'pidfile', 'logfile', 'daemonize', 'shards', 'cluster-enabled', 'cluster-port', 'cluster-config-file',
   'cluster-announce-port', 'cluster-announce-tls-port', 'cluster-announce-bus-port', 'cluster-announce-client-port',
   'cluster-announce-client-tls-port', 'replica-announce-port', 'slave-announce-port',
-  'tls-cluster', 'tls-cert-file', 'tls-key-file', 'tls-ca-cert-file',
+  'tls-cluster', 'tls-cert-file', 'tls-key-file', 'tls-ca-cert-file', 'group', 'witness',
 ];
 
-export function nodeConfText({ port, busPort, httpPort, shardCount, tls, directives }: NodeConf, directory: string): string {
+export function nodeConfText(conf: NodeConf, directory: string): string {
+  const { port, httpPort, shardCount, tls, directives } = conf;
+  const kind = conf.group === undefined ? 'cluster' : 'group';
   const given = directives.map((line) => splitWords(line) ?? []).filter(([name]) => name?.toLowerCase() !== 'http-port')
     .map((words) => words.map(quoteIfNeeded).join(' '));
-  return `# A node of a cluster on one machine, made by "tessera cluster create". cluster.conf is the manual of every directive.
+  return `# A node of a ${kind} on one machine, made by "tessera ${kind} create". cluster.conf is the manual of every directive.
 # The node runs in the directory of this file:
 #
 #     cd ${directory} && tessera ${confName}
@@ -64,15 +77,16 @@ ${portLines(port, tls)}${httpPort === undefined ? '' : `\nhttp-port ${httpPort}`
 bind 127.0.0.1
 shards ${shardCount}
 io-threads 1
-cluster-enabled yes
-cluster-port ${busPort}
-
-# On one machine nodes hear of each other quickly.
-cluster-node-timeout 2000
+${membershipLines(conf)}
 
 logfile ${logName}
 pidfile ${pidName}
 ${given.length === 0 ? '' : `\n# Given for every node:\n${given.join('\n')}\n`}`;
+}
+
+function membershipLines({ host = '127.0.0.1', busPort, group }: NodeConf): string {
+  if (group !== undefined) return `group ${group.ports.map((port) => addressText(host, port)).join(' ')}${group.isWitness ? '\nwitness yes' : ''}`;
+  return `cluster-enabled yes\ncluster-port ${busPort}\n\n# On one machine nodes hear of each other quickly.\ncluster-node-timeout 2000`;
 }
 
 /** Returns the lines for the port and TLS. The paths are absolute, since the node runs in a directory of its own. */
@@ -93,11 +107,13 @@ export function checkDirectives(directives: readonly string[]): ConfigValues {
 }
 
 /** Returns the nodes of DIR, ordered by port. Throws CommandError if there are none. */
-export function readLocalNodes(dir: string): LocalNode[] {
+export function readLocalNodes(dir: string, kind: Kind = 'cluster'): LocalNode[] {
   const root = resolve(dir);
   const names = existsSync(root) ? readdirSync(root).filter((name) => /^\d+$/.test(name) && existsSync(join(root, name, confName))) : [];
-  if (names.length === 0) throw new CommandError(`${dir} holds no cluster: there is no <port>/${confName} in it`);
-  return names.map((name) => readLocalNode(join(root, name))).toSorted((a, b) => a.port - b.port);
+  if (names.length === 0) throw new CommandError(`${dir} holds no ${kind}: there is no <port>/${confName} in it`);
+  const nodes = names.map((name) => readLocalNode(join(root, name))).toSorted((a, b) => a.port - b.port);
+  if (!nodes.some((node) => node.kind === kind)) throw new CommandError(`${dir} holds a ${nodes[0]!.kind}: use "tessera ${nodes[0]!.kind}"`);
+  return nodes;
 }
 
 /** Returns the nodes of DIR without those that have been removed from the cluster, which know no owner of any slot. */
@@ -113,6 +129,7 @@ export function readLocalNode(directory: string): LocalNode {
   const password = values.requirepass;
   const port = values.port || values['tls-port'];
   return {
+    kind: values.group.length > 0 ? 'group' : 'cluster',
     host: hostOf(values.bind),
     port,
     busPort: values['cluster-port'] || port + busPortOffset,

@@ -1,4 +1,4 @@
-/** Returns what a person can do with a running cluster, as commands to copy. */
+/** Returns what a person can do with a running cluster or group, as commands to copy. */
 import type { KeptData, LocalNode } from './local-nodes.ts';
 import type { Paint } from './table.ts';
 
@@ -8,13 +8,13 @@ const notes: Readonly<Record<KeptData, readonly string[]>> = {
   nothing: ['', 'To keep data in files: create … -- --appendonly yes'],
 };
 
-export function nextSteps({ host, port, kept, access }: LocalNode, dir: string, paint: Paint): string[] {
+export function nextSteps({ kind, host, port, kept, access }: LocalNode, dir: string, paint: Paint): string[] {
   const password = access.login === undefined ? '' : ' --askpass';
   const { certFile = '', keyFile = '', caFile = '' } = access.tls ?? {};
   const tls = access.tls === undefined ? '' : ` --tls --cert ${shellWord(certFile)} --key ${shellWord(keyFile)} --cacert ${shellWord(caFile)}`;
-  const self = `${selfName(process.env['npm_lifecycle_event'])} cluster`;
+  const self = `${selfName(process.env['npm_lifecycle_event'])} ${kind}`;
   const steps = [
-    [`redis-cli -c -h ${host} -p ${port}${tls}${password}`, 'use it'],
+    [`redis-cli${kind === 'cluster' ? ' -c' : ''} -h ${host} -p ${port}${tls}${password}`, 'use it'],
     [`${self} status --dir ${shellWord(dir)}`, 'look at it'],
     [`${self} stop --dir ${shellWord(dir)}`, kept === 'nothing' ? 'stop it; the data is in memory only' : 'stop it; start it again with start'],
   ] as const;

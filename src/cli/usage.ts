@@ -1,4 +1,4 @@
-/** The help texts of `tessera cluster` and `tessera backup`, and the errors that they end with. */
+/** The help texts of `tessera cluster`, `tessera group` and `tessera backup`, and the errors that they end with. */
 
 /** The arguments make no sense. The message is shown with a hint at --help, and the exit code is 2. */
 export class UsageError extends Error {
@@ -53,6 +53,42 @@ Options of status:
       --shards         a line for each shard, however many there are
       --json           everything it knows, for programs
   -s, --socket PATH    ask the node at this unix socket first
+      --user NAME, -a, --pass PASSWORD (or REDISCLI_AUTH in the environment)
+      --tls, --cacert FILE, --cert FILE, --key FILE, --sni NAME, --insecure
+`;
+
+export const groupUsage = `Usage: tessera group create --dir DIR [--members 3] [--witness] [--base-port 7000] [--shards N]
+                            [--tls …] [-- directives]
+       tessera group status HOST:PORT | --dir DIR
+       tessera group stop --dir DIR
+       tessera group start --dir DIR
+       tessera group add | remove HOST:PORT MEMBER:PORT
+       tessera group failover HOST:PORT [MEMBER:PORT]
+
+A group is one primary and its replicas, which elect a new primary and lose no acknowledged write.
+HOST:PORT is any of its members; --dir DIR or --socket PATH can stand in its place.
+
+create    makes a group on this machine: a member on each port from the base port on, in DIR/<port>.
+          The directives are for every member: -- --maxmemory 1gb --appendonly yes
+          --http-port P among them gives the first member P, and the others the next ports.
+stop      stops the members of DIR; their files stay.
+start     starts the members of DIR that do not run.
+status    draws who leads, who is in sync, and the lag. Exit code 0: it is well, 1: it is not.
+add       makes a server a member. Start it first, with a --group that names all members and itself.
+remove    takes a member out, also one that is gone.
+failover  has the primary hand its role to the member, or to any that is in sync.
+
+Options of create:
+  -d, --dir DIR        directory of the group; it must be empty, or not there yet
+  -n, --members N      3 or 5 (3)
+      --witness        the last member votes and holds no data
+  -p, --base-port P    port of the first member; the others have the next ones (7000)
+      --shards N       shards of each member (the cores of this machine, dealt out over the members)
+      --tls            clients and members talk over TLS alone, with certificates that you have:
+                       --tls-cert-file FILE --tls-key-file FILE --tls-ca-cert-file FILE
+
+Options of status, add, remove and failover:
+      --json           status for programs
       --user NAME, -a, --pass PASSWORD (or REDISCLI_AUTH in the environment)
       --tls, --cacert FILE, --cert FILE, --key FILE, --sni NAME, --insecure
 `;

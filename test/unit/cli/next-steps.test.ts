@@ -8,7 +8,7 @@ describe('what can be done with a cluster', () => {
     ['snapshots', '# stop it; start it again with start', ['', 'A stop saves the data. To keep every write even when a node dies: create … -- --appendonly yes']],
     ['nothing', '# stop it; the data is in memory only', ['', 'To keep data in files: create … -- --appendonly yes']],
   ] as const)('tells what becomes of the data where files have: %s', (kept, stop, note) => {
-    const lines = nextSteps({ host: '127.0.0.1', port: 7000, kept, access: {} } as LocalNode, '/c', (_, text) => text);
+    const lines = nextSteps({ kind: 'cluster', host: '127.0.0.1', port: 7000, kept, access: {} } as LocalNode, '/c', (_, text) => text);
     expect(lines[2]).toContain(stop);
     expect(lines.slice(3)).toEqual(note);
   });

@@ -1,33 +1,16 @@
-/** Runs `tessera cluster start`: starts the nodes of a directory that are not running, and waits until all nodes agree again. */
+/** Runs `start` for a cluster or a group: starts the nodes of a directory that are not running, and waits until all work together again. */
 import { addressText } from './cluster-view.ts';
-import { untilAgreed } from './form-cluster.ts';
-import { interruptible } from './interrupt.ts';
-import { Launcher } from './launcher.ts';
-import { readLocalMembers } from './local-nodes.ts';
+import { launch, type Settle } from './launcher.ts';
 import type { LocalNode } from './local-nodes.ts';
 import { stateOfNode } from './local-process.ts';
-import { nextSteps } from './next-steps.ts';
 import type { Terminal } from './terminal.ts';
 import { CommandError } from './usage.ts';
 
-export async function startCluster(dir: string, { say, paint }: Terminal): Promise<void> {
-  const { nodes, stopped } = await findStopped(readLocalMembers(dir));
+export async function startStopped(all: readonly LocalNode[], { say }: Terminal, settle: Settle): Promise<void> {
+  const { nodes, stopped } = await findStopped(all);
   if (stopped.length === 0) return say(`All ${nodes.length} nodes run already.`);
   say(`Starting ${stopped.map(({ host, port }) => addressText(host, port)).join(', ')}`);
-  const launcher = new Launcher();
-  try {
-    await interruptible(async (signal) => {
-      await Promise.all(stopped.map((node) => launcher.start(node, signal)));
-      say('Waiting until all nodes agree');
-      await untilAgreed(nodes, signal);
-    });
-  } catch (error) {
-    await launcher.takeBack();
-    throw error;
-  }
-  launcher.letGo();
-  say(`The cluster is ok.\n`);
-  for (const line of nextSteps(nodes[0]!, dir, paint)) say(line);
+  for (const line of await launch(stopped, (_, signal, pids) => settle(nodes, signal, pids))) say(line);
 }
 
 /** Returns all nodes, and those of them that are not running. A running node has the address at which it answers. */

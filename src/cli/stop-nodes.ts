@@ -1,15 +1,15 @@
-/** Runs `tessera cluster stop`: stops each process in order that has proved to be a node of the directory. */
+/** Runs `stop` for a cluster or a group: stops each process in order that has proved to be a node of the directory. */
 import { addressText } from './cluster-view.ts';
 import { readLocalNodes } from './local-nodes.ts';
-import type { LocalNode } from './local-nodes.ts';
+import type { Kind, LocalNode } from './local-nodes.ts';
 import { stateOfNode, untilGone } from './local-process.ts';
 import type { Terminal } from './terminal.ts';
 import { CommandError } from './usage.ts';
 
 const stopMsMax = 60_000;
 
-export async function stopCluster(dir: string, { say, complain }: Terminal): Promise<void> {
-  const nodes = readLocalNodes(dir);
+export async function stopNodes(dir: string, kind: Kind, { say, complain }: Terminal): Promise<void> {
+  const nodes = readLocalNodes(dir, kind);
   const outcomes = await Promise.all(nodes.map(stopNode));
   for (const { name, text, isFine } of outcomes) (isFine ? say : complain)(`  ${name}  ${text}`);
   if (outcomes.some(({ isFine }) => !isFine)) throw new CommandError('not all nodes are stopped');

@@ -1,0 +1,88 @@
+/** Collects what `tessera group status` shows: the group as its primary sees it, or else the member that was named, and each member's own figures. */
+import type { GroupMember, GroupState } from '../../health/group-state.ts';
+import type { Problem } from '../../health/problem.ts';
+import { parseAddress, type StatusRequest } from '../arguments.ts';
+import { type Seed, seedName } from '../collect-cluster.ts';
+import { type Access, type Address, isErrorReply, memberAccess } from '../connect.ts';
+import { readLocalNodes } from '../local-nodes.ts';
+import { figuresOf, type NodeFigures } from '../node-figures.ts';
+import { firstContactReason, reasonOf } from '../reason.ts';
+import { CommandError } from '../usage.ts';
+import { type Answer, askGroup, NoMemberError } from './ask-group.ts';
+
+export interface GroupStatus extends Pick<GroupState, 'name' | 'epoch' | 'primary'> {
+  /** Whether there is a primary and nothing needs to be repaired. */
+  readonly isWell: boolean;
+  /** The member whose view this is. */
+  readonly seenBy: string;
+  readonly members: readonly MemberStatus[];
+  readonly problems: readonly string[];
+}
+
+export interface MemberStatus extends GroupMember {
+  /** Null if the member has not answered this command. */
+  readonly figures: NodeFigures | null;
+}
+
+/** The member that has answered first, and how it was reached. */
+export interface Contact extends Seed {
+  readonly answer: Answer;
+}
+
+/** Returns whom to ask first. A login that the user gives takes precedence over those in a directory's files. */
+export function seedsOf({ from, access }: Pick<StatusRequest, 'from' | 'access'>): Seed[] {
+  return 'dir' in from ? readLocalNodes(from.dir, 'group').map((node) => ({ address: node, access: { ...node.access, ...access } })) : [{ address: from, access }];
+}
+
+/** Resolves with the seed that knows most: one that has a primary, in the latest epoch. Throws CommandError if none answers. */
+export async function contact(seeds: readonly Seed[]): Promise<Contact> {
+  const results = await Promise.allSettled(seeds.map(async (seed) => ({ ...seed, answer: await askGroup(seed.address, seed.access) })));
+  const rank = ({ answer: { group } }: Contact): number => 2 * group.epoch + Number(group.primary !== null);
+  const [best] = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : [])).toSorted((a, b) => rank(b) - rank(a));
+  if (best !== undefined) return best;
+  throw new CommandError(seeds.map(({ address, access }, index) => {
+    const { reason } = results[index] as PromiseRejectedResult;
+    const hasAnswered = isErrorReply(reason) || reason instanceof NoMemberError;
+    return `${hasAnswered ? '' : 'no answer from '}${seedName(address)}: ${firstContactReason(reason, access.tls !== undefined)}`;
+  }).join('\n    '));
+}
+
+/** Returns how to reach a member. The contact is reached as before, since its name in the list may not be known here. */
+export function wayTo(member: string, { address, access, answer }: Contact): readonly [Address, Access] {
+  return member === answer.group.myself ? [address, access] : [parseAddress(member), memberAccess(access)];
+}
+
+export async function collectGroup(seeds: readonly Seed[]): Promise<GroupStatus> {
+  const first = await contact(seeds);
+  const answers = new Map(await Promise.all(first.answer.group.members.map(async ({ address }) =>
+    [address, address === first.answer.group.myself ? first.answer : await askGroup(...wayTo(address, first)).catch(reasonOf)] as const)));
+  return statusOf(first.answer, answers);
+}
+
+/** `answers` has each member's, or why there is none. */
+export function statusOf(first: Answer, answers: ReadonlyMap<string, Answer | string>): GroupStatus {
+  const answered = [...answers.values()].filter((answer) => typeof answer !== 'string');
+  const [seen = first] = answered.filter(({ group }) => group.state === 'leading').toSorted((a, b) => b.group.epoch - a.group.epoch);
+  const { name, epoch, primary, myself, members } = seen.group;
+  const problems = [
+    ...seen.health.problems.filter(({ scope }) => scope === 'group').map(problemText),
+    ...members.flatMap(({ address, isReachable }) => {
+      const answer = answers.get(address) ?? 'it has just joined';
+      if (typeof answer === 'string') return isReachable ? [`${address} cannot be asked from here: ${answer}`] : [];
+      // What it says of the group only matters if it serves no clients although there is a primary.
+      const own = answer.health.problems.filter(({ scope, level }) => level !== 'advice' && (scope === 'node' || (level === 'down' && primary !== null)));
+      return own.map(({ summary }) => `${address}: ${summary}`);
+    }),
+  ];
+  return {
+    name, isWell: problems.length === 0, epoch, primary, seenBy: myself, problems,
+    members: members.map((member) => {
+      const answer = answers.get(member.address);
+      return { ...member, figures: typeof answer === 'object' ? figuresOf(answer.info) : null };
+    }),
+  };
+}
+
+function problemText({ level, summary, detail }: Problem): string {
+  return level === 'down' ? `${summary}. ${detail}` : summary;
+}

@@ -1,0 +1,33 @@
+/** Draws a group for a terminal: who leads, who is in sync, the lag, and each member's load. */
+import { formatAmount, formatCount, plural } from '../amounts.ts';
+import { problemLines } from '../draw-cluster.ts';
+import { type Column, type Part, paintParts, type StretchCell, tableLines } from '../table.ts';
+import type { Terminal } from '../terminal.ts';
+import type { GroupStatus, MemberStatus } from './collect-group.ts';
+
+const roles = ['primary', 'replica', 'witness'];
+const columns: readonly Column[] = [
+  { title: 'MEMBER' }, { title: 'ROLE' }, { title: 'STATE' },
+  ...['LAG', 'KEYS', 'MEMORY', 'OPS/S', 'CLIENTS'].map((title) => ({ title, align: 'right' as const })), { title: 'VERSION' },
+];
+
+export function drawGroup(status: GroupStatus, { width, paint }: Pick<Terminal, 'width' | 'paint'>): string[] {
+  const rows = status.members.toSorted((a, b) => roles.indexOf(a.role) - roles.indexOf(b.role)).map(rowOf);
+  return [paintParts(headLine(status), paint), '', ...tableLines(columns, rows, width, paint), ...problemLines(status.problems, paint)];
+}
+
+function headLine({ name, isWell, primary, members, epoch }: GroupStatus): Part[] {
+  const [style, words] = isWell ? ['green', 'ok'] as const : primary === null ? ['red', 'down'] as const : ['yellow', 'ok, see below'] as const;
+  const copies = members.filter(({ role }) => role !== 'witness');
+  const facts = [name, plural(members.length, 'member'), `${copies.filter(({ isInSync }) => isInSync).length} of ${copies.length} copies in sync`, `epoch ${epoch}`];
+  return [[style, '●'], ' Group ', [style, words], ['dim', ` · ${facts.join(' · ')}`]];
+}
+
+function rowOf({ address, role, condition, lagBytes, figures }: MemberStatus): StretchCell[] {
+  const style = condition === 'unreachable' ? 'red' : condition === 'not in sync' ? 'yellow' : 'green';
+  const lag = role === 'replica' && lagBytes !== null ? formatAmount(lagBytes) : '';
+  const about: StretchCell[] = [condition === 'leads' ? ['bold', address] : address, role, [style, condition], lag];
+  if (figures === null) return about;
+  const data = role === 'witness' ? ['', ''] : [formatCount(figures.keys), formatAmount(figures.usedBytes)];
+  return [...about, ...data, formatCount(figures.opsPerSecond), formatCount(figures.clients), figures.server];
+}

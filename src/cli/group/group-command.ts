@@ -1,0 +1,44 @@
+/** Runs `tessera group …`. Exit codes: 0 all is well, 1 the command failed or the group is not well, 2 wrong arguments. */
+import { withClient } from '../connect.ts';
+import { reasonOf } from '../reason.ts';
+import { runCommand } from '../run-command.ts';
+import { stopNodes } from '../stop-nodes.ts';
+import type { Terminal } from '../terminal.ts';
+import { CommandError, groupUsage } from '../usage.ts';
+import { collectGroup, contact, seedsOf, wayTo } from './collect-group.ts';
+import { drawGroup } from './draw-group.ts';
+import { type ChangeRequest, parseGroupArguments } from './group-arguments.ts';
+import { createGroup, startGroup } from './local-group.ts';
+
+/** Runs the command. `argv` has the words after `tessera group`. */
+export async function runGroupCommand(argv: readonly string[]): Promise<void> {
+  await runCommand('group', argv, async (terminal) => {
+    const request = parseGroupArguments(argv, process.env);
+    if (request.action === 'status') {
+      const status = await collectGroup(seedsOf(request));
+      for (const line of request.asJson ? [JSON.stringify(status, undefined, 2)] : drawGroup(status, terminal)) terminal.say(line);
+      return status.isWell;
+    }
+    if (request.action === 'help') terminal.say(groupUsage.trimEnd());
+    else if (request.action === 'create') await createGroup(request, terminal);
+    else if ('member' in request) await changeGroup(request, terminal);
+    else if (request.action === 'start') await startGroup(request.dir, terminal);
+    else await stopNodes(request.dir, 'group', terminal);
+    return true;
+  });
+}
+
+/** Sends GROUP ADD, REMOVE or FAILOVER to the primary, and draws the group as it is afterwards. */
+async function changeGroup(request: ChangeRequest, terminal: Terminal): Promise<void> {
+  const first = await contact(seedsOf(request));
+  const { primary, error, members } = first.answer.group;
+  if (primary === null) throw new CommandError(`the group has no primary: ${error}`);
+  const words = ['GROUP', request.action.toUpperCase(), ...(request.member === undefined ? [] : [request.member])];
+  const [address, access] = wayTo(primary, first);
+  await withClient(address, { ...access, silenceMsMax: 0 }, (client) => client.call(...words)).catch((failure: unknown) => {
+    throw new CommandError(`${words.join(' ')} on ${primary}: ${reasonOf(failure)}`, { cause: failure });
+  });
+  const staying = members.filter((member) => request.action !== 'remove' || member.address !== request.member).map((member) => wayTo(member.address, first));
+  const status = await collectGroup(staying.map(([where, how]) => ({ address: where, access: how })));
+  for (const line of drawGroup(status, terminal)) terminal.say(line);
+}

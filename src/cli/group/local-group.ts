@@ -1,0 +1,44 @@
+/** Runs `tessera group create` and `start`, for a group in a directory of this machine. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { addressText } from '../cluster-view.ts';
+import { createNodes } from '../create-nodes.ts';
+import { type LocalNode, readLocalNodes } from '../local-nodes.ts';
+import { nextSteps } from '../next-steps.ts';
+import { startStopped } from '../start-nodes.ts';
+import type { Terminal } from '../terminal.ts';
+import { CommandError } from '../usage.ts';
+import { collectGroup, type GroupStatus } from './collect-group.ts';
+import { drawGroup } from './draw-group.ts';
+import type { CreateGroupRequest } from './group-arguments.ts';
+
+const askAgainMs = 100;
+/** Replicas may have to copy all data first. */
+const wellMsMax = 120_000;
+
+export async function createGroup(request: CreateGroupRequest, terminal: Terminal): Promise<void> {
+  const { memberCount, hasWitness, basePort } = request;
+  const ports = Array.from({ length: memberCount }, (_, index) => basePort + index);
+  const places = ports.map((port) => ({ port, group: { ports, isWitness: hasWitness && port === ports.at(-1) } }));
+  await createNodes('group', request, places, terminal, async (nodes, signal) => {
+    terminal.say('Waiting until they have elected a primary');
+    return ['', ...drawGroup(await untilWell(nodes, signal), terminal)];
+  });
+}
+
+export async function startGroup(dir: string, terminal: Terminal): Promise<void> {
+  await startStopped(readLocalNodes(dir, 'group'), terminal, async (nodes, signal) => {
+    terminal.say('Waiting until there is a primary, and its replicas are in sync');
+    return ['', ...drawGroup(await untilWell(nodes, signal), terminal), '', ...nextSteps(nodes[0]!, dir, terminal.paint)];
+  });
+}
+
+/** Waits until there is a primary, and those of `nodes` that are members answer and are in sync. */
+async function untilWell(nodes: readonly LocalNode[], signal: AbortSignal): Promise<GroupStatus> {
+  const addresses = new Set(nodes.map(({ host, port }) => addressText(host, port)));
+  for (const endMs = performance.now() + wellMsMax; ; await delay(askAgainMs, undefined, { signal })) {
+    const status = await collectGroup(nodes.map((node) => ({ address: node, access: node.access })));
+    const own = status.members.filter(({ address }) => addresses.has(address));
+    if (status.isWell || (status.primary !== null && own.length < status.members.length && own.every(({ isReachable }) => isReachable))) return status;
+    if (performance.now() > endMs) throw new CommandError(`the group is not well after ${wellMsMax / 1000} s:\n    ${status.problems.join('\n    ')}`);
+  }
+}

@@ -1,0 +1,40 @@
+/** Runs `tessera cluster create` and `start`, for a cluster in a directory of this machine. */
+import type { CreateRequest } from './arguments.ts';
+import { addressText } from './cluster-view.ts';
+import { createNodes } from './create-nodes.ts';
+import { formCluster, untilAgreed } from './form-cluster.ts';
+import { type LocalNode, readLocalMembers } from './local-nodes.ts';
+import { nextSteps } from './next-steps.ts';
+import { evenRanges, rangesText } from './slot-ranges.ts';
+import { startStopped } from './start-nodes.ts';
+import { tableLines } from './table.ts';
+import type { Terminal } from './terminal.ts';
+
+/** A cluster with fewer primaries than these has no majority left to declare one of them failed. */
+const nodeCountForMajority = 3;
+
+export async function createCluster(request: CreateRequest, terminal: Terminal): Promise<void> {
+  const { nodeCount, replicaCount, basePort, baseBusPort } = request;
+  const places = Array.from({ length: nodeCount * (1 + replicaCount) }, (_, index) => ({ port: basePort + index, busPort: baseBusPort + index }));
+  await createNodes('cluster', request, places, terminal, async (nodes, signal, pids) => {
+    terminal.say('Joining them, and waiting until all agree');
+    await formCluster(nodes, signal, nodeCount);
+    return ['', ...nodeTable(nodes, nodeCount, pids, terminal)];
+  });
+  if (nodeCount < nodeCountForMajority) terminal.say('\nWith fewer than 3 nodes there is no majority that could tell that one has failed.');
+}
+
+export async function startCluster(dir: string, terminal: Terminal): Promise<void> {
+  await startStopped(readLocalMembers(dir), terminal, async (nodes, signal) => {
+    terminal.say('Waiting until all nodes agree');
+    await untilAgreed(nodes, signal);
+    return ['The cluster is ok.', '', ...nextSteps(nodes[0]!, dir, terminal.paint)];
+  });
+}
+
+function nodeTable(nodes: readonly LocalNode[], primaryCount: number, pids: readonly number[], { width, paint }: Terminal): string[] {
+  const ranges = evenRanges(primaryCount);
+  const share = (index: number): string => (index < primaryCount ? rangesText([ranges[index]!]) : `replica of ${nodes[index % primaryCount]!.port}`);
+  const rows = nodes.map(({ host, port }, index) => [['bold', addressText(host, port)] as const, share(index), String(pids[index])]);
+  return tableLines([{ title: 'NODE' }, { title: 'SLOTS' }, { title: 'PROCESS' }], rows, width, paint);
+}

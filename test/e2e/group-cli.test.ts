@@ -1,0 +1,40 @@
+/** `tessera group`, as a person uses it: create, status, failover, stop and start. */
+import { afterAll, expect, test } from 'vitest';
+import { withClient } from '../../src/cli/connect.ts';
+import { claimPortRow } from '../support/free-port.ts';
+import { until } from '../support/until.ts';
+import { newRoot, type Outcome, processesIn, runProgram } from './cluster-command.ts';
+
+const dir = newRoot();
+const access = { login: { user: undefined, password: 'open sesame' }, silenceMsMax: 0 };
+const group = (...words: string[]): Promise<Outcome> => runProgram(['group', ...words]);
+
+afterAll(async () => {
+  for (const pid of processesIn(dir)) process.kill(pid, 'SIGKILL');
+  await until('no process is left', () => processesIn(dir).length === 0);
+});
+
+test('a group is made by one command, fails over, and has its data after a stop and a start', async () => {
+  const port = await claimPortRow(3);
+  const call = (...words: string[]): Promise<unknown> => withClient({ host: '127.0.0.1', port }, access, (client) => client.call(...words));
+  // With this timeout a busy machine causes no election.
+  const created = await group('create', dir, '--witness', '-p', String(port), '--', '--requirepass', 'open sesame', '--group-timeout', '3000');
+  expect(created).toMatchObject({ code: 0, errors: '' });
+  expect(created.output).toMatch(new RegExp(`127\\.0\\.0\\.1:${port + 2} +witness +votes`));
+  expect(created.output).toContain(`tessera group stop --dir ${dir}`);
+  expect(await call('SET', 'job', '1')).toBe('OK');
+
+  const replica = /(\S+) +replica +in sync/.exec(created.output)![1]!;
+  expect(await group('failover', `127.0.0.1:${port + 2}`, replica, '-a', 'open sesame')).toMatchObject({ code: 0, errors: '', output: expect.stringMatching(`${replica} +primary +leads`) });
+  expect(await runProgram(['cluster', 'stop', dir])).toMatchObject({ code: 1, errors: `tessera cluster: ${dir} holds a group: use "tessera group"\n` });
+
+  expect(await group('stop', dir)).toMatchObject({ code: 0, errors: '' });
+  expect(processesIn(dir)).toEqual([]);
+  const stopped = await group('status', '--dir', dir, '--json');
+  expect([stopped.code, JSON.parse(stopped.output).error]).toEqual([1, expect.stringContaining('Connection refused')]);
+
+  expect(await group('start', dir)).toMatchObject({ code: 0, errors: '' });
+  expect(await call('GET', 'job')).toBe('1');
+  const status = await group('status', '--dir', dir, '--json');
+  expect(JSON.parse(status.output)).toMatchObject({ isWell: status.code === 0, members: [{ figures: { keys: 1 } }, { figures: { keys: 1 } }, { role: 'witness' }] });
+});

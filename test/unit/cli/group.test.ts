@@ -1,0 +1,73 @@
+/** The arguments of `tessera group`, and what `status` makes of the members' answers. */
+import { expect, test } from 'vitest';
+import type { Answer } from '../../../src/cli/group/ask-group.ts';
+import { statusOf } from '../../../src/cli/group/collect-group.ts';
+import { drawGroup } from '../../../src/cli/group/draw-group.ts';
+import { parseGroupArguments } from '../../../src/cli/group/group-arguments.ts';
+import { groupStateOf } from '../../../src/health/group-state.ts';
+import { healthOf } from '../../../src/health/health.ts';
+import { fieldsOf } from '../../../src/health/info-fields.ts';
+
+const parse = (line: string): unknown => parseGroupArguments(line.split(' '), {});
+
+test.each([
+  ['create g', { dir: 'g', memberCount: 3, hasWitness: false, basePort: 7000 }],
+  ['create -d g -n 5 --witness -p 65531 -- --appendonly yes', { memberCount: 5, hasWitness: true, basePort: 65_531, directives: ['appendonly "yes"'] }],
+  ['status a:1 --json -a secret', { from: { host: 'a', port: 1 }, asJson: true, access: { login: { password: 'secret' } } }],
+  ['add a:1 [::1]:2', { action: 'add', from: { host: 'a', port: 1 }, member: '[::1]:2' }],
+  ['remove --dir g b:2', { action: 'remove', from: { dir: 'g' }, member: 'b:2' }],
+  ['failover a:1', { action: 'failover', member: undefined }],
+  ['stop g', { action: 'stop', dir: 'g' }],
+  ['add --help', { action: 'help' }],
+])('reads %s', (line, request) => {
+  expect(parse(line)).toMatchObject(request);
+});
+
+test.each([
+  ['create g -n 4', "--members is 3 or 5, not '4'"],
+  ['create g -p 65534', '--base-port is a number from 1 to 65533'],
+  ['add a:1', 'add needs the group and the member'],
+  ['remove a:1 b', "'b' is no HOST:PORT"],
+  ['failover', 'failover of what?'],
+  ['failover a:1 b:2 c:3', "'c:3' is one word too many"],
+  ['rebalance a:1', "there is no 'rebalance'"],
+])('refuses %s', (line, message) => {
+  expect(() => parse(line)).toThrow(message);
+});
+
+const members = ['member0:address=c:1,role=witness,reachable=1,in_sync=0', 'member1:address=a:1,role=primary,reachable=1,in_sync=1', 'member2:address=b:1,role=replica,reachable=1,in_sync=1,lag_bytes=2048'];
+
+function answerOf(myself: string, ...lines: string[]): Answer {
+  const text = [
+    'tessera_version:0.1.0', 'db0:keys=12', 'used_memory:1048576', 'connected_clients:4', 'group_name:shop', `group_myself:${myself}`, 'group_epoch:2', 'group_primary:a:1',
+    `group_state:${myself === 'a:1' ? 'leading' : 'following'}`, ...members, ...lines,
+  ].join('\r\n');
+  return { group: groupStateOf(fieldsOf(text))!, health: healthOf({ info: text }), info: fieldsOf(text) };
+}
+
+/** Returns the status as it is when c:1 is asked first. */
+function statusWith(changes: Record<string, Answer | string>): ReturnType<typeof statusOf> {
+  const answers = { 'a:1': answerOf('a:1'), 'b:1': answerOf('b:1'), 'c:1': answerOf('c:1'), ...changes };
+  return statusOf(answers['c:1'], new Map(Object.entries(answers)));
+}
+
+test('a group that is well is drawn as its primary sees it', () => {
+  expect(statusWith({})).toMatchObject({ isWell: true, seenBy: 'a:1' });
+  expect(drawGroup(statusWith({}), { width: 100, paint: (_, text) => text })).toEqual([
+    '● Group ok · shop · 3 members · 2 of 2 copies in sync · epoch 2',
+    '',
+    '  MEMBER  ROLE     STATE      LAG  KEYS  MEMORY  OPS/S  CLIENTS  VERSION',
+    '  a:1     primary  leads             12   1.00M      0        3  Tessera 0.1.0',
+    '  b:1     replica  in sync  2.00K    12   1.00M      0        3  Tessera 0.1.0',
+    '  c:1     witness  votes                             0        3  Tessera 0.1.0',
+  ]);
+});
+
+test.each<[string, Record<string, Answer | string>, string[]]>([
+  ['is gone', { 'a:1': answerOf('a:1', 'member2:address=b:1,role=replica,reachable=0,in_sync=0'), 'b:1': 'Connection refused' }, ['the replica b:1 does not answer']],
+  ['answers the primary only', { 'b:1': 'Connection refused' }, ['b:1 cannot be asked from here: Connection refused']],
+  ['has a full disk', { 'b:1': answerOf('b:1', 'aof_last_write_status:err') }, ['b:1: the append-only files cannot be written']],
+  ['serves nobody', { 'b:1': answerOf('b:1', 'group_state:electing', 'group_primary:') }, ['b:1: the group has no primary']],
+])('a group is not well if a member %s', (_, changes, problems) => {
+  expect(statusWith(changes)).toMatchObject({ isWell: false, primary: 'a:1', problems });
+});
