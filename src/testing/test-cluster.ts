@@ -1,10 +1,9 @@
 /** A cluster of real nodes for tests. It is formed over their ports, in the same way as `tessera cluster create` does it. */
-import { setTimeout as delay } from 'node:timers/promises';
 import { slotOfKey } from '../base/slot-of-key.ts';
 import { formCluster } from '../cli/form-cluster.ts';
 import type { LocalNode } from '../cli/local-nodes.ts';
 import type { Directives } from './directives.ts';
-import type { Duration } from './duration.ts';
+import { allStarted, TestNodes } from './test-nodes.ts';
 import { TestServer } from './test-server.ts';
 import { findDissent, findUnaware, viewOf } from './views.ts';
 import type { View } from './views.ts';
@@ -18,23 +17,14 @@ export interface ClusterOptions extends Directives {
 
 /** The usual node timeout. It is short, so that tests need not wait long until a failure is noticed. */
 const usualNodeTimeoutMs = 1000;
-const askAgainMs = 20;
-/** How long a test waits for the nodes, beside the time that they need to declare a node failed and to take that back. */
-const patienceMsMin = 60_000;
-const nodeTimeoutFactor = 4;
 
-/** One node or several. */
-export type Nodes = TestServer | readonly TestServer[];
-
-export class TestCluster {
+export class TestCluster extends TestNodes {
   /** The primaries, followed by the replicas of the first, the second and so on. */
-  readonly nodes: readonly TestServer[];
+  declare readonly nodes: readonly TestServer[];
   readonly #nodeTimeoutMs: number;
-  /** Pairs of groups of nodes that cannot reach each other. */
-  #cuts: (readonly [readonly TestServer[], readonly TestServer[]])[] = [];
 
   private constructor(nodes: readonly TestServer[], nodeTimeoutMs: number) {
-    this.nodes = nodes;
+    super('cluster', nodes, nodeTimeoutMs);
     this.#nodeTimeoutMs = nodeTimeoutMs;
   }
 
@@ -44,12 +34,10 @@ export class TestCluster {
       ...(directives.requirepass === undefined ? {} : { masterauth: directives.requirepass }),
       ...directives, 'cluster-enabled': true, 'cluster-node-timeout': nodeTimeoutMs,
     };
-    const noticed = async (): Promise<void> => await cluster.#noticed();
-    const started = await Promise.allSettled(Array.from({ length: primaries * (1 + replicas) }, () => TestServer.start(own, noticed)));
-    const nodes = started.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
+    const noticed = async (): Promise<void> => await cluster.noticed();
+    const nodes = await allStarted(Array.from({ length: primaries * (1 + replicas) }, () => TestServer.start(own, noticed)));
     const cluster = new TestCluster(nodes, nodeTimeoutMs);
     try {
-      for (const result of started) if (result.status === 'rejected') throw result.reason;
       await formCluster(nodes.map((node) => cluster.#seen(node)), new AbortController().signal, primaries);
       return cluster;
     } catch (error) {
@@ -77,7 +65,7 @@ export class TestCluster {
   async primaryOf(key: string | Buffer): Promise<TestServer> {
     const slot = slotOfKey(key);
     await this.settled();
-    const views = await Promise.all(this.#answering.map(viewOf));
+    const views = await Promise.all(this.answering.map(viewOf));
     const owner = views.find(({ isServing }) => isServing)?.lines.find(({ slots }) => slots.some(({ start, end }) => start <= slot && slot <= end));
     const primary = this.nodes.find(({ port }) => port === owner?.port);
     if (primary === undefined) throw new Error(`No node serves slot ${slot}`);
@@ -89,25 +77,7 @@ export class TestCluster {
    * all slots.
    */
   async settled(): Promise<void> {
-    await this.#until((views) => findUnaware(views, this.nodes, this.#reaches) ?? findDissent(views, this.nodes, this.#reaches));
-  }
-
-  /**
-   * Breaks the network between `nodes` and all others, or only those in `from`. Clients still reach all nodes. Resolves when both
-   * sides have noticed it.
-   */
-  async cut(nodes: Nodes, from?: Nodes): Promise<void> {
-    const side = [nodes].flat();
-    this.#cuts.push([side, from === undefined ? this.nodes.filter((node) => !side.includes(node)) : [from].flat()]);
-    await this.#tellCuts();
-    await this.#noticed();
-  }
-
-  /** Restores the network between all nodes. Resolves when they have found each other again. */
-  async heal(): Promise<void> {
-    this.#cuts = [];
-    await this.#tellCuts();
-    await this.#noticed();
+    await this.#until((views) => findUnaware(views, this.nodes, this.reaches) ?? findDissent(views, this.nodes, this.reaches));
   }
 
   /** Makes a replica take the place of its primary. Resolves when all nodes agree. */
@@ -129,75 +99,27 @@ export class TestCluster {
 
   /** Removes all keys. */
   async flush(): Promise<void> {
-    const nodes = this.#answering;
+    const nodes = this.answering;
     const roles = await Promise.all(nodes.map((node) => node.command('ROLE') as Promise<readonly string[]>));
     await Promise.all(nodes.filter((_, i) => roles[i]![0] === 'master').map((node) => node.flush()));
   }
 
-  /** Moves the clocks of all nodes forward. */
-  async advanceTime(by: Duration): Promise<void> {
-    await Promise.all(this.#running.map((node) => node.advanceTime(by)));
+  protected async partitionName(node: TestServer): Promise<string> {
+    return String(await node.command('CLUSTER', 'MYID'));
   }
 
-  /** Makes the clocks of all nodes stand still. They still move with `advanceTime`. */
-  async freezeTime(): Promise<void> {
-    await Promise.all(this.#running.map((node) => node.freezeTime()));
+  protected async findUnaware(): Promise<string | undefined> {
+    return findUnaware(await Promise.all(this.answering.map(viewOf)), this.nodes, this.reaches);
   }
 
-  /** Lets the clocks of all nodes go on from where they stand. */
-  async unfreezeTime(): Promise<void> {
-    await Promise.all(this.#running.map((node) => node.unfreezeTime()));
-  }
-
-  async stop(): Promise<void> {
-    await Promise.all(this.nodes.map((node) => node.stop()));
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.stop();
-  }
-
-  get #running(): TestServer[] {
-    return this.nodes.filter(({ isRunning }) => isRunning);
-  }
-
-  get #answering(): TestServer[] {
-    return this.nodes.filter(({ isAnswering }) => isAnswering);
-  }
-
-  readonly #reaches = (one: TestServer, other: TestServer): boolean => one.isAnswering && other.isAnswering
-    && !this.#cuts.some(([side, far]) => (side.includes(one) && far.includes(other)) || (side.includes(other) && far.includes(one)));
-
-  /** Resolves when every node knows which others it reaches, and which not. */
-  async #noticed(): Promise<void> {
-    // A node that was started again does not know of any cut.
-    if (this.#cuts.length > 0) await this.#tellCuts();
-    await this.#until((views) => findUnaware(views, this.nodes, this.#reaches));
-  }
-
-  async #tellCuts(): Promise<void> {
-    const answering = this.#answering;
-    const ids = new Map(await Promise.all(answering.map(async (node) => [node, String(await node.command('CLUSTER', 'MYID'))] as const)));
-    await Promise.all(answering.map((node) => {
-      const missed = answering.filter((other) => other !== node && !this.#reaches(node, other));
-      return node.command('DEBUG', 'PARTITION', ...missed.map((other) => ids.get(other)!));
-    }));
-  }
-
-  /** Waits until `find` finds no objection any more. */
+  /** Waits until `find` finds no objection in the nodes' views any more. */
   async #until(find: (views: readonly View[]) => string | undefined): Promise<void> {
-    const patienceMs = patienceMsMin + nodeTimeoutFactor * this.#nodeTimeoutMs;
-    for (const endMs = performance.now() + patienceMs; ; await delay(askAgainMs)) {
-      // Another node may be killed meanwhile, so errors count as objections.
-      const objection = await Promise.all(this.#answering.map(viewOf)).then(find, (error: Error) => error.message);
-      if (objection === undefined) return;
-      if (performance.now() > endMs) throw new Error(`The cluster does not settle within ${patienceMs / 1000} s: ${objection}`);
-    }
+    await this.until(async () => find(await Promise.all(this.answering.map(viewOf))));
   }
 
   #seen({ host, port, busPort, access }: TestServer): LocalNode {
     const files = { directory: '', confPath: '', pidPath: '', logPath: '', nodesPath: '' };
-    return { host, port, busPort, access, nodeTimeoutMs: this.#nodeTimeoutMs, kept: 'nothing', ...files };
+    return { kind: 'cluster', host, port, busPort, access, nodeTimeoutMs: this.#nodeTimeoutMs, kept: 'nothing', ...files };
   }
 }
 

@@ -15,7 +15,7 @@ export function perThread<T>(name: string, make: () => T): T {
   return keptOn(EventEmitter, name, make);
 }
 
-/** The servers that this file has started with `startServer` or `startCluster`, by port. Stopped ones stay, so that their clients find nobody. */
+/** The servers that this file has started with `startServer`, `startGroup` or `startCluster`, by port. Stopped ones stay, so that their clients find nobody. */
 export function startedServers(): Map<number, Access> {
   return perFile('started-servers', () => new Map());
 }

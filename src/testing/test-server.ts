@@ -9,10 +9,9 @@ import { freePorts } from './free-port.ts';
 import { makeDirectory, ServerProcess } from './server-process.ts';
 import { startedServers } from './test-file.ts';
 
-const host = '127.0.0.1';
+export const host = '127.0.0.1';
 /** How often a start is tried, since somebody else may take the port before the server does. */
-const attemptsMax = 5;
-const portTaken = /Address already in use/;
+export const attemptsMax = 5;
 
 type Noticed = () => Promise<void>;
 
@@ -70,7 +69,7 @@ export class TestServer {
         return server;
       } catch (error) {
         server.#process.removeFiles();
-        if (attempt === attemptsMax || directives.port !== undefined || !portTaken.test((error as Error).message)) throw error;
+        if (attempt === attemptsMax || directives.port !== undefined || !isPortTaken(error)) throw error;
       }
     }
   }
@@ -134,7 +133,7 @@ export class TestServer {
     await this.#process.say('unfreeze');
   }
 
-  /** Makes the server answer nobody, like one that hangs. In a cluster, this resolves when the other nodes have noticed it. */
+  /** Makes the server answer nobody, like one that hangs. In a cluster or group, this resolves when the other nodes have noticed it. */
   async pause(): Promise<void> {
     if (this.#isPaused) return;
     await this.#process.say('hold');
@@ -152,14 +151,14 @@ export class TestServer {
     await this.command('DEBUG', 'SLEEP', String(inMilliseconds(by) / 1000), 'SHARD', String(shard));
   }
 
-  /** Ends the server like a crash: clients lose their connections. In a cluster, this resolves when the other nodes have noticed it. */
+  /** Ends the server like a crash: clients lose their connections. In a cluster or group, this resolves when the other nodes have noticed it. */
   async kill(): Promise<void> {
     await this.#process.kill();
     this.#isPaused = false;
     await this.#noticed();
   }
 
-  /** Starts the server again on the same port, with what it has kept: its data with `appendonly`, and its membership in a cluster. */
+  /** Starts the server again on the same port, with what it has kept: its data with `appendonly`, and its membership in a cluster or group. */
   async restart(): Promise<void> {
     await this.#end();
     this.#process = new ServerProcess(this.#words, this.#directory);
@@ -189,6 +188,10 @@ export class TestServer {
   }
 }
 
-function isYes(value: Directives['tls-http']): boolean {
+export function isPortTaken(error: unknown): boolean {
+  return (error as Error).message.includes('Address already in use');
+}
+
+export function isYes(value: Directives['tls-http']): boolean {
   return value === true || value === 'yes';
 }

@@ -97,24 +97,26 @@ describe('the examples of docs/testing.md', () => {
   });
 
   it.each(['node', process.execPath])('run in the test runner of %s', (node) => {
-    expect(outcome(node, '--test', 'limits.test.mjs', 'cluster.test.mjs')).toBe('passed');
+    expect(outcome(node, '--test', 'limits.test.mjs', 'cluster.test.mjs', ...(node === 'node' ? ['group.test.mjs'] : []))).toBe('passed');
   });
 
   it('run in vitest and jest', () => {
     expect(outcome(process.execPath, 'node_modules/vitest/vitest.mjs', 'run', 'session.test.js')).toBe('passed');
     expect(outcome('node', 'node_modules/jest/bin/jest.js', '--testMatch', '**/queue.test.cjs')).toBe('passed');
-    expect(examples.map(([, name]) => name)).toEqual(['session.test.js', 'limits.test.mjs', 'queue.test.cjs', 'cluster.test.mjs']);
+    expect(examples.map(([, name]) => name)).toEqual(['session.test.js', 'limits.test.mjs', 'queue.test.cjs', 'group.test.mjs', 'cluster.test.mjs']);
   });
 
   it('have types that know the directives and their values', () => {
     writeFileSync(join(application, 'types.mts'), `
-import { startCluster, startServer } from 'tessera-server';
+import { startCluster, startGroup, startServer } from 'tessera-server';
 const server = await startServer({ maxmemory: '1mb', appendfsync: 'always', appendonly: true, databases: 2, save: '' });
 await server.advanceTime({ hours: 1 });
 const cluster = await startCluster({ primaries: 3, 'cluster-node-timeout': server.port });
 await cluster.nodes[0]!.kill();
 await cluster.cut(cluster.nodes[1]!, cluster.nodes);
 await cluster.heal();
+const group = await startGroup({ members: 5, witness: true, 'group-timeout': 300 });
+await group.cut(await group.primary());
 // @ts-expect-error: there is no such policy.
 await startServer({ appendfsync: 'sometimes' });
 // @ts-expect-error: there is no such directive.
