@@ -26,6 +26,7 @@ jobs:
           - { name: moving slots, run: 'sim:core -- --seed $SEED --runs 2000 --moves' }
           - { name: kills, run: 'crash -- --seed $SEED --kills 100' }
           - { name: primaries that end, run: 'crash -- --seed $SEED --primaries 200' }
+          - { name: groups, run: 'crash -- --seed $SEED --group 300 --of tessera' }
           - { name: soak, run: 'soak -- --seed $SEED --seconds 3600' }
           - { name: fuzz, run: 'fuzz -- --seed $SEED --seconds 1800' }
     steps:

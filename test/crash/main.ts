@@ -5,23 +5,31 @@
  * replica, and checks that nothing is lost and both are equal afterwards. Without `--ways` it tries all
  * of them but those of a cluster: agreed,force,takeover,clusterterm.
  *
- * With `--cold` all values are on disk before each command.
+ * With `--cold` all values are on disk before each command of those two.
+ *
+ * `npm run crash -- --group N [--seed S] [--of tessera,sentinel]` has N hosts of groups killed, stopped, paused or cut off under load, and then
+ * those of Redis with Sentinel. It counts the acknowledged writes that are lost, and the time without writes.
  */
+import { redisVersion } from '../support/redis-binary.ts';
 import { startSubject } from '../support/start-server.ts';
 import { toolOptions } from '../support/tool-options.ts';
 import { startColdSubject } from './cold-subject.ts';
 import { POLICIES, runCrashes } from './crash-run.ts';
+import { compareUnderFaults, contestants } from './group/compare.ts';
+import { moveToOwnNetwork } from './group/network.ts';
 import { clusterWays, runPrimaryEnds, ways } from './primary-run.ts';
 
 const { values } = toolOptions(import.meta.filename, {
   options: {
     cold: { type: 'boolean', default: false }, kills: { type: 'string' }, seed: { type: 'string' }, policy: { type: 'string' }, primaries: { type: 'string' }, ways: { type: 'string' },
+    group: { type: 'string' }, of: { type: 'string' },
   },
 });
 const start = values.cold ? startColdSubject : startSubject;
 const seed = Number(values.seed ?? Math.floor(Math.random() * 1e9));
 const onRound = (line: string): void => console.log(line);
-if (values.primaries === undefined) await killAlone();
+if (values.group !== undefined) await failHosts(Number(values.group));
+else if (values.primaries === undefined) await killAlone();
 else await endPrimaries(Number(values.primaries));
 process.exit(0);
 
@@ -43,4 +51,12 @@ async function endPrimaries(count: number): Promise<void> {
   console.log(`seed ${seed}, ${count} ends: ${names.join(', ')}`);
   const acknowledgedCount = await runPrimaryEnds({ seed, count, ways: names, start, onRound });
   console.log(`nothing lost of ${acknowledgedCount} acknowledged writes, and the servers were equal every time`);
+}
+
+async function failHosts(count: number): Promise<void> {
+  if (!Number.isInteger(count) || count < 1) throw new Error('--group is a number of faults');
+  const names = values.of?.split(',') ?? ['tessera', ...(redisVersion() === undefined ? [] : ['sentinel'])];
+  if (!names.every((name) => name in contestants)) throw new Error(`--of are some of ${Object.keys(contestants)}`);
+  moveToOwnNetwork();
+  if (!await compareUnderFaults(names, count, seed)) process.exit(1);
 }
