@@ -11,6 +11,7 @@ import { measureCores } from './cores.ts';
 import { measureFailover } from './failover.ts';
 import { measureFleet } from './fleet.ts';
 import { measureForwarding } from './forwarding.ts';
+import { measureGroup } from './group.ts';
 import { measureHeap } from './heap.ts';
 import { measureHitRate } from './hit-rate.ts';
 import { measureJson } from './json.ts';
@@ -35,7 +36,7 @@ import { measureWholeValues } from './whole-values.ts';
 
 /** The parts of a default run. Those that README quotes come first. */
 export const usualParts = [
-  'throughput', 'memory', 'snapshots', 'cores', 'queues', 'logged', 'failover', 'replication', 'json', 'scripts', 'types', 'hits', 'messages', 'readiness',
+  'throughput', 'memory', 'snapshots', 'cores', 'group', 'queues', 'logged', 'failover', 'replication', 'json', 'scripts', 'types', 'hits', 'messages', 'readiness',
 ];
 
 const [flag, text] = [{ type: 'boolean' }, { type: 'string' }] as const;
@@ -60,6 +61,7 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
     memory: (report) => measureMemory(withPeers(subject(1)), size(1_000_000, values.keys), effort(3), report),
     snapshots: (report) => measureSnapshots(withPeers(subject(2)), size(3_000_000, values.keys), effort(3), report),
     cores: (report) => measureCores(effort(5), report),
+    group: (report) => measureGroup(effort(5), report),
     queues: (report) => measureQueues(withPeers(tessera(1), subject(2)), values['queues-from'] ?? '.', effort(7), report),
     logged: (report) => measureLogged(withPeers(tessera(1), subject(16)), effort(5), report),
     failover: (report) => measureFailover({
