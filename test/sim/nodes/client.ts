@@ -8,7 +8,7 @@ import type { Request, Requests } from './requests.ts';
 import type { Task, World } from './world.ts';
 
 /** Errors that say that a request has had no effect. */
-const refusal = /^(MOVED|ASK|TRYAGAIN|CLUSTERDOWN|READONLY|LOADING|MISCONF|MASTERDOWN|UNBLOCKED|EXECABORT) /;
+const refusal = /^(MOVED|ASK|TRYAGAIN|CLUSTERDOWN|READONLY|LOADING|MISCONF|MASTERDOWN|NOREPLICAS|NOSYNCREPLICAS|UNBLOCKED|EXECABORT) /;
 const redirection = /^(MOVED|ASK) \d+ ([\d.]+):/;
 const confirmMs = 100;
 
@@ -46,8 +46,8 @@ export class Client {
       const isDone = yield* this.send(group, Array.from({ length: Math.floor(scheduler.spread(1, plan.pipelineMax)) }, () => this.#requests.draw(group)));
       this.successCount = isDone ? this.successCount + 1 : 0;
       yield* world.sleep(scheduler.spread(0.05, 5) * (isDone ? 1 : 10));
-      const restedMs = world.nowMs + scheduler.spread(50, 1000);
-      while (world.nowMs < restedMs && world.nowMs > world.rushUntilMs && !this.isStopping) yield* world.sleep(10);
+      do yield* world.rest(scheduler.spread(100, 2000));
+      while (world.isHalted);
     }
     this.close();
   }

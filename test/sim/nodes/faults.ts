@@ -28,6 +28,7 @@ export interface Fault {
   readonly play: (scene: Scene) => Task<unknown>;
 }
 
+const healthy = { roomBytes: Infinity, fileBytesMax: Infinity, errorChance: 0, syncMsMax: 1, delayMsMax: 0.5, lossChance: 0 };
 const replicated = ['pair', 'cluster'] as const;
 
 export const faults: readonly Fault[] = [
@@ -51,6 +52,7 @@ export const faults: readonly Fault[] = [
   { name: 'DEBUG RELOAD', weight: 1, topologies: ['single'], play: reload },
   { name: 'CONFIG SET appendfsync', weight: 2, play: changePolicy },
   { name: 'CONFIG SET appendonly', weight: 2, play: switchLog },
+  { name: 'CONFIG SET min-replicas-to-write', weight: 1, play: refuseWrites },
   { name: 'CLIENT PAUSE', weight: 2, play: pause },
   { name: 'CLIENT KILL', weight: 1, play: ({ world, node }) => node.ask(['CLIENT', 'KILL', 'TYPE', world.scheduler.pick(['normal', 'replica', 'master'])]) },
   { name: 'FAILOVER', weight: 6, topologies: ['pair'], play: changePlaces },
@@ -114,12 +116,11 @@ function* stall({ world, node }: Scene, isWhole: boolean): Task {
   yield* world.sleep(ms);
 }
 
-/** Gives some fields other values for a while. The episode's end restores those that faults have changed at the same time. */
+/** Gives some fields of a disk or the network other values for a while. */
 function* change<Target extends object>(world: World, target: Target, values: Partial<Target>, forMs = drawMs(world)): Task {
-  const before = Object.fromEntries(Object.keys(values).map((name) => [name, Reflect.get(target, name)]));
   Object.assign(target, values);
   yield* world.sleep(forMs);
-  Object.assign(target, before);
+  Object.assign(target, Object.fromEntries(Object.keys(values).map((name) => [name, Reflect.get(healthy, name)])));
 }
 
 function* harmDisk({ world, node }: Scene, values: Partial<Disk>, forMs?: number): Task {
@@ -187,6 +188,13 @@ function* changePolicy({ world, node }: Scene): Task {
   }
 }
 
+function* refuseWrites({ world, node }: Scene): Task {
+  node.isSimple = false;
+  yield* node.ask(['CONFIG', 'SET', 'min-replicas-to-write', 9]);
+  yield* world.sleep(world.scheduler.spread(5, 50));
+  yield* node.insist(['CONFIG', 'SET', 'min-replicas-to-write', 0]);
+}
+
 /** Turns the AOF off and on again. */
 function* switchLog({ world, node }: Scene): Task {
   if (node.unloggedSinceMs < Infinity) return;
@@ -219,8 +227,9 @@ function* failOver({ world, node, pairs, isAlone }: Scene): Task {
   // Primaries do not vote for two replicas of one primary within twice the node timeout.
   if (isAlone) yield* world.sleep(2 * Number(node.directives['cluster-node-timeout']));
   const endCount = endCountOf(world);
-  world.rushUntilMs = world.nowMs + 300;
+  world.rush(50);
   const reply = yield* replica.ask(['CLUSTER', 'FAILOVER']);
+  if (world.scheduler.chance(0.5)) for (const thread of replica.process?.threads ?? []) thread.stall(400);
   if (!isAlone) return yield* world.sleep(500);
   return yield* world.until('convergence', function* () {
     const info = yield* replica.info('replication');

@@ -15,17 +15,25 @@
  *
  * A failure prints its seed, what did not hold, and the last lines of its trace. Exits with 1 after a failure.
  */
+import { spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
+import { setFlagsFromString } from 'node:v8';
+import { Random } from '../../../src/base/random.ts';
 import { toolOptions } from '../../support/tool-options.ts';
+import { Scheduler } from '../platform/scheduler.ts';
 import { Violation } from '../violation.ts';
 import { startCoverage } from './coverage.ts';
 import { faults } from './faults.ts';
-import { pastBugs } from './past-bugs.ts';
-import { topologies } from './plan.ts';
+import { type PastBug, pastBugs } from './past-bugs.ts';
+import { drawPlan, topologies } from './plan.ts';
 import type { Outcome } from './play.ts';
 import { Simulator } from './simulator.ts';
 
 const traceLinesMax = 40;
+
+// Between two seeds most functions and shapes of objects are unused, and V8 would drop them.
+setFlagsFromString('--no-flush-bytecode');
+setFlagsFromString('--retain-maps-for-n-gc=1000');
 
 const { values } = toolOptions(import.meta.filename, {
   options: {
@@ -47,7 +55,7 @@ const [firstSeed, runCount, restMs] = [wholeNumber('seed', values.seed), wholeNu
 const endMs = values.minutes === undefined ? Infinity : 60_000 * Number(values.minutes);
 const topology = values.topology === undefined ? undefined : oneOf('topology', values.topology, topologies);
 const wantedFaults = values.faults?.split(',').map((fault) => oneOf('faults', fault, faults.map(({ name }) => name)));
-if (values.bug === 'all') await findPastBugs();
+if (values.bug === 'all') findBugs(Object.keys(pastBugs));
 else await run();
 
 async function run(): Promise<void> {
@@ -56,7 +64,10 @@ async function run(): Promise<void> {
   const simulator = await Simulator.build(bug?.patches);
   const totals = new Map<string, number>();
   const add = (name: string, count: number): unknown => totals.set(name, (totals.get(name) ?? 0) + count);
-  for (let seed = firstSeed; seed < firstSeed + runCount && performance.now() < endMs; seed++) {
+  let playedCount = 0;
+  for (const seed of seedsFor(bug).take(runCount)) {
+    if (performance.now() > endMs) break;
+    playedCount++;
     const options = { topology: topology ?? bug?.topology, faults: wantedFaults ?? bug?.faults, restMs };
     const outcome = await simulator.play(seed, options);
     const differs = values.twice && (await simulator.play(seed, options)).digest !== outcome.digest;
@@ -70,8 +81,13 @@ async function run(): Promise<void> {
     if (failure === undefined) continue;
     explain(seed, { ...outcome, failure });
     process.exitCode = 1;
+    if (bug !== undefined) {
+      const failsAnyway = (await (await Simulator.build()).play(seed, options)).failure !== undefined;
+      console.log(`verdict: ${failsAnyway ? `seed ${seed} also fails without the bug` : `found after ${playedCount} seeds`}: ${textOf(failure).split('\n')[0]}`);
+    }
     if (!values['keep-going']) return;
   }
+  if (bug !== undefined && process.exitCode !== 1) console.log(`verdict: not found by ${playedCount} seeds`);
   const { user, system } = process.cpuUsage();
   add('seconds of CPU time', (user + system) / 1e6);
   add('MB of memory at most', process.resourceUsage().maxRSS / 1024);
@@ -79,15 +95,20 @@ async function run(): Promise<void> {
   if (endCoverage !== undefined) console.log((await endCoverage()).join('\n'));
 }
 
-async function findPastBugs(): Promise<void> {
-  const sound = await Simulator.build();
-  for (const [name, bug] of Object.entries(pastBugs)) {
-    const found = await (await Simulator.build(bug.patches)).search(firstSeed, runCount, bug);
-    const failsAnyway = found !== undefined && (await sound.play(found.seed, bug)).failure !== undefined;
-    const result = found === undefined ? `not found by ${runCount} seeds` : `seed ${found.seed}, ${textOf(found.failure).split('\n')[0]}`;
-    console.log(`${name}: ${result}${failsAnyway ? '; but this seed also fails without the bug' : ''}`);
-    if (found === undefined || failsAnyway) process.exitCode = 1;
+/** Searches for each bug in a process of its own, since a build of the program takes much memory. */
+function findBugs(names: readonly string[]): void {
+  for (const name of names) {
+    const words = [import.meta.filename, '--bug', name, '--seed', values.seed, '--runs', values.runs];
+    const { stdout, stderr } = spawnSync(process.execPath, [...process.execArgv, ...words], { encoding: 'utf8', maxBuffer: Infinity });
+    const [, verdict] = /^verdict: (.*)/m.exec(stdout) ?? [];
+    console.log(`${name}: ${verdict ?? stderr}`);
+    if (verdict?.startsWith('found') !== true) process.exitCode = 1;
   }
+}
+
+/** Returns the seeds to play: all from the first on, or those in which the bug can happen. */
+function* seedsFor(bug: PastBug | undefined): Generator<number> {
+  for (let seed = firstSeed; ; seed++) if (bug?.needs?.(drawPlan(new Scheduler(new Random(seed)), topology ?? bug.topology)) ?? true) yield seed;
 }
 
 function explain(seed: number, outcome: Outcome): void {

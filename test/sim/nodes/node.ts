@@ -10,6 +10,7 @@ import { patienceMs, type Task, type World } from './world.ts';
 /** What the log says when the node has noticed a bug of its own. */
 const bugLine = /internal error|has failed|data may differ|Bad packet/i;
 const routineLine = /ulimit -v|^Running mode|^Server initialized|^IP address| reported node /;
+const changeLine = /sync|failover|elect|primary|rewrit|shut|migrat|import|ready/i;
 /** What `everysec` may lose, with some time to spare. */
 const unsyncedMs = 2500;
 
@@ -104,6 +105,7 @@ export class Node {
   #read({ message, error }: LogLine): void {
     const world = this.#world;
     if (!routineLine.test(message)) world.note(this.name, `${message.trim()}${error === undefined ? '' : `: ${(error as Error).message}`}`);
+    if (changeLine.test(message)) world.noteChange(this);
     if (message === readyLine) this.isReady = true;
     // A node that cannot save nodes.conf ends, with the line of a bug.
     if (this.hasBadDisk && message.startsWith("Fatal: can't update cluster config")) this.process!.end('nodes.conf cannot be saved');

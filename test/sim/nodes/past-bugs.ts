@@ -1,6 +1,6 @@
 /** Bugs that Tessera has had, as patches that put them back in. They show that the simulator finds what it is for. */
 import type { Patch } from '../platform/program.ts';
-import type { Topology } from './plan.ts';
+import type { Plan, Topology } from './plan.ts';
 
 export interface PastBug {
   /** The commit that has fixed it, where that is older than this file. */
@@ -8,6 +8,8 @@ export interface PastBug {
   readonly topology: Topology;
   /** The faults that it is searched with. */
   readonly faults: readonly string[];
+  /** Whether it can happen at all in a seed. The search passes over the others. */
+  readonly needs?: (plan: Plan) => boolean;
   readonly patches: readonly Patch[];
 }
 
@@ -21,15 +23,15 @@ export const pastBugs: Record<string, PastBug> = {
     patches: [['src/server/persistence/persistence.ts', 'setStale(errno);\n    this.#server.door.planTurn();', 'setStale(errno);']],
   },
   'copy-to-other-database-behind-a-snapshot': {
-    fix: 'b258f963', topology: 'pair', faults: ['power loss', 'broken connections'],
+    fix: 'b258f963', topology: 'pair', faults: ['power loss'], needs: (plan) => plan.sizes.walkStepBytes! < 1000 && plan.ballastCount >= 60,
     patches: [['src/shard/taps.ts', '.changesOtherDatabases === true', ' === undefined']],
   },
   'orders-at-different-places': {
-    fix: '71265607', topology: 'pair', faults: ['power loss', 'broken connections'],
+    fix: '71265607', topology: 'pair', faults: ['power loss', 'BGREWRITEAOF'], needs: (plan) => plan.doorChance > 0 && plan.preemptEvery < Infinity,
     patches: [['src/channel/sequence.ts', 'if (this.#isKept || this.#doorCount === 1) return;', 'return;']],
   },
   'door-waits-for-itself': {
-    fix: '3c847ba2', topology: 'pair', faults: ['BGSAVE'],
+    fix: '3c847ba2', topology: 'pair', faults: ['BGSAVE'], needs: ({ sizes, valueBytesMax }) => valueBytesMax > sizes.streamLogBytes!,
     patches: [['src/shard/stream-output.ts', '.onFull = makeRoom;', ';']],
   },
   'writes-behind-the-end-of-the-stream': {
@@ -52,7 +54,7 @@ export const pastBugs: Record<string, PastBug> = {
     patches: [['src/door/pauses.ts', 'this.#pauses.delete(reason);\n    this.update(nowMs);', 'this.#pauses.clear();\n    this.update(nowMs);']],
   },
   'lent-client-with-cold-keys-is-never-answered': {
-    fix: 'cc482545', topology: 'pair', faults: ['CLIENT KILL'],
+    fix: 'cc482545', topology: 'single', faults: ['CONFIG SET min-replicas-to-write'], needs: (plan) => plan.doorChance > 0 && plan.isCold,
     patches: [
       ['src/door/threads/remote-connection.ts', ' && wait.prefetched === 0', ''],
       ['src/door/threads/remote-connection.ts', 'session.parser.reset();', 'session.parser.reset();\n    session.wait.prefetched = 0;'],
@@ -61,6 +63,14 @@ export const pastBugs: Record<string, PastBug> = {
   'pings-during-a-manual-failover': {
     topology: 'cluster', faults: ['CLUSTER FAILOVER'],
     patches: [['src/server/replication/feed.ts', " && !this.#host.door.pause.has('clusterFailover')", '']],
+  },
+  'answer-before-the-write-to-the-file': {
+    fix: 'cc33bb5f', topology: 'single', faults: ['kill -9', 'stalled thread', 'full disk'],
+    patches: [['src/door/shards/reply-gate.ts', 'log.durable : log.consumed)', 'log.durable : position)']],
+  },
+  'replica-comes-back-as-a-primary': {
+    fix: 'e8dc363b', topology: 'cluster', faults: ['power loss'],
+    patches: [['src/cluster/state-keeper.ts', 'myself(synced).primaryId !== myself(state).primaryId || ', '']],
   },
   'replica-gets-a-write-before-what-it-has-read': {
     fix: '607539ed', topology: 'single', faults: ['stalled thread'],

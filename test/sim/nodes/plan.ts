@@ -23,6 +23,8 @@ export interface Plan {
   readonly episodeCount: number;
   readonly preemptEvery: number;
   readonly isCold: boolean;
+  /** The chance that a start has a second door. */
+  readonly doorChance: number;
 }
 
 const [kilobyte, megabyte] = [2 ** 10, 2 ** 20];
@@ -32,11 +34,12 @@ export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Pl
   const drawn = pick<Topology>('single', 'single', 'single', 'single', 'single', 'pair', 'pair', 'pair', 'cluster', 'cluster');
   const topology = wanted ?? drawn;
   const isCold = scheduler.chance(0.2);
-  const effectLogBytes = pick(4 * kilobyte, 64 * kilobyte, megabyte, 4 * megabyte);
-  const streamLogBytes = pick(4 * kilobyte, 64 * kilobyte, 2 * megabyte);
-  const replyRingBytes = pick(128 * kilobyte, 2 * megabyte);
+  const effectLogBytes = pick(4 * kilobyte, 64 * kilobyte, 256 * kilobyte, megabyte);
+  const streamLogBytes = pick(4 * kilobyte, 64 * kilobyte, 512 * kilobyte);
+  const replyRingBytes = pick(128 * kilobyte, 512 * kilobyte);
   const directives: Directives = {
     'socket-driver': 'node',
+    databases: 2,
     'protected-mode': 'no',
     'enable-debug-command': 'yes',
     appendonly: topology === 'single' && scheduler.chance(0.2) ? 'no' : 'yes',
@@ -62,11 +65,11 @@ export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Pl
     sizes: {
       effectLogBytes,
       doorEffectBytes: Math.min(effectLogBytes, streamLogBytes) / 2,
-      requestRingBytes: pick(1, 2) * megabyte,
+      requestRingBytes: megabyte,
       replyRingBytes,
       replyRecordBytes: replyRingBytes / 8,
-      arenaBytes: pick(2, 4) * megabyte,
-      snapshotLogBytes: pick(256 * kilobyte, 2 * megabyte),
+      arenaBytes: pick(1, 2, 2) * megabyte,
+      snapshotLogBytes: 256 * kilobyte,
       spoolBytes: pick(kilobyte, 16 * megabyte),
       walkStepBytes: pick(256, 64 * kilobyte),
       streamLogBytes,
@@ -76,15 +79,16 @@ export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Pl
     clientCount: 2 + scheduler.random.below(5),
     pipelineMax: pick(3, 8, 16),
     valueBytesMax: pick(20, 20, 500, 500, 500, 20 * kilobyte, 20 * kilobyte, 3 * megabyte),
-    ballastCount: pick(0, 20, 200, isCold ? 100 : 1000),
+    ballastCount: pick(0, 20, 20, 60, 60, 200, isCold ? 100 : 600),
     episodeCount: 1 + scheduler.random.below(4),
     preemptEvery: pick(Infinity, Infinity, 2000, 200),
     isCold,
+    doorChance: pick(0, 0, 0, topology === 'cluster' ? 0.5 : 0.9),
   };
 }
 
 /** Returns the directives that each start of a node may draw anew. */
 export function drawThreads({ scheduler, plan }: { readonly scheduler: Scheduler; readonly plan: Plan }): Directives {
   const isCluster = plan.topology === 'cluster';
-  return { shards: scheduler.pick(isCluster ? [1, 2, 2] : [1, 2, 2, 3, 3, 4]), 'io-threads': scheduler.chance(isCluster ? 0.15 : 0.3) ? 2 : 1 };
+  return { shards: scheduler.pick(isCluster ? [1, 2, 2] : [1, 2, 2, 3, 3, 4]), 'io-threads': scheduler.chance(plan.doorChance) ? 2 : 1 };
 }

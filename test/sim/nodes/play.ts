@@ -71,15 +71,21 @@ function* story(world: World, lots: readonly Fault[], restMs: number): Task<numb
   const watcher = new StreamWatcher();
   if (plan.topology === 'single' && scheduler.chance(0.4)) ends.push(world.spawn(watcher.run(world, world.nodes[0]!)));
   for (let count = 0; count < plan.episodeCount; count++) {
+    world.isInEpisode = true;
     yield* episode(world, pairs, lots);
     pairs = yield* settle(world);
+    world.isInEpisode = false;
+    // The full sync of a later episode would hide a difference.
+    world.isHalted = true;
+    if (count < plan.episodeCount - 1) yield* checkCopies(world, pairs);
+    world.isHalted = false;
   }
   world.isCalm = true;
   yield* world.sleep(restMs);
   for (const client of clients) client.successCount = 0;
   yield* world.until('answered', () => {
     const waiting = clients.filter((client) => !(client.isStopping ||= client.successCount >= 3));
-    world.rushUntilMs = world.nowMs + 10;
+    world.rush(5);
     return waiting.length === 0 ? undefined : waiting.map(({ name, awaited }) => `${name} ${awaited === undefined ? 'is refused' : `waits on ${awaited}`}`).join('; ');
   });
   watcher.stop();
@@ -103,22 +109,22 @@ function drawLots({ scheduler, plan }: World, wanted: readonly string[] | undefi
 
 /** Lets one to four faults happen at about the same time, mostly to the same node, while clients are busy. */
 function* episode(world: World, pairs: readonly Pair[], lots: readonly Fault[]): Task {
-  const { scheduler, plan, nodes, network } = world;
+  const { scheduler, plan, nodes } = world;
   const drawn = Array.from({ length: 1 + scheduler.random.below(4) }, () => scheduler.pick(lots));
   const chosen = drawn[0]!.needsQuiet === true ? drawn.slice(0, 1) : drawn.filter(({ needsQuiet }) => needsQuiet !== true);
   Object.assign(scheduler.timing, { preemptEvery: chosen[0]!.needsQuiet === true ? Infinity : plan.preemptEvery, lateChance: scheduler.pick([0, 0.05, 0.3]) });
   if (plan.isCold) for (const node of nodes) yield* node.ask(['DEBUG', 'SET-ALL-COLD', 1]);
   const [usual, spreadMs] = [scheduler.pick(nodes), scheduler.pick([20, 100, 100, 1500])];
-  yield* world.all(chosen.map(function* (fault) {
+  yield* world.all(chosen.map(function* (fault, i) {
     yield* world.sleep(scheduler.random.float() * spreadMs);
-    world.rushUntilMs = world.nowMs + 60;
-    yield* world.sleep(scheduler.spread(10, 30));
-    const node = scheduler.chance(0.6) ? usual : scheduler.pick(nodes);
+    // Some faults strike in the middle of what the others have caused.
+    const changed = i > 0 && scheduler.chance(0.4) ? yield* world.nextChange(2500) : undefined;
+    world.rush(40);
+    yield* world.sleep(changed === undefined ? scheduler.spread(5, 25) : scheduler.spread(0.01, 5));
+    const node = scheduler.chance(0.6) ? changed ?? usual : scheduler.pick(nodes);
     world.record(fault.name, node.name);
     yield* fault.play({ world, node, pairs, isAlone: chosen.length === 1 });
   }));
   yield* world.sleep(30);
   Object.assign(scheduler.timing, { preemptEvery: Infinity, lateChance: 0 });
-  Object.assign(network, { delayMsMax: 0.5, lossChance: 0 });
-  for (const { machine: { disk } } of nodes) Object.assign(disk, { roomBytes: Infinity, fileBytesMax: Infinity, errorChance: 0, syncMsMax: 1 });
 }

@@ -33,10 +33,11 @@ export class Requests {
     const plain = (group: string): Request => this.#command(group);
     const others = [
       (group: string) => transaction(some(group)),
-      (group: string) => script(some(group)),
+      (group: string) => (scheduler.chance(0.1) ? script : commonScript)(some(group)),
       (group: string) => this.#manyKeys(group),
       (group: string) => pop(this.#key(group, 'queue'), scheduler.pick([0.005, 0.02])),
-      (group: string) => ({ commands: [this.#noise(group)], steps: [], read: () => undefined }),
+      (group: string) => unchecked([this.#noise(group)]),
+      (group: string) => unchecked(this.#lastingNoise(group)),
     ];
     this.#world = world;
     this.#forms = [plain, plain, plain, plain, ...others.filter(() => scheduler.chance(0.45))];
@@ -115,6 +116,14 @@ export class Requests {
       () => ['CLIENT', 'ID'],
     ])();
   }
+
+  /** Returns commands on a key that nothing touches again, so that a difference between two copies lasts until they are compared. */
+  #lastingNoise(group: string): Words[] {
+    const { scheduler, plan } = this.#world;
+    const [key, old] = [`${group}once-${this.#token()}`, `${group}spare${scheduler.random.below(plan.ballastCount + 1)}`];
+    if (plan.topology === 'cluster' || scheduler.chance(0.5)) return [['APPEND', old, key]];
+    return [['APPEND', key, 'v'], ['MOVE', key, 1]];
+  }
 }
 
 function command(words: Words, step: Step, seenIn: (reply: Reply) => NonNullable<Step['seen']> | null, keyCount = 1): Command {
@@ -132,6 +141,10 @@ function pop(key: string, waitSeconds?: number): Command {
   return command(waitSeconds === undefined ? ['LMOVE', ...words] : ['BLMOVE', ...words, waitSeconds], { kind: 'pop', key }, (token) => token as string | null, 2);
 }
 
+function unchecked(commands: readonly Words[]): Request {
+  return { commands, steps: [], read: () => undefined };
+}
+
 function transaction(parts: readonly Command[]): Request {
   return together([['MULTI'], ...parts.map(({ commands: [words] }) => words), ['EXEC']], parts);
 }
@@ -141,6 +154,22 @@ function script(parts: readonly Command[]): Request {
   const calls = parts.map(({ commands: [[name, ...rest]], keyCount }) =>
     `redis.call('${name}'${rest.map((word, i) => (i < keyCount ? `, KEYS[${keys.push(word)}]` : `, ARGV[${args.push(word)}]`)).join('')})`);
   return together([['EVAL', `return {${calls.join(', ')}}`, keys.length, ...keys, ...args]], parts);
+}
+
+/** Has the same text each time, so that it need not be compiled. Each command is the number of its keys and of its other arguments, its name, and those. */
+const commonText = `local replies, key, at = {}, 0, 1
+while at <= #ARGV do
+  local words, keyCount, count = {ARGV[at + 2]}, tonumber(ARGV[at]), tonumber(ARGV[at + 1])
+  for i = 1, keyCount do words[#words + 1] = KEYS[key + i] end
+  for i = 1, count do words[#words + 1] = ARGV[at + 2 + i] end
+  replies[#replies + 1], key, at = redis.call(unpack(words)), key + keyCount, at + 3 + count
+end
+return replies`;
+
+function commonScript(parts: readonly Command[]): Request {
+  const keys = parts.flatMap(({ commands: [words], keyCount }) => words.slice(1, 1 + keyCount));
+  const args = parts.flatMap(({ commands: [[name, ...rest]], keyCount }) => [keyCount, rest.length - keyCount, name!, ...rest.slice(keyCount)]);
+  return together([['EVAL', commonText, keys.length, ...keys, ...args]], parts);
 }
 
 /** Returns a request whose reply is the list of the replies of `parts`. */

@@ -27,13 +27,4 @@ export class Simulator {
     killed.clear();
     return { ...outcome, failure: rejection ?? outcome.failure };
   }
-
-  /** Returns the first seed that fails. */
-  async search(firstSeed: number, runCount: number, options?: PlayOptions): Promise<{ seed: number; failure: unknown } | undefined> {
-    for (let seed = firstSeed; seed < firstSeed + runCount; seed++) {
-      const { failure } = await this.play(seed, options);
-      if (failure !== undefined) return { seed, failure };
-    }
-    return undefined;
-  }
 }

@@ -26,12 +26,18 @@ export class World implements Site {
   readonly trace: string[] = [];
   /** When the nodes were last found well and up to date. */
   settledMs = 0;
-  /** Clients hardly pause until this time. */
-  rushUntilMs = 0;
   /** Whether a FAILOVER outside a cluster has been asked for, which a restart takes back. */
   areRolesUnsaved = false;
   /** Whether the faults are over, so that every request has to succeed. */
   isCalm = false;
+  /** Whether an episode of faults is under way. */
+  isInEpisode = false;
+  /** Whether clients send nothing new, so that copies can be compared. */
+  isHalted = false;
+  #rushUntilMs = 0;
+  /** The tasks that wait for the next rush, and for the next change of a node's state. */
+  readonly #onRush = new Set<(signal: void) => void>();
+  readonly #onChange = new Set<(node: Node) => void>();
 
   constructor(seed: number, realms: Realms, topology: Topology | undefined) {
     this.scheduler = new Scheduler(new Random(seed));
@@ -60,6 +66,28 @@ export class World implements Site {
   allowLoss(kind: Loss['kind'], fromMs: number): void {
     this.note('!!', `may lose writes since ${fromMs.toFixed(0)} (${kind})`);
     this.losses.push({ kind, fromMs, toMs: Infinity });
+  }
+
+  /** Has clients hardly pause for some time. */
+  rush(forMs: number): void {
+    this.#rushUntilMs = Math.max(this.#rushUntilMs, this.nowMs + forMs);
+    for (const resume of this.#onRush) resume();
+  }
+
+  /** Sleeps, except during a rush. */
+  *rest(ms: number): Task {
+    if (this.isHalted || this.nowMs > this.#rushUntilMs) yield* this.#signalOf(this.#onRush, ms);
+  }
+
+  /** Notes that a node has logged a change of its role, its links or its files. Bugs are most likely in the moments after that. */
+  noteChange(node: Node): void {
+    if (this.isInEpisode && this.scheduler.chance(0.5)) this.rush(this.scheduler.spread(2, 20));
+    for (const resume of this.#onChange) resume(node);
+  }
+
+  /** Returns the node that logs the next change; undefined if none does in time. */
+  nextChange(timeoutMs: number): Task<Node | undefined> {
+    return this.#signalOf(this.#onChange, timeoutMs);
   }
 
   /** Lets go of all that is large. Realms live on, and a buffer pool or a scratch object in one may still lead here. */
@@ -112,5 +140,18 @@ export class World implements Site {
       if (this.nowMs > endMs) fail(invariant, `${text}, after ${patienceMs / 1000} seconds`);
       yield* this.sleep(pauseMs);
     }
+  }
+
+  *#signalOf<Value>(listeners: Set<(value: Value) => void>, timeoutMs: number): Task<Value | undefined> {
+    let signal: Value | undefined;
+    yield (resume) => {
+      const listen = (value?: Value): void => {
+        if (listeners.delete(listen)) signal = value;
+        resume();
+      };
+      listeners.add(listen);
+      this.scheduler.after(timeoutMs, listen);
+    };
+    return signal;
   }
 }

@@ -139,9 +139,9 @@ export class Thread {
     if (!this.isAlive) this.realm.release();
   }
 
-  /** Called before each atomic operation and system call, where the thread may lose the processor. */
-  checkpoint(): void {
-    if (--this.#callsLeft > 0) return;
+  /** Called before each atomic operation and system call, where the thread may lose the processor. A rare call has a greater `weight`. */
+  checkpoint(weight = 1): void {
+    if ((this.#callsLeft -= weight) > 0) return;
     this.assertAlive();
     const { scheduler } = this;
     const { preemptEvery } = scheduler.timing;

@@ -1,7 +1,7 @@
 /**
  * Bundles the sources for the simulator. Each chunk becomes a function that is given its globals and its imports, so that the program can reach
- * nothing but the platform. The sources are changed in three ways only: the sizes of `sizes` become variables, a realm can save and restore
- * the variables of modules, and a patch may put a bug in.
+ * nothing but the platform. The sources are changed in three ways only: the constants of `sizes` and `reserves` get other values, a realm can
+ * save and restore the variables of modules, and a patch may put a bug in.
  */
 import { globSync } from 'node:fs';
 import { Script } from 'node:vm';
@@ -25,6 +25,18 @@ export const sizes = {
   migrationWindowBytes: 'src/server/slot-migration/export-job.ts#windowBytes',
 } as const;
 export type Sizes = Partial<Record<keyof typeof sizes, number>>;
+
+/** The constants that are smaller in all seeds. A real node reserves this memory and hardly touches it, but V8 collects its whole heap for each 64 MB of it. */
+const reserves: Readonly<Record<string, number>> = {
+  'src/channel/control.ts#clientCount': 1024,
+  'src/channel/audience.ts#places': 1024,
+  'src/channel/audience.ts#patternBytesMax': 16_384,
+  'src/channel/script-store.ts#byteLength': 2 ** 20,
+  'src/channel/function-store.ts#byteLength': 65_536,
+  'src/channel/definition-store.ts#byteLength': 65_536,
+  'src/channel/user-rules.ts#byteLength': 65_536,
+  'src/memory/shared-pages.ts#GROWTH_PAGES': 16,
+};
 
 /** What a chunk is given in place of the realm's own globals. */
 export const globalNames = [
@@ -62,11 +74,15 @@ export async function buildProgram(patches: readonly Patch[] = []): Promise<Prog
 
 function prepare(path: string, source: string, patches: readonly Patch[]): string {
   let code = source;
-  const replace = (text: string, replacement: string): void => {
+  const replace = (text: string, replacement: string | ((text: string) => string)): void => {
     if (code.split(text).length !== 2) throw new Error(`${path} does not have this once, as test/sim expects: ${text}`);
-    code = code.replace(text, () => replacement);
+    code = code.replace(text, typeof replacement === 'string' ? () => replacement : replacement);
   };
   for (const [patched, text, replacement] of patches) if (patched === path) replace(text, replacement);
+  for (const [place, value] of Object.entries(reserves)) {
+    const [file, name] = place.split('#');
+    if (file === path) replace(new RegExp(`(?:const|static readonly) ${name} = [^;]+;`).exec(code)?.[0] ?? `const ${name} = `, (text) => text.replace(/=[^]*/, `= ${value};`));
+  }
   const added: string[] = [];
   for (const [size, place] of Object.entries(sizes)) {
     const [file, name] = place.split('#');

@@ -117,7 +117,7 @@ class MessagePort extends EventEmitter {
   }
 
   postMessage(message: unknown, transferList: readonly unknown[] = []): void {
-    running().checkpoint();
+    running().checkpoint(40);
     if (!this.#isClosed) this.peer.#receive(clone(message, transferList));
   }
 
