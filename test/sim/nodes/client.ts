@@ -28,11 +28,14 @@ export class Client {
   isStopping = false;
   readonly #world: World;
   readonly #requests: Requests;
+  /** Whether it only reads, and says READONLY so that replicas answer. */
+  readonly #readsReplicas: boolean;
   readonly #links = new Map<Node, Link>();
   readonly #routes = new Map<string, Node>();
   #linkCount = 0;
 
-  constructor(world: World, requests: Requests, name: string) {
+  constructor(world: World, requests: Requests, name: string, readsReplicas = false) {
+    this.#readsReplicas = readsReplicas;
     this.#world = world;
     this.#requests = requests;
     this.name = name;
@@ -43,7 +46,7 @@ export class Client {
     const { scheduler, plan } = world;
     while (!this.isStopping) {
       const group = scheduler.pick(plan.groups);
-      const isDone = yield* this.send(group, Array.from({ length: Math.floor(scheduler.spread(1, plan.pipelineMax)) }, () => this.#requests.draw(group)));
+      const isDone = yield* this.send(group, Array.from({ length: Math.floor(scheduler.spread(1, plan.pipelineMax)) }, () => this.#requests.draw(group, this.#readsReplicas)));
       this.successCount = isDone ? this.successCount + 1 : 0;
       yield* world.sleep(scheduler.spread(0.05, 5) * (isDone ? 1 : 10));
       do yield* world.rest(scheduler.spread(100, 2000));
@@ -61,8 +64,10 @@ export class Client {
     const world = this.#world;
     const node = this.#routes.get(group) ?? world.scheduler.pick(world.nodes);
     this.#routes.set(group, node);
-    const errors = yield* this.#exchange(node, requests, []);
-    if (errors === undefined || errors.some((error) => /^(READONLY|CLUSTERDOWN)/.test(error))) this.#routes.delete(group);
+    const errors = yield* this.#exchange(node, requests, this.#readsReplicas ? [['READONLY']] : []);
+    if (errors === undefined || errors.some((error) => /^(READONLY|CLUSTERDOWN|MASTERDOWN)/.test(error)) || (world.plan.isSynchronous && world.scheduler.chance(0.1))) {
+      this.#routes.delete(group);
+    }
     for (const [i, error] of errors?.entries() ?? []) {
       const [, kind, ip] = redirection.exec(error) ?? [];
       if (kind === 'MOVED') this.#routes.set(group, world.nodeAt(ip!));
@@ -78,12 +83,13 @@ export class Client {
     const link = yield* this.#linkTo(node);
     if (link === undefined) return undefined;
     // Outside a cluster a replica answers reads, which may be stale. So the pipeline asks for the role at both its ends.
-    const role: Words[] = topology === 'pair' ? [['ROLE']] : [];
-    const confirms = !world.isCalm && scheduler.chance(0.1) && (topology !== 'single' || node.unloggedSinceMs === Infinity);
+    const role: Words[] = topology === 'pair' || (topology === 'group' && !this.#readsReplicas && process.env.NOPROXY) ? [['ROLE']] : [];
+    const confirms = !world.isCalm && !this.#readsReplicas && scheduler.chance(0.1) && (topology !== 'single' || node.unloggedSinceMs === Infinity);
     const confirmation: Words[] = confirms ? [topology === 'single' ? ['WAITAOF', 1, 0, confirmMs] : ['WAIT', 1, confirmMs]] : [];
     const bytes = encodeAll([...role, ...preface, ...requests.flatMap(({ commands }) => commands), ...role, ...confirmation]);
     const operations = requests.map(({ steps }): Operation => {
       const operation: Operation = { name: `#${world.operations.length}`, steps, connection: link.name, sentMs: world.nowMs, answeredMs: Infinity, outcome: 'unknown' };
+      operation.mayBeStale = this.#readsReplicas;
       world.operations.push(operation);
       return operation;
     });

@@ -37,7 +37,7 @@ export function* checkCopies(world: World, pairs: readonly Pair[]): Task {
       return digests[0] === digests[1] ? undefined : `${primary.name} and its replica ${replica.name} differ in ${yield* differences(primary, replica)}`;
     });
   }
-  for (const group of world.plan.topology === 'cluster' ? world.plan.groups : []) {
+  for (const group of world.plan.isCluster ? world.plan.groups : []) {
     for (const node of world.nodes) {
       const serves = typeof (yield* node.ask(['EXISTS', group])) === 'number';
       if (serves !== (node === ownerOf(pairs, group).primary)) fail('one owner', `${node.name} ${serves ? 'serves' : 'does not serve'} slot ${slotOf(group)}`);

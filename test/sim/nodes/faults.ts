@@ -3,6 +3,7 @@ import { ReplyError } from '../../support/resp-reply.ts';
 import type { Disk } from '../platform/disk.ts';
 import { fail } from '../violation.ts';
 import { clientIp, port, type Words } from './connection.ts';
+import { handOver, replaceMember } from './group.ts';
 import type { Node } from './node.ts';
 import { ownerOf, type Pair, slotOf } from './operator.ts';
 import { drawThreads, type Topology } from './plan.ts';
@@ -29,11 +30,14 @@ export interface Fault {
 }
 
 const healthy = { roomBytes: Infinity, fileBytesMax: Infinity, errorChance: 0, syncMsMax: 1, delayMsMax: 0.5, lossChance: 0 };
-const replicated = ['pair', 'cluster'] as const;
+const replicated = ['pair', 'cluster', 'group'] as const;
+const synchronous = ['group'] as const;
 
 export const faults: readonly Fault[] = [
   { name: 'kill -9', weight: 6, play: (scene) => crash(scene, () => scene.node.process?.end('kill -9')) },
   { name: 'power loss', weight: 6, play: (scene) => crash(scene, () => scene.node.losePower()) },
+  { name: 'power loss of all', weight: 3, topologies: synchronous, play: blackOut },
+  { name: 'lost disk', weight: 3, topologies: ['group'], play: loseDisk },
   { name: 'SIGTERM', weight: 4, play: terminate },
   { name: 'SHUTDOWN FORCE on a full disk', weight: 2, play: forceStop },
   { name: 'stalled thread', weight: 3, play: (scene) => stall(scene, false) },
@@ -46,6 +50,8 @@ export const faults: readonly Fault[] = [
   { name: 'broken connections', weight: 3, play: breakConnections },
   { name: 'partition', weight: 4, topologies: replicated, play: (scene) => partition(scene, false) },
   { name: 'one-way partition', weight: 2, topologies: replicated, play: (scene) => partition(scene, true) },
+  { name: 'one link cut', weight: 3, topologies: synchronous, play: cutLink },
+  { name: 'stalled and cut off', weight: 4, topologies: synchronous, play: isolate },
   { name: 'BGSAVE', weight: 3, play: ({ node }) => node.ask(['BGSAVE']) },
   { name: 'SAVE', weight: 1, play: save },
   { name: 'BGREWRITEAOF', weight: 5, play: ({ node }) => node.ask(['BGREWRITEAOF']) },
@@ -56,15 +62,18 @@ export const faults: readonly Fault[] = [
   { name: 'CLIENT PAUSE', weight: 2, play: pause },
   { name: 'CLIENT KILL', weight: 1, play: ({ world, node }) => node.ask(['CLIENT', 'KILL', 'TYPE', world.scheduler.pick(['normal', 'replica', 'master'])]) },
   { name: 'FAILOVER', weight: 6, topologies: ['pair'], play: changePlaces },
+  { name: 'GROUP FAILOVER', weight: 5, topologies: ['group'], play: handOver },
+  { name: 'member replaced', weight: 5, topologies: ['group'], play: replaceMember },
   { name: 'CLUSTER FAILOVER', weight: 8, topologies: ['cluster'], play: failOver },
   { name: 'SHUTDOWN FAILOVER', weight: 2, topologies: ['cluster'], play: ({ node }) => node.ask(['SHUTDOWN', 'FAILOVER']) },
   { name: 'slot moved whole', weight: 14, topologies: ['cluster'], play: moveWhole },
   { name: 'slot moved key by key', weight: 3, topologies: ['cluster'], needsQuiet: true, play: moveKeys },
 ];
 
-/** Returns how long a fault lasts. In a cluster that is often longer than the node timeout. */
+/** Returns how long a fault lasts. Where nodes elect, that is often longer than their timeout. */
 function drawMs({ scheduler, plan }: World): number {
-  return plan.topology === 'cluster' ? scheduler.spread(100, 6000) : scheduler.spread(5, 2000);
+  if (plan.topology === 'group') return plan.timeoutMs * scheduler.spread(0.2, 4);
+  return plan.isCluster ? scheduler.spread(100, 6000) : scheduler.spread(5, 2000);
 }
 
 /** Ends the process at once, or in the midst of its calls to the disk. Sometimes that happens again while it starts. */
@@ -85,6 +94,24 @@ function* crash({ world, node }: Scene, end: () => void): Task {
   } while (scheduler.chance(0.25));
 }
 
+function* blackOut({ world }: Scene): Task {
+  for (const node of world.nodes) {
+    node.downMs = drawMs(world);
+    node.losePower();
+  }
+  yield* world.sleep(0);
+}
+
+/** The node comes back with an empty disk. */
+function* loseDisk({ world, node }: Scene): Task {
+  if (!world.beginRepair()) return;
+  node.downMs = drawMs(world);
+  node.losePower();
+  node.machine.disk.erase();
+  world.risk('crash', 0);
+  yield* world.sleep(0);
+}
+
 function* terminate({ world, node }: Scene): Task {
   const { process, isReady } = node;
   if (!isReady) return;
@@ -101,14 +128,13 @@ function* forceStop(scene: Scene): Task {
   const { world, node } = scene;
   const end = world.spawn(harmDisk(scene, world.scheduler.pick([{ roomBytes: 0 }, { fileBytesMax: 300 }]), 3000));
   yield* world.sleep(world.scheduler.spread(1, 30));
-  if (node.unloggedSinceMs < Infinity) world.allowLoss('crash', node.unloggedSinceMs);
+  if (node.unloggedSinceMs < Infinity) world.risk('crash', node.unloggedSinceMs);
   yield* node.ask(['SHUTDOWN', 'NOSAVE', 'FORCE']);
   yield* end;
 }
 
-function* stall({ world, node }: Scene, isWhole: boolean): Task {
+function* stall({ world, node }: Scene, isWhole: boolean, ms = drawMs(world)): Task {
   const threads = [...node.process?.threads ?? []];
-  const ms = drawMs(world);
   for (const thread of isWhole || threads.length === 0 ? threads : [world.scheduler.pick(threads)]) {
     world.note(node.name, `stalls its ${thread.role} thread for ${ms.toFixed(0)} ms`);
     thread.stall(ms);
@@ -160,6 +186,31 @@ function* partition({ world, node }: Scene, isOneWay: boolean): Task {
   network.heal();
 }
 
+/** Two nodes do not reach each other, while all others reach both. */
+function* cutLink({ world, node }: Scene): Task {
+  yield* cutFrom(world, node, [world.scheduler.pick(world.nodes.filter((other) => other !== node))], drawMs(world));
+}
+
+/** The node wakes up after it has been replaced, and hears of that later than its clients are served. */
+function* isolate(scene: Scene): Task {
+  const { world, node } = scene;
+  const ms = world.plan.timeoutMs * world.scheduler.spread(1, 4);
+  const end = world.spawn(cutFrom(world, node, world.nodes, ms + drawMs(world)));
+  yield* stall(scene, true, ms);
+  world.rush(20);
+  yield* end;
+}
+
+function* cutFrom(world: World, { name, machine }: Node, others: readonly Node[], forMs: number): Task {
+  world.note('!!', `${name} apart from ${others.map((other) => other.name).join(' ')}`);
+  for (const other of others) {
+    world.network.cut(machine.ip, other.machine.ip);
+    world.network.cut(other.machine.ip, machine.ip);
+  }
+  yield* world.sleep(forMs);
+  world.network.heal();
+}
+
 function* save({ world, node }: Scene): Task {
   const askedMs = world.nowMs;
   if ((yield* node.ask(['SAVE'])) === 'OK' && node.directives['appendonly'] === 'no') node.unloggedSinceMs = Math.max(node.unloggedSinceMs, askedMs);
@@ -206,18 +257,14 @@ function* switchLog({ world, node }: Scene): Task {
   node.unloggedSinceMs = Infinity;
 }
 
-function endCountOf({ nodes }: World): number {
-  return nodes.reduce((sum, { endCount }) => sum + endCount, 0);
-}
-
 function* changePlaces({ world, pairs: [pair], isAlone }: Scene): Task {
-  const [{ primary, replica }, endCount] = [pair!, endCountOf(world)];
+  const [{ primary, replica }, endCount] = [pair!, world.endCount];
   world.areRolesUnsaved = true;
   if (!primary.isReady || !replica!.isReady) world.allowLoss('crash', world.settledMs);
   const reply = yield* primary.ask(['FAILOVER', 'TIMEOUT', 3000]);
   if (!isAlone) return;
   yield* world.until('convergence', function* () {
-    const isOver = endCountOf(world) !== endCount || (yield* replica!.info('replication'))['role'] === 'master';
+    const isOver = world.endCount !== endCount || (yield* replica!.info('replication'))['role'] === 'master';
     return isOver ? undefined : `FAILOVER is answered with ${JSON.stringify(reply)}, and nothing happens`;
   });
 }
@@ -226,14 +273,14 @@ function* failOver({ world, node, pairs, isAlone }: Scene): Task {
   const replica = pairs.find((pair) => pair.primary === node || pair.replica === node)!.replica!;
   // Primaries do not vote for two replicas of one primary within twice the node timeout.
   if (isAlone) yield* world.sleep(2 * Number(node.directives['cluster-node-timeout']));
-  const endCount = endCountOf(world);
+  const { endCount } = world;
   world.rush(50);
   const reply = yield* replica.ask(['CLUSTER', 'FAILOVER']);
   if (world.scheduler.chance(0.5)) for (const thread of replica.process?.threads ?? []) thread.stall(400);
   if (!isAlone) return yield* world.sleep(500);
   return yield* world.until('convergence', function* () {
     const info = yield* replica.info('replication');
-    if (endCountOf(world) !== endCount) return undefined;
+    if (world.endCount !== endCount) return undefined;
     if (info['role'] !== 'master') return `CLUSTER FAILOVER is answered with ${JSON.stringify(reply)}, and nothing happens`;
     // A redis-server in the replica's place would wait for exactly that offset.
     const extraBytes = Number(info['second_repl_offset']) - 1 - replica.toldOffset;
@@ -252,14 +299,14 @@ function drawMove({ world: { scheduler, plan }, node, pairs }: Scene): { group: 
 function* moveWhole(scene: Scene): Task {
   const { world, isAlone } = scene;
   const { group, slot, source, target } = drawMove(scene);
-  const endCount = endCountOf(world);
+  const { endCount } = world;
   const [asked, command]: [Pair, Words] = world.scheduler.chance(0.5)
     ? [target, ['CLUSTER', 'MIGRATION', 'IMPORT', slot, slot]]
     : [source, ['CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', slot, slot, 'NODE', target.id]];
   world.note('!!', `slot ${slot} from ${source.primary.name} to ${target.primary.name}: ${JSON.stringify(yield* asked.primary.ask(command))}`);
   if (!isAlone) return;
   yield* world.until('convergence', function* () {
-    const isOver = endCountOf(world) !== endCount || typeof (yield* target.primary.ask(['EXISTS', group])) === 'number';
+    const isOver = world.endCount !== endCount || typeof (yield* target.primary.ask(['EXISTS', group])) === 'number';
     return isOver ? undefined : `slot ${slot} does not move`;
   });
 }

@@ -34,6 +34,8 @@ export interface Operation {
   survives?: Loss['kind'];
   /** Whether it can only have failed because the connection ended before it was executed. */
   mustPrecede?: boolean;
+  /** Whether it reads from a replica. It need not see the latest writes, but none that it sees may be lost. */
+  mayBeStale?: boolean;
 }
 
 /** A time whose writes may be lost. `unsaved` is about writes that a bad disk did not take: they were not answered, but may have been read. */
@@ -189,7 +191,7 @@ class History {
     let passed = 0;
     for (const operation of bySending) {
       while (passed < byAnswer.length && byAnswer[passed]!.answeredMs < operation.sentMs) passed++;
-      if (passed > 0) this.#add(passed - 1, operation, 'is sent after that answer');
+      if (passed > 0 && operation.mayBeStale !== true) this.#add(passed - 1, operation, 'is sent after that answer');
     }
   }
 

@@ -10,6 +10,7 @@ import { patienceMs, type Task, type World } from './world.ts';
 /** What the log says when the node has noticed a bug of its own. */
 const bugLine = /internal error|has failed|data may differ|Bad packet/i;
 const routineLine = /ulimit -v|^Running mode|^Server initialized|^IP address| reported node /;
+const lastCopyLine = /that were in sync have restarted/;
 const changeLine = /sync|failover|elect|primary|rewrit|shut|migrat|import|ready/i;
 /** What `everysec` may lose, with some time to spare. */
 const unsyncedMs = 2500;
@@ -19,6 +20,9 @@ export class Node {
   readonly machine: Machine;
   /** The directives of its next start. */
   readonly directives: Directives;
+  readonly isWitness: boolean;
+  /** Whether it is a member no longer. */
+  isRemoved = false;
   process: Process | undefined;
   isReady = false;
   /** How long it stays down after its next end. */
@@ -40,18 +44,20 @@ export class Node {
   readonly #world: World;
   #isFailingOverByHand = false;
 
-  constructor(world: World, index: number) {
+  constructor(world: World, index: number, isWitness: boolean) {
     const { scheduler, plan } = world;
     this.#world = world;
     this.name = `n${index + 1}`;
     this.machine = new Machine(world, `127.0.0.${index + 11}`);
-    this.machine.clockRate = 1 + (scheduler.random.float() - 0.5) / 500;
-    this.directives = { ...plan.directives, ...drawThreads(world), port, bind: this.machine.ip };
+    this.machine.clockRate = 1 + (2 * scheduler.random.float() - 1) * plan.drift;
+    this.isWitness = isWitness;
+    this.directives = { ...plan.directives, ...drawThreads(world), port, bind: this.machine.ip, ...(isWitness ? { witness: 'yes' } : {}) };
     this.unloggedSinceMs = plan.directives['appendonly'] === 'yes' ? Infinity : 0;
     this.weakestPolicy = String(plan.directives['appendfsync']);
   }
 
   start(): void {
+    if (!this.#world.nodes.includes(this)) return;
     const process = new Process(this.machine);
     this.process = process;
     process.onLog = (line) => { if (process.ending === undefined) this.#read(line); };
@@ -70,7 +76,7 @@ export class Node {
     const world = this.#world;
     this.process?.end('power loss', true);
     this.machine.disk.losePower();
-    if (this.weakestPolicy !== 'always') world.allowLoss('power', this.weakestPolicy === 'no' ? 0 : world.settledMs - unsyncedMs);
+    if (this.weakestPolicy !== 'always') world.risk('power', this.weakestPolicy === 'no' ? 0 : world.settledMs - unsyncedMs);
   }
 
   /** Sends commands over a connection of their own. Returns the last reply; undefined if the connection fails. */
@@ -111,14 +117,24 @@ export class Node {
     if (this.hasBadDisk && message.startsWith("Fatal: can't update cluster config")) this.process!.end('nodes.conf cannot be saved');
     if (bugLine.test(message)) this.#fail('no bugs', `${this.name} logs: ${message}\n${(error as Error | undefined)?.stack ?? ''}`);
     // As in Redis, a primary that misses its replica's answer goes on, although that one may lead by now.
-    if (message.startsWith('FAILOVER given up')) world.allowLoss('crash', world.settledMs);
+    if (message.startsWith('FAILOVER given up')) world.risk('crash', world.settledMs);
+    if (lastCopyLine.test(message)) this.#noteLastCopy();
     if (message.startsWith('Received replication offset')) this.toldOffset = Number(message.split(' ').at(-1));
+    if (message.startsWith('Elected as the primary')) world.scheduler.count('election in a group');
     if (/manual failover/i.test(message)) this.#isFailingOverByHand = message.includes('can start');
     if (message.startsWith('Failover election won')) {
       world.scheduler.count(this.#isFailingOverByHand ? 'election by hand' : 'election after a failure');
-      if (!this.#isFailingOverByHand) world.allowLoss('failover', world.settledMs - unsyncedMs);
+      if (!this.#isFailingOverByHand) world.risk('failover', world.settledMs - unsyncedMs);
       this.#isFailingOverByHand = false;
     }
+  }
+
+  /** All nodes that were in sync have restarted. Only `appendfsync always` promises that one of them has all answered writes. */
+  #noteLastCopy(): void {
+    const world = this.#world;
+    world.scheduler.count('election after all in sync have restarted');
+    for (const { kind, fromMs } of world.risks) if (kind !== 'failover') world.allowLoss(kind, fromMs);
+    if (world.nodes.some(({ weakestPolicy }) => weakestPolicy !== 'always')) world.allowLoss('crash', world.settledMs - unsyncedMs);
   }
 
   #noteEnd(reason: string): void {
@@ -127,9 +143,9 @@ export class Node {
     world.note(this.name, `has ended: ${reason}`);
     if (reason === 'exit code 1' && !this.hasBadDisk) this.#fail('no bugs', `${this.name} has ended with exit code 1`);
     if (world.areRolesUnsaved) world.allowLoss('crash', world.settledMs);
-    if (this.hasBadDisk) world.allowLoss('unsaved', world.settledMs);
+    if (this.hasBadDisk) world.risk('unsaved', world.settledMs);
     // An orderly stop writes a snapshot where there is no AOF.
-    if (this.unloggedSinceMs < Infinity && (reason !== 'exit code 0' || this.directives['appendonly'] === 'yes')) world.allowLoss('crash', this.unloggedSinceMs);
+    if (this.unloggedSinceMs < Infinity && (reason !== 'exit code 0' || this.directives['appendonly'] === 'yes')) world.risk('crash', this.unloggedSinceMs);
     [this.process, this.isReady, this.#isFailingOverByHand] = [undefined, false, false];
     this.endCount++;
     world.scheduler.after(this.downMs, () => this.start());

@@ -2,10 +2,11 @@
 import { keySlot } from '../../../src/base/crc16.ts';
 import { fail } from '../violation.ts';
 import { port } from './connection.ts';
+import { formGroup, surveyGroup } from './group.ts';
 import { fieldsOf, type Node } from './node.ts';
 import type { Task, World } from './world.ts';
 
-/** A primary and its replica. A single node has none. */
+/** A primary and its replica. A single node has none, and the primary of a group is in a pair with each of its replicas. */
 export interface Pair {
   readonly primary: Node;
   readonly replica: Node | undefined;
@@ -25,9 +26,13 @@ export function ownerOf(pairs: readonly Pair[], group: string): Pair {
 
 export function* form(world: World): Task {
   const { nodes, plan: { topology } } = world;
+  if (topology === 'group') return yield* formGroup(world);
   if (topology === 'pair') nodes[1]!.directives['replicaof'] = `${nodes[0]!.machine.ip} ${port}`;
   for (const node of nodes) node.start();
-  if (topology !== 'cluster') return;
+  return world.plan.isCluster ? yield* formCluster(world) : undefined;
+}
+
+function* formCluster({ nodes }: World): Task {
   const count = nodes.length / 2;
   for (const [i, node] of nodes.slice(0, count).entries()) {
     yield* node.insist(['CLUSTER', 'SET-CONFIG-EPOCH', i + 1], ['CLUSTER', 'ADDSLOTSRANGE', Math.ceil((16384 * i) / count), Math.ceil((16384 * (i + 1)) / count) - 1]);
@@ -51,6 +56,7 @@ export function* settle(world: World): Task<Pair[]> {
   for (const loss of world.losses) loss.toMs = Math.min(loss.toMs, world.nowMs);
   for (const node of world.nodes) node.hasBadDisk = false;
   world.areRolesUnsaved = false;
+  world.risks.length = 0;
   world.note('--', `settled: ${pairs.map(({ primary, replica }) => `${primary.name}${replica === undefined ? '' : ` leads ${replica.name}`}`).join(', ')}`);
   return pairs;
 }
@@ -68,6 +74,7 @@ function* survey(world: World): Task<Pair[] | string> {
     if (info['role'] === 'master') primaries.push(node);
     else if (info['master_host'] !== undefined) replicas.set(world.nodeAt(info['master_host']), node);
   }
+  if (world.plan.topology === 'group') return yield* surveyGroup(world);
   if (world.plan.topology === 'pair') yield* keepRoles(world, primaries);
   if (primaries.length !== Math.ceil(world.nodes.length / 2)) return `the primaries are ${primaries.map(({ name }) => name).join(', ')}`;
   const pairs = primaries.map((primary): Pair => ({ primary, replica: replicas.get(primary), id: '', slots: [] }));
@@ -79,7 +86,7 @@ function* survey(world: World): Task<Pair[] | string> {
     const hasAll = behind['master_replid'] === ahead['master_replid'] && Number(behind['slave_repl_offset']) >= Number(ahead['master_repl_offset']);
     if (behind['master_link_status'] !== 'up' || !ahead['slave0']?.includes('online') || !hasAll) return `${replica.name} is behind ${primary.name}`;
   }
-  return world.plan.topology === 'cluster' ? yield* surveyCluster(world, pairs) : pairs;
+  return world.plan.isCluster ? yield* surveyCluster(world, pairs) : pairs;
 }
 
 /** Outside a cluster the roles of the next start are the operator's affair, and so is a FAILOVER that a crash has cut short. */

@@ -2,15 +2,24 @@
 import type { Sizes } from '../platform/program.ts';
 import type { Scheduler } from '../platform/scheduler.ts';
 
-/** One node; a primary with a replica; or a cluster of three primaries, each with a replica. */
-export const topologies = ['single', 'pair', 'cluster'] as const;
+/** One node; a primary with a replica; a cluster of three primaries, each with a replica; or a group of three or five. */
+export const topologies = ['single', 'pair', 'cluster', 'group'] as const;
 export type Topology = (typeof topologies)[number];
 
 export type Directives = Record<string, string | number>;
 
 export interface Plan {
   readonly topology: Topology;
+  readonly isCluster: boolean;
+  /** Whether replication is synchronous, so that no failover may lose an answered write. */
+  readonly isSynchronous: boolean;
   readonly nodeCount: number;
+  /** How many of the nodes, the last ones, are witnesses. */
+  readonly witnessCount: number;
+  /** The time after which a node counts as failed. */
+  readonly timeoutMs: number;
+  /** The share by which a clock may be fast or slow. */
+  readonly drift: number;
   readonly directives: Directives;
   readonly sizes: Sizes;
   /** The prefixes of keys. A command stays within one, which in a cluster is a hash tag. */
@@ -31,8 +40,11 @@ const [kilobyte, megabyte] = [2 ** 10, 2 ** 20];
 
 export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Plan {
   const pick = <Item>(...items: Item[]): Item => scheduler.pick(items);
-  const drawn = pick<Topology>('single', 'single', 'single', 'single', 'single', 'pair', 'pair', 'pair', 'cluster', 'cluster');
+  const drawn = pick<Topology>('single', 'single', 'single', 'single', 'pair', 'pair', 'cluster', 'group', 'group', 'group');
   const topology = wanted ?? drawn;
+  const [isCluster, isSynchronous] = [topology === 'cluster', topology === 'group'];
+  const nodeCount = { single: 1, pair: 2, cluster: 6, group: pick(3, 3, 3, 5) }[topology];
+  const timeoutMs = isCluster ? pick(1000, 2000) : pick(300, 1000);
   const isCold = scheduler.chance(0.2);
   const effectLogBytes = pick(4 * kilobyte, 64 * kilobyte, 256 * kilobyte, megabyte);
   const streamLogBytes = pick(4 * kilobyte, 64 * kilobyte, 512 * kilobyte);
@@ -42,7 +54,7 @@ export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Pl
     databases: 2,
     'protected-mode': 'no',
     'enable-debug-command': 'yes',
-    appendonly: topology === 'single' && scheduler.chance(0.2) ? 'no' : 'yes',
+    appendonly: (topology === 'single' || topology === 'group') && scheduler.chance(0.2) ? 'no' : 'yes',
     appendfsync: pick('always', 'always', 'always', 'everysec', 'everysec', 'no'),
     'auto-aof-rewrite-min-size': pick('16kb', '64mb'),
     'aof-use-rdb-preamble': pick('yes', 'no'),
@@ -56,11 +68,17 @@ export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Pl
     'shutdown-timeout': 3,
     ...(scheduler.chance(0.2) ? { 'notify-keyspace-events': 'KEA' } : {}),
     ...(isCold ? { 'cold-directory': 'cold', maxmemory: '1gb' } : {}),
-    ...(topology === 'cluster' ? { 'cluster-enabled': 'yes', 'cluster-node-timeout': pick(1000, 2000), 'cluster-allow-replica-migration': 'no' } : {}),
+    ...(isCluster ? { 'cluster-enabled': 'yes', 'cluster-node-timeout': timeoutMs, 'cluster-allow-replica-migration': 'no' } : {}),
+    ...(topology === 'group' ? { 'group-timeout': timeoutMs, 'min-sync-replicas': pick(0, 0, 1) } : {}),
   };
   return {
     topology,
-    nodeCount: { single: 1, pair: 2, cluster: 6 }[topology],
+    isCluster,
+    isSynchronous,
+    nodeCount,
+    witnessCount: topology === 'group' ? scheduler.random.below((nodeCount + 1) / 2) : 0,
+    timeoutMs,
+    drift: isSynchronous ? pick(0.001, 0.04) : 0.001,
     directives,
     sizes: {
       effectLogBytes,
@@ -75,7 +93,7 @@ export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Pl
       streamLogBytes,
       migrationWindowBytes: pick(4, 128) * kilobyte,
     },
-    groups: topology === 'cluster' ? ['{a}', '{b}', '{c}', '{d}', '{f}'] : [''],
+    groups: isCluster ? ['{a}', '{b}', '{c}', '{d}', '{f}'] : [''],
     clientCount: 2 + scheduler.random.below(5),
     pipelineMax: pick(3, 8, 16),
     valueBytesMax: pick(20, 20, 500, 500, 500, 20 * kilobyte, 20 * kilobyte, 3 * megabyte),
@@ -83,12 +101,11 @@ export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Pl
     episodeCount: 1 + scheduler.random.below(4),
     preemptEvery: pick(Infinity, Infinity, 2000, 200),
     isCold,
-    doorChance: pick(0, 0, 0, topology === 'cluster' ? 0.5 : 0.9),
+    doorChance: pick(0, 0, 0, nodeCount > 2 ? 0.5 : 0.9),
   };
 }
 
 /** Returns the directives that each start of a node may draw anew. */
 export function drawThreads({ scheduler, plan }: { readonly scheduler: Scheduler; readonly plan: Plan }): Directives {
-  const isCluster = plan.topology === 'cluster';
-  return { shards: scheduler.pick(isCluster ? [1, 2, 2] : [1, 2, 2, 3, 3, 4]), 'io-threads': scheduler.chance(plan.doorChance) ? 2 : 1 };
+  return { shards: scheduler.pick(plan.nodeCount > 2 ? [1, 2, 2] : [1, 2, 2, 3, 3, 4]), 'io-threads': scheduler.chance(plan.doorChance) ? 2 : 1 };
 }

@@ -67,12 +67,14 @@ function* story(world: World, lots: readonly Fault[], restMs: number): Task<numb
   const ballast = yield* loadBallast(world, pairs);
   const requests = new Requests(world);
   const clients = Array.from({ length: plan.clientCount }, (_, i) => new Client(world, requests, `c${i + 1}`));
+  if (plan.isSynchronous && scheduler.chance(0.5)) clients.push(new Client(world, requests, 'c0', true));
   const ends = clients.map((client) => world.spawn(client.run()));
   const watcher = new StreamWatcher();
   if (plan.topology === 'single' && scheduler.chance(0.4)) ends.push(world.spawn(watcher.run(world, world.nodes[0]!)));
   for (let count = 0; count < plan.episodeCount; count++) {
     world.isInEpisode = true;
     yield* episode(world, pairs, lots);
+    world.endRepair();
     pairs = yield* settle(world);
     world.isInEpisode = false;
     // The full sync of a later episode would hide a difference.
@@ -114,7 +116,7 @@ function* episode(world: World, pairs: readonly Pair[], lots: readonly Fault[]):
   const chosen = drawn[0]!.needsQuiet === true ? drawn.slice(0, 1) : drawn.filter(({ needsQuiet }) => needsQuiet !== true);
   Object.assign(scheduler.timing, { preemptEvery: chosen[0]!.needsQuiet === true ? Infinity : plan.preemptEvery, lateChance: scheduler.pick([0, 0.05, 0.3]) });
   if (plan.isCold) for (const node of nodes) yield* node.ask(['DEBUG', 'SET-ALL-COLD', 1]);
-  const [usual, spreadMs] = [scheduler.pick(nodes), scheduler.pick([20, 100, 100, 1500])];
+  const [usual, spreadMs] = [scheduler.chance(0.3) ? scheduler.pick(pairs).primary : scheduler.pick(nodes), scheduler.pick([20, 100, 100, 1500])];
   yield* world.all(chosen.map(function* (fault, i) {
     yield* world.sleep(scheduler.random.float() * spreadMs);
     // Some faults strike in the middle of what the others have caused.

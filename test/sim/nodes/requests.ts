@@ -44,8 +44,11 @@ export class Requests {
     this.#kinds = [scheduler.pick(['text', 'list'] as const), ...kinds.filter(() => scheduler.chance(0.5))];
   }
 
-  draw(group: string): Request {
-    return this.#world.scheduler.pick(this.#forms)(group);
+  draw(group: string, onlyReads: boolean): Request {
+    const { scheduler } = this.#world;
+    if (!onlyReads) return scheduler.pick(this.#forms)(group);
+    const kind = scheduler.pick(this.#kinds.filter((each) => each !== 'queue'));
+    return read(this.#key(group, kind), kind);
   }
 
   /** Returns reads of all keys that the history is about. */
@@ -99,7 +102,7 @@ export class Requests {
       () => ['SET', key('string'), value, 'PX', ttlMs],
       () => ['SETRANGE', key('string'), 3, value],
       () => ['COPY', key('string'), key('copy'), 'REPLACE'],
-      () => (this.#world.plan.topology === 'cluster' ? ['TOUCH', key('copy')] : ['MOVE', key('copy'), 1]),
+      () => (this.#world.plan.isCluster ? ['TOUCH', key('copy')] : ['MOVE', key('copy'), 1]),
       () => ['HSET', key('hash'), member, value],
       () => ['HINCRBYFLOAT', key('hash'), 'sum', 0.1],
       () => ['HPEXPIRE', key('hash'), ttlMs, 'FIELDS', 1, member],
@@ -121,7 +124,7 @@ export class Requests {
   #lastingNoise(group: string): Words[] {
     const { scheduler, plan } = this.#world;
     const [key, old] = [`${group}once-${this.#token()}`, `${group}spare${scheduler.random.below(plan.ballastCount + 1)}`];
-    if (plan.topology === 'cluster' || scheduler.chance(0.5)) return [['APPEND', old, key]];
+    if (plan.isCluster || scheduler.chance(0.5)) return [['APPEND', old, key]];
     return [['APPEND', key, 'v'], ['MOVE', key, 1]];
   }
 }

@@ -20,9 +20,12 @@ export class World implements Site {
   readonly network: Network;
   readonly realms: Realms;
   readonly plan: Plan;
-  readonly nodes: readonly Node[];
+  /** All that run or will start again. */
+  nodes: readonly Node[] = [];
   readonly operations: Operation[] = [];
   readonly losses: Loss[] = [];
+  /** With synchronous replication, what the nodes may each have lost since they were last found well. It is lost only if no copy is left. */
+  readonly risks: Loss[] = [];
   readonly trace: string[] = [];
   /** When the nodes were last found well and up to date. */
   settledMs = 0;
@@ -34,6 +37,8 @@ export class World implements Site {
   isInEpisode = false;
   /** Whether clients send nothing new, so that copies can be compared. */
   isHalted = false;
+  readonly #allNodes: Node[] = [];
+  #isRepairing = false;
   #rushUntilMs = 0;
   /** The tasks that wait for the next rush, and for the next change of a node's state. */
   readonly #onRush = new Set<(signal: void) => void>();
@@ -45,7 +50,12 @@ export class World implements Site {
     this.realms = realms;
     this.plan = drawPlan(this.scheduler, topology);
     realms.sizes = this.plan.sizes;
-    this.nodes = Array.from({ length: this.plan.nodeCount }, (_, index) => new Node(this, index));
+    for (let left = this.plan.nodeCount; left > 0; left--) this.addNode(left <= this.plan.witnessCount);
+  }
+
+  /** How often any node has ended. */
+  get endCount(): number {
+    return this.#allNodes.reduce((sum, { endCount }) => sum + endCount, 0);
   }
 
   get nowMs(): number {
@@ -66,6 +76,34 @@ export class World implements Site {
   allowLoss(kind: Loss['kind'], fromMs: number): void {
     this.note('!!', `may lose writes since ${fromMs.toFixed(0)} (${kind})`);
     this.losses.push({ kind, fromMs, toMs: Infinity });
+  }
+
+  /** Says that one node may have lost answered writes. */
+  risk(kind: Loss['kind'], fromMs: number): void {
+    if (this.plan.isSynchronous) this.risks.push({ kind, fromMs, toMs: Infinity });
+    else this.allowLoss(kind, fromMs);
+  }
+
+  addNode(isWitness: boolean): Node {
+    const node = new Node(this, this.#allNodes.length, isWitness);
+    this.#allNodes.push(node);
+    this.nodes = [...this.nodes, node];
+    return node;
+  }
+
+  /** Returns false if a member or its disk has been replaced in this episode. An operator does one of these at a time. */
+  beginRepair(): boolean {
+    const isFirst = !this.#isRepairing;
+    this.#isRepairing = true;
+    return isFirst;
+  }
+
+  /** Turns off the nodes that are members no longer. */
+  endRepair(): void {
+    const removed = this.nodes.filter(({ isRemoved }) => isRemoved);
+    this.nodes = this.nodes.filter(({ isRemoved }) => !isRemoved);
+    for (const node of removed) node.process?.end('turned off');
+    this.#isRepairing = false;
   }
 
   /** Has clients hardly pause for some time. */
@@ -95,11 +133,11 @@ export class World implements Site {
     this.operations.length = 0;
     this.scheduler.events.clear();
     this.network.endpoints.clear();
-    for (const node of this.nodes) node.machine.disk.root.entries.clear();
+    for (const node of this.#allNodes) node.machine.disk.root.entries.clear();
   }
 
   nodeAt(ip: string): Node {
-    return this.nodes.find(({ machine }) => machine.ip === ip)!;
+    return this.#allNodes.find(({ machine }) => machine.ip === ip)!;
   }
 
   /** Begins a task beside the caller's. Returns a task that waits for its end. */

@@ -125,6 +125,10 @@ export class Disk {
 
   constructor(scheduler: Scheduler) {
     this.#scheduler = scheduler;
+    this.erase();
+  }
+
+  erase(): void {
     this.root.entries.set(workingDirectory.slice(1), new Directory());
   }
 
