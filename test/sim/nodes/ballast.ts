@@ -47,5 +47,5 @@ function* digestsOf(world: World, pairs: readonly Pair[]): Task<string[]> {
 
 function ballastOf({ plan: { groups, ballastCount } }: World): [group: string, entries: [key: string, value: string][]][] {
   const length = ballastCount / groups.length;
-  return length === 0 ? [] : groups.map((group) => [group, Array.from({ length }, (_, i) => [`${group}ballast${i}`, padded(`b${i}`, (i * 37) % 400)])]);
+  return length === 0 ? [] : groups.map((group) => [group, Array.from({ length }, (_, i) => [`${group}ballast${i}`, padded(`b${i}`, (i * 137) % 400)])]);
 }

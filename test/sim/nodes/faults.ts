@@ -2,7 +2,7 @@
 import { ReplyError } from '../../support/resp-reply.ts';
 import type { Disk } from '../platform/disk.ts';
 import { fail } from '../violation.ts';
-import { clientIp, port, type Words } from './connection.ts';
+import { clientIp, Connection, port, type Words } from './connection.ts';
 import { handOver, replaceMember } from './group.ts';
 import type { Node } from './node.ts';
 import { ownerOf, type Pair, slotOf } from './operator.ts';
@@ -40,6 +40,7 @@ export const faults: readonly Fault[] = [
   { name: 'lost disk', weight: 3, topologies: ['group'], play: loseDisk },
   { name: 'SIGTERM', weight: 4, play: terminate },
   { name: 'SHUTDOWN FORCE on a full disk', weight: 2, play: forceStop },
+  { name: 'start on a full disk', weight: 1, topologies: ['single'], needsQuiet: true, play: startFull },
   { name: 'stalled thread', weight: 3, play: (scene) => stall(scene, false) },
   { name: 'stalled process', weight: 2, play: (scene) => stall(scene, true) },
   { name: 'full disk', weight: 3, play: (scene) => harmDisk(scene, { roomBytes: Math.floor(scene.world.scheduler.spread(1, 100_000)) - 1 }) },
@@ -131,6 +132,24 @@ function* forceStop(scene: Scene): Task {
   if (node.unloggedSinceMs < Infinity) world.risk('crash', node.unloggedSinceMs);
   yield* node.ask(['SHUTDOWN', 'NOSAVE', 'FORCE']);
   yield* end;
+}
+
+/** With another number of shards the node has to write its files anew. It has to take writes once there is room, though nothing else wakes it. */
+function* startFull({ world, node }: Scene): Task {
+  const { disk } = node.machine;
+  [world.isHalted, node.hasBadDisk, node.isSimple, disk.roomBytes] = [true, true, false, 0];
+  node.directives['shards'] = 1 + (node.shardCount % 4);
+  node.process?.end('kill -9');
+  yield* world.until('convergence', () => (node.isReady ? undefined : `${node.name} does not start on a full disk`));
+  const connection = (yield* Connection.open(world, node.machine.ip))!;
+  yield* world.sleep(100);
+  disk.roomBytes = healthy.roomBytes;
+  yield* world.until('answered', function* () {
+    const [reply] = yield* connection.call([['SET', 'room', 'yes']]);
+    return reply instanceof ReplyError ? `${node.name} has room, and answers ${reply.text}` : undefined;
+  });
+  connection.close();
+  world.isHalted = false;
 }
 
 function* stall({ world, node }: Scene, isWhole: boolean, ms = drawMs(world)): Task {
@@ -242,6 +261,8 @@ function* changePolicy({ world, node }: Scene): Task {
 function* refuseWrites({ world, node }: Scene): Task {
   node.isSimple = false;
   yield* node.ask(['CONFIG', 'SET', 'min-replicas-to-write', 9]);
+  // Several connections reach all doors. They have to be answered while the refusal lasts, also if the value is on disk.
+  yield* world.all([1, 2, 3].map((i) => node.ask(['APPEND', `${world.plan.groups[0]}ballast${i}`, ''])));
   yield* world.sleep(world.scheduler.spread(5, 50));
   yield* node.insist(['CONFIG', 'SET', 'min-replicas-to-write', 0]);
 }

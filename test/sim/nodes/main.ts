@@ -30,6 +30,7 @@ import type { Outcome } from './play.ts';
 import { Simulator } from './simulator.ts';
 
 const traceLinesMax = 40;
+const progressSeeds = 50;
 
 // Between two seeds most functions and shapes of objects are unused, and V8 would drop them.
 setFlagsFromString('--no-flush-bytecode');
@@ -78,6 +79,7 @@ async function run(): Promise<void> {
     add('simulated seconds', outcome.simulatedMs / 1000);
     add('operations', outcome.operationCount);
     add('operations whose replies were checked', outcome.checkedCount);
+    if (playedCount % progressSeeds === 0) console.log(`${playedCount} seeds, ${cpuSeconds().toFixed(0)} s of CPU time, ${(process.memoryUsage.rss() / 2 ** 20).toFixed(0)} MB`);
     if (failure === undefined) continue;
     explain(seed, { ...outcome, failure });
     process.exitCode = 1;
@@ -88,8 +90,7 @@ async function run(): Promise<void> {
     if (!values['keep-going']) return;
   }
   if (bug !== undefined && process.exitCode !== 1) console.log(`verdict: not found by ${playedCount} seeds`);
-  const { user, system } = process.cpuUsage();
-  add('seconds of CPU time', (user + system) / 1e6);
+  add('seconds of CPU time', cpuSeconds());
   add('MB of memory at most', process.resourceUsage().maxRSS / 1024);
   for (const name of [...totals.keys()].toSorted()) console.log(`${Math.round(totals.get(name)!).toString().padStart(9)}  ${name}`);
   if (endCoverage !== undefined) console.log((await endCoverage()).join('\n'));
@@ -121,6 +122,11 @@ function explain(seed: number, outcome: Outcome): void {
   console.log(`seed ${seed} (${outcome.topology}): ${textOf(outcome.failure)}`);
   const options = (['topology', 'faults', 'bug'] as const).map((name) => (values[name] === undefined ? '' : ` --${name} '${values[name]}'`)).join('');
   if (!values['keep-going']) console.log(`the whole trace: npm run sim -- --seed ${seed} --runs 1 --trace${options}`);
+}
+
+function cpuSeconds(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1e6;
 }
 
 function textOf(failure: unknown): string {

@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { applyPatch } from '../platform/program.ts';
 import { pastBugs } from './past-bugs.ts';
 
 const root = new URL('../../../', import.meta.url);
@@ -30,7 +31,8 @@ test('a past bug is found again', async () => {
 });
 
 test('the patch of each past bug fits the sources', () => {
-  const misfits = Object.values(pastBugs).flatMap(({ patches }) => patches)
-    .filter(([path, text]) => readFileSync(new URL(path, root), 'utf8').split(text).length !== 2);
-  expect(misfits).toEqual([]);
+  for (const patch of Object.values(pastBugs).flatMap(({ patches }) => patches)) {
+    const source = readFileSync(new URL(patch[0], root), 'utf8');
+    expect(applyPatch(source, patch)).not.toBe(source);
+  }
 });

@@ -19,7 +19,7 @@ export const pastBugs: Record<string, PastBug> = {
     patches: [['src/door/shards/batches.ts', 'const isMarked = batch.isMarked &&', 'const isMarked = false &&']],
   },
   'idle-door-refuses-writes': {
-    fix: '860b80e5', topology: 'single', faults: ['full disk', 'SIGTERM'],
+    fix: '860b80e5', topology: 'single', faults: ['start on a full disk'],
     patches: [['src/server/persistence/persistence.ts', 'setStale(errno);\n    this.#server.door.planTurn();', 'setStale(errno);']],
   },
   'copy-to-other-database-behind-a-snapshot': {
@@ -27,7 +27,7 @@ export const pastBugs: Record<string, PastBug> = {
     patches: [['src/shard/taps.ts', '.changesOtherDatabases === true', ' === undefined']],
   },
   'orders-at-different-places': {
-    fix: '71265607', topology: 'pair', faults: ['power loss', 'BGREWRITEAOF'], needs: (plan) => plan.doorChance > 0 && plan.preemptEvery < Infinity,
+    fix: '71265607', topology: 'single', faults: ['kill -9', 'BGREWRITEAOF', 'CONFIG SET appendonly'], needs: (plan) => plan.doorChance > 0 && plan.preemptEvery < Infinity,
     patches: [['src/channel/sequence.ts', 'if (this.#isKept || this.#doorCount === 1) return;', 'return;']],
   },
   'door-waits-for-itself': {
@@ -54,7 +54,7 @@ export const pastBugs: Record<string, PastBug> = {
     patches: [['src/door/pauses.ts', 'this.#pauses.delete(reason);\n    this.update(nowMs);', 'this.#pauses.clear();\n    this.update(nowMs);']],
   },
   'lent-client-with-cold-keys-is-never-answered': {
-    fix: 'cc482545', topology: 'single', faults: ['CONFIG SET min-replicas-to-write'], needs: (plan) => plan.doorChance > 0 && plan.isCold,
+    fix: 'cc482545', topology: 'single', faults: ['CONFIG SET min-replicas-to-write'], needs: (plan) => plan.doorChance > 0 && plan.isCold && plan.ballastCount > 0,
     patches: [
       ['src/door/threads/remote-connection.ts', ' && wait.prefetched === 0', ''],
       ['src/door/threads/remote-connection.ts', 'session.parser.reset();', 'session.parser.reset();\n    session.wait.prefetched = 0;'],
@@ -73,7 +73,7 @@ export const pastBugs: Record<string, PastBug> = {
     patches: [['src/cluster/state-keeper.ts', 'myself(synced).primaryId !== myself(state).primaryId || ', '']],
   },
   'replica-gets-a-write-before-what-it-has-read': {
-    fix: '607539ed', topology: 'single', faults: ['stalled thread'],
+    fix: '607539ed', topology: 'single', faults: ['stalled thread'], needs: (plan) => plan.isWatched && plan.clientCount > 3 && plan.valueBytesMax < 1000,
     patches: [['src/door/shards/batches.ts', '(batch.isCrossed ? Trait.crossed : 0)', '(isMarked ? Trait.crossed : 0)']],
   },
 };

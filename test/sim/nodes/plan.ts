@@ -32,6 +32,8 @@ export interface Plan {
   readonly episodeCount: number;
   readonly preemptEvery: number;
   readonly isCold: boolean;
+  /** Whether a tool follows the stream for replicas. */
+  readonly isWatched: boolean;
   /** The chance that a start has a second door. */
   readonly doorChance: number;
 }
@@ -101,6 +103,7 @@ export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Pl
     episodeCount: 1 + scheduler.random.below(4),
     preemptEvery: pick(Infinity, Infinity, 2000, 200),
     isCold,
+    isWatched: topology === 'single' && scheduler.chance(0.4),
     doorChance: pick(0, 0, 0, nodeCount > 2 ? 0.5 : 0.9),
   };
 }

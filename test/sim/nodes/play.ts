@@ -70,7 +70,7 @@ function* story(world: World, lots: readonly Fault[], restMs: number): Task<numb
   if (plan.isSynchronous && scheduler.chance(0.5)) clients.push(new Client(world, requests, 'c0', true));
   const ends = clients.map((client) => world.spawn(client.run()));
   const watcher = new StreamWatcher();
-  if (plan.topology === 'single' && scheduler.chance(0.4)) ends.push(world.spawn(watcher.run(world, world.nodes[0]!)));
+  if (plan.isWatched) ends.push(world.spawn(watcher.run(world, world.nodes[0]!)));
   for (let count = 0; count < plan.episodeCount; count++) {
     world.isInEpisode = true;
     yield* episode(world, pairs, lots);

@@ -125,7 +125,7 @@ export class Requests {
     const { scheduler, plan } = this.#world;
     const [key, old] = [`${group}once-${this.#token()}`, `${group}spare${scheduler.random.below(plan.ballastCount + 1)}`];
     if (plan.isCluster || scheduler.chance(0.5)) return [['APPEND', old, key]];
-    return [['APPEND', key, 'v'], ['MOVE', key, 1]];
+    return [['RPUSH', key, 'a', 'b'], ['MOVE', key, 1]];
   }
 }
 

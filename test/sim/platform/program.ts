@@ -72,24 +72,31 @@ export async function buildProgram(patches: readonly Patch[] = []): Promise<Prog
   return new Map(output.flatMap((chunk) => (chunk.type === 'chunk' ? [[chunk.fileName, new Script(`${head}${chunk.code}\n})`, { filename: chunk.fileName })]] : [])));
 }
 
+/** Returns the patched source. Blanks and line breaks need not be the same. Throws unless the text stands there once. */
+export function applyPatch(source: string, [path, text, replacement]: Patch): string {
+  return replaceOnce(source, new RegExp(text.split(/\s+/).map(RegExp.escape).join('\\s+'), 'g'), () => replacement,
+    `${path} no longer has this once: ${text}\nPut its new wording into the patch in test/sim/nodes.`);
+}
+
+function replaceOnce(source: string, pattern: RegExp, replace: (text: string) => string, complaint: string): string {
+  if (source.match(pattern)?.length !== 1) throw new Error(complaint);
+  return source.replace(pattern, replace);
+}
+
 function prepare(path: string, source: string, patches: readonly Patch[]): string {
-  let code = source;
-  const replace = (text: string, replacement: string | ((text: string) => string)): void => {
-    if (code.split(text).length !== 2) throw new Error(`${path} does not have this once, as test/sim expects: ${text}`);
-    code = code.replace(text, typeof replacement === 'string' ? () => replacement : replacement);
+  let code = patches.filter(([patched]) => patched === path).reduce(applyPatch, source);
+  const redeclare = (place: string, change: (declaration: string) => string): string | undefined => {
+    const [file, name] = place.split('#');
+    if (file !== path) return undefined;
+    code = replaceOnce(code, new RegExp(`(?<=^|^export |static )(?:const|readonly) ${name} = [^;]+;`, 'gm'), change,
+      `${path} no longer has the constant ${name}. Put its new name into test/sim/platform/program.ts.`);
+    return name;
   };
-  for (const [patched, text, replacement] of patches) if (patched === path) replace(text, replacement);
-  for (const [place, value] of Object.entries(reserves)) {
-    const [file, name] = place.split('#');
-    if (file === path) replace(new RegExp(`(?:const|static readonly) ${name} = [^;]+;`).exec(code)?.[0] ?? `const ${name} = `, (text) => text.replace(/=[^]*/, `= ${value};`));
-  }
-  const added: string[] = [];
-  for (const [size, place] of Object.entries(sizes)) {
-    const [file, name] = place.split('#');
-    if (file !== path) continue;
-    replace(`\nconst ${name} = `, `\nlet ${name} = `);
-    added.push(`simulator.size('${size}', (value) => { ${name} = value; });`);
-  }
+  for (const [place, value] of Object.entries(reserves)) redeclare(place, (declaration) => declaration.replace(/=[^]*/, `= ${value};`));
+  const added = Object.entries(sizes).flatMap(([size, place]) => {
+    const name = redeclare(place, (declaration) => declaration.replace('const', 'let'));
+    return name === undefined ? [] : [`simulator.size('${size}', (value) => { ${name} = value; });`];
+  });
   // A variable that is declared without a value is a cache, and may stay.
   const variables = Array.from(code.matchAll(/^(?:export )?let (\w+)\b[^;\n]* = /gm), ([, name]) => `simulator.variable(${name}, (value) => { ${name} = value; });`);
   const collections = Array.from(code.matchAll(/^const (\w+) = new (?:Map|Set)(?:<.*>)?\(\);/gm), ([, name]) => `simulator.collection(${name});`);
