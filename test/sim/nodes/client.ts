@@ -83,7 +83,7 @@ export class Client {
     const link = yield* this.#linkTo(node);
     if (link === undefined) return undefined;
     // Outside a cluster a replica answers reads, which may be stale. So the pipeline asks for the role at both its ends.
-    const role: Words[] = topology === 'pair' || (topology === 'group' && !this.#readsReplicas && process.env.NOPROXY) ? [['ROLE']] : [];
+    const role: Words[] = topology === 'pair' ? [['ROLE']] : [];
     const confirms = !world.isCalm && !this.#readsReplicas && scheduler.chance(0.1) && (topology !== 'single' || node.unloggedSinceMs === Infinity);
     const confirmation: Words[] = confirms ? [topology === 'single' ? ['WAITAOF', 1, 0, confirmMs] : ['WAIT', 1, confirmMs]] : [];
     const bytes = encodeAll([...role, ...preface, ...requests.flatMap(({ commands }) => commands), ...role, ...confirmation]);
