@@ -168,9 +168,11 @@ export class Member {
     const votes = role === 'candidate' && theirs.epoch === epoch && former === '' && order >= 0;
     if (!votes && order <= 0 && epoch === own.epoch) return;
     if (isPrimary(this.role)) this.#parts.logger.warning(`This member is no longer the primary: ${name} is in epoch ${epoch}`);
+    // A candidate gets a timeout to win, and a winner that only others have told of gets one to be heard.
+    const waitedTicks = votes || theirs.roster.epoch > own.roster.epoch ? -timeoutTicks : Math.min(0, this.#waitedTicks);
     this.#stepDown();
     this.#successor = '';
-    if (votes) this.#waitedTicks = -timeoutTicks;
+    this.#waitedTicks = waitedTicks;
     const isSaved = this.#keep({ epoch, votedFor: votes ? name : former, roster: order > 0 ? theirs.roster : own.roster });
     if (isSaved && votes) this.#parts.logger.notice(`Voted for ${name} in epoch ${epoch}`);
   }

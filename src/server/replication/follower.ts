@@ -369,9 +369,10 @@ export class Follower {
     try {
       await client.feed(bytes);
     } catch (error) {
-      this.#parts.sync?.copy.renew();
       this.#parts.history.isExact = false;
       this.#parts.feed.end();
+      // This comes last, since it writes to the disk, which has just failed.
+      this.#parts.sync?.copy.renew();
       throw error;
     } finally {
       this.#isBusy = false;

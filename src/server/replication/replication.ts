@@ -271,7 +271,8 @@ export class Replication implements Commands, StreamSource {
   }
 
   settle(): Promise<void> | undefined {
-    return this.#stream?.mark(() => {});
+    // Shards mark a closed stream no more.
+    return this.#closing ?? this.#stream?.mark(() => {});
   }
 
   findEnd(found: (offset: number) => void): void {
@@ -418,6 +419,8 @@ export class Replication implements Commands, StreamSource {
 
   async atMoment<T>(hold: (position: number) => void, action: (db: number) => T): Promise<T> {
     const { history } = this;
+    // The offset of a former primary lags behind its data until its own stream has ended.
+    if (this.#follower !== undefined && this.#stream !== undefined) await this.#settled;
     if (this.#follower !== undefined) {
       return await this.#follower.atRest(() => {
         hold(history.offset);

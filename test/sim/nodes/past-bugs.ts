@@ -47,7 +47,7 @@ export const pastBugs: Record<string, PastBug> = {
   },
   'replica-keeps-half-a-piece': {
     fix: '601a3a4f', topology: 'pair', faults: ['full disk', 'failing disk'],
-    patches: [['src/server/replication/follower.ts', 'this.#parts.history.isExact = false;\n      this.#parts.feed.end();\n      throw error;', 'throw error;']],
+    patches: [['src/server/replication/follower.ts', 'this.#parts.history.isExact = false; this.#parts.feed.end();', '']],
   },
   'unpause-ends-the-pause-of-a-failover': {
     fix: 'b492147e', topology: 'cluster', faults: ['CLUSTER FAILOVER', 'CLIENT PAUSE'],
