@@ -262,6 +262,9 @@ export class ImportTask {
     this.#end = end;
     this.failure = reason;
     const isDropping = this.state === 'clearing';
+    // The source waits for an answer in these states, in the second with its writes paused.
+    if (isDropping) this.#answer('establish', this.#aborted());
+    if (this.state === 'syncing') this.#answer('take', this.#aborted());
     this.state = 'dropping';
     this.#push({ do: 'log', text: `Import ${this.id} ${end}: ${reason}` });
     this.#push({ do: 'hide' });

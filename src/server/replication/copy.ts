@@ -54,8 +54,14 @@ export class Copy {
   /** Keeps the id if all that the node acknowledges from now on is synced first. The files have to hold all that is in memory. */
   keep(): void {
     if (this.id === '' || !this.#isDurable()) return this.#forget();
-    if (this.#keptId !== this.id) replaceTextFile(diskFiles, this.#path, `${this.#path}.new`, `${this.id}\n`);
+    if (this.#keptId === this.id) return undefined;
     this.#keptId = this.id;
+    try {
+      replaceTextFile(diskFiles, this.#path, `${this.#path}.new`, `${this.id}\n`);
+    } catch (error) {
+      // Without the file the next start takes a new id, which is safe.
+      if ((error as NodeJS.ErrnoException).errno === undefined) throw error;
+    }
     return undefined;
   }
 

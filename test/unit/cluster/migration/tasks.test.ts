@@ -225,7 +225,7 @@ describe('the destination', () => {
     const task = opened();
     task.received(2, { kind: 'take', epoch: 7n });
     task.received(3, { kind: 'outcome' });
-    expect(said(task)).toBe('sync, hide, drop, answer outcome aborted');
+    expect(said(task)).toBe('sync, answer take aborted, hide, drop, answer outcome aborted');
     task.synced(4, 5n);
     expect(said(task)).toBe('');
     task.dropped(4);
@@ -282,7 +282,7 @@ describe('the destination', () => {
   it('deletes once when it is given up before the first key', () => {
     const task = clearing();
     task.unlinked('reset');
-    expect([said(task), task.state]).toEqual(['hide', 'dropping']);
+    expect([said(task), task.state]).toEqual(['answer establish aborted, hide', 'dropping']);
     task.dropped(2);
     task.kept(3, undefined);
     expect([said(task), task.state]).toEqual(['keep forget, show', 'failed']);
