@@ -68,18 +68,19 @@ export class GroupClients {
   stop(): void {
     this.#stopFollowing();
     this.#changeCount++;
-    this.#forwarder.follow({ kind: 'failing', error: () => memberStops });
+    this.#forwarder.follow({ kind: 'failing', error: () => memberStops }, new Set());
   }
 
   #follow(group: Pick<Group, 'view'>): void {
     const view = group.view();
     const { state, primary, trouble, epoch } = view;
+    const reachable = new Set(view.members.filter(({ isReachable }) => isReachable).map(addressOf));
     const change = ++this.#changeCount;
     if (primary === undefined || (state !== 'leading' && state !== 'following')) {
-      return this.#forwarder.follow({ kind: state === 'no-majority' ? 'failing' : 'waiting', error: () => group.view().trouble || trouble });
+      return this.#forwarder.follow({ kind: state === 'no-majority' ? 'failing' : 'waiting', error: () => group.view().trouble || trouble }, reachable);
     }
     this.#announce(view, primary);
-    const peer: Peer = { host: primary.host, port: primary.port, address: `${primary.host}:${primary.port}`, isUp: true };
+    const peer: Peer = { host: primary.host, port: primary.port, address: addressOf(primary), isUp: true };
     const standing: Standing = state === 'leading' ? { kind: 'leading' } : { kind: 'following', primary: peer };
     const term = `${epoch} ${primary.name}`;
     // The member's own scripts are those of the time when it was the primary.
@@ -87,10 +88,10 @@ export class GroupClients {
     const serve = (): void => {
       if (change !== this.#changeCount) return;
       this.#prepared = term;
-      this.#forwarder.follow(standing);
+      this.#forwarder.follow(standing, reachable);
     };
     if (texts.length === 0) return serve();
-    this.#forwarder.follow({ kind: 'waiting', error: () => primaryUnreachable(peer.address) });
+    this.#forwarder.follow({ kind: 'waiting', error: () => primaryUnreachable(peer.address) }, reachable);
     return void this.#load(texts, state === 'leading' ? undefined : peer).then(serve);
   }
 
@@ -110,6 +111,10 @@ export class GroupClients {
     // Some clients, such as node-redis, look for the primary anew only at this message.
     tell('+slave', `slave ${before.name} ${before.host} ${before.port} @ ${name} ${primary.host} ${primary.port}`);
   }
+}
+
+function addressOf({ host, port }: MemberView): string {
+  return `${host}:${port}`;
 }
 
 function after(ms: number, callback: () => void): () => void {

@@ -54,6 +54,12 @@ afterAll(async () => {
   await Promise.all(servers.map((server) => server.kill()));
 });
 
+test('SENTINEL is unknown outside a group', async () => {
+  const client = await connect(alone!);
+  expect(String(await client.callRaw('SENTINEL', 'masters'))).toBe(String(await client.callRaw('SENTINAL', 'masters')).replace('SENTINAL', 'SENTINEL'));
+  client.close();
+});
+
 test('every command has the arguments that it needs', () => {
   const lacking = rows.filter((row, id) => placeOf[id] === Place.door && Math.abs((row as DoorCommand).arity) > wordsOf(nameOf(id), 0).length);
   expect(lacking.map(({ name }) => name)).toEqual([]);

@@ -49,7 +49,8 @@ export class GroupForwarder implements Forwarding {
     this.#parts = parts;
   }
 
-  follow(standing: Standing): void {
+  /** `reachable` has the addresses of the members that answer. */
+  follow(standing: Standing, reachable: ReadonlySet<string>): void {
     const { door, links } = this.#parts;
     const stepsDown = standing.kind === 'following' || (this.#standing.kind === 'leading' && standing.kind !== 'leading');
     this.#standing = standing;
@@ -57,7 +58,7 @@ export class GroupForwarder implements Forwarding {
     links.follow(standing.kind === 'following' ? standing.primary : undefined);
     for (const session of door.sessions) {
       if (stepsDown && hasStateHere(session)) closeBehindReplies(door, session);
-      (session.relay as Relay | undefined)?.retireIfOutdated();
+      (session.relay as Relay | undefined)?.retireIfOutdated(reachable);
     }
   }
 

@@ -27,8 +27,8 @@ export const travelsInTransaction = Uint8Array.from(rows, (row, id) => {
   return Number('needsOnlySession' in row || (!has(id, CommandFlag.admin) && ['server', 'transactions'].includes(row.text.group)));
 });
 
-/** Holds 1 for each command that a replica answers from its own data after READONLY. */
-export const isReplicaRead = Uint8Array.from(rows, (_, id) => Number(has(id, CommandFlag.readonly)));
+/** Holds 1 for each command that a replica answers from its own data after READONLY. Scripts are loaded on the primary alone. */
+export const isReplicaRead = Uint8Array.from(fullNames, (name, id) => Number(has(id, CommandFlag.readonly) && !name.startsWith('eval')));
 
 /** Whether a SUBSCRIBE or one of its kind names only channels of Sentinel, for which each member speaks itself. */
 export function namesSentinelChannels(request: Request): boolean {

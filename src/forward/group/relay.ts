@@ -168,12 +168,12 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
     });
   }
 
-  /** Ends the link if it leads to a former primary, once that has answered or has had its time. */
-  retireIfOutdated(): void {
+  /** Ends the link if it leads to a former primary, once that has answered or has had its time. One that is not `reachable` has had it. */
+  retireIfOutdated(reachable: ReadonlySet<string>): void {
     const link = this.#link;
     this.failure = undefined;
     if (link === undefined || !this.#isOutdated(link)) return;
-    if (this.#session.replies.forwarded === undefined) return link.close();
+    if (this.#session.replies.forwarded === undefined || !reachable.has(link.address)) return link.close();
     this.#cancelTimeout?.();
     const { after, retiringMs } = this.#parts.links.parts;
     this.#cancelTimeout = after(retiringMs, () => { if (this.#isOutdated(link)) link.close(); });
