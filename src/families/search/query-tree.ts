@@ -48,6 +48,12 @@ export interface Nearest {
 
 export type Scorer = 'BM25STD' | 'BM25' | 'TFIDF' | 'TFIDF.DOCNORM' | 'DISMAX' | 'DOCSCORE';
 
+export interface Highlight {
+  /** Absent for all TEXT fields. */
+  readonly fields?: readonly string[];
+  readonly tags: readonly [open: string, close: string];
+}
+
 export interface SearchRequest {
   /** The index's own name, not an alias. */
   readonly index: string;
@@ -68,6 +74,9 @@ export interface SearchRequest {
   /** Whether hits have `content`. */
   readonly loadsContent?: boolean;
   readonly loadsPayload?: boolean;
+  /** Whether a JSON path gives an array of all its matches, as in dialect 3. */
+  readonly loadsAllMatches?: boolean;
+  readonly highlight?: Highlight | undefined;
   /** The ACL rules of a user who may not read all keys. Other keys neither match nor count. */
   readonly reader?: string;
 }

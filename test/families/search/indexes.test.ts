@@ -60,6 +60,15 @@ test('ALTER indexes the new field of old keys, and aliases follow their updates'
     .toMatchObject([{ text: 'Duplicate field in schema - g' }, { text: 'Alias already exists' }, 'OK', { text: 'Alias does not exist' }]);
 });
 
+test('HIGHLIGHT marks what the query has asked for, in the fields that it names', async () => {
+  await client.pipeline([['FT.CREATE', 'i', 'SCHEMA', 'a', 'AS', 'title', 'TEXT', 'b', 'TEXT', 'g', 'TAG'], ['HSET', 'k', 'a', 'Shoes, (RUNNING) x\\-y', 'b', 'shoe tree', 'g', 'shoe']]);
+  expect(await call('FT.SEARCH i', 'shoe runn* x\\-y -(tree none)', ...'DIALECT 2 HIGHLIGHT TAGS [ ]'.split(' '))).toEqual([1, 'k', ['a', '[Shoes], ([RUNNING]) [x\\-y]', 'b', '[shoe] tree', 'g', 'shoe']]);
+  expect(await call('FT.SEARCH i shoe VERBATIM RETURN 2 title b HIGHLIGHT FIELDS 1 b')).toEqual([1, 'k', ['title', 'Shoes, (RUNNING) x\\-y', 'b', '<b>shoe</b> tree']]);
+  await call('HSET k b', 'x '.repeat(100_001));
+  expect([await call('FT.SEARCH i x HIGHLIGHT'), await call('FT.SEARCH i x HIGHLIGHT FIELDS 1 c')])
+    .toMatchObject([{ text: 'HIGHLIGHT is limited to 100000 words of a value' }, { text: 'Property `c` is not in schema' }]);
+});
+
 test('a transaction searches what it has written', async () => {
   const replies = await client.pipeline([['MULTI'], ['FT.CREATE', 'i', 'SCHEMA', 'g', 'TAG'], ['HSET', 'k', 'g', 'x'], ['FT.SEARCH', 'i', '@g:{x}', 'NOCONTENT'], ['EXEC']]);
   expect(replies.at(-1)).toEqual(['OK', 1, [1, 'k']]);

@@ -29,3 +29,6 @@ export const nodeHeldBytesMax = 512 * 1024 * 1024;
 export const smallHeldBytes = 1024 * 1024;
 export const cursorsPerIndexMax = 128;
 export const cursorIdleMsMax = 300_000;
+/** A tag of HIGHLIGHT, and the words that get tags in one value. */
+export const highlightTagBytesMax = 256;
+export const highlightedWordsMax = 100_000;

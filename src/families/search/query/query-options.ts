@@ -62,7 +62,7 @@ export class QueryOptions {
 
   /** Dialects 3 and 4 differ from 2 in how they return values of JSON documents. */
   requireDialectForValues(): void {
-    if (this.dialect > 2 && this.#index.keyType === 'JSON') throw new SearchError(`DIALECT ${this.dialect} is not supported for values of JSON documents, use DIALECT 2`);
+    if (this.dialect > 2 && this.#index.keyType === 'JSON') throw new SearchError(`DIALECT ${this.dialect} is not supported for aggregations of JSON documents, use DIALECT 2`);
   }
 
   #readScope(words: Arguments): Partial<Scope> {

@@ -1,9 +1,9 @@
 /** Reads the arguments of FT.SEARCH, and says what shards are asked and what the reply shows. */
-import type { SearchRequest } from '../query-tree.ts';
+import type { Highlight, SearchRequest } from '../query-tree.ts';
 import { fieldNamed, type IndexDefinition } from '../schema.ts';
 import { SearchError } from '../search-error.ts';
 import { aliasedNames, Arguments } from './arguments.ts';
-import { propertiesMax } from './limits.ts';
+import { highlightTagBytesMax, propertiesMax } from './limits.ts';
 import { type CompiledQuery, QueryOptions } from './query-options.ts';
 
 /** What FT.SEARCH and FT.AGGREGATE have in common. */
@@ -49,6 +49,7 @@ export function planSearch(index: IndexDefinition, [text, ...rest]: readonly str
   const shown: Shown = { offset: 0, count: defaultCount, hasFields: true, hasScores: false, hasSortKeys: false, hasPayloads: false };
   let order: Order | undefined;
   let returned: Returned | undefined;
+  let highlight: Highlight | undefined;
   while (!words.isAtEnd) {
     if (words.accept('LIMIT')) Object.assign(shown, words.window());
     else if (words.accept('NOCONTENT')) shown.hasFields = false;
@@ -57,6 +58,7 @@ export function planSearch(index: IndexDefinition, [text, ...rest]: readonly str
     else if (words.accept('WITHPAYLOADS')) shown.hasPayloads = true;
     else if (words.accept('RETURN')) returned = [...returned ?? [], ...aliasedNames(words.list('RETURN'), 'RETURN')];
     else if (words.accept('SORTBY')) order = readOrder(words, order);
+    else if (words.accept('HIGHLIGHT')) highlight = readHighlight(words, index);
     else options.read(words);
     if (returned !== undefined && returned.length > propertiesMax) throw new SearchError(`RETURN has more than ${propertiesMax} fields`);
   }
@@ -65,7 +67,6 @@ export function planSearch(index: IndexDefinition, [text, ...rest]: readonly str
   if (order !== undefined && !distances.includes(order.by) && fieldNamed(index, order.by) === undefined) throw notLoaded(order.by);
   shown.hasFields &&= returned?.length !== 0;
   const loads = shown.hasFields && shown.count > 0;
-  if (loads) options.requireDialectForValues();
   const { columns, load } = columnsOf(loads ? returned ?? leadingNames(distances, order) : [], distances, order);
   // The order of hits without SORTBY is by score, of which KNN without a filter has none.
   const isScored = shown.count > 0 && (shown.hasScores || order === undefined) && !(nearest !== undefined && query.kind === 'all');
@@ -73,6 +74,7 @@ export function planSearch(index: IndexDefinition, [text, ...rest]: readonly str
     index: index.name, query, ...(nearest && { nearest }), ...(isScored && { scorer: options.scorer }),
     order: order ?? (isScored ? 'score' : 'age'), limit: nearest?.count ?? (shown.count === 0 ? 0 : shown.offset + shown.count),
     load, loadsContent: loads && returned === undefined, loadsPayload: shown.hasPayloads,
+    ...(options.dialect > 2 && index.keyType === 'JSON' && { loadsAllMatches: true }), ...(loads && highlight && { highlight }),
   };
   return { ...shown, request, timeoutMs: options.timeoutMs, compiled, columns };
 }
@@ -85,6 +87,16 @@ function readOrder(words: Arguments, earlier: Order | undefined): Order {
   if (earlier !== undefined) throw new SearchError('Multiple SORTBY steps are not allowed');
   if (words.isAtEnd) throw new SearchError('Bad SORTBY arguments');
   return { by: words.text('SORTBY').replace(/^@/, ''), isDescending: !words.accept('ASC') && words.accept('DESC') };
+}
+
+function readHighlight(words: Arguments, index: IndexDefinition): Highlight {
+  if (index.keyType === 'JSON') throw new SearchError('HIGHLIGHT/SUMMARIZE is not supported with JSON indexes');
+  const fields = words.accept('FIELDS') ? words.list('FIELDS') : [];
+  const tags: Highlight['tags'] = words.accept('TAGS') ? [words.text('TAGS'), words.text('TAGS')] : ['<b>', '</b>'];
+  const unknown = fields.find((name) => fieldNamed(index, name) === undefined);
+  if (unknown !== undefined) throw new SearchError(`Property \`${unknown}\` is not in schema`);
+  if (tags.some(({ length }) => length > highlightTagBytesMax)) throw new SearchError(`A tag of HIGHLIGHT is limited to ${highlightTagBytesMax} bytes`);
+  return { tags, ...(fields.length > 0 && { fields }) };
 }
 
 /** Without RETURN a hit shows its distances and the value by which it is sorted. */

@@ -7,6 +7,7 @@ import { nodesOf } from '../statistics.ts';
 import { lowerCase } from '../text/words.ts';
 import { DocumentWord, Fact } from './document.ts';
 import { fieldNumber, surveyIndex } from './expansion.ts';
+import { Highlighter } from './highlighter.ts';
 import { among, end, type Matcher } from './matchers.ts';
 import { Plan } from './plan.ts';
 import { type Match, Ranking } from './ranking.ts';
@@ -31,7 +32,8 @@ export function* evaluate(parts: EvaluationParts, request: SearchRequest, statis
   const { index } = parts;
   const { documents } = index;
   const { query, nearest, order, limit = Infinity } = request;
-  const plan = new Plan(index, request, statistics ?? (yield* surveyIndex(index, query)));
+  const surveyed = statistics ?? (yield* surveyIndex(index, query));
+  const plan = new Plan(index, request, surveyed);
   const root = yield* plan.matcherOf(query);
   const isVisible = visibilityOf(parts, request.reader);
   const stride = Math.ceil(nodesPerStep / nodesOf(query).length);
@@ -42,7 +44,7 @@ export function* evaluate(parts: EvaluationParts, request: SearchRequest, statis
     matches = among(distances);
   }
   const rankOf = rankingOf(parts, plan, order);
-  const results = new Results(index.definition, request);
+  const results = new Results(index.definition, request, request.highlight && new Highlighter(index.definition, request.highlight, query, surveyed));
   const foundOf = ({ document, age, score, rank }: Match): Found => ({
     key: documents.key(document), slot: documents.word(document, DocumentWord.slot), age, score,
     ...(typeof order === 'object' && rank !== undefined && { sortKey: rank }),

@@ -7,18 +7,22 @@ import { compileFilter } from '../expression/compile.ts';
 import { numberOf } from '../definitions/parse.ts';
 import { elementBytes, type Field, type IndexDefinition, type TagField, type TextField, type VectorField } from '../schema.ts';
 import { SearchError } from '../search-error.ts';
-import { defaultStopWords, languages, lowerCase, phoneticTerms, stemTerm, wordsOf } from '../text/words.ts';
+import { defaultStopWords, languageOf, lowerCase, phoneticTerms, separatorAt, stemTerm, wordsOf } from '../text/words.ts';
 import { fieldBits, positionMax } from './document.ts';
 import { type Item, Place, type Source } from './source.ts';
+import type { Steps } from './steps.ts';
 import { missingGroup, tagGroup, textGroup } from './terms.ts';
 import { decodeVector, isFinite } from './vector-elements.ts';
 
-/** The text and tags of one document. It is indexed in one step, which this bounds. */
+/** The text and tags of one document. Its terms are on the worker's heap while it is indexed, which this bounds. */
 export const textBytesMax: number = 8 * 2 ** 20;
 /** The distance between the last word of one string of an array and the first of the next, and a stem's share of its field's weight. */
 const valueGap = 100;
 const stemShare = 0.2;
 const weightMax = 2 ** 16;
+const linkBytes = 2048;
+/** About so much text is split between two yields. */
+const pieceBytes = 128;
 
 /** The reason why a document is not indexed. */
 export class BadValue extends Error {
@@ -27,6 +31,8 @@ export class BadValue extends Error {
 }
 
 export class Extract {
+  /** The texts that `split` turns into terms. */
+  readonly unsplit: { readonly field: TextField | TagField; readonly number: number; readonly texts: readonly string[] }[] = [];
   /** Each occurrence of a term has an element in each of these. The position is -1 where it has none. */
   groups: number[] = [];
   texts: string[] = [];
@@ -37,7 +43,10 @@ export class Extract {
   vectors: (readonly Float32Array[] | undefined)[] = [];
   length = 0;
   score = 0;
+  expiresMs = 0;
   textBytes = 0;
+  /** More than the nodes of the vectors take. */
+  vectorBytes = 0;
   position = 0;
   language = '';
 
@@ -79,18 +88,19 @@ export class Extractor {
     }
   }
 
-  /** Throws BadValue. */
+  /** Copies what is needed of the key that the source has open. Throws BadValue. */
   extract(): Extract {
     const { fields, language, score } = this.#definition;
     const extract = new Extract();
-    const ownLanguage = this.#languagePlace && this.#source.text(this.#languagePlace)?.toLowerCase();
     const ownScore = this.#scorePlace === undefined ? NaN : numberOf(this.#source.text(this.#scorePlace) ?? '');
-    extract.language = ownLanguage !== undefined && languages.includes(ownLanguage) ? ownLanguage : language;
+    extract.language = this.#languagePlace === undefined ? language : languageOf(this.#source.text(this.#languagePlace), language);
     extract.score = Number.isFinite(ownScore) ? ownScore : score;
+    extract.expiresMs = this.#source.expiresMs;
     for (let number = 0; number < fields.length; number++) {
       const field = fields[number]!;
       try {
         const isThere = this.#source.isJson ? this.#fromJson(extract, field, number) : this.#fromHash(extract, field, number);
+        for (const { byteLength } of extract.vectors[number] ?? []) extract.vectorBytes += 2 * byteLength + linkBytes;
         if (!isThere && field.flags.includes('INDEXMISSING')) extract.add(missingGroup(number), '', -1, 0);
       } catch (error) {
         if (!(error instanceof BadValue || error instanceof JsonError)) throw error;
@@ -98,6 +108,27 @@ export class Extractor {
       }
     }
     return extract;
+  }
+
+  /** Adds the terms of the texts, a piece at a time. The key may change meanwhile. */
+  *split(extract: Extract): Steps {
+    let bytes = 0;
+    for (const { field, number, texts } of extract.unsplit) {
+      for (let i = 0; i < texts.length; i++) {
+        const text = texts[i]!;
+        if (field.type === 'TEXT' && i > 0) extract.position += valueGap - 1;
+        for (let from = 0, to = 0; from <= text.length; from = to + 1) {
+          if (bytes >= pieceBytes) {
+            bytes = 0;
+            yield;
+          }
+          to = text.length - from <= pieceBytes ? text.length : pieceEnd(field, text, from + pieceBytes);
+          bytes += to - from + 1;
+          if (field.type === 'TAG') addTags(extract, field, number, text.slice(from, to));
+          else addWords(extract, field, number, text === '' && field.flags.includes('INDEXEMPTY') ? [''] : wordsOf(text.slice(from, to), this.#stopWords));
+        }
+      }
+    }
   }
 
   #valueOf(name: string): string | number | undefined {
@@ -121,7 +152,7 @@ export class Extractor {
       extract.numbers[number] = [parsed];
     } else {
       countText(extract, length);
-      this.#addTexts(extract, field, number, [latin1(bytes, offset, length)]);
+      addTexts(extract, field, number, [latin1(bytes, offset, length)]);
     }
     return true;
   }
@@ -143,20 +174,21 @@ export class Extractor {
     const texts = field.type === 'TAG' ? items.map((item) => (typeof item === 'boolean' ? String(item) : item)) : items;
     if (!texts.every((text) => typeof text === 'string')) throw new BadValue(`Invalid JSON type: ${field.type} fields can only contain strings or nulls`);
     for (const text of texts) countText(extract, text.length + 1);
-    this.#addTexts(extract, field, number, texts);
+    addTexts(extract, field, number, texts);
     return true;
   }
+}
 
-  #addTexts(extract: Extract, field: Field, number: number, texts: readonly string[]): void {
-    if (field.type === 'GEO') extract.numbers[number] = texts.flatMap(coordinatesOf);
-    if (field.flags.includes('NOINDEX')) return;
-    for (let i = 0; i < texts.length; i++) {
-      if (field.type === 'TAG') addTags(extract, field, number, texts[i]!);
-      if (field.type !== 'TEXT') continue;
-      if (i > 0) extract.position += valueGap - 1;
-      addWords(extract, field, number, texts[i] === '' && field.flags.includes('INDEXEMPTY') ? [''] : wordsOf(texts[i]!, this.#stopWords));
-    }
-  }
+function addTexts(extract: Extract, field: Field, number: number, texts: readonly string[]): void {
+  if (field.type === 'GEO') extract.numbers[number] = texts.flatMap(coordinatesOf);
+  if ((field.type === 'TEXT' || field.type === 'TAG') && !field.flags.includes('NOINDEX')) extract.unsplit.push({ field, number, texts });
+}
+
+/** Returns the place of a separator from `from` on, or the length of the text. */
+function pieceEnd(field: TextField | TagField, text: string, from: number): number {
+  if (field.type === 'TEXT') return separatorAt(text, from);
+  const at = field.separator === '' ? -1 : text.indexOf(field.separator, from);
+  return at < 0 ? text.length : at;
 }
 
 function countText(extract: Extract, bytes: number): void {

@@ -5,6 +5,8 @@
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import type { Hit, HitPage, SearchRequest } from '../query-tree.ts';
 import { fieldNamed, type IndexDefinition } from '../schema.ts';
+import { languageOf } from '../text/words.ts';
+import type { Highlighter } from './highlighter.ts';
 import { Place, type Source } from './source.ts';
 import type { Steps } from './steps.ts';
 
@@ -21,14 +23,18 @@ export class Results {
   total = 0;
   readonly #definition: IndexDefinition;
   readonly #request: SearchRequest;
+  readonly #paths: readonly string[];
   readonly #places: readonly Place[];
   readonly #payload: Place | undefined;
+  readonly #highlighter: Highlighter | undefined;
   readonly #pages: (readonly Found[] | Uint8Array)[] = [];
 
-  constructor(definition: IndexDefinition, request: SearchRequest) {
+  constructor(definition: IndexDefinition, request: SearchRequest, highlighter: Highlighter | undefined) {
+    this.#highlighter = highlighter;
     this.#definition = definition;
     this.#request = request;
-    this.#places = request.load.map((name) => new Place(fieldNamed(definition, name)?.path ?? name));
+    this.#paths = request.load.map((name) => fieldNamed(definition, name)?.path ?? name);
+    this.#places = this.#paths.map((path) => new Place(path));
     this.#payload = request.loadsPayload === true && definition.payloadField !== undefined ? new Place(definition.payloadField) : undefined;
   }
 
@@ -46,7 +52,8 @@ export class Results {
     const hits: Hit[] = [];
     let [taken, bytes] = [0, 0];
     while (taken < page.length && bytes < pageBytes) {
-      const hit = this.#load(page[taken++]!, keyspace, source, nowMs);
+      const loaded = this.#load(page[taken++]!, keyspace, source, nowMs);
+      const hit = loaded && this.#highlighter ? yield* this.#highlighted(loaded, this.#highlighter, source) : loaded;
       if (hit !== undefined) hits.push(hit);
       for (const text of [...hit?.values ?? [], ...hit?.content ?? []]) bytes += text?.length ?? 0;
       if (taken % hitsPerStep === 0) yield;
@@ -60,15 +67,26 @@ export class Results {
   }
 
   #load({ slot, ...found }: Found, keyspace: Keyspace, source: Source, nowMs: number): Hit | undefined {
-    const { loadsContent = false } = this.#request;
+    const { loadsContent = false, loadsAllMatches = false } = this.#request;
     if (this.#places.length === 0 && !loadsContent && this.#payload === undefined) return { ...found, values: [] };
     const key = Buffer.from(found.key, 'latin1');
     if (!source.open(this.#definition.keyType, slot, keyspace.find(0, slot, key, 0, key.length), nowMs)) return undefined;
     const payload = this.#payload && source.text(this.#payload);
     return {
-      ...found, values: this.#places.map((place) => source.text(place)),
-      ...(loadsContent && { content: this.#withoutSpecialFields(source.content()) }), ...(typeof payload === 'string' && { payload }),
+      ...found, values: this.#places.map((place) => (loadsAllMatches ? source.allMatches(place) : source.text(place))),
+      ...(loadsContent && { content: this.#withoutSpecialFields(source.content()).map((text, i) => (loadsAllMatches && i === 1 ? `[${text}]` : text)) }),
+      ...(typeof payload === 'string' && { payload }),
     };
+  }
+
+  /** The source has the hit's key open. */
+  *#highlighted(hit: Hit, highlighter: Highlighter, source: Source): Steps<Hit> {
+    const { languageField, language: usual } = this.#definition;
+    const language = languageOf(languageField && source.text(new Place(languageField)), usual);
+    const [values, content] = [[...hit.values], [...hit.content ?? []]];
+    for (const [i, value] of values.entries()) if (value !== null) values[i] = yield* highlighter.mark(this.#paths[i]!, value, language);
+    for (let i = 0; i < content.length; i += 2) content[i + 1] = yield* highlighter.mark(content[i]!, content[i + 1]!, language);
+    return { ...hit, values, ...(hit.content && { content }) };
   }
 
   /** As in Redis, the fields that hold a hash's language, score and payload are not among its content. */

@@ -46,6 +46,7 @@ export class Scheduler implements ShardIndexes {
   readonly #parts: ShardIndexesParts;
   readonly #source: Source;
   readonly #upkeep: Upkeep;
+  readonly #duties = [(): boolean => this.#upkeep.applyChange(), (): boolean => this.#upkeep.catchUp()];
   #waiting: Asked[] = [];
   readonly #readings: Reading[] = [];
   /** The searches that have more pages, by their numbers. */
@@ -68,13 +69,26 @@ export class Scheduler implements ShardIndexes {
     const upkeep = this.#upkeep;
     upkeep.nowMs = this.#parts.clock.now();
     upkeep.follow();
-    const hasChanges = this.#repeat(upkeepMs, piecesPerReading, () => upkeep.applyChange());
-    const isBehind = this.#repeat(upkeepMs, piecesPerReading, () => upkeep.catchUp());
+    const isBusy = this.#keepUp();
     if (this.#waiting.length > 0) this.#waiting = this.#waiting.filter((asked) => !this.#admit(asked));
     const hadReadings = this.#readings.length > 0;
     this.#read();
-    const isUntidy = this.#repeat(hadReadings || hasChanges || isBehind ? 0 : tidyingMs, 1, () => upkeep.tidy());
-    return hasChanges || isBehind || isUntidy || this.#readings.length > 0 || this.#waiting.length > 0 || this.#parts.keyspace.changedKeys.first !== 0;
+    const isUntidy = this.#repeat(hadReadings || isBusy ? 0 : tidyingMs, 1, () => upkeep.tidy());
+    return isBusy || isUntidy || this.#readings.length > 0 || this.#waiting.length > 0 || this.#parts.keyspace.changedKeys.first !== 0;
+  }
+
+  /**
+   * Returns whether there may be more to do. A step that has finished a large document begins no other, so that questions are admitted. Changes and
+   * scans come first by turns, since the second finds a large document of the first in its way.
+   */
+  #keepUp(): boolean {
+    const upkeep = this.#upkeep;
+    if (upkeep.isUpdating) {
+      this.#repeat(2 * upkeepMs, piecesPerReading, () => upkeep.resume());
+      return true;
+    }
+    this.#duties.reverse();
+    return this.#duties.map((piece) => this.#repeat(upkeepMs, piecesPerReading, piece)).includes(true);
   }
 
   /** A reading ends as if its time were over. Questions about open results are let through, so that those are freed. */
@@ -104,7 +118,7 @@ export class Scheduler implements ShardIndexes {
       answer({ value: undefined });
       return true;
     }
-    if (this.#upkeep.appliedCount < ticket) return false;
+    if (this.#upkeep.appliedCount < ticket || this.#upkeep.isUpdating) return false;
     const name = 'request' in question ? question.request.index : question.index;
     const index = this.#upkeep.indexNamed(name);
     const isBehind = index !== undefined && (index.scannedShare < 1 || index.expiredBy(askedMs) !== 0);

@@ -1,11 +1,12 @@
 /**
  * One index over the keys of one shard. All that grows with the keys is in the arena; this object has the addresses and some counts,
  * and belongs to the shard's worker. An index does not change while it has readers, so a search in many steps sees one state.
+ * A large document is indexed in many steps too, during which the index has neither readers nor another update.
  */
 import { InvariantError } from '../../../base/assert.ts';
 import { hasPrefix } from '../../../channel/definition-store.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
-import { Purpose } from '../../../memory/arena.ts';
+import { ArenaFullError, Purpose } from '../../../memory/arena.ts';
 import { latin1 } from '../../../protocol/ascii.ts';
 import { writeKeyedHead } from '../../../structures/keyed-record.ts';
 import type { Failures, IndexFigures } from '../questions.ts';
@@ -15,7 +16,7 @@ import { BadValue, type Extract, Extractor } from './extract.ts';
 import { NumberLists, valueOfPoint } from './number-lists.ts';
 import { Cursor, listRootWords, SortedLists } from './sorted-lists.ts';
 import type { Source } from './source.ts';
-import type { Steps } from './steps.ts';
+import { inSteps, sortInSteps, type Steps } from './steps.ts';
 import { Terms, termsRootWords, TermWord } from './terms.ts';
 import { VectorIndex, vectorRootWords, type VectorTools } from './vector-index.ts';
 
@@ -44,12 +45,11 @@ export interface Column {
 }
 
 const RootWord = { table: 0, all: 4, expiring: 4 + listRootWords, terms: 4 + 2 * listRootWords, columns: 4 + 2 * listRootWords + termsRootWords } as const;
-/** More than lists, tables and new pages of the arena can take for one change, and more than one occurrence of a term can. */
+/** More than lists, tables and new pages of the arena can take in one step. */
 export const spareBytes: number = 16 * 2 ** 20;
-const occurrenceBytes = 128;
 const frequencyMax = 2 ** 31 - 1;
-
-let distinct = new Int32Array(1024);
+/** So many entries of lists, or so many words of a document's record, are written between two yields. */
+const [entriesPerStep, wordsPerStep] = [64, 2048];
 
 export class ShardIndex {
   readonly definition: IndexDefinition;
@@ -131,23 +131,15 @@ export class ShardIndex {
     return this.#keyspace.table.find(this.#root + RootWord.table, this.#keyspace.hashOf(bytes, offset, length), bytes, offset, length);
   }
 
-  /** Makes the index agree with what a key that it covers holds now. */
-  update(key: Key, nowMs: number): void {
-    const { arena, table } = this.#keyspace;
-    const extract = this.#read(key, nowMs);
-    const hash = this.#keyspace.hashOf(key.bytes, key.offset, key.length);
-    const root = this.#root + RootWord.table;
-    const old = table.find(root, hash, key.bytes, key.offset, key.length);
-    if (extract === undefined && old === 0) return;
-    const bytesBefore = arena.usedBytesOf(Purpose.index);
-    // The new document comes first, so that it can keep terms and vectors of the old one.
-    const fresh = extract === undefined ? 0 : this.#add(key, extract, old);
-    if (old === 0) table.insert(root, hash, fresh);
-    else if (fresh === 0) table.remove(root, hash, old);
-    else table.replace(root, hash, old, fresh);
-    if (old !== 0) this.#remove(old);
-    if (fresh !== 0) this.#addedAtMs = nowMs;
-    this.#usedBytes += arena.usedBytesOf(Purpose.index) - bytesBefore;
+  /** Makes the index agree with what a key that it covers holds at the first step. */
+  *update(key: Key, nowMs: number): Steps {
+    const { arena } = this.#keyspace;
+    for (const steps = this.#update(key, nowMs); ; yield) {
+      const bytesBefore = arena.usedBytesOf(Purpose.index);
+      const { done } = steps.next();
+      this.#usedBytes += arena.usedBytesOf(Purpose.index) - bytesBefore;
+      if (done === true) return;
+    }
   }
 
   *free(): Steps {
@@ -170,39 +162,91 @@ export class ShardIndex {
     arena.free(root / 2, Purpose.index);
   }
 
-  /** Returns undefined if the key is no document. Else the arena has room for it. */
-  #read({ slot, bytes, offset, length }: Key, nowMs: number): Extract | undefined {
+  *#update(key: Key, nowMs: number): Steps {
+    const { table } = this.#keyspace;
+    const extract = yield* this.#read(key, nowMs);
+    const hash = this.#keyspace.hashOf(key.bytes, key.offset, key.length);
+    const root = this.#root + RootWord.table;
+    const old = table.find(root, hash, key.bytes, key.offset, key.length);
+    // The new document comes first, so that it can keep terms and vectors of the old one.
+    const fresh = extract === undefined ? 0 : yield* this.#add(key, extract, old);
+    if (fresh === 0 && old === 0) return;
+    if (old === 0) table.insert(root, hash, fresh);
+    else if (fresh === 0) table.remove(root, hash, old);
+    else table.replace(root, hash, old, fresh);
+    if (old !== 0) yield* this.#remove(old);
+    if (fresh !== 0) this.#addedAtMs = nowMs;
+  }
+
+  /** Returns undefined if the key is no document. */
+  *#read(key: Key, nowMs: number): Steps<Extract | undefined> {
+    const { slot, bytes, offset, length } = key;
     const name = (): string => latin1(bytes, offset, length);
     try {
       if (!this.#source.open(this.definition.keyType, slot, this.#keyspace.find(0, slot, bytes, offset, length), nowMs) || !this.#extractor.accepts(name)) return undefined;
       const extract = this.#extractor.extract();
-      let valueBytes = 0;
-      for (const { field } of this.columns) {
-        valueBytes += (extract.numbers[field]?.length ?? 0) * occurrenceBytes;
-        for (const vector of extract.vectors[field] ?? []) valueBytes += 2 * vector.byteLength + 16 * occurrenceBytes;
-      }
-      this.#keyspace.assureRoom(spareBytes + length + 4 * extract.textBytes + extract.texts.length * occurrenceBytes + valueBytes);
+      yield* this.#extractor.split(extract);
       return extract;
     } catch (error) {
       // Nothing has changed yet. A value that ended the node here would do so again at each start.
       if (error instanceof InvariantError) throw error;
-      const field = error instanceof BadValue ? error.field : '';
-      const count = (this.#failures.get(field)?.count ?? 0) + 1;
-      this.#failures.delete(field);
-      this.#failures.set(field, { field, count, reason: (error as Error).message, key: latin1(bytes, offset, Math.min(length, 1024)) });
+      this.#countFailure(key, error as Error);
       return undefined;
     }
   }
 
-  #add(key: Key, extract: Extract, old: number): number {
+  #countFailure({ bytes, offset, length }: Key, error: Error): void {
+    const field = error instanceof BadValue ? error.field : '';
+    const count = (this.#failures.get(field)?.count ?? 0) + 1;
+    this.#failures.delete(field);
+    this.#failures.set(field, { field, count, reason: error.message, key: latin1(bytes, offset, Math.min(length, 1024)) });
+  }
+
+  /** Returns the new document, or 0 if the arena is full. Commands may fill that between two steps, so each step first looks for room. */
+  *#add(key: Key, extract: Extract, old: number): Steps<number> {
+    const { terms } = this;
     const { arena } = this.#keyspace;
-    const occurrences = extract.texts.map((text, i) => this.terms.make(extract.groups[i]!, text));
-    const termCount = this.#sortTerms(occurrences);
-    const values = this.columns.map(({ field, number, vectors }) => (vectors === undefined ? extract.numbers[field] ?? []
-      : vectors.nodesFor(extract.vectors[field] ?? [], key, old === 0 ? [] : this.#valuesOf(old, number))));
+    const occurrences: number[] = [];
+    const distinct: number[] = [];
+    let document = 0;
+    try {
+      yield* this.#withRoom(extract.texts.length, (i) => {
+        const term = occurrences[i] = terms.make(extract.groups[i]!, extract.texts[i]!);
+        const scratch = term * 2 + TermWord.scratch;
+        if (distinct[arena.i32[scratch]!] !== term) arena.i32[scratch] = distinct.push(term) - 1;
+      });
+      document = this.#newDocument(key, extract, distinct.length);
+      yield* this.#writeTerms(document, distinct, occurrences, extract);
+      yield* this.#withRoom(distinct.length, (i) => terms.addDocument(distinct[i]!, document));
+      for (const column of this.columns) {
+        const values = this.#listedValuesOf(document, column);
+        yield* this.#withRoom(values.length, (i) => this.numbers.at(values[i]!, document).add(column.list));
+      }
+      this.#keyspace.assureRoom(spareBytes + extract.vectorBytes);
+    } catch (error) {
+      if (!(error instanceof ArenaFullError)) throw error;
+      this.#countFailure(key, error);
+      yield* document === 0 ? inSteps(distinct.length, entriesPerStep, (i) => terms.removeDocument(distinct[i]!, 0)) : this.#discard(document);
+      return 0;
+    }
+    this.#enter(document, key, extract, old);
+    return document;
+  }
+
+  #withRoom(count: number, each: (i: number) => void): Steps {
+    return inSteps(count, entriesPerStep, (i) => {
+      if (i % entriesPerStep === 0) this.#keyspace.assureRoom(spareBytes);
+      each(i);
+    });
+  }
+
+  /** Returns a record with all but its terms and the nodes of its vectors. Throws ArenaFullError. */
+  #newDocument(key: Key, extract: Extract, termCount: number): number {
+    const { arena } = this.#keyspace;
+    const counts = this.columns.map(({ field }) => (extract.numbers[field] ?? extract.vectors[field])?.length ?? 0);
     const body = (documentHeaderWords * 4 + key.length + 7) >> 3;
-    const termsAt = 2 * values.reduce((sum, { length }) => sum + length, body + factCount + values.length);
-    const document = arena.alloc((termsAt + termCount * TermEntry.words + occurrences.length) * 4, Purpose.index);
+    const termsAt = 2 * counts.reduce((sum, count) => sum + count, body + factCount + counts.length);
+    const document = arena.alloc((termsAt + termCount * TermEntry.words + extract.texts.length) * 4, Purpose.index);
     const { i32, u8, f64 } = arena;
     writeKeyedHead(arena, document, documentHeaderWords, key.length);
     for (let i = 0, at = this.documents.keyOffset(document); i < key.length; i++) u8[at + i] = key.bytes[key.offset + i]!;
@@ -213,84 +257,81 @@ export class ShardIndex {
     i32[document * 2 + DocumentWord.termCount] = termCount;
     f64[document + body + Fact.age] = ++this.#addedCount;
     f64[document + body + Fact.score] = extract.score;
-    f64[document + body + Fact.expiresMs] = this.#source.expiresMs;
-    for (let column = 0, ends = document + body + factCount, count = 0; column < values.length; column++) {
-      for (const value of values[column]!) f64[ends + values.length + count++] = value;
-      f64[ends + column] = count;
+    f64[document + body + Fact.expiresMs] = extract.expiresMs;
+    for (let column = 0, ends = document + body + factCount, count = 0; column < counts.length; column++) {
+      const numbers = extract.numbers[this.columns[column]!.field];
+      if (numbers !== undefined) f64.set(numbers, ends + counts.length + count);
+      f64[ends + column] = count += counts[column]!;
     }
-    this.#writeTerms(document, occurrences, extract);
-    this.#enter(document);
     return document;
   }
 
-  /** Leaves each term once in `distinct`, sorted, and its place there in its scratch word. Returns their number. */
-  #sortTerms(occurrences: readonly number[]): number {
-    const { i32 } = this.#keyspace.arena;
-    if (distinct.length < occurrences.length) distinct = new Int32Array(occurrences.length);
-    let count = 0;
-    for (const term of occurrences) {
-      const place = i32[term * 2 + TermWord.scratch]!;
-      if (place < count && distinct[place] === term) continue;
-      i32[term * 2 + TermWord.scratch] = count;
-      distinct[count++] = term;
-    }
-    distinct.subarray(0, count).sort();
-    for (let place = 0; place < count; place++) i32[distinct[place]! * 2 + TermWord.scratch] = place;
-    return count;
-  }
-
-  #writeTerms(document: number, occurrences: readonly number[], { positions, weights }: Extract): void {
-    const { i32 } = this.#keyspace.arena;
+  /** Leaves the place of each term in its scratch word. */
+  *#writeTerms(document: number, distinct: readonly number[], occurrences: readonly number[], { positions, weights }: Extract): Steps {
+    const { arena } = this.#keyspace;
     const [first, end] = [this.documents.termsAt(document), this.documents.termsEnd(document)];
-    for (let entry = first, place = 0; entry < end; entry += TermEntry.words) {
-      i32[entry + TermEntry.term] = distinct[place++]!;
+    const entryOf = (occurrence: number): number => first + arena.i32[occurrences[occurrence]! * 2 + TermWord.scratch]! * TermEntry.words;
+    const sorted = new Int32Array(distinct);
+    yield* sortInSteps(sorted);
+    yield* inSteps(sorted.length, wordsPerStep, (place) => {
+      const { i32 } = arena;
+      const entry = first + place * TermEntry.words;
+      i32[sorted[place]! * 2 + TermWord.scratch] = place;
+      i32[entry + TermEntry.term] = sorted[place]!;
       i32[entry + TermEntry.frequency] = i32[entry + TermEntry.positionsEnd] = 0;
-    }
-    for (let i = 0; i < occurrences.length; i++) {
-      const entry = first + i32[occurrences[i]! * 2 + TermWord.scratch]! * TermEntry.words;
+    });
+    yield* inSteps(occurrences.length, wordsPerStep, (i) => {
+      const { i32 } = arena;
+      const entry = entryOf(i);
       i32[entry + TermEntry.frequency] = Math.min(i32[entry + TermEntry.frequency]! + weights[i]!, frequencyMax);
       if (positions[i]! >= 0) i32[entry + TermEntry.positionsEnd]!++;
-    }
+    });
     // Each count becomes the start of its term's positions, and moves to their end as they are written.
-    for (let entry = first, start = 0; entry < end; entry += TermEntry.words) {
+    for (let entry = first, start = 0, { i32 } = arena; entry < end; entry += TermEntry.words) {
       const count = i32[entry + TermEntry.positionsEnd]!;
       i32[entry + TermEntry.positionsEnd] = start;
       start += count;
     }
-    for (let i = 0; i < occurrences.length; i++) {
-      const entry = first + i32[occurrences[i]! * 2 + TermWord.scratch]! * TermEntry.words;
-      if (positions[i]! >= 0) i32[end + i32[entry + TermEntry.positionsEnd]!++] = positions[i]!;
-    }
+    yield* inSteps(occurrences.length, wordsPerStep, (i) => {
+      if (positions[i]! >= 0) arena.i32[end + arena.i32[entryOf(i) + TermEntry.positionsEnd]!++] = positions[i]!;
+    });
   }
 
-  /** Adds a document to all of its lists. */
-  #enter(document: number): void {
-    const { documents, terms } = this;
-    const { arena } = this.#keyspace;
-    for (let entry = documents.termsAt(document); entry < documents.termsEnd(document); entry += TermEntry.words) terms.addDocument(arena.i32[entry]!, document);
-    for (const column of this.columns) {
-      if (column.list !== 0) for (const value of this.#listedValuesOf(document, column)) this.numbers.at(value, document).add(column.list);
-      if (column.vectors !== undefined) for (const node of this.#valuesOf(document, column.number)) column.vectors.setDocument(node, document);
+  /** Gives a document its vectors, and makes it one of the index. */
+  #enter(document: number, key: Key, extract: Extract, old: number): void {
+    const { documents } = this;
+    for (const { field, number, vectors } of this.columns) {
+      if (vectors === undefined) continue;
+      const nodes = vectors.nodesFor(extract.vectors[field] ?? [], key, old === 0 ? [] : this.#valuesOf(old, number));
+      this.#keyspace.arena.f64.set(nodes, documents.valuesAt(document, number));
+      for (const node of nodes) vectors.setDocument(node, document);
     }
     this.#lists.of(document).add(this.#root + RootWord.all);
-    const expiresMs = documents.fact(document, Fact.expiresMs);
-    if (expiresMs !== Infinity) this.numbers.at(expiresMs, document).add(this.#root + RootWord.expiring);
+    if (extract.expiresMs !== Infinity) this.numbers.at(extract.expiresMs, document).add(this.#root + RootWord.expiring);
     this.totalLength += documents.word(document, DocumentWord.length);
     this.#recordCount += documents.word(document, DocumentWord.termCount);
   }
 
-  #remove(document: number): void {
-    const { documents, terms } = this;
-    const { arena } = this.#keyspace;
-    for (let entry = documents.termsAt(document); entry < documents.termsEnd(document); entry += TermEntry.words) terms.removeDocument(arena.i32[entry]!, document);
-    for (const column of this.columns) {
-      if (column.list !== 0) for (const value of this.#listedValuesOf(document, column)) this.numbers.at(value, document).remove(column.list);
-    }
+  #remove(document: number): Steps {
+    const { documents } = this;
     this.#removeVectors(document);
     this.#lists.of(document).remove(this.#root + RootWord.all);
     this.numbers.at(documents.fact(document, Fact.expiresMs), document).remove(this.#root + RootWord.expiring);
     this.totalLength -= documents.word(document, DocumentWord.length);
     this.#recordCount -= documents.word(document, DocumentWord.termCount);
+    return this.#discard(document);
+  }
+
+  /** Takes a document out of the lists of its terms and numbers, as far as it is in them, and frees it. */
+  *#discard(document: number): Steps {
+    const { documents, terms } = this;
+    const { arena } = this.#keyspace;
+    const first = documents.termsAt(document);
+    yield* inSteps(documents.word(document, DocumentWord.termCount), entriesPerStep, (i) => terms.removeDocument(arena.i32[first + i * TermEntry.words]!, document));
+    for (const column of this.columns) {
+      const values = this.#listedValuesOf(document, column);
+      yield* inSteps(values.length, entriesPerStep, (i) => void this.numbers.at(values[i]!, document).remove(column.list));
+    }
     arena.free(document, Purpose.index);
   }
 
@@ -301,7 +342,8 @@ export class ShardIndex {
   }
 
   /** Returns the values under which a document is in a column's list, each once. */
-  #listedValuesOf(document: number, { number, isGeo }: Column): number[] {
+  #listedValuesOf(document: number, { number, isGeo, list }: Column): number[] {
+    if (list === 0) return [];
     const own = this.#valuesOf(document, number);
     const values = isGeo ? own.flatMap((longitude, i) => (i % 2 === 0 ? valueOfPoint(longitude, own[i + 1]!) : [])) : own;
     return values.length > 1 ? [...new Set(values)] : values;

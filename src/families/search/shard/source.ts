@@ -93,12 +93,18 @@ export class Source {
       const value = this.field(place);
       return value === undefined ? null : latin1(value.bytes, value.offset, value.length);
     }
-    const ref = this.#first(place);
+    const [ref = 0] = this.#matches(place, 1);
     const { values } = this.#json;
     const type = ref === 0 ? JsonType.null : values.type(ref);
     if (type === JsonType.null) return null;
     if (type === JsonType.boolean) return values.boolean(ref) ? '1' : '0';
     return type === JsonType.string ? values.string(ref) : this.#jsonText(ref);
+  }
+
+  /** Returns the matches of a path as a JSON array, or null if there are none. */
+  allMatches(place: Place): string | null {
+    const refs = this.#matches(place, Infinity);
+    return refs.length === 0 ? null : `[${refs.map((ref) => this.#jsonText(ref)).join()}]`;
   }
 
   /** Returns names and values by turns. */
@@ -129,12 +135,12 @@ export class Source {
   }
 
   /** A name that is no path matches nothing. */
-  #first(place: Place): Ref {
+  #matches(place: Place, countMax: number): Ref[] {
     try {
       const matches = this.#json.select(this.#entry, place.path);
-      return matches.count === 0 ? 0 : matches.ref(0);
+      return Array.from({ length: Math.min(matches.count, countMax) }, (_, i) => matches.ref(i));
     } catch (error) {
-      if (error instanceof JsonError) return 0;
+      if (error instanceof JsonError) return [];
       throw error;
     }
   }

@@ -1,6 +1,7 @@
 /**
  * Keeps a shard's indexes in line with the definitions and with the keys: applies changed keys, scans the keys that were there before an
  * index, works on vector graphs, and frees what was dropped. Each method does one small piece, and leaves indexes with readers alone.
+ * One key is indexed at a time, which takes many pieces if it is large.
  */
 import { copyOf } from '../../../base/copy-bytes.ts';
 import type { ShardIndexesParts } from '../../../commands/call/indexes.ts';
@@ -20,21 +21,23 @@ import { VectorTools } from './vector-index.ts';
 interface Kept {
   readonly index: ShardIndex;
   readonly graphs: readonly GraphKeeper[];
-  readonly scan: Steps;
+  /** Gives the keys that the index lacks, and undefined in between. */
+  readonly scan: Iterator<Key | undefined, void>;
 }
 
 /** The files of graphs stay so long after their index has gone, since applications drop an index and make it again. */
 const unusedFilesMs = 60_000;
 
 export class Upkeep {
-  /** The number of changed keys that have been applied so far. */
+  /** The number of changed keys that have been taken so far. The last may still be being indexed. */
   appliedCount = 0;
   /** The time of the step in hand. */
   nowMs = 0;
   readonly #parts: ShardIndexesParts;
   readonly #source: Source;
   readonly #vectorTools: VectorTools;
-  readonly #key: Key = { slot: 0, bytes: new Uint8Array(0), offset: 0, length: 0 };
+  /** The rest of the work on the key that is being indexed. */
+  #update: Steps | undefined;
   #definitions: readonly IndexDefinition[] = [];
   #kept: Kept[] = [];
   readonly #dropped: { readonly index: ShardIndex; readonly freeing: Steps }[] = [];
@@ -44,6 +47,11 @@ export class Upkeep {
     this.#parts = parts;
     this.#source = source;
     this.#vectorTools = new VectorTools(parts.keyspace.arena);
+  }
+
+  /** Whether a key is half indexed, so that no index can be read. */
+  get isUpdating(): boolean {
+    return this.#update !== undefined;
   }
 
   indexNamed(name: string): ShardIndex | undefined {
@@ -75,18 +83,24 @@ export class Upkeep {
     this.#tidyAtMs = clock.uptimeMs() + unusedFilesMs;
   }
 
+  /** Goes on with the key that is being indexed. Returns false if there is none. */
+  resume(): boolean {
+    if (this.#update === undefined) return false;
+    if (this.#update.next().done === true) this.#update = undefined;
+    return true;
+  }
+
   /** Applies the oldest changed key. Returns false if there is none, or it has to wait for readers. */
   applyChange(): boolean {
+    if (this.resume()) return true;
     const { arena, changedKeys } = this.#parts.keyspace;
     const record = changedKeys.first;
     if (record === 0) return false;
-    const key = this.#key;
-    key.slot = changedKeys.slotOf(record);
-    key.bytes = arena.u8;
-    key.offset = keyOffsetOf(arena.i32, record);
-    key.length = keyLengthOf(arena.i32, record);
-    for (const { index } of this.#kept) if (index.readers > 0 && index.covers(key)) return false;
-    for (const { index } of this.#kept) if (index.covers(key)) index.update(key, this.nowMs);
+    const key = { slot: changedKeys.slotOf(record), bytes: arena.u8, offset: keyOffsetOf(arena.i32, record), length: keyLengthOf(arena.i32, record) };
+    const indexes = this.#kept.map(({ index }) => index).filter((index) => index.covers(key));
+    if (indexes.some(({ readers }) => readers > 0)) return false;
+    this.#begin(indexes, key);
+    // The key is noted again if it changes while it is being indexed.
     changedKeys.removeFirst();
     this.appliedCount++;
     return true;
@@ -94,27 +108,34 @@ export class Upkeep {
 
   /** Takes out a key or a field that has expired, without waiting until the shard removes it, or else goes on with a scan. Returns false if there is nothing to do. */
   catchUp(): boolean {
+    if (this.resume()) return true;
     for (const { index } of this.#kept) {
       const document = index.readers > 0 ? 0 : index.expiredBy(this.nowMs);
       if (document === 0) continue;
       const { documents } = index;
       const key = { slot: documents.word(document, DocumentWord.slot), bytes: documents.arena.u8, offset: documents.keyOffset(document), length: documents.keyLength(document) };
-      index.update(detached(key), this.nowMs);
-      return true;
+      return this.#begin([index], key);
     }
     const unfinished = this.#kept.find(({ index }) => index.scannedShare < 1);
-    unfinished?.scan.next();
-    return unfinished !== undefined;
+    const key = unfinished?.scan.next().value;
+    return key === undefined ? unfinished !== undefined : this.#begin([unfinished!.index], key);
   }
 
   /** Does work that no search waits for. Returns false if there is none. */
   tidy(): boolean {
+    if (this.isUpdating) return false;
     const dropped = this.#dropped.findIndex(({ index }) => index.readers === 0);
     if (dropped >= 0) {
       if (this.#dropped[dropped]!.freeing.next().done === true) this.#dropped.splice(dropped, 1);
       return true;
     }
     return this.#kept.some(({ index, graphs }) => index.readers === 0 && index.scannedShare === 1 && graphs.length > 0 && this.#hasRoom() && graphs.some((graph) => graph.work()));
+  }
+
+  #begin(indexes: readonly ShardIndex[], key: Key): true {
+    this.#update = updateAll(indexes, detached(key), this.nowMs);
+    this.resume();
+    return true;
   }
 
   /** Returns no index if the arena is full. It is tried again in the next step. */
@@ -132,7 +153,7 @@ export class Upkeep {
   }
 
   /** A key that changes meanwhile is applied like any other, so the scan passes over those that the index has. */
-  *#scan(index: ShardIndex): Steps {
+  *#scan(index: ShardIndex): Generator<Key | undefined, void> {
     const { keyspace } = this.#parts;
     const { arena } = keyspace;
     const entries = new AddressList();
@@ -147,11 +168,15 @@ export class Upkeep {
           if (index.covers(key)) keys.push(detached(key));
         }
         yield;
-        for (const key of keys) if (index.find(key.bytes, 0, key.length) === 0) yield index.update(key, this.nowMs);
+        for (const key of keys) if (index.find(key.bytes, 0, key.length) === 0) yield key;
       }
     }
     index.scannedShare = 1;
   }
+}
+
+function* updateAll(indexes: readonly ShardIndex[], key: Key, nowMs: number): Steps {
+  for (const index of indexes) yield* index.update(key, nowMs);
 }
 
 function detached({ slot, bytes, offset, length }: Key): Key {

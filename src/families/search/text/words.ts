@@ -25,16 +25,29 @@ const phoneticBytesMin = 3;
 /** A word ends at ASCII punctuation other than `_`, at a blank and at a control character, unless a backslash escapes it. */
 const wordPattern = /(?:[\w\x80-\xff]|\\[^])[\w\x80-\xff]*/g;
 const plainWordPattern = /[\w\x80-\xff]+/g;
+const separatorPattern = /(?<!\\)[^\w\x80-\xff\\]/g;
 const beyondAscii = /[\x80-\xff]/;
 
 const stemmers = new Map<string, { readonly stemmer: Stemmer; readonly stems: Map<string, string> }>();
 let metaphone: typeof import('double-metaphone') | undefined;
+
+/** Returns the language that a document names, if it is known. */
+export function languageOf(named: string | null | undefined, usual: string): string {
+  const language = named?.toLowerCase() ?? '';
+  return languages.includes(language) ? language : usual;
+}
 
 /** Returns the words of a document in order: unescaped, in lower case, and without the stop words. */
 export function wordsOf(text: string, stopWords: ReadonlySet<string>): string[] {
   const lowered = lowerCase(text);
   const words = lowered.includes('\\') ? escapedWordsOf(lowered) : lowered.match(plainWordPattern) ?? [];
   return words.filter((word) => !stopWords.has(word));
+}
+
+/** Returns the place of a character from `from` on that is in no word, or the length of the text. */
+export function separatorAt(text: string, from: number): number {
+  separatorPattern.lastIndex = from;
+  return separatorPattern.exec(text)?.index ?? text.length;
 }
 
 export function lowerCase(text: string): string {
