@@ -75,7 +75,8 @@ describe('a cluster over TLS', () => {
     await run(stale, 'SAVE');
     await run(other, 'FT.DROPINDEX gone', 'FT.DROPINDEX anew', 'FT.CREATE anew SCHEMA t TAG', 'FT.ALIASUPDATE moved anew', 'FT.ALIASDEL deleted');
     const asked = { 'FT.SEARCH moved * LIMIT 0 0': [2], 'FT.SEARCH deleted *': noIndex('deleted'), 'FT.SEARCH gone *': noIndex('gone') };
-    for (const [line, reply] of Object.entries(asked)) expect(await run(stale, 'DEBUG RELOAD NOSAVE', line)).toMatchObject(['OK', reply]);
+    // FT._LIST waits for an agreement that is under way, which the next reload must not cut in two.
+    for (const [line, reply] of Object.entries(asked)) expect(await run(stale, 'DEBUG RELOAD NOSAVE', line, 'FT._LIST')).toMatchObject(['OK', reply, ['kept', 'anew']]);
     await run(stale, 'DEBUG RELOAD NOSAVE');
     await until('the node has caught up unasked', async () => !(await held(stale)).includes('gone'));
     expect(await run(other, 'FT._LIST', 'FT.TAGVALS anew t')).toEqual([['kept', 'anew'], ['word']]);

@@ -112,9 +112,10 @@ async function dropIdleIndexes(node: SearchNode): Promise<void> {
 /** A use on another node counts as one here, so the others are not asked again before the time is over. */
 async function isIdleEverywhere(node: SearchNode, definition: IndexDefinition): Promise<boolean> {
   const { clock, peers } = node.indexes;
+  const askedMs = clock.now();
   const idleMs = Math.min(...await allOf(peers.primaries.map((primary) => askIdle(node, primary, { index: definition.name }))));
   const use = useOf(node, definition);
-  use.lastMs = Math.max(use.lastMs, clock.now() - idleMs);
+  use.lastMs = Math.max(use.lastMs, askedMs - idleMs);
   return isIdle(definition, idleMs);
 }
 
