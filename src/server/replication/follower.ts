@@ -94,6 +94,7 @@ export class Follower {
   /** Whether commands of the primary are being executed. */
   #isBusy = false;
   #isToDisconnect = false;
+  #acknowledgedOffset = -1;
   readonly #forRest: (() => void)[] = [];
   readonly #stopping = new AbortController();
   #done: Promise<void> | undefined;
@@ -353,7 +354,7 @@ export class Follower {
         else await this.#perform(client, piece.bytes, connection);
         feed.append(piece.bytes, 0, piece.bytes.length);
         history.db = client.db;
-        if (sync !== undefined) this.#acknowledge(connection);
+        if (sync !== undefined && this.#acknowledgedOffset !== history.offset) this.#acknowledge(connection);
         feed.pump();
         this.#useRest();
         if (this.#isToDisconnect) throw new Error('its client was closed here');
@@ -366,13 +367,16 @@ export class Follower {
     await this.#awaitDisk(connection);
     if (client.isClosed) throw new Error('its client was closed here');
     this.#isBusy = true;
+    const { sync, host, history } = this.#parts;
+    // Without files, a piece that is sure to be executed is as safe as one that has been. The primary's clients need not wait for that.
+    if (sync !== undefined && !host.config.values.appendonly) this.#acknowledge(connection, history.offset + bytes.length);
     try {
       await client.feed(bytes);
     } catch (error) {
-      this.#parts.history.isExact = false;
+      history.isExact = false;
       this.#parts.feed.end();
       // This comes last, since it writes to the disk, which has just failed.
-      this.#parts.sync?.copy.renew();
+      sync?.copy.renew();
       throw error;
     } finally {
       this.#isBusy = false;
@@ -410,8 +414,8 @@ export class Follower {
     for (const action of this.#forRest.splice(0)) action();
   }
 
-  #acknowledge(connection: PrimaryConnection): void {
-    const { offset } = this.#parts.history;
+  #acknowledge(connection: PrimaryConnection, offset = this.#parts.history.offset): void {
+    this.#acknowledgedOffset = offset;
     const isLogging = this.#parts.host.config.values.appendonly;
     connection.send('REPLCONF', 'ACK', String(offset), ...(isLogging ? ['FACK', String(this.#synced.at(offset))] : []));
   }
