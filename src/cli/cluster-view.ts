@@ -13,6 +13,8 @@ import type { SlotRange } from './slot-ranges.ts';
 /** What a node answered, or why it did not. */
 export type NodeAnswer = { readonly failure: string } | {
   readonly lines: readonly NodeLine[];
+  /** The nodes of its shard that are in sync; undefined where replication is asynchronous. */
+  readonly inSyncIds?: readonly string[] | undefined;
   readonly figures: NodeFigures;
   readonly health: Health;
   readonly migrations: readonly {
@@ -50,6 +52,8 @@ export interface NodeView {
   readonly lagBytes?: number;
   /** Whether a replica would take its primary's place. Several replicas with the same data may all have this set. */
   readonly isNext?: boolean;
+  /** Whether the node has every acknowledged write. It is known only under synchronous replication. */
+  readonly isInSync?: boolean;
 }
 
 export interface Move {
@@ -115,6 +119,7 @@ function viewNode(line: NodeLine, answer: NodeAnswer | undefined): NodeView {
     slots,
     slotCount: countSlots(slots),
     ...(answer !== undefined && 'figures' in answer ? { figures: answer.figures, health: answer.health } : {}),
+    ...(answer !== undefined && 'figures' in answer && answer.inSyncIds !== undefined ? { isInSync: answer.inSyncIds.includes(id) } : {}),
   };
 }
 
@@ -150,7 +155,7 @@ function withSuccession(nodes: readonly NodeView[], lines: readonly NodeLine[]):
     if (node.role !== 'replica' || node.figures === undefined) return node;
     const primary = nodes.find(({ id }) => id === node.primaryId);
     const candidates = nodes.filter((other) =>
-    other.primaryId === node.primaryId && other.state === 'ok' && other.figures?.isLinked === true && mayLead.has(other.id));
+    other.primaryId === node.primaryId && other.state === 'ok' && other.figures?.isLinked === true && mayLead.has(other.id) && other.isInSync !== false);
     const isNext = candidates.includes(node) && candidates.every((other) => offsetOf(other) <= offsetOf(node));
     return { ...node, ...(primary?.figures === undefined ? {} : { lagBytes: Math.max(0, offsetOf(primary) - offsetOf(node)) }), isNext };
   });

@@ -81,7 +81,8 @@ async function answersOf(client: Client): Promise<NodeAnswer> {
     client.call('CLUSTER', 'GETSLOTMIGRATIONS').catch(() => null),
   ]);
   const health = healthOf({ info, cluster: { info: clusterInfo, nodes } });
-  return { lines: parseNodeLines(nodes), figures: figuresOf(parseInfo(info)), health, migrations: parseMigrations(migrations) };
+  const inSyncIds = parseInfo(clusterInfo).get('cluster_in_sync')?.split(',');
+  return { lines: parseNodeLines(nodes), inSyncIds, figures: figuresOf(parseInfo(info)), health, migrations: parseMigrations(migrations) };
 }
 
 export function seedName(address: Address): string {

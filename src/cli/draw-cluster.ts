@@ -85,10 +85,11 @@ function versionLines({ nodes }: ClusterView, { width, paint }: Canvas): string[
 }
 
 /** Says how far a replica is behind, and whether it is the next to lead. */
-function copyCell({ figures, lagBytes, isNext }: NodeView): StretchCell {
+function copyCell({ figures, lagBytes, isNext, isInSync }: NodeView): StretchCell {
   if (figures?.isLinked === undefined) return '';
   if (!figures.isLinked) return ['red', 'not connected to its primary'];
-  const lag: Part = lagBytes === undefined || lagBytes === 0 ? ['dim', 'up to date'] : ['yellow', `${formatAmount(lagBytes)} behind`];
+  if (isInSync === false) return ['yellow', 'not in sync'];
+  const lag: Part = isInSync === true ? ['dim', 'in sync'] : lagBytes === undefined || lagBytes === 0 ? ['dim', 'up to date'] : ['yellow', `${formatAmount(lagBytes)} behind`];
   return isNext === true ? [lag, ['dim', ', next to lead']] : [lag];
 }
 

@@ -17,7 +17,7 @@ export interface FormingInfo {
   readonly plan: string | undefined;
 }
 
-export function clusterInfoText(table: SlotTable, counts: BusCounts, forming?: FormingInfo): string {
+export function clusterInfoText(table: SlotTable, counts: BusCounts, forming?: FormingInfo, inSyncIds?: readonly string[]): string {
   const { state, health } = table;
   return [
     `cluster_state:${health.up ? 'ok' : 'fail'}`,
@@ -33,6 +33,7 @@ export function clusterInfoText(table: SlotTable, counts: BusCounts, forming?: F
     ...messages('received', counts.receivedByType),
     `total_cluster_links_buffer_limit_exceeded:${counts.linksOverLimit}`,
     ...witnessLines(table),
+    ...(inSyncIds === undefined ? [] : [`cluster_in_sync:${inSyncIds.join()}`]),
     ...(forming === undefined ? [] : [`cluster_forming_status:${forming.status}`]),
     ...(forming?.plan === undefined ? [] : [`cluster_forming_plan:${forming.plan}`]),
     '',

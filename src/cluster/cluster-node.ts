@@ -32,6 +32,8 @@ import type { StateFile } from './state-keeper.ts';
 import { NO_OWNER } from './slot-owners.ts';
 import { memberOf, myself, replicasOf } from './state.ts';
 import type { ClusterState, Outcome } from './state.ts';
+import { type SyncPort, SyncState } from './sync/sync-state.ts';
+import { Term } from './sync/term.ts';
 import { clusterShards, servedRanges } from './topology.ts';
 import type { ClusterShard, ServedRange } from './topology.ts';
 
@@ -51,6 +53,8 @@ export interface ClusterHost {
   readonly random: Random;
   /** The link to a primary; undefined while this node cannot follow one. */
   readonly replication: ReplicationPort | undefined;
+  /** Undefined where replication is asynchronous. */
+  readonly syncPort?: SyncPort | undefined;
 }
 
 /** Owns the sockets of the bus, and carries out what the node wants done with them. */
@@ -92,6 +96,8 @@ export class ClusterNode {
   atEnd = { isSafe: false, handsOver: false };
   /** What CLUSTER INFO tells of forming a cluster; undefined without `cluster-seeds`, and after a reset. */
   forming: FormingInfo | undefined;
+  /** Undefined where replication is asynchronous. */
+  readonly term: Term | undefined;
 
   /** `state` has to be saved before anybody hears of this node, which is the caller's task. */
   constructor(host: ClusterHost, settings: ClusterSettings, state: ClusterState) {
@@ -99,7 +105,9 @@ export class ClusterNode {
     this.#settings = settings;
     const ip = settings.address.ip === '' ? myself(state).ip : settings.address.ip;
     const announced = announcing(state, settings, ip);
+    const sync = host.syncPort && new SyncState(host.syncPort);
     this.#core = new ClusterCore({
+      sync,
       state: announced,
       settings,
       random: host.random,
@@ -108,6 +116,10 @@ export class ClusterNode {
       progress: () => this.#role.progress(myself(this.#core.state)),
       uptimeMs: () => host.uptimeMs(),
     }, host.now());
+    this.term = sync && new Term(this.#core, sync, () => {
+      this.#core.reviseRoster(host.now());
+      this.#settle(true);
+    });
     this.#keeper = new StateKeeper(host.file, announced);
     this.#isHeld = this.#core.isHeld;
     this.#table = buildSlotTable(announced, settings.requireFullCoverage, this.#isHeld);
@@ -367,7 +379,7 @@ export class ClusterNode {
   infoText(): string {
     const sentByType = this.#core.sentByType();
     const receivedByType = this.#core.receivedByType();
-    return clusterInfoText(this.#table, { sentByType, receivedByType, linksOverLimit: this.#bus.linksOverLimit }, this.forming);
+    return clusterInfoText(this.#table, { sentByType, receivedByType, linksOverLimit: this.#bus.linksOverLimit }, this.forming, this.term?.inSyncIds);
   }
 
   links(): LinkView[] {
@@ -442,9 +454,10 @@ export class ClusterNode {
     const former = this.state;
     const outputs = this.#core.takeOutputs();
     const failure = state === former ? undefined : this.#keeper.keepNews(state);
-    if (state !== former || isHeld !== this.#isHeld || mustReplace) this.#replace(state, isHeld);
+    const isSaved = this.#keeper.hasRegistersOf(state);
+    if (this.term?.follow(isSaved) === true || state !== former || isHeld !== this.#isHeld || mustReplace) this.#replace(state, isHeld);
     if (failure !== undefined) this.#noteUnsaved(failure);
-    for (const output of outputs) if (failure === undefined || !isVote(output)) this.#bus.perform(output);
+    for (const output of outputs) if ((failure === undefined || !sends(output, 'auth-ack')) && (isSaved || !sends(output, 'module'))) this.#bus.perform(output);
   }
 
   #noteUnsaved(failure: string): void {
@@ -453,12 +466,12 @@ export class ClusterNode {
 
   #replace(state: ClusterState, isHeld: boolean): void {
     this.#isHeld = isHeld;
-    this.#table = buildSlotTable(state, this.#settings.requireFullCoverage, isHeld || this.#isLoading, this.#handover);
+    this.#table = buildSlotTable(state, this.#settings.requireFullCoverage, isHeld || this.#isLoading, this.#handover, this.term?.uncommittedSlots);
     if (!this.#isLoading) this.#role.follow(state, this.#settings.overTls);
     for (const listener of this.#listeners) listener(this.#table);
   }
 }
 
-function isVote(output: Output): boolean {
-  return output.do === 'send' && output.message.kind === 'auth-ack';
+function sends(output: Output, kind: BusMessage['kind']): boolean {
+  return output.do === 'send' && output.message.kind === kind;
 }

@@ -5,6 +5,7 @@ import type { NodeInfo } from './node-info.ts';
 import type { ClusterSettings } from './settings.ts';
 import { myself, nodeOf, withMyAddress, withNode } from './state.ts';
 import type { ClusterState } from './state.ts';
+import { withoutKeeper } from './sync/register.ts';
 import { witnessesOf } from './voters.ts';
 
 export function withMember(state: ClusterState, node: NodeInfo): ClusterState {
@@ -19,7 +20,7 @@ export function withoutMember(state: ClusterState, id: string): ClusterState {
   const keep = (marks: ReadonlyMap<number, string>): ReadonlyMap<number, string> =>
     ([...marks.values()].includes(id) ? new Map([...marks].filter(([, node]) => node !== id)) : marks);
   return {
-    ...state, nodes, owners: state.owners.without(id), migratingTo: keep(state.migratingTo), importingFrom: keep(state.importingFrom),
+    ...withoutKeeper(state, id), nodes, owners: state.owners.without(id), migratingTo: keep(state.migratingTo), importingFrom: keep(state.importingFrom),
   };
 }
 

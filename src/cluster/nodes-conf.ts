@@ -1,6 +1,6 @@
 /**
  * The text of nodes.conf, which keeps a node's id, epochs, members and slots over a restart: one line for each member as in
- * node-lines.ts, and `vars currentEpoch N lastVoteEpoch N` with what Redis does not know (moves, witnesses). The format is that of Redis, so
+ * node-lines.ts, and `vars currentEpoch N lastVoteEpoch N` with what Redis does not know (moves, witnesses, registers). The format is that of Redis, so
  * that a file can be taken over from Redis or Valkey and back; fields of newer versions that mean nothing here are skipped. All
  * functions are pure; nodes-file.ts reads and writes the file.
  *
@@ -19,6 +19,8 @@ import { parseSlot } from './slot-operations.ts';
 import { NO_OWNER, SlotOwners } from './slot-owners.ts';
 import { maxEpoch, myself, newNode, withNode } from './state.ts';
 import type { ClusterState } from './state.ts';
+import { parseRegister, printRegisters } from './sync/register.ts';
+import type { Register } from './sync/register.ts';
 import { printWitnessFlags, witnessFlagsIn } from './voters.ts';
 
 /** Tells that a file cannot be trusted. */
@@ -29,7 +31,7 @@ export class NodesConfError extends Error {
 /** Returns the text of the file, with a line end at its end. */
 export function printNodesConf(state: ClusterState): string {
   const epochs = `vars currentEpoch ${state.currentEpoch} lastVoteEpoch ${state.lastVoteEpoch}`;
-  const vars = [epochs, ...printMoves(state.moves), ...printWitnessFlags(state)].join(' ');
+  const vars = [epochs, ...printMoves(state.moves), ...printWitnessFlags(state), ...printRegisters(state)].join(' ');
   return [...nodeLines(state, knownNodes(state), 'file'), vars, ''].join('\n');
 }
 
@@ -41,7 +43,7 @@ export function printNodesConf(state: ClusterState): string {
 export function parseNodesConf(text: string, nowMs: number, newShardId: string): ClusterState {
   const draft: Draft = {
     nodes: new Map(), owners: Array<string>(SLOT_COUNT).fill(NO_OWNER), migratingTo: new Map(), importingFrom: new Map(), moves: new Map(),
-    variables: new Map(),
+    variables: new Map(), registers: new Map(),
   };
   for (const [index, line] of splitLines(text).entries()) {
     const words = line.text.split(/\s+/).filter((word) => word !== '');
@@ -64,6 +66,7 @@ interface Draft {
   readonly importingFrom: Map<number, string>;
   readonly moves: Map<string, SlotMove>;
   readonly variables: Map<string, string>;
+  readonly registers: Map<string, Register>;
 }
 
 interface Place {
@@ -101,6 +104,9 @@ function readVars(draft: Draft, words: readonly string[], place: Place): { curre
     const move = parseMove(name, value);
     if (move === null) fail(place, `"${name} ${value}" is not a move of slots`);
     if (move !== undefined) draft.moves.set(move.id, move);
+    const register = parseRegister(name, value);
+    if (register === null) fail(place, `the value of ${name} is damaged`);
+    if (register !== undefined) draft.registers.set(...register);
   }
   return {
     currentEpoch: readEpoch(values.get('currentepoch') ?? 'nothing', 'currentEpoch', place),
@@ -183,14 +189,14 @@ function readSlots(draft: Draft, id: string, word: string, place: Place): void {
 }
 
 function finish(draft: Draft, newShardId: string): ClusterState {
-  const { myId, epochs, nodes, owners, migratingTo, importingFrom, moves } = draft;
+  const { myId, epochs, nodes, owners, migratingTo, importingFrom, moves, registers } = draft;
   if (myId === undefined) throw new NodesConfError('no line has the flag myself');
   if (epochs === undefined) throw new NodesConfError('the line "vars currentEpoch N lastVoteEpoch N" is missing');
   const named = [...Array.from(nodes.values(), (node) => node.primaryId), ...migratingTo.values(), ...importingFrom.values()];
   const unknown = named.find((id) => id !== '' && !nodes.has(id));
   if (unknown !== undefined) throw new NodesConfError(`node ${unknown} is named but has no line`);
   for (const [id, node] of nodes) nodes.set(id, { ...node, flags: node.flags | witnessFlagsIn(draft.variables, id) });
-  const state = { myId, ...epochs, nodes, owners: SlotOwners.of(owners), migratingTo, importingFrom, moves };
+  const state = { myId, ...epochs, nodes, owners: SlotOwners.of(owners), migratingTo, importingFrom, moves, ...(registers.size > 0 ? { registers } : {}) };
   const me = myself(state);
   const shardId = me.shardId || nodes.get(me.primaryId)?.shardId || newShardId;
   return withNode({ ...state, currentEpoch: maxEpoch(state) }, myId, { shardId });

@@ -35,6 +35,7 @@ export function openClusterNode(
     now: () => around.now(),
     uptimeMs: () => around.uptimeMs(),
     random: around.random,
+    syncPort: around.syncPort,
     get replication() {
       return around.replication;
     },

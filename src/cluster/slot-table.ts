@@ -62,8 +62,8 @@ export interface SlotTable {
   readonly health: ClusterHealth;
 }
 
-/** Makes the table. With `isHeld` the cluster is down for clients although it is well (core/serving.ts). */
-export function buildSlotTable(state: ClusterState, requireFullCoverage: boolean, isHeld = false, handover = noHandover): SlotTable {
+/** Makes the table. With `isHeld` the cluster is down for clients although it is well (core/serving.ts). Commands for `waiting` slots wait. */
+export function buildSlotTable(state: ClusterState, requireFullCoverage: boolean, isHeld = false, handover = noHandover, waiting: readonly number[] = []): SlotTable {
   const found = clusterHealth(state, requireFullCoverage);
   const health = { ...found, up: found.up && !isHeld };
   const down = health.up ? 0 : CLUSTER_DOWN;
@@ -72,6 +72,7 @@ export function buildSlotTable(state: ClusterState, requireFullCoverage: boolean
   for (const slot of openSlots(state)) situations[slot]! |= openness(state, slot);
   mark(situations, handover.paused, SlotHold.writes);
   mark(situations, rangesInMoves(state, 'granted'), handover.isPatient ? SlotHold.all : SlotHold.refuse);
+  if (health.up) for (const slot of waiting) situations[slot]! |= SlotHold.all;
   return { situations, state, health };
 }
 

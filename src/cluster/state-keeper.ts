@@ -9,6 +9,7 @@
  *   own id                               synced             bring a node back that has told others it is another one
  *   atomic migrations and their slots    synced             leave slots with two owners, or with none
  *   who is a member                      synced             leave this node alone with others who believe that it knows them
+ *   registers of shards                  synced             let a replica be elected that lacks acknowledged writes
  *   which witness votes                  synced             have this node count another majority than it has told
  *   whose replica this node is           synced             bring a replica back as a primary without slots, for good
  *   owners and marks of single slots     written            undo the last second of ADDSLOTS, SETSLOT and their like, as it
@@ -66,6 +67,11 @@ export class StateKeeper {
   /** Saves a state, and syncs it if that is necessary. Returns the text of an error reply if that fails. */
   keep(state: ClusterState): string | undefined {
     return this.#save(state, mustBeSynced(this.#synced, state));
+  }
+
+  /** Whether the registers of a state are on the disk. */
+  hasRegistersOf({ registers }: ClusterState): boolean {
+    return this.#synced.registers === registers;
   }
 
   /** Saves a state that the bus has brought. Most of it can wait for the next tick. */
@@ -138,7 +144,7 @@ export class StateKeeper {
 
 function mustBeSynced(synced: ClusterState, state: ClusterState): boolean {
   return synced.lastVoteEpoch !== state.lastVoteEpoch || synced.currentEpoch !== state.currentEpoch || synced.myId !== state.myId ||
-    synced.moves !== state.moves || myself(synced).configEpoch !== myself(state).configEpoch ||
+    synced.moves !== state.moves || synced.registers !== state.registers || myself(synced).configEpoch !== myself(state).configEpoch ||
     myself(synced).primaryId !== myself(state).primaryId || !haveSameMembers(synced, state);
 }
 

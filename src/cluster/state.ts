@@ -10,6 +10,7 @@ import { NodeFlag } from './node-info.ts';
 import type { SlotMove } from './migration/moves.ts';
 import type { AnnouncedAddress, NodeInfo } from './node-info.ts';
 import { SlotOwners } from './slot-owners.ts';
+import type { Register } from './sync/register.ts';
 
 export interface ClusterState {
   readonly myId: string;
@@ -25,6 +26,8 @@ export interface ClusterState {
   readonly importingFrom: ReadonlyMap<number, string>;
   /** The atomic slot migrations by task, as far as this node has to remember them after a crash. */
   readonly moves: ReadonlyMap<string, SlotMove>;
+  /** What this node keeps of shards with synchronous replication, by shard id. */
+  readonly registers?: ReadonlyMap<string, Register>;
 }
 
 /** The next state, or the text of an error reply. */

@@ -174,6 +174,8 @@ export function clusterInvalidBusPort(port: string): string {
 export const failoverOnPrimary = 'ERR You should send CLUSTER FAILOVER to a replica';
 export const failoverWithoutPrimary = "ERR I'm a replica but my master is unknown to me";
 export const failoverPrimaryDown = 'ERR Master is down or failed, please use CLUSTER FAILOVER FORCE';
+export const failoverOutOfSync = 'ERR This replica is not in sync, so it may lack acknowledged writes. CLUSTER FAILOVER TAKEOVER gives them up';
+export const notCommitted = 'CLUSTERDOWN No majority has confirmed this node as the primary';
 export const replicateSelf = "ERR Can't replicate myself";
 export const replicateReplica = 'ERR I can only replicate a master, not a replica.';
 export const replicateNotEmpty = 'ERR To set a master the node must be empty and without assigned slots.';

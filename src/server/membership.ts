@@ -21,14 +21,16 @@ import type { ConfigValues, OptionName } from '../config/options.ts';
 import { Wait } from '../door/clients/wait.ts';
 import { StartError } from '../lifecycle/start-error.ts';
 import { type BusHost, ClusterBus, busPort } from './cluster-bus.ts';
+import { ClusterSync } from './cluster-sync.ts';
 import { Forming } from './forming.ts';
 import { runInternally } from './internal-client.ts';
+import type { Replication } from './replication/replication.ts';
 import { slotAccess } from './script-slots.ts';
 import { SlotMigrations } from './slot-migration/slot-migrations.ts';
 import type { Host } from './host.ts';
 
 /** What is needed of the node: for the bus, for moving slots, and for the membership itself. */
-type Surroundings = BusHost & SlotMigrations['server'] & Pick<Host, 'lostSlots' | 'pool' | 'replication' | 'slotStatistics'>;
+type Surroundings = BusHost & SlotMigrations['server'] & Pick<Host, 'lostSlots' | 'pool' | 'slotStatistics'>;
 
 export class Membership {
   /** Undefined without cluster mode, and before it is opened. */
@@ -45,11 +47,16 @@ export class Membership {
     this.#host = host;
   }
 
+  /** The node's name under synchronous replication; '' without it. */
+  get syncName(): string {
+    return this.node?.term === undefined ? '' : this.node.state.myId;
+  }
+
   /**
    * Reads nodes.conf, or creates it. Called before the data is loaded: the node then serves no keys yet, and its bus is closed.
    * Throws NodesFileInUseError, and errors that keep nodes.conf from being read or written.
    */
-  open(): void {
+  open(replication: Replication): void {
     const { config, clock, logger } = this.#host;
     // The port is checked first, so that an impossible one is neither told to other nodes nor written to nodes.conf.
     const bus = busPort(config.values);
@@ -57,6 +64,7 @@ export class Membership {
     const configured = config.values['cluster-config-file'];
     const path = resolve(config.values.dir, configured);
     this.#lock = lockNodesFile(path, configured);
+    const sync = config.values['sync-replication'] === 'yes' && !config.values.witness ? new ClusterSync({ clock, config, replication }) : undefined;
     const { node, wasKnown, wasCut } = openClusterNode(path, settings(config.values), {
       keyCount: () => this.#host.pool.keyCount(0),
       slotKeyCount: (slot) => this.#host.pool.slotKeyCount(slot),
@@ -65,8 +73,11 @@ export class Membership {
       now: () => Math.floor(clock.now() + heldMs()),
       uptimeMs: () => clock.uptimeMs(),
       random: new Random(systemRandom(4).readUInt32LE()),
-      replication: inBusTime(this.#host.replication.port),
+      replication: inBusTime(sync?.port ?? replication.port),
+      syncPort: sync,
     });
+    if (wasKnown) sync?.assumePromise();
+    if (sync !== undefined) node.onChange(({ state }) => sync.followName(state.myId));
     if (wasCut) logger.warning(`${configured} was cut by a power failure: its last synced version is used, so changes of the last second before that may be missing`);
     logger.notice(wasKnown ? `Node configuration loaded, I'm ${node.myself.id}` : `No cluster configuration found, I'm ${node.myself.id}`);
     node.setLoading(true);

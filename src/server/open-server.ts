@@ -103,7 +103,7 @@ export async function openServer(
   const http = new HttpPort(node, guard.access);
   await http.open();
   if (values['cluster-enabled']) {
-    await attempt(`open the cluster config file ${resolve(values.dir, values['cluster-config-file'])}`, () => membership.open());
+    await attempt(`open the cluster config file ${resolve(values.dir, values['cluster-config-file'])}`, () => membership.open(replication));
   }
   await groupMembership.open();
   if (threads !== undefined) await node.order(() => ({ order: 'hello' }));
@@ -115,7 +115,7 @@ export async function openServer(
   await Promise.race([loading, nextTurn()]);
   onLoading();
   await loading;
-  await replication.begin(groupMembership.name);
+  await replication.begin(groupMembership.name || membership.syncName);
   let groupClients: GroupClients | undefined;
   await groupMembership.start((group) => { groupClients = new GroupClients(node, group, wire?.soon); });
   if (values['cluster-enabled']) await membership.join();

@@ -45,7 +45,7 @@ test.skipIf(!hasRedis())('the witness does not vote while a Redis is a member', 
   cluster.members.push(redis);
   await redis.start();
   expect((await tessera(['add', `127.0.0.1:${primary.port}`, `127.0.0.1:${redis.port}`])).errors).toContain('votes only where all members are Tesseras');
-  await redis.client.call('CLUSTER', 'MEET', '127.0.0.1', String(primary.port), primary.options.config!['cluster-port']!);
+  await redis.client.call('CLUSTER', 'MEET', '127.0.0.1', String(primary.port), String(primary.options.config!['cluster-port']));
   for (const member of [witness, primary, replica]) await infoHas(member, 'cluster_voters:1');
   const id = await redis.id();
   await redis.kill();

@@ -4,6 +4,7 @@
  *   npm run sim:core -- --seed 1 --runs 2000 [--nodes 7]     runs with seeds 1, 2, ...; stops at the first that fails
  *   npm run sim:core -- --seed 17 --runs 1 --trace           prints the whole course of one
  *   npm run sim:core -- --moves                              moves whole slots while roles change: see moving-slots.ts
+ *   npm run sim:core -- --sync [--broken NAME]               plays synchronous replication: see sync-simulation.ts
  *   npm run sim:core -- --broken 'votes twice'               runs nodes that are broken on purpose: see variants.ts
  *   npm run sim:core -- --figures [--nodes 100]              prints what a cluster costs and how fast it learns: see figures.ts
  *   npm run sim:core -- --record                             makes the transcripts anew: see transcript.ts
@@ -16,8 +17,11 @@ import { figuresTable, restMsOf } from './figures-table.ts';
 import { playMoves } from './moving-slots.ts';
 import { SimNode } from './sim-node.ts';
 import { simulate } from './simulation.ts';
+import { SyncNode } from './sync-node.ts';
+import { simulateSync } from './sync-simulation.ts';
+import { syncVariants } from './sync-variants.ts';
 import { readTranscript, record } from './transcript.ts';
-import { variantNamed } from './variants.ts';
+import { variantNamed, variants } from './variants.ts';
 import { Violation } from './violation.ts';
 
 const traceLinesMax = 40;
@@ -28,6 +32,7 @@ const { values } = toolOptions(import.meta.filename, {
     runs: { type: 'string', default: '100' },
     nodes: { type: 'string' },
     trace: { type: 'boolean', default: false },
+    sync: { type: 'boolean', default: false },
     moves: { type: 'boolean', default: false },
     broken: { type: 'string' },
     figures: { type: 'boolean', default: false },
@@ -37,12 +42,13 @@ const { values } = toolOptions(import.meta.filename, {
 const firstSeed = wholeNumber('seed', values.seed);
 const runCount = wholeNumber('runs', values.runs);
 const nodeCount = values.nodes === undefined ? undefined : wholeNumber('nodes', values.nodes);
-const nodeClass = values.broken === undefined ? SimNode : variantNamed(values.broken).nodeClass;
+const nodeClass = values.broken === undefined ? (values.sync ? SyncNode : SimNode) : variantNamed(values.broken, values.sync ? syncVariants : variants).nodeClass;
+const play = values.sync ? simulateSync : simulate;
 if (values.figures) printFigures(nodeCount ?? 100);
 else if (values.record) recordTranscripts();
-else run();
+else await run();
 
-function run(): void {
+async function run(): Promise<void> {
   const startMs = performance.now();
   let elections = 0;
   let slowest = { seed: 0, convergedMs: -1 };
@@ -52,11 +58,11 @@ function run(): void {
         playMoves({ seed, trace: values.trace ? (line): void => console.log(line) : undefined });
         continue;
       }
-      const result = simulate({ seed, nodeCount, nodeClass, trace: values.trace ? (line): void => console.log(line) : undefined });
+      const result = await play({ seed, nodeCount, nodeClass, trace: values.trace ? (line): void => console.log(line) : undefined });
       elections += result.electionCount;
       if (result.convergedMs > slowest.convergedMs) slowest = { seed, convergedMs: result.convergedMs };
     } catch (error) {
-      explain(seed, error);
+      await explain(seed, error);
       process.exitCode = 1;
       return;
     }
@@ -83,23 +89,23 @@ function recordTranscripts(): void {
 }
 
 /** Prints the last lines of a seed's course, which is the same each time. */
-function explain(seed: number, error: unknown): void {
+async function explain(seed: number, error: unknown): Promise<void> {
   const lines: string[] = [];
   if (!values.trace) {
     try {
       const trace = (line: string): void => { if (!isRoutine(line)) lines.push(line); };
       if (values.moves) playMoves({ seed, trace });
-      else simulate({ seed, nodeCount, nodeClass, trace });
+      else await play({ seed, nodeCount, nodeClass, trace });
     } catch {}
   }
   console.log([...lines.slice(-traceLinesMax), ''].join('\n'));
   console.log(`seed ${seed}: ${error instanceof Violation ? error.message : (error as Error).stack}`);
-  console.log(`the whole course: npm run sim:core -- --seed ${seed} --runs 1 --trace${values.moves ? ' --moves' : ''}${nodeCount === undefined ? '' : ` --nodes ${nodeCount}`}`);
+  console.log(`the whole course: npm run sim:core -- --seed ${seed} --runs 1 --trace${values.moves ? ' --moves' : ''}${values.sync ? ' --sync' : ''}${nodeCount === undefined ? '' : ` --nodes ${nodeCount}`}`);
 }
 
 /** Returns whether a line is about a ping or pong, of which there are too many. */
 function isRoutine(line: string): boolean {
-  return / gets p[io]ng /.test(line);
+  return / gets (p[io]ng|module) /.test(line);
 }
 
 function wholeNumber(name: string, text: string): number {

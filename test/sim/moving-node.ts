@@ -1,6 +1,6 @@
 /**
  * A node of the simulation between which and others slots move whole. The tasks, what they are told of the cluster, and the
- * cluster's state are the real ones; the keys of all these slots are one bit in the history of writes, which replicas follow.
+ * cluster's state are the real ones; the keys of all these slots are one value in the history of writes, which replicas follow.
  */
 import { ExportTask } from '../../src/cluster/migration/export-task.ts';
 import type { ExportOutput } from '../../src/cluster/migration/export-task.ts';
@@ -14,13 +14,14 @@ import type { Output } from '../../src/cluster/core/output.ts';
 import { isPrimary } from '../../src/cluster/node-info.ts';
 import { maxEpoch, myself } from '../../src/cluster/state.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
+import { destinationOf } from '../../src/cluster/sync/holding.ts';
 import { chance } from './network.ts';
 import { hasWrite } from './sim-link.ts';
 import { SimNode } from './sim-node.ts';
 
 /** The slots that move, which one shard has in the beginning. */
 export const movedRanges = [{ start: 0, end: 99 }];
-const firstMoved = movedRanges[0]!.start;
+export const firstMoved = movedRanges[0]!.start;
 const delayMaxMs = 30;
 const pollMs = 20;
 const lossChance = 0.002;
@@ -40,7 +41,7 @@ export class MovingNode extends SimNode {
   #fromSource: Way | undefined;
 
   get holdsMoved(): boolean {
-    return this.link.last?.holdsMoved === true;
+    return this.link.valueIn(firstMoved) > 0;
   }
 
   /** Whether clients find the slots here. */
@@ -51,7 +52,14 @@ export class MovingNode extends SimNode {
   override start(state?: ClusterState): void {
     this.exporting = this.importing = this.#way = this.#fromSource = undefined;
     super.start(state);
+    this.restore();
+  }
+
+  /** Takes up the moves that have no task. */
+  restore(): void {
+    if (this.node.term?.isOpen === false && isPrimary(myself(this.state))) return;
     for (const { id, role, peerId, ranges } of this.state.moves.values()) {
+      if ((role === 'granted' || role === 'trimming' ? this.exporting : this.importing)?.isOver === false) continue;
       if (role === 'granted' || role === 'trimming') this.exporting = ExportTask.restored({ ...this.#parts(id, peerId), ranges }, role, this.now());
       else this.importing = ImportTask.restored({ ...this.#parts(id, peerId), ranges }, role, this.now(), myself(this.state).configEpoch);
     }
@@ -61,7 +69,7 @@ export class MovingNode extends SimNode {
   override tick(): void {
     super.tick();
     this.run(() => {
-      if (this.exporting !== undefined) watchExport(this.exporting, this.state, this.now());
+      if (this.exporting !== undefined) watchExport(this.exporting, this.state, this.now(), this.node.term !== undefined);
       this.exporting?.tick(this.now());
       if (this.importing !== undefined) this.watchImport(this.importing);
       this.importing?.tick(this.now());
@@ -94,6 +102,11 @@ export class MovingNode extends SimNode {
 
   finishSync(task: ImportTask): void {
     finishSync(task, this.node, this.now());
+  }
+
+  /** Acts when a successor of this node would know all that it does now, which only synchronous replication sees to. */
+  whenCommitted(_: SourceMessage['kind'], act: () => void): void {
+    act();
   }
 
   /** Makes the tasks take a step, and carries out what they ask for. */
@@ -132,10 +145,14 @@ export class MovingNode extends SimNode {
         task.kept(this.now(), this.node.changeMoves(output.change));
         break;
       case 'start-stream':
-        this.#copy(task);
+        this.#copy(() => {
+          task.copied(this.now());
+          task.progress(this.now(), 0);
+        });
         break;
       case 'pause':
-        this.#later(() => task.drained(this.now(), maxEpoch(this.state)));
+        if (this.node.term === undefined) this.#later(() => task.drained(this.now(), maxEpoch(this.state)));
+        else this.#copy(() => task.drained(this.now(), maxEpoch(this.state)));
         break;
       case 'trim':
         this.#later(() => {
@@ -152,14 +169,15 @@ export class MovingNode extends SimNode {
     switch (output.do) {
       case 'answer': {
         const way = this.#fromSource;
-        if (way !== undefined) over(way, way.source, () => way.source.#answered(task.id, output.to, output.answer));
+        if (way !== undefined) this.#answer(way, task.id, output.to, output.answer);
         break;
       }
       case 'keep':
         task.kept(this.now(), this.node.changeMoves(output.change));
         break;
       case 'sync':
-        this.#whenReplicated(() => this.finishSync(task));
+        if (this.node.term === undefined) this.#whenReplicated(() => this.finishSync(task));
+        else this.#later(() => this.whenCommitted('sync', () => this.finishSync(task)));
         break;
       case 'drop':
         this.#later(() => {
@@ -172,7 +190,7 @@ export class MovingNode extends SimNode {
   }
 
   #connect(task: ExportTask): void {
-    const target = this.world.nodes.find(({ lastId }) => lastId === task.peerId) as MovingNode;
+    const target = this.world.nodes.find(({ lastId }) => lastId === destinationOf(this.state, task.id, task.peerId)) as MovingNode;
     const way: Way = { source: this, target, lives: [this.life, target.life], isOpen: true };
     this.#way = way;
     this.#later(() => {
@@ -202,35 +220,37 @@ export class MovingNode extends SimNode {
 
   #send(task: ExportTask, message: SourceMessage): void {
     const way = this.#way;
-    if (way !== undefined) over(way, way.target, () => way.target.#hear(way, task.id, message));
+    if (way !== undefined) this.whenCommitted(message.kind, () => over(way, way.target, () => way.target.#hear(way, task.id, message)));
   }
 
   #hear(way: Way, id: string, message: SourceMessage): void {
+    if (this.node.term !== undefined) this.restore();
     const known = this.importing?.id === id ? this.importing : undefined;
     const isFree = this.importing === undefined || this.importing.isOver;
     this.#fromSource = way;
     if (message.kind === 'establish' && isFree && checkEstablish(this.state, way.source.lastId, movedRanges, []) === undefined) {
       this.importing = new ImportTask(this.#parts(id, way.source.lastId));
       this.importing.open(this.now());
-    } else if (known === undefined) over(way, way.source, () => way.source.#answered(id, message.kind, { kind: 'aborted', reason: 'no such task' }));
+    } else if (known === undefined) this.#answer(way, id, message.kind, { kind: 'aborted', reason: 'no such task' });
     else known.received(this.now(), message);
+  }
+
+  #answer(way: Way, id: string, to: SourceMessage['kind'], answer: Answer): void {
+    this.whenCommitted(to, () => over(way, way.source, () => way.source.#answered(id, to, answer)));
   }
 
   #answered(id: string, to: SourceMessage['kind'], answer: Answer): void {
     if (this.exporting?.id === id) this.exporting.answered(this.now(), to, answer);
   }
 
-  /** Sends the keys, and tells the task when the destination has them. */
-  #copy(task: ExportTask): void {
+  /** Sends the keys, and calls `done` when the destination has them. */
+  #copy(done: () => void): void {
     const way = this.#way;
     if (way === undefined) return;
     over(way, way.target, () => {
       if (way.target.importing?.isReceiving !== true) return;
-      if (this.holdsMoved) way.target.link.write(true);
-      over(way, this, () => {
-        task.copied(this.now());
-        task.progress(this.now(), 0);
-      });
+      if (this.holdsMoved) way.target.link.write({ [firstMoved]: this.link.valueIn(firstMoved) });
+      over(way, this, done);
     });
   }
 
@@ -247,7 +267,7 @@ export class MovingNode extends SimNode {
 
   /** Deletes the keys, unless they are this node's, or those of its primary. */
   #drop(): void {
-    if (this.holdsMoved && !this.ownsMoved && isPrimary(myself(this.state))) this.link.write(false);
+    if (this.holdsMoved && !this.ownsMoved && isPrimary(myself(this.state))) this.link.write({ [firstMoved]: 0 });
   }
 
   #later(act: () => void, delayMs = 1 + this.random.below(delayMaxMs)): void {

@@ -7,7 +7,7 @@ import { isPrimary } from '../../src/cluster/node-info.ts';
 import { myself } from '../../src/cluster/state.ts';
 import { disagreement } from './convergence.ts';
 import { startFormed } from './formation.ts';
-import { MovingNode, movedRanges } from './moving-node.ts';
+import { MovingNode, firstMoved, movedRanges } from './moving-node.ts';
 import { pick } from './network.ts';
 import { Violation } from './violation.ts';
 import { World } from './world.ts';
@@ -51,7 +51,7 @@ export function playMoves({ seed, nodeClass = MovingNode, trace }: MovingRun): n
   const world = new World({ seed, nodeCount: 6, nodeClass, trace, settings: { requireFullCoverage: false } });
   const nodes = world.nodes as readonly MovingNode[];
   startFormed(world, { primaryCount: 3, collides: false });
-  nodes[0]!.link.write(true);
+  nodes[0]!.link.write({ [firstMoved]: 1 });
   world.pass(beginMs);
   let movedCount = 0;
   for (let i = 0; i < moveCount; i++) {

@@ -15,8 +15,8 @@ export interface Write {
   readonly offset: number;
   /** Whether a client has heard that a replica has the write. */
   isAcknowledged: boolean;
-  /** Whether the data holds the keys of the slots that are moved whole (moving-node.ts). */
-  readonly holdsMoved: boolean;
+  /** The values of keys that move, by their slots (moving-node.ts, sync-node.ts); 0 for a key that is not here. */
+  readonly values: Readonly<Record<number, number>>;
 }
 
 const writeBytes = 10;
@@ -74,9 +74,13 @@ export class SimLink implements ReplicationPort {
     else if (this.#node.takesWrites && chance(random, writeChance)) this.write();
   }
 
-  /** Adds a write, which may bring or delete the keys of the slots that are moved whole. */
-  write(holdsMoved = this.last?.holdsMoved ?? false): void {
-    this.last = { before: this.last, offset: (this.last?.offset ?? 0) + writeBytes, isAcknowledged: false, holdsMoved };
+  /** Adds a write, which may change keys that move. */
+  write(values: Write['values'] = {}): void {
+    this.last = { before: this.last, offset: (this.last?.offset ?? 0) + writeBytes, isAcknowledged: false, values: { ...this.last?.values, ...values } };
+  }
+
+  valueIn(slot: number): number {
+    return this.last?.values[slot] ?? 0;
   }
 
   #hear({ ip }: PrimaryPlace): void {

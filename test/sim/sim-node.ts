@@ -64,8 +64,12 @@ export class SimNode implements ClusterHost, BusDriver {
     this.name = `n${index}`;
     this.ip = `10.0.0.${index}`;
     this.random = random;
-    this.link = new SimLink(this);
+    this.link = this.makeLink();
     this.replication = this.link;
+  }
+
+  makeLink(): SimLink {
+    return new SimLink(this);
   }
 
   get settings(): ClusterSettings {
@@ -177,12 +181,13 @@ export class SimNode implements ClusterHost, BusDriver {
   // ClusterHost.
 
   write(text: string): void {
+    if (!this.isUp) return;
     this.written = text;
     if (this.diesAfterWrite) this.#isDying = true;
   }
 
   sync(): void {
-    if (!this.#isDying) this.synced = this.written;
+    if (!this.#isDying && this.isUp) this.synced = this.written;
   }
 
   /** Returns what a start finds of `text`, which is all of it unless the node is broken on purpose. */
@@ -217,7 +222,7 @@ export class SimNode implements ClusterHost, BusDriver {
   // BusDriver.
 
   perform(output: Output): void {
-    if (this.#isDying) return;
+    if (this.#isDying || !this.isUp) return;
     switch (output.do) {
       case 'connect':
         this.world.network.connect(this, output.link, output.ip, output.port);

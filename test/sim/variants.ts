@@ -196,8 +196,8 @@ export const variants: readonly Variant[] = [
   { name: 'wins with one vote', invariant: 'majority', nodeClass: WinsWithOneVote },
 ];
 
-export function variantNamed(name: string): Variant {
-  const variant = variants.find((each) => each.name === name);
-  if (variant === undefined) throw new Error(`there is no variant ${name}; there are ${variants.map((each) => each.name).join(', ')}`);
+export function variantNamed(name: string, among: readonly Variant[]): Variant {
+  const variant = among.find((each) => each.name === name);
+  if (variant === undefined) throw new Error(`there is no variant ${name}; there are ${among.map((each) => each.name).join(', ')}`);
   return variant;
 }

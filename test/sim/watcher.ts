@@ -81,7 +81,7 @@ export class Watcher {
     if (lastVoteEpoch < memory.lastVoteEpoch) fail('epochs', `${node.name} has voted in ${memory.lastVoteEpoch} and starts with ${lastVoteEpoch}`);
     memory.reports.clear();
     this.#remember(memory, node.state);
-    this.#owners.started(node);
+    if (node.node.term === undefined) this.#owners.started(node);
   }
 
   hears(node: SimNode, message: BusMessage): void {
@@ -118,7 +118,8 @@ export class Watcher {
     const { hearing } = memory;
     // A vote is what makes a replica lead that was elected.
     if (hearing?.kind === 'auth-ack' && isReplica(myself(former)) && isPrimary(myself(state))) this.#elected(node, former, hearing.header.currentEpoch);
-    this.#owners.changed(node, former, state, hearing);
+    // With synchronous replication rosters decide who owns slots, which sync-node.ts checks.
+    if (state.registers === undefined) this.#owners.changed(node, former, state, hearing);
     this.#remember(memory, state);
   }
 

@@ -34,7 +34,7 @@ const mayImport: Record<string, readonly string[]> = {
   persistence: ['keyspace', 'cold', 'structures', 'memory', 'protocol', 'effects', 'channel', 'config', 'base'],
   lifecycle: ['config', 'base'],
   observe: ['family-facts', 'messages', 'config', 'protocol', 'effects', 'channel', 'base'],
-  cluster: ['config', 'protocol', 'base'],
+  cluster: ['replication', 'config', 'protocol', 'base'],
   replication: ['protocol', 'effects', 'channel', 'base'],
   group: ['replication', 'protocol', 'base'],
   socket: ['config', 'protocol', 'channel', 'base'],

@@ -27,6 +27,10 @@ export const MessageFlag = {
   knowsWitnesses: 1 << 18,
   /** In the same answer: the sender knows this witness, and no other. */
   acceptsWitness: 1 << 19,
+  /** The sender runs with `sync-replication yes`. */
+  syncReplication: 1 << 20,
+  /** It does, and is moving some of the slots that it claims key by key. */
+  movesKeys: 1 << 21,
 } as const;
 
 /** A bit of the node flags in a header: the sender can read publish packets with the light header. */

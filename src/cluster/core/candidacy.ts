@@ -5,15 +5,20 @@
  *
  *   failed ──500 to 1000 ms + 1 s for each better replica──▶ asks ──votes──▶ leads
  *                                                              └──two node timeouts without──▶ waits for two more, and begins again
+ *
+ * With synchronous replication only a replica that is in sync stands, and it asks the keepers of its roster instead (sync/leadership.ts).
  */
 import { MessageFlag } from '../bus/message.ts';
 import type { MessageHeader } from '../bus/message.ts';
 import { epochAfter } from '../epoch-operations.ts';
 import { asPrimary } from '../member-operations.ts';
 import { slotsOfRanges } from '../migration/ranges.ts';
+import type { Range } from '../migration/ranges.ts';
 import { NodeFlag, hasFailed, isReplica } from '../node-info.ts';
 import type { NodeInfo } from '../node-info.ts';
 import { replicasOf, withNode } from '../state.ts';
+import { bid, isCalledToLead, isInSync } from '../sync/bid.ts';
+import { rosterOf } from '../sync/register.ts';
 import { broadcastPong, composeHeader, sendPing } from './compose.ts';
 import type { CoreContext } from './context.ts';
 import { majority } from './failure.ts';
@@ -44,11 +49,12 @@ export function stand(core: CoreContext): void {
   const primary = core.state.nodes.get(core.me.primaryId);
   if (primary !== undefined && core.progress().isConnected) core.copyOf = shardOf(primary);
   const isManual = core.manual?.mayStart === true;
-  if (!isReplica(core.me) || primary === undefined || !core.ownsSlots(primary.id) || !(hasFailed(primary) || isManual)) {
+  if (!isReplica(core.me) || primary === undefined || !isToBeReplaced(core, primary, isManual)) {
     core.candidacy = undefined;
     return;
   }
-  const hindrance = isManual ? undefined : hindranceOf(core, primary);
+  const isOutOfSync = core.sync !== undefined && !isInSync(core, core.sync);
+  const hindrance = isOutOfSync ? 'this replica is not in sync, so it may lack acknowledged writes' : isManual ? undefined : hindranceOf(core, primary);
   if (hindrance !== undefined) {
     explain(core, hindrance);
     return;
@@ -59,9 +65,15 @@ export function stand(core: CoreContext): void {
   else if (candidacy.epoch === 0n) wait(core, candidacy, isManual);
 }
 
+function isToBeReplaced(core: CoreContext, primary: NodeInfo, isManual: boolean): boolean {
+  if (core.sync !== undefined && isCalledToLead(core, core.sync)) return true;
+  return (hasFailed(primary) || isManual) && (core.ownsSlots(primary.id) || Boolean(rosterOf(core.state, primary.id)?.holding));
+}
+
 /** Returns why this replica cannot take its primary's place, or undefined if it can. */
-function hindranceOf({ me, settings, nowMs, progress, copyOf }: CoreContext, primary: NodeInfo): string | undefined {
+function hindranceOf({ me, settings, nowMs, progress, copyOf, sync }: CoreContext, primary: NodeInfo): string | undefined {
   if ((me.flags & NodeFlag.noFailover) !== 0) return 'cluster-replica-no-failover keeps this replica from it';
+  if (sync !== undefined) return undefined;
   const { offset, heardMs } = progress();
   // Data from before this node's start may be old, or another primary's. It is good enough only for an operator who accepts data
   // of any age.
@@ -115,9 +127,10 @@ function rankOf(core: CoreContext): number {
 function ask(core: CoreContext, candidacy: Candidacy, isManual: boolean): void {
   const currentEpoch = epochAfter(core.state.currentEpoch);
   if (currentEpoch === core.state.currentEpoch) return;
-  core.state = { ...core.state, currentEpoch };
   candidacy.epoch = currentEpoch;
   core.log('notice', `Starting a failover election for epoch ${currentEpoch}.`);
+  if (core.sync !== undefined) return bid(core, core.sync);
+  core.state = { ...core.state, currentEpoch };
   const header = composeHeader(core, isManual ? MessageFlag.forceAck : 0);
   for (const { id } of core.members()) core.send(core.peer(id).outLink, { kind: 'auth-req', header });
   if (voteForMyself(core, header)) candidacy.votes.add(core.me.id);
@@ -134,9 +147,8 @@ export function takeVote(core: CoreContext, voter: NodeInfo, { currentEpoch }: M
 }
 
 /** Takes the place and the slots of this node's primary under `epoch`, and tells all members. */
-export function replacePrimary(core: CoreContext, epoch: bigint): void {
+export function replacePrimary(core: CoreContext, epoch: bigint, taken: readonly Range[] = core.state.owners.rangesOf(core.me.primaryId)): void {
   const { me, state } = core;
-  const taken = state.owners.rangesOf(me.primaryId);
   const owners = state.owners.withRanges(taken, me.id);
   // The primary may have claimed less lately, while it handed slots over. An old claim of its own must not get them back.
   for (const slot of slotsOfRanges(taken)) core.unclaimed.delete(slot);

@@ -11,6 +11,7 @@ import type { AnnouncedAddress, NodeInfo } from '../node-info.ts';
 import type { ClusterSettings } from '../settings.ts';
 import { myself } from '../state.ts';
 import type { ClusterState } from '../state.ts';
+import { advance } from '../sync/leadership.ts';
 import { blacklist } from './blacklist.ts';
 import { broadcastPong, composeHeader } from './compose.ts';
 import { CoreContext } from './context.ts';
@@ -95,6 +96,11 @@ export class ClusterCore {
   /** Called when no write is under way any more, as an output has asked for. */
   writesPaused(nowMs: number): void {
     this.#step(nowMs, notePaused);
+  }
+
+  /** Called when replication wants another roster. */
+  reviseRoster(nowMs: number): void {
+    this.#step(nowMs, ({ sync }) => { sync!.isDue = true; });
   }
 
   /** Keeps a node that is to be forgotten from being taken in again for a while. */
@@ -189,8 +195,10 @@ export class ClusterCore {
 
   #step(nowMs: number, change: (core: CoreContext) => void): void {
     this.#core.nowMs = nowMs;
+    const { state, sync } = this.#core;
     change(this.#core);
     this.#core.syncPeers();
+    if (sync !== undefined && (sync.isDue || state !== this.#core.state)) advance(this.#core, sync);
     updateServing(this.#core);
   }
 }

@@ -7,6 +7,8 @@ import { rangesInMoves } from '../migration/moves.ts';
 import { withoutSlots } from '../slot-bitmap.ts';
 import { nodeOf } from '../state.ts';
 import type { ClusterState } from '../state.ts';
+import { committedPart, syncFlags } from '../sync/claims.ts';
+import type { Claim } from '../sync/claims.ts';
 import type { CoreContext } from './context.ts';
 import type { Peer } from './peer.ts';
 
@@ -27,16 +29,19 @@ export function composeHeader(core: CoreContext, messageFlags = 0): MessageHeade
   return {
     sender: me.id,
     currentEpoch: state.currentEpoch,
-    configEpoch: primary.configEpoch,
+    ...toldClaim(core, primary, claimedSlots(state, primary.id)),
     replicationOffset: BigInt(core.progress().offset),
-    slots: claimedSlots(state, primary.id),
     primaryId: me.primaryId,
     announcedIp: settings.address.ip,
     ...portsOf(core, me),
     flags: (me.flags & (toldFlags | NodeFlag.myself)) | LIGHT_HEADER_FLAG,
     clusterIsUp: core.isUp,
-    messageFlags: messageFlags | MessageFlag.extensions | (core.manual?.isPaused === true ? MessageFlag.paused : 0) | (me.flags & WITNESS_FLAGS),
+    messageFlags: messageFlags | MessageFlag.extensions | (core.manual?.isPaused === true ? MessageFlag.paused : 0) | (me.flags & WITNESS_FLAGS) | syncFlags(core),
   };
+}
+
+function toldClaim(core: CoreContext, { id, configEpoch }: NodeInfo, slots: Uint8Array): Claim {
+  return id === core.state.myId ? committedPart(core, { configEpoch, slots }) : { configEpoch, slots };
 }
 
 /**
@@ -69,9 +74,9 @@ export function broadcastFail(core: CoreContext, nodeId: string): void {
 }
 
 /** Tells the node at the end of a link what `node` owns. */
-export function sendUpdate(core: CoreContext, linkId: number, { id, configEpoch }: NodeInfo): void {
+export function sendUpdate(core: CoreContext, linkId: number, node: NodeInfo): void {
   const message: UpdateMessage = {
-    kind: 'update', header: composeHeader(core), nodeId: id, configEpoch, slots: core.state.owners.slotsOf(id),
+    kind: 'update', header: composeHeader(core), nodeId: node.id, ...toldClaim(core, node, core.state.owners.slotsOf(node.id)),
   };
   core.send(linkId, message);
 }

@@ -13,6 +13,7 @@ import type { NodeInfo } from '../node-info.ts';
 import type { ClusterSettings } from '../settings.ts';
 import { myself, withNode } from '../state.ts';
 import type { ClusterState } from '../state.ts';
+import type { SyncState } from '../sync/sync-state.ts';
 import { votersOf } from '../voters.ts';
 import type { ReplicationProgress } from '../replication-port.ts';
 import type { Candidacy } from './candidacy.ts';
@@ -31,6 +32,8 @@ export interface CoreParts {
   readonly progress: () => ReplicationProgress;
   /** Returns the milliseconds since some moment, by a clock that nobody sets. */
   readonly uptimeMs: () => number;
+  /** Undefined where replication is asynchronous. */
+  readonly sync?: SyncState | undefined;
 }
 
 export class CoreContext {
@@ -43,6 +46,7 @@ export class CoreContext {
   readonly keysInSlot: (slot: number) => number;
   readonly progress: () => ReplicationProgress;
   readonly uptimeMs: () => number;
+  readonly sync: SyncState | undefined;
   readonly peers = new Map<string, Peer>();
   readonly links = new Map<number, CoreLink>();
   /** The forgotten nodes, each with the time until which it is not taken in again. */
@@ -81,7 +85,7 @@ export class CoreContext {
   #health: ClusterHealth | undefined;
   #healthOf: { readonly state: ClusterState; readonly settings: ClusterSettings } | undefined;
 
-  constructor({ state, settings, random, newId, keysInSlot, progress, uptimeMs }: CoreParts, nowMs: number) {
+  constructor({ state, settings, random, newId, keysInSlot, progress, uptimeMs, sync }: CoreParts, nowMs: number) {
     this.state = state;
     this.settings = settings;
     this.random = random;
@@ -89,6 +93,7 @@ export class CoreContext {
     this.keysInSlot = keysInSlot;
     this.progress = progress;
     this.uptimeMs = uptimeMs;
+    this.sync = sync;
     this.nowMs = nowMs;
     this.startedMs = nowMs;
     this.isNew = state.nodes.size === 1;

@@ -17,6 +17,7 @@ import { epochAfter } from '../epoch-operations.ts';
 import { hasFailed, isReplica } from '../node-info.ts';
 import type { NodeInfo } from '../node-info.ts';
 import { maxEpoch } from '../state.ts';
+import { isInSync, takeOver } from '../sync/bid.ts';
 import { replacePrimary, stand } from './candidacy.ts';
 import { composeHeader, sendPing } from './compose.ts';
 import type { CoreContext } from './context.ts';
@@ -45,9 +46,11 @@ export function beginFailover(core: CoreContext, kind: FailoverKind): string | u
   if (primary === undefined) return clusterErrors.failoverWithoutPrimary;
   const link = core.peer(primary.id).outLink;
   if (kind === 'agreed' && (hasFailed(primary) || core.links.get(link)?.isConnected !== true)) return clusterErrors.failoverPrimaryDown;
+  if (kind === 'force' && core.sync !== undefined && !isInSync(core, core.sync)) return clusterErrors.failoverOutOfSync;
   core.candidacy = undefined;
   core.manual = newFailover(core, '', kind === 'force');
-  if (kind === 'takeover') {
+  if (kind === 'takeover' && core.sync !== undefined) takeOver(core, core.sync);
+  else if (kind === 'takeover') {
     core.log('notice', 'Taking over the master (user request).');
     const epoch = epochAfter(maxEpoch(core.state));
     core.state = { ...core.state, currentEpoch: epoch };

@@ -12,16 +12,18 @@ import type { NodeInfo } from '../node-info.ts';
 import { exceptSlots, hasSlot, slotsIn } from '../slot-bitmap.ts';
 import { NO_OWNER } from '../slot-owners.ts';
 import { nodeOf } from '../state.ts';
+import { isUsurper, yieldsOwnSlot } from '../sync/claims.ts';
+import type { Claim } from '../sync/claims.ts';
 import { sendUpdate } from './compose.ts';
 import type { CoreContext } from './context.ts';
 import { endFailover } from './manual-failover.ts';
 
 /**
  * Takes in that `claimant` claims these slots under that epoch. The claimant says so itself, or another node does. `wasReplica`:
- * until now this node has known it as a replica.
+ * until now this node has known it as a replica. `header` is that of the claimant's own message.
  */
-export function takeClaim(core: CoreContext, claimant: NodeInfo, configEpoch: bigint, claimed: Uint8Array, wasReplica: boolean): void {
-  if (claimant.id === core.state.myId) return;
+export function takeClaim(core: CoreContext, claimant: NodeInfo, { configEpoch, slots: claimed }: Claim, wasReplica: boolean, header?: MessageHeader): void {
+  if (claimant.id === core.state.myId || isUsurper(core, claimant)) return;
   const { owners } = core.state;
   const mainId = core.isPrimary ? core.state.myId : core.me.primaryId;
   const held = owners.slotsOf(claimant.id);
@@ -35,7 +37,9 @@ export function takeClaim(core: CoreContext, claimant: NodeInfo, configEpoch: bi
   let lostCount = 0;
   for (const slot of slotsIn(contested)) {
     const owner = owners.at(slot);
-    if (core.state.importingFrom.has(slot) || !yields(core, owner, slot, configEpoch, isSuccessor)) continue;
+    const ruling = owner === core.state.myId ? yieldsOwnSlot(core, claimant, slot, header) : undefined;
+    // With synchronous replication a move goes on after a failover of its source.
+    if ((core.state.importingFrom.has(slot) && core.sync === undefined) || !(ruling ?? yields(core, owner, slot, configEpoch, isSuccessor))) continue;
     if (owner === core.state.myId && !isInRanges(granted, slot) && core.keysInSlot(slot) > 0) dirty.push(slot);
     if (owner !== NO_OWNER && owner === mainId) lostCount++;
     core.unclaimed.delete(slot);
@@ -45,7 +49,8 @@ export function takeClaim(core: CoreContext, claimant: NodeInfo, configEpoch: bi
   for (const slot of slotsIn(exceptSlots(held, claimed))) core.unclaimed.add(slot);
   if (taken.length === 0) return;
   core.state = { ...core.state, owners: owners.with(taken, claimant.id) };
-  const isOusted = lostCount > 0 && !core.ownsSlots(mainId);
+  // With synchronous replication a shard stays together, since its roster has to learn that the slots are gone.
+  const isOusted = lostCount > 0 && !core.ownsSlots(mainId) && (core.sync === undefined || claimant.shardId === core.me.shardId);
   if (isOusted && (core.settings.allowReplicaMigration || slotsIn(claimed).length === lostCount)) follow(core, claimant.id);
   else if (dirty.length > 0) core.outputs.push({ do: 'drop-slots', slots: dirty });
 }

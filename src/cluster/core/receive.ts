@@ -6,6 +6,7 @@ import { NodeFlag, hasFailed, isPrimary, isReplica } from '../node-info.ts';
 import type { NodeInfo } from '../node-info.ts';
 import { sameSlots } from '../slot-bitmap.ts';
 import { memberOf, nodeOf, withNode } from '../state.ts';
+import { dropIfAsynchronous, takeStatement } from '../sync/keeper.ts';
 import { takeVote } from './candidacy.ts';
 import { learnMyIp, updateAddress } from './address.ts';
 import { sendPing } from './compose.ts';
@@ -35,6 +36,7 @@ export function receive(core: CoreContext, link: CoreLink, message: BusMessage):
   }
   if (isPing(message)) receivePing(core, link, message, senderId);
   else if (senderId === undefined) core.log('verbose', `Ignoring a ${message.kind} message from unknown node ${header.sender}`);
+  else if (message.kind === 'module') takeStatement(core, link.id, message);
   else receiveFromMember(core, senderId, message, header);
 }
 
@@ -96,6 +98,7 @@ function receivePing(core: CoreContext, link: CoreLink, message: PingMessage, kn
   // No node has a config epoch beyond the current epoch that it knows. So this message was sent before something that others have
   // already told about its sender.
   if (header.currentEpoch < nodeOf(core.state, senderId).configEpoch) return;
+  dropIfAsynchronous(core, header);
   takeRole(core, senderId, header);
   followToTheTop(core);
   takeSlots(core, senderId, header, isPrimary(sender));
@@ -166,8 +169,10 @@ function takeSlots(core: CoreContext, id: string, header: MessageHeader, wasPrim
   const { primaryId } = nodeOf(core.state, id);
   const isClaim = header.primaryId === '';
   if (!isClaim && primaryId === '') return;
-  if ((isClaim && !wasPrimary) || !sameSlots(core.state.owners.slotsOf(isClaim ? id : primaryId), header.slots)) {
-    if (isClaim) takeClaim(core, nodeOf(core.state, id), header.configEpoch, header.slots, !wasPrimary);
+  // A primary with synchronous replication claims nothing after its start, until it has been confirmed.
+  const mayClaimAgain = (header.messageFlags & MessageFlag.syncReplication) !== 0 && core.unclaimed.size > 0;
+  if ((isClaim && (!wasPrimary || mayClaimAgain)) || !sameSlots(core.state.owners.slotsOf(isClaim ? id : primaryId), header.slots)) {
+    if (isClaim) takeClaim(core, nodeOf(core.state, id), header, !wasPrimary, header);
     correctClaim(core, nodeOf(core.state, id), header.configEpoch, header.slots);
   }
   if (!isClaim) return;
@@ -212,7 +217,7 @@ function takeUpdate(core: CoreContext, { nodeId, configEpoch, slots }: UpdateMes
   if (node === undefined || nodeId === core.state.myId || node.configEpoch >= configEpoch) return;
   takeEpoch(core, configEpoch);
   core.state = withNode(asPrimary(core.state, nodeId), nodeId, { configEpoch });
-  takeClaim(core, nodeOf(core.state, nodeId), configEpoch, slots, isReplica(node));
+  takeClaim(core, nodeOf(core.state, nodeId), { configEpoch, slots }, isReplica(node));
 }
 
 /**

@@ -6,6 +6,7 @@
 import { NodeFlag, hasFailed, isPrimary, isReplica } from '../node-info.ts';
 import type { NodeInfo } from '../node-info.ts';
 import { nodeOf } from '../state.ts';
+import { isInSync, myRegister } from '../sync/bid.ts';
 import type { CoreContext } from './context.ts';
 import { follow } from './ownership.ts';
 
@@ -20,6 +21,8 @@ export function migrateIfMissed(core: CoreContext): void {
   if (!isReplica(core.me) || !core.settings.allowReplicaMigration || !core.isUp || core.manual !== undefined) return;
   const target = orphans.find(({ id }) => core.nowMs - core.peer(id).orphanedSinceMs > orphanedMinMs);
   if (target === undefined || nodeToSpare(core, replicas) !== core.me.id) return;
+  // The last replica that is in sync stays, since its primary may have lost its data just now.
+  if (core.sync !== undefined && isInSync(core, core.sync) && myRegister(core).roster!.copies.length <= 2) return;
   core.log('notice', `Migrating to orphaned master ${target.id}`);
   follow(core, target.id);
 }

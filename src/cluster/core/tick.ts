@@ -9,6 +9,7 @@
 import { NodeFlag } from '../node-info.ts';
 import type { NodeInfo } from '../node-info.ts';
 import { nodeOf } from '../state.ts';
+import { tidyRegisters } from '../sync/keeper.ts';
 import { dropOld } from './blacklist.ts';
 import { stand } from './candidacy.ts';
 import { sendPing } from './compose.ts';
@@ -55,6 +56,8 @@ export function tick(core: CoreContext): void {
   advanceFailover(core);
   stand(core);
   migrateIfMissed(core);
+  tidyRegisters(core);
+  if (core.sync !== undefined) core.sync.isDue = true;
 }
 
 /** Sends the first message over a link that is connected now. A ping that was already waiting for its pong keeps its time. */

@@ -10,6 +10,7 @@ import type { NodeInfo } from '../node-info.ts';
 import { slotsIn } from '../slot-bitmap.ts';
 import { NO_OWNER } from '../slot-owners.ts';
 import { nodeOf } from '../state.ts';
+import { rosterOf } from '../sync/register.ts';
 import { composeHeader, sendUpdate } from './compose.ts';
 import type { CoreContext } from './context.ts';
 
@@ -47,6 +48,7 @@ function refusalOf(core: CoreContext, candidate: NodeInfo, request: MessageHeade
   if (lastVoteEpoch === currentEpoch) return `already voted for epoch ${currentEpoch}`;
   if (isPrimary(candidate)) return 'it is a master node';
   if (primary === undefined) return "I don't know its master";
+  if (rosterOf(core.state, primary.id) !== undefined) return 'its master has sync-replication yes, and it has not';
   if (!hasFailed(primary) && !isForced) return 'its master is up';
   const sinceMs = core.nowMs - (core.votedMs.get(primary.id) ?? 0);
   if (sinceMs >= core.settings.nodeTimeoutMs * pause) return undefined;

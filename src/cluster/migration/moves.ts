@@ -27,6 +27,8 @@ export interface SlotMove {
   /** The id of the node at the other end. */
   readonly peerId: string;
   readonly ranges: readonly Range[];
+  /** The shard of the destination, in a grant under synchronous replication. Whoever leads it knows what has become of the slots. */
+  readonly peerShardId?: string | undefined;
 }
 
 export type MoveChange =
@@ -42,8 +44,9 @@ export type MoveChange =
 export function changeMoves(state: ClusterState, change: MoveChange): ClusterState {
   switch (change.kind) {
     case 'receive':
+      return withMove(state, { ...change, role: 'receiving' });
     case 'grant':
-      return withMove(state, { ...change, role: change.kind === 'receive' ? 'receiving' : 'granted' });
+      return withMove(state, { ...change, role: 'granted', peerShardId: state.registers && state.nodes.get(change.peerId)?.shardId });
     case 'take':
       return handOver(withRole(state, change.id, 'taken'), change.id, state.myId, change.epoch);
     case 'give':
@@ -62,7 +65,7 @@ export function rangesInMoves({ moves }: ClusterState, ...roles: readonly MoveRo
 
 /** Returns the words of `vars` for all moves. */
 export function printMoves(moves: ReadonlyMap<string, SlotMove>): string[] {
-  return [...moves.values()].map(({ id, role, peerId, ranges }) => `${role}-${id} ${peerId}:${printRanges(ranges, ',')}`);
+  return [...moves.values()].map(({ id, role, peerId, ranges, peerShardId }) => `${role}-${id} ${peerId}:${printRanges(ranges, ',')}${peerShardId ? `:${peerShardId}` : ''}`);
 }
 
 /** Reads the move in a variable. Returns undefined if the variable is no move, and null if the move is malformed. */
@@ -70,9 +73,9 @@ export function parseMove(name: string, value: string): SlotMove | undefined | n
   const role = moveRoles.find((each) => name.startsWith(`${each}-`));
   if (role === undefined) return undefined;
   const id = name.slice(role.length + 1);
-  const [peerId = '', list = ''] = value.split(':');
+  const [peerId = '', list = '', peerShardId] = value.split(':');
   const ranges = parseRanges(list, ',');
-  return isNodeId(id) && isNodeId(peerId) && ranges !== undefined ? { id, role, peerId, ranges } : null;
+  return isNodeId(id) && isNodeId(peerId) && ranges !== undefined ? { id, role, peerId, ranges, peerShardId } : null;
 }
 
 /** Gives the slots to the peer, unless somebody has claimed them already. */
@@ -97,8 +100,8 @@ function withRole(state: ClusterState, id: string, role: MoveRole): ClusterState
   return withMove(state, { ...moveOf(state, id), role });
 }
 
-function withMove(state: ClusterState, { id, role, peerId, ranges }: SlotMove): ClusterState {
-  return { ...state, moves: new Map(state.moves).set(id, { id, role, peerId, ranges }) };
+function withMove(state: ClusterState, { id, role, peerId, ranges, peerShardId }: SlotMove): ClusterState {
+  return { ...state, moves: new Map(state.moves).set(id, { id, role, peerId, ranges, peerShardId }) };
 }
 
 function withoutMove(state: ClusterState, id: string): ClusterState {

@@ -5,20 +5,24 @@
 import { hasFailed, isPrimary, isReplica } from '../node-info.ts';
 import { maxEpoch, myself } from '../state.ts';
 import type { ClusterState } from '../state.ts';
+import { rosterOf } from '../sync/register.ts';
 import type { ExportTask } from './export-task.ts';
 import type { ImportTask } from './import-task.ts';
 import { slotsOfRanges } from './ranges.ts';
 import type { Range } from './ranges.ts';
 
-export function watchExport(task: ExportTask, state: ClusterState, nowMs: number): void {
+/** With synchronous replication a successor inherits the migration: that of the destination is asked, and that of the source asks. */
+export function watchExport(task: ExportTask, state: ClusterState, nowMs: number, isSync = false): void {
   if (!state.nodes.has(task.peerId)) task.forgotten(nowMs);
   if (!areOwned(state, task.ranges, state.myId)) task.lost(nowMs, 'the slots are no longer served by this node');
-  else if (successorOf(state, task.peerId) !== undefined) task.replaced(nowMs);
+  else if (!isSync && successorOf(state, task.peerId) !== undefined) task.replaced(nowMs);
+  if (isSync && isReplica(myself(state))) task.forgotten(nowMs);
 }
 
+/** With synchronous replication a primary remembers that it has taken slots until the source's roster knows, also if they have moved on. */
 export function watchImport(task: ImportTask, state: ClusterState): void {
   if (!state.nodes.has(task.peerId)) task.forgotten();
-  if (!areOwned(state, task.ranges, state.myId)) task.lost();
+  if (!areOwned(state, task.ranges, state.myId) && !leadsByRoster(state)) task.lost();
   if (isReplica(myself(state))) task.displaced('the destination has become a replica');
   else if (!areOwned(state, task.ranges, task.peerId)) task.broken('the slots are no longer served by the source');
 }
@@ -46,6 +50,10 @@ export function successorOf({ nodes, owners }: ClusterState, id: string): string
   if (former === undefined || (isPrimary(former) && !hasFailed(former))) return undefined;
   if (isReplica(former)) return nodes.has(former.primaryId) ? former.primaryId : undefined;
   return [...owners.ids()].find((owner) => owner !== id && former.shardId !== '' && nodes.get(owner)!.shardId === former.shardId);
+}
+
+function leadsByRoster(state: ClusterState): boolean {
+  return isPrimary(myself(state)) && rosterOf(state, state.myId) !== undefined;
 }
 
 function areOwned({ owners }: ClusterState, ranges: readonly Range[], id: string): boolean {

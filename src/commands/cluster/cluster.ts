@@ -276,7 +276,20 @@ function setSlot(call: DoorCall, cluster: ClusterNode): void | Promise<void> {
   const slot = call.int(FIRST);
   const change = (): string | undefined => cluster.setSlot(argumentsOf(call));
   const isGivenAway = call.latin1(FIRST + 1).toLowerCase() === 'node' && cluster.state.owners.at(slot) === cluster.myself.id;
+  if (cluster.term !== undefined) return committed(call, cluster.term, isGivenAway ? [slot] : [], change);
   return isGivenAway ? settled(call, [slot], change) : answer(call, change());
+}
+
+/** Makes a change as `settled` does, and answers when a replica that is elected would know of it. */
+async function committed(call: DoorCall, term: NonNullable<ClusterNode['term']>, slots: readonly number[], change: () => string | undefined): Promise<void> {
+  const release = await call.server.settleWrites(slots);
+  let failure: string | undefined;
+  try {
+    failure = change();
+  } finally {
+    release();
+  }
+  answer(call, failure ?? (await term.commit() ? undefined : clusterErrors.notCommitted));
 }
 
 /**

@@ -109,7 +109,6 @@ function checkGroupDirectives(values: ConfigValues): void {
   const isInGroup = values.group.length > 0;
   if (isInGroup && values['cluster-enabled']) throw new StartError('group and cluster-enabled exclude each other');
   if (isInGroup && values.replicaof !== undefined) throw new StartError('group and replicaof exclude each other, since a group elects its primary');
-  if (values['cluster-enabled'] && values['sync-replication'] === 'yes') throw new StartError('sync-replication yes does not work in a cluster yet');
   if (isInGroup || values['cluster-enabled']) return;
   if (values.witness) throw new StartError('witness yes needs group or cluster-enabled yes');
   if (values['sync-replication'] === 'yes') throw new StartError('sync-replication yes needs group or cluster-enabled yes, since a majority has to decide who is in sync');

@@ -75,6 +75,8 @@ export class KeyMigrations {
     try {
       const dumped = await dump(client, request.keys);
       if (dumped.length === 0) return { kind: 'no-key' };
+      // A primary that has been replaced must not overwrite what clients have since written at the target.
+      if (await this.#server.cluster?.term?.commit() === false) return { kind: 'failed', text: clusterErrors.notCommitted };
       let attempt = await this.#attempt(request, dumped);
       if (attempt.mayRetry) attempt = await this.#attempt(request, dumped);
       const { accepted, error } = attempt;

@@ -1,7 +1,8 @@
 /**
  * Hands the slots of a primary that stops to one of its replicas, as a Valkey 9 does. Writes wait until a replica has everything.
  * Then the stream tells all replicas which of them is to lead, and this node stays until that one has been elected. Replicas that
- * do not say which node of the cluster they are, as those of Redis, are never asked.
+ * do not say which node of the cluster they are, as those of Redis, are never asked, nor those that are not in sync under
+ * synchronous replication.
  *
  *   replica    REPLCONF SET-CLUSTER-NODE-ID id              before PSYNC
  *   primary    CLUSTER FAILOVER FORCE REPLICAID id          in the stream
@@ -26,7 +27,7 @@ export async function handSlotsOver(host: Surroundings, feed: Feed): Promise<voi
   const { cluster, clock, door, logger, replication, config: { values } } = host;
   if (cluster === undefined || !cluster.isVoter) return;
   const candidates = (): Replica[] => [...feed.replicas].filter(({ isOnline, nodeId }) =>
-    isOnline && cluster.state.nodes.get(nodeId)?.primaryId === cluster.state.myId);
+    isOnline && cluster.state.nodes.get(nodeId)?.primaryId === cluster.state.myId && cluster.term?.inSyncIds.includes(nodeId) !== false);
   const deadlineMs = clock.now() + values['shutdown-timeout'] * 1000;
   door.pause.begin('clusterFailover', deadlineMs + electionMsMax, false);
   try {

@@ -8,10 +8,12 @@ import type { EffectLog } from '../../effects/effect-log.ts';
 import { createTapLogs, doorAsReader, emptyTap, isTapEmpty, isWalkOver, isWritingKeys, takeFromTap } from '../../effects/tap.ts';
 import { ExportTask } from '../../cluster/migration/export-task.ts';
 import type { ExportOutput, ExportParts, ExportState } from '../../cluster/migration/export-task.ts';
+import type { SourceMessage } from '../../cluster/migration/message.ts';
 import type { MoveChange } from '../../cluster/migration/moves.ts';
 import { slotsOfRanges } from '../../cluster/migration/ranges.ts';
 import { watchExport } from '../../cluster/migration/watch.ts';
 import { maxEpoch } from '../../cluster/state.ts';
+import { destinationOf } from '../../cluster/sync/holding.ts';
 import type { JobView } from '../../commands/call/moves.ts';
 import type { JobHost } from './job.ts';
 import { MigrationLink } from './migration-link.ts';
@@ -106,7 +108,7 @@ export class ExportJob {
   tick(): void {
     if (this.task.isOver || !this.isStarted) return;
     this.#run((nowMs) => {
-      watchExport(this.task, this.#host.cluster.state, nowMs);
+      watchExport(this.task, this.#host.cluster.state, nowMs, this.#host.cluster.term !== undefined);
       if (this.#stream === 'open' && this.#isTapLost) this.task.broken(nowMs, 'a database was flushed');
       if (this.isTrimmed) this.task.trimmed(nowMs);
       this.task.tick(nowMs);
@@ -207,7 +209,7 @@ export class ExportJob {
   }
 
   #perform(output: ExportOutput): void {
-    const { server, cluster } = this.#host;
+    const { server } = this.#host;
     switch (output.do) {
       case 'connect':
         this.#connect();
@@ -217,7 +219,7 @@ export class ExportJob {
         this.#link = undefined;
         break;
       case 'send':
-        this.#link?.send(output.message, cluster.state.myId, this.task.ranges);
+        this.#send(output.message).catch(this.#fail);
         break;
       case 'keep':
         this.task.kept(this.#host.now(), this.#keep(output.change));
@@ -243,6 +245,14 @@ export class ExportJob {
     }
   }
 
+  /** Under synchronous replication the destination hears of a grant, and of its end, only when a successor of this node would know of it. */
+  async #send(message: SourceMessage): Promise<void> {
+    const { term, state } = this.#host.cluster;
+    const link = this.#link;
+    if (term !== undefined && (message.kind === 'take' || message.kind === 'done') && !await term.commit()) return;
+    if (link === this.#link) link?.send(message, state.myId, this.task.ranges);
+  }
+
   #keep(change: MoveChange): string | undefined {
     const { cluster } = this.#host;
     if (change.kind === 'give' && !cluster.state.nodes.has(this.task.peerId)) return 'the other node is no member of the cluster any more';
@@ -254,7 +264,7 @@ export class ExportJob {
   /** Connects to the destination. `onReady` is called once it can be asked. */
   #connect(onReady: (nowMs: number) => void = (nowMs) => this.task.linked(nowMs)): void {
     const { server, cluster } = this.#host;
-    const peer = cluster.state.nodes.get(this.task.peerId);
+    const peer = cluster.state.nodes.get(destinationOf(cluster.state, this.task.id, this.task.peerId));
     const fail = (reason: string): void => this.#run((nowMs) => this.task.unlinked(nowMs, reason));
     if (peer === undefined) {
       queueMicrotask(guarded(this.#fail, () => fail('the other node is not known')));

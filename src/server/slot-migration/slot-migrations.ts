@@ -55,21 +55,30 @@ export class SlotMigrations implements JobHost {
 
   /** Continues the migrations that were under way according to nodes.conf. */
   open(): void {
-    for (const move of this.cluster.state.moves.values()) {
-      const parts = { ...move, limits: this.#limits };
-      if (move.role === 'granted' || move.role === 'trimming') this.#exports.push(ExportJob.restore(this, parts, move.role));
-      else this.#imports.push(ImportJob.restore(this, parts, move.role));
-    }
+    this.#restore();
     let wasPrimary = isPrimary(this.cluster.myself);
     this.cluster.onChange(guarded((error) => this.noteDefect(error), ({ state }) => {
       const isLeading = isPrimary(myself(state));
       // What still comes for an import is no longer executed, since a replica has its primary's data and nothing else.
       if (wasPrimary && !isLeading) for (const job of this.#imports) job.tick();
       wasPrimary = isLeading;
+      if (this.cluster.term !== undefined && state.moves.size > 0) queueMicrotask(this.#restore);
     }));
+  }
+
+  /** Takes up the moves that have no task. Under synchronous replication a primary inherits those of its predecessor, and waits for its term. */
+  readonly #restore = guarded((error) => this.noteDefect(error), (): void => {
+    const { state, term } = this.cluster;
+    if (this.#isStopped || (term?.isOpen === false && isPrimary(myself(state)))) return;
+    const tasks = [...this.#exports, ...this.#imports].map(({ task }) => task).filter((task) => task?.isOver === false);
+    for (const move of [...state.moves.values()].filter(({ id }) => !tasks.some((task) => task!.id === id))) {
+      const parts = { ...move, limits: this.#limits };
+      if (move.role === 'granted' || move.role === 'trimming') this.#exports.unshift(ExportJob.restore(this, parts, move.role));
+      else this.#imports.unshift(ImportJob.restore(this, parts, move.role));
+    }
     this.settle();
     this.#keepTicking();
-  }
+  });
 
   stop(): void {
     this.#isStopped = true;
@@ -180,10 +189,16 @@ export class SlotMigrations implements JobHost {
     return answer;
   }
 
-  receive(session: Session, id: string, message: SourceMessage): Promise<Answer> {
+  /** Under synchronous replication the source learns who has the slots only from a primary whose successor would say the same. */
+  async receive(session: Session, id: string, message: SourceMessage): Promise<Answer> {
+    const { term } = this.cluster;
+    const isDecisive = term !== undefined && ['take', 'outcome', 'done'].includes(message.kind);
+    const wasOpen = term?.isOpen;
+    if (isDecisive) this.#restore();
     const job = this.#imports.find((each) => each.id === id && each.task !== undefined);
-    if (job === undefined) return Promise.resolve({ kind: 'aborted', reason: 'no such task' });
-    return job.receive(session, message);
+    const answer: Answer = await job?.receive(session, message) ?? { kind: 'aborted', reason: 'no such task' };
+    if (isDecisive && !(wasOpen === true && await term.commit())) this.server.door.closeNow(session);
+    return answer;
   }
 
   apply(id: string, shard: number, bytes: Uint8Array): Promise<Answer> {
@@ -255,6 +270,7 @@ export class SlotMigrations implements JobHost {
   async replicate(): Promise<void> {
     const { replication } = this.server;
     await replication.settle();
+    if (await this.cluster.term?.commit() === false) throw new Error('the destination is no longer the primary');
     const end = await new Promise<number>((resolve) => replication.findEnd(resolve));
     const isThere = (): boolean => replication.acknowledged(end) === replication.acknowledged(0);
     while (!this.#isStopped && !isThere()) {

@@ -1,0 +1,49 @@
+/**
+ * How registers travel. A node that wants something of the keepers tells them its register; each merges it into its own, saves that, and answers
+ * with the result. So one message asks for a promise, stores a roster, and refuses both. Every Tessera does this, with or without
+ * `sync-replication`. Statements go as module messages, which Redis and Valkey pass over.
+ */
+import { MessageFlag } from '../bus/message.ts';
+import type { MessageHeader, ModuleMessage } from '../bus/message.ts';
+import { composeHeader } from '../core/compose.ts';
+import type { CoreContext } from '../core/context.ts';
+import { nodeOf } from '../state.ts';
+import { encode, merge, parseStatement, registerOf, rosterOf, withRegister, withoutRegisters } from './register.ts';
+
+/** The letters of "tessera". */
+const moduleId = 0x74_65_73_73_65_72_61_00n;
+
+export function sendStatement(core: CoreContext, link: number, shardId: string, wantsAnswer: boolean): void {
+  const payload = encode({ shardId, register: registerOf(core.state, shardId), copyId: core.sync?.port.copyId() ?? '', wantsAnswer });
+  core.send(link, { kind: 'module', header: composeHeader(core), moduleId, moduleType: 0, payload });
+}
+
+export function takeStatement(core: CoreContext, link: number, message: ModuleMessage): void {
+  const statement = message.moduleId === moduleId ? parseStatement(message.payload) : undefined;
+  if (statement === undefined || statement.register.epoch > core.state.currentEpoch) return;
+  const { shardId } = statement;
+  const sender = nodeOf(core.state, message.header.sender);
+  if (shardId !== sender.shardId && shardId !== core.me.shardId) return;
+  const former = registerOf(core.state, shardId);
+  const register = merge(former, statement.register);
+  if (register !== former) core.state = withRegister(core.state, shardId, register);
+  if (statement.wantsAnswer) sendStatement(core, link, shardId, false);
+  if (core.sync?.shardId !== shardId) return;
+  core.sync.heard.set(sender.id, statement);
+  core.sync.isDue = true;
+}
+
+/** Drops the register of a shard whose primary has gone back to asynchronous replication, since nobody keeps its roster true. */
+export function dropIfAsynchronous(core: CoreContext, { sender, primaryId, configEpoch, messageFlags }: MessageHeader): void {
+  const roster = primaryId === '' && (messageFlags & MessageFlag.syncReplication) === 0 ? rosterOf(core.state, sender) : undefined;
+  if (roster === undefined || (roster.primaryId !== sender && configEpoch <= roster.epoch)) return;
+  core.state = withoutRegisters(core.state, (shardId) => shardId === nodeOf(core.state, sender).shardId);
+}
+
+/** Drops the registers that are of no use any more. Called at each tick. */
+export function tidyRegisters(core: CoreContext): void {
+  if (core.state.registers === undefined) return;
+  const shardIds = new Set([...core.state.nodes.values()].map(({ shardId }) => shardId));
+  if (core.sync === undefined && rosterOf(core.state, core.me.id)?.primaryId === core.me.id) shardIds.delete(core.me.shardId);
+  core.state = withoutRegisters(core.state, (shardId) => !shardIds.has(shardId));
+}

@@ -1,0 +1,51 @@
+/** What a node with `sync-replication yes` knows about its own shard beside the register. None of it is kept over a restart. */
+import type { Register, Roster, Statement } from './register.ts';
+
+/** What the cluster needs of replication. */
+export interface SyncPort {
+  /** Returns the id of this node's copy of the data, which changes whenever it may have lost some; '' until the data is loaded. */
+  copyId(): string;
+  /** Whether a former primary may still rely on the lease that this node has granted it. */
+  isPromised(): boolean;
+  /**
+   * Begins to serve as the primary of the replicas with these copy ids, until the node follows another. `store` has a new list committed.
+   * Both resolve with false if the role has changed meanwhile, which `isWanted` tells.
+   */
+  beginTerm(inSync: readonly string[], store: (inSync: readonly string[]) => Promise<boolean>, isWanted: () => boolean): Promise<boolean>;
+  /** Resolves when the in-sync replicas have all that was executed so far, or with false if the term is over. */
+  commit(): Promise<boolean>;
+}
+
+/** The time from a node's election until it is no longer the primary. */
+export interface Tenure {
+  /** The primary that this node was connected to when it was elected; '' if there was none. */
+  readonly predecessorId: string;
+  /** The copy ids that the roster is to have. */
+  copies: readonly string[];
+  /** The newest roster of this tenure that a majority has stored. */
+  committed: Roster | undefined;
+  /** Whether a roster is committed, and no former primary can still serve. */
+  mayServe: boolean;
+}
+
+export class SyncState {
+  readonly port: SyncPort;
+  shardId = '';
+  tenure: Tenure | undefined;
+  /** The epoch in which this node asks to write the roster, or writes it; 0 for none. */
+  epoch = 0n;
+  /** The uptime before which a primary leaves the register to another node that has asked for it. */
+  yieldsUntilMs = 0;
+  /** The last statement of each node about this shard. */
+  readonly heard = new Map<string, Statement>();
+  /** What each node was last told, and at which uptime. */
+  readonly told = new Map<string, { readonly register: Register; readonly atMs: number }>();
+  /** What this primary waits for, since which uptime; Infinity once that is logged. */
+  waiting = { reason: '', sinceMs: 0 };
+  /** Whether something has happened that the state does not show. */
+  isDue = true;
+
+  constructor(port: SyncPort) {
+    this.port = port;
+  }
+}
