@@ -17,8 +17,8 @@ export const usageText = `Usage: tessera [/path/to/cluster.conf] [options] [-]
        tessera - (read config from stdin)
        tessera -v or --version
        tessera -h or --help
-       tessera cluster --help (make, look at, grow, back up and restart clusters)
-       tessera group --help (make, look at and change groups that fail over)
+       tessera cluster --help (create, inspect, grow, back up and restart clusters)
+       tessera group --help (create, inspect and change groups that fail over)
        tessera backup --help (write a node's data into a file)
 
 Examples:

@@ -78,7 +78,7 @@ function plan(files: Files, options: RecoveryOptions): RecoveryPlan {
   const names = files.list(root) ?? [];
   if (layout === undefined && names.some((name) => /^gen-\d+$/.test(name))) {
     throw new PersistenceError(
-      `${root} holds data (gen-*) but no tessera.layout that says which is in force: take that file from where the directory was copied from`);
+      `${root} holds data (gen-*) but no tessera.layout that says which is current: take that file from where the directory was copied from`);
   }
   const found = manifest !== undefined ? foreignFiles(files, options, manifest)
     : isBeside(files, root, appendFilename) ? { paths: [`${dirname(root)}/${appendFilename}`], obsolete: [`../${appendFilename}`] }

@@ -168,7 +168,7 @@ describe('malformed packets', () => {
     expect(field(await client.callRaw('CLUSTER', 'INFO'), 'cluster_stats_messages_received')).toBeGreaterThan(barrageCount / 20);
     expect(String(await client.call('CLUSTER', 'MYID'))).toBe(me);
     expect(server.log).toContain('Bad packet received');
-    expect(server.log).not.toContain('defect');
+    expect(server.log).not.toContain('internal error');
     await server.stop();
     const again = await startNode(startTessera, config, dir);
     expect(String(await again.client.call('CLUSTER', 'MYID'))).toBe(me);

@@ -14,7 +14,7 @@ const disk = smallDisk(2);
 async function expectRefusals(server: Server, client: RespClient): Promise<void> {
   expect(String(await client.callRaw('SET', 'c', '1'))).toBe('-MISCONF Errors writing to the AOF file: No space left on device\r\n');
   await client.call('BGREWRITEAOF');
-  await until('the rewrite has failed', () => server.log.includes('Could not rewrite the append only files, which go on as they are: MISCONF'));
+  await until('the rewrite has failed', () => server.log.includes('Could not rewrite the append only files, which stay as they are: MISCONF'));
 }
 
 describe.skipIf(disk === undefined)('a start on a full disk', () => {

@@ -80,7 +80,7 @@ describe.skipIf(disk === undefined)('on a disk that is full', () => {
     fill(dir, 1_000_000);
     await client.call('BGREWRITEAOF');
     await until('it has failed', async () => (await persistenceOf(client))['aof_last_bgrewrite_status'] === 'err', 20_000);
-    expect(server.log).toMatch(/Could not rewrite the append only files, which go on as they are: .*No space left on device/);
+    expect(server.log).toMatch(/Could not rewrite the append only files, which stay as they are: .*No space left on device/);
     expect(await client.call('SET', 'later', '1')).toBe('OK');
     const digest = await client.call('DEBUG', 'DIGEST');
     await server.kill();

@@ -110,7 +110,7 @@ export class LogCompaction implements Compaction {
       // Each failed try leaves one more file behind, so the pauses between tries grow.
       this.#notBeforeMs = clock.now() + Math.min(longestPauseMinutes, 2 ** this.failureCount) * minuteMs;
       this.failureCount++;
-      this.#logger.warning(`Could not rewrite the append only files, which go on as they are: ${(readableError(error) as Error).message}`);
+      this.#logger.warning(`Could not rewrite the append only files, which stay as they are: ${(readableError(error) as Error).message}`);
       throw error;
     } finally {
       this.lastDurationMs = clock.now() - startedMs;
