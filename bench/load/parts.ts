@@ -93,7 +93,7 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
     rebalance: (report) => measureRebalance(size(1_000_000, values.keys), report),
     replay: (report) => measureReplay(withRedis(subject()), size(5_000_000, values.keys), report),
     rights: (report) => measureRights(withRedis(subject(1)), rounds(7), size(1_000_000, values.requests), report),
-    search: (report) => measureSearch(subject(1), [...new Set([size(100_000), size(1_000_000, values.keys)])], report),
+    search: (report) => measureSearch(subject(1), [...new Set([100_000, Math.max(100_000, size(1_000_000, values.keys))])], report),
     storm: (report) => measureStorm(withRedis(subject()), size(10_000), rounds(3), report),
     vectors: (report) => measureVectors(withRedis(subject(1)), size(100_000, values.vectors), report),
     waiting: (report) => measureWaiting(withRedis(subject(1)), hurry, report),

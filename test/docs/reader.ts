@@ -70,14 +70,14 @@ export class Reader {
 
   /**
    * Runs the commands of a block, except those of npm, and throws if one fails. A command has to print the first line of output that the page
-   * shows, and is repeated until it prints what its comment says to wait for. Servers bind `host`.
+   * shows. One that asks for a state is repeated until it succeeds and prints what its comment says to wait for. Servers bind `host`.
    */
   async follow({ language, text }: Block, host = '127.0.0.1'): Promise<void> {
     for (const { command, awaited } of stepsOf(language, text)) {
       if (command.startsWith('npm ')) continue;
       if (command.startsWith('export ')) this.#exports += `${command}\n`;
-      else if (awaited === undefined || !/ (status|INFO) /.test(command)) expectOutput(command, await this.run(command, host), awaited && this.here(awaited));
-      else await this.waitFor(command, awaited);
+      else if (/ (status|INFO) /.test(command)) await this.waitFor(command, awaited ?? '');
+      else expectOutput(command, await this.run(command, host), this.here(awaited ?? ''));
     }
   }
 
@@ -136,6 +136,6 @@ function stepsOf(language: string, text: string): { command: string; awaited: st
   return Array.from(text.matchAll(/^for [^]*?^done$|^.+$/gm), ([command]) => ({ command, awaited: /# (?:wait for|repeat until it says) (.*)/.exec(command)?.[1] }));
 }
 
-function expectOutput(command: string, output: string, shown = ''): void {
+function expectOutput(command: string, output: string, shown: string): void {
   if (/^\(error\)|^\{"error"/m.test(output) || !output.includes(shown)) throw new Error(`${command}\nprinted\n${output}`);
 }
