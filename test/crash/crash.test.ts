@@ -13,7 +13,7 @@ import { WriteOrder } from './write-order.ts';
 
 const killCount = 2;
 
-test.each(sized<readonly (typeof POLICIES)[number][]>(['always', 'no'], POLICIES))(`under %s, ${killCount} kills lose no acknowledged write (TEST_SEED=${seed})`, async (policy) => {
+test.each(sized<readonly (typeof POLICIES)[number][]>(['no'], POLICIES))(`under %s, ${killCount} kills lose no acknowledged write (TEST_SEED=${seed})`, async (policy) => {
   const summary = await runCrashes({ seed, killCount, policy, start: startSubject });
   expect(summary.acknowledgedCount).toBeGreaterThan(50 * killCount);
   expect(summary.pendingCount).toBeGreaterThan(killCount);

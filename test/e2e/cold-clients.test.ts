@@ -5,7 +5,7 @@
 import { once } from 'node:events';
 import { expect, test } from 'vitest';
 import { Random } from '../../src/base/random.ts';
-import { sized } from '../support/long-run.ts';
+import { longOnly, sized } from '../support/long-run.ts';
 import { encodeCommand, type RespClient, type Word } from '../support/resp-client.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
@@ -80,7 +80,7 @@ async function converse(client: RespClient, owner: Owner, random: Random): Promi
 }
 
 test.each([
-  { shards: 1, driver: 'auto' }, { shards: 3, driver: 'auto' }, { shards: 2, driver: 'node' },
+  { shards: 1, driver: 'auto' }, ...longOnly({ shards: 3, driver: 'auto' }), { shards: 2, driver: 'node' },
 ])(`each client is answered in its order with $shards shards and socket-driver $driver while values come from disk (TEST_SEED=${seed})`, async ({ shards, driver }) => {
   const server = await startTessera({ shards, config: { ...config, 'socket-driver': driver } });
   const admin = await connect(server);

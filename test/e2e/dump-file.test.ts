@@ -5,6 +5,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { basePart } from '../formats/dataset.ts';
 import { describeData } from '../formats/describe-data.ts';
 import { askRedisFiles } from '../formats/redis-files.ts';
+import { longOnly } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
@@ -55,7 +56,7 @@ async function infoOf(client: RespClient): Promise<Map<string, string>> {
 }
 
 describe('dump.rdb', () => {
-  test.each([1, 3])('is loaded by %i shards with every type, database and expiry, as redis-server loads it', async (shards) => {
+  test.each([...longOnly(1), 3])('is loaded by %i shards with every type, database and expiry, as redis-server loads it', async (shards) => {
     const dir = directoryWith(readFileSync(join(recorded, 'dump.rdb')));
     await use({ dir, shards, config: memoryOnly }, async (client) => {
       expect(await askRedisFiles(client)).toBe(answers);

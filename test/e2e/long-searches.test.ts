@@ -4,7 +4,7 @@
  */
 import { expect, test } from 'vitest';
 import { Random } from '../../src/base/random.ts';
-import { sized } from '../support/long-run.ts';
+import { longOnly, sized } from '../support/long-run.ts';
 import type { RespClient, Word } from '../support/resp-client.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 
@@ -61,7 +61,7 @@ function* converse(name: string, random: Random): Generator<[command: readonly W
   }
 }
 
-test.each([1, 3])('clients are answered in the order of their commands, with %d shards', async (shards) => {
+test.each([...longOnly(1), 3])('clients are answered in the order of their commands, with %d shards', async (shards) => {
   const server = await startTessera({ shards });
   const first = await connect(server);
   await fill(first);

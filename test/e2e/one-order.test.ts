@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { keySlot } from '../../src/base/crc16.ts';
 import { Random } from '../../src/base/random.ts';
-import { sized } from '../support/long-run.ts';
+import { longOnly, sized } from '../support/long-run.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -43,7 +43,7 @@ function logsIn(dir: string): Change[][] {
   return paths.map((path, shard) => changesIn(readFileSync(join(dir, path), 'latin1')).filter(({ key }) => shardOf(key) === shard));
 }
 
-test.each([firstSeed, firstSeed + 1])('all observers see one serial order, with seed %i', async (seed) => {
+test.each([...longOnly(firstSeed), firstSeed + 1])('all observers see one serial order, with seed %i', async (seed) => {
   const isLogged = seed % 2 === 0;
   const server = await startTessera({ shards: shardCount, config: { 'io-threads': '3', appendonly: isLogged ? 'yes' : 'no' } });
   onTestFinished(() => server.kill());

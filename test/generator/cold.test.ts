@@ -3,7 +3,7 @@
  * was large once is compact when it comes back.
  */
 import { expect, test } from 'vitest';
-import { sized } from '../support/long-run.ts';
+import { longOnly, sized } from '../support/long-run.ts';
 import { hasReference } from '../support/redis-binary.ts';
 import { connect, startReference, startTessera } from '../support/start-server.ts';
 import { runCampaign } from './campaign.ts';
@@ -11,7 +11,7 @@ import { runCampaign } from './campaign.ts';
 const SEED = Number(process.env['TEST_SEED'] ?? 20261);
 const commandCount = sized(1000, 4000);
 
-test.runIf(hasReference()).each([1, 3])(`${commandCount} random commands agree with redis-server with %d shards while all values are on disk (TEST_SEED=${SEED})`, async (shards) => {
+test.runIf(hasReference()).each([...longOnly(1), 3])(`${commandCount} random commands agree with redis-server with %d shards while all values are on disk (TEST_SEED=${SEED})`, async (shards) => {
   const config = { maxmemory: '1gb', 'cold-directory': 'cold' };
   const [reference, subject] = await Promise.all([startReference(), startTessera({ shards, config })]);
   const client = await connect(subject);

@@ -76,7 +76,9 @@ function bless(word: 'SET' | 'CLEAR', key: string): string[] {
 }
 
 describe.runIf(hasRedis())('random commands over links that break', () => {
-  it.each([['redis-server', 0], ['a Tessera with one shard', 1], ['a Tessera with three shards', 2]])('leave replicas with the data of %s', async (_, index) => {
+  it.each<[string, number]>([
+    ['redis-server', 0], ...longOnly<[string, number]>(['a Tessera with one shard', 1]), ['a Tessera with three shards', 2],
+  ])('leave replicas with the data of %s', async (_, index) => {
     const random = new Random(seed + index);
     const primary = members[index]!;
     await followFrayed(primary, random);

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { beforeAll, beforeEach, expect, test } from 'vitest';
 import { agreed, beginMigration, whenIdle } from '../../cluster/migration-support.ts';
 import { type ClusterMember, MixedCluster } from '../../cluster/mixed-cluster.ts';
-import { sized } from '../../support/long-run.ts';
+import { longOnly, sized } from '../../support/long-run.ts';
 import { encodeCommand, type RespClient } from '../../support/resp-client.ts';
 import { ReplyError } from '../../support/resp-reply.ts';
 import type { Server } from '../../support/server.ts';
@@ -84,7 +84,7 @@ test('rules, open buckets and labels survive a crash, also with another number o
   await run(...linking, 'TS.MADD k 1 1 k 11 2 k 21 3 k 2 7', 'RENAME k source', 'TS.CREATE gone', 'TS.CREATERULE source gone AGGREGATION max 5', 'TS.DEL source 10 19');
   await run('TS.ADD source 22 1', 'TS.ADD source 27 1', 'TS.DEL gone 0 100', 'TS.DELETERULE source gone');
   const digest = await client.call('DEBUG', 'DIGEST');
-  for (const shards of [3, 2]) {
+  for (const shards of [...longOnly(3), 2]) {
     await server.kill();
     await start(shards, server.dir);
     expect(await client.call('DEBUG', 'DIGEST')).toBe(digest);

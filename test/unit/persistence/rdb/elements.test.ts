@@ -1,5 +1,5 @@
 /** The elements of the RDB format: checksum, counts, strings, compression; and that hostile bytes are refused. */
-import { array, assert, constantFrom, nat, oneof, property, string, uint8Array } from 'fast-check';
+import { array, assert, constantFrom, nat, oneof, property, uint8Array } from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BadFormatError } from '../../../../src/persistence/rdb/bad-format.ts';
 import { Crc64 } from '../../../../src/persistence/rdb/crc64.ts';
@@ -34,7 +34,7 @@ describe('what is written', () => {
 
   it('is read again: strings, integers among them', () => {
     const numbers = ['0', '-1', '127', '128', '-128', '-129', '32767', '32768', '2147483647', '2147483648', '-2147483648', '01', '+1', '-0', ' 1'];
-    const text = oneof(constantFrom(...numbers), string({ unit: 'binary' }).map((bytes) => Buffer.from(bytes).toString('latin1')));
+    const text = oneof(constantFrom(...numbers), uint8Array().map((bytes) => Buffer.from(bytes).toString('latin1')));
     assert(property(array(text), (strings) => {
       const writer = new RdbWriter();
       for (const each of strings) writer.string(Buffer.from(each, 'latin1'), 0, each.length);

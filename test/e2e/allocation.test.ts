@@ -2,15 +2,14 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { sized } from '../../support/long-run.ts';
 
-const root = new URL('../../..', import.meta.url).pathname;
+const root = new URL('../..', import.meta.url).pathname;
 /** The server is started with these flags: functions that are inlined do not box the numbers that go in and out. */
 const flags = readFileSync(`${root}/src/node-options.txt`, 'utf8').match(/--max-[\w-]+=\d+/g)!;
 
 test.each([
   [['GET', 'SET', 'INCR'], '', []],
-  [sized(['SET'], ['GET', 'SET']), ' with 16 shards', ['--shards', '16']],
+  [['GET', 'SET'], ' with 16 shards', ['--shards', '16']],
   [['GET'], ' while hot keys are counted', ['--hot-keys']],
 ])('the way of %s allocates nothing on the JavaScript heap%s', (names, _, options) => {
   const args = [...flags, `${root}/bench/micro/request-path.ts`, '--pipeline', '1', '--passes', '0', '--samples', '10', ...options, ...names];
