@@ -22,12 +22,15 @@ export default defineConfig({
     // Tests wait for conditions, and these waits end first, with words. A busy machine takes many times as long as an idle one.
     testTimeout: 180_000,
     hookTimeout: 180_000,
+    expect: { poll: { timeout: 30_000 } },
     // Many tests wait for servers most of their time. With fewer workers two processors would not always be busy.
     maxWorkers: 6,
     // Node imports the files itself, as it does for the server. In Vite's copies each use of an import is a call, which slowed them by a quarter.
     experimental: { viteModuleRunner: false, nodeLoader: false },
     globalSetup: 'test/support/build-program.ts',
     setupFiles: 'test/support/clean-up.ts',
+    // What runs in the processes of the tests. Servers run a bundle, and most of them end by SIGKILL, which leaves no counts.
+    coverage: { include: ['src/**/*.ts'], exclude: ['**/*.d.ts'], reporter: ['text-summary', 'html'], reportOnFailure: true },
     projects: [
       // A process for each file takes a second of processor time, which is more than most tests need.
       { extends: true, test: { name: 'unit', include: ['test/unit/**/*.test.ts'], exclude: [...withTraces, ...alone], isolate: false } },

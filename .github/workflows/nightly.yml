@@ -1,6 +1,6 @@
 name: Nightly
 
-# The randomized tests, for longer than the suite runs them, and with other seeds each night.
+# The suite at its full size, its coverage, and the randomized tests for longer and with other seeds each night.
 on:
   schedule:
     - cron: '43 2 * * *'
@@ -10,6 +10,28 @@ permissions:
   contents: read
 
 jobs:
+  long:
+    runs-on: ubuntu-latest
+    container: node:24-bookworm
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+      - run: .ci/run
+        env:
+          TEST_LONG: '1'
+  coverage:
+    runs-on: ubuntu-latest
+    container: node:24-bookworm
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - run: npm ci --no-audit --no-fund
+      - run: npm run coverage
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: coverage
+          path: coverage
   random:
     name: ${{ matrix.name }}
     runs-on: ubuntu-latest
