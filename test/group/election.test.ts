@@ -2,10 +2,10 @@
 import { expect, it } from 'vitest';
 import { ReplyError } from '../support/resp-reply.ts';
 import type { Server } from '../support/server.ts';
-import { connect } from '../support/start-server.ts';
+import { connect, startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
-import { ask, nameOf, never, restart, settled, startMembers, viewOf } from './members.ts';
+import { ask, claimPorts, nameOf, never, restart, settled, startMember, startMembers, viewOf } from './members.ts';
 
 /** Asks until the reply is no error, since a slow machine may cause an election at any time. */
 async function served(servers: readonly Server[], ...words: string[]) {
@@ -64,4 +64,18 @@ it('waits for the only member that was in sync, until an operator gives its writ
   await until('it says whom it waits for', async () => (await viewOf(back)).trouble.includes(`waits for ${nameOf(first)}, since no other member`));
   await until('it is elected', async () => await ask(back, 'GROUP', 'FAILOVER', 'FORCE') === 'OK' || (await viewOf(back)).state === 'leading');
   expect(await served([back, witness], 'GET', 'a')).toBe('both');
+});
+
+it('keeps a key on all members if the primary changes while MIGRATE waits for its target', async () => {
+  const ports = await claimPorts(2);
+  const [target, ...members] = await Promise.all([startTessera({ shards: 1 }), ...ports.map((port) => startMember(port, ports, { 'group-timeout': '2000' }, { shards: 1 }))]);
+  await served(members, 'SET', 'a', '1');
+  const [primary, replica] = await settled(members) as [Server, Server];
+  await ask(target, 'CLIENT', 'PAUSE', '600000', 'WRITE');
+  const moved = ask(primary, 'MIGRATE', '127.0.0.1', String(target.address.port), 'a', '0', '600000').catch(() => 'closed');
+  await until('the target has the command', async () => (await ask(target, 'CLIENT', 'LIST') as string).includes('cmd=restore'));
+  await until('the replica leads', async () => await ask(primary, 'GROUP', 'FAILOVER') === 'OK' || (await viewOf(replica)).state === 'leading');
+  await ask(target, 'CLIENT', 'UNPAUSE');
+  expect(await moved).toBe('closed');
+  for (const member of members) expect(await ask(member, 'INFO', 'keyspace')).toContain('db0:keys=1');
 });

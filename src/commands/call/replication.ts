@@ -12,6 +12,7 @@ export interface Replication {
   readonly isReplica: boolean;
   readonly end: StopWait;
   readonly sync: {
+    readonly isOn: boolean;
     /** Undefined unless the node is an elected primary under synchronous replication. */
     readonly primary: object | undefined;
     /** Resolves with whether a command's reply may leave, once `outcome` has and all that the command has seen is committed. */

@@ -1,7 +1,7 @@
 /** Makes the node a member of a group, at its start or by CONFIG SET, after checking that the directives and the other members agree. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ConfigValues } from '../../config/options.ts';
-import { fitsList } from '../../group/status.ts';
+import { compareRosters, fitsList, type Status } from '../../group/status.ts';
 import { attempt, StartError } from '../../lifecycle/start-error.ts';
 import type { Replication } from '../replication/replication.ts';
 import { type GroupHost, GroupNode, type Seat } from './group-node.ts';
@@ -92,10 +92,14 @@ export class GroupMembership {
   async #checkOthers(name: string, list: readonly string[], isFounding: boolean): Promise<void> {
     const others = list.filter((other) => other !== name);
     const answers = await Promise.all(others.map((other) => surveyMember(this.#host, other)));
+    const rosters = answers.flatMap((answer) => (typeof answer === 'string' ? [] : answer.kept?.roster ?? []));
+    // A member that has been cut off may not know of the last change of members.
+    const isOutdated = ({ kept }: Status): boolean =>
+      kept !== undefined && rosters.some((roster) => roster.origin === kept.roster.origin && compareRosters(roster, kept.roster) > 0);
     for (const [i, answer] of answers.entries()) {
       if (typeof answer === 'string') {
         if (isFounding) throw new StartError(`Start the other members first: ${others[i]} does not answer (${answer})`);
-      } else if (!fitsList(name, list, answer)) {
+      } else if (!fitsList(name, list, answer) && !isOutdated(answer)) {
         throw new StartError(`The group is '${list.join(' ')}' here, but '${answer.list.join(' ')}' at ${answer.name}`);
       } else if (isFounding && (answer.hasKeys || (answer.kept?.epoch ?? 0) > 0)) {
         throw new StartError(`The other members have to be new and empty, and ${answer.name} is not`);

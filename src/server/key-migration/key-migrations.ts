@@ -18,13 +18,14 @@ import * as clusterErrors from '../../protocol/cluster-errors.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { SlotAnswer, SlotInput, decideSlot, isHeldBack, slotErrorText } from '../../door/slot-decision.ts';
 import { encodeRequest } from '../../protocol/encode-request.ts';
+import { readOnlyReplica } from '../../protocol/replication-errors.ts';
 import { InternalClient } from '../internal-client.ts';
 import type { Host } from '../host.ts';
 import { addressOf, Target } from './target.ts';
 import { TargetPool } from './target-pool.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'config' | 'clock' | 'door' | 'cluster'>;
+type Surroundings = Pick<Host, 'config' | 'clock' | 'door' | 'cluster' | 'group' | 'replication'>;
 
 interface DumpedKey {
   readonly key: Uint8Array;
@@ -77,9 +78,13 @@ export class KeyMigrations {
       if (dumped.length === 0) return { kind: 'no-key' };
       // A primary that has been replaced must not overwrite what clients have since written at the target.
       if (await this.#server.cluster?.term?.commit() === false) return { kind: 'failed', text: clusterErrors.notCommitted };
+      const { group, replication: { sync } } = this.#server;
+      if (group !== undefined && !await sync.commit(undefined)) return { kind: 'failed', text: readOnlyReplica };
       let attempt = await this.#attempt(request, dumped);
       if (attempt.mayRetry) attempt = await this.#attempt(request, dumped);
       const { accepted, error } = attempt;
+      // A replica that deleted keys by itself would differ from its primary, and yet count as in sync.
+      if (sync.isOn && sync.primary === undefined) return { kind: 'failed', text: readOnlyReplica };
       if (!request.copies && accepted.length > 0) await client.execute(encodeRequest('DEL', ...accepted));
       return error === '' ? { kind: 'moved' } : { kind: 'failed', text: error };
     } catch (error) {
