@@ -20,8 +20,8 @@ export function candidatesOf(roster: Roster, heard: readonly Status[]): Candidat
 }
 
 /**
- * Chooses the best data that is left. That is done only once all members that were in sync have said that they have other data now, which is
- * also so before the first election.
+ * Chooses among members that have restarted, once all that were in sync have said so; before the first election none was. Only one of those is
+ * elected, and only if nobody has more data: it may have been started on the wrong directory, and an operator has to decide then.
  */
 function afterLoss(roster: Roster, heard: readonly Status[]): Candidates {
   const current = heard.filter(({ kept }) => kept !== undefined && compareRosters(kept.roster, roster) === 0);
@@ -31,15 +31,18 @@ function afterLoss(roster: Roster, heard: readonly Status[]): Candidates {
   const holders = current.filter(({ copyId }) => copyId !== '');
   const withKeys = holders.filter(({ hasKeys }) => hasKeys).map(({ name }) => name);
   const silent = missing(roster.members.filter((name) => !roster.witnesses.includes(name)));
-  const isFirst = roster.epoch === 0;
-  if (isFirst && withKeys.length > 1) return none(errors.severalWithData(withKeys));
-  const hasLog = ({ name, isFromLog }: Status): boolean => isFromLog && listed.includes(name);
-  // A member that has come back empty must not replace the data of one that does not answer.
-  if (silent.length > 0 && (isFirst || (withKeys.length === 0 && !holders.some(hasLog)))) return none(isFirst ? errors.notFormed(silent.join(', ')) : errors.nobodyInSync(silent));
-  const best = ranked(holders, (status) => (isFirst
-    ? [Number(status.hasKeys), Number(status.isEligible)]
-    : [Number(hasLog(status)), status.offset, Number(status.hasKeys), Number(status.name === roster.primary)]));
-  return some(best.slice(0, 1), !isFirst);
+  if (roster.epoch === 0) {
+    if (withKeys.length > 1) return none(errors.severalWithData(withKeys));
+    if (silent.length > 0) return none(errors.notFormed(silent.join(', ')));
+    return holders.length === 0 ? none(errors.onlyWitnesses) : some(ranked(holders, ({ hasKeys, isEligible }) => [Number(hasKeys), Number(isEligible)]).slice(0, 1), false);
+  }
+  // Empty files may be new ones, so they count only if nobody has keys.
+  const isEmptyRight = withKeys.length === 0;
+  const hasLog = ({ name, isFromLog, hasKeys }: Status): boolean => isFromLog && listed.includes(name) && (hasKeys || isEmptyRight);
+  if (silent.length > 0 && isEmptyRight && !holders.some(hasLog)) return none(errors.nobodyInSync(silent));
+  const [best = ''] = ranked(holders, (status) =>
+    [Number(hasLog(status)), status.offset, Number(status.hasKeys), Number(listed.includes(status.name)), Number(status.name === roster.primary)]);
+  return listed.includes(best) ? some([best], true) : none(errors.needsForce(listed));
 }
 
 /** Returns the names by their merits, of which the first that differs decides, and then by the alphabet. */

@@ -213,7 +213,7 @@ export class Member {
       return;
     }
     if (this.#waitedTicks < rank * rankTicks) return;
-    if (candidates!.mayLackWrites) logger.warning('All members that were in sync have restarted. This one has the most of their data, and stands for election');
+    if (candidates!.mayLackWrites) logger.warning('All members that were in sync have restarted. This one has the most data of them, and stands for election. Writes that were not on its disk are lost');
     this.#stand();
   }
 

@@ -10,6 +10,8 @@ export const handOverFailed = 'ERR The replica was not elected in time';
 export const forceWithPrimary = 'ERR The group has a primary. Use GROUP FAILOVER on that one';
 export const forceOnWitness = 'ERR A witness holds no data, and cannot be the primary';
 
+export const witnessWithoutData = 'ERR A witness holds no data';
+export const onlyWitnesses = 'MASTERDOWN All members of the group are witnesses';
 export const electing = 'MASTERDOWN The group is electing a primary';
 
 export function notLinked(primary: string): string {
@@ -32,12 +34,16 @@ export function nobodyInSync(names: readonly string[]): string {
   return `MASTERDOWN The group waits for ${names.join(' or ')}, since no other member is known to have all acknowledged writes`;
 }
 
+export function needsForce(names: readonly string[]): string {
+  return `MASTERDOWN Only ${names.join(' and ')} had all acknowledged writes, and came back without them. Restore the data there, or give it up with GROUP FAILOVER FORCE on the member that is to lead`;
+}
+
 export function severalWithData(names: readonly string[]): string {
   return `MASTERDOWN A group begins with the data of one member, but ${names.join(' and ')} have keys`;
 }
 
-export function notPrimary(primary: string | undefined): string {
-  return `ERR This member is not the primary${primary === undefined ? '' : `, ${primary} is`}`;
+export function notPrimary(primary: string): string {
+  return `ERR This member is not the primary, ${primary} is`;
 }
 
 export function invalidMember(word: string): string {

@@ -62,8 +62,15 @@ it('waits for the only member that was in sync, until an operator gives its writ
   await first.kill();
   const back = await restart(second);
   await until('it says whom it waits for', async () => (await viewOf(back)).trouble.includes(`waits for ${nameOf(first)}, since no other member`));
+  // Its files are gone, and the new ones must not count at its next start either.
+  let empty = await restart(first, { dir: makeTempDir() });
+  for (const isAgain of [true, false]) {
+    await until('it says that the writes are gone', async () => (await viewOf(empty)).trouble.includes(`Only ${nameOf(first)} had all acknowledged writes`));
+    if (isAgain) await empty.kill();
+    if (isAgain) empty = await restart(empty);
+  }
   await until('it is elected', async () => await ask(back, 'GROUP', 'FAILOVER', 'FORCE') === 'OK' || (await viewOf(back)).state === 'leading');
-  expect(await served([back, witness], 'GET', 'a')).toBe('both');
+  expect(await served([back, empty, witness], 'GET', 'a')).toBe('both');
 });
 
 it('keeps a key on all members if the primary changes while MIGRATE waits for its target', async () => {

@@ -92,8 +92,8 @@ export class GroupChanges {
   /** Carries out one change at a time. `change` is given the name that `word` stands for; '' if there is none. */
   #asPrimary(word: string | undefined, change: (name: string) => Promise<string | undefined>): Promise<string | undefined> {
     return this.#changes.use(async () => {
-      const { state, primary } = this.#parts.group.view();
-      if (state !== 'leading') return errors.notPrimary(primary?.name);
+      const { state, primary, trouble } = this.#parts.group.view();
+      if (state !== 'leading') return primary === undefined ? trouble : errors.notPrimary(primary.name);
       const name = word === undefined ? '' : this.#nameOf(word);
       return name === undefined ? errors.invalidMember(word!) : await change(name);
     });

@@ -159,7 +159,7 @@ export class GroupNode implements Group {
     const now = this.#situation = situationOf(this.#viewed);
     if (now.state !== before.state || now.primary !== before.primary) for (const callback of this.#callbacks) callback();
     if (now.trouble === before.trouble && now.primary === before.primary) return;
-    this.#replication.sync.trouble = now.trouble || errors.notLinked(now.primary!);
+    this.#replication.sync.trouble = now.trouble || (this.#host.config.values.witness ? errors.witnessWithoutData : errors.notLinked(now.primary!));
     if (now.primary !== undefined) this.#host.logger.notice(`The primary of the group is ${now.state === 'leading' ? 'this member' : now.primary}`);
     else if (now.trouble !== errors.electing && !this.#member.isStarting) this.#host.logger.warning(now.trouble.replace(/^\w+ /, ''));
   }

@@ -117,6 +117,7 @@ export class PlayedGroup {
   #run(node: Node) {
     const { member } = node;
     member.tick();
+    this.hasLostAll ||= member.kept !== undefined && member.candidates().trouble.includes('FORCE');
     if (member.role === 'elected' && (member.isRosterStored || this.#flaw === 'leads before its election is stored')) this.#beginTerm(node);
     if (node.term !== undefined) this.#serve(node, node.term);
     if (node.isCut) return;
