@@ -39,7 +39,7 @@ export function needsForce(names: readonly string[]): string {
 }
 
 export function severalWithData(names: readonly string[]): string {
-  return `MASTERDOWN A group begins with the data of one member, but ${names.join(' and ')} have keys`;
+  return `MASTERDOWN A group begins with the data of one member, but ${names.join(' and ')} have keys. Start all but one on an empty directory`;
 }
 
 export function notPrimary(primary: string): string {

@@ -181,7 +181,7 @@ function leavingSteps({ node: { cluster, config: { values } }, replication, grou
   };
   return [
     ...(isSafe && !isForced ? [{ name: 'find the cluster well without this node', timeoutMs: 100, mustSucceed: true, run: refuse }] : []),
-    ...(replication.end.isWanted && group !== undefined ? [{ name: 'hand the group to a replica', timeoutMs: values['group-timeout'] * 10, run: () => group.changes.leave() }] : []),
+    ...(replication.end.isWanted && group !== undefined ? [{ name: 'hand the group to a replica', timeoutMs: values['shutdown-timeout'] * 1000 + values['group-timeout'] * 10, run: () => group.changes.leave() }] : []),
     // Everybody is answered until the replicas have all that clients have written, so that the stop can still be called off.
     { name: 'wait for replicas', timeoutMs: values['shutdown-timeout'] * 1000 + spareMs, run: () => replication.end.prepare() },
     ...(handsOver ? [{ name: 'hand the slots to a replica', timeoutMs: values['shutdown-timeout'] * 1000 + handOverMsMax, run: () => replication.handSlotsOver() }] : []),

@@ -86,3 +86,18 @@ it('keeps a key on all members if the primary changes while MIGRATE waits for it
   expect(await moved).toBe('closed');
   for (const member of members) expect(await ask(member, 'INFO', 'keyspace')).toContain('db0:keys=1');
 });
+
+it('waits at SIGTERM for a replica that is catching up, and hands over to it', async () => {
+  const [primary, replica, witness] = await startMembers({ ...never, 'shutdown-timeout': '600' }, { witness: 'yes', shards: '1' });
+  await replica.kill();
+  // The replica is kept from its data until the primary has begun to stop.
+  await ask(primary, 'SET', 'a', '1');
+  await ask(primary, 'ACL', 'SETUSER', 'default', '-psync');
+  const back = await restart(replica);
+  await until('the replica is refused', () => back.log.includes('NOPERM'));
+  process.kill(primary.pid, 'SIGTERM');
+  await until('the primary waits', () => primary.log.includes('Waiting for a replica to be in sync'));
+  await ask(primary, 'ACL', 'SETUSER', 'default', '+psync');
+  await primary.exited;
+  expect(await served([back, witness], 'GET', 'a')).toBe('1');
+});

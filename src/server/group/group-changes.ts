@@ -1,7 +1,7 @@
 /** Carries out what operators ask of a group: to add or remove a member, and to have another one lead. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { OneAtATime } from '../../base/one-at-a-time.ts';
-import type { Group } from '../../commands/call/group.ts';
+import type { Group, MemberView } from '../../commands/call/group.ts';
 import { OptionError } from '../../config/option.ts';
 import { parseSeed } from '../../config/seeds.ts';
 import { memberCountMax } from '../../config/table/group.ts';
@@ -80,9 +80,14 @@ export class GroupChanges {
     return await this.#until(() => member.role === 'leading', electionTimeouts) ? undefined : errors.handOverFailed;
   }
 
-  /** Has another member lead, if this one does and one is in sync. Called as the node stops. */
+  /** Has another member lead, if this one does. Called as the node stops. A replica that is catching up is waited for, for shutdown-timeout. */
   async leave(): Promise<void> {
     if (this.#parts.member.role !== 'leading') return;
+    const { values } = this.#host.config;
+    const replicas = (): MemberView[] => this.#parts.group.view().members.filter(({ role, isReachable, isEligible }) => role === 'replica' && isReachable && isEligible !== false);
+    const isOver = (): boolean => this.#parts.member.role !== 'leading' || replicas().length === 0 || replicas().some(({ isInSync }) => isInSync);
+    if (!isOver()) this.#host.logger.notice('Waiting for a replica to be in sync before shutting down');
+    await this.#until(isOver, (values['shutdown-timeout'] * 1000) / values['group-timeout']);
     this.isLeaving = true;
     const refusal = await this.handOver(undefined);
     this.isLeaving = false;
