@@ -3,13 +3,14 @@
  *
  *   npm run sim -- --seed 1 --runs 500        plays the seeds 1 to 500, and prints how often each fault has happened
  *   npm run sim -- --seed 17 --runs 1 --trace prints all that happens in one
- *   --topology single|pair|cluster            instead of the one that each seed draws
+ *   --topology NAME                           single, pair, cluster, sync-cluster or group, instead of the one that each seed draws
  *   --faults 'kill -9,BGSAVE'                 these alone (faults.ts)
  *   --minutes 30                              stops after that time
  *   --keep-going                              goes on after a failure
  *   --traces DIR                              writes the trace of each failure into that directory
  *   --twice                                   plays each seed twice, and fails unless the traces are the same
- *   --bug NAME                                puts a past bug back in (past-bugs.ts); `all` tells how many seeds each takes
+ *   --bug NAME                                puts a past bug back in (past-bugs.ts), or takes a safety rule out (broken-rules.ts)
+ *   --bug all|rules                           tells how many seeds each past bug takes, or each rule
  *   --coverage                                tells for each folder how many of its functions were called
  *   --rest 60                                 lets the clients go on at their ease for so many simulated seconds in the end
  *
@@ -22,6 +23,7 @@ import { Random } from '../../../src/base/random.ts';
 import { toolOptions } from '../../support/tool-options.ts';
 import { Scheduler } from '../platform/scheduler.ts';
 import { Violation } from '../violation.ts';
+import { brokenRules } from './broken-rules.ts';
 import { startCoverage } from './coverage.ts';
 import { faults } from './faults.ts';
 import { type PastBug, pastBugs } from './past-bugs.ts';
@@ -56,11 +58,12 @@ const [firstSeed, runCount, restMs] = [wholeNumber('seed', values.seed), wholeNu
 const endMs = values.minutes === undefined ? Infinity : 60_000 * Number(values.minutes);
 const topology = values.topology === undefined ? undefined : oneOf('topology', values.topology, topologies);
 const wantedFaults = values.faults?.split(',').map((fault) => oneOf('faults', fault, faults.map(({ name }) => name)));
-if (values.bug === 'all') findBugs(Object.keys(pastBugs));
+const bugs = { ...pastBugs, ...brokenRules };
+if (values.bug === 'all' || values.bug === 'rules') findBugs(Object.keys(values.bug === 'all' ? pastBugs : brokenRules));
 else await run();
 
 async function run(): Promise<void> {
-  const bug = values.bug === undefined ? undefined : pastBugs[oneOf('bug', values.bug, Object.keys(pastBugs))];
+  const bug = values.bug === undefined ? undefined : bugs[oneOf('bug', values.bug, Object.keys(bugs))];
   const endCoverage = values.coverage ? await startCoverage() : undefined;
   const simulator = await Simulator.build(bug?.patches);
   const totals = new Map<string, number>();

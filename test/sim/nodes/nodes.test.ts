@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { applyPatch } from '../platform/program.ts';
+import { brokenRules } from './broken-rules.ts';
 import { pastBugs } from './past-bugs.ts';
 
 const root = new URL('../../../', import.meta.url);
@@ -30,8 +31,8 @@ test('a past bug is found again', async () => {
   expect(hasFailed).toBe(true);
 });
 
-test('the patch of each past bug fits the sources', () => {
-  for (const patch of Object.values(pastBugs).flatMap(({ patches }) => patches)) {
+test('the patch of each past bug and broken rule fits the sources', () => {
+  for (const patch of Object.values({ ...pastBugs, ...brokenRules }).flatMap(({ patches }) => patches)) {
     const source = readFileSync(new URL(patch[0], root), 'utf8');
     expect(applyPatch(source, patch)).not.toBe(source);
   }

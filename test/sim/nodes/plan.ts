@@ -2,8 +2,8 @@
 import type { Sizes } from '../platform/program.ts';
 import type { Scheduler } from '../platform/scheduler.ts';
 
-/** One node; a primary with a replica; a cluster of three primaries, each with a replica; or a group of three or five. */
-export const topologies = ['single', 'pair', 'cluster', 'group'] as const;
+/** One node; a primary with a replica; a cluster of three primaries, each with a replica; a synchronous one, which may have witnesses; or a group. */
+export const topologies = ['single', 'pair', 'cluster', 'sync-cluster', 'group'] as const;
 export type Topology = (typeof topologies)[number];
 
 export type Directives = Record<string, string | number>;
@@ -32,20 +32,31 @@ export interface Plan {
   readonly episodeCount: number;
   readonly preemptEvery: number;
   readonly isCold: boolean;
+  /** Whether one more client reads from replicas. */
+  readonly readsReplicas: boolean;
   /** Whether a tool follows the stream for replicas. */
   readonly isWatched: boolean;
   /** The chance that a start has a second door. */
   readonly doorChance: number;
 }
 
+/** The numbers of nodes, and of witnesses among them. */
+const sizesOf: Record<Topology, readonly (readonly [number, number])[]> = {
+  single: [[1, 0]],
+  pair: [[2, 0]],
+  cluster: [[6, 0]],
+  'sync-cluster': [[4, 2], [5, 1], [5, 1], [6, 0]],
+  group: [[3, 0], [3, 0], [3, 0], [3, 1], [3, 1], [3, 1], [5, 0], [5, 1], [5, 2]],
+};
+
 const [kilobyte, megabyte] = [2 ** 10, 2 ** 20];
 
 export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Plan {
   const pick = <Item>(...items: Item[]): Item => scheduler.pick(items);
-  const drawn = pick<Topology>('single', 'single', 'single', 'single', 'pair', 'pair', 'cluster', 'group', 'group', 'group');
+  const drawn = pick<Topology>('single', 'single', 'single', 'single', 'pair', 'pair', 'cluster', 'sync-cluster', 'group', 'group');
   const topology = wanted ?? drawn;
-  const [isCluster, isSynchronous] = [topology === 'cluster', topology === 'group'];
-  const nodeCount = { single: 1, pair: 2, cluster: 6, group: pick(3, 3, 3, 5) }[topology];
+  const [isCluster, isSynchronous] = [topology.endsWith('cluster'), topology === 'group' || topology === 'sync-cluster'];
+  const [nodeCount, witnessCount] = pick(...sizesOf[topology]);
   const timeoutMs = isCluster ? pick(1000, 2000) : pick(300, 1000);
   const isCold = scheduler.chance(0.2);
   const effectLogBytes = pick(4 * kilobyte, 64 * kilobyte, 256 * kilobyte, megabyte);
@@ -71,6 +82,7 @@ export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Pl
     ...(scheduler.chance(0.2) ? { 'notify-keyspace-events': 'KEA' } : {}),
     ...(isCold ? { 'cold-directory': 'cold', maxmemory: '1gb' } : {}),
     ...(isCluster ? { 'cluster-enabled': 'yes', 'cluster-node-timeout': timeoutMs, 'cluster-allow-replica-migration': 'no' } : {}),
+    ...(topology === 'sync-cluster' ? { 'sync-replication': 'yes' } : {}),
     ...(topology === 'group' ? { 'group-timeout': timeoutMs, 'min-sync-replicas': pick(0, 0, 1) } : {}),
   };
   return {
@@ -78,7 +90,7 @@ export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Pl
     isCluster,
     isSynchronous,
     nodeCount,
-    witnessCount: topology === 'group' ? scheduler.random.below((nodeCount + 1) / 2) : 0,
+    witnessCount,
     timeoutMs,
     drift: isSynchronous ? pick(0.001, 0.04) : 0.001,
     directives,
@@ -103,6 +115,7 @@ export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Pl
     episodeCount: 1 + scheduler.random.below(4),
     preemptEvery: pick(Infinity, Infinity, 2000, 200),
     isCold,
+    readsReplicas: isSynchronous && scheduler.chance(0.5),
     isWatched: topology === 'single' && scheduler.chance(0.4),
     doorChance: pick(0, 0, 0, nodeCount > 2 ? 0.5 : 0.9),
   };

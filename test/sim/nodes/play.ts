@@ -67,7 +67,7 @@ function* story(world: World, lots: readonly Fault[], restMs: number): Task<numb
   const ballast = yield* loadBallast(world, pairs);
   const requests = new Requests(world);
   const clients = Array.from({ length: plan.clientCount }, (_, i) => new Client(world, requests, `c${i + 1}`));
-  if (plan.isSynchronous && scheduler.chance(0.5)) clients.push(new Client(world, requests, 'c0', true));
+  if (plan.readsReplicas) clients.push(new Client(world, requests, 'c0', true));
   const ends = clients.map((client) => world.spawn(client.run()));
   const watcher = new StreamWatcher();
   if (plan.isWatched) ends.push(world.spawn(watcher.run(world, world.nodes[0]!)));
