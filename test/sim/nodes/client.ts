@@ -46,7 +46,7 @@ export class Client {
     const { scheduler, plan } = world;
     while (!this.isStopping) {
       const group = scheduler.pick(plan.groups);
-      const isDone = yield* this.send(group, Array.from({ length: Math.floor(scheduler.spread(1, plan.pipelineMax)) }, () => this.#requests.draw(group, this.#readsReplicas)));
+      const isDone = yield* this.send(group, this.#requests.drawPipeline(group, this.#readsReplicas));
       this.successCount = isDone ? this.successCount + 1 : 0;
       yield* world.sleep(scheduler.spread(0.05, 5) * (isDone ? 1 : 10));
       do yield* world.rest(scheduler.spread(100, 2000));

@@ -30,8 +30,9 @@ export interface Fault {
 }
 
 const healthy = { roomBytes: Infinity, fileBytesMax: Infinity, errorChance: 0, syncMsMax: 1, delayMsMax: 0.5, lossChance: 0 };
-const replicated = ['pair', 'cluster', 'group'] as const;
-const synchronous = ['group'] as const;
+const replicated = ['pair', 'cluster', 'sync-cluster', 'group'] as const;
+const clusters = ['cluster', 'sync-cluster'] as const;
+const synchronous = ['sync-cluster', 'group'] as const;
 
 export const faults: readonly Fault[] = [
   { name: 'kill -9', weight: 6, play: (scene) => crash(scene, () => scene.node.process?.end('kill -9')) },
@@ -53,9 +54,9 @@ export const faults: readonly Fault[] = [
   { name: 'one-way partition', weight: 2, topologies: replicated, play: (scene) => partition(scene, true) },
   { name: 'one link cut', weight: 3, topologies: synchronous, play: cutLink },
   { name: 'stalled and cut off', weight: 4, topologies: synchronous, play: isolate },
-  { name: 'BGSAVE', weight: 3, play: ({ node }) => node.ask(['BGSAVE']) },
+  { name: 'BGSAVE', weight: 3, play: (scene) => inBackground(scene, 'BGSAVE') },
   { name: 'SAVE', weight: 1, play: save },
-  { name: 'BGREWRITEAOF', weight: 5, play: ({ node }) => node.ask(['BGREWRITEAOF']) },
+  { name: 'BGREWRITEAOF', weight: 5, play: (scene) => inBackground(scene, 'BGREWRITEAOF') },
   { name: 'DEBUG RELOAD', weight: 1, topologies: ['single'], play: reload },
   { name: 'CONFIG SET appendfsync', weight: 2, play: changePolicy },
   { name: 'CONFIG SET appendonly', weight: 2, play: switchLog },
@@ -65,10 +66,10 @@ export const faults: readonly Fault[] = [
   { name: 'FAILOVER', weight: 6, topologies: ['pair'], play: changePlaces },
   { name: 'GROUP FAILOVER', weight: 5, topologies: ['group'], play: handOver },
   { name: 'member replaced', weight: 5, topologies: ['group'], play: replaceMember },
-  { name: 'CLUSTER FAILOVER', weight: 8, topologies: ['cluster'], play: failOver },
-  { name: 'SHUTDOWN FAILOVER', weight: 2, topologies: ['cluster'], play: ({ node }) => node.ask(['SHUTDOWN', 'FAILOVER']) },
-  { name: 'slot moved whole', weight: 14, topologies: ['cluster'], play: moveWhole },
-  { name: 'slot moved key by key', weight: 3, topologies: ['cluster'], needsQuiet: true, play: moveKeys },
+  { name: 'CLUSTER FAILOVER', weight: 8, topologies: clusters, play: failOver },
+  { name: 'SHUTDOWN FAILOVER', weight: 2, topologies: clusters, play: ({ node }) => node.ask(['SHUTDOWN', 'FAILOVER']) },
+  { name: 'slot moved whole', weight: 14, topologies: clusters, play: moveWhole },
+  { name: 'slot moved key by key', weight: 3, topologies: clusters, needsQuiet: true, play: moveKeys },
 ];
 
 /** Returns how long a fault lasts. Where nodes elect, that is often longer than their timeout. */
@@ -230,6 +231,12 @@ function* cutFrom(world: World, { name, machine }: Node, others: readonly Node[]
   world.network.heal();
 }
 
+/** Keeps clients busy until the thread that writes snapshots has started. */
+function* inBackground({ world, node }: Scene, command: string): Task {
+  world.rush(60);
+  yield* node.ask([command]);
+}
+
 function* save({ world, node }: Scene): Task {
   const askedMs = world.nowMs;
   if ((yield* node.ask(['SAVE'])) === 'OK' && node.directives['appendonly'] === 'no') node.unloggedSinceMs = Math.max(node.unloggedSinceMs, askedMs);
@@ -291,7 +298,7 @@ function* changePlaces({ world, pairs: [pair], isAlone }: Scene): Task {
 }
 
 function* failOver({ world, node, pairs, isAlone }: Scene): Task {
-  const replica = pairs.find((pair) => pair.primary === node || pair.replica === node)!.replica!;
+  const replica = pairs.find((pair) => pair.primary === node || pair.replica === node)?.replica ?? pairs[0]!.replica!;
   // Primaries do not vote for two replicas of one primary within twice the node timeout.
   if (isAlone) yield* world.sleep(2 * Number(node.directives['cluster-node-timeout']));
   const { endCount } = world;
@@ -311,7 +318,7 @@ function* failOver({ world, node, pairs, isAlone }: Scene): Task {
 
 /** Draws a slot with keys, and where it is to go. One end is the scene's node or its partner, if that has such a slot. */
 function drawMove({ world: { scheduler, plan }, node, pairs }: Scene): { group: string; slot: number; source: Pair; target: Pair } {
-  const own = pairs.find(({ primary, replica }) => primary === node || replica === node)!;
+  const own = pairs.find(({ primary, replica }) => primary === node || replica === node) ?? pairs[0]!;
   const group = scheduler.pick(plan.groups);
   const source = ownerOf(pairs, group);
   return { group, slot: slotOf(group), source, target: source === own ? scheduler.pick(pairs.filter((pair) => pair !== own)) : own };
@@ -319,6 +326,7 @@ function drawMove({ world: { scheduler, plan }, node, pairs }: Scene): { group: 
 
 function* moveWhole(scene: Scene): Task {
   const { world, isAlone } = scene;
+  if (scene.pairs.length === 1) return;
   const { group, slot, source, target } = drawMove(scene);
   const { endCount } = world;
   const [asked, command]: [Pair, Words] = world.scheduler.chance(0.5)
@@ -334,6 +342,7 @@ function* moveWhole(scene: Scene): Task {
 
 /** Moves a slot as `redis-cli --cluster reshard` does. */
 function* moveKeys(scene: Scene): Task {
+  if (scene.pairs.length === 1) return;
   const { slot, source, target } = drawMove(scene);
   const batchSize = scene.world.scheduler.pick([3, 100]);
   yield* target.primary.insist(['CLUSTER', 'SETSLOT', slot, 'IMPORTING', source.id]);

@@ -34,7 +34,7 @@ export interface Operation {
   survives?: Loss['kind'];
   /** Whether it can only have failed because the connection ended before it was executed. */
   mustPrecede?: boolean;
-  /** Whether it reads from a replica. It need not see the latest writes, but none that it sees may be lost. */
+  /** Whether it reads from a replica. It need not see the latest writes, nor those that its connection has seen, but none that it sees may be lost. */
   mayBeStale?: boolean;
 }
 
@@ -90,6 +90,10 @@ function seenText(seen: Step['seen']): string {
 
 export function onlyReads({ steps }: Operation): boolean {
   return steps.every(({ kind }) => kind === 'read' || kind === 'count' || kind === 'get');
+}
+
+export function withoutQueues(operation: Operation): Operation {
+  return { ...operation, steps: operation.steps.filter(({ kind }) => kind !== 'push' && kind !== 'pop') };
 }
 
 function concerns({ kind, fromMs, toMs }: Loss, operation: Operation): boolean {
@@ -180,7 +184,7 @@ class History {
 
   addTime(operations: readonly Operation[]): void {
     const bySending = operations.toSorted((one, other) => one.sentMs - other.sentMs);
-    for (const own of Map.groupBy(bySending, ({ connection }) => connection).values()) {
+    for (const own of Map.groupBy(bySending.filter(({ mayBeStale }) => mayBeStale !== true), ({ connection }) => connection).values()) {
       for (let i = 1; i < own.length; i++) this.#add(own[i - 1], own[i], 'follows on its connection');
     }
     const byAnswer = [...this.#trusted].toSorted((one, other) => one.answeredMs - other.answeredMs);

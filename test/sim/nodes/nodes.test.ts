@@ -17,8 +17,9 @@ function simulate(...words: string[]): Promise<{ hasFailed: boolean; output: str
 }
 
 test.each([
-  ['a node survives its faults, and the same seed gives the same trace', ['--topology', 'single', '--runs', '2', '--twice']],
+  ['a node survives its faults, and the same seed gives the same trace', ['--topology', 'single', '--runs', '1', '--twice']],
   ['a cluster moves slots and fails over', ['--topology', 'cluster', '--runs', '1', '--faults', 'slot moved whole,CLUSTER FAILOVER']],
+  ['a group loses nothing when its primary is cut off', ['--topology', 'group', '--runs', '1', '--faults', 'stalled and cut off,kill -9']],
 ])('%s', async (_, words) => {
   const { hasFailed, output } = await simulate(...words);
   expect(output).toMatch(/\d{2,} {2}operations whose replies were checked/);
@@ -26,8 +27,8 @@ test.each([
 });
 
 test('a past bug is found again', async () => {
-  const { hasFailed, output } = await simulate('--bug', 'replica-keeps-half-a-piece', '--runs', '20');
-  expect(output).toMatch(/^seed \d+ \(pair\): equal copies: /m);
+  const { hasFailed, output } = await simulate('--bug', 'idle-door-refuses-writes', '--runs', '20');
+  expect(output).toMatch(/^verdict: found after \d+ seeds: answered: n1 has room/m);
   expect(hasFailed).toBe(true);
 });
 

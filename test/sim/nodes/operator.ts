@@ -33,12 +33,12 @@ export function* form(world: World): Task {
 }
 
 function* formCluster({ nodes }: World): Task {
-  const count = nodes.length / 2;
+  const count = nodes.filter(({ isWitness }) => !isWitness).length / 2;
   for (const [i, node] of nodes.slice(0, count).entries()) {
     yield* node.insist(['CLUSTER', 'SET-CONFIG-EPOCH', i + 1], ['CLUSTER', 'ADDSLOTSRANGE', Math.ceil((16384 * i) / count), Math.ceil((16384 * (i + 1)) / count) - 1]);
   }
   for (const [i, node] of nodes.entries()) for (const other of nodes.slice(0, i)) yield* node.insist(['CLUSTER', 'MEET', other.machine.ip, port]);
-  for (const [i, node] of nodes.slice(count).entries()) yield* node.insist(['CLUSTER', 'REPLICATE', String(yield* nodes[i]!.insist(['CLUSTER', 'MYID']))]);
+  for (const [i, node] of nodes.slice(count, 2 * count).entries()) yield* node.insist(['CLUSTER', 'REPLICATE', String(yield* nodes[i]!.insist(['CLUSTER', 'MYID']))]);
 }
 
 /** Waits until every node serves, all agree on roles and slots, and replicas have caught up. That ends the time in which writes may be lost. */
@@ -71,12 +71,13 @@ function* survey(world: World): Task<Pair[] | string> {
     if (info['aof_last_write_status'] !== 'ok') return `${node.name} cannot write its AOF`;
     if (info['rdb_last_bgsave_status'] !== 'ok') return `${node.name} cannot save: ${JSON.stringify(yield* node.ask(['SAVE']))}`;
     if ((info['master_failover_state'] ?? 'no-failover') !== 'no-failover') return `${node.name} is in a failover`;
+    if (node.isWitness) continue;
     if (info['role'] === 'master') primaries.push(node);
     else if (info['master_host'] !== undefined) replicas.set(world.nodeAt(info['master_host']), node);
   }
   if (world.plan.topology === 'group') return yield* surveyGroup(world);
   if (world.plan.topology === 'pair') yield* keepRoles(world, primaries);
-  if (primaries.length !== Math.ceil(world.nodes.length / 2)) return `the primaries are ${primaries.map(({ name }) => name).join(', ')}`;
+  if (primaries.length !== Math.ceil((world.nodes.length - world.plan.witnessCount) / 2)) return `the primaries are ${primaries.map(({ name }) => name).join(', ')}`;
   const pairs = primaries.map((primary): Pair => ({ primary, replica: replicas.get(primary), id: '', slots: [] }));
   for (const { primary, replica } of world.plan.topology === 'single' ? [] : pairs) {
     if (replica === undefined) return `${primary.name} has no replica`;
@@ -105,7 +106,9 @@ function* surveyCluster(world: World, pairs: readonly Pair[]): Task<Pair[] | str
   const views = new Set<string>();
   let lines: string[][] = [];
   for (const node of world.nodes) {
-    if (fieldsOf(yield* node.ask(['CLUSTER', 'INFO']))['cluster_state'] !== 'ok') return `the cluster is down for ${node.name}`;
+    const info = fieldsOf(yield* node.ask(['CLUSTER', 'INFO']));
+    if (info['cluster_state'] !== 'ok') return `the cluster is down for ${node.name}`;
+    if (world.plan.isSynchronous && !node.isWitness && info['cluster_in_sync']?.includes(',') !== true) return `a copy is not in sync for ${node.name}`;
     const text = String(yield* node.ask(['CLUSTER', 'NODES']));
     if (/fail|handshake|disconnected/.test(text)) return `${node.name} misses a member`;
     lines = text.trim().split('\n').map((line) => line.split(' '));

@@ -23,11 +23,13 @@ export const pastBugs: Record<string, PastBug> = {
     patches: [['src/server/persistence/persistence.ts', 'setStale(errno);\n    this.#server.door.planTurn();', 'setStale(errno);']],
   },
   'copy-to-other-database-behind-a-snapshot': {
-    fix: 'b258f963', topology: 'pair', faults: ['power loss'], needs: (plan) => plan.sizes.walkStepBytes! < 1000 && plan.ballastCount >= 60,
+    fix: 'b258f963', topology: 'single', faults: ['BGSAVE', 'kill -9'],
+    needs: (plan) => plan.directives['appendonly'] === 'no' && plan.hasLastingNoise && plan.sizes.walkStepBytes! < 1000 && plan.ballastCount >= 200,
     patches: [['src/shard/taps.ts', '.changesOtherDatabases === true', ' === undefined']],
   },
   'orders-at-different-places': {
-    fix: '71265607', topology: 'single', faults: ['kill -9', 'BGREWRITEAOF', 'CONFIG SET appendonly'], needs: (plan) => plan.doorChance > 0 && plan.preemptEvery < Infinity,
+    fix: '71265607', topology: 'single', faults: ['BGREWRITEAOF'],
+    needs: (plan) => plan.doorChance > 0 && plan.preemptEvery < 1000 && plan.directives['appendonly'] === 'yes' && plan.clientCount > 3,
     patches: [['src/channel/sequence.ts', 'if (this.#isKept || this.#doorCount === 1) return;', 'return;']],
   },
   'door-waits-for-itself': {
@@ -72,8 +74,20 @@ export const pastBugs: Record<string, PastBug> = {
     fix: 'e8dc363b', topology: 'cluster', faults: ['power loss'],
     patches: [['src/cluster/state-keeper.ts', 'myself(synced).primaryId !== myself(state).primaryId || ', '']],
   },
+  'replica-diverges-on-a-failing-disk': {
+    fix: 'dd88b70f', topology: 'group', faults: ['failing disk'], needs: (plan) => plan.directives['appendfsync'] === 'always' && plan.directives['appendonly'] === 'yes',
+    patches: [['src/server/replication/follower.ts', 'this.#parts.history.isExact = false;', 'this.#parts.sync?.copy.renew(); this.#parts.history.isExact = false;']],
+  },
+  'stop-hangs-after-a-handover': {
+    fix: 'dd88b70f', topology: 'group', faults: ['SIGTERM', 'stalled thread'], needs: (plan) => plan.directives['appendonly'] === 'no',
+    patches: [['src/server/replication/replication.ts', 'return this.#closing ?? ', 'return ']],
+  },
+  'import-never-answers-its-source': {
+    fix: 'f9155bb7', topology: 'cluster', faults: ['slot moved whole', 'CLUSTER FAILOVER'],
+    patches: [['src/cluster/migration/import-task.ts', "if (this.state === 'syncing') this.#answer('take', this.#aborted());", '']],
+  },
   'replica-gets-a-write-before-what-it-has-read': {
-    fix: '607539ed', topology: 'single', faults: ['stalled thread'], needs: (plan) => plan.isWatched && plan.clientCount > 3 && plan.valueBytesMax < 1000,
+    fix: '607539ed', topology: 'single', faults: ['stalled thread'], needs: (plan) => plan.isWatched && plan.isChained,
     patches: [['src/door/shards/batches.ts', '(batch.isCrossed ? Trait.crossed : 0)', '(isMarked ? Trait.crossed : 0)']],
   },
 };

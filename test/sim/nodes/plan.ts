@@ -26,6 +26,10 @@ export interface Plan {
   readonly groups: readonly string[];
   readonly clientCount: number;
   readonly pipelineMax: number;
+  /** Whether each pipeline is a read and then a write, which ties the orders of two shards together. */
+  readonly isChained: boolean;
+  /** Whether clients also write keys that only a comparison of copies checks, and that nothing overwrites. */
+  readonly hasLastingNoise: boolean;
   readonly valueBytesMax: number;
   /** The number of keys that are written at the start, so that snapshots and syncs take several steps. */
   readonly ballastCount: number;
@@ -45,7 +49,7 @@ const sizesOf: Record<Topology, readonly (readonly [number, number])[]> = {
   single: [[1, 0]],
   pair: [[2, 0]],
   cluster: [[6, 0]],
-  'sync-cluster': [[4, 2], [5, 1], [5, 1], [6, 0]],
+  'sync-cluster': [[3, 1], [3, 1], [5, 1], [5, 1], [6, 0]],
   group: [[3, 0], [3, 0], [3, 0], [3, 1], [3, 1], [3, 1], [5, 0], [5, 1], [5, 2]],
 };
 
@@ -82,7 +86,7 @@ export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Pl
     ...(scheduler.chance(0.2) ? { 'notify-keyspace-events': 'KEA' } : {}),
     ...(isCold ? { 'cold-directory': 'cold', maxmemory: '1gb' } : {}),
     ...(isCluster ? { 'cluster-enabled': 'yes', 'cluster-node-timeout': timeoutMs, 'cluster-allow-replica-migration': 'no' } : {}),
-    ...(topology === 'sync-cluster' ? { 'sync-replication': 'yes' } : {}),
+    ...(topology === 'sync-cluster' ? { 'sync-replication': 'yes', 'group-timeout': pick(500, 1000) } : {}),
     ...(topology === 'group' ? { 'group-timeout': timeoutMs, 'min-sync-replicas': pick(0, 0, 1) } : {}),
   };
   return {
@@ -110,6 +114,8 @@ export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Pl
     groups: isCluster ? ['{a}', '{b}', '{c}', '{d}', '{f}'] : [''],
     clientCount: 2 + scheduler.random.below(5),
     pipelineMax: pick(3, 8, 16),
+    isChained: scheduler.chance(0.12),
+    hasLastingNoise: scheduler.chance(0.45),
     valueBytesMax: pick(20, 20, 500, 500, 500, 20 * kilobyte, 20 * kilobyte, 3 * megabyte),
     ballastCount: pick(0, 20, 20, 60, 60, 200, isCold ? 100 : 600),
     episodeCount: 1 + scheduler.random.below(4),

@@ -23,32 +23,38 @@ const kinds = ['text', 'list', 'counter', 'register', 'queue'] as const;
 export class Requests {
   readonly #world: World;
   /** Each seed has some forms of requests and some kinds of keys only, so that these meet more often. */
-  readonly #forms: readonly ((group: string) => Request)[];
+  readonly #forms: ((group: string) => Request)[];
   readonly #kinds: readonly (typeof kinds)[number][];
+  /** The keys that are still to be moved to the second database, once. */
+  readonly #unmoved: string[] = [];
   #tokenCount = 0;
 
   constructor(world: World) {
     const { scheduler } = world;
     const some = (group: string): Command[] => Array.from({ length: 2 + scheduler.random.below(3) }, () => this.#command(group));
     const plain = (group: string): Request => this.#command(group);
+    const lasting = (group: string): Request => unchecked(this.#lastingNoise(group));
     const others = [
       (group: string) => transaction(some(group)),
       (group: string) => (scheduler.chance(0.1) ? script : commonScript)(some(group)),
       (group: string) => this.#manyKeys(group),
       (group: string) => pop(this.#key(group, 'queue'), scheduler.pick([0.005, 0.02])),
       (group: string) => unchecked([this.#noise(group)]),
-      (group: string) => unchecked(this.#lastingNoise(group)),
     ];
     this.#world = world;
     this.#forms = [plain, plain, plain, plain, ...others.filter(() => scheduler.chance(0.45))];
+    if (world.plan.hasLastingNoise) this.#forms.push(lasting, lasting);
     this.#kinds = [scheduler.pick(['text', 'list'] as const), ...kinds.filter(() => scheduler.chance(0.5))];
   }
 
-  draw(group: string, onlyReads: boolean): Request {
-    const { scheduler } = this.#world;
-    if (!onlyReads) return scheduler.pick(this.#forms)(group);
-    const kind = scheduler.pick(this.#kinds.filter((each) => each !== 'queue'));
-    return read(this.#key(group, kind), kind);
+  drawPipeline(group: string, onlyReads: boolean): Request[] {
+    const { scheduler, plan } = this.#world;
+    const drawRead = (): Request => {
+      const kind = scheduler.pick(this.#kinds.filter((each) => each !== 'queue'));
+      return read(this.#key(group, kind), kind);
+    };
+    if (plan.isChained && !onlyReads) return [drawRead(), this.#command(group, 0)];
+    return Array.from({ length: Math.floor(scheduler.spread(1, plan.pipelineMax)) }, () => (onlyReads ? drawRead() : scheduler.pick(this.#forms)(group)));
   }
 
   /** Returns reads of all keys that the history is about. */
@@ -71,11 +77,11 @@ export class Requests {
     return Math.floor(scheduler.spread(1, scheduler.chance(0.1) ? plan.valueBytesMax : Math.min(2000, plan.valueBytesMax))) - 1;
   }
 
-  #command(group: string): Command {
+  #command(group: string, readChance = 0.35): Command {
     const { scheduler } = this.#world;
     const kind = scheduler.pick(this.#kinds);
     const key = this.#key(group, kind);
-    if (scheduler.chance(0.35)) return kind === 'queue' ? pop(key) : read(key, kind);
+    if (scheduler.chance(readChance)) return kind === 'queue' ? pop(key) : read(key, kind);
     if (kind === 'counter') return command(['INCR', key], { kind: 'add', key }, Number);
     const token = this.#token();
     if (kind === 'text') return command(['APPEND', key, token], { kind: 'append', key, token }, (length) => Number(length) / tokenBytes);
@@ -120,12 +126,13 @@ export class Requests {
     ])();
   }
 
-  /** Returns commands on a key that nothing touches again, so that a difference between two copies lasts until they are compared. */
+  /** Returns commands whose effects nothing overwrites, so that a difference between two copies lasts until they are compared. */
   #lastingNoise(group: string): Words[] {
     const { scheduler, plan } = this.#world;
     const [key, old] = [`${group}once-${this.#token()}`, `${group}spare${scheduler.random.below(plan.ballastCount + 1)}`];
     if (plan.isCluster || scheduler.chance(0.5)) return [['APPEND', old, key]];
-    return [['RPUSH', key, 'a', 'b'], ['MOVE', key, 1]];
+    this.#unmoved.push(key);
+    return [['RPUSH', key, 'a'], ['MOVE', this.#unmoved.length > 5 ? this.#unmoved.shift()! : 'none', 1]];
   }
 }
 
