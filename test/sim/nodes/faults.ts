@@ -214,11 +214,31 @@ function* cutLink({ world, node }: Scene): Task {
 /** The node wakes up after it has been replaced, and hears of that later than its clients are served. */
 function* isolate(scene: Scene): Task {
   const { world, node } = scene;
-  const ms = world.plan.timeoutMs * world.scheduler.spread(1, 4);
+  const group = world.plan.groups.find((each) => ownerOf(scene.pairs, each).primary === node);
+  // A primary with writes under way answers no read, lease or not.
+  const probes = group !== undefined && scene.isAlone && world.scheduler.chance(0.6);
+  if (probes) {
+    world.isHalted = true;
+    yield* world.sleep(50);
+  }
+  const ms = world.plan.timeoutMs * world.scheduler.spread(probes ? 2.5 : 1, 4);
   const end = world.spawn(cutFrom(world, node, world.nodes, ms + drawMs(world)));
-  yield* stall(scene, true, ms);
+  yield* world.all([stall(scene, true, ms), ...(probes ? [readAfterWrite(scene, `${group}probe`, ms - 30)] : [])]);
+  world.isHalted = false;
   world.rush(20);
   yield* end;
+}
+
+/** Writes a key at any other node, and then reads it at this one. */
+function* readAfterWrite({ world, node }: Scene, key: string, afterMs: number): Task {
+  yield* world.sleep(afterMs);
+  const value = String(world.nowMs);
+  for (const other of world.nodes.filter((each) => each !== node)) {
+    if ((yield* other.ask(['SET', key, value])) !== 'OK') continue;
+    const reply = yield* node.ask(['GET', key]);
+    if (reply !== undefined && !(reply instanceof ReplyError) && reply !== value) fail('serial order', `${node.name} answers from old data after ${other.name} has taken a write`);
+    return;
+  }
 }
 
 function* cutFrom(world: World, { name, machine }: Node, others: readonly Node[], forMs: number): Task {

@@ -80,7 +80,7 @@ export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Pl
     'repl-backlog-size': pick('16kb', '10mb'),
     'repl-diskless-sync': pick('yes', 'yes', 'no'),
     'repl-diskless-sync-delay': 0,
-    'repl-ping-replica-period': 1,
+    'repl-ping-replica-period': isSynchronous ? pick(1, 10, 10) : 1,
     'repl-timeout': pick(4, 10),
     'shutdown-timeout': 3,
     ...(scheduler.chance(0.2) ? { 'notify-keyspace-events': 'KEA' } : {}),
