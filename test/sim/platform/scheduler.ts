@@ -30,8 +30,9 @@ interface Frame {
 }
 
 const taskMs = 0.01;
-/** Tasks take longer while no thread ever rests, up to this time, so that polling costs little real time. */
+/** Tasks take longer while a few threads never rest, up to this time, so that polling costs little real time. More threads are load, not polling. */
 const taskMsMax = 1;
+const pollersMax = 4;
 const preemptedPatienceMs = 20;
 const blockedPatienceMs = 2000;
 
@@ -159,7 +160,7 @@ export class Scheduler {
   /** Runs one event or one task. Threads of `preferred` come first, so that stacks stay low. */
   #turn(preferred: Process | undefined): void {
     const ready = this.#ready;
-    if (ready.length === 0) this.#busyCount = 0;
+    if (ready.length === 0 || ready.length > pollersMax) this.#busyCount = 0;
     if (ready.length === 0 || this.events.nextMs <= this.nowMs) {
       try {
         this.events.runNext();
