@@ -1,6 +1,7 @@
 /** The safety rules of synchronous replication, each as a patch that takes it out. The simulator has to fail without any one of them. */
 import type { PastBug } from './past-bugs.ts';
 
+const killAhead = 'primary killed while a replica is cut off';
 const inSync = 'src/replication/in-sync.ts';
 const primary = 'src/server/replication/sync-primary.ts';
 
@@ -19,22 +20,22 @@ export const brokenRules: Record<string, PastBug> = {
   },
   'replica-shows-what-is-not-committed': {
     topology: 'group', faults: ['partition'], needs: (plan) => plan.readsReplicas && plan.nodeCount - plan.witnessCount > 3,
-    patches: [['src/server/replication/sync-replica.ts', 'this.commitOffset = Number(commit);', 'this.commitOffset = Infinity;']],
+    patches: [['src/server/replication/sync-replica.ts', 'this.commitOffset = Number(commit);', 'this.commitOffset = Number.MAX_VALUE;']],
   },
   'replica-is-given-up-without-a-majority': {
     topology: 'group', faults: ['partition', 'one-way partition'],
     patches: [[primary, 'this.#isStoring = true;', 'this.#isStoring = true; this.#inSync.forget(leaving); this.#hooks.onProgress();']],
   },
   'member-out-of-sync-is-elected': {
-    topology: 'group', faults: ['one link cut', 'power loss'], needs: (plan) => plan.witnessCount > 0,
+    topology: 'group', faults: [killAhead], needs: (plan) => plan.witnessCount > 0,
     patches: [['src/group/candidates.ts', 'roster.inSync.includes(copyId)', "roster.epoch > 0 && copyId !== ''"]],
   },
   'restarted-member-counts-as-in-sync': {
-    topology: 'group', faults: ['lost disk'], needs: (plan) => plan.witnessCount > 0,
+    topology: 'group', faults: [killAhead], needs: (plan) => plan.witnessCount > 0 && plan.directives['appendonly'] === 'no',
     patches: [['src/server/replication/copy.ts', 'randomHexId().slice(0, randomDigits)', "'0'"]],
   },
   'vote-for-an-older-roster': {
-    topology: 'group', faults: ['one link cut', 'power loss'], needs: (plan) => plan.witnessCount > 0,
+    topology: 'group', faults: [killAhead], needs: (plan) => plan.witnessCount > 0,
     patches: [
       ['src/group/member.ts', " && order >= 0;", ';'],
       ['src/group/member.ts', 'order > 0 ? theirs.roster', 'order > 0 && theirs.roster.primary === name ? theirs.roster'],

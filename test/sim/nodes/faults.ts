@@ -54,6 +54,7 @@ export const faults: readonly Fault[] = [
   { name: 'one-way partition', weight: 2, topologies: replicated, play: (scene) => partition(scene, true) },
   { name: 'one link cut', weight: 3, topologies: synchronous, play: cutLink },
   { name: 'stalled and cut off', weight: 4, topologies: synchronous, play: isolate },
+  { name: 'primary killed while a replica is cut off', weight: 4, topologies: synchronous, play: killAhead },
   { name: 'BGSAVE', weight: 3, play: (scene) => inBackground(scene, 'BGSAVE') },
   { name: 'SAVE', weight: 1, play: save },
   { name: 'BGREWRITEAOF', weight: 5, play: (scene) => inBackground(scene, 'BGREWRITEAOF') },
@@ -239,6 +240,20 @@ function* readAfterWrite({ world, node }: Scene, key: string, afterMs: number): 
     if (reply !== undefined && !(reply instanceof ReplyError) && reply !== value) fail('serial order', `${node.name} answers from old data after ${other.name} has taken a write`);
     return;
   }
+}
+
+/** The replica may or may not have been given up by then, and has not heard of that. */
+function* killAhead({ world, pairs }: Scene): Task {
+  const { scheduler, plan } = world;
+  const { primary, replica } = scheduler.pick(pairs);
+  const aheadMs = plan.timeoutMs * scheduler.spread(0.3, 3);
+  const end = world.spawn(cutFrom(world, replica!, world.nodes, aheadMs + drawMs(world)));
+  yield* world.sleep(aheadMs - 20);
+  world.rush(20);
+  yield* world.sleep(20);
+  primary.downMs = drawMs(world);
+  primary.process?.end('kill -9');
+  yield* end;
 }
 
 function* cutFrom(world: World, { name, machine }: Node, others: readonly Node[], forMs: number): Task {

@@ -49,7 +49,7 @@ export const pastBugs: Record<string, PastBug> = {
   },
   'replica-keeps-half-a-piece': {
     fix: '601a3a4f', topology: 'pair', faults: ['full disk', 'failing disk'],
-    patches: [['src/server/replication/follower.ts', 'this.#parts.history.isExact = false; this.#parts.feed.end();', '']],
+    patches: [['src/server/replication/follower.ts', '(error) { history.isExact = false; this.#parts.feed.end();', '(error) {']],
   },
   'unpause-ends-the-pause-of-a-failover': {
     fix: 'b492147e', topology: 'cluster', faults: ['CLUSTER FAILOVER', 'CLIENT PAUSE'],
@@ -76,7 +76,7 @@ export const pastBugs: Record<string, PastBug> = {
   },
   'replica-diverges-on-a-failing-disk': {
     fix: 'dd88b70f', topology: 'group', faults: ['failing disk'], needs: (plan) => plan.directives['appendfsync'] === 'always' && plan.directives['appendonly'] === 'yes',
-    patches: [['src/server/replication/follower.ts', 'this.#parts.history.isExact = false;', 'this.#parts.sync?.copy.renew(); this.#parts.history.isExact = false;']],
+    patches: [['src/server/replication/follower.ts', '(error) { history.isExact = false;', '(error) { sync?.copy.renew(); history.isExact = false;']],
   },
   'stop-hangs-after-a-handover': {
     fix: 'dd88b70f', topology: 'group', faults: ['SIGTERM', 'stalled thread'], needs: (plan) => plan.directives['appendonly'] === 'no',
