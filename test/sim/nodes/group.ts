@@ -26,7 +26,7 @@ export function* formGroup(world: World): Task {
 export function* surveyGroup(world: World): Task<Pair[] | string> {
   const primaries = new Set<Node>();
   for (const node of world.nodes) {
-    const view = yield* viewOf(node);
+    const view = yield* viewOf(world, node);
     if (view?.primary === undefined) return `${node.name} has no primary: ${view?.trouble}`;
     const names = view.members.map(({ name }) => name).join(' ');
     if (names !== listOf(world.nodes)) return `${node.name} has the members ${names}`;
@@ -70,7 +70,7 @@ function* remove(world: World, node: Node): Task {
 /** Asks whoever leads until the last command succeeds, or fails with `done`, which says that an earlier try has. */
 function* askPrimary(world: World, commandsFor: (primary: Node) => Words[], done?: RegExp): Task {
   yield* world.until('convergence', function* () {
-    const host = (yield* viewOf(world.scheduler.pick(membersOf(world))))?.primary?.host;
+    const host = (yield* viewOf(world, world.scheduler.pick(membersOf(world))))?.primary?.host;
     if (host === undefined) return 'the group has no primary';
     const primary = world.nodeAt(host);
     const commands = commandsFor(primary);
@@ -81,9 +81,17 @@ function* askPrimary(world: World, commandsFor: (primary: Node) => Words[], done
   });
 }
 
-function* viewOf(node: Node): Task<GroupView | undefined> {
+/** Also gives up lost writes where the group asks an operator to. It may ask only after a node has really lost some. */
+function* viewOf(world: World, node: Node): Task<GroupView | undefined> {
   const reply = yield* node.ask(['GROUP', 'STATUS']);
-  return typeof reply === 'string' ? JSON.parse(reply) as GroupView : undefined;
+  const view = typeof reply === 'string' ? JSON.parse(reply) as GroupView : undefined;
+  if (view?.trouble.includes('GROUP FAILOVER FORCE') === true && world.risks.length > 0) {
+    const chosen = world.scheduler.pick(membersOf(world).filter(({ isWitness }) => !isWitness));
+    world.record('GROUP FAILOVER FORCE', chosen.name);
+    world.allowLoss('crash', 0);
+    yield* chosen.ask(['GROUP', 'FAILOVER', 'FORCE']);
+  }
+  return view;
 }
 
 function membersOf({ nodes }: World): Node[] {
