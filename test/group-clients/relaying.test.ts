@@ -139,7 +139,7 @@ describe.each([['replica', 1], ['witness', 2]])('a %s', (_, index) => {
       '+OK', expect.stringMatching(/^-NOPERM/), expect.stringMatching(/^-ERR ACL failure/), '+OK', '$-1', '+OK', '+OK',
     ]);
     await ask(entry, 'ACL', 'SETUSER', `only${index}`, 'on', '>pw', '~*', '+@all');
-    expect(await say(await logIn(entry, `only${index}`, 'pw'), 'GET a', 'PING')).toEqual([expect.stringMatching(/NOPERM User only\d does not exist on the primary/), '+PONG']);
+    expect(await say(await logIn(entry, `only${index}`, 'pw'), 'GET a', 'PING')).toEqual([expect.stringMatching(/^-NOPERM User only\d does not exist on the primary/), '+PONG']);
     expect(await say(await open(entry), 'GET a')).toEqual([expect.stringMatching(/^-NOAUTH/)]);
   });
 

@@ -12,7 +12,7 @@ import type { Session } from '../../door/clients/session.ts';
 import { Wait } from '../../door/clients/wait.ts';
 import type { Door } from '../../door/door.ts';
 import { encodeRequest } from '../../protocol/encode-request.ts';
-import { linkRefused, notPrimary, primaryUnreachable } from '../../protocol/forward-errors.ts';
+import { linkRefused, noSuchUser, notPrimary, primaryUnreachable } from '../../protocol/forward-errors.ts';
 import type { Request } from '../../protocol/request.ts';
 import { mayBlock } from '../command.ts';
 import { elementsOf, errorOf, isError, valueOf } from '../replies.ts';
@@ -273,7 +273,7 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
 
   #refuse(link: PrimaryLink, refusal: string): void {
     this.#parts.links.noteRefusal(link.address, refusal);
-    this.failure = linkRefused(link.address, refusal);
+    this.failure = refusal === noSuchUser(this.#session.who.user) ? refusal : linkRefused(link.address, refusal);
     link.close();
   }
 
