@@ -82,12 +82,13 @@ const rangesToldMax = 3;
 
 export function viewCluster(collected: Collected): ClusterView {
   const { lines, state, epoch } = collected;
-  const nodes = withSuccession(inOrder(lines.map((line) => viewNode(line, collected.answers.get(line.id)))), lines);
+  const nodes = withSuccession(inOrder(lines.map((line) => viewNode(line, collected.answers))), lines);
   const slotsWithoutNode = slotsOutside(nodes.flatMap(({ slots }) => slots));
   const slotsLost = nodes.filter(isLost).flatMap(({ slots }) => slots);
   const problems = [
     ...nodes.flatMap(nodeProblem),
     ...healthProblems(nodes, state),
+    ...nodes.flatMap((node) => syncProblem(node, nodes, collected.answers)),
     ...(slotsLost.length > 0 ? [`${slotsText(slotsLost)} ${countSlots(slotsLost) === 1 ? 'is' : 'are'} out of reach`] : []),
     ...(slotsWithoutNode.length > 0 ? [`no node has ${slotsText(slotsWithoutNode)}`] : []),
     ...disagreements(collected),
@@ -106,8 +107,10 @@ export function addressText(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-function viewNode(line: NodeLine, answer: NodeAnswer | undefined): NodeView {
+function viewNode(line: NodeLine, answers: Collected['answers']): NodeView {
   const { id, host, port, primaryId, epoch, slots } = line;
+  const answer = answers.get(id);
+  const inSyncIds = inSyncIdsOf(answers.get(primaryId ?? id)) ?? inSyncIdsOf(answer);
   return {
     id,
     address: addressText(host, port),
@@ -119,8 +122,24 @@ function viewNode(line: NodeLine, answer: NodeAnswer | undefined): NodeView {
     slots,
     slotCount: countSlots(slots),
     ...(answer !== undefined && 'figures' in answer ? { figures: answer.figures, health: answer.health } : {}),
-    ...(answer !== undefined && 'figures' in answer && answer.inSyncIds !== undefined ? { isInSync: answer.inSyncIds.includes(id) } : {}),
+    ...(inSyncIds === undefined ? {} : { isInSync: inSyncIds.includes(id) }),
   };
+}
+
+function inSyncIdsOf(answer: NodeAnswer | undefined): readonly string[] | undefined {
+  return answer === undefined || 'failure' in answer ? undefined : answer.inSyncIds;
+}
+
+/** Tells of a replica that differs from its primary in sync-replication, or that is needed and cannot be elected. */
+function syncProblem({ id, address, primaryId, figures, isInSync }: NodeView, nodes: readonly NodeView[], answers: Collected['answers']): string[] {
+  const primary = nodes.find((node) => node.id === primaryId);
+  if (primary === undefined || figures === undefined) return [];
+  const [isSync, isPrimarySync] = [id, primary.id].map((each) => inSyncIdsOf(answers.get(each)) !== undefined);
+  if (primary.figures !== undefined && isSync !== isPrimarySync) {
+    return [isSync ? `${address} has sync-replication yes, and does not follow ${primary.address} until that has it too` : `${address} lacks sync-replication yes, so it is never elected`];
+  }
+  const isNeeded = isLost(primary) || primary.isInSync === false;
+  return isNeeded && isInSync === false ? [`${address} is not in sync, so it cannot replace ${primary.address}; CLUSTER FAILOVER TAKEOVER gives up the writes that it lacks`] : [];
 }
 
 function stateOf(flags: readonly string[], answer: NodeAnswer | undefined): NodeState {

@@ -17,7 +17,7 @@ export function clusterProblems(info: Fields, nodes: string): Problem[] {
       && problem('cluster-down', 'down', 'the cluster is down', `Clients get CLUSTERDOWN. ${causeOfOutage(members, unassignedCount)}`),
     unassignedCount > 0 && problem('slots-unassigned', 'error', `no node has ${slotsText(unassignedCount)}`, 'Commands for their keys fail.'),
     info.get('cluster_voting_witness') === ''
-      && problem('witness-without-vote', 'warning', 'the witness does not vote', 'It has to be the only one, among Tesseras alone. Its log tells why.'),
+      && problem('witness-without-vote', 'warning', 'the witness does not vote, as when a member is no Tessera or a second witness', 'Its log names the node.'),
     ...members.map((member) => memberProblem(member, members)),
   ].filter((found) => found !== false);
 }

@@ -16,10 +16,12 @@ import type { ClusterSettings } from '../cluster/settings.ts';
 import type { SlotTable } from '../cluster/slot-table.ts';
 import { NO_OWNER } from '../cluster/slot-owners.ts';
 import { myself } from '../cluster/state.ts';
+import { rosterOf } from '../cluster/sync/register.ts';
 import { channelSlot } from '../commands/pubsub/shard-channels.ts';
 import type { ConfigValues, OptionName } from '../config/options.ts';
 import { Wait } from '../door/clients/wait.ts';
 import { StartError } from '../lifecycle/start-error.ts';
+import { nameInCopyId } from '../replication/in-sync.ts';
 import { type BusHost, ClusterBus, busPort } from './cluster-bus.ts';
 import { ClusterSync } from './cluster-sync.ts';
 import { Forming } from './forming.ts';
@@ -76,6 +78,10 @@ export class Membership {
       replication: inBusTime(sync?.port ?? replication.port),
       syncPort: sync,
     });
+    const wasInSync = rosterOf(node.state, node.state.myId)?.copies.map(nameInCopyId).includes(node.state.myId) === true;
+    if (wasInSync && config.values['sync-replication'] === 'auto') {
+      throw new StartError(`${configured} says that this node has run with sync-replication yes: set that again, or turn it off with sync-replication no`);
+    }
     if (wasKnown) sync?.assumePromise();
     if (sync !== undefined) node.onChange(({ state }) => sync.followName(state.myId));
     if (wasCut) logger.warning(`${configured} was cut by a power failure: its last synced version is used, so changes of the last second before that may be missing`);

@@ -79,9 +79,11 @@ beforeAll(async () => {
 
 afterAll(() => cluster.stop());
 
-test('a primary that restarts without its data leaves the shard to its replica', async () => {
+test('a primary that restarts without its data leaves the shard to its replica, and does not start without the directive', async () => {
   const [primary, replica] = await settled();
   await kill(primary);
+  const careless = new ClusterMember('tessera', { ...primary.options, dir: primary.server.dir, config: { ...primary.options.config, 'sync-replication': 'auto' } });
+  await expect(careless.start()).rejects.toThrow('has run with sync-replication yes');
   await start(primary);
   expect(await countUp()).toBe(replica);
 }, 120_000);
@@ -97,8 +99,8 @@ test('a replica that has missed writes is not elected, also by FORCE, and TAKEOV
   expect(await say(replica, 'CLUSTER', 'FAILOVER', 'TAKEOVER')).toBe('+OK\r\n');
   await replica.when('it warns', async () => replica.server.log.includes('acknowledged writes may be lost'));
   count = 0;
-  await start(primary);
   expect(await countUp()).toBe(replica);
+  await start(primary);
 }, 120_000);
 
 test('CLUSTER FAILOVER and SHUTDOWN FAILOVER hand the shard over', async () => {
@@ -123,8 +125,9 @@ test('the replica of a destination has a slot that has moved whole', async () =>
 
 test('a move by MIGRATE goes on between the successors of both ends', async () => {
   const [source, sourceHeir, target, targetHeir] = await settled();
-  expect(await say(target, 'CLUSTER', 'SETSLOT', slot, 'IMPORTING', await source.id())).toBe('+OK\r\n');
-  expect(await say(source, 'CLUSTER', 'SETSLOT', slot, 'MIGRATING', await target.id())).toBe('+OK\r\n');
+  // Slots are opened only once the atomic migration before has ended.
+  await target.when('it imports the slot', async () => await say(target, 'CLUSTER', 'SETSLOT', slot, 'IMPORTING', await source.id()) === '+OK\r\n');
+  await source.when('it lets the slot go', async () => await say(source, 'CLUSTER', 'SETSLOT', slot, 'MIGRATING', await target.id()) === '+OK\r\n');
   expect(await say(source, 'MIGRATE', '127.0.0.1', String(target.port), key, '0', String(patienceMs))).toBe('+OK\r\n');
   for (const member of [source, target]) {
     await kill(member);

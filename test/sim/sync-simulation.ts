@@ -47,6 +47,7 @@ export async function simulateSync({ seed, nodeClass = SyncNode, trace }: RunOpt
   await pass(world, 5000);
   world.trace?.('everything works again');
   world.network.weather = calm;
+  world.network.heal();
   for (const node of nodes) if (!node.isUp) node.start();
   const convergedMs = await settle(world, members);
   return { nodeCount: nodes.length, electionCount: Number(first.state.currentEpoch - firstEpoch), convergedMs };
@@ -59,7 +60,9 @@ function deedsOf(world: World, chaos: Chaos): (() => void)[] {
   const moveWhole = (): void => {
     const source = primaries().find((node) => node.serves(firstMoved));
     const target = pick(random, primaries().filter((node) => node !== source));
-    if (target !== undefined) source?.move(target);
+    if (source === undefined || target === undefined) return;
+    source.move(target);
+    if (chance(random, 0.4)) cutOffAtHandover(world, source, target);
   };
   const moveKey = (): void => void moveByKey(world, primaries).catch(() => {});
   return [
@@ -75,6 +78,23 @@ function deedsOf(world: World, chaos: Chaos): (() => void)[] {
   ];
 }
 
+/** Cuts one end of a migration off from all other nodes when writes are paused, and a little later from the other end too. */
+function cutOffAtHandover(world: World, source: SyncNode, target: SyncNode): void {
+  const { queue, network, random, nodes } = world;
+  const task = source.exporting;
+  if (!source.isUp || task === undefined || task.isOver || task.isPastReturn) return;
+  if (task.state !== 'settling') return queue.after(stepMs, () => cutOffAtHandover(world, source, target));
+  const [victim, partner] = chance(random, 0.6) ? [source, target] : [target, source];
+  const delayMs = 150 + random.below(300);
+  for (const other of nodes.filter((node) => node !== victim)) {
+    queue.after(delayMs + (other === partner ? random.below(200) : 0), () => {
+      network.cut(victim, other);
+      network.cut(other, victim);
+    });
+  }
+  return queue.after(4000, () => network.heal());
+}
+
 /** Moves the key as redis-cli does, or goes on with a move that was left open, provided that all nodes run and one owns the slot. A step that fails ends it. */
 async function moveByKey(world: World, primaries: () => SyncNode[]): Promise<void> {
   const owners = world.running.filter(({ state }) => state.owners.at(keyedSlot) === state.myId);
@@ -86,7 +106,7 @@ async function moveByKey(world: World, primaries: () => SyncNode[]): Promise<voi
   if (target === undefined) return;
   const lives = new Map([source, target].map((node) => [node, node.life]));
   const at = async (node: SyncNode, what: string, act: () => string | undefined | void): Promise<void> => {
-    if (node.life !== lives.get(node) || !node.node.term!.isOpen || node.command(what, act) !== undefined || !await node.node.term!.commit()) throw new Error(`${what} has failed`);
+    if (!node.isUp || node.life !== lives.get(node) || !node.node.term!.isOpen || node.command(what, act) !== undefined || !await node.node.term!.commit()) throw new Error(`${what} has failed`);
     await new Promise<void>((resolve) => world.queue.after(world.random.below(100), resolve));
   };
   const setSlot = (node: SyncNode, action: string, other: SyncNode): Promise<void> =>
@@ -95,7 +115,8 @@ async function moveByKey(world: World, primaries: () => SyncNode[]): Promise<voi
   try {
     if (target.state.owners.at(keyedSlot) !== target.lastId) await setSlot(target, 'importing', source);
     await setSlot(source, 'migrating', target);
-    const value = source.link.valueIn(keyedSlot);
+    let value = 0;
+    await at(source, 'DUMP', () => void (value = source.link.valueIn(keyedSlot)));
     if (value > 0) {
       await at(target, 'RESTORE', () => (target.state.importingFrom.has(keyedSlot) ? target.link.write({ [keyedSlot]: value }) : 'MOVED'));
       await at(source, 'DEL', () => source.link.write({ [keyedSlot]: 0 }));
@@ -106,7 +127,7 @@ async function moveByKey(world: World, primaries: () => SyncNode[]): Promise<voi
   }
 }
 
-async function pass(world: World, ms: number): Promise<void> {
+export async function pass(world: World, ms: number): Promise<void> {
   for (let passedMs = 0; passedMs < ms; passedMs += stepMs) {
     world.pass(stepMs);
     await nextTurn();

@@ -66,16 +66,16 @@ class GrantsEarly extends SyncNode {
 const withoutWords = (pattern: RegExp): typeof SyncNode => hearing(({ holding }) => ({ holding: holding.split(' ').filter((word) => !pattern.test(word)).join(' ') }));
 
 const broken: readonly [name: string, nodeClass: typeof SyncNode, shownBy: number][] = [
-  ['stands out of sync', hearing(({ copies }, node) => ({ copies: [...new Set([...copies, node.copyId()])] })), 1],
-  ['asks no keepers', hearing((_, node) => ({ keepers: [[node.lastId]] })), 1],
+  ['stands out of sync', hearing(({ copies }, node) => ({ copies: [...new Set([...copies, node.copyId()])] })), 3],
+  ['asks no keepers', hearing((_, node) => ({ keepers: [[node.lastId]] })), 6],
   ['drops replicas alone', DropsReplicasAlone, 1],
-  ['keeps its copy id', KeepsItsCopyId, 1],
-  ['breaks its promise', BreaksItsPromise, 1],
-  ['forgets its registers', ForgetsItsRegisters, 1],
-  ['takes slots early', TakesSlotsEarly, 1],
-  ['grants early', GrantsEarly, 1],
-  ['inherits no migrations', withoutWords(/=/), 1],
-  ['inherits no marks', withoutWords(/[<>]/), 1],
+  ['keeps its copy id', KeepsItsCopyId, 2],
+  ['breaks its promise', BreaksItsPromise, 72],
+  ['forgets its registers', ForgetsItsRegisters, 2],
+  ['takes slots early', TakesSlotsEarly, 143],
+  ['grants early', GrantsEarly, 21],
+  ['inherits no migrations', withoutWords(/=/), 3],
+  ['inherits no marks', withoutWords(/[<>]/), 12],
 ];
 
 export const syncVariants: readonly Variant[] = broken.map(([name, nodeClass, shownBy]) => ({ name, invariant: 'acknowledged', nodeClass, shownBy }));

@@ -89,11 +89,13 @@ export class Watcher {
     memory.hearing = message;
     this.#owners.hears(node, message);
     if (message.kind !== 'ping' && message.kind !== 'pong' && message.kind !== 'meet') return;
-    const { sender } = message.header;
+    const { sender, currentEpoch } = message.header;
+    // A message that has been overtaken by news of its sender withdraws no report.
+    const isOvertaken = currentEpoch < (node.state.nodes.get(sender)?.configEpoch ?? 0n);
     for (const { nodeId, flags } of message.gossip) {
       const reports = memory.reports.get(nodeId);
-      if ((flags & downFlags) === 0) reports?.delete(sender);
-      else this.#note(node, memory, nodeId, sender);
+      if ((flags & downFlags) !== 0) this.#note(node, memory, nodeId, sender);
+      else if (!isOvertaken) reports?.delete(sender);
     }
   }
 

@@ -18,6 +18,7 @@ import { hasFailed, isReplica } from '../node-info.ts';
 import type { NodeInfo } from '../node-info.ts';
 import { maxEpoch } from '../state.ts';
 import { isInSync, takeOver } from '../sync/bid.ts';
+import { rosterOf } from '../sync/register.ts';
 import { replacePrimary, stand } from './candidacy.ts';
 import { composeHeader, sendPing } from './compose.ts';
 import type { CoreContext } from './context.ts';
@@ -46,7 +47,8 @@ export function beginFailover(core: CoreContext, kind: FailoverKind): string | u
   if (primary === undefined) return clusterErrors.failoverWithoutPrimary;
   const link = core.peer(primary.id).outLink;
   if (kind === 'agreed' && (hasFailed(primary) || core.links.get(link)?.isConnected !== true)) return clusterErrors.failoverPrimaryDown;
-  if (kind === 'force' && core.sync !== undefined && !isInSync(core, core.sync)) return clusterErrors.failoverOutOfSync;
+  const isOutOfSync = core.sync === undefined ? rosterOf(core.state, primary.id) !== undefined : kind === 'force' && !isInSync(core, core.sync);
+  if (isOutOfSync && kind !== 'takeover') return clusterErrors.failoverOutOfSync;
   core.candidacy = undefined;
   core.manual = newFailover(core, '', kind === 'force');
   if (kind === 'takeover' && core.sync !== undefined) takeOver(core, core.sync);

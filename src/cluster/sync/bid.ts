@@ -24,7 +24,9 @@ export function takeOver(core: CoreContext, sync: SyncState): void {
 
 /** Whether this node's copy is in the newest roster that it knows. */
 export function isInSync(core: CoreContext, { port }: SyncState): boolean {
-  return myRegister(core).roster?.copies.includes(port.copyId()) === true;
+  // A new replica keeps its former shard id until its primary has told its own.
+  const { shardId } = core.state.nodes.get(core.me.primaryId) ?? core.me;
+  return shardId === core.me.shardId && myRegister(core).roster?.copies.includes(port.copyId()) === true;
 }
 
 /** Whether this replica has to stand for election although its primary has not failed, since that one cannot lead by the roster. */

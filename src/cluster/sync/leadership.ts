@@ -10,14 +10,15 @@
  * in the roster has restarted without its data, and waits for a replica to take its place.
  */
 import { nameInCopyId } from '../../replication/in-sync.ts';
+import { MessageFlag } from '../bus/message.ts';
 import { replacePrimary } from '../core/candidacy.ts';
 import { broadcastPong } from '../core/compose.ts';
 import type { CoreContext } from '../core/context.ts';
 import { follow } from '../core/ownership.ts';
 import { asPrimary } from '../member-operations.ts';
-import { hasFailed, isPrimary } from '../node-info.ts';
+import { NodeFlag, hasFailed, isPrimary } from '../node-info.ts';
 import { slotsIn } from '../slot-bitmap.ts';
-import { memberOf, replicasOf, withNode } from '../state.ts';
+import { memberOf, nodeOf, replicasOf, withNode } from '../state.ts';
 import { bid, firstRoster, isInSync, myRegister, write } from './bid.ts';
 import { parseHolding, printHolding, withMarksAndMoves, withMarksAtLeaders } from './holding.ts';
 import { sendStatement } from './keeper.ts';
@@ -41,7 +42,7 @@ export function advance(core: CoreContext, sync: SyncState): void {
   const { tenure } = sync;
   if (tenure?.committed !== undefined) tenure.mayServe ||= !sync.port.isPromised() || sync.heard.get(tenure.predecessorId)?.register.roster?.primaryId === core.me.id;
   tell(core, sync);
-  if (core.isPrimary) logLongWait(core, sync);
+  logLongWait(core, sync);
 }
 
 /** Has a primary follow the one that the roster names, and forgets what belongs to a former role or shard. */
@@ -96,16 +97,23 @@ function copiesToLeadWith(core: CoreContext, sync: SyncState): readonly string[]
     const id = nameInCopyId(copyId);
     return id !== me.id && state.nodes.has(id) && (sync.heard.get(id)?.copyId ?? copyId) === copyId;
   };
-  if (!core.isPrimary || roster.copies.some(mayExist)) return undefined;
-  const hasKeys = slotsIn(state.owners.slotsOf(me.id)).some((slot) => core.keysInSlot(slot) > 0);
-  const listed = roster.copies.map(nameInCopyId);
-  const rivals = replicasOf(state, me.id).filter((node) => listed.includes(node.id) || (!hasKeys && !hasFailed(node) && core.peer(node.id).takesLightHeader));
+  return !core.isPrimary || roster.copies.some(mayExist) ? undefined : bestCopyLeft(core, sync, roster);
+}
+
+/**
+ * Returns the copy with the greatest offset among the nodes that were in sync. They may have been started on the wrong files, so it is undefined
+ * while another replica may have more, and an operator has to decide. Keys without an offset come from a log after a crash, which is trusted.
+ */
+function bestCopyLeft(core: CoreContext, sync: SyncState, { copies, holding }: Roster): [copyId: string] | undefined {
+  const { me, state } = core;
+  const listed = copies.map(nameInCopyId);
+  const replicas = replicasOf(state, me.id).map(({ id }) => ({ id, copyId: sync.heard.get(id)?.copyId ?? '', offset: core.peer(id).replicationOffset }));
   let best = { copyId: sync.port.copyId(), offset: BigInt(core.progress().offset) };
-  for (const { id } of rivals) {
-    const [copyId = '', offset] = [sync.heard.get(id)?.copyId, core.peer(id).replicationOffset];
-    if (copyId !== '' && offset > best.offset) best = { copyId, offset };
-  }
-  return [best.copyId];
+  for (const replica of replicas) if (listed.includes(replica.id) && replica.copyId !== '' && replica.offset > best.offset) best = replica;
+  const isFromLog = best.offset === 0n && slotsIn(state.owners.slotsOf(me.id)).some((slot) => core.keysInSlot(slot) > 0);
+  const mayHaveMore = ({ id, offset }: (typeof replicas)[number]): boolean =>
+    (core.peer(id).dataReceivedMs > 0 ? offset > best.offset : best.offset === 0n || (nodeOf(state, id).flags & (NodeFlag.failed | NodeFlag.maybeFailed)) === 0);
+  return isFromLog || holding === '' || !replicas.some(mayHaveMore) ? [best.copyId] : undefined;
 }
 
 /** Writes the next roster if a majority has confirmed the register as it is. Returns whether it has. */
@@ -190,13 +198,25 @@ function tell(core: CoreContext, sync: SyncState): void {
 }
 
 function logLongWait(core: CoreContext, sync: SyncState): void {
-  const { keepers, copies } = myRegister(core).roster ?? firstRoster(core, sync);
-  const silent = [...new Set(keepers.flat())].filter((id) => !hasConfirmed(core, sync, id));
-  const others = copies.map(nameInCopyId).filter((id) => id !== core.me.id);
-  const reason = !isInSync(core, sync) && others.length > 0 ? `has restarted and may lack acknowledged writes, so it waits for one of ${others.join(' ')} to take its place`
-    : isConfirmed(core, sync, keepers) ? '' : `waits for a majority to store who is in sync, and has no answer from ${silent.join(' ')}`;
+  const reason = obstacleOf(core, sync);
   if (reason !== sync.waiting.reason) sync.waiting = { reason, sinceMs: core.uptimeMs() };
   if (reason === '' || core.uptimeMs() - sync.waiting.sinceMs < core.settings.nodeTimeoutMs) return;
   sync.waiting.sinceMs = Infinity;
-  core.log('warning', `This primary ${reason}. For a node that is gone for good, send CLUSTER FORGET`);
+  core.log('warning', reason);
+}
+
+/** Returns what keeps this node from leading or following; '' if nothing does. */
+function obstacleOf(core: CoreContext, sync: SyncState): string {
+  if (!core.isPrimary) {
+    const flags = core.peers.get(core.me.primaryId)?.pongFlags ?? MessageFlag.syncReplication;
+    return (flags & MessageFlag.syncReplication) === 0 ? 'This replica has sync-replication yes, so it does not follow its primary until that has it too' : '';
+  }
+  const { keepers } = myRegister(core).roster ?? firstRoster(core, sync);
+  if (sync.epoch === 0n && !isInSync(core, sync)) {
+    return 'This primary has restarted and may lack acknowledged writes, and no replica has taken its place. Start it on its data if that is missing, ' +
+      'or start its replicas. CLUSTER FAILOVER TAKEOVER on a replica goes on with the data there, and CLUSTER FORGET gives up one that is gone for good';
+  }
+  const silent = [...new Set(keepers.flat())].filter((id) => !hasConfirmed(core, sync, id));
+  return isConfirmed(core, sync, keepers) ? ''
+    : `This primary waits for a majority to store who is in sync, and has no answer from ${silent.join(' ')}. For a node that is gone for good, send CLUSTER FORGET`;
 }

@@ -40,7 +40,7 @@ export class SyncState {
   readonly heard = new Map<string, Statement>();
   /** What each node was last told, and at which uptime. */
   readonly told = new Map<string, { readonly register: Register; readonly atMs: number }>();
-  /** What this primary waits for, since which uptime; Infinity once that is logged. */
+  /** What this node waits for, since which uptime; Infinity once that is logged. */
   waiting = { reason: '', sinceMs: 0 };
   /** Whether something has happened that the state does not show. */
   isDue = true;

@@ -38,10 +38,11 @@ export class Term {
     return isPrimary(myself(state)) ? slotsNewSince(state, this.isOpen ? this.#committed!.holding : '') : [];
   }
 
-  /** The ids of the nodes that are in sync in this node's shard. */
+  /** The ids of the nodes that are in sync in this node's shard. The node itself is not among them if it has restarted since it was listed. */
   get inSyncIds(): string[] {
     const { state } = this.#core;
-    return (this.#committed ?? rosterOf(state, state.myId))?.copies.map(nameInCopyId) ?? [];
+    const isAlive = (copyId: string): boolean => nameInCopyId(copyId) !== state.myId || copyId === this.#sync.port.copyId();
+    return (this.#committed ?? rosterOf(state, state.myId))?.copies.filter(isAlive).map(nameInCopyId) ?? [];
   }
 
   /** Follows a step of the core. `isSaved`: the registers are on disk. Returns whether the slot table has to be made anew. */

@@ -1,0 +1,55 @@
+/** Synchronous replication in simulated clusters, and that each of its safety rules is needed. `npm run sim:core -- --sync --runs 1000` tries more seeds. */
+import { expect, test, vi } from 'vitest';
+import { introduce, startFormed } from './formation.ts';
+import { firstMoved } from './moving-node.ts';
+import { SyncNode, keyedSlot } from './sync-node.ts';
+import { pass, simulateSync } from './sync-simulation.ts';
+import { syncVariants } from './sync-variants.ts';
+import { Violation } from './violation.ts';
+import { World } from './world.ts';
+
+const seedCount = 10;
+const brokenSeedsMax = 300;
+const timeoutMs = 300_000;
+
+test(`${seedCount} seeds: no node answers without an acknowledged write, and all are in sync in the end`, async () => {
+  for (let seed = 1; seed <= seedCount; seed++) await expect(simulateSync({ seed }), `npm run sim:core -- --sync --seed ${seed} --runs 1`).resolves.toBeDefined();
+}, timeoutMs);
+
+test('a primary that was the only copy in sync and comes back empty waits for an operator, and the replica keeps its data', async () => {
+  const world = new World({ seed: 1, nodeCount: 3, nodeClass: SyncNode });
+  const [witness, primary, replica] = world.nodes as readonly [SyncNode, SyncNode, SyncNode];
+  startFormed({ nodes: [primary, replica] }, { primaryCount: 1, collides: false });
+  primary.link.write({ [firstMoved]: 1, [keyedSlot]: 1 });
+  witness.start();
+  introduce(witness, primary);
+  await pass(world, 4000);
+  const old = replica.link.last;
+  replica.crash();
+  replica.link.last = old;
+  await pass(world, 3000);
+  primary.crash();
+  const whole = primary.link.last;
+  const lines: string[] = [];
+  vi.spyOn(replica, 'perform').mockImplementation((output) => (output.do === 'log' ? void lines.push(output.text) : SyncNode.prototype.perform.call(replica, output)));
+  replica.start();
+  await pass(world, 4000);
+  expect(lines.join()).toContain('this replica is not in sync');
+  primary.loseData();
+  primary.start();
+  await pass(world, 6000);
+  expect([primary.serves(keyedSlot), replica.serves(keyedSlot), replica.link.last]).toEqual([false, false, old]);
+  primary.crash();
+  primary.link.last = whole;
+  primary.start();
+  await pass(world, 6000);
+  expect(primary.serves(keyedSlot)).toBe(true);
+});
+
+test.each(syncVariants)('a cluster of nodes of which each $name loses an acknowledged write', async ({ invariant, nodeClass, shownBy = 1 }) => {
+  let found: unknown;
+  for (let seed = shownBy; seed < shownBy + brokenSeedsMax && found !== invariant; seed++) {
+    found = await simulateSync({ seed, nodeClass }).catch((error: unknown) => (error instanceof Violation ? error.invariant : Promise.reject(error)));
+  }
+  expect(found).toBe(invariant);
+}, timeoutMs);
