@@ -64,7 +64,9 @@ export function statusOf(first: Answer, answers: ReadonlyMap<string, Answer | st
   const answered = [...answers.values()].filter((answer) => typeof answer !== 'string');
   const [seen = first] = answered.filter(({ group }) => group.state === 'leading').toSorted((a, b) => b.group.epoch - a.group.epoch);
   const { name, epoch, primary, myself, members } = seen.group;
+  const asked = first.group.myself;
   const problems = [
+    ...(members.some(({ address }) => address === asked) ? [] : [`${asked} is not among the group's members`]),
     ...seen.health.problems.filter(({ scope }) => scope === 'group').map(problemText),
     ...members.flatMap(({ address, isReachable }) => {
       const answer = answers.get(address) ?? 'it has just joined';

@@ -131,22 +131,25 @@ export class Collector {
   }
 
   async #collect(): Promise<Collected> {
-    const { ask, clock, door, hotKeys, largeKeys } = this.#host;
+    const { ask, clock, config, door, hotKeys, largeKeys } = this.#host;
     const facts = await healthFacts(this.#host, sections);
     const reading = { fields: fieldsOf(facts.info), atMs: clock.uptimeMs() };
-    const [histogram, slow, migrations] = await ask(['LATENCY', 'HISTOGRAM'], ['SLOWLOG', 'GET', slowCommandsShown], migrationsCommand);
+    // Outside a cluster the last one would fail, and count as an error each second.
+    const [histogram, slow, migrations] = await ask(['LATENCY', 'HISTOGRAM'], ['SLOWLOG', 'GET', slowCommandsShown], ...(facts.cluster === undefined ? [] : [migrationsCommand]));
     const now = { reading, buckets: bucketsOf(histogram) };
     const before = this.#before ?? now;
     this.#before = now;
     const snapshot = snapshotOf(reading, before.reading);
     const savedSecondsAgo = typeof this.#savedAtMs === 'number' ? (clock.now() - this.#savedAtMs) / 1000 : this.#savedAtMs;
+    // A look at a witness's keys would only start a thread for its shard.
+    const hasKeys = !door.loading && !config.values.witness;
     return {
       parts: {
         figures: { ...snapshot, savedSecondsAgo },
         latencies: latenciesSince(now.buckets, before.buckets),
         slow: slowCommandsOf(slow),
-        hot: door.loading ? null : hotKeys.look(),
-        keys: door.loading ? null : largeKeys.look(),
+        hot: hasKeys ? hotKeys.look() : null,
+        keys: hasKeys ? largeKeys.look() : null,
       },
       problems: healthOf(facts).problems,
       load: { ...loadOf(reading.fields), commandsPerSecond: snapshot.point.commands },

@@ -63,6 +63,10 @@ test('a group that is well is drawn as its primary sees it', () => {
   ]);
 });
 
+test('a server that has not been added yet is told so', () => {
+  expect(statusWith({ 'c:1': answerOf('d:1') })).toMatchObject({ isWell: false, problems: ["d:1 is not among the group's members"] });
+});
+
 test.each<[string, Record<string, Answer | string>, string[]]>([
   ['is gone', { 'a:1': answerOf('a:1', 'member2:address=b:1,role=replica,reachable=0,in_sync=0'), 'b:1': 'Connection refused' }, ['the replica b:1 does not answer']],
   ['answers the primary only', { 'b:1': 'Connection refused' }, ['b:1 cannot be asked from here: Connection refused']],
