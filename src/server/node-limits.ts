@@ -1,10 +1,15 @@
 /** Takes back what the configuration asks for and this Node cannot do, or a witness does not need. */
+import type { Config } from '../config/config.ts';
 import type { ConfigValues } from '../config/options.ts';
 import { canHandOverSockets } from '../socket/can-hand-over.ts';
 
-/** A witness holds no data, so it may share its configuration with the members that do. Changes `values`, before any thread has started. */
-export function fitToWitness(values: ConfigValues): void {
-  if (values.witness) Object.assign(values, { 'shards': 1, 'io-threads': 1, 'appendonly': false, 'save': [], 'cold-directory': '' } satisfies Partial<ConfigValues>);
+/** A witness holds no data, so it may share its configuration with the members that do. Called before any thread has started. */
+export function fitToWitness(config: Config): void {
+  if (!config.values.witness) return;
+  Object.assign(config.values, { 'shards': 1, 'io-threads': 1, 'appendonly': false, 'save': [], 'cold-directory': '' } satisfies Partial<ConfigValues>);
+  config.onChange(['appendonly', 'save'], ({ appendonly, save }) => {
+    if (appendonly || save.length > 0) throw new Error('A witness holds no data');
+  });
 }
 
 /** Changes `values`, before any thread has started. Returns warnings for the log. */

@@ -23,7 +23,7 @@ type RunCommandLine = Extract<CommandLine, { action: 'run' }>;
 export async function serve(commandLine: RunCommandLine): Promise<void> {
   let standardInput: Uint8Array | undefined;
   const { config, warnings } = loadConfig(commandLine, () => (standardInput = readFileSync(0)));
-  fitToWitness(config.values);
+  fitToWitness(config);
   const { daemonize, dir, shards, supervised } = config.values;
   if (daemonize && findSupervisor(supervised, process.env) === 'no' && !takeDaemonMark()) {
     await startDaemon(standardInput);

@@ -4,6 +4,7 @@ import { Redis } from 'ioredis';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startGroup } from '../../src/testing/library.ts';
 import type { TestGroup, TestServer } from '../../src/testing/library.ts';
+import { firstFrame } from '../support/live-frames.ts';
 import { until } from '../support/until.ts';
 
 let group: TestGroup;
@@ -71,6 +72,9 @@ test('clocks move and stand still while members still fail over', async () => {
 
 test('the witness has had no thread for its shard, and no data files', async () => {
   const witness = group.nodes[2]!;
+  await expect(witness.command('CONFIG', 'SET', 'appendonly', 'yes')).rejects.toThrow('A witness holds no data');
+  const frame = await firstFrame(witness.httpPort, undefined, `default:${witness.httpToken}`);
+  expect(frame.figures.group.members).toMatchObject([{}, {}, { role: 'witness', condition: 'votes' }]);
   const [, dir] = await witness.command('CONFIG', 'GET', 'dir') as string[];
   expect(readdirSync(dir!).filter((name) => /append|\.rdb$/.test(name))).toEqual([]);
   expect(await witness.command('INFO', 'shards')).toMatch(/^shard0:.*heap_used_bytes=0,/m);

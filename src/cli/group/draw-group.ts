@@ -17,9 +17,9 @@ export function drawGroup(status: GroupStatus, { width, paint }: Pick<Terminal, 
 }
 
 function headLine({ name, isWell, primary, members, epoch }: GroupStatus): Part[] {
-  const [style, words] = isWell ? ['green', 'ok'] as const : primary === null ? ['red', 'down'] as const : ['yellow', 'ok, see below'] as const;
+  const [style, words] = isWell ? ['green', 'ok'] as const : primary === null ? ['red', 'down'] as const : ['yellow', 'degraded'] as const;
   const copies = members.filter(({ role }) => role !== 'witness');
-  const facts = [name, plural(members.length, 'member'), `${copies.filter(({ isInSync }) => isInSync).length} of ${copies.length} copies in sync`, `epoch ${epoch}`];
+  const facts = [name, plural(members.length, 'member'), `${copies.filter(({ isReachable, isInSync }) => isReachable && isInSync).length} of ${copies.length} copies in sync`, `epoch ${epoch}`];
   return [[style, '●'], ' Group ', [style, words], ['dim', ` · ${facts.join(' · ')}`]];
 }
 

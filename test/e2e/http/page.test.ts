@@ -33,6 +33,12 @@ test('the page and its files come from the node alone, and may run no other scri
   expect((await ask(server.httpPort, '/page/../page.js')).status).not.toBe(200);
 });
 
+test('watching the page causes no errors outside a cluster', async () => {
+  const before = await server.command('INFO', 'errorstats');
+  await firstFrame(server.httpPort);
+  expect(await server.command('INFO', 'errorstats')).toBe(before);
+});
+
 test('links from other sites lead to the page, the metrics and the health checks, and to no command', async () => {
   const headers = { 'sec-fetch-site': 'cross-site', 'sec-fetch-mode': 'navigate', 'sec-fetch-dest': 'document' };
   const paths = ['/', '/?from=alarm', '/metrics', '/health/ready?primary', '/dbsize', '/page/live'];

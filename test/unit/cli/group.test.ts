@@ -63,6 +63,11 @@ test('a group that is well is drawn as its primary sees it', () => {
   ]);
 });
 
+test('a member that has died in sync is not counted as a copy', () => {
+  const status = statusWith({ 'a:1': answerOf('a:1', 'member2:address=b:1,role=replica,reachable=0,in_sync=1') });
+  expect(drawGroup(status, { width: 100, paint: (_, text) => text })[0]).toBe('● Group degraded · shop · 3 members · 1 of 2 copies in sync · epoch 2');
+});
+
 test('a server that has not been added yet is told so', () => {
   expect(statusWith({ 'c:1': answerOf('d:1') })).toMatchObject({ isWell: false, problems: ["d:1 is not among the group's members"] });
 });
