@@ -13,6 +13,7 @@ export function reasonOf(error: unknown): string {
 /** Returns why a node that the user has named could not be asked, with the likely mistake. */
 export function firstContactReason(error: unknown, isTls: boolean): string {
   const reason = reasonOf(error);
+  if (reason.includes('certificate required')) return "it wants a client's certificate: add --cert and --key";
   if (reason.includes('got "H" as reply type')) return 'this is an HTTP port; name the port for Redis clients';
   if (!isTls && /connection (was closed|reset)|got "\\u0015"/i.test(reason)) return `${reason}; if the port speaks TLS, add --tls`;
   return isTls && /nothing came|wrong version/.test(reason) ? `${reason}; if the port does not speak TLS, leave out --tls` : reason;

@@ -2,16 +2,19 @@
 import type { GroupMember, GroupState } from './group-state.ts';
 import type { Level, Problem } from './problem.ts';
 
+const memberCountMin = 3;
+
 export function groupProblems(group: GroupState): Problem[] {
-  return [primaryProblem(group), ...group.members.map((member) => memberProblem(member, group))].filter((found) => found !== false);
+  return [primaryProblem(group), sizeProblem(group), ...group.members.map((member) => memberProblem(member, group))].filter((found) => found !== false);
 }
 
-function primaryProblem({ state, error, members }: GroupState): Problem | false {
+function primaryProblem({ state, error }: GroupState): Problem | false {
   if (state === 'electing') return problem('group-electing', 'down', 'the group has no primary', `Commands wait for an election, and then get: ${error}`);
-  const reachedCount = members.filter(({ isReachable }) => isReachable).length;
-  return state === 'no-majority' && problem(
-    'group-no-majority', 'down', 'no majority of the group answers', `This member reaches ${reachedCount} of ${members.length}, itself included. Clients get: ${error}`,
-  );
+  return state === 'no-majority' && problem('group-no-majority', 'down', 'this member has no majority that can vote', `Clients get: ${error}`);
+}
+
+function sizeProblem({ members }: GroupState): Problem | false {
+  return members.length < memberCountMin && problem('group-too-small', 'warning', 'the group has too few members to survive a failure', 'It needs three: add one.');
 }
 
 function memberProblem({ address, role, condition, lagBytes }: GroupMember, { primary }: GroupState): Problem | false {

@@ -42,6 +42,12 @@ export function healthOf({ info, cluster }: HealthFacts): Health {
   };
 }
 
+/** Finds why the node serves no clients, or is a replica that does not keep up: without a link to its primary, or out of sync in its group. */
+export function findLag(facts: HealthFacts): Problem | undefined {
+  const myself = groupStateOf(fieldsOf(facts.info))?.myself;
+  return healthOf(facts).problems.find(({ level, code, nodeId }) => level === 'down' || code === 'primary-link-down' || (code === 'member-not-in-sync' && nodeId === myself));
+}
+
 export function worstFirst(problems: readonly Problem[]): Problem[] {
   return problems.toSorted((a, b) => levels.indexOf(a.level) - levels.indexOf(b.level));
 }

@@ -21,7 +21,7 @@ import { LivePage } from './live/page.ts';
 import { answerPageCommands } from './live/page-commands.ts';
 import { isBeyondOtherSites, refusalOfSite } from './other-sites.ts';
 import { awaitTurn } from './pipelining.ts';
-import { whyNotReady } from './readiness.ts';
+import { whyNotInSync, whyNotReady } from './readiness.ts';
 import { makeRequestServer } from './request-server.ts';
 import { sendText } from './send-body.ts';
 
@@ -107,8 +107,8 @@ export class HttpDoor {
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const [path, query] = splitUrl(request.url!);
     if (path === '/health/live') answerText(response, 'ok\n');
-    else if (path === '/health/ready') {
-      const reason = await whyNotReady(this.#host, new URLSearchParams(query).has('primary'));
+    else if (path === '/health/ready' || path === '/health/in-sync') {
+      const reason = await (path === '/health/in-sync' ? whyNotInSync(this.#host) : whyNotReady(this.#host, new URLSearchParams(query).has('primary')));
       answerText(response, `${reason || 'ok'}\n`, reason === '' ? 200 : 503);
     } else if (path === '/metrics') {
       await this.#asClient(request, (client) => this.#sendMetrics(client, response));

@@ -2,13 +2,18 @@
  * Tells supervisors whether clients can be sent to the node. They go on reading from a replica that has lost its primary, unless the
  * question asks for the link too.
  */
-import { type HealthFacts, healthOf, healthSections } from '../health/health.ts';
+import { findLag, type HealthFacts, healthOf, healthSections } from '../health/health.ts';
 import type { HttpHost } from './http-host.ts';
 
 /** Resolves with why the node is not ready for clients; '' if it is. */
 export async function whyNotReady(host: HttpHost, needsPrimary: boolean): Promise<string> {
   const { problems } = healthOf(await healthFacts(host, healthSections));
   return problems.find(({ level, code }) => level === 'down' || (needsPrimary && code === 'primary-link-down'))?.summary ?? '';
+}
+
+/** Resolves with why the node is not ready, or lacks data that it should have; '' if the next node of a rolling restart can be stopped. */
+export async function whyNotInSync(host: HttpHost): Promise<string> {
+  return findLag(await healthFacts(host, healthSections))?.summary ?? '';
 }
 
 /** Asks for what decides the node's health, with these sections of INFO. None of it waits for a shard. */

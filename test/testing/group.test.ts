@@ -19,7 +19,7 @@ afterAll(async () => {
   await group.stop();
 });
 
-const readiness = async (node: TestServer): Promise<string> => await (await fetch(`${node.httpUrl}/health/ready`)).text();
+const readiness = async (node: TestServer, probe = 'ready'): Promise<string> => await (await fetch(`${node.httpUrl}/health/${probe}`)).text();
 /** A busy machine may cause an election at any time, which a command may not outlast. */
 const valueOf = (key: string): Promise<string | null> => until('a reply comes', () => redis.get(key).then((value) => [value], () => undefined)).then(([value]) => value!);
 const write = (...words: [string, ...string[]]): Promise<unknown> => until('a write is taken', () => redis.call(...words).catch(() => undefined));
@@ -50,10 +50,11 @@ test('a primary that is cut off is not ready, and the others go on', async () =>
   await group.cut(first);
   const second = await group.primary();
   expect(second).not.toBe(first);
-  expect(await readiness(first)).toBe('no majority of the group answers\n');
+  await until('it says why', async () => await readiness(first) === 'this member has no majority that can vote\n');
+  expect(await readiness(first, 'in-sync')).not.toBe('ok\n');
   await until('the new primary is ready', async () => await readiness(second) === 'ok\n');
   await group.heal();
-  await until('the former primary is ready', async () => await readiness(first) === 'ok\n');
+  await until('the former primary is in sync', async () => await readiness(first, 'in-sync') === 'ok\n');
   await expect(first.command('DEBUG', 'PARTITION', 'nobody:1')).rejects.toThrow('Unknown node nobody:1');
 });
 

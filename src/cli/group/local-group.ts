@@ -38,7 +38,9 @@ async function untilWell(nodes: readonly LocalNode[], signal: AbortSignal): Prom
   for (const endMs = performance.now() + wellMsMax; ; await delay(askAgainMs, undefined, { signal })) {
     const status = await collectGroup(nodes.map((node) => ({ address: node, access: node.access })));
     const own = status.members.filter(({ address }) => addresses.has(address));
-    if (status.isWell || (status.primary !== null && own.length < status.members.length && own.every(({ isReachable }) => isReachable))) return status;
+    // Once members have been added or removed, being well may depend on more than this directory.
+    const hasChanged = own.length < Math.max(status.members.length, nodes.length);
+    if (status.isWell || (hasChanged && status.primary !== null && own.every(({ isReachable }) => isReachable))) return status;
     if (performance.now() > endMs) throw new CommandError(`the group is not well after ${wellMsMax / 1000} s:\n    ${status.problems.join('\n    ')}`);
   }
 }

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { GroupView, MemberView } from '../../../src/commands/call/group.ts';
 import { groupStateOf } from '../../../src/health/group-state.ts';
-import { healthOf } from '../../../src/health/health.ts';
+import { findLag, healthOf } from '../../../src/health/health.ts';
 import { fieldsOf } from '../../../src/health/info-fields.ts';
 import { Exposition } from '../../../src/http/metrics/exposition.ts';
 import { addInfo } from '../../../src/http/metrics/info-metrics.ts';
@@ -40,6 +40,7 @@ test.each<[string, Partial<GroupView>, string[]]>([
   ['a witness that is gone', { members: [primary, replica, { ...witness, ...gone }] }, ['warning member-unreachable']],
   ['a replica that catches up', { members: [primary, { ...replica, isInSync: false }, witness] }, ['warning member-not-in-sync']],
   ['a replica that is never waited for', { members: [primary, { ...replica, isInSync: false, isEligible: false }, witness] }, []],
+  ['two members', { members: [primary, replica] }, ['warning group-too-small']],
   ['an election', { state: 'electing', primary: undefined, members: [{ ...primary, ...gone }, replica, witness] }, ['down group-electing', 'warning member-unreachable']],
   ['no majority', alone, ['down group-no-majority', 'warning member-unreachable', 'warning member-unreachable']],
 ])('the health of a member that sees %s', (_, change, expected) => {
@@ -47,6 +48,14 @@ test.each<[string, Partial<GroupView>, string[]]>([
   const health = healthOf({ info: `${infoOf(change, 'group')}master_link_status:down\r\n` });
   expect(health.problems.map(({ level, code }) => `${level} ${code}`)).toEqual(expected);
   expect(health.isReady).toBe(change.state === undefined);
+});
+
+test('a rolling restart waits for the replica that catches up, and for an election', () => {
+  const members = [primary, { ...replica, isInSync: false }, witness];
+  const lagOf = (change: Partial<GroupView>): string | undefined => findLag({ info: infoOf({ members, ...change }, 'group') })?.code;
+  expect(members.map(({ name }) => lagOf({ me: name }))).toEqual([undefined, 'member-not-in-sync', undefined]);
+  expect(lagOf(alone)).toBe('group-no-majority');
+  expect(findLag({ info: 'master_link_status:down' })?.code).toBe('primary-link-down');
 });
 
 function linesOf(change: Partial<GroupView>): string[] {
