@@ -19,7 +19,7 @@ export const brokenRules: Record<string, PastBug> = {
     patches: [['src/server/replication/round-keeper.ts', 'this.#rounds.voidBefore(Infinity);', 'if (this.#closed.length > 0) return this.release(Number.MAX_VALUE);']],
   },
   'replica-shows-what-is-not-committed': {
-    topology: 'group', faults: ['partition'], needs: (plan) => plan.readsReplicas && plan.nodeCount - plan.witnessCount > 3,
+    topology: 'group', faults: ['primary and one replica cut off'], needs: (plan) => plan.nodeCount === 5,
     patches: [['src/server/replication/sync-replica.ts', 'this.commitOffset = Number(commit);', 'this.commitOffset = Number.MAX_VALUE;']],
   },
   'replica-is-given-up-without-a-majority': {

@@ -55,6 +55,7 @@ export const faults: readonly Fault[] = [
   { name: 'one link cut', weight: 3, topologies: synchronous, play: cutLink },
   { name: 'stalled and cut off', weight: 4, topologies: synchronous, play: isolate },
   { name: 'primary killed while a replica is cut off', weight: 4, topologies: synchronous, play: killAhead },
+  { name: 'primary and one replica cut off', weight: 3, topologies: ['group'], play: splitOff },
   { name: 'BGSAVE', weight: 3, play: (scene) => inBackground(scene, 'BGSAVE') },
   { name: 'SAVE', weight: 1, play: save },
   { name: 'BGREWRITEAOF', weight: 5, play: (scene) => inBackground(scene, 'BGREWRITEAOF') },
@@ -254,6 +255,23 @@ function* killAhead({ world, pairs }: Scene): Task {
   primary.downMs = drawMs(world);
   primary.process?.end('kill -9');
   yield* end;
+}
+
+/** In a group of five the others elect without the write that these two have, so the replica must not show it. */
+function* splitOff({ world, pairs, isAlone }: Scene): Task {
+  const { primary, replica } = world.scheduler.pick(pairs);
+  const side = [primary, replica!];
+  const [{ endCount }, value, ms] = [world, String(world.nowMs), world.plan.timeoutMs * world.scheduler.spread(1.5, 4)];
+  let seen: unknown;
+  function* read(): Task {
+    yield* world.sleep(20);
+    seen = yield* replica!.ask(['READONLY'], ['GET', 'probe']);
+  }
+  const cuts = side.map((node) => cutFrom(world, node, world.nodes.filter((other) => !side.includes(other)), ms));
+  yield* world.all([...cuts, primary.ask(['SET', 'probe', value]), read()]);
+  if (seen !== value || !isAlone) return;
+  const kept = yield* primary.insist(['GET', 'probe']);
+  if (kept !== value && world.endCount === endCount) fail('acknowledged', `${replica!.name} has shown a write that is lost`);
 }
 
 function* cutFrom(world: World, { name, machine }: Node, others: readonly Node[], forMs: number): Task {
