@@ -86,6 +86,10 @@ export const pastBugs: Record<string, PastBug> = {
     fix: 'f9155bb7', topology: 'cluster', faults: ['slot moved whole', 'CLUSTER FAILOVER'],
     patches: [['src/cluster/migration/import-task.ts', "if (this.state === 'syncing') this.#answer('take', this.#aborted());", '']],
   },
+  'two-reloads-lose-a-write': {
+    topology: 'single', faults: ['DEBUG RELOAD'],
+    patches: [['src/commands/server/debug/debug.ts', 'if (door.loading) return call.fail(errors.loading); const isSaved', 'const isSaved']],
+  },
   'replica-gets-a-write-before-what-it-has-read': {
     fix: '607539ed', topology: 'single', faults: ['stalled thread'], needs: (plan) => plan.isWatched && plan.isChained,
     patches: [['src/door/shards/batches.ts', '(batch.isCrossed ? Trait.crossed : 0)', '(isMarked ? Trait.crossed : 0)']],

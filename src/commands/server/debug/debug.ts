@@ -86,6 +86,7 @@ function help({ reply }: DoorCall): void {
 async function loadLogs(call: DoorCall): Promise<void> {
   const { server: { config, door, persistence }, reply } = call;
   if (!config.values.appendonly) return call.fail(errors.noLogToLoad);
+  if (door.loading) return call.fail(errors.loading);
   door.loading = true;
   try {
     await persistence.reload();
@@ -105,6 +106,8 @@ async function reloadDump(call: DoorCall): Promise<void> {
   const { server: { door, persistence, logger }, reply } = call;
   const options = Array.from({ length: call.argc - 2 }, (_, i) => call.latin1(i + 2).toLowerCase());
   if (options.some((option) => !['merge', 'noflush', 'nosave'].includes(option))) return call.fail(debugErrors.reloadOptions);
+  // The end of the other load would let clients write between this snapshot and its load.
+  if (door.loading) return call.fail(errors.loading);
   const isSaved = !options.includes('nosave');
   let refusal: string = persistenceErrors.saveFailed;
   door.loading = true;
