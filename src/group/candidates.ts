@@ -36,10 +36,10 @@ function afterLoss(roster: Roster, heard: readonly Status[]): Candidates {
     if (silent.length > 0) return none(errors.notFormed(silent.join(', ')));
     return holders.length === 0 ? none(errors.onlyWitnesses) : some(ranked(holders, ({ hasKeys, isEligible }) => [Number(hasKeys), Number(isEligible)]).slice(0, 1), false);
   }
-  // Empty files may be new ones, so they count only if nobody has keys.
+  // Empty files may be new ones, so they count only once all members have said that they have no keys.
   const isEmptyRight = withKeys.length === 0;
   const hasLog = ({ name, isFromLog, hasKeys }: Status): boolean => isFromLog && listed.includes(name) && (hasKeys || isEmptyRight);
-  if (silent.length > 0 && isEmptyRight && !holders.some(hasLog)) return none(errors.nobodyInSync(silent));
+  if (silent.length > 0 && isEmptyRight) return none(errors.nobodyInSync(silent));
   const [best = ''] = ranked(holders, (status) =>
     [Number(hasLog(status)), status.offset, Number(status.hasKeys), Number(listed.includes(status.name)), Number(status.name === roster.primary)]);
   return listed.includes(best) ? some([best], true) : none(errors.needsForce(listed));
