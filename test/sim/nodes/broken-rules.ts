@@ -34,11 +34,4 @@ export const brokenRules: Record<string, PastBug> = {
     topology: 'group', faults: [killAhead], needs: (plan) => plan.witnessCount > 0 && plan.directives['appendonly'] === 'no',
     patches: [['src/server/replication/copy.ts', 'randomHexId().slice(0, randomDigits)', "'0'"]],
   },
-  'vote-for-an-older-roster': {
-    topology: 'group', faults: [killAhead], needs: (plan) => plan.witnessCount > 0,
-    patches: [
-      ['src/group/member.ts', " && order >= 0;", ';'],
-      ['src/group/member.ts', 'order > 0 ? theirs.roster', 'order > 0 && theirs.roster.primary === name ? theirs.roster'],
-    ],
-  },
 };

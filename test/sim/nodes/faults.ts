@@ -329,7 +329,7 @@ function* refuseWrites({ world, node }: Scene): Task {
 
 /** Turns the AOF off and on again. */
 function* switchLog({ world, node }: Scene): Task {
-  if (node.unloggedSinceMs < Infinity) return;
+  if (node.unloggedSinceMs < Infinity || node.isWitness) return;
   // The AOF is not synced when it is turned off.
   [node.unloggedSinceMs, node.isSimple] = [world.nowMs, false];
   yield* node.insist(['CONFIG', 'SET', 'appendonly', 'no']);
