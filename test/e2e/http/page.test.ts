@@ -33,18 +33,13 @@ test('the page and its files come from the node alone, and may run no other scri
   expect((await ask(server.httpPort, '/page/../page.js')).status).not.toBe(200);
 });
 
-test('watching the page causes no errors outside a cluster', async () => {
-  const before = await server.command('INFO', 'errorstats');
-  await firstFrame(server.httpPort);
-  expect(await server.command('INFO', 'errorstats')).toBe(before);
-});
-
 test('links from other sites lead to the page, the metrics and the health checks, and to no command', async () => {
   const headers = { 'sec-fetch-site': 'cross-site', 'sec-fetch-mode': 'navigate', 'sec-fetch-dest': 'document' };
   const paths = ['/', '/?from=alarm', '/metrics', '/health/ready?primary', '/dbsize', '/page/live'];
   expect(await Promise.all(paths.map(async (path) => (await ask(server.httpPort, path, { headers })).status))).toEqual([200, 200, 200, 200, 403, 403]);
 });
 
+// This is the first viewer: a later one is shown the result of the last scan.
 test('one large key among many is found, in any database, and the scan is no access to keys', async () => {
   await pageCommands(server.httpPort, [
     ['EVAL', "for i = 1, 30000 do redis.call('SET', 'key:' .. i, 'v') end", '0'],
@@ -56,6 +51,12 @@ test('one large key among many is found, in any database, and the scan is no acc
   expect(keys.largest[0]).toEqual({ db: 3, name: 'back\xfflog', isCut: false, type: 'list', bytes });
   expect(Object.fromEntries(keys.types.map(({ type, keyCount }: any) => [type, keyCount]))).toEqual({ list: 1, hash: 1, string: 30_001 });
   await pageCommands(server.httpPort, ['FLUSHDB'], { db: 3 });
+});
+
+test('watching the page causes no errors outside a cluster', async () => {
+  const before = await server.command('INFO', 'errorstats');
+  await firstFrame(server.httpPort);
+  expect(await server.command('INFO', 'errorstats')).toBe(before);
 });
 
 test('viewers are sent what their users may see', async () => {
