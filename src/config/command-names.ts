@@ -17,7 +17,7 @@ const coreNames = `
   mset msetex msetnx multi object persist pexpire pexpireat pexpiretime pfadd pfcount pfdebug pfmerge pfselftest ping
   psetex psubscribe psync pttl publish pubsub punsubscribe quit randomkey readonly readwrite rename renamenx replconf
   replicaof reset restore restore-asking role rpop rpoplpush rpush rpushx sadd saddex save scan scard script sdiff
-  sdiffcard sdiffstore select set setbit setex setnx setrange sexpire sexpireat sexpiretime shutdown sinter sintercard
+  sdiffcard sdiffstore select sentinel set setbit setex setnx setrange sexpire sexpireat sexpiretime shutdown sinter sintercard
   sinterstore sismember slaveof slowlog smembers smismember smove sort sort_ro spersist spexpire spexpireat
   spexpiretime spop spttl spublish srandmember srem sscan ssubscribe strlen sttl subscribe substr sunion sunioncard
   sunionstore sunsubscribe swapdb sync time touch trimslots ttl type unlink unsubscribe unwatch wait waitaof watch xack

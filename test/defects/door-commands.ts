@@ -21,7 +21,7 @@ const plain = [
   'PUBSUB CHANNELS', 'PUBSUB HELP', 'PUBSUB NUMPAT', 'PUBSUB NUMSUB a', 'PUBSUB SHARDCHANNELS', 'PUBSUB SHARDNUMSUB a', 'SAVE', 'BGSAVE', 'BACKUP SEAL', 'BACKUP ABORT',
   'BACKUP CLEANUP', 'PSYNC ? -1', 'SYNC', 'FAILOVER', 'DEBUG HELP', 'DEBUG ERROR x', 'DEBUG LOG x', 'DEBUG QUICKLIST-PACKED-THRESHOLD 0', 'DEBUG SET-ACTIVE-EXPIRE 1',
   'DEBUG STRINGMATCH-LEN 10 x', 'DEBUG PROTOCOL string', 'DEBUG PARTITION', 'CLIENT ACT-AS default x',
-  'CLIENT RELAY member 1 default name 0 2 0 0', 'SENTINEL MASTERS', 'GROUP ADD x', 'GROUP FAILOVER', 'GROUP HELP', 'GROUP REMOVE x', 'GROUP STATUS', 'GROUP TELL',
+  'CLIENT RELAY member 1 default name 0 2 0 0', 'GROUP ADD x', 'GROUP FAILOVER', 'GROUP HELP', 'GROUP REMOVE x', 'GROUP STATUS', 'GROUP TELL',
 ];
 
 const index = ['FT.DROPINDEX i', 'FT.CREATE i PREFIX 1 doc: SCHEMA t TEXT g TAG', 'HSET doc:1 t word g x'];
@@ -86,4 +86,4 @@ export const clusterCommands: readonly BrokenCommand[] = [
 ]);
 
 /** Commands that stop the clock or end the process, and those that load all data anew, which reloads.ts tries. */
-export const others: readonly string[] = [...refused, 'shutdown', 'debug loadaof', 'debug reload', 'debug segfault', 'debug advance-time', 'debug freeze-time'];
+export const others: readonly string[] = [...refused, 'sentinel', 'shutdown', 'debug loadaof', 'debug reload', 'debug segfault', 'debug advance-time', 'debug freeze-time'];
