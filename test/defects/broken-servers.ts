@@ -47,7 +47,7 @@ export async function startInCluster(): Promise<BrokenServer> {
     await until('the nodes have met', async () => String(await client.call('CLUSTER', 'SLOTS')).includes(id));
     client.close();
   }
-  const fill = filledWith({ PEER: String(peer.address.port), SELF, OTHER });
+  const fill = filledWith({ PEER: String(peer.address.port), BUS: busPort, SELF, OTHER });
   return { server, peer, fill: (command) => ({ state: ['CLUSTER SLOTS'], ...fill(command) }) };
 }
 
@@ -59,5 +59,5 @@ async function start(config: Readonly<Record<string, string>> = {}): Promise<Ser
 }
 
 function filledWith(names: Readonly<Record<string, string>>): (command: BrokenCommand) => BrokenCommand {
-  return (command) => JSON.parse(JSON.stringify(command).replaceAll(/PEER|SELF|OTHER/g, (name) => names[name]!)) as BrokenCommand;
+  return (command) => JSON.parse(JSON.stringify(command).replaceAll(/PEER|BUS|SELF|OTHER/g, (name) => names[name]!)) as BrokenCommand;
 }

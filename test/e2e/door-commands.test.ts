@@ -11,7 +11,7 @@ import { encodeCommand, type RespClient, type Word } from '../support/resp-clien
 import { connect, startTessera } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
 
-/** Arguments for commands that need some. `PORT` stands for the port of another server. */
+/** Arguments for commands that need some. `PORT` stands for the port of another server, and `BUS` for its claim, which no other test has as a bus port. */
 const argumentsOf: Readonly<Record<string, string>> = {
   'acl|delrole': 'nothing', 'acl|deluser': 'nobody', 'acl|dryrun': 'default get k', 'acl|getrole': 'something', 'acl|getuser': 'default',
   'acl|setrole': 'something +get', 'acl|setuser': 'somebody on',
@@ -19,7 +19,7 @@ const argumentsOf: Readonly<Record<string, string>> = {
   'client|no-evict': 'off', 'client|no-touch': 'off', 'client|pause': '5 write', 'client|reply': 'skip', 'client|setinfo': 'lib-name x',
   'client|setname': 'x', 'client|tracking': 'on', 'client|unblock': '1',
   'cluster|addslots': '1', 'cluster|addslotsrange': '2 3', 'cluster|count-failure-reports': 'ID', 'cluster|countkeysinslot': '1', 'cluster|delslots': '1',
-  'cluster|delslotsrange': '2 3', 'cluster|failover': 'force', 'cluster|forget': 'ID', 'cluster|keyslot': 'k', 'cluster|meet': '127.0.0.1 PORT',
+  'cluster|delslotsrange': '2 3', 'cluster|failover': 'force', 'cluster|forget': 'ID', 'cluster|keyslot': 'k', 'cluster|meet': '127.0.0.1 PORT BUS',
   'cluster|migrateslots': 'slotsrange 5 6 node ID', 'cluster|migration': 'cancel all', 'cluster|replicas': 'ID', 'cluster|replicate': 'ID',
   'cluster|set-config-epoch': '1', 'cluster|setslot': '7 stable', 'cluster|slaves': 'ID', 'cluster|slot-stats': 'slotsrange 1 2', 'cluster|syncslots': 'ack',
   'command|getkeys': 'get k', 'command|getkeysandflags': 'get k', 'commandlog|get': '1 slow', 'commandlog|len': 'slow', 'commandlog|reset': 'slow',
@@ -110,7 +110,7 @@ function nameOf(id: number): string {
 }
 
 function wordsOf(name: string, otherPort: number): string[] {
-  const given = (argumentsOf[name] ?? '').replace('PORT', String(otherPort)).replace('ID', 'a'.repeat(40));
+  const given = (argumentsOf[name] ?? '').replace('PORT', String(otherPort)).replace('BUS', String(otherPort + 1)).replace('ID', 'a'.repeat(40));
   return [...name.split(/[| ]/), ...given.split(' ')].filter((word) => word !== '');
 }
 

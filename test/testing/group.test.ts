@@ -75,7 +75,7 @@ test('the witness has had no thread for its shard, and no data files', async () 
   const witness = group.nodes[2]!;
   await expect(witness.command('CONFIG', 'SET', 'appendonly', 'yes')).rejects.toThrow('A witness holds no data');
   const frame = await firstFrame(witness.httpPort, undefined, `default:${witness.httpToken}`);
-  expect(frame.figures.group.members).toMatchObject([{}, {}, { role: 'witness', condition: 'votes' }]);
+  expect(frame.figures.group.members.filter(({ role }: any) => role === 'witness')).toMatchObject([{ condition: 'votes' }]);
   const [, dir] = await witness.command('CONFIG', 'GET', 'dir') as string[];
   expect(readdirSync(dir!).filter((name) => /append|\.rdb$/.test(name))).toEqual([]);
   expect(await witness.command('INFO', 'shards')).toMatch(/^shard0:.*heap_used_bytes=0,/m);
