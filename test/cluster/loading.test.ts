@@ -122,3 +122,14 @@ describe('a cluster node that loads', () => {
     expect(await isListening(busPort)).toBe(true);
   });
 });
+
+test('a node claims only the slots of its keys, also if the first value has made its shard grow', async () => {
+  const alone = await startTessera({ shards: 2 });
+  const writer = await connect(alone);
+  await writer.call('EVAL', "for i = 1, 20 do redis.call('RPUSH', 'a', string.rep('x', 1000000) .. i) end", '0');
+  await writer.call('SAVE');
+  await alone.kill();
+  const node = await startTessera({ shards: 2, dir: alone.dir, config: { 'cluster-enabled': 'yes' } });
+  servers.push(node);
+  expect(await (await connect(node)).call('CLUSTER', 'INFO')).toContain('cluster_slots_assigned:1\r\n');
+});

@@ -157,7 +157,10 @@ export class ShardPool {
   }
 
   slotKeyCount(slot: number): number {
-    return this.keyspaces[slot % this.keyspaces.length]!.slotKeyCount(0, slot);
+    const keyspace = this.keyspaces[slot % this.keyspaces.length]!;
+    // The counts may lie in memory that another thread has added, even between these two lines.
+    keyspace.arena.refresh();
+    return keyspace.slotKeyCount(0, slot) ?? 0;
   }
 
   get usedBytes(): number {
