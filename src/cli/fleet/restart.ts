@@ -151,8 +151,8 @@ async function promote(fleet: Fleet, node: Member): Promise<Member[]> {
     if (stale !== undefined) return stale;
     if (performance.now() - askedMs > failOverAgainMs) {
       askedMs = performance.now();
-      // It may have been elected since the look.
-      await fleet.call(now, 'CLUSTER', 'FAILOVER').catch(ignoring(/FAILOVER to a replica/));
+      // It may have been elected since the look. Or its bus link to a primary that has just started is not up yet, and it is asked again.
+      await fleet.call(now, 'CLUSTER', 'FAILOVER').catch(ignoring(/FAILOVER to a replica|Master is down or failed/));
     }
     return `${node.name} has not taken over the slots yet`;
   });
