@@ -168,8 +168,8 @@ export class Member {
     const votes = role === 'candidate' && theirs.epoch === epoch && former === '' && order >= 0;
     if (!votes && order <= 0 && epoch === own.epoch) return;
     if (isPrimary(this.role)) this.#parts.logger.warning(`This member is no longer the primary: ${name} is in epoch ${epoch}`);
-    // A candidate gets a timeout to win, and a winner that only others have told of gets one to be heard.
-    const waitedTicks = votes || theirs.roster.epoch > own.roster.epoch ? -timeoutTicks : Math.min(0, this.#waitedTicks);
+    // A candidate gets a timeout to win, also one that only others have told of, and a winner gets one to be heard.
+    const waitedTicks = votes || epoch > own.epoch || theirs.roster.epoch > own.roster.epoch ? -timeoutTicks : Math.min(0, this.#waitedTicks);
     this.#stepDown();
     this.#successor = '';
     this.#waitedTicks = waitedTicks;
