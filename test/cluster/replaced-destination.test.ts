@@ -1,6 +1,8 @@
-/** A replica that takes the place of an import's destination has copies of the keys, which may be deleted before the slots come again. */
+/** What an import that has failed leaves behind, on a connection or on a replica of its destination, does not get into the next one. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { encodeRequest } from '../../src/protocol/encode-request.ts';
+import type { RespClient } from '../support/resp-client.ts';
+import { connect } from '../support/start-server.ts';
 import { migrate } from './migration-support.ts';
 import { MixedCluster } from './mixed-cluster.ts';
 import type { ClusterMember } from './mixed-cluster.ts';
@@ -30,6 +32,24 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await cluster?.stop();
+});
+
+test('what is left on the connection of a failed attempt is not applied to the next', async () => {
+  const id = 'b'.repeat(40);
+  const [earlier, later] = [await connect(destination.server), await connect(destination.server)];
+  const say = async (client: RespClient, word: string, ...words: readonly (string | number | Uint8Array)[]) => String(await client.callRaw('CLUSTER', 'SYNCSLOTS', word, id, ...words));
+  const sourceId = await source.id();
+  expect(await say(earlier, 'ESTABLISH', sourceId, 0, 0)).toBe('+OK\r\n');
+  await say(earlier, 'ABORT', 'the other node is silent');
+  await destination.when('it begins anew', async () => await say(later, 'ESTABLISH', sourceId, 0, 0) === '+OK\r\n');
+
+  const refusal = '-ABORTED the task is not under way on this connection\r\n';
+  expect(await say(earlier, 'DATA', 0, encodeRequest('RPUSH', kept, 'twice'))).toBe(refusal);
+  expect(await say(earlier, 'TAKE', 9)).toBe(refusal);
+  earlier.close();
+  expect(await say(later, 'SYNC')).toBe('+OK\r\n');
+  later.close();
+  await destination.when('the import is over', async () => (await destination.client.callRaw('CLUSTER', 'INFO')).includes('migration_active_tasks:0'));
 });
 
 test('keys that were deleted after a failover during an import do not come back with the next one', async () => {

@@ -159,7 +159,7 @@ async function answerTo(call: DoorCall, migrations: SlotMigrations): Promise<Ans
   const word = call.latin1(FIRST).toLowerCase();
   const id = call.latin1(FIRST + 1);
   if (word === 'establish' && valkeyFields.has(id.toLowerCase())) return await establishFromValkey(call, migrations);
-  if (word === 'data' && call.argc === FIRST + 4) return await migrations.apply(id, call.int(FIRST + 2), call.bytes(FIRST + 3));
+  if (word === 'data' && call.argc === FIRST + 4) return await migrations.apply(call.session, id, call.int(FIRST + 2), call.bytes(FIRST + 3));
   if (word === 'establish' || word === 'request') {
     const ranges = migrations.readRanges(wordsFrom(call, FIRST + 3));
     if (typeof ranges === 'string' || ranges.length === 0) return undefined;

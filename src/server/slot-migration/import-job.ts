@@ -46,7 +46,7 @@ export class ImportJob {
   readonly #host: JobHost;
   readonly #clients = new Map<number, ReplayClient>();
   readonly #waiting: Waiting[] = [];
-  /** The session of the source. */
+  /** The session of the source. An attempt that has failed may have left commands on an earlier one, under the same id. */
   #session: Session | undefined;
   #startedMs = 0;
   #updatedMs: number;
@@ -99,7 +99,8 @@ export class ImportJob {
 
   /** Takes a message of the source. Resolves with the answer to it. */
   receive(session: Session, message: SourceMessage): Promise<Answer> {
-    this.#session = session;
+    if (linkOpeners.includes(message.kind)) this.#session = session;
+    else if (session !== this.#session) return Promise.resolve(outdated);
     const answer = new Promise<Answer>((resolve) => { this.#waiting.push({ to: message.kind, session, resolve }); });
     this.#run((nowMs, task) => {
       if (message.kind === 'establish') task.open(nowMs);
@@ -123,7 +124,8 @@ export class ImportJob {
   }
 
   /** Executes a piece of the source's stream. */
-  async apply(shard: number, bytes: Uint8Array): Promise<Answer> {
+  async apply(session: Session, shard: number, bytes: Uint8Array): Promise<Answer> {
+    if (session !== this.#session) return outdated;
     const { task } = this;
     if (task?.isReceiving !== true) return this.#aborted();
     let client = this.#clients.get(shard);
@@ -134,7 +136,7 @@ export class ImportJob {
       if (lack !== undefined) throw new Error(lack);
       await client.feed(bytes);
     } catch (error) {
-      this.#run((_, current) => current.broken((error as Error).message));
+      if (this.task === task) this.giveUp((error as Error).message);
     }
     return task.isReceiving ? { kind: 'ok' } : this.#aborted();
   }
@@ -339,6 +341,9 @@ export class ImportJob {
   }
 }
 
+/** What a source says first on a new link. */
+const linkOpeners: readonly SourceMessage['kind'][] = ['establish', 'outcome', 'done'];
+const outdated: Answer = { kind: 'aborted', reason: 'the task is not under way on this connection' };
 const retryMs = 1000;
 const askAgainMs = 3000;
 /** A source gives a sign of life each second. */

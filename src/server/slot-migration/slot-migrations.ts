@@ -201,9 +201,9 @@ export class SlotMigrations implements JobHost {
     return answer;
   }
 
-  apply(id: string, shard: number, bytes: Uint8Array): Promise<Answer> {
+  apply(session: Session, id: string, shard: number, bytes: Uint8Array): Promise<Answer> {
     const job = this.#imports.find((each) => each.id === id);
-    return job === undefined ? Promise.resolve({ kind: 'aborted', reason: 'no such task' }) : job.apply(shard, bytes);
+    return job === undefined ? Promise.resolve({ kind: 'aborted', reason: 'no such task' }) : job.apply(session, shard, bytes);
   }
 
   /** Begins a migration that the destination asks for. Returns the text of what speaks against it, if anything does. */

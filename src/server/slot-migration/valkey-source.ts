@@ -46,7 +46,7 @@ export class ValkeySource {
       for (let piece = this.#stream.next(); piece !== undefined; piece = this.#stream.next()) {
         const { length } = piece.bytes;
         if (piece.isQuestion) await this.#heed(Buffer.from(piece.bytes).toString('latin1').split('\r\n')[6]?.toUpperCase());
-        else await this.#expectOk(this.#job.apply(0, piece.bytes));
+        else await this.#expectOk(this.#job.apply(this.#session, 0, piece.bytes));
         this.#waitingBytes -= length;
         if (this.#waitingBytes <= waitingBytesMax) this.#session.connection.reading = true;
       }
