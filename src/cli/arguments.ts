@@ -31,6 +31,8 @@ export interface CreateRequest extends LocalPlan {
   readonly nodeCount: number;
   /** The number of replicas of each of them. */
   readonly replicaCount: number;
+  /** Whether a witness comes after them. */
+  readonly hasWitness: boolean;
   readonly basePort: number;
   /** The bus port of the first node. */
   readonly baseBusPort: number;
@@ -119,12 +121,13 @@ function parseCreate(words: readonly string[], directives: readonly string[]): C
       ...createOptions,
       nodes: { type: 'string', short: 'n', default: '3' },
       replicas: { type: 'string', short: 'r', default: '0' },
+      witness: { type: 'boolean', default: false },
       'bus-port': { type: 'string' },
     },
   }));
   const nodeCount = integer('--nodes', values.nodes, 1, nodeCountMax);
   const replicaCount = integer('--replicas', values.replicas, 0, Math.floor(nodeCountMax / nodeCount) - 1);
-  const portCount = nodeCount * (1 + replicaCount);
+  const portCount = nodeCount * (1 + replicaCount) + Number(values.witness);
   const basePortMax = portMax - portCount + 1;
   const busPort = values['bus-port'];
   const basePort = integer('--base-port', values['base-port'], 1, busPort === undefined ? basePortMax - busPortOffset : basePortMax);
@@ -132,7 +135,7 @@ function parseCreate(words: readonly string[], directives: readonly string[]): C
   if (Math.abs(basePort - baseBusPort) < portCount) {
     throw new UsageError(`--base-port and --bus-port are less than ${portCount} apart: each node needs one of both`);
   }
-  return { action: 'create', nodeCount, replicaCount, basePort, baseBusPort, ...localPlanOf(values, positionals, directives) };
+  return { action: 'create', nodeCount, replicaCount, hasWitness: values.witness, basePort, baseBusPort, ...localPlanOf(values, positionals, directives) };
 }
 
 function tlsFiles(isWanted: boolean, certFile: string | undefined, keyFile: string | undefined, caFile: string | undefined): TlsFiles | undefined {

@@ -7,6 +7,7 @@ import type { Health } from '../health/health.ts';
 import { isWitness } from './replies.ts';
 import type { NodeLine } from './replies.ts';
 import type { NodeFigures } from './node-figures.ts';
+import { restoreMarker } from './restore-marker.ts';
 import { countSlots, rangesOf, rangesText, slotsOutside } from './slot-ranges.ts';
 import type { SlotRange } from './slot-ranges.ts';
 
@@ -15,6 +16,7 @@ export type NodeAnswer = { readonly failure: string } | {
   readonly lines: readonly NodeLine[];
   /** The nodes of its shard that are in sync; undefined where replication is asynchronous. */
   readonly inSyncIds?: readonly string[] | undefined;
+  readonly hasRestoreMarker?: boolean;
   readonly figures: NodeFigures;
   readonly health: Health;
   readonly migrations: readonly {
@@ -92,6 +94,7 @@ export function viewCluster(collected: Collected): ClusterView {
     ...(slotsLost.length > 0 ? [`${slotsText(slotsLost)} ${countSlots(slotsLost) === 1 ? 'is' : 'are'} out of reach`] : []),
     ...(slotsWithoutNode.length > 0 ? [`no node has ${slotsText(slotsWithoutNode)}`] : []),
     ...disagreements(collected),
+    ...restoreProblem(collected),
     ...(state === 'fail' && nodes.every((node) => node.state === 'ok') && slotsWithoutNode.length === 0 ? ['the nodes have not found together yet'] : []),
   ];
   const slotsAssigned = SLOT_COUNT - countSlots(slotsWithoutNode);
@@ -140,6 +143,11 @@ function syncProblem({ id, address, primaryId, figures, isInSync }: NodeView, no
   }
   const isNeeded = isLost(primary) || primary.isInSync === false;
   return isNeeded && isInSync === false ? [`${address} is not in sync, so it cannot replace ${primary.address}; CLUSTER FAILOVER TAKEOVER gives up the writes that it lacks`] : [];
+}
+
+function restoreProblem({ answers }: Collected): string[] {
+  if (![...answers.values()].some((answer) => 'lines' in answer && answer.hasRestoreMarker === true)) return [];
+  return [`a restore has not finished, so keys may be missing: wait for it, run it again, or give it up with DEL ${restoreMarker}`];
 }
 
 function stateOf(flags: readonly string[], answer: NodeAnswer | undefined): NodeState {

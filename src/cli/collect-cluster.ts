@@ -8,8 +8,9 @@ import type { Access, Address, Client } from './connect.ts';
 import type { LocalNode } from './local-nodes.ts';
 import { figuresOf } from './node-figures.ts';
 import { firstContactReason, reasonOf } from './reason.ts';
-import { isMyself, parseInfo, parseMigrations, parseNodeLines } from './replies.ts';
+import { inSyncIdsIn, isMyself, parseInfo, parseMigrations, parseNodeLines } from './replies.ts';
 import type { NodeLine } from './replies.ts';
+import { restoreMarker, restoreMarkerSlot } from './restore-marker.ts';
 import { CommandError } from './usage.ts';
 
 /** A node that is asked for the list of all others. */
@@ -81,8 +82,11 @@ async function answersOf(client: Client): Promise<NodeAnswer> {
     client.call('CLUSTER', 'GETSLOTMIGRATIONS').catch(() => null),
   ]);
   const health = healthOf({ info, cluster: { info: clusterInfo, nodes } });
-  const inSyncIds = parseInfo(clusterInfo).get('cluster_in_sync')?.split(',');
-  return { lines: parseNodeLines(nodes), inSyncIds, figures: figuresOf(parseInfo(info)), health, migrations: parseMigrations(migrations) };
+  const [lines, figures] = [parseNodeLines(nodes), figuresOf(parseInfo(info))];
+  const mayHaveMarker = figures.keys > 0 && lines.find(isMyself)?.slots.some(({ start, end }) => start <= restoreMarkerSlot && restoreMarkerSlot <= end) === true;
+  // This comes last and may fail, since the user may not read keys, or the node may be too busy to.
+  const hasRestoreMarker = mayHaveMarker && await client.call('GET', restoreMarker).catch(() => null) !== null;
+  return { lines, inSyncIds: inSyncIdsIn(clusterInfo), hasRestoreMarker, figures, health, migrations: parseMigrations(migrations) };
 }
 
 export function seedName(address: Address): string {

@@ -8,7 +8,7 @@ import { Client } from './connect.ts';
 import type { LocalNode } from './local-nodes.ts';
 import { nodeFailure } from './node-failure.ts';
 import { reasonOf } from './reason.ts';
-import { parseInfo, parseNodeLines } from './replies.ts';
+import { inSyncIdsIn, parseInfo, parseNodeLines } from './replies.ts';
 import { evenRanges, rangesText } from './slot-ranges.ts';
 
 const askAgainMs = 20;
@@ -31,8 +31,8 @@ interface Dissent {
   readonly opinion: string;
 }
 
-/** Forms the cluster. The first `primaryCount` nodes share the slots; the others become their replicas in turn. */
-export async function formCluster(nodes: readonly LocalNode[], signal: AbortSignal, primaryCount = nodes.length): Promise<void> {
+/** Forms the cluster. The first `primaryCount` nodes share the slots; the others become their replicas in turn, except a witness, which is the last. */
+export async function formCluster(nodes: readonly LocalNode[], signal: AbortSignal, primaryCount = nodes.length, hasWitness = false): Promise<void> {
   const ranges = evenRanges(primaryCount);
   await withMembers(nodes, async (members) => {
     await Promise.all(members.map(async (member, index) => {
@@ -47,9 +47,9 @@ export async function formCluster(nodes: readonly LocalNode[], signal: AbortSign
   if (nodes.length === primaryCount) return;
   await withMembers(nodes, async (members) => {
     const ids = await Promise.all(members.slice(0, primaryCount).map((member) => order(member, 'CLUSTER', 'MYID')));
-    const replicas = members.slice(primaryCount);
+    const replicas = members.slice(primaryCount, hasWitness ? -1 : undefined);
     for (const [index, replica] of replicas.entries()) await order(replica, 'CLUSTER', 'REPLICATE', ids[index % primaryCount]!);
-    await untilAll(nodes, signal, async () => await findLagging(replicas));
+    await untilAll(nodes, signal, async () => await findLagging(replicas) ?? (hasWitness ? await findMiscount(members, primaryCount) : undefined));
   });
   await untilAgreed(nodes, signal);
 }
@@ -105,11 +105,23 @@ async function untilAll(nodes: readonly LocalNode[], signal: AbortSignal, find: 
   }
 }
 
-/** Finds a replica that does not have its primary's data yet. */
+/** Finds a replica that does not have its primary's data yet, or is still to be counted as in sync. */
 async function findLagging(replicas: readonly Member[]): Promise<Dissent | undefined> {
   for (const member of replicas) {
     const info = parseInfo(await order(member, 'INFO', 'replication'));
     if (info.get('master_link_status') !== 'up') return { node: member.node, opinion: 'has not got the data of its primary yet' };
+    const isOutOfSync = inSyncIdsIn(await order(member, 'CLUSTER', 'INFO'))?.includes(await order(member, 'CLUSTER', 'MYID')) === false;
+    if (isOutOfSync && (await order(member, 'CONFIG', 'GET', 'sync-eligible')).endsWith('yes')) return { node: member.node, opinion: 'is not in sync yet' };
+  }
+  return undefined;
+}
+
+/** Finds a node that does not count the witness among the voters yet. The replicas of a single primary vote too. */
+async function findMiscount(members: readonly Member[], primaryCount: number): Promise<Dissent | undefined> {
+  const voterCount = primaryCount === 1 ? members.length : primaryCount + 1;
+  for (const member of members) {
+    const counted = Number(parseInfo(await order(member, 'CLUSTER', 'INFO')).get('cluster_voters') ?? primaryCount);
+    if (counted !== voterCount) return { node: member.node, opinion: `counts ${counted} of ${voterCount} voters` };
   }
   return undefined;
 }

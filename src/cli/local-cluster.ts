@@ -10,18 +10,23 @@ import { startStopped } from './start-nodes.ts';
 import { tableLines } from './table.ts';
 import type { Terminal } from './terminal.ts';
 
-/** A cluster with fewer primaries than these has no majority left to declare one of them failed. */
+/** A cluster with fewer primaries than these, and without a witness, has no majority left to declare one of them failed. */
 const nodeCountForMajority = 3;
 
 export async function createCluster(request: CreateRequest, terminal: Terminal): Promise<void> {
-  const { nodeCount, replicaCount, basePort, baseBusPort } = request;
-  const places = Array.from({ length: nodeCount * (1 + replicaCount) }, (_, index) => ({ port: basePort + index, busPort: baseBusPort + index }));
+  const { nodeCount, replicaCount, hasWitness, basePort, baseBusPort } = request;
+  const copyCount = nodeCount * (1 + replicaCount);
+  const places = Array.from({ length: copyCount + Number(hasWitness) }, (_, index) => ({
+    port: basePort + index, busPort: baseBusPort + index, isWitness: index === copyCount,
+  }));
   await createNodes('cluster', request, places, terminal, async (nodes, signal, pids) => {
     terminal.say('Joining them, and waiting until all agree');
-    await formCluster(nodes, signal, nodeCount);
-    return ['', ...nodeTable(nodes, nodeCount, pids, terminal)];
+    await formCluster(nodes, signal, nodeCount, hasWitness);
+    return ['', ...nodeTable(nodes, request, pids, terminal)];
   });
-  if (nodeCount < nodeCountForMajority) terminal.say('\nWith fewer than 3 nodes there is no majority that could tell that one has failed.');
+  if (nodeCount < nodeCountForMajority && !hasWitness) {
+    terminal.say('\nWith fewer than 3 nodes there is no majority that could tell that one has failed. --witness adds a vote.');
+  }
 }
 
 export async function startCluster(dir: string, terminal: Terminal): Promise<void> {
@@ -32,9 +37,12 @@ export async function startCluster(dir: string, terminal: Terminal): Promise<voi
   });
 }
 
-function nodeTable(nodes: readonly LocalNode[], primaryCount: number, pids: readonly number[], { width, paint }: Terminal): string[] {
-  const ranges = evenRanges(primaryCount);
-  const share = (index: number): string => (index < primaryCount ? rangesText([ranges[index]!]) : `replica of ${nodes[index % primaryCount]!.port}`);
+function nodeTable(nodes: readonly LocalNode[], { nodeCount, hasWitness }: CreateRequest, pids: readonly number[], { width, paint }: Terminal): string[] {
+  const ranges = evenRanges(nodeCount);
+  const share = (index: number): string => {
+    if (index < nodeCount) return rangesText([ranges[index]!]);
+    return hasWitness && index === nodes.length - 1 ? 'witness' : `replica of ${nodes[index % nodeCount]!.port}`;
+  };
   const rows = nodes.map(({ host, port }, index) => [['bold', addressText(host, port)] as const, share(index), String(pids[index])]);
   return tableLines([{ title: 'NODE' }, { title: 'SLOTS' }, { title: 'PROCESS' }], rows, width, paint);
 }

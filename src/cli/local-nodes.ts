@@ -40,7 +40,8 @@ export interface LocalNode {
 export interface Place {
   readonly port: number;
   readonly busPort?: number;
-  readonly group?: { readonly ports: readonly number[]; readonly isWitness: boolean };
+  readonly group?: { readonly ports: readonly number[] };
+  readonly isWitness?: boolean;
 }
 
 export interface NodeConf extends Place {
@@ -60,11 +61,11 @@ const ownDirectives = [
   'port', 'tls-port', 'unixsocket', 'dir', 'pidfile', 'logfile', 'daemonize', 'shards', 'cluster-enabled', 'cluster-port', 'cluster-config-file',
   'cluster-announce-port', 'cluster-announce-tls-port', 'cluster-announce-bus-port', 'cluster-announce-client-port',
   'cluster-announce-client-tls-port', 'replica-announce-port', 'slave-announce-port',
-  'tls-cluster', 'tls-cert-file', 'tls-key-file', 'tls-ca-cert-file', 'group', 'witness',
+  'tls-cluster', 'tls-cert-file', 'tls-key-file', 'tls-ca-cert-file', 'group',
 ];
 
 export function nodeConfText(conf: NodeConf, directory: string): string {
-  const { port, httpPort, shardCount, tls, directives } = conf;
+  const { port, httpPort, shardCount, tls, directives, isWitness = false } = conf;
   const kind = conf.group === undefined ? 'cluster' : 'group';
   const given = directives.map((line) => splitWords(line) ?? []).filter(([name]) => name?.toLowerCase() !== 'http-port')
     .map((words) => words.map(quoteIfNeeded).join(' '));
@@ -77,7 +78,7 @@ ${portLines(port, tls)}${httpPort === undefined ? '' : `\nhttp-port ${httpPort}`
 bind 127.0.0.1
 shards ${shardCount}
 io-threads 1
-${membershipLines(conf)}
+${membershipLines(conf)}${isWitness ? '\nwitness yes' : ''}
 
 logfile ${logName}
 pidfile ${pidName}
@@ -85,7 +86,7 @@ ${given.length === 0 ? '' : `\n# Given for every node:\n${given.join('\n')}\n`}`
 }
 
 function membershipLines({ host = '127.0.0.1', busPort, group }: NodeConf): string {
-  if (group !== undefined) return `group ${group.ports.map((port) => addressText(host, port)).join(' ')}${group.isWitness ? '\nwitness yes' : ''}`;
+  if (group !== undefined) return `group ${group.ports.map((port) => addressText(host, port)).join(' ')}`;
   return `cluster-enabled yes\ncluster-port ${busPort}\n\n# On one machine nodes hear of each other quickly.\ncluster-node-timeout 2000`;
 }
 
@@ -101,6 +102,7 @@ function portLines(port: number, tls: TlsFiles | undefined): string {
 export function checkDirectives(directives: readonly string[]): ConfigValues {
   for (const line of directives) {
     const name = (splitWords(line)?.[0] ?? '').toLowerCase();
+    if (name === 'witness') throw new CommandError('witness cannot be given for every node: put --witness before the --');
     if (ownDirectives.includes(name)) throw new CommandError(`${name} cannot be given: create sets it, or it would have to differ between the nodes`);
   }
   return loadValues(undefined, directives);

@@ -24,6 +24,11 @@ export function parseNodeLines(text: string, clusterInfo = ''): NodeLine[] {
     .map((line) => (witnessIds.includes(line.id) ? { ...line, flags: [...line.flags, 'witness'] } : line));
 }
 
+/** Returns the ids of the in-sync nodes that CLUSTER INFO lists; undefined for a node without `sync-replication yes`. */
+export function inSyncIdsIn(clusterInfo: string): string[] | undefined {
+  return parseInfo(clusterInfo).get('cluster_in_sync')?.split(',');
+}
+
 export function isWitness({ flags }: NodeLine): boolean {
   return flags.includes('witness');
 }

@@ -16,8 +16,8 @@ export function failureText(error: unknown): string {
   return isKnown ? (error as Error).message : String((error as Error).stack);
 }
 
-export const clusterUsage = `Usage: tessera cluster create --dir DIR [--nodes 3] [--replicas 0] [--base-port 7000] [--shards N]
-                              [--tls …] [-- directives]
+export const clusterUsage = `Usage: tessera cluster create --dir DIR [--nodes 3] [--replicas 0] [--witness] [--base-port 7000]
+                              [--shards N] [--tls …] [-- directives]
        tessera cluster status HOST:PORT | --dir DIR
        tessera cluster stop --dir DIR
        tessera cluster start --dir DIR
@@ -25,6 +25,7 @@ export const clusterUsage = `Usage: tessera cluster create --dir DIR [--nodes 3]
 
 create   makes a cluster on this machine: a node on each port from the base port on, in DIR/<port>.
          The directives are for every node: -- --maxmemory 1gb --appendonly yes
+         With --sync-replication yes among them, a failover loses no acknowledged write.
          --http-port P among them gives the first node P, and the others the next ports.
 stop     stops the nodes of DIR; their files stay.
 start    starts the nodes of DIR that do not run.
@@ -42,6 +43,7 @@ Options of create:
   -d, --dir DIR        directory of the cluster; it must be empty, or not there yet
   -n, --nodes N        how many nodes share the slots, 1 to 100 (3)
   -r, --replicas N     how many replicas each of them has, which take its place when it fails (0)
+      --witness        one more node, which votes and holds no data: one or two primaries need it to fail over
   -p, --base-port P    client port of the first node; the others have the next ones (7000)
       --bus-port P     bus port of the first node (its client port + 10000)
       --shards N       shards of each node (the cores of this machine, divided among the nodes)
@@ -73,7 +75,7 @@ create    makes a group on this machine: a member on each port from the base por
           --http-port P among them gives the first member P, and the others the next ports.
 stop      stops the members of DIR; their files stay.
 start     starts the members of DIR that do not run.
-status    draws who leads, who is in sync, and the lag. Exit code 0: it is well, 1: it is not.
+status    draws who leads, who is in sync, and the lag. Exit code 0: it is healthy, 1: it is not.
 add       makes a server a member. Start it first, with a --group that names all members and itself.
 remove    takes a member out, also one that is gone.
 failover  has the primary hand its role to the member, or to any that is in sync.
@@ -83,7 +85,7 @@ Options of create:
   -n, --members N      3 or 5 (3)
       --witness        the last member votes and holds no data
   -p, --base-port P    port of the first member; the others have the next ones (7000)
-      --shards N       shards of each member (the cores of this machine, dealt out over the members)
+      --shards N       shards of each member (the cores of this machine, divided among the members)
       --tls            clients and members talk over TLS alone, with certificates that you have:
                        --tls-cert-file FILE --tls-key-file FILE --tls-ca-cert-file FILE
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { slotOfKey } from '../../src/base/slot-of-key.ts';
 import { countSlots } from '../../src/cli/slot-ranges.ts';
-import { runProgram } from '../e2e/cluster-command.ts';
+import { runProgram, tessera } from '../e2e/cluster-command.ts';
 import { commandsOf, samples } from '../families/samples.ts';
 import { library } from '../formats/dataset.ts';
 import { claimPort } from '../support/free-port.ts';
@@ -98,7 +98,9 @@ describe('backup and restore', () => {
     await flush();
     expect(await refusal('restore', [a.name, path], 'Loaded')).toContain('interrupted');
     expect((await missing(a, keys)).length).toBeGreaterThan(0);
+    expect(await tessera(['status', a.name])).toMatchObject({ code: 1, output: expect.stringContaining('a restore has not finished') });
     await succeeds('restore', [a.name, path]);
+    expect((await tessera(['status', a.name])).output).not.toContain('a restore has not finished');
     expect(await missing(a, keys)).toEqual([]);
     await client.set('key:1', 'newer');
     expect(await refusal('restore', [a.name, path])).toContain('the cluster has 200 keys');

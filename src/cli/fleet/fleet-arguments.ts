@@ -19,7 +19,7 @@ export type RemoveTask = { action: 'remove'; names: readonly string[] };
 export type RebalanceTask = { action: 'rebalance'; measure: Measure; tolerance: number; sampleMs: number };
 export type BackupTask = { action: 'backup'; path: string; replaces: boolean };
 export type RestoreTask = { action: 'restore'; path: string; existingKeys: 'refuse' | 'keep' | 'replace' };
-export type RestartTask = { action: 'restart'; allowsDowntime: boolean; startsOver: boolean };
+export type RestartTask = { action: 'restart'; allowsDowntime: boolean; isPrimariesFirst: boolean; startsOver: boolean };
 export type Task = AddTask | RemoveTask | RebalanceTask | BackupTask | RestoreTask | RestartTask;
 export type FleetAction = Task['action'];
 
@@ -39,11 +39,11 @@ const flag = { type: 'boolean' } as const;
 const sharedOptions = { ...accessOptions, dir: { ...text, short: 'd' }, 'dry-run': flag, json: flag, timeout: text } as const;
 const options = {
   ...sharedOptions, replica: { ...text, multiple: true }, of: text, by: text, threshold: text, seconds: text, replace: flag, keep: flag,
-  'allow-downtime': flag, 'start-over': flag,
+  'allow-downtime': flag, 'primaries-first': flag, 'start-over': flag,
 } as const;
 const ownOptions: Readonly<Record<FleetAction, readonly (keyof typeof options)[]>> = {
   add: ['replica', 'of'], remove: [], rebalance: ['by', 'threshold', 'seconds'], backup: ['replace'], restore: ['keep', 'replace'],
-  restart: ['allow-downtime', 'start-over'],
+  restart: ['allow-downtime', 'primaries-first', 'start-over'],
 };
 const secondsMax = 86_400;
 
@@ -80,7 +80,7 @@ function taskOf(action: FleetAction, values: Values, words: readonly string[]): 
   const surplus = words[action === 'backup' || action === 'restore' ? 1 : 0];
   if (surplus !== undefined) throw new UsageError(`'${surplus}' is one word too many`);
   if (action === 'rebalance') return rebalanceTask(values);
-  if (action === 'restart') return { action, allowsDowntime: values['allow-downtime'] === true, startsOver: values['start-over'] === true };
+  if (action === 'restart') return restartTask(values);
   const [path = ''] = words;
   if (path === '') throw new UsageError(`${action} needs the directory of the backup, behind a member of the cluster: HOST:PORT BACKUP`);
   const { keep = false, replace = false } = values;
@@ -93,6 +93,11 @@ function addTask({ replica = [], of }: Values, words: readonly string[]): AddTas
   if (words.length + replica.length === 0) throw new UsageError('add needs the new nodes, behind a member of the cluster: HOST:PORT NEW… --replica NEW');
   if (of !== undefined && replica.length === 0) throw new UsageError('--of is for --replica');
   return { action: 'add', primaries: words.map(parseAddress), replicas: replica.map(parseAddress), primaryName: of };
+}
+
+function restartTask({ 'allow-downtime': allowsDowntime = false, 'primaries-first': isPrimariesFirst = false, 'start-over': startsOver = false }: Values): RestartTask {
+  if (isPrimariesFirst && !allowsDowntime) throw new UsageError("--primaries-first needs --allow-downtime: a primary's slots are not served while it restarts");
+  return { action: 'restart', allowsDowntime, isPrimariesFirst, startsOver };
 }
 
 function rebalanceTask({ by = 'memory', threshold, seconds }: Values): RebalanceTask {

@@ -31,13 +31,14 @@ Loads a backup into an empty cluster with any number of nodes. BACKUP is a direc
 
       --keep           the cluster may have keys; where the backup has the same key, the cluster's stays
       --replace        the cluster may have keys; where the backup has the same key, the backup's replaces it`,
-  restart: `CLUSTER [--allow-downtime] [--start-over]
+  restart: `CLUSTER [--allow-downtime [--primaries-first]] [--start-over]
 
 Stops one node after the other, replicas first, and waits until its supervisor has started it again and it has caught up. A primary
 hands its slots to a replica before, and takes them back afterwards. The nodes of --dir need no supervisor.
 
-      --allow-downtime  also restart primaries without a replica, whose slots are not served meanwhile
-      --start-over      restart all nodes, also those that an interrupted run has restarted`,
+      --allow-downtime   also restart primaries without a replica, whose slots are not served meanwhile
+      --primaries-first  restart each primary without a failover, and then its replicas: turns sync-replication on or off
+      --start-over       restart all nodes, also those that an interrupted run has restarted`,
 };
 
 export function fleetUsage(action: FleetAction): string {

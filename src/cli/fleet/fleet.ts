@@ -10,7 +10,7 @@ import { Client, isErrorReply, memberAccess, withClient } from '../connect.ts';
 import type { Access, Reply, Word } from '../connect.ts';
 import { figuresOf } from '../node-figures.ts';
 import { firstContactReason, reasonOf } from '../reason.ts';
-import { isMyself, parseInfo, parseNodeLines, parsePairs } from '../replies.ts';
+import { inSyncIdsIn, isMyself, parseInfo, parseNodeLines, parsePairs } from '../replies.ts';
 import type { NodeLine } from '../replies.ts';
 import { CommandError } from '../usage.ts';
 import type { HostPort } from './fleet-arguments.ts';
@@ -216,7 +216,8 @@ export class Fleet {
       const own = view.find(isMyself)!;
       if (own.id !== line.id) throw new Error('it has been reset');
       const { problems } = healthOf({ info: figures });
-      return { ...own, ...place, failure: undefined, view, info, figures: figuresOf(info), problems, isServing: state.includes('cluster_state:ok') };
+      const isServing = state.includes('cluster_state:ok');
+      return { ...own, ...place, failure: undefined, view, info, figures: figuresOf(info), problems, isServing, inSyncIds: inSyncIdsIn(state) };
     } catch (error) {
       // No wait cures a login that is wrong.
       if (isErrorReply(error) && /^(NOPERM|NOAUTH|WRONGPASS)/.test(error.message)) {

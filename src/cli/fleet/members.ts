@@ -27,6 +27,8 @@ export interface Member extends NodeLine {
   readonly problems: readonly Problem[];
   /** Whether it says that the cluster is ok. */
   readonly isServing: boolean;
+  /** The in-sync nodes of its shard; undefined without `sync-replication yes`. */
+  readonly inSyncIds?: readonly string[] | undefined;
 }
 
 /** The fewest characters of an id that name a node. */

@@ -13,6 +13,7 @@ import type { HostPort } from './fleet-arguments.ts';
 export interface Journal {
   readonly runIds: Readonly<Record<string, string>>;
   readonly primaryIds: readonly string[];
+  readonly isPrimariesFirst: boolean;
 }
 
 /** A journal that was not written for this long is from another occasion, and its nodes have to be restarted again. */
@@ -23,12 +24,13 @@ export function journalPath(addresses: readonly HostPort[], environment: Environ
   return join(environment['XDG_STATE_HOME'] || join(environment['HOME'] || homedir(), '.local/state'), 'tessera', `restart-${name}.json`);
 }
 
-/** Returns the journal of an interrupted restart; undefined if there is none that can be used. */
-export function readJournal(path: string): Journal | undefined {
+/** Returns the journal of an interrupted restart; undefined if there is none, or it went in the other order. */
+export function readJournal(path: string, isPrimariesFirst: boolean): Journal | undefined {
   try {
     if (Date.now() - statSync(path).mtimeMs > ageMsMax) return undefined;
-    const { runIds, primaryIds } = JSON.parse(readFileSync(path, 'utf8')) as Journal;
-    return { runIds: { ...runIds }, primaryIds: [...primaryIds] };
+    const journal = { isPrimariesFirst: false, ...JSON.parse(readFileSync(path, 'utf8')) } as Journal;
+    if (journal.isPrimariesFirst !== isPrimariesFirst) return undefined;
+    return { runIds: { ...journal.runIds }, primaryIds: [...journal.primaryIds], isPrimariesFirst };
   } catch {
     return undefined;
   }

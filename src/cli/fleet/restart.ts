@@ -1,6 +1,9 @@
 /**
  * `tessera cluster restart`: restarts one node after the other. A node is stopped only while all others are well, and only as a
  * replica if it has one to hand over to. Replicas come first, so that after an upgrade no older version has to follow a newer one.
+ *
+ * A change of `sync-replication` needs the other order, without failovers: a replica with it does not follow a primary without it, and
+ * one without it is not elected in the place of a primary with it.
  */
 import { rmSync } from 'node:fs';
 import { plural } from '../amounts.ts';
@@ -14,7 +17,7 @@ import { CommandError } from '../usage.ts';
 import type { HostPort, RestartTask } from './fleet-arguments.ts';
 import { ignoring } from './fleet.ts';
 import type { Fleet } from './fleet.ts';
-import { answers, findStaleRole, findUnsettled, hasSlots, isPrimary, memberOf, silenceText } from './members.ts';
+import { answers, findStaleRole, findUnsettled, hasSlots, isCatchingUp, isPrimary, isReplica, memberOf, silenceText } from './members.ts';
 import type { Member } from './members.ts';
 import { refuseOpenSlots } from './move-by-key.ts';
 import { untilNoneMigrates } from './move-slots.ts';
@@ -31,30 +34,35 @@ export interface RestartSetting {
 
 /** A replica gives a failover up after 5 seconds by default, so it is asked again after this time. */
 const failOverAgainMs = 12_000;
+const otherOrderAdvice = 'restart with --primaries-first --allow-downtime';
 
 export async function planRestart(fleet: Fleet, task: RestartTask, setting: RestartSetting, isDryRun: boolean): Promise<Plan> {
-  const earlier = task.startsOver ? undefined : readJournal(setting.journalPath);
+  const earlier = task.startsOver ? undefined : readJournal(setting.journalPath, task.isPrimariesFirst);
   if (earlier !== undefined && !isDryRun) await startStopped(fleet, setting.localNodes);
-  const members = await findAllWell(fleet, setting, earlier !== undefined && !isDryRun);
+  const members = await findAllWell(fleet, task, setting, earlier !== undefined && !isDryRun);
   const isResumed = earlier !== undefined && members.some(({ id }) => id in earlier.runIds);
   const journal = isResumed ? earlier : {
     runIds: Object.fromEntries(members.map((member) => [member.id, runIdOf(member)])), primaryIds: members.filter(hasSlots).map(({ id }) => id),
+    isPrimariesFirst: task.isPrimariesFirst,
   };
   const wasPrimary = ({ id }: Member): boolean => journal.primaryIds.includes(id);
   const isDue = (member: Member): boolean => (journal.runIds[member.id] ?? runIdOf(member)) === runIdOf(member);
-  const nodes = members.filter((member) => isDue(member) || (wasPrimary(member) && !isPrimary(member)))
-    .toSorted((a, b) => Number(wasPrimary(a)) - Number(wasPrimary(b)));
+  const nodes = task.isPrimariesFirst
+    ? members.filter((member) => !isReplica(member)).flatMap((primary) => [primary, ...replicasOf(members, primary)]).filter(isDue)
+    : members.filter((member) => isDue(member) || (wasPrimary(member) && !isPrimary(member))).toSorted((a, b) => Number(wasPrimary(a)) - Number(wasPrimary(b)));
   if (isResumed) fleet.report.note(`this continues an interrupted restart, with ${plural(members.filter(isDue).length, 'node')} left; --start-over restarts all`);
   for (const node of nodes.filter(isDue)) refuseDowntime(members, node, task);
   return {
-    steps: nodes.map((node) => stepOf(members, node, isDue(node))),
+    steps: nodes.map((node) => stepOf(members, node, task, isDue(node))),
     async run() {
       for (const [at, node] of nodes.entries()) {
         keepJournal(fleet, setting.journalPath, journal);
         if (isDue(node)) await restartNode(fleet, node, task, setting.localNodes);
-        if (wasPrimary(node)) await promote(fleet, node);
+        if (wasPrimary(node) && !task.isPrimariesFirst) await promote(fleet, node);
         fleet.report.progress(`Done with ${at + 1} of ${plural(nodes.length, 'node')}`);
       }
+      // A replica is elected if its primary takes long to come back.
+      if (task.isPrimariesFirst) for (const node of members.filter(wasPrimary)) await promote(fleet, node);
       const checked = await fleet.check(findUnwell);
       rmSync(setting.journalPath, { force: true });
       const versions = [...new Set((await fleet.look()).map(({ figures }) => figures.server))];
@@ -64,7 +72,7 @@ export async function planRestart(fleet: Fleet, task: RestartTask, setting: Rest
 }
 
 /** Returns the members once all are well. A node that is down is waited for only if an interrupted run may have stopped it. */
-async function findAllWell(fleet: Fleet, { addresses, localNodes }: RestartSetting, isResumed: boolean): Promise<Member[]> {
+async function findAllWell(fleet: Fleet, task: RestartTask, { addresses, localNodes }: RestartSetting, isResumed: boolean): Promise<Member[]> {
   await fleet.wait(async () => {
     const failure = await fleet.enter(addresses);
     if (failure !== undefined && !isResumed) throw new CommandError(failure);
@@ -75,16 +83,26 @@ async function findAllWell(fleet: Fleet, { addresses, localNodes }: RestartSetti
     const advice = localNodes.length > 0 ? 'start it with "tessera cluster start"' : 'start it, or remove it';
     throw new CommandError(`${silenceText(silent)}. All nodes have to be well before one is stopped: ${advice}`);
   }
-  await fleet.until(findUnwell);
+  await fleet.until((seen) => findObstacle(seen, task));
   await untilNoneMigrates(fleet);
-  const members = await fleet.until(findUnwell);
+  const members = await fleet.until((seen) => findObstacle(seen, task));
   refuseOpenSlots(members);
   return members;
 }
 
-function findUnwell(members: readonly Member[]): string | undefined {
+/** Returns what keeps the next node from being stopped. Throws CommandError if waiting cannot help. */
+function findObstacle(members: readonly Member[], { isPrimariesFirst }: RestartTask): string | undefined {
+  const ahead = members.filter((replica) => replica.inSyncIds !== undefined &&
+    members.some((primary) => primary.id === replica.primaryId && answers(primary) && !isCatchingUp(primary) && primary.inSyncIds === undefined));
+  if (ahead.length > 0 && !isPrimariesFirst) {
+    throw new CommandError(`${ahead[0]!.name} has sync-replication yes, and does not follow its primary until that has it too: ${otherOrderAdvice}`);
+  }
+  return findUnwell(members, ahead);
+}
+
+function findUnwell(members: readonly Member[], ignored: readonly Member[] = []): string | undefined {
   const silent = members.find((member) => !answers(member));
-  return silent === undefined ? findUnsettled(members) : silenceText(silent);
+  return silent === undefined ? findUnsettled(members, ignored) : silenceText(silent);
 }
 
 function refuseDowntime(members: readonly Member[], node: Member, { allowsDowntime }: RestartTask): void {
@@ -94,18 +112,26 @@ function refuseDowntime(members: readonly Member[], node: Member, { allowsDownti
 
 /** Returns the replica that is to take a primary's slots: one that may lead, and of these the one with the newest data. */
 function heirOf(members: readonly Member[], primary: Member): Member | undefined {
-  return members.filter(({ primaryId }) => primaryId === primary.id)
-    .toSorted((a, b) => Number(mayLead(b)) - Number(mayLead(a)) || b.figures.replicationOffset - a.figures.replicationOffset)[0];
+  return replicasOf(members, primary).toSorted((a, b) =>
+    Number(isOutOfSync(a)) - Number(isOutOfSync(b)) || Number(mayLead(b)) - Number(mayLead(a)) || b.figures.replicationOffset - a.figures.replicationOffset)[0];
+}
+
+function replicasOf(members: readonly Member[], primary: Member): Member[] {
+  return members.filter(({ primaryId }) => primaryId === primary.id);
+}
+
+function isOutOfSync({ id, inSyncIds }: Member): boolean {
+  return inSyncIds?.includes(id) === false;
 }
 
 function mayLead({ flags }: Member): boolean {
   return !flags.includes('nofailover');
 }
 
-function stepOf(members: readonly Member[], node: Member, isDue: boolean): Step {
+function stepOf(members: readonly Member[], node: Member, { isPrimariesFirst }: RestartTask, isDue: boolean): Step {
   const { name, figures: { server } } = node;
   if (!isDue) return { step: 'promote', node: name, text: `give ${name} its slots back` };
-  const heir = heirOf(members, node)?.name;
+  const heir = isPrimariesFirst ? undefined : heirOf(members, node)?.name;
   const how = heir === undefined ? ', whose slots are not served meanwhile' : `, while ${heir} serves its slots`;
   return { step: 'restart', node: name, server, heir, text: `restart ${name} (${server})${hasSlots(node) ? how : ''}` };
 }
@@ -119,12 +145,15 @@ function keepJournal(fleet: Fleet, path: string, journal: Journal): void {
 }
 
 async function restartNode(fleet: Fleet, planned: Member, task: RestartTask, localNodes: readonly LocalNode[]): Promise<void> {
-  const members = await fleet.until(findUnwell);
+  const members = await fleet.until((seen) => findObstacle(seen, task));
   const before = memberOf(members, planned);
   // An interrupted run may have told it to stop just before this one has made its plan.
   if (runIdOf(before) !== runIdOf(planned)) return;
   refuseDowntime(members, before, task);
-  const heir = hasSlots(before) ? heirOf(members, before) : undefined;
+  const heir = hasSlots(before) && !task.isPrimariesFirst ? heirOf(members, before) : undefined;
+  if (heir !== undefined && before.inSyncIds !== undefined && heir.inSyncIds === undefined) {
+    throw new CommandError(`${heir.name} lacks sync-replication yes, so it cannot take over from ${before.name}: ${otherOrderAdvice}`);
+  }
   const node = heir === undefined ? before : memberOf(await promote(fleet, heir), planned);
   const local = await findLocal(localNodes, node);
   fleet.signal.throwIfAborted();
@@ -134,7 +163,7 @@ async function restartNode(fleet: Fleet, planned: Member, task: RestartTask, loc
   const after = await fleet.until((seen) => {
     const now = memberOf(seen, node);
     if (!answers(now)) return `${node.name} is not back yet; its supervisor has to start it also after exit code 0`;
-    return runIdOf(now) === runIdOf(node) ? `${node.name} is still stopping` : findUnwell(seen);
+    return runIdOf(now) === runIdOf(node) ? `${node.name} is still stopping` : findObstacle(seen, task);
   });
   fleet.report.progress(`${memberOf(after, node).name} is back, with ${memberOf(after, node).figures.server}`);
 }
@@ -146,6 +175,7 @@ async function promote(fleet: Fleet, node: Member): Promise<Member[]> {
     const members = await fleet.look();
     const now = memberOf(members, node);
     if (isPrimary(now)) return undefined;
+    if (isOutOfSync(now)) return `${node.name} is not in sync yet`;
     // A primary votes only for a node that it knows as a replica.
     const stale = findStaleRole(members.filter(hasSlots), [now]);
     if (stale !== undefined) return stale;

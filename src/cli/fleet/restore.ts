@@ -5,12 +5,12 @@
  */
 import { createHash } from 'node:crypto';
 import { SLOT_COUNT } from '../../base/crc16.ts';
-import { slotOfKey } from '../../base/slot-of-key.ts';
 import { quoteWord } from '../../base/words.ts';
 import type { RdbKey } from '../../persistence/rdb/rdb-file.ts';
 import { formatKeys, plural } from '../amounts.ts';
 import type { Word } from '../connect.ts';
 import { reasonOf } from '../reason.ts';
+import { restoreMarker, restoreMarkerSlot } from '../restore-marker.ts';
 import { CommandError } from '../usage.ts';
 import { eachKey, readBackup, slotOfName, survey } from './backup-files.ts';
 import type { Contents } from './backup-files.ts';
@@ -23,7 +23,7 @@ import { refuseOpenSlots } from './move-by-key.ts';
 import { untilNoneMigrates } from './move-slots.ts';
 import type { Plan } from './report.ts';
 
-const marker = Buffer.from('tessera:restore-in-progress');
+const marker = Buffer.from(restoreMarker);
 /** Keys are sent when this many have been read, or this many bytes. */
 const [batchKeysMax, batchBytesMax] = [2000, 4 * 2 ** 20];
 const keyShownBytesMax = 128;
@@ -40,12 +40,12 @@ export async function planRestore(fleet: Fleet, { path, existingKeys }: RestoreT
   const members = await fleet.settled();
   refuseOpenSlots(members);
   const writer = new KeyWriter(fleet, members, existingKeys === 'replace');
-  const markerNode = writer.ownerOf(slotOfKey(marker));
+  const markerNode = writer.ownerOf(restoreMarkerSlot);
   const unfinishedId = (await fleet.call(markerNode, 'GET', marker))?.toString();
   const isResumed = unfinishedId === backupId;
   const keyCount = members.filter(hasSlots).reduce((sum, { figures }) => sum + figures.keys, 0);
   if (isResumed) fleet.report.note('this continues a restore of the same backup that was interrupted');
-  else if (unfinishedId !== undefined) fleet.report.note(`the cluster holds a part of another backup, whose restore was not finished (key ${marker.toString()})`);
+  else if (unfinishedId !== undefined) fleet.report.note(`the cluster holds a part of another backup, whose restore was not finished (key ${restoreMarker})`);
   if (!isResumed && keyCount > 0 && existingKeys === 'refuse') {
     throw new CommandError(`the cluster has ${plural(keyCount, 'key')}: say with --keep or --replace what becomes of those that the backup has too`);
   }

@@ -18,7 +18,7 @@ const wellMsMax = 120_000;
 export async function createGroup(request: CreateGroupRequest, terminal: Terminal): Promise<void> {
   const { memberCount, hasWitness, basePort } = request;
   const ports = Array.from({ length: memberCount }, (_, index) => basePort + index);
-  const places = ports.map((port) => ({ port, group: { ports, isWitness: hasWitness && port === ports.at(-1) } }));
+  const places = ports.map((port) => ({ port, group: { ports }, isWitness: hasWitness && port === ports.at(-1) }));
   await createNodes('group', request, places, terminal, async (nodes, signal) => {
     terminal.say('Waiting until they have elected a primary');
     return ['', ...drawGroup(await untilWell(nodes, signal), terminal)];

@@ -11,17 +11,18 @@ function parseBackup(line: string) {
 
 describe('tessera cluster create', () => {
   it('needs a directory only', () => {
-    const defaults = { action: 'create', dir: '/c', nodeCount: 3, replicaCount: 0, basePort: 7000, baseBusPort: 17_000, shardCount: undefined, tls: undefined, directives: [] };
+    const defaults = { action: 'create', dir: '/c', nodeCount: 3, replicaCount: 0, hasWitness: false, basePort: 7000, baseBusPort: 17_000, shardCount: undefined, tls: undefined, directives: [] };
     for (const line of ['create --dir /c', 'create -d /c', 'create /c', 'create --dir=/c']) expect(parse(line)).toEqual(defaults);
   });
 
   it('takes numbers and directives for every node', () => {
     expect(parse('create -d /c --nodes 5 -p 8000 --shards 2 -- --maxmemory 1gb --save  --bind a b')).toEqual({
-      action: 'create', dir: '/c', nodeCount: 5, replicaCount: 0, basePort: 8000, baseBusPort: 18_000, shardCount: 2, tls: undefined, directives: ['maxmemory "1gb"', 'save ""', 'bind "a" "b"'],
+      action: 'create', dir: '/c', nodeCount: 5, replicaCount: 0, hasWitness: false, basePort: 8000, baseBusPort: 18_000, shardCount: 2, tls: undefined, directives: ['maxmemory "1gb"', 'save ""', 'bind "a" "b"'],
     });
   });
 
-  it('has a port for each replica', () => {
+  it('has a port for each replica, and for a witness', () => {
+    expect(() => parse('create -d /c -r 2 --witness -p 55527')).toThrow("--base-port is a number from 1 to 55526, not '55527'");
     expect(parse('create -d /c --replicas 2 -p 55527')).toMatchObject({ nodeCount: 3, replicaCount: 2 });
     expect(() => parse('create -d /c -r 2 -p 55528')).toThrow("--base-port is a number from 1 to 55527, not '55528'");
     expect(() => parse('create -d /c -n 50 -r 2')).toThrow("--replicas is a number from 0 to 1, not '2'");
