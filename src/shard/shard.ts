@@ -14,6 +14,7 @@ import { flagsOf } from '../commands/table/table.ts';
 import type { EffectWriter } from '../effects/effect-writer.ts';
 import type { Effects } from '../effects/effects.ts';
 import { LeaseEffects } from '../effects/lease-effects.ts';
+import { SeparateEffects } from '../effects/separate-effects.ts';
 import { WholeEffects } from '../effects/whole-effects.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
@@ -44,6 +45,7 @@ export class Shard {
   readonly #keyspace: Keyspace;
   readonly #stream: ReplyStream;
   readonly #effects: EffectWriter;
+  readonly #separateEffects: SeparateEffects;
   readonly #news = new NewsWriter();
   readonly #accounting: Accounting;
   readonly #readers: EffectReaders;
@@ -67,6 +69,7 @@ export class Shard {
     this.#parts = parts;
     this.#keyspace = keyspaces[index]!;
     this.#effects = this.#chosenEffects = effects;
+    this.#separateEffects = new SeparateEffects(parts.effectWriters);
     this.#savedPosition = effects.position;
     this.queue = new ShardQueue(index, control, lanes);
     const stream = new ReplyStream({ lanes, control, effects, mayAbandon: () => (flagsOf[call.id]! & CommandFlag.readonly) !== 0, onFull: parts.onFullReplies });
@@ -177,9 +180,10 @@ export class Shard {
     const count = i32[loop.run + runWord.shardCount]!;
     this.#accounting.continueFrom(before.#accounting);
     call.hold(i32, loop.run + runWord.shards, count);
-    const transaction = count > 0 && this.#effects.enabled ? this.#openTransaction(transactions + 1) : undefined;
+    const isLoggedAcross = count > 0 && this.#effects.enabled;
+    const transaction = isLoggedAcross && (this.#part.traits & Trait.writes) !== 0 ? this.#openTransaction(transactions + 1) : undefined;
     if (count > 0) stream?.beginJoint();
-    this.#chooseEffects(transaction ?? this.#effects);
+    this.#chooseEffects(transaction ?? (isLoggedAcross ? this.#separateEffects : this.#effects));
     loop.forgetContext();
     loop.executeRun();
     loop.endStretch();

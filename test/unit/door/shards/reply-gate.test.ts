@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { Horizon } from '../../../../src/channel/sequence.ts';
 import type { FsyncPolicyName } from '../../../../src/effects/log-control.ts';
+import { respCommand, takePublished } from '../../effects/effect-bytes.ts';
 import { DoorRig } from '../door-rig.ts';
 
 const ENOSPC = 28;
@@ -63,6 +64,39 @@ describe('a reply', () => {
     expect(reader.received).toBe('');
     await fail();
     expect([client.received, client.isClosed, reader.received, reader.isClosed]).toEqual(['', true, '$1\r\n1\r\n', false]);
+  });
+});
+
+describe('behind a command over several shards', () => {
+  it('that writes, a reply of another door waits until all its files have it, since recovery would drop both', async () => {
+    const { rig, client, a, b, c, write } = open('everysec', 2);
+    const later = rig.connect('tcp', 1);
+    client.send(`MSET ${a} 1 ${b} 1`);
+    await rig.drain();
+    later.send(`SET ${c} 1`);
+    await rig.drain();
+    for (const shard of [1, 2]) await write(shard);
+    expect(later.received).toBe('');
+    await write(0);
+    expect(later.received).toBe('+OK\r\n');
+  });
+
+  it('that reads, it does not wait, so what it finds expired is no transaction in the logs', async () => {
+    const { rig, client, a, b, c, write } = open('everysec', 2);
+    const later = rig.connect('tcp', 1);
+    for (const line of [`SADDEX ${a} PX 10 MEMBERS 1 old`, `SADD ${a} new`, `SET ${b} 1 PX 10`]) {
+      client.send(line);
+      await rig.drain();
+      for (const shard of [0, 1]) await write(shard);
+    }
+    rig.nowMs += 20;
+    client.send(`SUNION ${a} ${b}`);
+    await rig.drain();
+    later.send(`SET ${c} 1`);
+    await rig.drain();
+    await write(2);
+    expect(later.received).toBe('+OK\r\n');
+    expect(rig.logs.slice(0, 2).map((log) => String(takePublished(log)))).toEqual([respCommand('SREM', a, 'old'), respCommand('DEL', b)].map(String));
   });
 });
 
