@@ -2,9 +2,7 @@
  * Who writes the logs' files. Mostly the threads that execute do, each at the end of a batch, so that no reply has to
  * wait for another thread. The log thread takes all files over where there is more to do than to write: under `always`,
  * while a log goes on in another file, and while the disk fails. It lends them again once they hold all that is published.
- *
- * All files change hands at once. Otherwise one log could have a transaction of several shards in its file while
- * another still lacks what came before it.
+ * All files change hands at once.
  */
 const keeperWord = 0;
 const writersWord = 1;

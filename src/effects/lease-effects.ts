@@ -1,6 +1,6 @@
 /**
- * The effects of a command that runs over several shards under a lease. The complete transaction
- * goes into the log of every participant, so that recovery can complete it from any of them:
+ * The effects of a command that writes under a lease over several shards. The complete transaction goes into the log of every
+ * participant, and counts after a crash only if all of them have it (persistence/batch-cut.ts):
  *
  *   #TX:<id>:<shard>,<shard>…\r\n  MULTI  <effects of all shards>  EXEC
  *

@@ -35,10 +35,10 @@ export class AofReader {
   itemOffset = 0;
   protected readonly window: FileWindow;
 
-  /** Reads up to `endOffset` of the file at `path`, by default all of it, in chunks of `chunkBytes`. Close it after use. */
-  constructor(files: Files, path: string, endOffset?: number, chunkBytes?: number) {
+  /** Reads the file at `path` in chunks of `chunkBytes`. Close it after use. */
+  constructor(files: Files, path: string, chunkBytes?: number) {
     this.path = path;
-    this.window = new FileWindow(files, path, endOffset, chunkBytes);
+    this.window = new FileWindow(files, path, chunkBytes);
   }
 
   close(): void {

@@ -17,10 +17,8 @@ import { RdbAofReader, type TakeKeys } from './rdb-aof-reader.ts';
 export interface SharedTransaction {
   readonly id: number;
   readonly participants: readonly number[];
-  /** `fileIndex` tells its file; `offset` and `endOffset` enclose the bytes from its annotation up to the end of its EXEC. */
-  readonly fileIndex: number;
+  /** The offset of its annotation in its file. */
   readonly offset: number;
-  readonly endOffset: number;
   /** The database that is selected before the transaction. */
   readonly db: number;
 }
@@ -34,8 +32,6 @@ export interface TornTail {
 
 export interface StreamOptions {
   readonly loadTruncated: boolean;
-  /** The last file is read only up to here. */
-  readonly lastEndOffset?: number;
   /** Takes all keys of each part in RDB format at once. Without it they come as commands. */
   readonly takeKeys?: TakeKeys | undefined;
   /** The number of bytes that are read at once. */
@@ -196,11 +192,7 @@ export class AofStream {
       if (item === 'command' && reader.argumentIs(0, 'SELECT')) this.#dbAtEnd = this.#selected();
     }
     this.#transactionEnd = reader.offset;
-    if (shared !== undefined) {
-      this.transaction = {
-        ...shared, fileIndex: this.fileIndex, offset: start, endOffset: reader.offset, db: this.db,
-      };
-    }
+    if (shared !== undefined) this.transaction = { ...shared, offset: start, db: this.db };
     reader.seek(bodyOffset);
   }
 
@@ -275,11 +267,10 @@ export class AofStream {
 
   #open(fileIndex: number): AofReader {
     const path = this.#paths[fileIndex]!;
-    const endOffset = fileIndex === this.#paths.length - 1 ? this.#options.lastEndOffset : undefined;
-    const reader = new AofReader(this.#files, path, endOffset, this.#options.chunkBytes);
+    const { chunkBytes, takeKeys } = this.#options;
+    const reader = new AofReader(this.#files, path, chunkBytes);
     if (!RdbAofReader.begins(reader)) return reader;
     reader.close();
-    const { chunkBytes, takeKeys } = this.#options;
-    return new RdbAofReader(this.#files, path, { leftOut: this.leftOut, takeKeys, endOffset, chunkBytes });
+    return new RdbAofReader(this.#files, path, { leftOut: this.leftOut, takeKeys, chunkBytes });
   }
 }

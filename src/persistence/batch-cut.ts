@@ -1,25 +1,27 @@
 /**
- * Takes all logs back to before the first batch that is not whole in all of its logs, before they are loaded. Each log is cut at its
- * first batch or transaction with that id or a higher one. Why that is right:
+ * Takes all logs back to before the first batch that is not whole in all of its logs, before they are loaded. A transaction of several
+ * shards outside of a batch is treated as a batch of its own. Each log is cut at its first batch with that id or a higher one. Why that is right:
  *
- * 1. No reply to that batch, or to anything after it on any shard, leaves before the batch is whole. So nothing that is cut was
- *    acknowledged, unless the power has failed under a policy that may lose that.
- * 2. What stays of a log is a beginning of it, and no batch or transaction stays in one log and is cut from another. So a transaction that
- *    is completed afterwards (log-report.ts) depends on nothing that was cut.
- * 3. The logs in which that batch begins are cut last, and each cut is synced. So a start after a crash in between finds the same batch.
+ * 1. No reply to that batch, or to anything after it on any shard, leaves before the batch is whole, and WAITAOF syncs all logs. So nothing
+ *    that is cut was confirmed as synced, or even acknowledged, unless the power has failed under a policy that may lose that.
+ * 2. What stays of a log is a beginning of it, and no batch stays in one log and is cut from another. So each effect is replayed on the state
+ *    on which it was executed. That would not hold if a log were given a transaction that it lacks from another log's copy: nothing tells
+ *    whether it has also lost writes before that transaction.
+ * 3. No base holds anything that has to be cut, since all logs are synced before a base comes into force.
+ * 4. The logs in which that batch begins are cut last, and each cut is synced. So a start after a crash in between finds the same batch.
  *
  * A log that was damaged and then shortened looks like one after a crash, but takes far more of the others with it. So what is cut is
  * kept aside, and beyond a limit nothing is cut.
  */
+import { assert } from '../base/assert.ts';
 import { selectCommand } from '../effects/effect-writer.ts';
 import type { BatchSurvey } from './batch-survey.ts';
 import { errnoOf } from './errno-of.ts';
 import type { Files } from './files.ts';
-import { copyRange } from './log-repair.ts';
 import { type LogPosition, MarkStream } from './mark-stream.ts';
 import { PersistenceError } from './persistence-error.ts';
 import type { OwnPlan } from './recovery-plan.ts';
-import { sizeOfFile, withFile } from './with-file.ts';
+import { withFile } from './with-file.ts';
 import { writeFully } from './write-fully.ts';
 
 /** What was done to the logs. Plain data. */
@@ -47,6 +49,7 @@ interface Tail extends LogPosition {
 
 /** Far more writes than wait for their replies at any moment. A MULTI block counts as one. */
 export const droppedWritesMax = 1_000_000;
+const copyBytes = 1 << 20;
 
 /** Returns undefined if all batches are whole. `surveys` are those of all logs. Throws PersistenceError. */
 export function cutIncomplete(files: Files, plan: OwnPlan, surveys: readonly BatchSurvey[]): BatchCut | undefined {
@@ -66,17 +69,17 @@ export function cutIncomplete(files: Files, plan: OwnPlan, surveys: readonly Bat
   }
   // As with the cuts, the logs that show the first incomplete batch come last.
   const others = new Set(byLog.flatMap(({ named }) => lacking(named)).filter((survey) => !first.short.includes(survey)));
-  for (const survey of [...others, ...first.short]) declareWhole(files, plan, survey, highestSurveyedId(surveys) + 1);
+  for (const survey of [...others, ...first.short]) declareWhole(files, plan, survey, highestKnownId(plan, surveys) + 1);
   return { shortPaths, dropped: [] };
 }
 
-/** Returns an id that is at least that of any batch in the logs, before or after `cutIncomplete`. */
-export function highestBatchId(surveys: readonly BatchSurvey[], cut: BatchCut | undefined): number {
-  return highestSurveyedId(surveys) + (cut === undefined ? 0 : 1);
+/** Returns an id that is at least that of any batch in the logs or their bases, before or after `cutIncomplete`. */
+export function highestBatchId(plan: OwnPlan, surveys: readonly BatchSurvey[], cut: BatchCut | undefined): number {
+  return highestKnownId(plan, surveys) + (cut === undefined ? 0 : 1);
 }
 
-function highestSurveyedId(surveys: readonly BatchSurvey[]): number {
-  return Math.max(0, ...surveys.map(({ highestId }) => highestId));
+function highestKnownId({ logs }: OwnPlan, surveys: readonly BatchSurvey[]): number {
+  return Math.max(...logs.map(({ foldedId }) => foldedId), ...surveys.map(({ highestId }) => highestId));
 }
 
 /** Returns the first batch that begins in a log and that some logs lack, with these logs. */
@@ -88,7 +91,7 @@ function firstIncomplete(
   const marks = new MarkStream(files, plan, survey.log, start);
   try {
     for (let mark = marks.next(); mark !== undefined; mark = marks.next()) {
-      if (mark === 'begin' && lacking(marks.named).length > 0) return { id: marks.id, short: lacking(marks.named) };
+      if (mark !== 'write' && lacking(marks.named).length > 0) return { id: marks.id, short: lacking(marks.named) };
     }
     return undefined;
   } finally {
@@ -137,9 +140,7 @@ function keepAside(files: Files, root: string, paths: readonly string[], { log, 
       const select = selectCommand(db);
       writeFully(files, file, select, 0);
       let position = select.length;
-      for (const [i, path] of paths.entries()) {
-        position += copyRange(files, path, { offset: i === 0 ? offset : 0, endOffset: sizeOfFile(files, path) }, file, position);
-      }
+      for (const [i, path] of paths.entries()) position += copyFrom(files, path, i === 0 ? offset : 0, file, position);
       files.sync(file);
     });
     files.syncDirectory(directory);
@@ -148,6 +149,21 @@ function keepAside(files: Files, root: string, paths: readonly string[], { log, 
   if (errno === 0) return target;
   errnoOf(() => files.remove(target));
   return undefined;
+}
+
+/** Copies the file at `path`, from `start` on, to `position` in `target`. Returns the number of bytes copied. */
+function copyFrom(files: Files, path: string, start: number, target: number, position: number): number {
+  return withFile(files, path, 'read', (source) => {
+    const end = files.sizeBytes(source);
+    const buffer = new Uint8Array(Math.min(copyBytes, end - start));
+    for (let at = start; at < end;) {
+      const count = files.read(source, buffer, 0, Math.min(buffer.length, end - at), at);
+      assert(count > 0, 'what has been read is still there');
+      writeFully(files, target, buffer.subarray(0, count), position + (at - start));
+      at += count;
+    }
+    return end - start;
+  });
 }
 
 /** Ends a log with an empty batch of its own, so that no later start misses the parts before `id`. */

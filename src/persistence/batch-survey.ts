@@ -1,7 +1,7 @@
 /**
- * Finds out, before anything is loaded, which batches the logs have. A batch of several shards counts only if each of their logs has its
- * whole part. Ids ascend in a log and a crash takes only its end, so one number tells which parts a log has, and one for each shard which
- * parts it expects of others.
+ * Finds out, before anything is loaded, which batches and transactions the logs have. One of several shards counts only if each of their
+ * logs has its whole part. Ids ascend in a log and a crash takes only its end, so one number tells which parts a log has, and one for each
+ * shard which parts it expects of others.
  */
 import type { Files } from './files.ts';
 import { type LogPosition, MarkStream } from './mark-stream.ts';
@@ -14,7 +14,7 @@ export interface BatchSurvey {
   readonly wholeId: number;
   /** The highest id of a batch or transaction that begins in the increments. */
   readonly highestId: number;
-  /** For each shard, the id of the last batch that begins in this log and has a part for that shard. */
+  /** For each shard, the id of the last batch or transaction that begins in this log and has a part for that shard. */
   readonly named: Float64Array;
   /** Beginnings of batches or transactions, some megabytes apart, at which a search can begin. */
   readonly landmarks: readonly Landmark[];
@@ -31,7 +31,7 @@ export interface Landmark extends LogPosition {
 
 const landmarkBytes = 4 << 20;
 
-/** Surveys the shard's share of the logs. A single log has no batches, and is not read. Throws PersistenceError. */
+/** Surveys the shard's share of the logs. A single log is tied to no other, and is not read. Throws PersistenceError. */
 export function surveyShard(files: Files, plan: OwnPlan, shard: number): BatchSurvey[] {
   if (plan.logs.length === 1) return [];
   return plan.logs.flatMap((_, log) => (log % plan.shardCount === shard ? [surveyLog(files, plan, log)] : []));
@@ -44,10 +44,14 @@ function surveyLog(files: Files, plan: OwnPlan, log: number): BatchSurvey {
   let wholeId = plan.logs[log]!.foldedId;
   let highestId = 0;
   let nextLandmarkBytes = 0;
+  let isInBatch = false;
   try {
     for (let mark = marks.next(); mark !== undefined; mark = marks.next()) {
-      if (mark === 'end') wholeId = Math.max(wholeId, named[log]!);
-      if (mark === 'end' || mark === 'write') continue;
+      if (mark === 'write') continue;
+      if (mark !== 'transaction') isInBatch = mark === 'begin';
+      // A transaction in a batch has a higher id than the batch, and is whole only with it.
+      if (!isInBatch) wholeId = Math.max(wholeId, named[log]!);
+      if (mark === 'end') continue;
       if (stream.readBytes >= nextLandmarkBytes) {
         landmarks.push({ ...marks.position, idBefore: highestId, named: named.slice() });
         nextLandmarkBytes = stream.readBytes + landmarkBytes;

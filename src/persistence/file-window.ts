@@ -28,12 +28,12 @@ export class FileWindow {
   #bufferOffset = 0;
   #filled = 0;
 
-  /** Reads up to `endOffset` of the file at `path`, by default all of it. Close it after use. */
-  constructor(files: Files, path: string, endOffset = Infinity, chunk = chunkBytes) {
+  /** Reads the file at `path`. Close it after use. */
+  constructor(files: Files, path: string, chunk = chunkBytes) {
     this.#files = files;
     this.path = path;
     this.#file = files.open(path, 'read');
-    this.#endOffset = Math.min(endOffset, files.sizeBytes(this.#file));
+    this.#endOffset = files.sizeBytes(this.#file);
     this.#chunkBytes = Math.max(1, Math.min(chunk, this.#endOffset));
     this.bytes = new Uint8Array(this.#chunkBytes);
   }

@@ -185,7 +185,7 @@ export class LogWriter implements Loop {
 
   /**
    * Notes in `#looks` how far each log is published now, in such a way that a transaction of several shards is in all of them or
-   * in none. A publication that does not end is one whose thread has died; recovery completes it or drops it.
+   * in none. A publication that does not end is one whose thread has died; recovery drops it unless all logs have it.
    */
   #look(): void {
     const { control, logs } = this.#parts;

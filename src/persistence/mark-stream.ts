@@ -5,6 +5,7 @@
 import { AofStream } from './aof-stream.ts';
 import type { SharedTransaction } from './aof-stream.ts';
 import type { Files } from './files.ts';
+import { PersistenceError } from './persistence-error.ts';
 import type { OwnPlan } from './recovery-plan.ts';
 
 /** `write` is a command or a MULTI block; `transaction` is such a block of several shards. */
@@ -25,11 +26,10 @@ const letterE = 0x45;
 export class MarkStream {
   /** The id of the batch or transaction that has begun last. */
   id = 0;
-  /** For each shard, the id of the last batch that was read and has a part for it. */
+  /** For each shard, the id of the last batch or transaction that was read and in which it takes part. */
   readonly named: Float64Array;
   readonly stream: AofStream;
   readonly #log: number;
-  #batchId = 0;
   #transaction: SharedTransaction | undefined;
 
   /** Reads from `start`, by default from the first increment. Close `stream` after use. */
@@ -54,10 +54,9 @@ export class MarkStream {
     while (stream.next()) {
       this.#transaction = stream.transaction;
       if (stream.argc > 0) {
+        if (this.#transaction !== undefined) this.#noteTransaction(this.#transaction);
         stream.skipTransaction();
-        if (this.#transaction === undefined) return 'write';
-        this.id = this.#transaction.id;
-        return 'transaction';
+        return this.#transaction === undefined ? 'write' : 'transaction';
       }
       const { bytes, index } = stream;
       const start = index[0]!;
@@ -71,24 +70,38 @@ export class MarkStream {
     return undefined;
   }
 
+  #noteTransaction({ id, participants }: SharedTransaction): void {
+    for (const shard of participants) this.#name('transaction', shard, id);
+    this.#advance('transaction', id);
+  }
+
   /** Reads `<id>:<shards>`. */
   #begin(bytes: Uint8Array, start: number, end: number): void {
-    const { named } = this;
     let id = 0;
     let at = start;
     for (; at < end && bytes[at]! >= 0x30 && bytes[at]! <= 0x39; at++) id = id * 10 + (bytes[at]! - 0x30);
     if (at === end || bytes[at] !== colon || !Number.isSafeInteger(id)) throw this.stream.corrupt('a batch annotation is malformed');
-    if (id <= this.#batchId) throw this.stream.corrupt('the ids of batches do not ascend');
     for (let i = end - 1, first = 0; i > at; i--, first += 4) {
       let bits = hexValue(bytes[i]!);
       if (bits < 0) throw this.stream.corrupt('a batch annotation is malformed');
-      for (let shard = first; bits !== 0; shard++, bits >>= 1) {
-        if (shard >= named.length) throw this.stream.corrupt('a batch names a shard that does not exist');
-        if ((bits & 1) === 1) named[shard] = id;
-      }
+      for (let shard = first; bits !== 0; shard++, bits >>= 1) if ((bits & 1) === 1) this.#name('batch', shard, id);
     }
-    if (named[this.#log] !== id) throw this.stream.corrupt(`a batch has no part for shard ${this.#log}, in whose directory the file lies`);
-    this.#batchId = id;
+    this.#advance('batch', id);
+  }
+
+  #name(kind: 'batch' | 'transaction', shard: number, id: number): void {
+    if (shard >= this.named.length) throw this.stream.corrupt(`a ${kind} names a shard that does not exist`);
+    this.named[shard] = id;
+  }
+
+  /** Makes `id` the last one, after its shards have been named. */
+  #advance(kind: 'batch' | 'transaction', id: number): void {
+    if (id <= this.id) throw this.stream.corrupt('the ids of batches and transactions do not ascend');
+    if (this.named[this.#log] !== id) {
+      throw new PersistenceError(
+        `${this.stream.path} at byte ${this.position.offset}: a ${kind} has no part for shard ${this.#log}, in whose directory the file lies. `
+        + 'If directories of shards were exchanged, exchange them again');
+    }
     this.id = id;
   }
 }

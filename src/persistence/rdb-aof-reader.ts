@@ -14,7 +14,6 @@ import { useWords } from './use-words.ts';
 export interface RdbAofOptions {
   readonly leftOut: LeftOut;
   readonly takeKeys?: TakeKeys | undefined;
-  readonly endOffset?: number | undefined;
   readonly chunkBytes?: number | undefined;
 }
 
@@ -38,8 +37,8 @@ export class RdbAofReader extends AofReader {
   #unblessed: Uint8Array | undefined;
   #db = 0;
 
-  constructor(files: Files, path: string, { leftOut, takeKeys, endOffset, chunkBytes }: RdbAofOptions) {
-    super(files, path, endOffset, chunkBytes);
+  constructor(files: Files, path: string, { leftOut, takeKeys, chunkBytes }: RdbAofOptions) {
+    super(files, path, chunkBytes);
     this.#keys = new RdbFile(this.window, 'log', leftOut);
     this.#takeKeys = takeKeys;
   }

@@ -1,30 +1,27 @@
 /**
- * Loads a shard from the logs on disk, once incomplete batches have been cut from them (batch-cut.ts). There are two steps, each in all
- * shard threads at once:
+ * Loads a shard from the logs on disk, once incomplete batches and transactions have been cut from them (batch-cut.ts). There are two
+ * steps, each in all shard threads at once:
  *
- *   loadShard       reads logs, applies what the shard owns, reports what transactions it saw
- *   completeShard   with the reports of all logs: applies the transactions that a log lacks (why that
- *                   is right: log-report.ts); the shard's own log is then cut, completed and synced
+ *   loadShard    reads logs, and applies what the shard owns
+ *   repairLog    once all have loaded: cuts a torn tail off the shard's own log, and syncs it
  *
  * If the number of shards is still that of the shards that wrote the logs, each shard reads its own log. Otherwise each reads all
  * of them and takes its share: log s is about keys of slots = s mod the old number, except that transactions carry other shards'
  * keys too. The logs then stay as they are, and the caller writes a new generation (generation.ts).
  */
 import { keySlot } from '../base/crc16.ts';
-import { AofStream } from './aof-stream.ts';
+import { AofStream, type TornTail } from './aof-stream.ts';
 import type { Files } from './files.ts';
 import type { FileWindow } from './file-window.ts';
 import { KeyLoader, type KeyTarget } from './key-loader.ts';
 import { LoadProgress } from './load-progress.ts';
-import { LogSurvey, findMissing } from './log-report.ts';
-import type { LogReport, MissingTransaction } from './log-report.ts';
 import type { LogTarget } from './generation.ts';
 import { PersistenceError } from './persistence-error.ts';
 import type { ForeignPlan, OwnPlan } from './recovery-plan.ts';
 import { LeftOut } from './rdb/left-out.ts';
 import { isDefinitionEffect } from './rdb/index-definitions.ts';
 import type { RdbFile } from './rdb/rdb-file.ts';
-import { repairLog } from './log-repair.ts';
+import { withFile } from './with-file.ts';
 
 /** The progress is noted once for this many keys. */
 const keysPerNote = 4096;
@@ -45,19 +42,27 @@ export interface ReplayTarget {
   swap(first: number, second: number, modulus: number, residue: number): void;
 }
 
+/** What reading one log has shown. Plain data. */
+export interface LogReport {
+  /** The index of the log, which is that of the shard that wrote it. */
+  readonly log: number;
+  readonly torn: TornTail | undefined;
+  /** Whether the log has neither keys nor commands. */
+  readonly isEmpty: boolean;
+}
+
 /** Reads the logs and returns one report for each log read. Throws PersistenceError. */
 export function loadShard(files: Files, plan: OwnPlan, shard: number, target: ReplayTarget): LogReport[] {
-  const oldCount = plan.logs.length;
   const progress = plan.progress === undefined ? undefined : new LoadProgress(plan.progress);
   const reports: LogReport[] = [];
   let finishedBytes = 0;
   for (const [log, logPlan] of plan.logs.entries()) {
     if (keepsCount(plan) && log !== shard) continue;
-    const survey = new LogSurvey(log, oldCount, logPlan);
+    let isEmpty = true;
     const replay = new Replay(plan, log, shard, target);
     const takeKeys = target.intake === undefined ? undefined : (file: RdbFile, window: FileWindow): void => {
       const isWanted = (slot: number): boolean => {
-        survey.noteKey();
+        isEmpty = false;
         return replay.owns(slot, window);
       };
       const loader = new KeyLoader(file, window, { target: target.intake!, isWanted, nowMs: 0 });
@@ -66,12 +71,12 @@ export function loadShard(files: Files, plan: OwnPlan, shard: number, target: Re
     const stream = new AofStream(files, logPlan.paths, { loadTruncated: plan.loadTruncated, takeKeys });
     try {
       while (stream.next()) {
-        survey.note(stream);
+        isEmpty = false;
         replay.apply(stream);
         progress?.note(shard, finishedBytes + stream.readBytes);
       }
       finishedBytes += stream.readBytes;
-      reports.push(survey.report(stream));
+      reports.push({ log, torn: stream.torn, isEmpty });
     } finally {
       stream.close();
     }
@@ -84,33 +89,17 @@ export function mergeReports(plan: OwnPlan, reports: readonly (readonly LogRepor
   return keepsCount(plan) ? reports.flat() : [...reports[0]!];
 }
 
-/** Returns the highest transaction id in the logs. The door numbers new transactions from the next one on. */
-export function highestTransactionId(reports: readonly LogReport[]): number {
-  return Math.max(0, ...reports.map((report) => report.highestId));
-}
-
-export interface Completion {
-  /** Transactions that the shard's logs lacked and other logs had. */
-  readonly completedCount: number;
-  /** The file in which the shard's log goes on; undefined if that needs a new generation. */
-  readonly logTarget: LogTarget | undefined;
-}
-
-/** Does the second step. `reports` has one report for each log. */
-export function completeShard(
-  files: Files, plan: OwnPlan, reports: readonly LogReport[], shard: number, target: ReplayTarget,
-): Completion {
-  let completedCount = 0;
-  let logTarget: LogTarget | undefined;
-  for (const [log, logPlan] of plan.logs.entries()) {
-    if (keepsCount(plan) && log !== shard) continue;
-    const missing = findMissing(files, plan.logs, reports, log);
-    completedCount += missing.length;
-    applyMissing(files, plan, reports, missing, new Replay(plan, log, shard, target));
-    if (!keepsCount(plan)) continue;
-    if (repairLog(files, plan.logs, reports[log]!, missing)) logTarget = { generation: plan.generation, sequence: logPlan.lastSequence };
-  }
-  return { completedCount, logTarget };
+/**
+ * Returns the file in which a log goes on. What the file holds may have been written by a process that died before its sync, so it is
+ * synced in any case.
+ */
+export function repairLog(files: Files, { logs, generation }: OwnPlan, { log, torn }: LogReport): LogTarget {
+  const { paths, lastSequence } = logs[log]!;
+  withFile(files, paths.at(-1)!, 'write', (file) => {
+    if (torn !== undefined) files.truncate(file, torn.offset);
+    files.sync(file);
+  });
+  return { generation, sequence: lastSequence };
 }
 
 /** Opens redis-server's files. Their commands come in order, and may have no key or any number of keys. Close the stream after use. */
@@ -192,21 +181,5 @@ class Replay {
 
   #applyOnce({ bytes, index, argc }: AofStream): void {
     if (this.#log === 0 && this.#shard === 0) this.#target.changeFunctions(bytes, index, argc);
-  }
-}
-
-function applyMissing(
-  files: Files, plan: OwnPlan, reports: readonly LogReport[], missing: readonly MissingTransaction[], replay: Replay,
-): void {
-  for (const { source, transaction } of missing) {
-    const stream = new AofStream(files, plan.logs[source]!.paths, {
-      loadTruncated: true, lastEndOffset: reports[source]!.endOffset,
-    });
-    try {
-      stream.seek(transaction.fileIndex, transaction.offset, transaction.db);
-      while (stream.next() && stream.transaction?.id === transaction.id) replay.apply(stream);
-    } finally {
-      stream.close();
-    }
   }
 }

@@ -24,10 +24,9 @@ import { readableError } from '../persistence/file-error.ts';
 import { diskFiles } from '../persistence/files.ts';
 import { createShardLog, type LogTarget } from '../persistence/generation.ts';
 import { DumpLoad, type DumpPlan, type DumpReport, expectDatabase, loadDump } from '../persistence/load-dump.ts';
-import type { LogReport } from '../persistence/log-report.ts';
 import { PersistenceError } from '../persistence/persistence-error.ts';
 import type { OwnPlan } from '../persistence/recovery-plan.ts';
-import { type Completion, completeShard, loadShard, type ReplayTarget } from '../persistence/recovery.ts';
+import { loadShard, type LogReport, repairLog, type ReplayTarget } from '../persistence/recovery.ts';
 import { latin1 } from '../protocol/ascii.ts';
 import { type ReplySink, ReplyWriter } from '../protocol/reply-writer.ts';
 import { emitKeyspace, emitNodeWide } from './base-emitter.ts';
@@ -53,9 +52,9 @@ export type ShardOrder =
   /** Begins to write effects for replicas, marks a moment in them, or ends them with it (effects/stream-log.ts). */
   | { readonly order: 'open-stream'; readonly stream: StreamHandle }
   | { readonly order: 'mark-stream' | 'close-stream'; readonly moment: number }
-  /** Looks for batches in the shard's share of the logs. Answers with BatchSurveys. */
+  /** Looks for batches and transactions in the shard's share of the logs. Answers with BatchSurveys. */
   | { readonly order: 'survey'; readonly plan: OwnPlan }
-  /** Cuts incomplete batches from all logs, so one shard is given it. Answers with a BatchCut if there are any. */
+  /** Cuts those that are incomplete from all logs, so one shard is given it. Answers with a BatchCut if there are any. */
   | { readonly order: 'cut'; readonly plan: OwnPlan; readonly surveys: readonly BatchSurvey[] }
   /** Reads the shard's share of the logs; answers with reports. */
   | { readonly order: 'load'; readonly plan: OwnPlan }
@@ -72,8 +71,8 @@ export type ShardOrder =
   | { readonly order: 'set-aside' }
   /** Ends that. With `isWanted` the data that was kept comes back in place of the other. The order can be repeated. */
   | { readonly order: 'end-aside'; readonly isWanted: boolean }
-  /** Completes transactions that a log lacks; `reports` are those of all logs. Answers with a Completion. */
-  | { readonly order: 'complete'; readonly plan: OwnPlan; readonly reports: readonly LogReport[] }
+  /** Makes the shard's log, which it has loaded, ready to be continued. Answers with a LogTarget. */
+  | { readonly order: 'repair-log'; readonly plan: OwnPlan; readonly report: LogReport }
   /** Writes the shard's whole content as the base of a new log, and logs to it from here on. Answers with a LogTarget. */
   | { readonly order: 'begin-log'; readonly root: string; readonly appendFilename: string; readonly generation: number; readonly foldedId: number }
   /** Adds up the memory of slots, for a bounded time. Answers with SlotMeasures. */
@@ -97,7 +96,7 @@ export type NumberedOrder = ShardOrder & { readonly number: number };
 export interface OrderAnswer {
   readonly kind: 'order';
   readonly number: number;
-  readonly result: BatchSurvey[] | BatchCut | LogReport[] | DumpReport | Completion | LogTarget | SlotMeasures | KeySizes | HotKeyFigures | KeyWindow | undefined;
+  readonly result: BatchSurvey[] | BatchCut | LogReport[] | DumpReport | LogTarget | SlotMeasures | KeySizes | HotKeyFigures | KeyWindow | undefined;
   /** Undefined if all went well. */
   readonly failure: string | undefined;
   /** A defect of ours that has harmed nothing. */
@@ -166,7 +165,7 @@ export class ShardOrders {
       case 'cut':
         return cutIncomplete(diskFiles, order.plan, order.surveys);
       case 'load':
-        return loadShard(diskFiles, order.plan, shard, this.#replayTarget(true));
+        return loadShard(diskFiles, order.plan, shard, this.#replayTarget());
       case 'load-dump':
         return this.#loadDump(order.plan);
       case 'stage-dump':
@@ -184,9 +183,8 @@ export class ShardOrders {
         if (this.#isAside) this.#emptyHidden(order.isWanted);
         this.#isAside = false;
         return undefined;
-      case 'complete':
-        // What came before a completed transaction may be lost, so that an effect such as APPEND no longer fits.
-        return completeShard(diskFiles, order.plan, order.reports, shard, this.#replayTarget(false));
+      case 'repair-log':
+        return repairLog(diskFiles, order.plan, order.report);
       case 'begin-log': {
         const { root, appendFilename, generation, foldedId } = order;
         const target = createShardLog(diskFiles, { root, generation, shard, appendFilename }, foldedId, (effects) => {
@@ -263,7 +261,7 @@ export class ShardOrders {
     for (let db = 0; db < databaseCount; db++) keyspace.swap(db, db + databaseCount);
   }
 
-  #replayTarget(isStrict: boolean): ReplayTarget {
+  #replayTarget(): ReplayTarget {
     // What functions need is made with the first one, and gone after the load.
     const scripts = scriptsOf({ clock: this.#clock, control: this.#call.control });
     const call = this.#call;
@@ -277,10 +275,10 @@ export class ShardOrders {
       keyArgument: (bytes, index, argc) => firstKeyOf[this.#idOf(bytes, index, argc)]!,
       apply: (db, bytes, index, argc) => {
         this.#expectDatabase(db);
-        this.#replay(db, bytes, index, argc, isStrict);
+        this.#replay(db, bytes, index, argc);
         this.#relieve();
       },
-      changeFunctions: (bytes, index, argc) => this.#replay(0, bytes, index, argc, isStrict),
+      changeFunctions: (bytes, index, argc) => this.#replay(0, bytes, index, argc),
       flush: (db, modulus, residue) => {
         if (db <= 0 && residue === 0 && this.#keyspace.shard === 0) call.control.definitions.replace([]);
         for (const slot of this.#slots(modulus, residue)) {
@@ -294,7 +292,7 @@ export class ShardOrders {
     };
   }
 
-  #replay(db: number, bytes: Uint8Array, index: Int32Array, argc: number, isStrict: boolean): void {
+  #replay(db: number, bytes: Uint8Array, index: Int32Array, argc: number): void {
     const call = this.#call;
     const id = this.#idOf(bytes, index, argc);
     const key = firstKeyOf[id]! * 2;
@@ -302,7 +300,7 @@ export class ShardOrders {
     call.db = db;
     this.#discard.reset(call.reply);
     (rows[id] as ShardCommand).execute(call);
-    if (call.failed && isStrict) throw new PersistenceError(`the log's command ${latin1(bytes, index[0]!, index[1]!)} ${latin1(bytes, index[key]!, index[key + 1]!)} fails: ${this.#discard.text(call.reply)}`);
+    if (call.failed) throw new PersistenceError(`the log's command ${latin1(bytes, index[0]!, index[1]!)} ${latin1(bytes, index[key]!, index[key + 1]!)} fails: ${this.#discard.text(call.reply)}`);
   }
 
   #expectDatabase(db: number): void {

@@ -46,9 +46,10 @@ describe.skipIf(disk === undefined)('a start on a full disk', () => {
   test.each([
     { what: 'whole logs', shards: 2, damage: () => undefined, needsNewFiles: false },
     { what: 'a generation of files that was only begun', shards: 2, damage: interruptGeneration, needsNewFiles: false },
-    { what: 'a log that lacks a transaction', shards: 2, damage: loseTransaction, needsNewFiles: true },
+    { what: 'a log that lacks a transaction', shards: 2, damage: loseTransaction, needsNewFiles: false },
     { what: 'another number of shards', shards: 3, damage: () => undefined, needsNewFiles: true },
   ])('with $what', async ({ shards, damage, needsNewFiles }) => {
+    const kept = damage === loseTransaction ? [null, null] : [value, value];
     const first = await startTessera({ dir, shards: 2, config });
     await (await connect(first)).call('MSET', 'a', value, 'b', value);
     await first.kill();
@@ -59,14 +60,14 @@ describe.skipIf(disk === undefined)('a start on a full disk', () => {
 
     const second = await startTessera({ dir, shards, config });
     const client = await connect(second);
-    expect(await client.call('MGET', 'a', 'b')).toEqual([value, value]);
+    expect(await client.call('MGET', 'a', 'b')).toEqual(kept);
     if (needsNewFiles) await expectRefusals(second, client);
     rmSync(join(dir, 'ballast'));
     await until('writes are accepted', async () => String(await client.callRaw('SET', 'c', '2')) === '+OK\r\n');
     await second.kill();
 
     const third = await startTessera({ dir, shards, config });
-    expect(await (await connect(third)).call('MGET', 'a', 'b', 'c')).toEqual([value, value, '2']);
+    expect(await (await connect(third)).call('MGET', 'a', 'b', 'c')).toEqual([...kept, '2']);
     await third.kill();
   });
 });

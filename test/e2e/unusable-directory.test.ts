@@ -10,7 +10,7 @@ const recorded = join(import.meta.dirname, '../formats/format-1/shards-3');
 test.each([
   ['directories of shards that were exchanged', (generation: string) => {
     for (const [from, to] of [['shard-0', 'x'], ['shard-1', 'shard-0'], ['x', 'shard-1']]) renameSync(join(generation, from!), join(generation, to!));
-  }, {}, /shard-\d\/appendonly\.aof\.1\.base\.aof lies in the directory of shard \d and holds a key of shard \d at byte \d+: if the directories .* were exchanged, exchange them again/],
+  }, {}, /shard-\d\/appendonly\.aof\.1\.incr\.aof at byte \d+: a transaction has no part for shard \d, in whose directory the file lies\. If directories of shards were exchanged, exchange them again/],
   ['a base that was cut off', (generation: string) => truncateSync(join(generation, 'shard-1/appendonly.aof.1.base.aof'), 1000), {},
     /shard-1\/appendonly\.aof\.1\.base\.aof ends inside a command, and more files follow it/],
   ['more databases than there are', () => {}, { databases: '2' }, /The append only files use database \d+, and there are only 2: set databases to \d+ or more/],

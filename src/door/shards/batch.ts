@@ -110,7 +110,7 @@ export class Batch {
     return this.#hasCrossedWrites || (this.isJoint && this.runs > 1 && (this.traits & Trait.writes) !== 0);
   }
 
-  /** Whether the batch holds the horizon back until it is in all its logs. Its messages come from one shard, and could leave before that. */
+  /** Whether the batch holds the horizon back until it is in all its logs. Recovery would drop it before that, with all that follows. */
   get writesAcross(): boolean {
     return this.#hasCrossedWrites || (this.isJoint && (this.traits & Trait.writes) !== 0);
   }

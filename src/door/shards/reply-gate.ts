@@ -1,7 +1,7 @@
 /**
  * Decides which replies and messages may leave: those whose effects are in the file, where no end of the process can take them away, and under
- * `appendfsync always` on the disk. Recovery drops all that follows a marked batch which is not whole, so nothing leaves behind the horizon of
- * such batches either.
+ * `appendfsync always` on the disk. Recovery drops all that follows a marked batch or a transaction which is not whole, so nothing leaves
+ * behind the horizon of such batches either.
  *
  * What cannot be saved has been executed all the same. Its reply never leaves; replies to reads do.
  *

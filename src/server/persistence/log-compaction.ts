@@ -149,8 +149,8 @@ export class LogCompaction implements Compaction {
     }, { shards: [shard], isCommands: !isRdb, aux: { 'aof-base': '1' } });
     this.#cancel = snapshot.cancel;
     await Promise.all([switched, snapshot.done]);
-    // After a crash, a transaction that another shard's log lacks is completed from this log, which is about to forget it. So all
-    // logs are synced first.
+    // After a crash, what another shard's log lacks of a batch or transaction is cut from this log too, and nothing can be cut from a base.
+    // So all logs are synced first.
     await this.#logs.sync();
     await this.#snapshots.inThread('endCompaction', { place, parts, foldedId });
   }

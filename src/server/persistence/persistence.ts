@@ -3,7 +3,7 @@
  * `appendonly` changes. The shards and the log thread do the reading and writing; this class decides who does what, and when.
  *
  *   start, nothing there       every shard takes its keys from dump.rdb if there is one, and begins a log
- *   start, our own logs        incomplete batches are cut; all shards load, complete transactions, and go on with their logs;
+ *   start, our own logs        incomplete batches and transactions are cut; all shards load, and go on with their logs;
  *                              with another number of shards they begin new ones
  *   start, redis-server's      the commands go through the door like a client's; then as if nothing was there
  *
@@ -26,15 +26,14 @@ import { readableError } from '../../persistence/file-error.ts';
 import { diskFiles } from '../../persistence/files.ts';
 import { errnoOf } from '../../persistence/errno-of.ts';
 import { fullDiskErrno, ifThereIsRoom } from '../../persistence/full-disk.ts';
-import { beginGeneration, commitGeneration, removeLeftovers } from '../../persistence/generation.ts';
+import { beginGeneration, commitGeneration, type LogTarget, removeLeftovers } from '../../persistence/generation.ts';
 import { raiseFormat } from '../../persistence/layout.ts';
 import type { LogTask } from '../../persistence/log-thread.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
 import { LoadProgress } from '../../persistence/load-progress.ts';
 import { type ForeignPlan, type OwnPlan, planRecovery, type RecoveryPlan } from '../../persistence/recovery-plan.ts';
-import type { LogReport } from '../../persistence/log-report.ts';
 import { LeftOut } from '../../persistence/rdb/left-out.ts';
-import { type Completion, highestTransactionId, keepsCount, mergeReports, openForeign } from '../../persistence/recovery.ts';
+import { keepsCount, type LogReport, mergeReports, openForeign } from '../../persistence/recovery.ts';
 import type { OrderAnswer, ShardOrder } from '../../shard/shard-orders.ts';
 import { Backup } from './backup.ts';
 import { carryOut } from './carry-out.ts';
@@ -289,12 +288,13 @@ export class Persistence {
   }
 
   /**
-   * Loads the node's own logs, and goes on with them. If the number of shards has changed, or a log could not be completed, it begins new ones.
+   * Loads the node's own logs, and goes on with them. If the number of shards has changed, it begins new ones.
    * Where the disk has no room for those, reads are served meanwhile.
    */
   async #loadOwn(plan: OwnPlan): Promise<void> {
-    const targets = await this.#replay(plan);
-    if (targets.every((target) => target !== undefined) && ifThereIsRoom(() => raiseFormat(diskFiles, this.root))) {
+    const reports = await this.#replay(plan);
+    if (keepsCount(plan) && ifThereIsRoom(() => raiseFormat(diskFiles, this.root))) {
+      const targets = await this.#order((shard) => ({ order: 'repair-log', plan, report: reports[shard]! })) as LogTarget[];
       await this.#order((shard) => ({ order: 'log-to', ...targets[shard]! }));
       this.generation = plan.generation;
     } else {
@@ -305,13 +305,13 @@ export class Persistence {
     }
   }
 
-  /** Loads the node's own logs. Nothing expires and nothing is evicted meanwhile. Returns where each shard's log can go on. */
-  async #replay(plan: OwnPlan): Promise<Completion['logTarget'][]> {
+  /** Loads the node's own logs. Nothing expires and nothing is evicted meanwhile. Returns one report for each log. */
+  async #replay(plan: OwnPlan): Promise<LogReport[]> {
     const endLoading = beginLoading(this.#server);
     return await this.#read(plan).finally(endLoading);
   }
 
-  async #read(plan: OwnPlan): Promise<Completion['logTarget'][]> {
+  async #read(plan: OwnPlan): Promise<LogReport[]> {
     const progress = LoadProgress.create(plan.shardCount);
     const readerCount = keepsCount(plan) ? 1 : plan.shardCount;
     const [batchId, perShard] = await this.#watch.during(plan.logs.flatMap(({ paths }) => paths), () => progress.readBytes / readerCount, async () => [
@@ -323,27 +323,24 @@ export class Persistence {
       if (torn !== undefined) this.#logger.warning(`Truncated the end of ${torn.path}, which was not written to its end`, { ...torn });
     }
     const { path } = this.#dump;
-    if (path !== undefined && reports.every(({ commandCount }) => commandCount === 0)) {
+    if (path !== undefined && reports.every(({ isEmpty }) => isEmpty)) {
       this.#logger.warning(`The append only files are empty, and ${path} is not loaded beside them. To take it over, stop, move ${this.root} away and start again`);
     }
-    const completions = await this.#order(() => ({ order: 'complete', plan, reports })) as Completion[];
-    const completedCount = completions.reduce((sum, completion) => sum + completion.completedCount, 0);
-    if (completedCount > 0) this.#logger.notice('Completed transactions that some logs lacked', { completedCount });
-    this.#server.setting(Setting.transactionBase, Math.max(batchId, highestTransactionId(reports)) - this.#server.door.links.newestPlace);
-    return completions.map(({ logTarget }) => logTarget);
+    this.#server.setting(Setting.transactionBase, batchId - this.#server.door.links.newestPlace);
+    return reports;
   }
 
-  /** Has the logs cut before their first incomplete batch. Returns an id that no batch in them is above. */
+  /** Has the logs cut before their first incomplete batch or transaction. Returns an id that none in them is above. */
   async #cutIncomplete(plan: OwnPlan): Promise<number> {
     const surveys = (await this.#order(() => ({ order: 'survey', plan })) as BatchSurvey[][]).flat();
     const [cut] = await this.#order((shard) => (shard === 0 ? { order: 'cut', plan, surveys } : { order: 'hello' })) as (BatchCut | undefined)[];
     if (cut !== undefined) {
-      const outcome = cut.dropped.length > 0 ? 'The files of all shards go back to before that batch'
+      const outcome = cut.dropped.length > 0 ? 'The files of all shards go back to before it'
         : 'aof-load-incomplete is set, so what the files of other shards have is loaded all the same';
-      this.#logger.warning(`A batch of writes to several shards is not whole in ${cut.shortPaths.join(' and ')}. ${outcome}`);
+      this.#logger.warning(`A transaction or batch of writes to several shards is not whole in ${cut.shortPaths.join(' and ')}. ${outcome}`);
       for (const { path, ...facts } of cut.dropped) this.#logger.warning(`Dropped the end of ${path}`, facts);
     }
-    return highestBatchId(surveys, cut);
+    return highestBatchId(plan, surveys, cut);
   }
 
   async #takeOver(plan: ForeignPlan): Promise<void> {

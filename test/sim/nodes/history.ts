@@ -92,10 +92,6 @@ export function onlyReads({ steps }: Operation): boolean {
   return steps.every(({ kind }) => kind === 'read' || kind === 'count' || kind === 'get');
 }
 
-export function withoutQueues(operation: Operation): Operation {
-  return { ...operation, steps: operation.steps.filter(({ kind }) => kind !== 'push' && kind !== 'pop') };
-}
-
 function concerns({ kind, fromMs, toMs }: Loss, operation: Operation): boolean {
   return operation.answeredMs >= fromMs && operation.sentMs <= toMs && kind !== operation.survives && (kind !== 'unsaved' || onlyReads(operation));
 }

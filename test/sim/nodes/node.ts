@@ -43,8 +43,6 @@ export class Node {
   endCount = 0;
   readonly #world: World;
   #isFailingOverByHand = false;
-  /** Whether it has ever lost power under a policy that loses answered writes then. */
-  #hasLostUnsynced = false;
 
   constructor(world: World, index: number, isWitness: boolean) {
     const { scheduler, plan } = world;
@@ -78,7 +76,6 @@ export class Node {
     const world = this.#world;
     this.process?.end('power loss', true);
     this.machine.disk.losePower();
-    this.#hasLostUnsynced ||= this.weakestPolicy !== 'always';
     if (this.weakestPolicy !== 'always') world.risk('power', this.weakestPolicy === 'no' ? 0 : world.settledMs - unsyncedMs);
   }
 
@@ -121,8 +118,6 @@ export class Node {
     if (bugLine.test(message)) this.#fail('no bugs', `${this.name} logs: ${message}\n${(error as Error | undefined)?.stack ?? ''}`);
     // As in Redis, a primary that misses its replica's answer goes on, although that one may lead by now.
     if (message.startsWith('FAILOVER given up')) world.risk('crash', world.settledMs);
-    // This is the limit that docs/persistence.md names for transactions after a power loss.
-    if (message.startsWith('Completed transactions') && this.#hasLostUnsynced) world.mayQueuesBeWrong = true;
     // A new member is refused if one that it asks has not heard of the last change of members.
     if (/^The group is .* here, but/.test(message)) this.process!.end('another member has an older list');
     if (lastCopyLine.test(message)) this.#noteLastCopy();

@@ -6,7 +6,7 @@ import { checkBallast, loadBallast } from './ballast.ts';
 import { Client } from './client.ts';
 import { checkCopies, checkLeftovers, checkMoves, checkRestart, readEnds, usedBytesOf } from './end-checks.ts';
 import { type Fault, faults } from './faults.ts';
-import { checkHistory, withoutQueues } from './history.ts';
+import { checkHistory } from './history.ts';
 import { form, type Pair, settle } from './operator.ts';
 import type { Topology } from './plan.ts';
 import { Requests } from './requests.ts';
@@ -94,7 +94,7 @@ function* story(world: World, lots: readonly Fault[], restMs: number): Task<numb
   for (const end of ends) yield* end;
   pairs = yield* settle(world);
   const tokens = yield* readEnds(world, requests);
-  const checkedCount = checkHistory(world.mayQueuesBeWrong ? world.operations.map(withoutQueues) : world.operations, world.losses, tokens, watcher.orders);
+  const checkedCount = checkHistory(world.operations, world.losses, tokens, watcher.orders);
   yield* checkBallast(world, pairs, ballast);
   yield* checkCopies(world, pairs);
   if (!plan.isCluster) yield* checkMoves(pairs[0]!.primary);

@@ -33,8 +33,6 @@ export class World implements Site {
   areRolesUnsaved = false;
   /** Whether the faults are over, so that every request has to succeed. */
   isCalm = false;
-  /** Whether a pop may have been replayed without the writes before it, so that it has removed another element. */
-  mayQueuesBeWrong = false;
   /** Whether an episode of faults is under way. */
   isInEpisode = false;
   /** Whether clients send nothing new, so that copies can be compared. */

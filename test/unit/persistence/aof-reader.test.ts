@@ -12,7 +12,7 @@ const path = '/data/appendonly.aof';
 function reading(content: Uint8Array, chunkBytes?: number): AofReader {
   const files = new FaultyFiles(1);
   files.put(path, content);
-  return new AofReader(files, path, undefined, chunkBytes);
+  return new AofReader(files, path, chunkBytes);
 }
 
 /** All commands up to the end, and how it ends. */
@@ -119,12 +119,5 @@ describe('an AOF reader', () => {
     const reader = reading(aof('PING'));
     expect(reader.startsWith('REDIS')).toBe(false);
     expect(reader.next()).toBe('command');
-  });
-
-  test('reads no further than it is told', () => {
-    const files = new FaultyFiles(1);
-    files.put(path, aof('SET a 1', 'SET b 2'));
-    const reader = new AofReader(files, path, aof('SET a 1').length);
-    expect(readAll(reader)).toMatchObject({ last: 'end', commands: [expect.anything()] });
   });
 });

@@ -27,6 +27,10 @@ function diskWith(...logs: Buffer[]): FaultyFiles {
   return files.settle();
 }
 
+function transaction(id: number, shards: string, ...effects: string[]): Buffer {
+  return aof(`#TX:${id}:${shards}`, 'MULTI', ...effects, 'EXEC');
+}
+
 /** Runs a node on `files` for a while, and has it crash. */
 function live(files: FaultyFiles, random: Random, shardCount: number): { history: History; ends: number[]; before: Record<string, string> } {
   const node = startNode(files, shardCount);
@@ -38,9 +42,8 @@ function live(files: FaultyFiles, random: Random, shardCount: number): { history
 describe('logs of a random history that lose different tails', () => {
   beforeEach(({ onTestFailed }) => onTestFailed(() => console.error(`CRASH_SEED=${lastSeed} CRASH_RUNS=1 repeats this`)));
 
-  test('keep what was acknowledged, and nothing from the first incomplete batch on, with any number of shards', () => {
+  test('keep what was acknowledged, and nothing from the first incomplete batch or transaction on, with any number of shards', () => {
     let cutCount = 0;
-    let completedCount = 0;
     for (let run = 0; run < runs; run++) {
       const random = randomFor(run);
       const shardCount = 2 + random.below(5);
@@ -55,13 +58,11 @@ describe('logs of a random history that lose different tails', () => {
         expect(allKeys(first)).toEqual(keysAfter(before, kept));
         expect(kept.filter(({ kind, id }) => kind !== 'single' && id > first.highestId)).toEqual([]);
         const second = startNode(files, shardCount, false);
-        expect([allKeys(second), second.cut, second.completedCount]).toEqual([allKeys(first), undefined, 0]);
+        expect([allKeys(second), second.cut]).toEqual([allKeys(first), undefined]);
         if (first.cut !== undefined) cutCount++;
-        completedCount += first.completedCount;
       }
     }
     expect(cutCount).toBeGreaterThan(runs / 2);
-    expect(completedCount).toBeGreaterThan(runs / 10);
   });
 
   test('give the same data after a crash at any step of their repair', () => {
@@ -159,9 +160,47 @@ describe('a batch that a log lacks', () => {
   });
 });
 
+describe('a transaction that a log lacks', () => {
+  test('is cut, told and kept aside, since that log may have lost writes before it', () => {
+    // Shard 0 had appended 2 before the transaction appended 3.
+    const before = [aof(`APPEND ${a} 1`), aof(`APPEND ${b} 1`)] as const;
+    const tail = Buffer.concat([transaction(4, '0,1', `APPEND ${a} 3`, `APPEND ${b} 3`), aof(`APPEND ${b} 4`)]);
+    const files = diskWith(before[0], Buffer.concat([before[1], tail]));
+    const node = startNode(files, 3);
+    expect(allKeys(node)).toEqual({ [`0 ${a}`]: '1', [`0 ${b}`]: '1' });
+    expect(node.cut).toEqual({
+      shortPaths: [incrementPath(0)],
+      dropped: [{ path: incrementPath(1), offset: before[1].length, writeCount: 2, keptIn: `${root}/dropped/shard-1.aof` }],
+    });
+    expect(files.content(`${root}/dropped/shard-1.aof`)).toEqual(Buffer.concat([aof('SELECT 0'), tail]));
+  });
+
+  test('takes later transactions with it, which may depend on it', () => {
+    const later = transaction(2, '1,2', `APPEND ${b} 2`, `APPEND ${c} 2`);
+    const files = diskWith(aof(), Buffer.concat([transaction(1, '0,1', `APPEND ${a} 1`, `APPEND ${b} 1`), later]), Buffer.concat([aof(`APPEND ${c} 0`), later]));
+    expect(allKeys(startNode(files, 3))).toEqual({ [`0 ${c}`]: '0' });
+  });
+
+  test('does not make a batch count that it is in, if all logs have the transaction and one lacks the rest', () => {
+    const begun = Buffer.concat([aof('#B:1:3'), transaction(2, '0,1', `SET ${a} 1`, `SET ${b} 1`)]);
+    expect(allKeys(startNode(diskWith(begun, Buffer.concat([begun, aof(`SET ${b} 2`, '#E')])), 3))).toEqual({});
+  });
+
+  test.each([
+    [2, '0,1', 'the ids of batches and transactions do not ascend'], [7, '0,3', 'a transaction names a shard that does not exist'],
+    [7, '1,2', 'a transaction has no part for shard 0'],
+  ])('because its line is damaged to id %i and shards %s stops the start, and nothing is cut', (id, shards, reason) => {
+    const logWith = (last: Buffer): Buffer => Buffer.concat([transaction(2, '0,1', `SET ${b} 1`), last]);
+    const other = logWith(transaction(7, '0,1', `SET ${b} 2`));
+    const files = diskWith(logWith(transaction(id, shards, `SET ${b} 2`)), other);
+    expect(() => startNode(files, 3)).toThrow(reason);
+    expect(files.content(incrementPath(1))).toEqual(other);
+  });
+});
+
 test.each([
   ['#B:', 'a batch annotation is malformed'], ['#B:7', 'a batch annotation is malformed'], ['#B:7:x', 'a batch annotation is malformed'],
-  ['#B:99999999999999999:3', 'a batch annotation is malformed'], ['#B:2:3', 'the ids of batches do not ascend'],
+  ['#B:99999999999999999:3', 'a batch annotation is malformed'], ['#B:2:3', 'the ids of batches and transactions do not ascend'],
   ['#B:7:9', 'a batch names a shard that does not exist'], ['#B:7:6', 'a batch has no part for shard 0'],
 ])('the damaged line %s stops the start, and nothing is cut', (line, reason) => {
   const other = aof('#B:2:3', '#E', '#B:7:3', `SET ${b} 1`, '#E', '#B:8:3');

@@ -149,9 +149,9 @@ export function keyOf(shard: number, shardCount: number): string {
   for (let i = 0; ; i++) if (slotOf(`key-${i}`) % shardCount === shard) return `key-${i}`;
 }
 
-/** Returns the places whose replies may have left: they are in all their files, and so are all batches before them. */
+/** Returns the places whose replies may have left: they are in all their files, and so are all batches and transactions before them. */
 export function acknowledged(places: readonly Place[], ends: readonly number[]): Place[] {
-  const first = places.findIndex((place) => place.kind === 'batch' && !isWhole(place, ends));
+  const first = places.findIndex((place) => place.kind !== 'single' && !isWhole(place, ends));
   return places.slice(0, first < 0 ? undefined : first).filter((place) => isWhole(place, ends));
 }
 
@@ -162,7 +162,7 @@ export function survivors(places: readonly Place[], ends: readonly number[]): Pl
   return places.filter((place) => {
     const seenIn = place.shards.filter((shard) => place.begun[shard]! <= ends[shard]!);
     if (place.kind === 'single') return seenIn.length > 0 && !isCut[seenIn[0]!];
-    isBroken ||= place.kind === 'batch' && seenIn.length > 0 && !isWhole(place, ends);
+    isBroken ||= seenIn.length > 0 && !isWhole(place, ends);
     if (isBroken) for (const shard of place.shards) isCut[shard] = true;
     return !isBroken && seenIn.length > 0;
   });

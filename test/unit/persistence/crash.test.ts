@@ -31,8 +31,8 @@ interface Life {
   readonly acknowledged: readonly Write[];
 }
 
-/** Runs a node under load that crashes somewhere. */
-function runUntilCrash(random: Random, before: FaultyFiles, ids: Numbering, policy: FsyncPolicyName): Life {
+/** Runs a node under load that crashes somewhere. With `needsSync` a write counts as acknowledged once it is synced, as by WAITAOF. */
+function runUntilCrash(random: Random, before: FaultyFiles, ids: Numbering, policy: FsyncPolicyName, needsSync: boolean): Life {
   const files = before.copy();
   files.faults = { shortWrites: random.below(2) === 0, crashAt: files.operationCount + 60 + random.below(150) };
   const writes: Write[] = [];
@@ -48,7 +48,7 @@ function runUntilCrash(random: Random, before: FaultyFiles, ids: Numbering, poli
       writes.push(random.below(3) === 0 ? writeShared(rig, random, ids) : writeOne(rig, random, ids));
       if (random.below(4) === 0) rig.logWriter.round();
       if (random.below(8) === 0) rig.nowMs += 1000;
-      const kept = rig.logs.map((log) => (policy === 'always' ? log.durable : log.consumed));
+      const kept = rig.logs.map((log) => (needsSync ? log.durable : log.consumed));
       acknowledged = writes.filter(({ waits }) => waits.every(({ shard, position }) => ((kept[shard]! - position) | 0) >= 0));
     }
   });
@@ -94,8 +94,9 @@ function presence(write: Write, found: Record<string, string>): 'all' | 'none' |
 
 describe('a node that crashes anywhere', () => {
   test.each([
-    ['always', 'the power may fail', true], ['everysec', 'its process dies', false], ['no', 'its process dies', false],
-  ] as const)('under %s, when %s, keeps what it acknowledged and all before it, and halves no transaction', (policy, _, mayPowerFail) => {
+    ['always', 'the power may fail', true], ['everysec', 'the power may fail', true],
+    ['everysec', 'its process dies', false], ['no', 'its process dies', false],
+  ] as const)('under %s, when %s, keeps what it acknowledged and all before it, leaves no gap and halves no transaction', (policy, _, mayPowerFail) => {
     const seed = Number(process.env['CRASH_SEED'] ?? 20_251_123);
     const problems: string[] = [];
     let acknowledgedCount = 0;
@@ -107,7 +108,7 @@ describe('a node that crashes anywhere', () => {
       disk.settle();
       startNode(disk, shardCount);
       for (let life = 0; life < 3; life++) {
-        const { files, served, writes, acknowledged } = runUntilCrash(random, disk, ids, policy);
+        const { files, served, writes, acknowledged } = runUntilCrash(random, disk, ids, policy, mayPowerFail);
         disk = files.afterCrash(random.uint32(), mayPowerFail && random.below(3) > 0);
         const found = allKeys(startNode(disk.copy(), shardCount));
         const states = writes.map((write) => presence(write, found));
@@ -115,6 +116,10 @@ describe('a node that crashes anywhere', () => {
         const replay = `CRASH_SEED=${seed + run} CRASH_RUNS=1`;
         if (Object.keys(served).some((key) => found[key] !== served[key])) problems.push(`${replay}: lost what had been served`);
         if (states.includes('half')) problems.push(`${replay}: half a transaction`);
+        for (let shard = 0; shard < shardCount; shard++) {
+          const own = states.filter((__, i) => writes[i]!.waits.some((wait) => wait.shard === shard));
+          if (own.includes('none') && own.includes('all', own.indexOf('none'))) problems.push(`${replay}: a gap in shard ${shard}`);
+        }
         if (states.slice(0, lastAcknowledged + 1).some((state) => state !== 'all')) problems.push(`${replay}: lost an acknowledged write`);
         acknowledgedCount += acknowledged.length;
       }

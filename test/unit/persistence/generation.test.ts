@@ -46,13 +46,14 @@ const situations: Record<string, Situation> = {
     },
     shardCount: 2, keys, taken: ['/data/appendonly.aof'],
   },
-  'a completion of transactions and a cut of torn tails': {
+  'a cut of an incomplete transaction and of torn tails': {
     disk: () => {
       const files = emptyDisk();
       createGeneration(files, 2);
       const transaction = ['#TX:1:0,1', 'MULTI', 'SELECT 0', ...asCommands, 'EXEC'];
-      files.put(incrementPath(0), aof(...transaction, '#TX:2:0,1', 'MULTI').subarray(0, -3));
-      files.put(incrementPath(1), aof(...transaction).subarray(0, -5));
+      const incomplete = ['#TX:2:0,1', 'MULTI', 'DEL key-0', 'DEL key-1', 'EXEC'];
+      files.put(incrementPath(0), aof(...transaction, ...incomplete, '#TX:3:0,1', 'MULTI').subarray(0, -3));
+      files.put(incrementPath(1), aof(...transaction, ...incomplete).subarray(0, -5));
       return files.settle();
     },
     shardCount: 2, keys,
@@ -95,7 +96,7 @@ describe.each(Object.entries(situations))('%s', (_, { disk: makeDisk, shardCount
       startNode(next, shardCount);
       const { generation, preparing, obsolete } = readLayout(next, root)!;
       expect({ preparing, obsolete }).toEqual({ preparing: 0, obsolete: [] });
-      expect(next.list(root)!.filter((name) => !/^(temp-|redis-server-1$)/.test(name))).toEqual([`gen-${generation}`, 'tessera.layout']);
+      expect(next.list(root)!.filter((name) => !/^(dropped|temp-|redis-server-1$)/.test(name))).toEqual([`gen-${generation}`, 'tessera.layout']);
       expect(next.list('/data')!.filter((name) => name !== 'redis-server-1')).toEqual(['appendonlydir']);
       for (const path of taken) expect(next.content(folderAside(path, 1) + path.slice(path.lastIndexOf('/')))).toEqual(original.content(path));
     }

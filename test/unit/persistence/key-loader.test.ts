@@ -39,7 +39,7 @@ function stringsOnly(): Buffer {
 function open(content: Uint8Array, chunkBytes: number | undefined): [RdbFile, FileWindow] {
   const files = new FaultyFiles(1);
   files.put(path, content);
-  const window = new FileWindow(files, path, undefined, chunkBytes);
+  const window = new FileWindow(files, path, chunkBytes);
   return [new RdbFile(window, 'dump'), window];
 }
 

@@ -9,7 +9,7 @@ import { surveyShard } from '../../../src/persistence/batch-survey.ts';
 import type { Files } from '../../../src/persistence/files.ts';
 import { beginGeneration, commitGeneration, createShardLog } from '../../../src/persistence/generation.ts';
 import type { LogTarget } from '../../../src/persistence/generation.ts';
-import { completeShard, highestTransactionId, keepsCount, loadShard, mergeReports, openForeign } from '../../../src/persistence/recovery.ts';
+import { keepsCount, loadShard, mergeReports, openForeign, repairLog } from '../../../src/persistence/recovery.ts';
 import type { ReplayTarget } from '../../../src/persistence/recovery.ts';
 import { planRecovery } from '../../../src/persistence/recovery-plan.ts';
 import type { OwnPlan, RecoveryPlan } from '../../../src/persistence/recovery-plan.ts';
@@ -74,7 +74,6 @@ export interface ModelNode {
   /** The places where the shards' logs go on. */
   readonly targets: readonly LogTarget[];
   readonly highestId: number;
-  readonly completedCount: number;
   readonly cut?: BatchCut | undefined;
 }
 
@@ -92,7 +91,7 @@ export function startNode(files: Files, shardCount: number, loadTruncated = true
     stream.close();
   }
   const targets = writeGeneration(files, shards, 0, plan.kind === 'foreign' ? plan.obsolete : []);
-  return { plan, shards, targets, highestId: 0, completedCount: 0 };
+  return { plan, shards, targets, highestId: 0 };
 }
 
 /** All keys of all shards. */
@@ -109,11 +108,9 @@ function startOwn(files: Files, plan: OwnPlan, shards: readonly ModelShard[]): M
   const surveys = shards.flatMap((_, shard) => surveyShard(files, plan, shard));
   const cut = cutIncomplete(files, plan, surveys);
   const reports = mergeReports(plan, shards.map((target, shard) => loadShard(files, plan, shard, target)));
-  const completions = shards.map((target, shard) => completeShard(files, plan, reports, shard, target));
-  const highestId = Math.max(highestTransactionId(reports), highestBatchId(surveys, cut));
-  const targets = keepsCount(plan) ? completions.map(({ logTarget }) => logTarget!) : writeGeneration(files, shards, highestId);
-  const completedCount = completions.reduce((sum, completion) => sum + completion.completedCount, 0);
-  return { plan, shards, targets, highestId, completedCount, cut };
+  const highestId = highestBatchId(plan, surveys, cut);
+  const targets = keepsCount(plan) ? reports.map((report) => repairLog(files, plan, report)) : writeGeneration(files, shards, highestId);
+  return { plan, shards, targets, highestId, cut };
 }
 
 export function writeGeneration(

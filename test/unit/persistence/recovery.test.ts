@@ -56,24 +56,22 @@ function writeLogs(history: readonly Step[]): { logs: Buffer[]; ends: number[][]
   return { logs: parts.map((part) => Buffer.concat(part)), ends };
 }
 
-/** Returns what a node may remember: of each shard the steps before its cut, and then the transactions that another shard has. */
+/**
+ * Returns what a node may remember: of each shard the steps before its cut, but none from its first transaction on that is, or comes
+ * after, one which only some of its logs have.
+ */
 function expectedKeys(history: readonly Step[], ends: readonly number[][], cuts: readonly number[]): Record<string, string> {
-  const survives = (id: number, shard: number): boolean => ends[id]![shard]! <= cuts[shard]!;
-  const shards = cuts.map((_, shard) => {
-    const model = new ModelShard();
-    const perform = (id: number): void => {
-      for (const { db, words } of history[id]!.effects) if (shardOf(words[1]!) === shard) model.perform(db, words);
-    };
-    const late: number[] = [];
-    for (const [id, { effects, shared }] of history.entries()) {
-      if (!participants(effects).includes(shard)) continue;
-      if (survives(id, shard)) perform(id);
-      else if (shared && participants(effects).some((other) => survives(id, other))) late.push(id);
-    }
-    for (const id of late) perform(id);
-    return model;
-  });
-  return allKeys({ shards });
+  const model = new ModelShard();
+  const hasEnded = cuts.map(() => false);
+  let isBroken = false;
+  for (const [id, { effects, shared }] of history.entries()) {
+    const shards = participants(effects);
+    const holders = shards.filter((shard) => ends[id]![shard]! <= cuts[shard]!);
+    isBroken ||= holders.length > 0 && holders.length < shards.length;
+    if (holders.length === 0 || (shared && isBroken)) for (const shard of shards) hasEnded[shard] = true;
+    if (!shards.some((shard) => hasEnded[shard])) for (const { db, words } of effects) model.perform(db, words);
+  }
+  return allKeys({ shards: [model] });
 }
 
 const emptyDisks = new Map<number, FaultyFiles>();
@@ -95,8 +93,8 @@ const cutHistory = fc.record({
 });
 
 describe('recovery', () => {
-  test('never leaves half of a transaction, however the logs are cut', () => {
-    let completedCount = 0;
+  test('leaves each shard a beginning of its history, and never half of a transaction, however the logs are cut', () => {
+    let cutCount = 0;
     let tornCount = 0;
     fc.assert(fc.property(cutHistory, ({ history, kept }) => {
       const { logs, ends } = writeLogs(history);
@@ -104,15 +102,14 @@ describe('recovery', () => {
       const files = diskWith(logs.map((log, shard) => log.subarray(0, cuts[shard])));
       const node = startNode(files, shardCount);
       expect(allKeys(node)).toEqual(expectedKeys(history, ends, cuts));
-      completedCount += node.completedCount;
+      if (node.cut !== undefined) cutCount++;
       if (cuts.some((cut, shard) => !ends.some((end) => end[shard] === cut))) tornCount++;
       // The logs are whole now: another start needs nothing and finds the same, also with other shards.
       const again = startNode(files, shardCount, false);
-      expect(again.completedCount).toBe(0);
-      expect(again.highestId).toBe(node.highestId);
+      expect(again.cut).toBeUndefined();
       expect(allKeys(again)).toEqual(allKeys(node));
     }), { numRuns: roundsOf(400) });
-    expect(completedCount).toBeGreaterThan(roundsOf(100));
+    expect(cutCount).toBeGreaterThan(roundsOf(100));
     expect(tornCount).toBeGreaterThan(roundsOf(100));
   });
 
@@ -128,12 +125,12 @@ describe('recovery', () => {
       }
       const again = startNode(files, newCount, false);
       expect(again.plan).toMatchObject({ kind: 'own', generation: newCount === shardCount ? 1 : 2 });
-      expect(again.highestId).toBe(node.highestId);
+      expect(again.cut).toBeUndefined();
       expect(allKeys(again)).toEqual(allKeys(node));
     }), { numRuns: roundsOf(200) });
   });
 
-  test('completes transactions at cuts all over one log while the others are whole', () => {
+  test('drops transactions at cuts all over one log while the others are whole', () => {
     const history: Step[] = [
       { shared: false, effects: [{ db: 0, words: ['SET', 'key-0', 'a'] }] },
       { shared: true, effects: keys.map((key) => ({ db: 0, words: ['APPEND', key, 'b'] })) },
@@ -146,12 +143,11 @@ describe('recovery', () => {
         const files = diskWith(logs.map((log, other) => log.subarray(0, cuts[other])));
         const node = startNode(files, shardCount);
         expect(allKeys(node)).toEqual(expectedKeys(history, ends, cuts));
-        expect(Object.keys(allKeys(node))).toHaveLength(2 * keys.length);
       }
     }
   });
 
-  test('completes a transaction that lies megabytes before the end of the log that has it', () => {
+  test('drops a transaction that lies megabytes into the log that has it', () => {
     const many = Array.from({ length: 100 }, (_, i): Step => ({
       shared: true, effects: [{ db: 0, words: ['SET', 'key-0', `${i}`.repeat(25_000)] }, { db: 0, words: ['APPEND', 'key-1', `${i},`] }],
     }));
@@ -161,11 +157,11 @@ describe('recovery', () => {
     const cuts = logs.map((log, shard) => (shard === loser ? ends[95]![shard]! + 40 : log.length));
     const files = diskWith(logs.map((log, shard) => log.subarray(0, cuts[shard])));
     const node = startNode(files, shardCount);
-    expect(node.completedCount).toBe(4);
-    expect(allKeys(node)['0 key-1']).toBe(Array.from({ length: 100 }, (_, i) => `${i},`).join(''));
+    expect(node.cut!.dropped).toMatchObject([{ writeCount: 4 }]);
+    expect(allKeys(node)['0 key-1']).toBe(Array.from({ length: 96 }, (_, i) => `${i},`).join(''));
   });
 
-  test('does not repeat a transaction that is folded into a base', () => {
+  test('neither drops nor repeats a transaction that is folded into a base', () => {
     const { logs } = writeLogs([{ shared: true, effects: [{ db: 0, words: ['APPEND', 'key-0', 'x'] }, { db: 0, words: ['APPEND', 'key-1', 'y'] }] }]);
     const files = diskWith(logs);
     // Shard of key-1 has been compacted: its base holds transaction 1 and its increment does not.
@@ -176,7 +172,7 @@ describe('recovery', () => {
     files.put(`${directory}/appendonly.aof.manifest`, Buffer.from(
       'file appendonly.aof.1.base.aof seq 1 type b folded 1\nfile appendonly.aof.1.incr.aof seq 1 type i\n'));
     const node = startNode(files, shardCount);
-    expect(node.completedCount).toBe(0);
+    expect(node.cut).toBeUndefined();
     expect(node.highestId).toBe(1);
     expect(allKeys(node)).toEqual({ '0 key-0': 'x', '0 key-1': 'y' });
   });
@@ -194,13 +190,13 @@ describe('recovery', () => {
     }
   });
 
-  test('gives changes of functions to one shard, once and in order, also if its log lacks them', () => {
+  test('gives changes of functions to one shard, once and in order, as far as all logs have them', () => {
     const changes = ['FUNCTION LOAD REPLACE a', 'FUNCTION DELETE a', 'FUNCTION LOAD REPLACE b'];
     const log = aof('SELECT 0', ...changes.flatMap((change, i) => [`#TX:${i + 1}:0,1,2`, 'MULTI', change, 'EXEC']));
     for (const newCount of [1, 2, 3, 4]) {
-      for (const cut of [0, aof('SELECT 0').length, log.length / 2, log.length]) {
-        const { shards } = startNode(diskWith([log.subarray(0, cut), log, log]), newCount);
-        expect(shards.map(({ functionChanges }) => functionChanges)).toEqual(shards.map((_, shard) => (shard === 0 ? changes : [])));
+      for (const [cut, count] of [[0, 0], [log.length / 2, 1], [log.length, 3]] as const) {
+        const { shards } = startNode(diskWith([log, log.subarray(0, cut), log]), newCount);
+        expect(shards.map(({ functionChanges }) => functionChanges)).toEqual(shards.map((_, shard) => (shard === 0 ? changes.slice(0, count) : [])));
       }
     }
   });

@@ -14,7 +14,7 @@ const recorded = readFileSync(new URL('../../../formats/redis-7.0/appendonlydir/
 function keysOf(content: Uint8Array, chunkBytes?: number): RdbKey[] {
   const files = new FaultyFiles(1);
   files.put(path, content);
-  const window = new FileWindow(files, path, undefined, chunkBytes);
+  const window = new FileWindow(files, path, chunkBytes);
   const rdb = new RdbFile(window, 'log');
   const keys: RdbKey[] = [];
   for (let key = rdb.next(); key !== undefined; key = rdb.next()) keys.push(key);
