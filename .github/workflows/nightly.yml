@@ -41,8 +41,8 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { name: whole nodes, run: 'sim -- --seed $SEED --runs 100 --keep-going --traces traces', times: 20 }
-          - { name: same seed and same trace, run: 'sim -- --seed $SEED --runs 50 --twice', times: 10 }
+          - { name: whole nodes, run: 'sim -- --seed $SEED --runs 5000 --jobs 2 --minutes 75 --keep-going --traces traces' }
+          - { name: same seed and same trace, run: 'sim -- --seed $SEED --runs 500 --twice' }
           - { name: coverage of whole nodes, run: 'sim -- --seed $SEED --runs 200 --coverage' }
           - { name: cluster core, run: 'sim:core -- --seed $SEED --runs 2000' }
           - { name: moving slots, run: 'sim:core -- --seed $SEED --runs 2000 --moves' }
@@ -55,13 +55,7 @@ jobs:
       - uses: actions/checkout@v4
       - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends redis-server redis-tools
       - run: npm ci --no-audit --no-fund
-      # The memory of the simulator grows with each seed, so it plays them in several processes.
-      - run: |
-          for part in $(seq ${{ matrix.times || 1 }}); do
-            SEED=$((GITHUB_RUN_NUMBER * 100000 + part * 1000))
-            npm run ${{ matrix.run }} || status=1
-          done
-          exit "${status:-0}"
+      - run: SEED=$((GITHUB_RUN_NUMBER * 100000)) && npm run ${{ matrix.run }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

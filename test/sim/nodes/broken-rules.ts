@@ -34,4 +34,20 @@ export const brokenRules: Record<string, PastBug> = {
     topology: 'group', faults: [killAhead], needs: (plan) => plan.witnessCount > 0 && plan.directives['appendonly'] === 'no',
     patches: [['src/server/replication/copy.ts', 'randomHexId().slice(0, randomDigits)', "'0'"]],
   },
+  'new-primary-waits-for-nobody': {
+    topology: 'group', faults: ['successor cut off once it is elected'], needs: (plan) => plan.nodeCount - plan.witnessCount > 2,
+    patches: [[primary, 'new InSync(term.inSync)', 'new InSync([])']],
+  },
+  'former-primary-keeps-what-was-not-committed': {
+    topology: 'group', faults: ['partition'],
+    patches: [['src/replication/history.ts', ' && next <= this.formerEnd', '']],
+  },
+  'commit-before-the-sync-of-the-aof': {
+    topology: 'group', faults: ['power loss of all'], needs: ({ directives }) => directives['appendonly'] === 'yes' && directives['appendfsync'] === 'always',
+    patches: [['src/persistence/log-file.ts', 'this.#files.sync(this.#file);', '']],
+  },
+  'cluster-replies-before-replicas-have-the-write': {
+    topology: 'sync-cluster', faults: ['partition', 'power loss'],
+    patches: [[inSync, 'offset = Math.min(offset, acknowledged);', ';']],
+  },
 };

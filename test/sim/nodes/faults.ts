@@ -55,6 +55,7 @@ export const faults: readonly Fault[] = [
   { name: 'one link cut', weight: 3, topologies: synchronous, play: cutLink },
   { name: 'stalled and cut off', weight: 4, topologies: synchronous, play: isolate },
   { name: 'primary killed while a replica is cut off', weight: 4, topologies: synchronous, play: killAhead },
+  { name: 'successor cut off once it is elected', weight: 3, topologies: synchronous, play: cutSuccessor },
   { name: 'primary and one replica cut off', weight: 3, topologies: ['group'], play: splitOff },
   { name: 'BGSAVE', weight: 3, play: (scene) => inBackground(scene, 'BGSAVE') },
   { name: 'SAVE', weight: 1, play: save },
@@ -255,6 +256,22 @@ function* killAhead({ world, pairs }: Scene): Task {
   primary.downMs = drawMs(world);
   primary.process?.end('kill -9');
   yield* end;
+}
+
+/** The former primary is back by then, so the others can elect once more, without what the successor has executed. */
+function* cutSuccessor({ world, pairs }: Scene): Task {
+  const { scheduler, plan } = world;
+  const { primary } = scheduler.pick(pairs);
+  const electionCount = (): number => ['election in a group', 'election after a failure'].reduce((sum, kind) => sum + (scheduler.faults.get(kind) ?? 0), 0);
+  const [formerCount, endMs] = [electionCount(), world.nowMs + 4 * plan.timeoutMs];
+  primary.downMs = drawMs(world);
+  primary.process?.end('kill -9');
+  let successor: Node | undefined;
+  while (electionCount() === formerCount && world.nowMs < endMs) successor = yield* world.nextChange(endMs - world.nowMs + 1);
+  if (successor === undefined) return;
+  world.rush(50);
+  yield* world.sleep(scheduler.spread(0.01, 10));
+  yield* cutFrom(world, successor, world.nodes, plan.timeoutMs * scheduler.spread(2, 5));
 }
 
 /** In a group of five the others elect without the write that these two have, so the replica must not show it. */

@@ -5,6 +5,7 @@
  *   npm run sim -- --seed 17 --runs 1 --trace prints all that happens in one
  *   --topology NAME                           single, pair, cluster, sync-cluster or group, instead of the one that each seed draws
  *   --faults 'kill -9,BGSAVE'                 these alone (faults.ts)
+ *   --jobs 2                                  plays in so many processes at a time, of up to 4 GB each
  *   --minutes 30                              stops after that time
  *   --keep-going                              goes on after a failure
  *   --traces DIR                              writes the trace of each failure into that directory
@@ -26,6 +27,7 @@ import { Violation } from '../violation.ts';
 import { brokenRules } from './broken-rules.ts';
 import { startCoverage } from './coverage.ts';
 import { faults } from './faults.ts';
+import { partSeeds, playInParts, Totals } from './parts.ts';
 import { type PastBug, pastBugs } from './past-bugs.ts';
 import { drawPlan, topologies } from './plan.ts';
 import type { Outcome } from './play.ts';
@@ -44,6 +46,7 @@ const { values } = toolOptions(import.meta.filename, {
     runs: { type: 'string', default: '100' },
     topology: { type: 'string' },
     faults: { type: 'string' },
+    jobs: { type: 'string', default: '1' },
     minutes: { type: 'string' },
     trace: { type: 'boolean', default: false },
     'keep-going': { type: 'boolean', default: false },
@@ -55,19 +58,20 @@ const { values } = toolOptions(import.meta.filename, {
   },
 });
 const [firstSeed, runCount, restMs] = [wholeNumber('seed', values.seed), wholeNumber('runs', values.runs), 1000 * wholeNumber('rest', values.rest)];
+const jobCount = Math.max(1, wholeNumber('jobs', values.jobs));
 const endMs = values.minutes === undefined ? Infinity : 60_000 * Number(values.minutes);
 const topology = values.topology === undefined ? undefined : oneOf('topology', values.topology, topologies);
 const wantedFaults = values.faults?.split(',').map((fault) => oneOf('faults', fault, faults.map(({ name }) => name)));
 const bugs = { ...pastBugs, ...brokenRules };
 if (values.bug === 'all' || values.bug === 'rules') findBugs(Object.keys(values.bug === 'all' ? pastBugs : brokenRules));
-else await run();
+else if (values.bug !== undefined || values.coverage || (runCount <= partSeeds && jobCount === 1)) await run();
+else if (!await playInParts({ firstSeed, runCount, jobCount, endMs, keepsGoing: values['keep-going'] })) process.exitCode = 1;
 
 async function run(): Promise<void> {
   const bug = values.bug === undefined ? undefined : bugs[oneOf('bug', values.bug, Object.keys(bugs))];
   const endCoverage = values.coverage ? await startCoverage() : undefined;
   const simulator = await Simulator.build(bug?.patches);
-  const totals = new Map<string, number>();
-  const add = (name: string, count: number): unknown => totals.set(name, (totals.get(name) ?? 0) + count);
+  const totals = new Totals();
   let playedCount = 0;
   for (const seed of seedsFor(bug).take(runCount)) {
     if (performance.now() > endMs) break;
@@ -77,12 +81,12 @@ async function run(): Promise<void> {
     const differs = values.twice && (await simulator.play(seed, options)).digest !== outcome.digest;
     const failure = differs ? new Error('the same seed gives another trace') : outcome.failure;
     if (values.trace) console.log(`${outcome.trace.join('\n')}\ndigest ${outcome.digest}`);
-    for (const [fault, count] of outcome.faults) add(fault, count);
-    add(`seeds: ${outcome.topology}`, 1);
-    add('simulated seconds', outcome.simulatedMs / 1000);
-    add('operations', outcome.operationCount);
-    add('operations whose replies were checked', outcome.checkedCount);
-    if (playedCount % progressSeeds === 0) console.log(`${playedCount} seeds, ${cpuSeconds().toFixed(0)} s of CPU time, ${(process.memoryUsage.rss() / 2 ** 20).toFixed(0)} MB`);
+    for (const [fault, count] of outcome.faults) totals.add(fault, count);
+    totals.add(`seeds: ${outcome.topology}`, 1);
+    totals.add('simulated seconds', outcome.simulatedMs / 1000);
+    totals.add('operations', outcome.operationCount);
+    totals.add('operations whose replies were checked', outcome.checkedCount);
+    if (playedCount % progressSeeds === 0) console.log(`seeds ${firstSeed} to ${seed}: ${cpuSeconds().toFixed(0)} s of CPU time, ${(process.memoryUsage.rss() / 2 ** 20).toFixed(0)} MB`);
     if (failure === undefined) continue;
     explain(seed, { ...outcome, failure });
     process.exitCode = 1;
@@ -93,9 +97,9 @@ async function run(): Promise<void> {
     if (!values['keep-going']) return;
   }
   if (bug !== undefined && process.exitCode !== 1) console.log(`verdict: not found by ${playedCount} seeds`);
-  add('seconds of CPU time', cpuSeconds());
-  add('MB of memory at most', process.resourceUsage().maxRSS / 1024);
-  for (const name of [...totals.keys()].toSorted()) console.log(`${Math.round(totals.get(name)!).toString().padStart(9)}  ${name}`);
+  totals.add('seconds of CPU time', cpuSeconds());
+  totals.add('MB of memory at most', process.resourceUsage().maxRSS / 1024);
+  totals.print();
   if (endCoverage !== undefined) console.log((await endCoverage()).join('\n'));
 }
 

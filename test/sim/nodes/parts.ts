@@ -1,0 +1,58 @@
+/** Plays a long range of seeds in parts, each in a process of its own, since the memory of one grows with every seed. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
+
+export const partSeeds = 250;
+
+/** How often each fault has happened, and other sums over seeds. */
+export class Totals {
+  readonly #counts = new Map<string, number>();
+
+  add(name: string, count: number): void {
+    const former = this.#counts.get(name) ?? 0;
+    this.#counts.set(name, name.endsWith('at most') ? Math.max(former, count) : former + count);
+  }
+
+  /** Adds a line that `print` has written in another process. Returns false for any other line. */
+  read(line: string): boolean {
+    const [, count, name] = /^ *(\d+) {2}(\S.*)/.exec(line) ?? [];
+    if (name !== undefined) this.add(name, Number(count));
+    return name !== undefined;
+  }
+
+  print(): void {
+    for (const name of [...this.#counts.keys()].toSorted()) console.log(`${Math.round(this.#counts.get(name)!).toString().padStart(9)}  ${name}`);
+  }
+}
+
+export interface Range {
+  readonly firstSeed: number;
+  readonly runCount: number;
+  /** The number of processes at a time. */
+  readonly jobCount: number;
+  readonly endMs: number;
+  readonly keepsGoing: boolean;
+}
+
+/** Runs this program again for each part, with the same options. Returns whether all seeds have passed. */
+export async function playInParts({ firstSeed, runCount, jobCount, endMs, keepsGoing }: Range): Promise<boolean> {
+  const totals = new Totals();
+  const size = Math.min(partSeeds, Math.ceil(runCount / jobCount));
+  let [begunCount, hasPassed] = [0, true];
+  const job = async (): Promise<void> => {
+    while (begunCount < runCount && performance.now() < endMs && (hasPassed || keepsGoing)) {
+      const [seed, count] = [firstSeed + begunCount, Math.min(size, runCount - begunCount)];
+      begunCount += count;
+      const part = ['--seed', seed, '--runs', count, '--jobs', 1, '--minutes', (endMs - performance.now()) / 60_000].map(String);
+      const child = spawn(process.execPath, [...process.execArgv, ...process.argv.slice(1), ...part], { stdio: ['ignore', 'pipe', 'inherit'] });
+      const ended = once(child, 'close');
+      for await (const line of createInterface(child.stdout)) if (!totals.read(line)) console.log(line);
+      const [code] = await ended;
+      hasPassed &&= code === 0;
+    }
+  };
+  await Promise.all(Array.from({ length: jobCount }, job));
+  totals.print();
+  return hasPassed;
+}
