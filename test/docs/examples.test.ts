@@ -1,14 +1,34 @@
 /** The examples of README and of the walk-throughs work as they stand in the pages. Those of docs/testing.md are run by test/packaging. */
+import { createClient } from '@redis/client';
+import search from '@redis/search';
+import { Redis } from 'ioredis';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { splitWords } from '../../src/base/words.ts';
+import { sized } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import { ReplyError } from '../support/resp-reply.ts';
 import { connect, startRedis, startTessera } from '../support/start-server.ts';
-import { blocksOf, Reader } from './reader.ts';
+import { blocksOf, Reader, rowsOf } from './reader.ts';
 
 const hasCurl = spawnSync('curl', ['--version']).status === 0;
+const isLongRun = sized(false, true);
+
+/** To this model, questions of the same length are equal, and all others unrelated. */
+const embed = (question: string) => Array.from({ length: 768 }, (_, at) => Number(at === question.length));
+
+class RedisWithPassword extends Redis {
+  constructor(options: object) {
+    super({ ...options, password: 'PASSWORD', sentinelPassword: 'PASSWORD' });
+  }
+}
+
+/** Runs a page's JavaScript as the body of a function, with `names` for what it leaves to the reader. */
+async function evaluate(code: string, names: Record<string, unknown>): Promise<any> {
+  const { default: run } = await import(`data:text/javascript,${encodeURIComponent(`export default async ({ ${Object.keys(names).join()} }) => { ${code} }`)}`);
+  return await run(names);
+}
 
 test("README's example of startServer() prints what it says", () => {
   const { text } = blocksOf('README.md').find(({ language }) => language === 'js')!;
@@ -36,6 +56,86 @@ test('the commands that the pages on data types and users show are accepted', as
   }
   await server.kill();
   expect(rejected).toEqual([]);
+});
+
+test('search.md: the semantic cache, the indexes, every kind of query, and the aggregation', async () => {
+  const server = await startTessera({ shards: 1 });
+  const client = createClient({ socket: server.address, modules: { ft: search.default } });
+  const call = (line: string, ...more: (string | Buffer)[]) => client.sendCommand<any>([...splitWords(line)!, ...more]);
+  const [cache, indexes, aggregation] = blocksOf('docs/search.md');
+  const cached = await evaluate(`${cache!.text} return cached;`, { createClient: () => client, embed });
+  for (const [question, answer] of [['why?', 'WHY?'], ['how?', 'WHY?'], ['where?', 'WHERE?']]) expect(await cached(question, (text: string) => text.toUpperCase())).toBe(answer);
+
+  for (const line of indexes!.text.trim().split('\n')) expect(await call(line)).toBe('OK');
+  for (const [at, fields] of ['acme price 20', 'acme price 40', 'cheap price 10', 'dear price 200'].entries()) await call(`HSET product:${at} brand ${fields}`);
+  expect(await call(aggregation!.text.replaceAll('\n', ' '))).toMatchObject({ results: [{ extra_attributes: { brand: 'acme', mean: '35.7' } }] });
+
+  const blob = Buffer.from(Float32Array.of(1, 2).buffer);
+  await call('FT.CREATE all PREFIX 1 item: SCHEMA title TEXT body TEXT tags TAG price NUMERIC at GEO note TAG INDEXMISSING v VECTOR HNSW 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2');
+  await call('HSET item:1 title "red shoes" body "shoe" tags sport,a-b price 10 at 13.4,52.5 v', blob);
+  const queries = rowsOf('docs/search.md', 'query').flatMap(([cell]) => Array.from(cell!.matchAll(/`([^`]+)`/g), ([, query]) => query!));
+  const withoutHit: string[] = [];
+  for (const query of queries) if ((await call('FT.SEARCH all', query, 'NOCONTENT', 'PARAMS', '2', 'blob', blob, 'DIALECT', '2')).total_results !== 1) withoutHit.push(query);
+  expect(withoutHit).toEqual(['-red']);
+  client.destroy();
+  await server.kill();
+});
+
+test('an example that names a host or takes a port that the test does not own is not run', async () => {
+  await using reader = await Reader.withPorts();
+  expect(reader.here('--group "a:7000 db-1.db:7000"')).toBe('--group "127.0.0.2:7000 127.0.0.3:7000"');
+  for (const text of ['status db.example:6379', "{ host: 'd' }", 'status 192.0.2.1']) expect(() => reader.here(text)).toThrow('outside this host');
+  expect(() => reader.here('tessera cluster create --dir /tmp/c')).toThrow('default ports');
+});
+
+test('high-availability.md: a group on three hosts, and a client made for Sentinel', async () => {
+  await using reader = await Reader.withPorts();
+  const [member, witness] = blocksOf('docs/high-availability.md')[0]!.text.split('\n');
+  for (const [command, host] of [[witness, '10.0.0.3'], [member, '10.0.0.1'], [member, '10.0.0.2']]) await reader.run(command!, host);
+  await reader.waitFor('tessera group status c:6379 --pass PASSWORD', '3 members · 2 of 2 copies in sync');
+  const client: Redis = await evaluate(`return ${reader.here(blocksOf('docs/high-availability.md', 'Clients')[0]!.text)}`, { Redis: RedisWithPassword });
+  expect(await client.incr('n').finally(() => client.disconnect())).toBe(1);
+});
+
+describe.runIf(isLongRun)('in the long run', { timeout: 600_000 }, () => {
+  test('high-availability.md: the tools make a group', async () => {
+    await using reader = await Reader.withPorts([7000, 3]);
+    await reader.follow(blocksOf('docs/high-availability.md', 'Tools')[0]!);
+    expect(await reader.run('tessera group stop --dir /tmp/group')).toContain('stopped');
+  });
+
+  test('high-availability.md: a synchronous cluster, which a restart makes asynchronous and synchronous again', async () => {
+    await using reader = await Reader.withPorts([7000, 5]);
+    const [create, restart] = blocksOf('docs/high-availability.md', 'In a cluster');
+    await reader.follow(create!);
+    for (const [value, inSyncCount] of [['no', 0], ['yes', 2]] as const) {
+      await reader.run(`for file in /tmp/cluster/*/node.conf; do echo sync-replication ${value} >> $file; done`);
+      await reader.follow(restart!);
+      await expect.poll(async () => (await reader.run('tessera cluster status --dir /tmp/cluster')).match(/(?<!not) in sync/g) ?? []).toHaveLength(inSyncCount);
+    }
+  });
+
+  test('forming.md: six nodes on three hosts with one configuration', async () => {
+    await using reader = await Reader.withPorts([6379, 2]);
+    reader.write('/etc/tessera/cluster.conf', blocksOf('docs/forming.md')[0]!.text);
+    for (const host of ['10.0.0.3', '10.0.0.1', '10.0.0.2']) {
+      await reader.run(`for port in 6379 6380; do mkdir -p /var/${host}/$port; tessera /etc/tessera/cluster.conf --port $port --dir /var/${host}/$port; done`, host);
+    }
+    await reader.waitFor('tessera cluster status db-0.db:6379', 'Cluster ok · all 16384 slots · 3 primaries, 3 replicas');
+    expect(await reader.run('tessera cluster rebalance db-0.db:6379 --dry-run')).not.toContain('a replica of');
+  });
+
+  test('forming.md: six nodes on one machine', async () => {
+    await using reader = await Reader.withPorts([7000, 6]);
+    await reader.follow(blocksOf('docs/forming.md')[1]!);
+    expect(await reader.run('tessera cluster status 127.0.0.1:7000')).toContain('3 primaries, 3 replicas');
+  });
+
+  test('cluster.md: a cluster on this machine', async () => {
+    await using reader = await Reader.withPorts([7000, 3]);
+    await reader.follow(blocksOf('docs/cluster.md', 'A cluster on this machine')[0]!);
+    await expect(reader.run('tessera cluster status --dir /tmp/cluster')).rejects.toThrow('Cluster not running');
+  });
 });
 
 test.runIf(hasCurl)('http.md: commands with curl', async () => {

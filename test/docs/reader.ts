@@ -15,6 +15,10 @@ import { until } from '../support/until.ts';
 
 const root = join(import.meta.dirname, '../..');
 const waitMs = 120_000;
+/** The host names of the pages. Each stands for an address of the pages. */
+const hosts = new Map([['a', '10.0.0.1'], ['b', '10.0.0.2'], ['c', '10.0.0.3'], ['db-0.db', '10.0.0.1'], ['db-1.db', '10.0.0.2'], ['db-2.db', '10.0.0.3']]);
+/** A host name before a port, or in a client's options. */
+const hostName = /(?<![\w.-])[a-z][\w.-]*(?=:\d{4})|(?<=host: ')[a-z][\w.-]*/gi;
 
 export interface Block {
   readonly language: string;
@@ -28,6 +32,12 @@ export function blocksOf(page: string, heading?: string): Block[] {
   const blocks = Array.from(section?.matchAll(/^```(\w*)\n([^]*?)^```/gm) ?? [], ([, language, code]) => ({ language: language!, text: code! }));
   if (blocks.length === 0) throw new Error(`${page} has no examples under '${heading}'`);
   return blocks;
+}
+
+/** Returns the cells of the rows of a page's table whose first column has this title. */
+export function rowsOf(page: string, title: string): string[][] {
+  const table = readFileSync(join(root, page), 'utf8').split('\n\n').find((part) => part.startsWith(`| ${title} |`))!;
+  return table.split('\n').slice(2).map((row) => row.split(/(?<!\\)\|/).slice(1, -1).map((cell) => cell.trim().replaceAll('\\|', '|')));
 }
 
 export class Reader {
@@ -53,13 +63,14 @@ export class Reader {
     atExit(() => this.#kill());
   }
 
-  /** Returns a text of the page as it applies here. The host 10.0.N.M becomes 127.0.N.(M + 1). */
+  /** Returns a text of the page as it applies here. The host 10.0.N.M becomes 127.0.N.(M + 1). Throws if it names any other host. */
   here(text: string): string {
-    const local = text
-      .replaceAll(/\b10\.0\.(\d+)\.(\d+)/g, (_, net: string, host: string) => `127.0.${net}.${Number(host) + 1}`).replaceAll('localhost', '127.0.0.1')
+    const local = text.replaceAll('localhost', '127.0.0.1').replaceAll(hostName, (name) => hosts.get(name) ?? name)
+      .replaceAll(/\b10\.0\.(\d+)\.(\d+)/g, (_, net: string, host: string) => `127.0.${net}.${Number(host) + 1}`)
       .replaceAll(/\b\d{4}\b/g, (port) => String(this.#ports.get(Number(port)) ?? port))
       .replaceAll(/(?<=^|\s)\/(?=(etc|var|tmp|backup)\/)/g, `${this.#dir}/`);
-    if (/\b(?!127\.)\d+\.\d+\.\d+\.\d+\b/.test(local)) throw new Error(`an example names an address outside this host: ${text}`);
+    if (/\b(?!127\.)\d+\.\d+\.\d+\.\d+\b/.test(local) || local.search(hostName) >= 0) throw new Error(`an example names an address outside this host: ${text}`);
+    if (/^tessera \w+ create (?!.*--base-port)/.test(text)) throw new Error(`an example takes the default ports, which may be in use on this host: ${text}`);
     return local;
   }
 
@@ -69,8 +80,8 @@ export class Reader {
   }
 
   /**
-   * Runs the commands of a block, except those of npm, and throws if one fails. A command has to print the first line of output that the page
-   * shows. One that asks for a state is repeated until it succeeds and prints what its comment says to wait for. Servers bind `host`.
+   * Runs the commands of a block, except those of npm, and throws if one fails. A command has to print the output that the page shows (see
+   * `prints`). One that asks for a state is repeated until it succeeds and prints that, or what its comment says to wait for. Servers bind `host`.
    */
   async follow({ language, text }: Block, host = '127.0.0.1'): Promise<void> {
     for (const { command, awaited } of stepsOf(language, text)) {
@@ -83,7 +94,7 @@ export class Reader {
 
   async waitFor(command: string, text: string): Promise<void> {
     let last: unknown;
-    const says = (output: string): boolean => (last = output).includes(this.here(text));
+    const says = (output: string): boolean => prints(last = output, this.here(text));
     await until(`it says ${text}`, () => this.run(command).then(says, (error: unknown) => void (last = error)), waitMs)
       .catch((error: Error) => { throw new Error(`${command}: ${error.message}\n${String(last)}`); });
   }
@@ -120,7 +131,9 @@ ${this.#exports}${this.here(command).replaceAll(/^redis-cli /gm, 'redis_cli ')}`
     const { program, words: launch, environment } = quickCommand(root);
     const ours = { bind: host, 'bind-source-addr': host, 'cluster-announce-ip': host, daemonize: 'no', logfile: '', shards: '1', 'io-threads': '1' };
     const args = [...launch, ...words, ...Object.entries(ours).flatMap(([name, value]) => [`--${name}`, value])];
-    const server = new Server({ command: program, args, environment, address: { host, port: 0 }, dir: this.#dir });
+    const dir = join(this.#dir, host);
+    mkdirSync(dir, { recursive: true });
+    const server = new Server({ command: program, args, environment, address: { host, port: 0 }, dir });
     this.#servers.push(server);
     await server.ready();
   }
@@ -132,10 +145,22 @@ ${this.#exports}${this.here(command).replaceAll(/^redis-cli /gm, 'redis_cli ')}`
 }
 
 function stepsOf(language: string, text: string): { command: string; awaited: string | undefined }[] {
-  if (language === 'console') return Array.from(text.matchAll(/^\$ (.*)\n([^$\n].*)?/gm), ([, command, awaited]) => ({ command: command!, awaited }));
+  if (language === 'console') return Array.from(text.matchAll(/^\$ (.*)\n((?:(?!\$ ).*\n)*)/gm), ([, command, awaited]) => ({ command: command!, awaited }));
   return Array.from(text.matchAll(/^for [^]*?^done$|^.+$/gm), ([command]) => ({ command, awaited: /# (?:wait for|repeat until it says) (.*)/.exec(command)?.[1] }));
 }
 
 function expectOutput(command: string, output: string, shown: string): void {
-  if (/^\(error\)|^\{"error"/m.test(output) || !output.includes(shown)) throw new Error(`${command}\nprinted\n${output}`);
+  if (/^\(error\)|^\{"error"/m.test(output) || !prints(output, shown)) throw new Error(`${command}\nprinted\n${output}`);
+}
+
+/** Whether the output has the lines that a page shows before its first `…`. The first has to be exact but for the epoch, the others in their shape. */
+function prints(output: string, shown: string): boolean {
+  const [first = '', ...others] = shown.split('…')[0]!.split('\n').filter(Boolean);
+  const shapes = new Set(output.split('\n').map(shapeOf));
+  return output.includes(first.replace(/epoch \d+/, 'epoch ')) && others.every((line) => shapes.has(shapeOf(line)));
+}
+
+/** Returns a line without what differs between runs: ids, figures, bars, and the width of columns. */
+function shapeOf(line: string): string {
+  return line.replaceAll(/\b[\da-f]{8}\b|\d[\d.]*[BkKMG]?|[█▓▒░·]+/g, '#').replaceAll(/ +/g, ' ').trim();
 }
