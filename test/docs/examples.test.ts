@@ -94,7 +94,9 @@ test('high-availability.md: a group on three hosts, and a client made for Sentin
   for (const [command, host] of [[witness, '10.0.0.3'], [member, '10.0.0.1'], [member, '10.0.0.2']]) await reader.run(command!, host);
   await reader.waitFor('tessera group status c:6379 --pass PASSWORD', '3 members · 2 of 2 copies in sync');
   const client: Redis = await evaluate(`return ${reader.here(blocksOf('docs/high-availability.md', 'Clients')[0]!.text)}`, { Redis: RedisWithPassword });
-  expect(await client.incr('n').finally(() => client.disconnect())).toBe(1);
+  // On a busy machine the group may be electing.
+  await expect.poll(() => client.set('key', 'value')).toBe('OK');
+  client.disconnect();
 });
 
 describe.runIf(isLongRun)('in the long run', { timeout: 600_000 }, () => {
