@@ -6,6 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Random } from '../../src/base/random.ts';
+import { isLong } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import { until } from '../support/until.ts';
 import { agreed, beginMigration, clusterClient, whenIdle, WriteLoad } from './migration-support.ts';
@@ -15,7 +16,7 @@ import type { ClusterMember } from './mixed-cluster.ts';
 const seed = Number(process.env['TEST_SEED'] ?? 20261);
 const keyCount = 3000;
 
-describe.runIf(hasRedis())(`a node killed while slots move (TEST_SEED=${seed})`, () => {
+describe.runIf(isLong && hasRedis())(`a node killed while slots move (TEST_SEED=${seed})`, () => {
   const random = new Random(seed);
   let cluster: MixedCluster;
   let client: Cluster;

@@ -4,7 +4,7 @@
  */
 import type { Cluster } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { sized } from '../support/long-run.ts';
+import { isLong, sized } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import { until } from '../support/until.ts';
 import { agreed, beginMigration, clusterClient, jobs, migrate, tasks, whenIdle, WriteLoad } from './migration-support.ts';
@@ -93,7 +93,7 @@ describe.runIf(hasRedis())('atomic slot migration', () => {
     for (const { client: each } of [first, second]) await each.call('CONFIG', 'SET', 'cluster-slot-stats-enabled', 'no');
   });
 
-  test('loses no acknowledged write under load, there and back, and no error reaches the application', async () => {
+  test.runIf(isLong)('loses no acknowledged write under load, there and back, and no error reaches the application', async () => {
     const load = new WriteLoad(client, sized(1000, 4000), 16);
     await until('the load is on', () => load.count > sized(500, 2000), 30_000);
     await migrate(first, second, 0, 2700);

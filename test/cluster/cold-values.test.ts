@@ -1,5 +1,6 @@
 /** Slots move while all values are on disk. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { isLong } from '../support/long-run.ts';
 import { until } from '../support/until.ts';
 import { agreed, migrate } from './migration-support.ts';
 import { MixedCluster } from './mixed-cluster.ts';
@@ -9,7 +10,7 @@ const keyCount = 500;
 /** A hash tag whose keys are in slot 0. */
 const tag = '{06S}';
 
-describe('a cluster with values on disk', () => {
+describe.runIf(isLong)('a cluster with values on disk', () => {
   let cluster: MixedCluster;
 
   beforeAll(async () => {

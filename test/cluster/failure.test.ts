@@ -3,7 +3,7 @@
  * are found out by the others and taken back.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { longOnly } from '../support/long-run.ts';
+import { isLong, longOnly } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import { until } from '../support/until.ts';
 import { MixedCluster, redisCli } from './mixed-cluster.ts';
@@ -86,7 +86,7 @@ describe.runIf(hasRedis()).each<[string, readonly Kind[]]>([
     for (const member of cluster.members) await member.isUp();
   }, 120_000);
 
-  test('find out that a redis-server was killed, and take it back', async () => {
+  test.runIf(isLong)('find out that a redis-server was killed, and take it back', async () => {
     const { port } = redis;
     await redis.kill();
     await tessera.sees(port, failed);

@@ -5,6 +5,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { keySlot } from '../../src/base/crc16.ts';
 import { claimPort } from '../support/free-port.ts';
+import { isLong } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import { until } from '../support/until.ts';
 import { BusNetwork } from './bus-network.ts';
@@ -14,7 +15,7 @@ import type { Kind } from './mixed-cluster.ts';
 const down = '-CLUSTERDOWN The cluster is down\r\n';
 const kinds: readonly Kind[] = ['tessera', 'redis', 'tessera', 'redis', 'redis', 'redis'];
 
-describe.runIf(hasRedis())('a partition', () => {
+describe.runIf(isLong && hasRedis())('a partition', () => {
   const network = new BusNetwork();
   const cluster = new MixedCluster();
   let minority: readonly [tessera: ClusterMember, redis: ClusterMember];

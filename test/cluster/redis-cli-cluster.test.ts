@@ -5,6 +5,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { keySlot } from '../../src/base/crc16.ts';
 import { claimPort } from '../support/free-port.ts';
+import { longOnly } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import { connect, startRedis, startTessera } from '../support/start-server.ts';
 import { ClusterMember, MixedCluster, redisCli } from './mixed-cluster.ts';
@@ -13,7 +14,7 @@ import type { Kind } from './mixed-cluster.ts';
 const allCovered = '[OK] All 16384 slots covered.';
 
 describe.runIf(hasRedis()).each<[string, readonly Kind[], 'tessera' | 'redis', 'tessera' | 'redis']>([
-  ['two Tesseras and a redis-server', ['tessera', 'tessera', 'redis'], 'redis', 'tessera'],
+  ...longOnly<[string, Kind[], 'redis', 'tessera']>(['two Tesseras and a redis-server', ['tessera', 'tessera', 'redis'], 'redis', 'tessera']),
   ['a Tessera and two redis-servers', ['tessera', 'redis', 'redis'], 'tessera', 'redis'],
 ])('%s', (_, kinds, newcomer, alone) => {
   let cluster: MixedCluster;

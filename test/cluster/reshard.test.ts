@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { Cluster } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { keySlot } from '../../src/base/crc16.ts';
-import { sized } from '../support/long-run.ts';
+import { longOnly, sized } from '../support/long-run.ts';
 import { hasRedis, valkeyVersion } from '../support/redis-binary.ts';
 import { MixedCluster, redisCli } from './mixed-cluster.ts';
 import type { ClusterMember, Kind } from './mixed-cluster.ts';
@@ -106,7 +106,7 @@ async function redisCliLoad(port: number, isOn: () => boolean): Promise<string[]
 }
 
 describe.runIf(hasRedis()).each<[string, readonly Kind[]]>([
-  ['two Tesseras and a redis-server', ['tessera', 'tessera', 'redis']],
+  ...longOnly<[string, Kind[]]>(['two Tesseras and a redis-server', ['tessera', 'tessera', 'redis']]),
   // What a Valkey gives away cannot be read by a redis-server of this version, only by a Tessera.
   valkeyVersion() === undefined ? ['a Tessera and two redis-servers', ['tessera', 'redis', 'redis']] : ['a node of each kind', ['tessera', 'redis', 'valkey']],
 ])('%s', (_, kinds) => {

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { keySlot } from '../../src/base/crc16.ts';
 import { Random } from '../../src/base/random.ts';
 import { claimPort } from '../support/free-port.ts';
+import { longOnly } from '../support/long-run.ts';
 import { encodeCommand, type RespClient } from '../support/resp-client.ts';
 import { asMap, type Reply } from '../support/resp-reply.ts';
 import type { Server } from '../support/server.ts';
@@ -75,7 +76,7 @@ async function enable(value: string): Promise<void> {
 
 const error = async (...words: (string | number)[]): Promise<string> => (await client.callRaw('CLUSTER', 'SLOT-STATS', ...words)).toString().trimEnd();
 
-describe.each([1, 3])('with %i shards', (shards) => {
+describe.each([...longOnly(1), 3])('with %i shards', (shards) => {
   beforeAll(async () => { await start(shards); }, 30_000);
 
   beforeEach(async () => {

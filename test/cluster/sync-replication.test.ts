@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { keySlot } from '../../src/base/crc16.ts';
 import { tessera } from '../e2e/cluster-command.ts';
 import { claimPort } from '../support/free-port.ts';
+import { isLong } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import { connect, startRedis } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
@@ -88,7 +89,7 @@ test('a primary that restarts without its data leaves the shard to its replica, 
   expect(await countUp()).toBe(replica);
 }, 120_000);
 
-test('a replica that has missed writes is not elected, also by FORCE, and TAKEOVER says what it gives up', async () => {
+test.runIf(isLong)('a replica that has missed writes is not elected, also by FORCE, and TAKEOVER says what it gives up', async () => {
   const [primary, replica] = await settled();
   await kill(replica);
   await countUp();
@@ -114,7 +115,7 @@ test('CLUSTER FAILOVER and SHUTDOWN FAILOVER hand the shard over', async () => {
   await start(replica);
 }, 120_000);
 
-test('the replica of a destination has a slot that has moved whole', async () => {
+test.runIf(isLong)('the replica of a destination has a slot that has moved whole', async () => {
   const [source, , target, heir] = await settled();
   expect(await say(source, 'CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', slot, slot, 'NODE', await target.id())).toBe('+OK\r\n');
   await until('the slot has moved', async () => await countUp() === target, patienceMs);
@@ -123,7 +124,7 @@ test('the replica of a destination has a slot that has moved whole', async () =>
   expect(await countUp()).toBe(heir);
 }, 120_000);
 
-test('a move by MIGRATE goes on between the successors of both ends', async () => {
+test.runIf(isLong)('a move by MIGRATE goes on between the successors of both ends', async () => {
   const [source, sourceHeir, target, targetHeir] = await settled();
   // Slots are opened only once the atomic migration before has ended.
   await target.when('it imports the slot', async () => await say(target, 'CLUSTER', 'SETSLOT', slot, 'IMPORTING', await source.id()) === '+OK\r\n');

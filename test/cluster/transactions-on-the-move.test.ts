@@ -1,5 +1,6 @@
 /** Slots move whole between Tesseras while clients send transactions: each is executed once, in one place, or sent on. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { isLong } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import { connect } from '../support/start-server.ts';
 import type { Word } from '../support/resp-client.ts';
@@ -11,7 +12,7 @@ import type { ClusterMember } from './mixed-cluster.ts';
 /** Hash tags whose keys are in the slots 0, 1 and 5. */
 const tags = ['{06S}', '{Qi}', '{460}'];
 
-describe.runIf(hasRedis())('transactions on slots that move', () => {
+describe.runIf(isLong && hasRedis())('transactions on slots that move', () => {
   let cluster: MixedCluster;
   let members: [ClusterMember, ClusterMember];
   const end = new AbortController();

@@ -1,5 +1,6 @@
 /** The recorded answers fit the scripts, and are what the reference answers where it is installed. */
 import { expect, test } from 'vitest';
+import { isLong } from '../support/long-run.ts';
 import { agrees } from './compare.ts';
 import { readRecording } from './recording.ts';
 import { askReference, comparable } from './reference.ts';
@@ -13,7 +14,7 @@ test.each(scripts)('the recording of $name fits its script', (script) => {
   expect(readRecording(script)).toHaveLength(script.cases.length);
 });
 
-test.runIf(askable.length > 0)('the reference still answers as recorded', async () => {
+test.runIf(isLong && askable.length > 0)('the reference still answers as recorded', async () => {
   const asked = await askReference(askable);
   const outdated = [...asked].flatMap(([script, answers]) =>
     script.cases.flatMap((recorded, i) => [...answers[i]!].flatMap(([protocol, list]) => differing(script, i, protocol, list).map((line) => `${script.name}: ${recorded.title}: ${line}`))),

@@ -1,7 +1,7 @@
 /** kill -9 under load: nothing acknowledged is lost, and the check would notice. `npm run crash -- --kills 100` kills more often. */
 import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { longOnly, sized } from '../support/long-run.ts';
+import { isLong, sized } from '../support/long-run.ts';
 import { startSubject } from '../support/start-server.ts';
 import { seed } from '../unit/base/seed.ts';
 import { startColdSubject } from './cold-subject.ts';
@@ -19,17 +19,17 @@ test.each(sized<readonly (typeof POLICIES)[number][]>(['no'], POLICIES))(`under 
   expect(summary.pendingCount).toBeGreaterThan(killCount);
 }, 120_000);
 
-test.each(['yes', ...longOnly('no')])(`compaction (aof-use-rdb-preamble %s) loses nothing wherever a kill meets it (TEST_SEED=${seed})`, async (preamble) => {
+test.runIf(isLong).each(['yes', 'no'])(`compaction (aof-use-rdb-preamble %s) loses nothing wherever a kill meets it (TEST_SEED=${seed})`, async (preamble) => {
   const summary = await runCrashes({ seed, killCount: 2, policy: 'everysec', start: startSubject, compacts: true, config: { 'aof-use-rdb-preamble': preamble } });
   expect(summary.acknowledgedCount).toBeGreaterThan(100);
 }, 120_000);
 
-test(`a primary that ends, or gives its place away, loses nothing that its replica has to have (TEST_SEED=${seed})`, async () => {
+test.runIf(isLong)(`a primary that ends, or gives its place away, loses nothing that its replica has to have (TEST_SEED=${seed})`, async () => {
   const acknowledgedCount = await runPrimaryEnds({ seed, count: 4, ways: ['term', 'kill', 'failover', ...(existsSync(prlimit) ? ['full'] : [])], start: startSubject });
   expect(acknowledgedCount).toBeGreaterThan(100);
 }, 120_000);
 
-test(`values on disk are lost neither by kills nor when a replica takes over (TEST_SEED=${seed})`, async () => {
+test.runIf(isLong)(`values on disk are lost neither by kills nor when a replica takes over (TEST_SEED=${seed})`, async () => {
   const summary = await runCrashes({ seed, killCount: 2, policy: 'everysec', start: startColdSubject });
   expect(summary.acknowledgedCount).toBeGreaterThan(100);
   expect(await runPrimaryEnds({ seed, count: 2, ways: ['kill', 'failover'], start: startColdSubject })).toBeGreaterThan(50);

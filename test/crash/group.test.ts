@@ -1,5 +1,6 @@
 /** Faults of a group's primary under load, and that the check would notice a loss. `npm run crash -- --group 300` has more, with partitions. */
 import { expect, test } from 'vitest';
+import { isLong } from '../support/long-run.ts';
 import { startTessera } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
 import { ask } from './group/deployment.ts';
@@ -7,7 +8,7 @@ import { FaultRun, isFlawless } from './group/fault-run.ts';
 import { ListLoad } from './group/list-load.ts';
 import { deployGroup } from './group/tessera-group.ts';
 
-test('a group loses no acknowledged write when its primary is killed, paused or stopped', async () => {
+test.runIf(isLong)('a group loses no acknowledged write when its primary is killed, paused or stopped', async () => {
   const run = new FaultRun(await deployGroup({ hasWitness: true, appendonly: 'yes' }, ['127.0.0.1', '127.0.0.1', '127.0.0.1']));
   try {
     await run.start();

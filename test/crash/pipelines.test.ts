@@ -56,7 +56,7 @@ async function follow(replica: RespClient, primary: Server, client: RespClient):
 }
 
 test.each([
-  { appendfsync: 'everysec', rewrites: false }, { appendfsync: 'always', rewrites: true }, ...longOnly({ appendfsync: 'everysec', rewrites: true }),
+  { appendfsync: 'everysec', rewrites: false }, ...longOnly({ appendfsync: 'always', rewrites: true }, { appendfsync: 'everysec', rewrites: true }),
 ])(`files and replica hold a prefix after a kill, appendfsync $appendfsync, AOF rewrites: $rewrites (TEST_SEED=${seed})`, async ({ appendfsync, rewrites }) => {
   const random = new Random(seed);
   const options = { shards: 3, config: { appendonly: 'yes', appendfsync, 'repl-diskless-sync-delay': '0' } };

@@ -1,7 +1,7 @@
 /** Commands that load all data anew meet defects, and nothing is lost. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Random } from '../../src/base/random.ts';
-import { sized } from '../support/long-run.ts';
+import { isLong, sized } from '../support/long-run.ts';
 import { startWithReplica } from './broken-servers.ts';
 import type { BrokenServer } from './broken-servers.ts';
 import { breakReloads } from './reloads.ts';
@@ -13,7 +13,7 @@ let its: BrokenServer;
 beforeAll(async () => { its = await startWithReplica(); }, 200_000);
 afterAll(async () => { await Promise.all([its.server.kill(), its.peer.kill()]); });
 
-it('loses nothing, wherever DEBUG RELOAD and DEBUG LOADAOF fail', async () => {
+it.runIf(isLong)('loses nothing, wherever DEBUG RELOAD and DEBUG LOADAOF fail', async () => {
   expect(await breakReloads(its, new Random(seed), reloads), `seed ${seed}`).toEqual([]);
   expect(its.server.log).toContain('is broken by the test');
 }, 300_000);

@@ -2,15 +2,17 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { longOnly } from '../support/long-run.ts';
 
 const root = new URL('../..', import.meta.url).pathname;
 /** The server is started with these flags: functions that are inlined do not box the numbers that go in and out. */
 const flags = readFileSync(`${root}/src/node-options.txt`, 'utf8').match(/--max-[\w-]+=\d+/g)!;
 
-test.each([
+type Case = [names: string[], condition: string, options: string[]];
+
+test.each<Case>([
   [['GET', 'SET', 'INCR'], '', []],
-  [['GET', 'SET'], ' with 16 shards', ['--shards', '16']],
-  [['GET'], ' while hot keys are counted', ['--hot-keys']],
+  ...longOnly<Case>([['GET', 'SET'], ' with 16 shards', ['--shards', '16']], [['GET'], ' while hot keys are counted', ['--hot-keys']]),
 ])('the way of %s allocates nothing on the JavaScript heap%s', (names, _, options) => {
   const args = [...flags, `${root}/bench/micro/request-path.ts`, '--pipeline', '1', '--passes', '0', '--samples', '10', ...options, ...names];
   const lines = execFileSync(process.execPath, args, { encoding: 'utf8' }).trim().split('\n');

@@ -3,6 +3,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { canLimitFiles, limitFiles } from '../support/file-limit.ts';
+import { longOnly } from '../support/long-run.ts';
 import { CLOSED, encodeCommand, type RespClient } from '../support/resp-client.ts';
 import { ReplyError } from '../support/resp-reply.ts';
 import type { Server } from '../support/server.ts';
@@ -24,7 +25,7 @@ async function start(config: Record<string, string>, options: StartOptions = {})
 }
 
 describe.skipIf(!canLimitFiles)('a disk that takes no more', () => {
-  it.each(['always', 'everysec', 'no'])('under %s, has no write answered with an error that took effect', async (appendfsync) => {
+  it.each(['everysec', ...longOnly('always', 'no')])('under %s, has no write answered with an error that took effect', async (appendfsync) => {
     const { server, client } = await start({ appendonly: 'yes', appendfsync });
     limitFiles(server, 100_000);
     let acknowledged = 0;

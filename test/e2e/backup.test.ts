@@ -3,6 +3,7 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'nod
 import { basename, join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { basePart, incrementPart } from '../formats/dataset.ts';
+import { isLong, longOnly } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
@@ -47,7 +48,7 @@ function restored(paths: readonly string[]): string {
   return dir;
 }
 
-test.each([['no', 1], ['yes', 3]])('has the data of the moment of SEAL, for any server (appendonly %s, %i shards)', async (appendonly, shards) => {
+test.each<[string, number]>([...longOnly<[string, number]>(['no', 1]), ['yes', 3]])('has the data of the moment of SEAL, for any server (appendonly %s, %i shards)', async (appendonly, shards) => {
   const dir = makeTempDir('backup');
   const { paths, digest } = await use({ dir, shards, config: { appendonly } }, async (client) => {
     await client.pipeline(dataset);
@@ -102,7 +103,7 @@ test('goes from state to state, refuses what does not fit, and leaves files of o
   });
 });
 
-test('begins anew when databases are emptied meanwhile, and is the primary\'s data on a replica', async () => {
+test.runIf(isLong)('begins anew when databases are emptied meanwhile, and is the primary\'s data on a replica', async () => {
   await use({ shards: 2 }, async (primary, { address }) => {
     await primary.call('DEBUG', 'POPULATE', '100000', 'key', '50');
     const { paths, digest } = await use({ shards: 3, config: { replicaof: `127.0.0.1 ${address.port}` } }, async (replica) => {

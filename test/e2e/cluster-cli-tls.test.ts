@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { certificates } from '../support/certificates.ts';
 import { claimPortRow } from '../support/free-port.ts';
+import { isLong } from '../support/long-run.ts';
 import { redisVersion } from '../support/redis-binary.ts';
 import { until } from '../support/until.ts';
 import { newRoot, processesIn, tessera } from './cluster-command.ts';
@@ -59,7 +60,7 @@ describe('a cluster over TLS', () => {
     expect(await tessera(['status', `127.0.0.1:${port}`, ...asClient])).toMatchObject({ code: 0, errors: '' });
   });
 
-  test('is shown, stopped and started with what its directory holds', async () => {
+  test.runIf(isLong)('is shown, stopped and started with what its directory holds', async () => {
     const status = await tessera(['status', '--dir', dir]);
     expect(status).toMatchObject({ code: 0, errors: '' });
     expect(status.output).toContain('● Cluster ok · all 16384 slots · 2 primaries');

@@ -6,6 +6,7 @@ import { collectCluster } from '../../src/cli/collect-cluster.ts';
 import type { Access } from '../../src/cli/connect.ts';
 import { MixedCluster } from '../cluster/mixed-cluster.ts';
 import { certificates } from '../support/certificates.ts';
+import { isLong } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -64,7 +65,7 @@ test('a node that is not there, and one that is in no cluster', async () => {
   await expect(look({ host, port })).rejects.toThrow(`no answer from 127.0.0.1:${port}: Connection refused`);
 });
 
-test.skipIf(!hasRedis())('redis-server beside Tessera, a replica, and a slot on the move', async () => {
+test.skipIf(!isLong || !hasRedis())('redis-server beside Tessera, a replica, and a slot on the move', async () => {
   const cluster = await MixedCluster.start(['redis', 'tessera', 'redis', 'redis']);
   try {
     await cluster.create(3);

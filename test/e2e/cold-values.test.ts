@@ -1,5 +1,6 @@
 /** More data than memory: what does not fit is on disk, through restarts, crashes and full syncs, and nobody notices. */
 import { expect, test } from 'vitest';
+import { isLong } from '../support/long-run.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import type { Server } from '../support/server.ts';
@@ -84,7 +85,7 @@ test('four times the memory is served, and comes back after a crash', async () =
   await again.stop();
 }, testMs);
 
-test('four times the memory goes to a replica and into a snapshot', async () => {
+test.runIf(isLong)('four times the memory goes to a replica and into a snapshot', async () => {
   const { server, client, wanted } = await startFull();
   const replica = await startTessera({ shards: 3, config: { ...config, replicaof: `127.0.0.1 ${server.address.port}` } });
   await expectSameData(replica, wanted);

@@ -1,6 +1,7 @@
 /** A cache with a limit: it takes whatever is written, stays near its limit, and is the same after a restart. */
 import { expect, test } from 'vitest';
 import { Random } from '../../src/base/random.ts';
+import { isLong } from '../support/long-run.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
@@ -45,7 +46,7 @@ test('a full cache evicts keys while it is written, and at once when its limit i
   await again.stop();
 });
 
-test('memory is never above the limit by more than a hundredth and what is under way', async () => {
+test.runIf(isLong)('memory is never above the limit by more than a hundredth and what is under way', async () => {
   const limitBytes = 6 * mib;
   const server = await startTessera({ shards: 2, config: { maxmemory: String(limitBytes), 'maxmemory-policy': 'allkeys-lru' } });
   const [writer, watcher] = [await connect(server), await connect(server)];

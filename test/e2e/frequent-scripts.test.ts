@@ -6,7 +6,7 @@ import { afterEach, expect, test } from 'vitest';
 import { Random } from '../../src/base/random.ts';
 import { callsOfOften } from '../../src/scripting/script-engine.ts';
 import { haveSameData } from '../replication/same-data.ts';
-import { roundsOf } from '../support/long-run.ts';
+import { longOnly, roundsOf } from '../support/long-run.ts';
 import type { RespClient, Word } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -39,7 +39,7 @@ afterEach(async () => {
 });
 
 // With several shards each call holds all of them.
-test.each([1, 3])(`long and short calls come one after the other for all, shards: %i (TEST_SEED=${seed})`, async (shards) => {
+test.each([...longOnly(1), 3])(`long and short calls come one after the other for all, shards: %i (TEST_SEED=${seed})`, async (shards) => {
   const primary = await startTessera({ shards, config: { appendonly: 'yes' } });
   servers.push(primary);
   const replica = await startTessera({ shards: 1, config: { replicaof: `127.0.0.1 ${primary.address.port}` } });

@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { keySlot } from '../../src/base/crc16.ts';
 import { claimPort } from '../support/free-port.ts';
+import { longOnly } from '../support/long-run.ts';
 import type { RespClient, Word } from '../support/resp-client.ts';
 import { ReplyError } from '../support/resp-reply.ts';
 import type { Server } from '../support/server.ts';
@@ -30,7 +31,8 @@ function upTo(count: number): number[] {
 }
 
 describe.each([
-  { shards: 1, doors: 1, isCluster: false }, { shards: 3, doors: 1, isCluster: false }, { shards: 3, doors: 2, isCluster: false }, { shards: 3, doors: 3, isCluster: true },
+  ...longOnly({ shards: 1, doors: 1, isCluster: false }, { shards: 3, doors: 2, isCluster: false }),
+  { shards: 3, doors: 1, isCluster: false }, { shards: 3, doors: 3, isCluster: true },
 ])('with $shards shards and $doors doors (cluster: $isCluster)', ({ shards, doors, isCluster }) => {
   let server: Server;
   let clients: RespClient[];

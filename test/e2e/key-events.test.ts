@@ -1,6 +1,6 @@
 /** Keyspace notifications as subscribers get them: names, classes, databases and order of redis-server. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { longOnly } from '../support/long-run.ts';
+import { isLong, longOnly } from '../support/long-run.ts';
 import { decodeReply } from '../support/resp-reply.ts';
 import { splitWords } from '../support/quoting.ts';
 import { hasReference } from '../support/redis-binary.ts';
@@ -15,7 +15,7 @@ test.each([...longOnly(1), 3])('subscribers are told of every event as by redis-
   expect(told).toEqual(lines.map((line) => `${[...line.before, '|', ...line.commands].join('; ')} => ${line.events}`));
 }, 120_000);
 
-test.runIf(hasReference())('new keys are told of at the same moments as by the reference', async () => {
+test.runIf(isLong && hasReference())('new keys are told of at the same moments as by the reference', async () => {
   const lines = readEventLines();
   expect(await eventsOfServer(await startSubject({ shards: 3 }), lines, 'An')).toEqual(await eventsOfRedis(lines, 'An'));
 }, 120_000);

@@ -4,7 +4,7 @@ import { afterEach, expect, test } from 'vitest';
 import { Random } from '../../src/base/random.ts';
 import { callsOfOften } from '../../src/scripting/script-engine.ts';
 import { haveSameData } from '../replication/same-data.ts';
-import { longOnly, roundsOf } from '../support/long-run.ts';
+import { isLong, roundsOf } from '../support/long-run.ts';
 import type { RespClient, Word } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, type StartOptions, startTessera } from '../support/start-server.ts';
@@ -88,7 +88,7 @@ test.each([
   expect(await client.call('LLEN', untagged)).toBe(1);
 });
 
-test.each(['everysec', ...longOnly('always')])(`clients, subscribers, replicas and files find all calls whole and in order, appendfsync %s (TEST_SEED=${seed})`, async (appendfsync) => {
+test.runIf(isLong).each(['everysec', 'always'])(`clients, subscribers, replicas and files find all calls whole and in order, appendfsync %s (TEST_SEED=${seed})`, async (appendfsync) => {
   const [callers, rounds, pipeline] = [3, roundsOf(150), 48];
   const primary = await start({ config: { appendonly: 'yes', appendfsync } });
   const replica = await start({ shards: 2, config: { replicaof: `127.0.0.1 ${primary.address.port}` } });

@@ -3,7 +3,7 @@
  * before and after a restart, also with another number of shards, whose bases are then written anew.
  */
 import { afterEach, expect, test } from 'vitest';
-import { sized } from '../support/long-run.ts';
+import { isLong, sized } from '../support/long-run.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -17,7 +17,7 @@ const config = { appendonly: 'yes', appendfsync: 'no' };
 let server: Server | undefined;
 afterEach(async () => await server?.kill());
 
-test(`the digest of all data outlives restarts with 2, 2 and 3 shards (TEST_SEED=${seed})`, async () => {
+test.runIf(isLong)(`the digest of all data outlives restarts with 2, 2 and 3 shards (TEST_SEED=${seed})`, async () => {
   const dir = makeTempDir('replay');
   server = await startTessera({ dir, config, shards: 2 });
   const digests = [await withClient(server, async (client) => {

@@ -1,6 +1,7 @@
 /** A server that has deleted its data is small again for the system too, not only by its own count. */
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { longOnly } from '../support/long-run.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -23,7 +24,7 @@ afterAll(async () => {
   await server.stop();
 });
 
-test.each([['FLUSHALL'], ['FLUSHALL', 'ASYNC'], ['DEL', ...keys]])('%s gives memory back to the system', async (...command) => {
+test.each([['DEL', ...keys], ...longOnly(['FLUSHALL'], ['FLUSHALL', 'ASYNC'])])('%s gives memory back to the system', async (...command) => {
   const value = 'x'.repeat(valueBytes);
   for (const key of keys) await client.call('SET', key, value);
   expect(residentBytes()).toBeGreaterThan(atStartBytes + keys.length * valueBytes * 0.9);

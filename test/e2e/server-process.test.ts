@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
+import { isLong, longOnly } from '../support/long-run.ts';
 import { CLOSED, encodeCommand, type RespClient } from '../support/resp-client.ts';
 import { ReplyError } from '../support/resp-reply.ts';
 import { claimPort } from '../support/free-port.ts';
@@ -80,7 +81,7 @@ describe('DEBUG LOADAOF', () => {
 });
 
 describe('DEBUG RELOAD', () => {
-  it.each(['no', 'yes'])('reads a snapshot of this moment, or an older one, in place of the keys or beside them (appendonly %s)', async (appendonly) => {
+  it.each([...longOnly('no'), 'yes'])('reads a snapshot of this moment, or an older one, in place of the keys or beside them (appendonly %s)', async (appendonly) => {
     const { server, client } = await start({ shards: 2, config: { appendonly } });
     expect(await client.call('DEBUG', 'RELOAD', 'NOSAVE')).toEqual(new ReplyError('ERR Error trying to load the RDB dump'));
     expect(await client.call('DEBUG', 'RELOAD', 'FAST')).toEqual(new ReplyError('ERR DEBUG RELOAD only supports the MERGE, NOFLUSH and NOSAVE options.'));
@@ -95,7 +96,7 @@ describe('DEBUG RELOAD', () => {
     expect(await again.client.call('DEBUG', 'DIGEST')).toBe(digest);
   });
 
-  it('and LOADAOF leave replicas with the same data', async () => {
+  it.runIf(isLong)('and LOADAOF leave replicas with the same data', async () => {
     const { server, client } = await start({ shards: 2, config: { appendonly: 'yes' } });
     const { client: replica } = await start({ shards: 1, config: { replicaof: `127.0.0.1 ${server.address.port}` } });
     const haveSame = async (): Promise<unknown> => await until('both have the same', async () => await client.call('DEBUG', 'DIGEST') === await replica.call('DEBUG', 'DIGEST'), 20_000);

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, rmSync, statfsSync, statSync, writeFileSync 
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, describe, expect, test } from 'vitest';
-import { sized } from '../support/long-run.ts';
+import { isLong, sized } from '../support/long-run.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { setWritable, smallDisk } from '../support/small-disk.ts';
@@ -71,7 +71,7 @@ describe.skipIf(disk === undefined)('on a disk that is full', () => {
     rmSync(join(dir, 'dump.rdb'));
   });
 
-  test('append only files go on as they are', async () => {
+  test.runIf(isLong)('append only files go on as they are', async () => {
     const config = { appendonly: 'yes', 'auto-aof-rewrite-percentage': '0' };
     const { server, client } = await start({ dir, config });
     const value = 'x'.repeat(1000);
@@ -90,7 +90,7 @@ describe.skipIf(disk === undefined)('on a disk that is full', () => {
   });
 });
 
-test('a process that is killed while it writes a snapshot leaves the one before', async () => {
+test.runIf(isLong)('a process that is killed while it writes a snapshot leaves the one before', async () => {
   const dir = makeTempDir('killed');
   const { server, client } = await start({ dir });
   await client.call('DEBUG', 'POPULATE', sized(10_000, 30_000), 'key', '50');

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, describe, expect, test } from 'vitest';
 import { basePart, incrementPart } from '../formats/dataset.ts';
-import { sized } from '../support/long-run.ts';
+import { isLong, longOnly, sized } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
@@ -111,7 +111,7 @@ describe('a snapshot', () => {
     await use({ dir }, async (client) => expect(await client.call('GET', 'a')).toBe('4'));
   });
 
-  test('of many keys takes in none of the writes that come meanwhile, and several may be under way', async () => {
+  test.runIf(isLong)('of many keys takes in none of the writes that come meanwhile, and several may be under way', async () => {
     const dir = makeTempDir('snapshot');
     const keyCount = sized(12_000, 60_000);
     const digest = await use({ dir, shards: 2 }, async (client) => {
@@ -130,7 +130,7 @@ describe('a snapshot', () => {
 });
 
 describe('append only files', () => {
-  test.each([['yes', sized(45_000, 100_000), 3], ['no', 20_000, 2]])('are compacted by themselves when they have grown (aof-use-rdb-preamble %s, %i INCR of one key), and open with %i shards', async (preamble, count, shards) => {
+  test.each<[string, number, number]>([['yes', sized(45_000, 100_000), 3], ...longOnly<[string, number, number]>(['no', 20_000, 2])])('are compacted by themselves when they have grown (aof-use-rdb-preamble %s, %i INCR of one key), and open with %i shards', async (preamble, count, shards) => {
     const dir = makeTempDir('compaction');
     const config = { appendonly: 'yes', 'aof-use-rdb-preamble': preamble, 'auto-aof-rewrite-min-size': '100kb' };
     const digest = await use({ dir, shards: 2, config }, async (client) => {

@@ -7,7 +7,7 @@ import { linuxFfi } from '../../src/base/ffi.ts';
 import { Random } from '../../src/base/random.ts';
 import { encodeRequest } from '../../src/protocol/encode-request.ts';
 import { Wire } from '../../src/socket/wire/wire.ts';
-import { sized } from '../support/long-run.ts';
+import { longOnly, sized } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { pass } from '../support/server-time.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -39,7 +39,7 @@ describe.each([
   ...(linuxFfi() === undefined ? [] : [{ driver: 'epoll', config: { 'io-threads': '1', 'socket-driver': 'epoll' }, shown: 'epoll', threadCount: 0 }]),
   { driver: 'Node', config: { 'io-threads': '1', 'socket-driver': 'node' }, shown: 'node', threadCount: 0 },
   { driver: 'threads', config: { 'io-threads': '2' }, shown: automatic, threadCount: 2 },
-  { driver: 'threads with Node', config: { 'io-threads': '2', 'socket-driver': 'node' }, shown: 'node', threadCount: 2 },
+  ...longOnly({ driver: 'threads with Node', config: { 'io-threads': '2', 'socket-driver': 'node' }, shown: 'node', threadCount: 2 }),
 ])('a server whose sockets are served by $driver', ({ config, shown, threadCount }) => {
   let server: Server;
 

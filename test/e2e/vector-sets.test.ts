@@ -1,7 +1,7 @@
 /** Vector sets survive restarts from every kind of file, and are the same on replicas, with their links. */
 import { expect, test } from 'vitest';
 import { Random } from '../../src/base/random.ts';
-import { sized } from '../support/long-run.ts';
+import { isLong, sized } from '../support/long-run.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
@@ -29,7 +29,7 @@ async function everythingOf(client: RespClient): Promise<unknown[]> {
   return (await client.pipelineRaw(questions)).map((reply) => reply.toString('latin1'));
 }
 
-test('vector sets are the same after restarts and on replicas', async () => {
+test.runIf(isLong)('vector sets are the same after restarts and on replicas', async () => {
   const random = new Random(1);
   const config = { appendonly: 'yes' };
   const server = await startTessera({ shards: 2, config, readyTimeoutMs: patienceMs });

@@ -10,6 +10,7 @@ import { countSlots } from '../../src/cli/slot-ranges.ts';
 import { runProgram } from '../e2e/cluster-command.ts';
 import { certificates } from '../support/certificates.ts';
 import { claimPort } from '../support/free-port.ts';
+import { isLong } from '../support/long-run.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
 import { fill, form, killingAt, missing, Node, Writer } from './support.ts';
@@ -50,7 +51,7 @@ async function slotCounts(node: Node): Promise<number[]> {
   return (await node.lines()).map(({ slots }) => countSlots(slots)).filter((count) => count > 0);
 }
 
-test('form 3 + 3, add, rebalance, remove, back up, restore into 2 nodes, restart', { timeout: 600_000 }, async () => {
+test.runIf(isLong)('form 3 + 3, add, rebalance, remove, back up, restore into 2 nodes, restart', { timeout: 600_000 }, async () => {
   const nodes = [...await Promise.all(seeds.map((seed) => Node.start({ ...seed, config, access }))), ...await startOn(2, 3)];
   await until('five nodes have met', async () => (await nodes[0]!.lines()).length === 5, 120_000);
   await nodes[1]!.crash();

@@ -1,5 +1,5 @@
 /**
- * ioredis, node-redis and BullMQ with their default options, through failovers: three, or as many as TEST_FAILOVERS says. They reach the group
+ * ioredis, node-redis and BullMQ with their default options, through failovers: one, three in the long run, or as many as TEST_FAILOVERS says. They reach the group
  * through a plain TCP load balancer, or take its members for Sentinels.
  */
 import { type AddressInfo, connect, createServer } from 'node:net';
@@ -10,11 +10,12 @@ import { Redis } from 'ioredis';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { say } from '../forward/support.ts';
 import { restart, settled, startMembers, viewOf } from '../group/members.ts';
+import { sized } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { until } from '../support/until.ts';
 import { open } from './support.ts';
 
-const failoverCount = Number(process.env['TEST_FAILOVERS'] ?? 3);
+const failoverCount = Number(process.env['TEST_FAILOVERS'] ?? sized(1, 3));
 const host = '127.0.0.1';
 /** A job whose worker was cut off is taken up again when its lock has expired, and the next look for such jobs has come. */
 const stalledMs = 150_000;

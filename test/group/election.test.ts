@@ -1,5 +1,6 @@
 /** Who leads a group after members have died, and with which data. */
 import { expect, it } from 'vitest';
+import { isLong } from '../support/long-run.ts';
 import { ReplyError } from '../support/resp-reply.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -33,7 +34,7 @@ it('elects the replica with the help of a witness, and a paused primary answers 
   expect((await ask(second, 'GET', 'a') as ReplyError).text).toMatch(/^MASTERDOWN The group has no majority/);
 });
 
-it('does not elect a primary again that has come back empty', async () => {
+it.runIf(isLong)('does not elect a primary again that has come back empty', async () => {
   const [primary, replica, third] = await startMembers(never);
   await ask(primary, 'SET', 'a', '1');
   await primary.kill();
@@ -43,7 +44,7 @@ it('does not elect a primary again that has come back empty', async () => {
   expect(await ask(next!, 'GET', 'a')).toBe('1');
 });
 
-it('keeps all writes when all members die together under appendfsync always, and does not wait for all of them', async () => {
+it.runIf(isLong)('keeps all writes when all members die together under appendfsync always, and does not wait for all of them', async () => {
   const members = await startMembers({ appendonly: 'yes', appendfsync: 'always', 'group-timeout': '3000' });
   await served(members, 'SET', 'a', '1');
   const [, ...replicas] = await settled(members);

@@ -1,10 +1,11 @@
 /** Queues get from Tessera what they get from redis-server, byte for byte. */
 import { expect, test } from 'vitest';
+import { longOnly } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import { startReference, startTessera } from '../support/start-server.ts';
 import { playQueueCalls, readRecordedCalls } from './queue-calls.ts';
 
-test.each([1, 3])('calls of queues are answered as recorded, shards: %i', async (shards) => {
+test.each([...longOnly(1), 3])('calls of queues are answered as recorded, shards: %i', async (shards) => {
   expect(await playQueueCalls(await startTessera({ shards }))).toEqual(readRecordedCalls());
 });
 

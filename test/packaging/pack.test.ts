@@ -4,6 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { claimPort, claimPortRow } from '../support/free-port.ts';
+import { isLong, longOnly } from '../support/long-run.ts';
 import { RespClient } from '../support/resp-client.ts';
 import { Server } from '../support/server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -57,7 +58,7 @@ describe('the packed package', () => {
     expect(stderr).toContain(`>>> 'port "x"'\nargument couldn't be parsed into an integer\n`);
   });
 
-  it('makes a cluster, shows it and stops it', async () => {
+  it.runIf(isLong)('makes a cluster, shows it and stops it', async () => {
     const dir = join(makeTempDir('packed-cluster'), 'cluster');
     const port = await claimPortRow(1);
     expect(run(command, 'cluster', 'create', '--dir', dir, '--nodes', '1', '--base-port', String(port))).toContain(`127.0.0.1:${port}  0-16383`);
@@ -96,11 +97,11 @@ describe('the examples of docs/testing.md', () => {
     for (const [, name, text] of examples) writeFileSync(join(application, name!), text!.replace('tessera-testing', 'tessera-server'));
   });
 
-  it.each(['node', process.execPath])('run in the test runner of %s', (node) => {
+  it.each(['node', ...longOnly(process.execPath)])('run in the test runner of %s', (node) => {
     expect(outcome(node, '--test', 'limits.test.mjs', 'cluster.test.mjs', ...(node === 'node' ? ['group.test.mjs'] : []))).toBe('passed');
   });
 
-  it('run in vitest and jest', () => {
+  it.runIf(isLong)('run in vitest and jest', () => {
     expect(outcome(process.execPath, 'node_modules/vitest/vitest.mjs', 'run', 'session.test.js')).toBe('passed');
     expect(outcome('node', 'node_modules/jest/bin/jest.js', '--testMatch', '**/queue.test.cjs')).toBe('passed');
     expect(examples.map(([, name]) => name)).toEqual(['session.test.js', 'limits.test.mjs', 'queue.test.cjs', 'group.test.mjs', 'cluster.test.mjs']);

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
+import { longOnly } from '../support/long-run.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { patienceMs } from '../support/until.ts';
 
@@ -66,7 +67,7 @@ it('has all that a server does in its two programs, and keeps what V8 has compil
   expect(timesMs()).toEqual(before);
 });
 
-it.each(['ioredis-mock', 'tessera-testing/ioredis'])('an application has the same tests on %s', (module) => {
+it.each([...longOnly('ioredis-mock'), 'tessera-testing/ioredis'])('an application has the same tests on %s', (module) => {
   writeFileSync(join(application, 'vitest.config.js'), `export default { test: { alias: { ioredis: '${module}' } } };`);
   expect(run(['node_modules/vitest/vitest.mjs', 'run'], application)).toBe('passed');
 });

@@ -5,6 +5,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Random } from '../../src/base/random.ts';
 import { canLimitFiles, limitFiles } from '../support/file-limit.ts';
+import { longOnly } from '../support/long-run.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -43,7 +44,7 @@ async function write(random: Random, count: number): Promise<void> {
 }
 
 describe.skipIf(!canLimitFiles)('a replica whose disk fills up in the middle of the stream', () => {
-  it.each([['everysec', 1], ['always', 2], ['no', 3]])('has the data of its primary once there is room again, under %s (seed %i)', async (appendfsync, seed) => {
+  it.each([['everysec', 1], ...longOnly<[string, number]>(['always', 2], ['no', 3])])('has the data of its primary once there is room again, under %s (seed %i)', async (appendfsync, seed) => {
     const random = new Random(seed);
     await replica.call('CONFIG', 'SET', 'appendfsync', appendfsync);
     await expectSameData();

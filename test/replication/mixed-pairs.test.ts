@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Random } from '../../src/base/random.ts';
 import { makeEpisode, perform } from '../generator/episode.ts';
-import { sized } from '../support/long-run.ts';
+import { isLong, sized } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
@@ -95,7 +95,7 @@ describe.each(programs)('Tessera and %s', (program) => {
     await Promise.all(members.map(close));
   });
 
-  it(`have the same data in chains that change (seed ${seed})`, async () => {
+  it.runIf(isLong)(`have the same data in chains that change (seed ${seed})`, async () => {
     const random = new Random(seed);
     let chain = members;
     for (let step = 0; step < stepCount; step++) {

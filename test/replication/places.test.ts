@@ -1,5 +1,6 @@
 /** Primaries and replicas change places, stop and come back: nothing is sent twice, and the data stays the same everywhere. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { isLong } from '../support/long-run.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -114,7 +115,7 @@ describe('a primary, its replica and the replica of that', () => {
     expect(syncCounts(second).full).toBe(before);
   }, timeoutMs);
 
-  it('go on where they were after a restart of the replica, and of the primary', async () => {
+  it.runIf(isLong)('go on where they were after a restart of the replica, and of the primary', async () => {
     const port = String(members[1]!.server.address.port);
     await restart(0, { replicaof: ['127.0.0.1', port] });
     await expectConnected(members[0]!);

@@ -4,7 +4,7 @@
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Random } from '../../src/base/random.ts';
-import { sized } from '../support/long-run.ts';
+import { isLong, sized } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
@@ -96,7 +96,7 @@ describe('nodes with snapshots alone', () => {
     expect(await syncs()).toEqual({ full: 0, partial: members.length - 1 });
   }, timeoutMs);
 
-  it('go on from the last snapshot when a replica was killed', async () => {
+  it.runIf(isLong)('go on from the last snapshot when a replica was killed', async () => {
     await write(new Random(seed + 2), 300);
     await expectSameData();
     expect(await members[1]!.client.call('SAVE')).toBe('OK');
@@ -119,7 +119,7 @@ describe('nodes with snapshots alone', () => {
     expect(await syncs()).toEqual({ full: members.length - 1, partial: 0 });
   }, timeoutMs);
 
-  it(`have the same data whatever happens (seed ${seed})`, async () => {
+  it.runIf(isLong)(`have the same data whatever happens (seed ${seed})`, async () => {
     const random = new Random(seed);
     for (let step = 0; step < stepCount; step++) {
       await write(random, 100 + random.below(300));

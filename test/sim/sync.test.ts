@@ -1,5 +1,6 @@
 /** Synchronous replication in simulated clusters, and that each of its safety rules is needed. `npm run sim:core -- --sync --runs 1000` tries more seeds. */
 import { expect, test, vi } from 'vitest';
+import { sized } from '../support/long-run.ts';
 import { introduce, startFormed } from './formation.ts';
 import { firstMoved } from './moving-node.ts';
 import { SyncNode, keyedSlot } from './sync-node.ts';
@@ -8,7 +9,7 @@ import { syncVariants } from './sync-variants.ts';
 import { Violation } from './violation.ts';
 import { World } from './world.ts';
 
-const seedCount = 10;
+const seedCount = sized(3, 10);
 const brokenSeedsMax = 300;
 const timeoutMs = 300_000;
 

@@ -1,8 +1,10 @@
 /**
- * The two sizes of the suite. `npm test` runs every test, with few random rounds, small data and some of the combinations of options.
- * `npm run test:long` sets TEST_LONG, and runs the same tests at their full size.
+ * The two sizes of the suite. `npm test` has few random rounds, small data and some of the combinations of options. `npm run test:long` sets
+ * TEST_LONG, and runs all tests at their full size.
  */
-const isLong = process.env['TEST_LONG'] !== undefined;
+
+/** For `test.runIf`: expensive tests that only the long run has. `npm test` needs another test of the same feature. */
+export const isLong = process.env['TEST_LONG'] !== undefined;
 
 /** Returns `long` in the long run, and otherwise `short`. */
 export function sized<T>(short: T, long: T): T {

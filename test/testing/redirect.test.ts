@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { startServer } from '../../src/testing/library.ts';
 import type { TestServer } from '../../src/testing/library.ts';
+import { isLong } from '../support/long-run.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 
 const root = new URL('../..', import.meta.url).pathname;
@@ -106,12 +107,12 @@ test('the setup file in the runner of Node', () => {
   })).toBe('passed');
 });
 
-test('an alias in vitest', () => {
+test.runIf(isLong)('an alias in vitest', () => {
   const config = "export default { test: { alias: { ioredis: 'tessera-testing/ioredis' } } };";
   expect(run(vitest, { 'vitest.config.mjs': config, 'all.test.mjs': moduleHead + clientTests })).toBe('passed');
 });
 
-test('a mapped name in jest', () => {
+test.runIf(isLong)('a mapped name in jest', () => {
   const config = "module.exports = { moduleNameMapper: { '^ioredis$': 'tessera-testing/ioredis' } };";
   expect(run(jest, { 'jest.config.js': config, 'all.test.js': `const Redis = require('ioredis'); ${clientTests}` })).toBe('passed');
 });

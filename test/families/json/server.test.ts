@@ -2,6 +2,7 @@
 import { beforeAll, beforeEach, expect, test } from 'vitest';
 import { migrate } from '../../cluster/migration-support.ts';
 import { MixedCluster } from '../../cluster/mixed-cluster.ts';
+import { isLong } from '../../support/long-run.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
@@ -42,7 +43,7 @@ test('subscribers hear the events of Redis', async () => {
   expect(await replayScenes(server, scenes, { protocol: 2, withEvents: true })).toEqual([]);
 });
 
-test('a replica is equal after a full sync and changes, and so is its AOF after a crash', async () => {
+test.runIf(isLong)('a replica is equal after a full sync and changes, and so is its AOF after a crash', async () => {
   await client.pipeline(making);
   const options = { shards: 2, config: { appendonly: 'yes', appendfsync: 'always' } };
   const replica = await startTessera(options);
@@ -88,7 +89,7 @@ test('documents count towards maxmemory and are evicted', async () => {
   await client.call('CONFIG', 'SET', 'maxmemory', 0, 'maxmemory-policy', 'noeviction');
 });
 
-test('documents go to disk and come back to be read and changed', async () => {
+test.runIf(isLong)('documents go to disk and come back to be read and changed', async () => {
   const cold = await startTessera({ shards: 1, config: { maxmemory: String(2 ** 20), 'cold-directory': 'cold' } });
   const user = await connect(cold);
   const keys = Array.from({ length: 30 }, (_, i) => `k${i}`);
@@ -99,7 +100,7 @@ test('documents go to disk and come back to be read and changed', async () => {
   await cold.stop();
 });
 
-test('documents move with their slot', async () => {
+test.runIf(isLong)('documents move with their slot', async () => {
   const cluster = await MixedCluster.start(['tessera', 'tessera']);
   const [from, to] = cluster.members;
   await from!.client.pipeline([['CLUSTER', 'ADDSLOTSRANGE', 0, 16_383], ['CLUSTER', 'MEET', '127.0.0.1', to!.port, to!.options.config!['cluster-port'] as string]]);

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { keySlot } from '../../../src/base/crc16.ts';
 import { agreed, migrate } from '../../cluster/migration-support.ts';
 import { type ClusterMember, MixedCluster } from '../../cluster/mixed-cluster.ts';
-import { longOnly } from '../../support/long-run.ts';
+import { isLong, longOnly, sized } from '../../support/long-run.ts';
 import { freeze, pass } from '../../support/server-time.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
@@ -12,7 +12,7 @@ import { creations, NaiveScan } from './naive-scan.ts';
 
 const rounds = Number(process.env['SEARCH_ROUNDS'] ?? 1);
 
-test.each<[number, number]>([[4, 1], ...longOnly<[number, number]>([1, 4])])('with %i shards, through expiry, values on disk, reloads, and a restart with %i', async (shards, laterShards) => {
+test.each<[number, number]>([[sized(2, 4), 1], ...longOnly<[number, number]>([1, 4])])('with %i shards, through expiry, values on disk, reloads, and a restart with %i', async (shards, laterShards) => {
   const scan = new NaiveScan();
   const config = { 'appendonly': 'yes', 'cold-directory': makeTempDir('cold') };
   let server = await startTessera({ shards, config });
@@ -33,7 +33,7 @@ test.each<[number, number]>([[4, 1], ...longOnly<[number, number]>([1, 4])])('wi
       await scan.check(client, 8);
     }
   }
-  // The base of the log is an RDB file with 1 shard, and commands with 4.
+  // The base of the log is an RDB file with 1 shard, and commands with more.
   await client.pipeline([['CONFIG', 'SET', 'aof-use-rdb-preamble', shards === 1 ? 'yes' : 'no'], ['CONFIG', 'RESETSTAT'], ['BGREWRITEAOF']]);
   await until('the log is rewritten', async () => /aof_rewrite_in_progress:0[^]*aof_rewrites:[1-9]/.test(String(await client.call('INFO', 'persistence'))));
   await client.pipeline(scan.writes(500));
@@ -70,7 +70,7 @@ test('on a replica, after its full sync and from the stream', async () => {
   await Promise.all([primary.kill(), replica.kill()]);
 });
 
-test('in a cluster whose slots move', async () => {
+test.runIf(isLong)('in a cluster whose slots move', async () => {
   const scan = new NaiveScan();
   const cluster = await MixedCluster.start(['tessera', 'tessera'], {}, { shards: 2 });
   try {

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { beforeAll, beforeEach, expect, test } from 'vitest';
 import { agreed, beginMigration, whenIdle } from '../../cluster/migration-support.ts';
 import { type ClusterMember, MixedCluster } from '../../cluster/mixed-cluster.ts';
-import { longOnly, sized } from '../../support/long-run.ts';
+import { isLong, longOnly, sized } from '../../support/long-run.ts';
 import { encodeCommand, type RespClient } from '../../support/resp-client.ts';
 import { ReplyError } from '../../support/resp-reply.ts';
 import type { Server } from '../../support/server.ts';
@@ -155,7 +155,7 @@ test('a compaction policy applies to the samples that Redis has logged', async (
   expect([await keysOf(client), await client.call('TS.GET', 'k_SUM_10')]).toEqual([withDestinations('k'), [0, '2']]);
 });
 
-test('rules and labels move with their slot while samples come, and back key by key', async () => {
+test.runIf(isLong)('rules and labels move with their slot while samples come, and back key by key', async () => {
   const cluster = await MixedCluster.start(['tessera', 'tessera'], {}, { shards: 2 });
   const [from, to] = cluster.members as [ClusterMember, ClusterMember];
   const [, busPort] = await to.client.call('CONFIG', 'GET', 'cluster-port') as string[];
