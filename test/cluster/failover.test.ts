@@ -3,6 +3,7 @@
  * plain text and on one over TLS.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { longOnly } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import type { StartOptions } from '../support/start-server.ts';
 import { MixedCluster } from './mixed-cluster.ts';
@@ -12,7 +13,7 @@ const primary = /^(?:myself,)?master$/;
 const replica = /^(?:myself,)?slave$/;
 
 describe.runIf(hasRedis()).each<[string, Readonly<Record<string, string>>, StartOptions]>([
-  ['plain text', {}, {}],
+  ...longOnly<[string, Record<string, string>, StartOptions]>(['plain text', {}, {}]),
   ['TLS', { 'tls-cluster': 'yes', 'tls-replication': 'yes' }, { tls: true }],
 ])('with a bus in %s', (_, config, options) => {
   let cluster: MixedCluster;

@@ -1,10 +1,11 @@
 /**
  * The conformance suite for one shard count: every script in RESP2 and RESP3, one of them over TCP and the other over TLS. Over
  * TLS, neighbouring commands are sent in bursts, so that pipelines are compared as well. One shard and several have it the other way
- * round, so that each pair of shard count, protocol and way to send is tried. With several shards the sockets belong to threads of their
- * own. The answers wanted are the recorded ones; recording.test.ts holds those against redis-server itself.
+ * round, so that the long run tries each pair of shard count, protocol and way to send. With several shards the sockets belong to threads of
+ * their own. The answers wanted are the recorded ones; recording.test.ts holds those against redis-server itself.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { longOnly } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { redisVersion } from '../support/redis-binary.ts';
 import { startSubject, subjectIsRedis } from '../support/start-server.ts';
@@ -18,7 +19,7 @@ import { readScripts } from './script.ts';
 import type { Script } from './script.ts';
 
 const modesOfOneShard: readonly Mode[] = [
-  { transport: 'tcp', protocol: 3, bursts: false },
+  ...longOnly<Mode>({ transport: 'tcp', protocol: 3, bursts: false }),
   { transport: 'tls', protocol: 2, bursts: true },
 ];
 const modesOfSeveral: readonly Mode[] = [

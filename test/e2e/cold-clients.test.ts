@@ -80,7 +80,7 @@ async function converse(client: RespClient, owner: Owner, random: Random): Promi
 }
 
 test.each([
-  { shards: 1, driver: 'auto' }, ...longOnly({ shards: 3, driver: 'auto' }), { shards: 2, driver: 'node' },
+  ...longOnly({ shards: 1, driver: 'auto' }, { shards: 3, driver: 'auto' }), { shards: 2, driver: 'node' },
 ])(`each client is answered in its order with $shards shards and socket-driver $driver while values come from disk (TEST_SEED=${seed})`, async ({ shards, driver }) => {
   const server = await startTessera({ shards, config: { ...config, 'socket-driver': driver } });
   const admin = await connect(server);

@@ -2,6 +2,7 @@
 import { appendFileSync, globSync, readdirSync, readFileSync, rmSync, statfsSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
+import { longOnly } from '../support/long-run.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { smallDisk } from '../support/small-disk.ts';
@@ -44,7 +45,7 @@ describe.skipIf(disk === undefined)('a start on a full disk', () => {
   }
 
   test.each([
-    { what: 'whole logs', shards: 2, damage: () => undefined, needsNewFiles: false },
+    ...longOnly({ what: 'whole logs', shards: 2, damage: () => undefined, needsNewFiles: false }),
     { what: 'a generation of files that was only begun', shards: 2, damage: interruptGeneration, needsNewFiles: false },
     { what: 'a log that lacks a transaction', shards: 2, damage: loseTransaction, needsNewFiles: false },
     { what: 'another number of shards', shards: 3, damage: () => undefined, needsNewFiles: true },

@@ -1,5 +1,6 @@
 /** Generated programs come to the same here as in redis-server, byte for byte. */
 import { describe, expect, test } from 'vitest';
+import { isLong } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import { askReference, programSets, readRecorded } from './programs.ts';
 import { evaluate } from './sandbox.ts';
@@ -12,7 +13,7 @@ describe.each(programSets)('$name', (set) => {
     expect(different).toEqual([]);
   });
 
-  test.runIf(hasRedis())('get from redis-server what is recorded', async () => {
+  test.runIf(isLong && hasRedis())('get from redis-server what is recorded', async () => {
     expect(await askReference(set)).toEqual(readRecorded(set));
   });
 });

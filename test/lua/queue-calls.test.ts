@@ -1,6 +1,6 @@
 /** Queues get from Tessera what they get from redis-server, byte for byte. */
 import { expect, test } from 'vitest';
-import { longOnly } from '../support/long-run.ts';
+import { isLong, longOnly } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import { startReference, startTessera } from '../support/start-server.ts';
 import { playQueueCalls, readRecordedCalls } from './queue-calls.ts';
@@ -9,6 +9,6 @@ test.each([...longOnly(1), 3])('calls of queues are answered as recorded, shards
   expect(await playQueueCalls(await startTessera({ shards }))).toEqual(readRecordedCalls());
 });
 
-test.runIf(hasRedis())('redis-server answers as recorded', async () => {
+test.runIf(isLong && hasRedis())('redis-server answers as recorded', async () => {
   expect(await playQueueCalls(await startReference())).toEqual(readRecordedCalls());
 });

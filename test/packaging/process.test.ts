@@ -5,6 +5,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { claimPort } from '../support/free-port.ts';
+import { longOnly } from '../support/long-run.ts';
 import { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { startTessera, type StartOptions } from '../support/start-server.ts';
@@ -72,7 +73,7 @@ describe('the process', () => {
 
   it.each([
     ['appendonly', ['--appendonly', 'yes'], 'is in use by another node'],
-    ['cluster', ['--cluster-enabled', 'yes'], 'is already used by a different Redis Cluster node'],
+    ...longOnly<[string, string[], string]>(['cluster', ['--cluster-enabled', 'yes'], 'is already used by a different Redis Cluster node']),
   ])('leaves the pid file of the node that has its files: %s', async (_, options, reason) => {
     const dir = makeTempDir('pid');
     const server = await start({ dir, config: { pidfile: 'pid', [options[0]!.slice(2)]: 'yes' } });

@@ -108,7 +108,7 @@ describe('nodes with snapshots alone', () => {
     expect(await syncs()).toEqual({ full: before.full, partial: before.partial + 1 });
   }, timeoutMs);
 
-  it('take all data anew when the primary was killed and lacks what its replicas have', async () => {
+  it.runIf(isLong)('take all data anew when the primary was killed and lacks what its replicas have', async () => {
     expect(await members[0]!.client.call('SAVE')).toBe('OK');
     await write(new Random(seed + 4), 300);
     await expectSameData();

@@ -8,6 +8,7 @@ import { readDefinitions, writeDefinitions } from '../../../src/families/search/
 import { ModuleReader, ModuleWriter } from '../../../src/persistence/rdb/module-items.ts';
 import { RdbReader } from '../../../src/persistence/rdb/rdb-reader.ts';
 import { RdbWriter } from '../../../src/persistence/rdb/rdb-writer.ts';
+import { sized } from '../../support/long-run.ts';
 import type { RespClient, Word } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
@@ -59,10 +60,11 @@ test(`a definition is read from its words and from an RDB file as it was (TEST_S
 });
 
 test(`definitions survive every way of saving and sending them (TEST_SEED=${seed})`, async () => {
+  const indexCount = sized(6, 20);
   const primary = await startTessera({ shards: 2, config: { 'appendonly': 'yes', 'repl-diskless-sync-delay': '0' } });
   const client = await connect(primary);
   const create = async (from: number) => {
-    const replies = await client.pipeline(Array.from({ length: 20 }, (_, i) => commandsOf(`i${from + i}`)).flat());
+    const replies = await client.pipeline(Array.from({ length: indexCount }, (_, i) => commandsOf(`i${from + i}`)).flat());
     replies.push(await client.call('_FT._SETVERSION', JSON.stringify({ changes: { 1: from }, restored: ['é'] })));
     expect(replies.filter((reply) => reply !== 'OK')).toEqual([]);
   };
@@ -70,10 +72,10 @@ test(`definitions survive every way of saving and sending them (TEST_SEED=${seed
   const replica = await startTessera({ shards: 1, config: { replicaof: `127.0.0.1 ${primary.address.port}` } });
   const follower = await connect(replica);
   await until('the replica is in sync', async () => String(await follower.call('INFO', 'replication')).includes('master_link_status:up'));
-  await create(20);
+  await create(indexCount);
   await client.call('WAIT', 1, 0);
   const definitions = await definitionsOf(client, primary);
-  expect([(await client.call('FT._LIST') as string[]).length, definitions.length > 10_000]).toEqual([40, true]);
+  expect([(await client.call('FT._LIST') as string[]).length, definitions.length > 10_000]).toEqual([2 * indexCount, true]);
   expect(await definitionsOf(follower, replica)).toEqual(definitions);
   follower.close();
   await replica.kill();
