@@ -1,5 +1,8 @@
 import { globSync, readFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
+import { LongFilesFirst } from './support/long-files-first.ts';
+import { withoutServers } from './support/redis-binary.ts';
 
 const root = new URL('..', import.meta.url).pathname;
 /** Where Node keeps what it has compiled of the sources, as src/launch.sh has it. Processes that load most of them take half the time. */
@@ -24,7 +27,9 @@ export default defineConfig({
     hookTimeout: 180_000,
     expect: { poll: { timeout: 30_000 } },
     // Many tests wait for servers most of their time. With fewer workers two processors would not always be busy.
-    maxWorkers: 6,
+    // Without servers nothing waits, and each further worker would only load and compile the sources once more.
+    maxWorkers: withoutServers ? Math.min(6, availableParallelism()) : 6,
+    sequence: { sequencer: LongFilesFirst },
     // Node imports the files itself, as it does for the server. In Vite's copies each use of an import is a call, which slowed them by a quarter.
     experimental: { viteModuleRunner: false, nodeLoader: false },
     globalSetup: 'test/support/build-program.ts',

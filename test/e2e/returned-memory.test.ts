@@ -24,7 +24,7 @@ afterAll(async () => {
   await server.stop();
 });
 
-test.each([['DEL', ...keys], ...longOnly(['FLUSHALL'], ['FLUSHALL', 'ASYNC'])])('%s gives memory back to the system', async (...command) => {
+test.each<string[]>([['DEL', ...keys], ...longOnly<string[]>(['FLUSHALL'], ['FLUSHALL', 'ASYNC'])])('%s gives memory back to the system', async (...command) => {
   const value = 'x'.repeat(valueBytes);
   for (const key of keys) await client.call('SET', key, value);
   expect(residentBytes()).toBeGreaterThan(atStartBytes + keys.length * valueBytes * 0.9);

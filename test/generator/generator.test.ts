@@ -3,7 +3,6 @@
  * as many as one likes.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { longOnly, roundsOf } from '../support/long-run.ts';
 import { hasReference } from '../support/redis-binary.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startReference, startSubject } from '../support/start-server.ts';
@@ -16,9 +15,9 @@ import { readRecordedReplies, recordedEpisode } from './recording.ts';
 
 const SEED = Number(process.env['TEST_SEED'] ?? 20261);
 
-const commandCount = roundsOf(30_000);
+const commandCount = 30_000;
 
-test.runIf(hasReference()).each([...longOnly(1), 3])(`${commandCount} random commands agree with the reference with %d shards (TEST_SEED=${SEED})`, async (shards) => {
+test.runIf(hasReference()).each([1, 3])(`${commandCount} random commands agree with the reference with %d shards (TEST_SEED=${SEED})`, async (shards) => {
   const [reference, subject] = await Promise.all([startReference(), startSubject({ shards })]);
   expect(await runCampaign(reference, subject, { seed: SEED + shards, commandCount })).toBeUndefined();
   await Promise.all([reference.stop(), subject.stop()]);

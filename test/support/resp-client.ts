@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { connect as connectTcp } from 'node:net';
 import type { Socket } from 'node:net';
 import { readFileSync } from 'node:fs';
-import { connect as connectTls } from 'node:tls';
+import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
 import type { Certificates } from './certificates.ts';
 import { decodeReply, findReplyEnd } from './resp-reply.ts';
 import type { Progress, Reply } from './resp-reply.ts';
@@ -154,11 +154,16 @@ export function encodeCommand(words: readonly Word[]): Buffer {
 function open(target: Target): Socket {
   if ('path' in target) return connectTcp({ path: target.path });
   if ('port' in target) return connectTcp(target);
-  const { tls } = target;
-  return connectTls({
-    host: target.host,
-    port: target.tlsPort,
-    ca: readFileSync(tls.caFile),
-    ...(target.withoutCert === true ? {} : { cert: readFileSync(tls.clientCertFile), key: readFileSync(tls.clientKeyFile) }),
-  });
+  return connectTls({ host: target.host, port: target.tlsPort, secureContext: contextOf(target.tls, target.withoutCert === true) });
+}
+
+/** A context takes longer to make than a handshake. They are kept by the contents of their files, since tests renew certificates. */
+const contexts = new Map<string, SecureContext>();
+
+function contextOf({ caFile, clientCertFile, clientKeyFile }: Certificates, withoutCert: boolean): SecureContext {
+  const own = withoutCert ? {} : { cert: readFileSync(clientCertFile, 'utf8'), key: readFileSync(clientKeyFile, 'utf8') };
+  const options = { ca: readFileSync(caFile, 'utf8'), ...own };
+  const name = JSON.stringify(options);
+  if (!contexts.has(name)) contexts.set(name, createSecureContext(options));
+  return contexts.get(name)!;
 }
