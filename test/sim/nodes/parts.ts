@@ -41,7 +41,7 @@ export async function playInParts({ firstSeed, runCount, jobCount, endMs, keepsG
   const size = Math.min(partSeeds, Math.ceil(runCount / jobCount));
   let [begunCount, hasPassed] = [0, true];
   const job = async (): Promise<void> => {
-    while (begunCount < runCount && performance.now() < endMs && (hasPassed || keepsGoing)) {
+    while (begunCount < runCount && performance.now() < endMs) {
       const [seed, count] = [firstSeed + begunCount, Math.min(size, runCount - begunCount)];
       begunCount += count;
       const part = ['--seed', seed, '--runs', count, '--jobs', 1, '--minutes', (endMs - performance.now()) / 60_000].map(String);
@@ -50,6 +50,7 @@ export async function playInParts({ firstSeed, runCount, jobCount, endMs, keepsG
       for await (const line of createInterface(child.stdout)) if (!totals.read(line)) console.log(line);
       const [code] = await ended;
       hasPassed &&= code === 0;
+      if (!hasPassed && !keepsGoing) return;
     }
   };
   await Promise.all(Array.from({ length: jobCount }, job));
