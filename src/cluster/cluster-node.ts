@@ -192,7 +192,7 @@ export class ClusterNode {
   /** Takes responsibility for slots with keys. Called once, after the data has been loaded. */
   claimSlotsWithKeys(): string | undefined {
     if (this.#host.keyCount() === 0) return undefined;
-    return this.adopt(claimSlotsWithKeys(this.state, (slot) => this.#host.slotKeyCount(slot), rangesInMoves(this.state, 'receiving', 'trimming')));
+    return this.adopt(claimSlotsWithKeys(this.state, (slot) => this.#host.slotKeyCount(slot), rangesInMoves(this.state, 'receiving', 'granted', 'trimming')));
   }
 
   /** Carries out a step of a slot migration. A defect may have kept the step before it from reaching the table, but not the core. */

@@ -8,6 +8,7 @@
  *               19   1 once the log thread has ended
  *               20   the second since 1970 that logs tell, 0 = none   21   syncs that took too long
  *               22   errno of what keeps the files from holding what is in memory, 0 = they do
+ *               23   1 while a restart would take the files for all that replies have shown
  *               32   publications begun                      33   publications ended
  *               48…  file-keeper.ts
  *
@@ -28,6 +29,7 @@ const endedWord = 19;
 const secondWord = 20;
 const slowSyncsWord = 21;
 const staleWord = 22;
+const trustedWord = 23;
 const begunWord = 32;
 const endedPublicationsWord = 33;
 const firstKeeperWord = 48;
@@ -74,6 +76,15 @@ export class LogControl {
   /** errno of the reason for which writes are refused; 0 = none. */
   get refusal(): number {
     return this.error || this.staleError;
+  }
+
+  /** Whether the node would count as in sync after a restart (server/replication/copy.ts). No reply may show what the files lack then. */
+  get areFilesTrusted(): boolean {
+    return Atomics.load(this.#words, trustedWord) === 1;
+  }
+
+  setFilesTrusted(areTrusted: boolean): void {
+    Atomics.store(this.#words, trustedWord, Number(areTrusted));
   }
 
   get policy(): FsyncPolicyName {

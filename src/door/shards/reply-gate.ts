@@ -3,7 +3,7 @@
  * `appendfsync always` on the disk. Recovery drops all that follows a marked batch or a transaction which is not whole, so nothing leaves
  * behind the horizon of such batches either.
  *
- * What cannot be saved has been executed all the same. Its reply never leaves; replies to reads do.
+ * What cannot be saved has been executed all the same. Its reply never leaves; replies to reads do, once a restart would no longer count on the files.
  *
  * Under synchronous replication everything also waits for its round (channel/rounds.ts).
  */
@@ -51,7 +51,8 @@ export class ReplyGate {
     if (batch.isJoint && writes && batch.unanswered > 0 && this.#isLogging()) return Verdict.later;
     if (this.#arePartsKept(batch) && this.#isBeforeHorizon(batch.place)) return Verdict.leaves;
     if (this.#logControl!.error === 0) return Verdict.waits;
-    return !writes ? Verdict.leaves : batch.unanswered > 0 ? Verdict.later : Verdict.unsaved;
+    if (!writes) return this.#logControl!.areFilesTrusted ? Verdict.waits : Verdict.leaves;
+    return batch.unanswered > 0 ? Verdict.later : Verdict.unsaved;
   }
 
   ofMessage({ place, shard, effectPosition }: ShardMessage, newsHorizon: number): Verdict {

@@ -112,20 +112,19 @@ export class Persistence {
   /** Resolves once everything written so far is synced; rejects if it cannot be. */
   async sync(): Promise<void> {
     if (this.#logThread === undefined) return;
-    const { logControl, pool } = this.#server;
+    const { config, logControl, pool } = this.#server;
     if (logControl.staleError !== 0) throw new PersistenceError(unsavedError(logControl));
     const positions = pool.effectLogs.map((log) => log.written);
-    const policy = logControl.policy;
-    logControl.setPolicy('always');
     const isDurable = (): boolean => pool.effectLogs.every((log, shard) => ((log.durable - positions[shard]!) | 0) >= 0);
-    while (!isDurable()) {
-      if (logControl.error !== 0) {
-        logControl.setPolicy(policy);
-        throw new PersistenceError(unsavedError(this.#server.logControl));
-      }
+    let failure: string | undefined;
+    while (!isDurable() && failure === undefined) {
+      // CONFIG SET, or the end of another call, may have changed the policy meanwhile.
+      logControl.setPolicy('always');
       await new Promise((done) => { setTimeout(done, 1); });
+      if (logControl.error !== 0) failure = unsavedError(logControl);
     }
-    logControl.setPolicy(policy);
+    logControl.setPolicy(config.values.appendfsync);
+    if (!isDurable()) throw new PersistenceError(failure!);
   }
 
   /** Ends the background work that needs the shards: backups, compaction, and snapshots that are under way. */

@@ -1,11 +1,13 @@
 /**
  * The id of this node's copy of the data, by which it is listed as in sync. It gets a new one whenever it may lack something that it has
- * acknowledged. Only under `appendfsync always` does the id outlive the process: it is then kept beside the append-only files.
+ * acknowledged. Only under `appendfsync always` does the id outlive the process: it is then kept beside the append-only files,
+ * until they fail to take a write.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { randomHexId } from '../../base/random-hex.ts';
 import type { Config } from '../../config/config.ts';
+import type { LogControl } from '../../effects/log-control.ts';
 import { diskFiles } from '../../persistence/files.ts';
 import { readTextFile, replaceTextFile } from '../../persistence/text-file.ts';
 import { copyIdOf, nameInCopyId } from '../../replication/in-sync.ts';
@@ -22,10 +24,12 @@ export class Copy {
   /** Whether the data is still what the append-only files had at the start. */
   isFromLog = false;
   readonly #config: Config;
+  readonly #logControl: LogControl;
   #keptId = '';
 
-  constructor(config: Config) {
+  constructor(config: Config, logControl: LogControl) {
     this.#config = config;
+    this.#logControl = logControl;
     // This hook comes before those that stop syncing.
     config.onChange(['appendonly', 'appendfsync'], () => (this.#isDurable() ? undefined : this.#forget()));
   }
@@ -54,6 +58,7 @@ export class Copy {
   /** Keeps the id if all that the node acknowledges from now on is synced first. The files have to hold all that is in memory. */
   keep(): void {
     if (this.id === '' || !this.#isDurable()) return this.#forget();
+    this.#logControl.setFilesTrusted(true);
     if (this.#keptId === this.id) return undefined;
     this.#keptId = this.id;
     try {
@@ -63,6 +68,18 @@ export class Copy {
       if ((error as NodeJS.ErrnoException).errno === undefined) throw error;
     }
     return undefined;
+  }
+
+  /** Stops keeping the id if the files have failed, so that reads may show what only memory and replicas have. Returns true if it has done so now. */
+  forgetAfterFailure(): boolean {
+    if (this.#keptId === '' || this.#logControl.error === 0) return false;
+    try {
+      this.#forget();
+    } catch (error) {
+      // Reads wait until a later call succeeds, or the disk takes the writes.
+      if ((error as NodeJS.ErrnoException).errno === undefined) throw error;
+    }
+    return this.#keptId === '';
   }
 
   get #path(): string {
@@ -83,5 +100,6 @@ export class Copy {
     diskFiles.remove(this.#path);
     diskFiles.syncDirectory(logDirectory(this.#config.values));
     this.#keptId = '';
+    this.#logControl.setFilesTrusted(false);
   }
 }

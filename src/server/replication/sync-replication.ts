@@ -16,7 +16,7 @@ import { SyncPrimary, type Term } from './sync-primary.ts';
 import { SyncReplica } from './sync-replica.ts';
 
 /** What is needed of the node. */
-export type SyncHost = Pick<Host, 'clock' | 'config' | 'door' | 'doorThreads' | 'logger' | 'onFault' | 'order' | 'pool'>;
+export type SyncHost = Pick<Host, 'clock' | 'config' | 'door' | 'doorThreads' | 'logControl' | 'logger' | 'onFault' | 'order' | 'pool'>;
 
 export interface SyncParts {
   readonly feed: Feed;
@@ -45,7 +45,7 @@ export class SyncReplication {
     this.#host = host;
     this.#parts = parts;
     this.#rounds = new RoundKeeper(host);
-    this.copy = new Copy(host.config);
+    this.copy = new Copy(host.config, host.logControl);
     this.replica = new SyncReplica(host, this.copy, {
       onProgress: () => this.pump(),
       onLink: () => (this.replica.isLinked ? parts.tellDoor() : this.#withdraw()),
@@ -103,6 +103,10 @@ export class SyncReplication {
   /** Closes the open round, and releases what is committed. */
   pump(): void {
     if (!this.isOn) return;
+    if (this.copy.forgetAfterFailure()) {
+      this.#host.door.planTurn();
+      this.#host.pool.control.wakeGatedDoors();
+    }
     const { primary, replica } = this;
     const rounds = this.#rounds;
     rounds.close(primary === undefined ? this.#findReplicaEnd : this.#parts.findEnd);

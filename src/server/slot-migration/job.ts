@@ -17,8 +17,8 @@ export interface JobHost {
   /** Resolves when all replicas that are connected have what was executed so far. */
   replicate(): Promise<void>;
   /**
-   * Deletes the keys of slots that are not this node's. A replica's keys go when its primary deletes them. Resolves with false if
-   * the node stops before that is done; nodes.conf then has the next start go on.
+   * Deletes the keys of slots that are not this node's, and syncs that. A replica's keys go when its primary deletes them. Resolves with false
+   * if the node stops before that is done; nodes.conf then has the next start go on.
    */
   drop(slots: readonly number[]): Promise<boolean>;
 }

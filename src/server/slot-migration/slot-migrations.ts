@@ -300,6 +300,8 @@ export class SlotMigrations implements JobHost {
     await dropSlots(
       server.door, used, (slot) => !this.#isStopped && isPrimary(cluster.myself) && cluster.state.owners.at(slot) !== cluster.state.myId,
     );
+    // nodes.conf forgets the move after this, and a power loss must not bring the keys back then.
+    while (!this.#isStopped && !await this.sync().then(() => true, () => false)) await delay(tryAgainMs, undefined, { ref: false });
     return !this.#isStopped;
   }
 

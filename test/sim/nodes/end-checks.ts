@@ -72,7 +72,8 @@ export function* usedBytesOf(node: Node): Task<number> {
 
 /** Without clients and keys, no connection, file or byte of an arena is left. */
 export function* checkLeftovers(world: World, pairs: readonly Pair[], emptyBytes: number): Task {
-  for (const { primary } of pairs) yield* primary.insist(['FLUSHALL', 'SYNC']);
+  const flush = (): Task => world.all(pairs.map(({ primary }) => primary.insist(['FLUSHALL', 'SYNC'])));
+  yield* flush();
   for (const node of world.nodes) {
     yield* world.until('left over', function* () {
       const info = yield* node.info('clients', 'persistence');
@@ -80,7 +81,11 @@ export function* checkLeftovers(world: World, pairs: readonly Pair[], emptyBytes
       if (clients.length !== 1 || info['blocked_clients'] !== '0') return `${node.name} has these clients:\n${clients.join('\n')}`;
       if (info['aof_rewrite_in_progress'] !== '0' || info['rdb_bgsave_in_progress'] !== '0') return `${node.name} is still saving`;
       const usedBytes = yield* usedBytesOf(node);
-      if (usedBytes > emptyBytes) return `${node.name} has ${usedBytes - emptyBytes} bytes in use without any key`;
+      if (usedBytes > emptyBytes) {
+        // TCP may still deliver a write whose client has gone long ago.
+        yield* flush();
+        return `${node.name} has ${usedBytes - emptyBytes} bytes in use without any key`;
+      }
       yield* world.sleep(5);
       const sockets = [...world.network.endpoints].filter(({ local, remote, peer }) => local.ip === node.machine.ip && (remote.ip === clientIp || peer?.isClosed === true));
       const peers = sockets.map(({ remote }) => `${remote.ip}:${remote.port}`);

@@ -111,6 +111,7 @@ function* surveyCluster(world: World, pairs: readonly Pair[]): Task<Pair[] | str
     if (world.plan.isSynchronous && !node.isWitness && info['cluster_in_sync']?.includes(',') !== true) return `a copy is not in sync for ${node.name}`;
     const text = String(yield* node.ask(['CLUSTER', 'NODES']));
     if (/fail|handshake|disconnected/.test(text)) return `${node.name} misses a member`;
+    if (yield* closeLeftSlot(world, node, text)) return `${node.name} has had an open slot`;
     lines = text.trim().split('\n').map((line) => line.split(' '));
     views.add(lines.map(([, address, , primaryId, , , , , ...slots]) => `${address} ${primaryId} ${slots.join(' ')}`).toSorted().join('\n'));
   }
@@ -123,4 +124,17 @@ function* surveyCluster(world: World, pairs: readonly Pair[]): Task<Pair[] | str
     const [id = '', , , , , , , , ...ranges] = lines.find(([, address]) => address?.startsWith(`${pair.primary.machine.ip}:`)) ?? [];
     return { ...pair, id, slots: ranges.map((range) => [Number.parseInt(range), Number(range.split('-').at(-1))] as const) };
   });
+}
+
+/**
+ * Closes a slot in the two cases that docs/cluster.md leaves to the operator: a power loss has taken SETSLOT back, or a replica has been elected
+ * with copies of keys that an atomic migration would have deleted. Returns whether there was one.
+ */
+function* closeLeftSlot({ scheduler: { faults }, plan }: World, node: Node, nodesText: string): Task<boolean> {
+  const [, slot] = /\[(\d+)-[<>]-/.exec(nodesText) ?? [];
+  const isUndone = faults.has('slot moved key by key') && (faults.has('power loss') || faults.has('power loss of all'));
+  const isInherited = !plan.isSynchronous && faults.has('slot moved whole') && (faults.has('election by hand') || faults.has('election after a failure'));
+  if (slot === undefined || !(isUndone || isInherited)) return false;
+  yield* node.ask(['CLUSTER', 'SETSLOT', slot, 'STABLE'], ['TRIMSLOTS', 'RANGES', 1, slot, slot]);
+  return true;
 }

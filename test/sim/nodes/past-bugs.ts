@@ -86,6 +86,10 @@ export const pastBugs: Record<string, PastBug> = {
     fix: 'f9155bb7', topology: 'cluster', faults: ['slot moved whole', 'CLUSTER FAILOVER'],
     patches: [['src/cluster/migration/import-task.ts', "if (this.state === 'syncing') this.#answer('take', this.#aborted());", '']],
   },
+  'trimmed-keys-come-back': {
+    topology: 'sync-cluster', faults: ['slot moved whole', 'power loss of all'], needs: (plan) => plan.nodeCount > 3 && plan.directives['appendfsync'] === 'no',
+    patches: [['src/server/slot-migration/slot-migrations.ts', '!await this.sync().then(() => true, () => false)', 'false']],
+  },
   'two-reloads-lose-a-write': {
     topology: 'single', faults: ['DEBUG RELOAD'],
     patches: [['src/commands/server/debug/debug.ts', 'if (door.loading) return call.fail(errors.loading); const isSaved', 'const isSaved']],

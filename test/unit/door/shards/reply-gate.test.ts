@@ -65,6 +65,21 @@ describe('a reply', () => {
     await fail();
     expect([client.received, client.isClosed, reader.received, reader.isClosed]).toEqual(['', true, '$1\r\n1\r\n', false]);
   });
+
+  it('does not show an unsaved write while a restart would count on the files', async () => {
+    const { rig, client, a, fail } = open('always');
+    const reader = rig.connect();
+    rig.logControl.setFilesTrusted(true);
+    client.send(`SET ${a} 1`);
+    await rig.drain();
+    reader.send(`GET ${a}`);
+    await rig.drain();
+    await fail();
+    expect([client.isClosed, reader.received]).toEqual([true, '']);
+    rig.logControl.setFilesTrusted(false);
+    await fail();
+    expect(reader.received).toBe('$1\r\n1\r\n');
+  });
 });
 
 describe('behind a command over several shards', () => {
