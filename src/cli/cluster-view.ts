@@ -95,7 +95,7 @@ export function viewCluster(collected: Collected): ClusterView {
     ...(slotsWithoutNode.length > 0 ? [`no node has ${slotsText(slotsWithoutNode)}`] : []),
     ...disagreements(collected),
     ...restoreProblem(collected),
-    ...(state === 'fail' && nodes.every((node) => node.state === 'ok') && slotsWithoutNode.length === 0 ? ['the nodes have not found together yet'] : []),
+    ...(state === 'fail' && nodes.every((node) => node.state === 'ok') && slotsWithoutNode.length === 0 ? ['the nodes do not agree on the cluster yet'] : []),
   ];
   const slotsAssigned = SLOT_COUNT - countSlots(slotsWithoutNode);
   return {

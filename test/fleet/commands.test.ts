@@ -247,7 +247,7 @@ describe('add, remove and restart', () => {
     const { id, primaryId } = await spare.line();
     expect(primaryId).toBe((await b.line()).id);
     await spare.end();
-    expect(await refusal('restart', [a.name])).toContain('All nodes have to be well');
+    expect(await refusal('restart', [a.name])).toContain('All nodes have to answer');
     await succeeds('remove', [a.name, id.slice(0, 8)]);
     expect(await b.lines()).toHaveLength(2);
   });

@@ -81,7 +81,7 @@ async function findAllWell(fleet: Fleet, task: RestartTask, { addresses, localNo
   const silent = (await fleet.look()).find((member) => !answers(member));
   if (silent !== undefined && !isResumed) {
     const advice = localNodes.length > 0 ? 'start it with "tessera cluster start"' : 'start it, or remove it';
-    throw new CommandError(`${silenceText(silent)}. All nodes have to be well before one is stopped: ${advice}`);
+    throw new CommandError(`${silenceText(silent)}. All nodes have to answer before one is stopped: ${advice}`);
   }
   await fleet.until((seen) => findObstacle(seen, task));
   await untilNoneMigrates(fleet);

@@ -41,6 +41,6 @@ async function untilWell(nodes: readonly LocalNode[], signal: AbortSignal): Prom
     // Once members have been added or removed, being well may depend on more than this directory.
     const hasChanged = own.length < Math.max(status.members.length, nodes.length);
     if (status.isWell || (hasChanged && status.primary !== null && own.every(({ isReachable }) => isReachable))) return status;
-    if (performance.now() > endMs) throw new CommandError(`the group is not well after ${wellMsMax / 1000} s:\n    ${status.problems.join('\n    ')}`);
+    if (performance.now() > endMs) throw new CommandError(`the group is not healthy after ${wellMsMax / 1000} s:\n    ${status.problems.join('\n    ')}`);
   }
 }

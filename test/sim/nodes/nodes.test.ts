@@ -20,6 +20,7 @@ test.each([
   ['a node survives its faults, and the same seed gives the same trace', ['--topology', 'single', '--runs', '1', '--twice']],
   ['a cluster moves slots and fails over', ['--topology', 'cluster', '--runs', '1', '--faults', 'slot moved whole,CLUSTER FAILOVER']],
   ['a group loses nothing when its primary is cut off', ['--topology', 'group', '--runs', '1', '--faults', 'stalled and cut off,kill -9']],
+  ['seeds draw their own nodes and faults', ['--seed', '2', '--runs', '6']],
 ])('%s', async (_, words) => {
   const { hasFailed, output } = await simulate(...words);
   expect(output).toMatch(/\d{2,} {2}operations whose replies were checked/);

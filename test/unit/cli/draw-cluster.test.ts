@@ -162,7 +162,7 @@ describe('drawCluster', () => {
 describe('viewCluster', () => {
   it('finds a cluster well only when nothing is wrong', () => {
     expect(viewCluster(well)).toMatchObject({ isWell: true, slotsAssigned: 16_384, problems: [], slotsWithoutNode: [] });
-    expect(viewCluster({ ...well, state: 'fail' })).toMatchObject({ isWell: false, problems: ['the nodes have not found together yet'] });
+    expect(viewCluster({ ...well, state: 'fail' })).toMatchObject({ isWell: false, problems: ['the nodes do not agree on the cluster yet'] });
     expect(viewCluster(sick).isWell).toBe(false);
   });
 

@@ -163,6 +163,14 @@ describe('changes', () => {
     expect(client.node!.state.owners.at(7)).toBe(me);
     expect(client.node!.state.importingFrom).toEqual(new Map([[6, other]]));
   });
+
+  test.each(['receiving', 'granted', 'trimming'] as const)('a start leaves the keys of a move to it: %s', (role) => {
+    const move = { id: 'a'.repeat(40), role, peerId: other, ranges: [{ start: 6, end: 6 }] };
+    const client = ClusterClient.of({ ...owning(stateWith({ id: other }), { 6: other }), moves: new Map([[move.id, move]]) });
+    client.host.keysBySlot.set(6, 1);
+    expect(client.node!.claimSlotsWithKeys()).toBeUndefined();
+    expect(client.node!.state.importingFrom).toEqual(new Map());
+  });
 });
 
 describe('settings', () => {
