@@ -23,7 +23,7 @@ function memberProblem({ address, role, condition, lagBytes }: GroupMember, { pr
   }
   // Without a primary there is nobody to be in sync with.
   if (condition !== 'not in sync' || primary === null) return false;
-  const detail = `It cannot be elected until it has ${lagBytes === null ? 'connected to the primary and copied its data' : 'caught up'}.`;
+  const detail = `Do not count on it until it has ${lagBytes === null ? 'connected to the primary and copied its data' : 'caught up'}.`;
   return { ...problem('member-not-in-sync', 'warning', `the replica ${address} is not in sync`, detail), nodeId: address };
 }
 

@@ -46,6 +46,7 @@ function conditionOf(row: Fields, primary: string): GroupMember['condition'] {
   if (row.get('reachable') !== '1') return 'unreachable';
   if (row.get('role') === 'witness') return 'votes';
   if (row.get('address') === primary) return 'leads';
-  if (row.get('in_sync') === '1') return 'in sync';
+  // A replica that is listed, but does not follow the primary yet, may be about to give its data up for a full sync.
+  if (row.get('in_sync') === '1' && (primary === '' || row.has('lag_bytes'))) return 'in sync';
   return row.get('eligible') === '0' ? 'asynchronous' : 'not in sync';
 }

@@ -162,7 +162,7 @@ async function restartNode(fleet: Fleet, planned: Member, task: RestartTask, loc
   if (local !== undefined) await startLocal(local, node.figures.processId, fleet.timeoutMs);
   const after = await fleet.until((seen) => {
     const now = memberOf(seen, node);
-    if (!answers(now)) return `${node.name} is not back yet; its supervisor has to start it also after exit code 0`;
+    if (!answers(now)) return `${node.name} is not back yet${local === undefined ? '; its supervisor has to start it also after exit code 0' : ''}`;
     return runIdOf(now) === runIdOf(node) ? `${node.name} is still stopping` : findObstacle(seen, task);
   });
   fleet.report.progress(`${memberOf(after, node).name} is back, with ${memberOf(after, node).figures.server}`);

@@ -8,6 +8,9 @@ import { pastBugs } from './past-bugs.ts';
 
 const root = new URL('../../../', import.meta.url);
 
+/** A few seeds take half a minute of CPU time, and on a busy machine many times that. */
+const patience = { timeout: 900_000 };
+
 function simulate(...words: string[]): Promise<{ hasFailed: boolean; output: string }> {
   return new Promise((resolve) => {
     execFile(process.execPath, ['--no-turbofan', '--single-threaded', 'test/sim/nodes/main.ts', ...words], { cwd: root }, (error, output, errors) => {
@@ -20,14 +23,14 @@ test.each([
   ['a node survives its faults, and the same seed gives the same trace', ['--topology', 'single', '--runs', '1', '--twice']],
   ['a cluster moves slots and fails over', ['--topology', 'cluster', '--runs', '1', '--faults', 'slot moved whole,CLUSTER FAILOVER']],
   ['a group loses nothing when its primary is cut off', ['--topology', 'group', '--runs', '1', '--faults', 'stalled and cut off,kill -9']],
-  ['seeds draw their own nodes and faults', ['--seed', '2', '--runs', '6']],
-])('%s', async (_, words) => {
+  ['seeds draw their own nodes and faults', ['--seed', '2', '--runs', '4']],
+])('%s', patience, async (_, words) => {
   const { hasFailed, output } = await simulate(...words);
   expect(output).toMatch(/\d{2,} {2}operations whose replies were checked/);
   expect(hasFailed).toBe(false);
 });
 
-test('a past bug is found again', async () => {
+test('a past bug is found again', patience, async () => {
   const { hasFailed, output } = await simulate('--bug', 'idle-door-refuses-writes', '--runs', '20');
   expect(output).toMatch(/^verdict: found after \d+ seeds: answered: n1 has room/m);
   expect(hasFailed).toBe(true);

@@ -38,6 +38,7 @@ test('INFO has the section by default, and only in a group', () => {
 test.each<[string, Partial<GroupView>, string[]]>([
   ['all members', {}, []],
   ['a witness that is gone', { members: [primary, replica, { ...witness, ...gone }] }, ['warning member-unreachable']],
+  ['a listed replica that does not follow yet', { members: [primary, { ...replica, lagBytes: undefined }, witness] }, ['warning member-not-in-sync']],
   ['a replica that catches up', { members: [primary, { ...replica, isInSync: false }, witness] }, ['warning member-not-in-sync']],
   ['a replica that is never waited for', { members: [primary, { ...replica, isInSync: false, isEligible: false }, witness] }, []],
   ['two members', { members: [primary, replica] }, ['warning group-too-small']],
