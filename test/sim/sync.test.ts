@@ -1,5 +1,6 @@
 /** Synchronous replication in simulated clusters, and that each of its safety rules is needed. `npm run sim:core -- --sync --runs 1000` tries more seeds. */
 import { expect, test, vi } from 'vitest';
+import { encode, registerOf } from '../../src/cluster/sync/register.ts';
 import { sized } from '../support/long-run.ts';
 import { introduce, startFormed } from './formation.ts';
 import { firstMoved } from './moving-node.ts';
@@ -45,6 +46,25 @@ test('a primary that was the only copy in sync and comes back empty waits for an
   primary.start();
   await pass(world, 6000);
   expect(primary.serves(keyedSlot)).toBe(true);
+});
+
+test('a primary bids anew when a keeper that it needs has promised its epoch to another node', async () => {
+  const world = new World({ seed: 1, nodeCount: 3, nodeClass: SyncNode });
+  const [witness, primary, replica] = world.nodes as readonly [SyncNode, SyncNode, SyncNode];
+  startFormed({ nodes: [primary, replica] }, { primaryCount: 1, collides: false });
+  primary.link.write({ [firstMoved]: 1, [keyedSlot]: 1 });
+  await pass(world, 4000);
+  const { shardId } = primary.node.myself;
+  const { epoch } = registerOf(primary.state, shardId);
+  const promise = encode({ epoch, writerId: replica.node.myself.id, roster: undefined }).toString('hex');
+  witness.start();
+  introduce(witness, primary);
+  await pass(world, 300);
+  witness.crash();
+  vi.spyOn(witness, 'read').mockImplementation((text) => text.replace(/^vars .*/m, `$& register-${shardId} ${promise}`));
+  witness.start();
+  await pass(world, 8000);
+  expect(registerOf(primary.state, shardId).roster!.keepers).toEqual([[primary, replica, witness].map(({ node }) => node.myself.id).toSorted()]);
 });
 
 test.each(syncVariants)('a cluster of nodes of which each $name loses an acknowledged write', async ({ invariant, nodeClass, shownBy = 1 }) => {

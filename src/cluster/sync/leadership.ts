@@ -72,8 +72,9 @@ function stepDown(core: CoreContext, { primaryId, configEpoch, holding }: Roster
 function isVain(core: CoreContext, sync: SyncState): boolean {
   const { roster } = myRegister(core);
   const isWanted = core.isPrimary || core.candidacy?.epoch === sync.epoch;
-  if (roster?.epoch === sync.epoch) return !isWanted && !isConfirmed(core, sync, roster.keepers);
   const isContested = [...sync.heard.values()].some(({ register }) => register.epoch === sync.epoch && register.writerId !== core.me.id);
+  // A primary that has won its epoch may later need a keeper that has promised the same one to another node.
+  if (roster?.epoch === sync.epoch) return (!isWanted || (core.isPrimary && isContested)) && !isConfirmed(core, sync, roster.keepers);
   return !isWanted || isContested || copiesToLeadWith(core, sync) === undefined;
 }
 
