@@ -150,6 +150,8 @@ describe.runIf(valkeyVersion() !== undefined)('the valkey-server of this host', 
     await primary.call('SELECT', 0);
     for (const words of expiring) expect(await primary.call(...words)).not.toHaveProperty('text');
     await until('a hash is gone with its field', async () => (await primary.call('EXISTS', 'fields gone')) === 0, waitMs);
+    // A replica that has connected late gets the data set alone, which may be too small for a cut.
+    await primary.call('SET', 'padding', Buffer.from(Array.from({ length: 60_000 }, () => random.below(256))));
     await until('the link has broken', () => relay.cutCount > 0, waitMs);
     relay.isMended = true;
     await until('the replica has the whole stream', async () => (await factOf(replica, 'master_link_status')) === 'up'

@@ -24,7 +24,8 @@ export function* checkBallast(world: World, pairs: readonly Pair[], { loadedMs, 
   const mayBeLost = world.losses.some(({ kind, fromMs }) => kind !== 'unsaved' && fromMs <= loadedMs);
   for (const [group, entries] of ballastOf(world)) {
     const values = (yield* ownerOf(pairs, group).primary.insist(['MGET', ...entries.map(([key]) => key)])) as (string | null)[];
-    const wrong = entries.findIndex(([, value], i) => values[i] !== value && !(mayBeLost && values[i] === null));
+    // A fault appends an empty string to some, which makes a lost one anew.
+    const wrong = entries.findIndex(([, value], i) => values[i] !== value && !(mayBeLost && !values[i]));
     if (wrong >= 0) fail('acknowledged', `${entries[wrong]![0]} is ${values[wrong]?.slice(0, 40) ?? 'lost'}`);
   }
   if (mayBeLost) return;
