@@ -62,6 +62,7 @@ export const faults: readonly Fault[] = [
   { name: 'BGREWRITEAOF', weight: 5, play: (scene) => inBackground(scene, 'BGREWRITEAOF') },
   { name: 'DEBUG RELOAD', weight: 1, topologies: ['single'], play: reload },
   { name: 'CONFIG SET appendfsync', weight: 2, play: changePolicy },
+  { name: 'power loss after appendfsync always is set', weight: 2, topologies: ['single'], needsQuiet: true, play: tightenPolicy },
   { name: 'CONFIG SET appendonly', weight: 2, play: switchLog },
   { name: 'CONFIG SET min-replicas-to-write', weight: 1, play: refuseWrites },
   { name: 'CLIENT PAUSE', weight: 2, play: pause },
@@ -333,6 +334,24 @@ function* changePolicy({ world, node }: Scene): Task {
     yield* node.ask(['CONFIG', 'SET', 'appendfsync', world.scheduler.pick(['always', 'everysec'])]);
     yield* world.sleep(world.scheduler.spread(1, 50));
   }
+}
+
+/** The policy is set during a rewrite, which changes it too while it waits for a sync. Writes that are answered afterwards have to be on disk. */
+function* tightenPolicy(scene: Scene): Task {
+  const { world, node } = scene;
+  if (node.unloggedSinceMs < Infinity) return;
+  if (node.weakestPolicy === 'always') node.weakestPolicy = 'everysec';
+  yield* node.insist(['CONFIG', 'SET', 'appendfsync', 'everysec']);
+  const end = world.spawn(change(world, node.machine.disk, { syncMsMax: 20 }, 100));
+  yield* inBackground(scene, 'BGREWRITEAOF');
+  yield* world.sleep(world.scheduler.random.float() * 50);
+  yield* node.insist(['CONFIG', 'SET', 'appendfsync', 'always']);
+  yield* world.sleep(world.scheduler.random.float() * 100);
+  const value = String(world.nowMs);
+  yield* node.insist(['SET', 'probe', value]);
+  node.losePower();
+  yield* end;
+  if ((yield* node.insist(['GET', 'probe'])) !== value) fail('acknowledged', `${node.name} has lost a write that it answered under appendfsync always`);
 }
 
 function* refuseWrites({ world, node }: Scene): Task {

@@ -90,6 +90,13 @@ export const pastBugs: Record<string, PastBug> = {
     topology: 'sync-cluster', faults: ['slot moved whole', 'power loss of all'], needs: (plan) => plan.nodeCount > 3 && plan.directives['appendfsync'] === 'no',
     patches: [['src/server/slot-migration/slot-migrations.ts', '!await this.sync().then(() => true, () => false)', 'false']],
   },
+  'rewrite-undoes-config-set-appendfsync': {
+    fix: '5a29d2df', topology: 'single', faults: ['power loss after appendfsync always is set'], needs: (plan) => plan.directives['appendonly'] === 'yes',
+    patches: [
+      ['src/server/persistence/persistence.ts', 'let failure: string | undefined;', 'let failure: string | undefined; const { policy } = logControl;'],
+      ['src/server/persistence/persistence.ts', 'setPolicy(config.values.appendfsync); if (!isDurable())', 'setPolicy(policy); if (!isDurable())'],
+    ],
+  },
   'two-reloads-lose-a-write': {
     topology: 'single', faults: ['DEBUG RELOAD'],
     patches: [['src/commands/server/debug/debug.ts', 'if (door.loading) return call.fail(errors.loading); const isSaved', 'const isSaved']],
