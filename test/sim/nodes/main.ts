@@ -39,6 +39,10 @@ const progressSeeds = 50;
 // Between two seeds most functions and shapes of objects are unused, and V8 would drop them.
 setFlagsFromString('--no-flush-bytecode');
 setFlagsFromString('--retain-maps-for-n-gc=1000');
+// The nodes' buffers would have V8 collect its whole heap about every second seed, which takes a fifth of the time.
+setFlagsFromString('--external-memory-accounted-in-global-limit');
+setFlagsFromString('--external-memory-max-growing-factor=3');
+setFlagsFromString('--heap-growing-percent=200');
 
 const { values } = toolOptions(import.meta.filename, {
   options: {
