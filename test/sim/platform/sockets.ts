@@ -211,6 +211,7 @@ class Server extends EventEmitter {
 
   listen({ port }: { port: number }): this {
     const thread = this.#thread;
+    thread.assertAlive();
     const { machine, sockets } = thread.process;
     const { listeners } = machine.site.network;
     const address = `${machine.ip}:${port}`;
