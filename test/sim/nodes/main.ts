@@ -20,6 +20,7 @@
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { Random } from '../../../src/base/random.ts';
 import { toolOptions } from '../../support/tool-options.ts';
 import { Scheduler } from '../platform/scheduler.ts';
@@ -35,14 +36,19 @@ import { Simulator } from './simulator.ts';
 
 const traceLinesMax = 40;
 const progressSeeds = 50;
+const collectionSeeds = 20;
 
 // Between two seeds most functions and shapes of objects are unused, and V8 would drop them.
 setFlagsFromString('--no-flush-bytecode');
 setFlagsFromString('--retain-maps-for-n-gc=1000');
-// The nodes' buffers would have V8 collect its whole heap about every second seed, which takes a fifth of the time.
+// The nodes' buffers would have V8 collect its whole heap about every second seed, which takes a fifth of the time. `run` does so less often.
 setFlagsFromString('--external-memory-accounted-in-global-limit');
 setFlagsFromString('--external-memory-max-growing-factor=3');
 setFlagsFromString('--heap-growing-percent=200');
+setFlagsFromString('--expose-gc');
+const collectGarbage = runInNewContext('gc') as () => void;
+// The nodes would call it too, if their realms had it.
+setFlagsFromString('--no-expose-gc');
 
 const { values } = toolOptions(import.meta.filename, {
   options: {
@@ -90,6 +96,7 @@ async function run(): Promise<void> {
     totals.add('simulated seconds', outcome.simulatedMs / 1000);
     totals.add('operations', outcome.operationCount);
     totals.add('operations whose replies were checked', outcome.checkedCount);
+    if (playedCount % collectionSeeds === 0) collectGarbage();
     if (playedCount % progressSeeds === 0) console.log(`seeds ${firstSeed} to ${seed}: ${cpuSeconds().toFixed(0)} s of CPU time, ${(process.memoryUsage.rss() / 2 ** 20).toFixed(0)} MB`);
     if (failure === undefined) continue;
     explain(seed, { ...outcome, failure });
