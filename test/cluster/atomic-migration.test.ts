@@ -93,6 +93,16 @@ describe.runIf(hasRedis())('atomic slot migration', () => {
     for (const { client: each } of [first, second]) await each.call('CONFIG', 'SET', 'cluster-slot-stats-enabled', 'no');
   });
 
+  test('comes back at once, while the former owner has still to delete its keys', async () => {
+    const before = await pictureOf(first, 0);
+    const firstId = await first.id();
+    await beginMigration(first, second, 0, 0);
+    await second.when('the slot can be sent back', async () => (await second.client.callRaw('CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', 0, 0, 'NODE', firstId)).toString() === '+OK\r\n');
+    await whenIdle(second, first);
+    expect((await jobs(second))[0]).toMatchObject({ operation: 'EXPORT', state: 'success', message: '' });
+    expect(await pictureOf(first, 0)).toEqual(before);
+  });
+
   test.runIf(isLong)('loses no acknowledged write under load, there and back, and no error reaches the application', async () => {
     const load = new WriteLoad(client, sized(1000, 4000), 16);
     await until('the load is on', () => load.count > sized(500, 2000), 30_000);

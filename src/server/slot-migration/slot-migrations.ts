@@ -11,7 +11,7 @@ import type { ClusterNode } from '../../cluster/cluster-node.ts';
 import { checkEstablish, checkImport, checkRequest, readExports, readPairs } from '../../cluster/migration/checks.ts';
 import type { ExportLimits } from '../../cluster/migration/export-task.ts';
 import type { Answer, SourceMessage } from '../../cluster/migration/message.ts';
-import type { Range } from '../../cluster/migration/ranges.ts';
+import { overlap, type Range } from '../../cluster/migration/ranges.ts';
 import { isNodeId, isPrimary } from '../../cluster/node-info.ts';
 import { myself } from '../../cluster/state.ts';
 import type { JobView } from '../../commands/call/moves.ts';
@@ -166,18 +166,22 @@ export class SlotMigrations implements JobHost {
 
   // These methods are called by commands of other nodes.
 
-  establish(session: Session, id: string, sourceId: string, ranges: readonly Range[]): Promise<Answer> {
+  async establish(session: Session, id: string, sourceId: string, ranges: readonly Range[]): Promise<Answer> {
+    // Slots may come back before their old keys are deleted here. The wait ends well before the source takes this node for silent.
+    const endMs = this.now() + this.#limits.silenceMs / 2;
+    while (this.#isCleaningUp(ranges) && this.now() < endMs) await delay(tickMs, undefined, { ref: false });
+    if (session.closing || this.#isStopped) return { kind: 'aborted', reason: 'the connection was lost' };
     const busy = this.#imports.filter((job) => job.id !== id && !job.isOver);
     const known = this.#imports.find((job) => job.id === id);
     const isBusy = known?.task !== undefined && !known.task.isOver;
     const failure = isBusy || known?.isCancelled === true
       ? 'the task is not to be begun now'
       : checkEstablish(this.cluster.state, sourceId, ranges, busy);
-    if (failure !== undefined) return Promise.resolve({ kind: 'aborted', reason: failure });
+    if (failure !== undefined) return { kind: 'aborted', reason: failure };
     const job = known ?? new ImportJob(this, { id, peerId: sourceId, ranges }, false);
     if (known === undefined) this.#imports.push(job);
     this.#keepTicking();
-    return job.establish(session);
+    return await job.establish(session);
   }
 
   async establishFromValkey(session: Session, name: string, sourceId: string, ranges: readonly Range[]): Promise<Answer> {
@@ -303,6 +307,11 @@ export class SlotMigrations implements JobHost {
     // nodes.conf forgets the move after this, and a power loss must not bring the keys back then.
     while (!this.#isStopped && !await this.sync().then(() => true, () => false)) await delay(tryAgainMs, undefined, { ref: false });
     return !this.#isStopped;
+  }
+
+  /** Whether a migration of any of these slots from this node is past its hand-over, and not over yet. */
+  #isCleaningUp(ranges: readonly Range[]): boolean {
+    return this.#exports.some(({ task }) => task.isPastReturn && !task.isOver && overlap(task.ranges, ranges));
   }
 
   get #limits(): ExportLimits {
