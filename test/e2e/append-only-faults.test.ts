@@ -140,4 +140,19 @@ describe('BGREWRITEAOF without append-only files', () => {
     const again = await start({ appendonly: 'yes' }, { dir: server.dir });
     expect(await again.client.call('MGET', 'a', 'b')).toEqual(['1', '2']);
   });
+
+  it('waits for the files that CONFIG SET appendonly yes is just beginning', async () => {
+    const { server, client } = await start({ appendonly: 'no', 'enable-debug-command': 'yes' });
+    const other = await connect(server);
+    await client.call('DEBUG', 'POPULATE', 100_000);
+    const switched = client.call('CONFIG', 'SET', 'appendonly', 'yes');
+    while (String(await other.call('CONFIG', 'GET', 'appendonly')) !== 'appendonly,yes');
+    await other.call('BGREWRITEAOF');
+    expect(await switched).toBe('OK');
+    await until('the rewrite is over', async () => String(await client.call('INFO', 'persistence')).includes('aof_rewrites:1\r\n'));
+    await client.call('SET', 'later', '1');
+    await server.kill();
+    const again = await start({ appendonly: 'yes' }, { dir: server.dir });
+    expect([await again.client.call('DBSIZE'), await again.client.call('GET', 'later')]).toEqual([100_001, '1']);
+  });
 });

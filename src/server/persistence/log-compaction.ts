@@ -5,6 +5,7 @@
  */
 import { dirname, join } from 'node:path';
 import type { Logger } from '../../base/logger.ts';
+import type { OneAtATime } from '../../base/one-at-a-time.ts';
 import type { Compaction } from '../../commands/call/saves.ts';
 import { SnapshotLoss } from '../../effects/snapshot-logs.ts';
 import type { LogPlace, NextParts } from '../../persistence/compaction.ts';
@@ -27,6 +28,8 @@ const triesMax = 5;
 
 /** What compaction needs to know about the files that are being written. */
 export interface RunningLogs {
+  /** `isOn` and `generation` do not change while this lock is held. */
+  readonly fileChanges: OneAtATime;
   readonly isOn: boolean;
   readonly root: string;
   readonly generation: number;
@@ -92,15 +95,12 @@ export class LogCompaction implements Compaction {
   }
 
   async #compactAll(): Promise<void> {
-    const { clock, pool, logControl } = this.#server;
+    const { clock } = this.#server;
     const startedMs = clock.now();
     this.startedMs = startedMs;
     this.#isCancelled = false;
     try {
-      // Files that wait to be begun anew are not those of the data in memory, so no part may be added to them.
-      if (logControl.staleError !== 0) throw new PersistenceError(unsavedError(logControl));
-      if (!this.#logs.isOn) await this.#logs.writeOnce();
-      else for (let shard = 0; shard < pool.links.length; shard++) await this.#compactPatiently(shard);
+      await this.#logs.fileChanges.use(() => this.#writeFiles());
       this.count++;
       this.failureCount = 0;
       this.#notBeforeMs = clock.now() + sizesKnownMs;
@@ -116,6 +116,15 @@ export class LogCompaction implements Compaction {
       this.lastDurationMs = clock.now() - startedMs;
       this.startedMs = undefined;
     }
+  }
+
+  async #writeFiles(): Promise<void> {
+    const { pool, logControl } = this.#server;
+    if (this.#isCancelled) throw new SnapshotError(SnapshotLoss.cancelled);
+    // Files that wait to be begun anew are not those of the data in memory, so no part may be added to them.
+    if (logControl.staleError !== 0) throw new PersistenceError(unsavedError(logControl));
+    if (!this.#logs.isOn) await this.#logs.writeOnce();
+    else for (let shard = 0; shard < pool.links.length; shard++) await this.#compactPatiently(shard);
   }
 
   async #compactPatiently(shard: number): Promise<void> {

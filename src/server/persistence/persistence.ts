@@ -69,8 +69,8 @@ export class Persistence {
   /** Whether append-only files are written. */
   isOn = false;
   #everySecond: NodeJS.Timeout | undefined;
-  /** A generation of files is begun once the one before it is in force, or has failed. */
-  readonly #generations = new OneAtATime();
+  /** The lock of whoever tells the shards of a running node where to log: a compaction, a new generation, or a switch of `appendonly`. */
+  readonly fileChanges = new OneAtATime();
   #isRetrying = false;
   readonly #watch: LoadWatch;
   readonly #dump: DumpFile;
@@ -172,15 +172,21 @@ export class Persistence {
     // Once this is answered, everything that clients had sent before is executed.
     await this.#order(() => ({ order: 'hello' }));
     await this.sync();
-    await this.compaction.end();
-    try {
-      if (this.isOn) await this.#endLogs();
-      await change();
-    } catch (error) {
-      await this.rebase().catch(() => undefined);
-      throw error;
-    }
-    await this.rebase();
+    await this.#changeFiles(async () => {
+      try {
+        if (this.isOn) await this.#endLogs();
+        await change();
+      } catch (error) {
+        await this.#rebase().catch(() => undefined);
+        throw error;
+      }
+      await this.#rebase();
+    });
+  }
+
+  /** Calls `change` with the lock. A compaction that is under way is given up, and one that is asked for meanwhile waits. */
+  async #changeFiles(change: () => Promise<void>): Promise<void> {
+    await Promise.all([this.fileChanges.use(change), this.compaction.end()]);
   }
 
   /**
@@ -188,9 +194,12 @@ export class Persistence {
    * is accepted until it has succeeded, which is tried again every second.
    */
   async rebase(): Promise<void> {
+    await this.#changeFiles(() => this.#rebase());
+  }
+
+  async #rebase(): Promise<void> {
     if (!this.isOn) return;
     try {
-      await this.compaction.end();
       await this.#beginGeneration();
       this.#setStale(0);
     } catch (error) {
@@ -361,10 +370,6 @@ export class Persistence {
 
   /** Makes every shard write its content as a base, and log from there on. `obsolete` files are removed once that is safe. */
   async #beginGeneration(obsolete: readonly string[] = []): Promise<void> {
-    await this.#generations.use(() => this.#writeGeneration(obsolete));
-  }
-
-  async #writeGeneration(obsolete: readonly string[]): Promise<void> {
     const root = this.root;
     const { appendfilename: appendFilename } = this.#server.config.values;
     try {
@@ -388,12 +393,13 @@ export class Persistence {
    */
   async #follow(isWanted: boolean): Promise<void> {
     if (isWanted === this.isOn) return;
-    await this.compaction.end();
-    if (isWanted) await this.#switchOn();
-    else await this.#endLogs();
-    if (!isWanted) this.#unlock();
-    this.isOn = isWanted;
-    this.#setStale(0);
+    await this.#changeFiles(async () => {
+      if (isWanted) await this.#switchOn();
+      else await this.#endLogs();
+      if (!isWanted) this.#unlock();
+      this.isOn = isWanted;
+      this.#setStale(0);
+    });
   }
 
   async #switchOn(): Promise<void> {
