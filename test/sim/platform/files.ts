@@ -255,3 +255,22 @@ export const filePromises = {
   stat: (path: string) => promised(() => statSync(path)),
   readdir: (path: string, options?: object) => promised(() => readdirSync(path, options)),
 };
+
+/** An SQLite database, which a node uses only as a lock. A machine has one process, but that is refused a lock that it holds already. */
+export class LockedFile {
+  readonly #locks = running().process.locks;
+  readonly #path: string;
+
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  exec(): void {
+    if (this.#locks.has(this.#path)) throw Object.assign(new Error('database is locked'), { errcode: 5 });
+    this.#locks.set(this.#path, this);
+  }
+
+  close(): void {
+    if (this.#locks.get(this.#path) === this) this.#locks.delete(this.#path);
+  }
+}

@@ -7,7 +7,7 @@ import { constants } from 'node:os';
 import * as path from 'node:path';
 import { dateNow, promise, timerPromises, timers, uptimeMs } from './clock.ts';
 import { workingDirectory } from './disk.ts';
-import { filePromises, files, fillRandom } from './files.ts';
+import { filePromises, files, fillRandom, LockedFile } from './files.ts';
 import type { Platform } from './realm.ts';
 import { running } from './scheduler.ts';
 import { Duplex, net } from './sockets.ts';
@@ -84,8 +84,7 @@ const modules: Record<string, unknown> = {
 
   fs: files,
   'fs/promises': filePromises,
-  // A node uses SQLite for locks on files, and a machine has one process.
-  sqlite: { DatabaseSync: class { exec() {} close() {} } },
+  sqlite: { DatabaseSync: LockedFile },
 
   net,
   stream: { Duplex },

@@ -46,6 +46,8 @@ export class Process {
   readonly startMs: number;
   readonly threads = new Set<Thread>();
   readonly files = new Map<number, OpenFile>();
+  /** The files that it has locked, and by what. */
+  readonly locks = new Map<string, unknown>();
   /** Its connections and listening sockets. */
   readonly sockets = new Set<{ abandon(isSilent: boolean): void }>();
   /** The threads that sleep on a word of shared memory. */
