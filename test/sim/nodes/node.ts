@@ -14,6 +14,8 @@ const lastCopyLine = /that (were|was) in sync ha(ve|s) restarted/;
 const changeLine = /sync|failover|elect|primary|rewrit|shut|migrat|import|ready/i;
 /** What `everysec` may lose, with some time to spare. */
 const unsyncedMs = 2500;
+/** `cluster-manual-failover-timeout`, with time to spare for a slow clock. */
+const manualFailoverMs = 5500;
 
 export class Node {
   readonly name: string;
@@ -39,6 +41,8 @@ export class Node {
   shardCount = 0;
   /** The offset at which its primary has said the stream to end, in the latest manual failover. */
   toldOffset = -1;
+  /** The time until which a CLUSTER FAILOVER that it has accepted may still take place. */
+  failsOverUntilMs = 0;
   /** How often it has ended. */
   endCount = 0;
   readonly #world: World;
@@ -124,7 +128,9 @@ export class Node {
     if (message.startsWith('Received replication offset')) this.toldOffset = Number(message.split(' ').at(-1));
     if (message.startsWith('Elected as the primary')) world.scheduler.count('election in a group');
     if (/manual failover/i.test(message)) this.#isFailingOverByHand = message.includes('can start');
+    if (message.startsWith('Manual failover user request accepted')) this.failsOverUntilMs = world.nowMs + manualFailoverMs;
     if (message.startsWith('Failover election won')) {
+      this.failsOverUntilMs = 0;
       world.scheduler.count(this.#isFailingOverByHand ? 'election by hand' : 'election after a failure');
       if (!this.#isFailingOverByHand) world.risk('failover', world.settledMs - unsyncedMs);
       this.#isFailingOverByHand = false;

@@ -70,7 +70,7 @@ function* survey(world: World): Task<Pair[] | string> {
     if (!node.isReady || info['loading'] !== '0') return `${node.name} does not serve`;
     if (info['aof_last_write_status'] !== 'ok') return `${node.name} cannot write its AOF`;
     if (info['rdb_last_bgsave_status'] !== 'ok') return `${node.name} cannot save: ${JSON.stringify(yield* node.ask(['SAVE']))}`;
-    if ((info['master_failover_state'] ?? 'no-failover') !== 'no-failover') return `${node.name} is in a failover`;
+    if ((info['master_failover_state'] ?? 'no-failover') !== 'no-failover' || world.nowMs < node.failsOverUntilMs) return `${node.name} is in a failover`;
     if (node.isWitness) continue;
     if (info['role'] === 'master') primaries.push(node);
     else if (info['master_host'] !== undefined) replicas.set(world.nodeAt(info['master_host']), node);
