@@ -38,8 +38,7 @@ export function takeClaim(core: CoreContext, claimant: NodeInfo, { configEpoch, 
   for (const slot of slotsIn(contested)) {
     const owner = owners.at(slot);
     const ruling = owner === core.state.myId ? yieldsOwnSlot(core, claimant, slot, header) : undefined;
-    // With synchronous replication a move goes on after a failover of its source.
-    if ((core.state.importingFrom.has(slot) && core.sync === undefined) || !(ruling ?? yields(core, owner, slot, configEpoch, isSuccessor))) continue;
+    if (staysForImport(core, slot, claimant) || !(ruling ?? yields(core, owner, slot, configEpoch, isSuccessor))) continue;
     if (owner === core.state.myId && !isInRanges(granted, slot) && core.keysInSlot(slot) > 0) dirty.push(slot);
     if (owner !== NO_OWNER && owner === mainId) lostCount++;
     core.unclaimed.delete(slot);
@@ -53,6 +52,16 @@ export function takeClaim(core: CoreContext, claimant: NodeInfo, { configEpoch, 
   const isOusted = lostCount > 0 && !core.ownsSlots(mainId) && (core.sync === undefined || claimant.shardId === core.me.shardId);
   if (isOusted && (core.settings.allowReplicaMigration || slotsIn(claimed).length === lostCount)) follow(core, claimant.id);
   else if (dirty.length > 0) core.outputs.push({ do: 'drop-slots', slots: dirty });
+}
+
+/**
+ * Whether a claim leaves a slot alone because this node imports it, which SETSLOT has to end. The successor of its owner gets it all the same,
+ * or the cluster would be down for this node. With synchronous replication every claim counts.
+ */
+function staysForImport({ state, sync }: CoreContext, slot: number, claimant: NodeInfo): boolean {
+  if (!state.importingFrom.has(slot) || sync !== undefined || state.owners.at(slot) === NO_OWNER) return false;
+  const owner = nodeOf(state, state.owners.at(slot));
+  return !hasFailed(owner) && (owner.shardId === '' || owner.shardId !== claimant.shardId);
 }
 
 /**
