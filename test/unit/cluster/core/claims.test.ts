@@ -26,6 +26,24 @@ test('once it has been assigned to another owner, an older claim does not get it
   expect(play.state.owners.at(5)).toBe(me);
 });
 
+test.each([
+  ['goes to the successor of its owner', { shardId: idOf('2') }, 'c'],
+  ['goes to whoever replaces a failed owner, whose shard an older Redis does not tell', { flags: NodeFlag.primary | NodeFlag.failed }, 'c'],
+  ['stays with its owner when another shard claims it', { shardId: idOf('3') }, 'b'],
+])('a slot that is being imported %s', (_, owner, expected) => {
+  const members = stateWith(peerOf('b', { configEpoch: 9n, ...owner }), peerOf('c', { shardId: idOf('2') }));
+  const play = new Play({ ...owning(members, { 5: idOf('b') }), importingFrom: new Map([[5, idOf('b')]]) });
+  play.from('c', 'ping', { configEpoch: 10n, currentEpoch: 10n, slots: [5] });
+  expect(play.state.owners.at(5)).toBe(idOf(expected));
+  expect([...play.state.importingFrom.keys()]).toEqual([5]);
+});
+
+test('a slot that is being imported and has no owner goes to whoever claims it', () => {
+  const play = new Play({ ...state, importingFrom: new Map([[5, idOf('b')]]) });
+  play.from('c', 'ping', { configEpoch: 10n, currentEpoch: 10n, slots: [5] });
+  expect(play.state.owners.at(5)).toBe(idOf('c'));
+});
+
 test('a primary of the shard that follows this node, with an old notion of its epoch, changes nothing of it', () => {
   const nodes = new Map(state.nodes);
   nodes.set(me, { ...nodes.get(me)!, configEpoch: 12n });
