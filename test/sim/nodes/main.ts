@@ -5,7 +5,7 @@
  *   npm run sim -- --seed 17 --runs 1 --trace prints all that happens in one
  *   --topology NAME                           single, pair, cluster, sync-cluster or group, instead of the one that each seed draws
  *   --faults 'kill -9,BGSAVE'                 these alone (faults.ts)
- *   --jobs 2                                  plays in so many processes at a time, of up to 4 GB each
+ *   --jobs 2                                  plays in so many processes at a time, of up to 5 GB each
  *   --minutes 30                              stops after that time
  *   --keep-going                              goes on after a failure
  *   --traces DIR                              writes the trace of each failure into that directory
