@@ -1,4 +1,4 @@
-/** Append-only files on a disk that takes no more, and in a directory that is taken. */
+/** Append-only files on a disk that takes no more, in a directory that is taken, and while they are turned on or off. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -154,5 +154,45 @@ describe('BGREWRITEAOF without append-only files', () => {
     await server.kill();
     const again = await start({ appendonly: 'yes' }, { dir: server.dir });
     expect([await again.client.call('DBSIZE'), await again.client.call('GET', 'later')]).toEqual([100_001, '1']);
+  });
+});
+
+/** Turns the AOF of `logging` on, and kills it the moment that `isConfirmed` says so. Returns how many keys its files have. */
+async function keysKept(logging: { server: Server; client: RespClient }, isConfirmed: () => Promise<boolean>): Promise<unknown> {
+  logging.client.write(encodeCommand(['CONFIG', 'SET', 'appendonly', 'yes']));
+  await until('WAITAOF confirms the writes', isConfirmed);
+  await logging.server.kill();
+  const again = await start({ appendonly: 'yes' }, { dir: logging.server.dir });
+  return await again.client.call('DBSIZE');
+}
+
+describe('WAITAOF while CONFIG SET turns the AOF on or off', () => {
+  const disabled = new ReplyError('ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.');
+
+  it('confirms nothing before the files are in force', async () => {
+    const logging = await start({ appendonly: 'no', 'enable-debug-command': 'yes' });
+    const other = await connect(logging.server);
+    await other.call('DEBUG', 'POPULATE', 100_000);
+    expect(await keysKept(logging, async () => String(await other.call('WAITAOF', 1, 0, 0)) === '1,0')).toBe(100_000);
+  });
+
+  it('counts no replica before its files are in force', async () => {
+    const primary = await start({ appendonly: 'no', 'enable-debug-command': 'yes', 'repl-diskless-sync-delay': '0' });
+    await primary.client.call('DEBUG', 'POPULATE', 100_000);
+    const replica = await start({ appendonly: 'no', save: '' });
+    await replica.client.call('REPLICAOF', '127.0.0.1', primary.server.address.port);
+    await until('the replica is in sync', async () => await primary.client.call('WAIT', 1, 10) === 1);
+    await primary.client.call('SET', 'last', '1');
+    await primary.client.call('WAIT', 1, 0);
+    expect(await keysKept(replica, async () => String(await primary.client.call('WAITAOF', 0, 1, 1)) === '0,1')).toBe(100_001);
+  });
+
+  it('gives an error to a client that still waits when the AOF is turned off', async () => {
+    const { server, client } = await start({ appendonly: 'yes' });
+    const other = await connect(server);
+    const waited = other.call('WAITAOF', 1, 1, 0);
+    await until('the client waits', async () => String(await client.call('INFO', 'clients')).includes('blocked_clients:1\r\n'));
+    await client.call('CONFIG', 'SET', 'appendonly', 'no');
+    expect(await waited).toEqual(disabled);
   });
 });

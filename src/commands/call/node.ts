@@ -129,6 +129,8 @@ export interface LogFiles {
   readonly saves: Saves;
   readonly compaction: Compaction;
   readonly backup: Backups;
+  /** Whether append-only files are in force, so that a start would find what is synced. */
+  readonly isLogging: boolean;
   /** Resolves once everything written so far is synced; rejects if it cannot be. */
   sync(): Promise<void>;
   /** Reads the files again, in place of what is in memory. Rejects if that cannot be done; then the data is as before. */

@@ -50,7 +50,7 @@ export interface Replication {
   acknowledged(offset: number): number;
   synced(offset: number): number;
   askForAcks(): void;
-  /** Calls back after each acknowledgement. Returns a function that ends this. */
+  /** Calls back after each acknowledgement, and when `appendonly` changes. Returns a function that ends this. */
   onAcknowledged(callback: () => void): () => void;
 }
 

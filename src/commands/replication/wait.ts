@@ -29,7 +29,7 @@ export const waitaof = doorRow('waitaof', {
   syntax: 'WAITAOF numlocal numreplicas timeout',
   tips: ['request_policy:all_shards', 'response_policy:agg_min'], isNotForScripts: true,
   async execute(call) {
-    const { replication, config, persistence } = call.server;
+    const { replication, persistence } = call.server;
     const wantedHere = call.int(1);
     if (wantedHere !== 0 && wantedHere !== 1) return call.fail(Number.isNaN(wantedHere) ? errors.notInteger : errors.outOfRangeBetween(0, 1));
     const wanted = call.int(2);
@@ -37,20 +37,21 @@ export const waitaof = doorRow('waitaof', {
     const timeoutMs = readTimeout(call, 3);
     if (timeoutMs === undefined) return;
     if (replication.isReplica) return call.fail(replicationErrors.waitAofOnReplica);
-    const isLogged = config.values.appendonly;
-    if (wantedHere === 1 && !isLogged) return call.fail(replicationErrors.waitAofWithoutAof);
+    const isHopeless = (): boolean => wantedHere === 1 && !persistence.isLogging;
+    if (isHopeless()) return call.fail(replicationErrors.waitAofWithoutAof);
     const end = endOfWrites(replication);
     let synced = 0;
     let look: (() => void) | undefined;
     const sync = async (): Promise<void> => {
       await syncTogether(persistence);
-      synced = 1;
+      if (persistence.isLogging) synced = 1;
       look?.();
     };
     // A sync that fails is not told to the client, which waits until its time is over.
-    if (isLogged) sync().catch(() => undefined);
-    const isMet = (): boolean => synced >= wantedHere && replication.synced(end.offset) >= wanted;
+    if (persistence.isLogging) sync().catch(() => undefined);
+    const isMet = (): boolean => isHopeless() || (synced >= wantedHere && replication.synced(end.offset) >= wanted);
     if (!await comesAbout(call, timeoutMs, isMet, (changed) => { look = changed; })) return;
+    if (isHopeless()) return call.fail(replicationErrors.waitAofWithoutAof);
     call.reply.array(2);
     call.reply.integer(synced);
     call.reply.integer(replication.synced(end.offset));

@@ -88,6 +88,11 @@ export class Persistence {
     this.#dump = new DumpFile(server, logger, this.#watch);
   }
 
+  /** Whether a start would find what is synced. That is not so while CONFIG SET turns `appendonly` on or off. */
+  get isLogging(): boolean {
+    return this.isOn && this.#server.config.values.appendonly;
+  }
+
   /** The load that is under way, for INFO. */
   get loading(): LoadWatch['current'] {
     return this.#watch.current;

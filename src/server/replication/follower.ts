@@ -416,7 +416,7 @@ export class Follower {
 
   #acknowledge(connection: PrimaryConnection, offset = this.#parts.history.offset): void {
     this.#acknowledgedOffset = offset;
-    const isLogging = this.#parts.host.config.values.appendonly;
+    const { isLogging } = this.#parts.host.persistence;
     connection.send('REPLCONF', 'ACK', String(offset), ...(isLogging ? ['FACK', String(this.#synced.at(offset))] : []));
   }
 

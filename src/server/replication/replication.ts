@@ -90,6 +90,7 @@ export class Replication implements Commands, StreamSource {
     host.messages.onPublish((message) => this.#publish(message));
     host.config.onChange(['replica-read-only', 'replica-serve-stale-data', 'min-replicas-to-write', 'min-replicas-max-lag'], () => this.#tellDoor());
     host.config.onChange(['sync-eligible'], () => (this.sync.isOn ? this.disconnectPrimary() : undefined));
+    host.config.onChange(['appendonly'], () => this.#waiting.forEach((callback) => callback()));
   }
 
   /** Reads the history that was kept at the last stop. Called before the data is loaded, which then stands still until `begin`. */
