@@ -196,3 +196,22 @@ describe('WAITAOF while CONFIG SET turns the AOF on or off', () => {
     expect(await waited).toEqual(disabled);
   });
 });
+
+describe('a stop with the default save points', () => {
+  const save = '3600 1 300 100 60 10000';
+
+  it('writes no snapshot if the server has run with the AOF since its start', async () => {
+    const { server, client } = await start({ appendonly: 'yes', save });
+    await client.call('SET', 'a', '1');
+    await server.stop();
+    expect(readdirSync(server.dir)).not.toContain('dump.rdb');
+  });
+
+  it('writes a snapshot after CONFIG SET appendonly yes, for a start with the former configuration', async () => {
+    const { server, client } = await start({ appendonly: 'no', save });
+    await client.pipeline([['CONFIG', 'SET', 'appendonly', 'yes'], ['SET', 'a', '1']]);
+    await server.stop();
+    const again = await start({ appendonly: 'no' }, { dir: server.dir });
+    expect(await again.client.call('GET', 'a')).toBe('1');
+  });
+});

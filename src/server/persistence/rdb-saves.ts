@@ -48,6 +48,8 @@ export class RdbSaves implements Saves {
   #savedChanges = 0;
   #triedMs = 0;
   #running: Promise<void> | undefined;
+  /** Whether `appendonly` has been on since the start. Files that CONFIG SET begins may be incomplete, or unknown to the next start. */
+  #wasAlwaysLogged: boolean;
 
   constructor(server: Surroundings, snapshots: Snapshots, logger: Logger, onSaved: (path: string) => void) {
     this.#server = server;
@@ -55,6 +57,8 @@ export class RdbSaves implements Saves {
     this.#logger = logger;
     this.#onSaved = onSaved;
     this.lastSavedMs = server.clock.now();
+    this.#wasAlwaysLogged = server.config.values.appendonly;
+    server.config.onChange(['appendonly'], () => { this.#wasAlwaysLogged = false; });
     server.config.onChange(['stop-writes-on-bgsave-error', 'save', 'appendonly'], () => this.#judgeWrites());
   }
 
@@ -88,8 +92,8 @@ export class RdbSaves implements Saves {
    * saving fails. A node that never had any data can end in a folder that it may not write to.
    */
   async saveBeforeEnd(): Promise<void> {
-    const { config, door, replication } = this.#server;
-    if (!(this.atEnd ?? savePointsOf(config.values).length > 0)) return;
+    const { door, replication } = this.#server;
+    if (!(this.atEnd ?? this.#savePoints.length > 0)) return;
     door.pause.begin('stop', Infinity, false);
     try {
       await replication.end.beQuiet();
@@ -99,6 +103,12 @@ export class RdbSaves implements Saves {
     }
   }
 
+  /** The save points that apply. Where append-only files hold the data, the default ones do not. */
+  get #savePoints(): readonly SavePoint[] {
+    const { save } = this.#server.config.values;
+    return this.#wasAlwaysLogged && options.save.format(save) === options.save.format(options.save.fallback) ? [] : save;
+  }
+
   get #isEmpty(): boolean {
     return this.#server.pool.keyspaces.every((keyspace) =>
       Array.from({ length: keyspace.databaseCount }, (_, db) => keyspace.keyCount(db)).every((count) => count === 0));
@@ -106,9 +116,8 @@ export class RdbSaves implements Saves {
 
   /** Begins a snapshot if a save point says so. Called once a second. */
   saveIfDue(nowMs: number): void {
-    const { values } = this.#server.config;
     if (this.isRunning || (this.hasFailed && nowMs - this.#triedMs < retryMs)) return;
-    const due = savePointsOf(values)
+    const due = this.#savePoints
       .find(({ seconds, changeCount }) => this.changesSince >= changeCount && nowMs - this.lastSavedMs > seconds * 1000);
     if (due === undefined) return;
     this.#logger.notice(`${due.changeCount} changes in ${due.seconds} seconds. Saving...`);
@@ -152,7 +161,7 @@ export class RdbSaves implements Saves {
    */
   #judgeWrites(): void {
     const { config: { values }, door } = this.#server;
-    const refuses = this.hasFailed && values['stop-writes-on-bgsave-error'] && savePointsOf(values).length > 0;
+    const refuses = this.hasFailed && values['stop-writes-on-bgsave-error'] && this.#savePoints.length > 0;
     door.refusals.unsavedSnapshot = refuses ? unsavedSnapshot : '';
   }
 
@@ -182,9 +191,4 @@ export class RdbSaves implements Saves {
     this.#countedChanges = counted;
     return this.#changes;
   }
-}
-
-/** Returns the save points that count. Where append-only files hold the data, the default ones do not. */
-export function savePointsOf({ appendonly, save }: ConfigValues): readonly SavePoint[] {
-  return appendonly && options.save.format(save) === options.save.format(options.save.fallback) ? [] : save;
 }

@@ -14,7 +14,7 @@ import type { Replica } from './replica.ts';
 import { hasOwnKeysNow } from './saved-place.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'config' | 'clock' | 'door' | 'logger' | 'pool' | 'replication'>;
+type Surroundings = Pick<Host, 'config' | 'clock' | 'door' | 'logger' | 'persistence' | 'pool' | 'replication'>;
 
 const lookMs = 5;
 
@@ -97,9 +97,9 @@ export class StreamEnd implements StopWait {
 
   /** Keeps the history beside the append-only files, which are closed by now, if they hold exactly what the stream does. */
   keep(): void {
-    const { config: { values }, logger, pool: { effectLogs } } = this.#host;
+    const { config: { values }, logger, persistence, pool: { effectLogs } } = this.#host;
     const { history } = this.#feed;
-    if (!values.appendonly || !history.isExact || (!history.isOwn && hasOwnKeysNow(this.#host))) return;
+    if (!persistence.isLogging || !history.isExact || (!history.isOwn && hasOwnKeysNow(this.#host))) return;
     const isSaved = effectLogs.every(({ written, durable }) => written === durable);
     if (isSaved && this.#positions === this.#written()) keepHistory(logDirectory(values), history);
     else logger.warning('The append only files do not end where the replication stream does, so replicas will need a full sync');
