@@ -66,7 +66,7 @@ export function loadNodesFile(path: string, nowMs: number, newShardId: string): 
   const synced = bytes === undefined ? undefined : readIfThere(syncedVersionOf(path));
   if (bytes === undefined || (bytes.length === 0 && synced === undefined)) return undefined;
   try {
-    return synced !== undefined && isCut(bytes) ? { state: read(synced), wasCut: true } : { state: read(bytes), wasCut: false };
+    return synced !== undefined && isCut(bytes, synced) ? { state: read(synced), wasCut: true } : { state: read(bytes), wasCut: false };
   } catch (error) {
     if (!(error instanceof NodesConfError)) throw error;
     if (synced !== undefined) return { state: read(synced), wasCut: true };
@@ -77,9 +77,15 @@ export function loadNodesFile(path: string, nowMs: number, newShardId: string): 
   }
 }
 
-/** Whether the last number in the file may lack its end, which can happen if only whole blocks are on the disk. */
-function isCut(bytes: Buffer): boolean {
-  return bytes.length % blockBytes === 0 && bytes.at(-1) !== lineEnd;
+/**
+ * Whether the last line, `vars`, may lack its end, so that it would be read without some registers or digits. An editor too may leave the
+ * line end out, so a file is whole if that line is the synced one, unless it ends with a block.
+ */
+function isCut(bytes: Buffer, synced: Buffer): boolean {
+  const { text } = decodeText(bytes);
+  if (text.endsWith('\n')) return false;
+  const lastLine = text.slice(text.lastIndexOf('\n') + 1);
+  return bytes.length % blockBytes === 0 || !decodeText(synced).text.endsWith(`\n${lastLine}\n`);
 }
 
 /** The file of a running node. */
@@ -128,7 +134,8 @@ export class NodesFile implements StateFile {
 export function writeNodesFile(path: string, text: string, calls: NodesFileCalls = systemCalls, hasSyncedVersion = false): boolean {
   const bytes = Buffer.from(text);
   const synced = hasSyncedVersion ? 'before' : keepSyncedVersion(path, calls);
-  if (synced !== 'before' || !overwrite(path, bytes, calls)) replace(path, bytes, synced, calls);
+  // Blocks reach the disk one by one, and a mixture of two versions might be readable.
+  if (synced !== 'before' || bytes.length > blockBytes || !overwrite(path, bytes, calls)) replace(path, bytes, synced, calls);
   return synced !== 'never';
 }
 

@@ -114,6 +114,15 @@ describe('writing', () => {
     expect([readFileSync(path, 'utf8'), readFileSync(`${path}.synced`, 'utf8')]).toEqual(['b'.repeat(4097), 'synced']);
   });
 
+  test('makes a new file of each version of several blocks, of which a power failure could mix two', () => {
+    const { path } = tempFile();
+    save(path, 'synced');
+    writeNodesFile(path, 'a'.repeat(5000));
+    const { calls, trace } = traced();
+    writeNodesFile(path, 'b'.repeat(5000), calls);
+    expect(trace).toContain('rename');
+  });
+
   test('syncs each version where files cannot have two names', () => {
     const { dir, path } = tempFile();
     save(path, 'old');
@@ -167,6 +176,19 @@ describe('after a power failure', () => {
     expect(loadNodesFile(path, 0, myShard)).toEqual({ state: fresh, wasCut: false });
     writeFileSync(path, cut(printNodesConf(fresh)));
     expect(loadNodesFile(path, 0, myShard)).toEqual({ state: old, wasCut: true });
+  });
+
+  test('a file that is cut at any byte gives one whole version', () => {
+    const { path } = tempFile();
+    const synced = { ...old, currentEpoch: 123n, lastVoteEpoch: 123n };
+    const written = { ...fresh, currentEpoch: 123n, lastVoteEpoch: 123n };
+    const text = printNodesConf(written);
+    save(path, printNodesConf(synced));
+    writeNodesFile(path, text);
+    for (let length = 0; length < text.length; length++) {
+      writeFileSync(path, text.slice(0, length));
+      expect(loadNodesFile(path, 0, myShard)?.state, `${length} bytes`).toEqual(length < text.length - 1 ? synced : written);
+    }
   });
 
   test('a file that somebody has removed or edited is not brought back', () => {
