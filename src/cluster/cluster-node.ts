@@ -76,8 +76,6 @@ export interface LinkView {
   readonly waitingBytes: number;
 }
 
-const noBus: BusDriver = { linksOverLimit: 0, perform() {}, waitingBytes: () => 0, failedToSave() {} };
-
 export class ClusterNode {
   readonly #host: ClusterHost;
   readonly #role = new RoleFollower(() => this.#host.replication);
@@ -86,7 +84,11 @@ export class ClusterNode {
   readonly #listeners: ((table: SlotTable) => void)[] = [];
   #settings: ClusterSettings;
   #table: SlotTable;
-  #bus = noBus;
+  /** What was to be logged before the bus was there. A node that is the only voter has elected itself by then. */
+  readonly #earlyLines: Output[] = [];
+  #bus: BusDriver = {
+    linksOverLimit: 0, waitingBytes: () => 0, failedToSave() {}, perform: (output) => { if (output.do === 'log') this.#earlyLines.push(output); },
+  };
   #isHeld: boolean;
   #isLoading = false;
   #handover = noHandover;
@@ -304,6 +306,7 @@ export class ClusterNode {
   /** Sets who carries out what the node wants done with its links. */
   connectBus(bus: BusDriver): void {
     this.#bus = bus;
+    for (const line of this.#earlyLines.splice(0)) bus.perform(line);
   }
 
   /** Does what is due. Called ten times a second. */
