@@ -176,6 +176,14 @@ describe('WAITAOF while CONFIG SET turns the AOF on or off', () => {
     expect(await keysKept(logging, async () => String(await other.call('WAITAOF', 1, 0, 0)) === '1,0')).toBe(100_000);
   });
 
+  it('has INFO report a rewrite until the files are in force', async () => {
+    const logging = await start({ appendonly: 'no', 'enable-debug-command': 'yes' });
+    const other = await connect(logging.server);
+    await other.call('DEBUG', 'POPULATE', 100_000);
+    const isReady = async (): Promise<boolean> => String(await other.call('INFO', 'persistence')).includes('aof_enabled:1\r\naof_rewrite_in_progress:0');
+    expect(await keysKept(logging, isReady)).toBe(100_000);
+  });
+
   it('counts no replica before its files are in force', async () => {
     const primary = await start({ appendonly: 'no', 'enable-debug-command': 'yes', 'repl-diskless-sync-delay': '0' });
     await primary.client.call('DEBUG', 'POPULATE', 100_000);

@@ -157,6 +157,8 @@ export interface InfoSource {
     readonly saves: DiskWork & { readonly lastSavedMs: number; readonly hasFailed: boolean; readonly failureCount: number; readonly changesSince: number };
     readonly compaction: DiskWork & { readonly failureCount: number };
     readonly backup: { readonly isRunning: boolean };
+    /** Whether append-only files are in force. */
+    readonly isLogging: boolean;
     /** The keys that were taken from dump.rdb at the start. */
     readonly dump: { readonly keyCount: number; readonly expiredCount: number } | undefined;
   } | undefined;

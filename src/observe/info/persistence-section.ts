@@ -44,8 +44,9 @@ function saveFields({ source, nowMs }: InfoContext): readonly Field[] {
 function compactionFields({ source, nowMs }: InfoContext): readonly Field[] {
   const compaction = source.persistence?.compaction;
   const failureCount = compaction?.failureCount ?? 0;
+  const isTurningOn = source.config.values.appendonly && source.persistence?.isLogging === false && !source.door.loading;
   return [
-    ['aof_rewrite_in_progress', compaction?.startedMs === undefined ? 0 : 1],
+    ['aof_rewrite_in_progress', isTurningOn || compaction?.startedMs !== undefined ? 1 : 0],
     ['aof_rewrite_scheduled', 0],
     ['aof_last_rewrite_time_sec', seconds(compaction?.lastDurationMs)],
     ['aof_current_rewrite_time_sec', seconds(since(compaction?.startedMs, nowMs))],

@@ -189,7 +189,7 @@ describe('figures', () => {
   it.each([[50, 10, '1'], [3000, 0, '1'], [2000, 250, '6']])('of a load that has taken %i ms for %i of 1000 bytes tell clients to wait %s s', (tookMs, loadedBytes, seconds) => {
     const work = { startedMs: undefined, lastDurationMs: undefined, count: 0, failureCount: 0 };
     node.persistence = {
-      loading: { startMs: nowMs - tookMs, totalBytes: 1000, loadedBytes }, compaction: work, backup: { isRunning: false }, dump: undefined,
+      loading: { startMs: nowMs - tookMs, totalBytes: 1000, loadedBytes }, compaction: work, backup: { isRunning: false }, isLogging: false, dump: undefined,
       saves: { ...work, lastSavedMs: 0, hasFailed: false, changesSince: 0 },
     };
     expect(fields('persistence')).toMatchObject({ loading_eta_seconds: seconds });
