@@ -147,6 +147,10 @@ export class SyncNode extends MovingNode implements SyncPort {
     return this.#copyId;
   }
 
+  hasKeys(): boolean {
+    return this.link.last !== undefined;
+  }
+
   isPromised(): boolean {
     return this.uptimeMs() < this.promisedUntilMs;
   }

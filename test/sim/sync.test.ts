@@ -48,6 +48,31 @@ test('a primary that was the only copy in sync and comes back empty waits for an
   expect(primary.serves(keyedSlot)).toBe(true);
 });
 
+test('a primary that was the only copy in sync and comes back empty leads if its replica has no keys either', async () => {
+  const world = new World({ seed: 1, nodeCount: 3, nodeClass: SyncNode });
+  const [witness, primary, replica] = world.nodes as readonly [SyncNode, SyncNode, SyncNode];
+  startFormed({ nodes: [primary, replica] }, { primaryCount: 1, collides: false });
+  primary.link.write({ [firstMoved]: 1, [keyedSlot]: 1 });
+  witness.start();
+  introduce(witness, primary);
+  await pass(world, 4000);
+  const old = replica.link.last;
+  replica.crash();
+  replica.link.last = old;
+  await pass(world, 3000);
+  primary.crash();
+  primary.loseData();
+  // Simulated nodes always have keys, so the term must not begin: its checks would find them lost.
+  const beginTerm = vi.spyOn(primary, 'beginTerm').mockReturnValue(new Promise(() => {}));
+  replica.start();
+  primary.start();
+  await pass(world, 6000);
+  expect(beginTerm).not.toHaveBeenCalled();
+  vi.spyOn(replica, 'hasKeys').mockReturnValue(false);
+  await pass(world, 1000);
+  expect(beginTerm).toHaveBeenCalledOnce();
+});
+
 test('a primary bids anew when a keeper that it needs has promised its epoch to another node', async () => {
   const world = new World({ seed: 1, nodeCount: 3, nodeClass: SyncNode });
   const [witness, primary, replica] = world.nodes as readonly [SyncNode, SyncNode, SyncNode];

@@ -14,7 +14,9 @@ import { encode, merge, parseStatement, registerOf, rosterOf, withRegister, with
 const moduleId = 0x74_65_73_73_65_72_61_00n;
 
 export function sendStatement(core: CoreContext, link: number, shardId: string, wantsAnswer: boolean): void {
-  const payload = encode({ shardId, register: registerOf(core.state, shardId), copyId: core.sync?.port.copyId() ?? '', wantsAnswer });
+  const copyId = core.sync?.port.copyId() ?? '';
+  const isEmpty = copyId !== '' && core.sync?.port.hasKeys() === false;
+  const payload = encode({ shardId, register: registerOf(core.state, shardId), copyId, isEmpty, wantsAnswer });
   core.send(link, { kind: 'module', header: composeHeader(core), moduleId, moduleType: 0, payload });
 }
 

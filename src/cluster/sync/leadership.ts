@@ -104,6 +104,7 @@ function copiesToLeadWith(core: CoreContext, sync: SyncState): readonly string[]
 /**
  * Returns the copy with the greatest offset among the nodes that were in sync. They may have been started on the wrong files, so it is undefined
  * while another replica may have more, and an operator has to decide. Keys without an offset come from a log after a crash, which is trusted.
+ * A replica without keys has nothing to lose, whatever its offset.
  */
 function bestCopyLeft(core: CoreContext, sync: SyncState, { copies, holding }: Roster): [copyId: string] | undefined {
   const { me, state } = core;
@@ -112,7 +113,7 @@ function bestCopyLeft(core: CoreContext, sync: SyncState, { copies, holding }: R
   let best = { copyId: sync.port.copyId(), offset: BigInt(core.progress().offset) };
   for (const replica of replicas) if (listed.includes(replica.id) && replica.copyId !== '' && replica.offset > best.offset) best = replica;
   const isFromLog = best.offset === 0n && slotsIn(state.owners.slotsOf(me.id)).some((slot) => core.keysInSlot(slot) > 0);
-  const mayHaveMore = ({ id, offset }: (typeof replicas)[number]): boolean =>
+  const mayHaveMore = ({ id, offset }: (typeof replicas)[number]): boolean => sync.heard.get(id)?.isEmpty !== true &&
     (core.peer(id).dataReceivedMs > 0 ? offset > best.offset : best.offset === 0n || (nodeOf(state, id).flags & (NodeFlag.failed | NodeFlag.maybeFailed)) === 0);
   return isFromLog || holding === '' || !replicas.some(mayHaveMore) ? [best.copyId] : undefined;
 }

@@ -34,6 +34,8 @@ export interface Statement {
   readonly shardId: string;
   readonly register: Register;
   readonly copyId: string;
+  /** Whether the sender has loaded its data, and has no keys. Earlier releases do not say. */
+  readonly isEmpty?: boolean;
   readonly wantsAnswer: boolean;
 }
 
