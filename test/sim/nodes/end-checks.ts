@@ -31,7 +31,7 @@ export function* readEnds(world: World, requests: Requests): Task<Map<string, re
 /** Replicas have what their primaries have, and in a cluster only the owner of a slot serves it. */
 export function* checkCopies(world: World, pairs: readonly Pair[]): Task {
   for (const { primary, replica } of pairs) {
-    if (replica === undefined) return;
+    if (replica === undefined) continue;
     yield* world.until('equal copies', function* () {
       const digests = [yield* primary.insist(['DEBUG', 'DIGEST']), yield* replica.insist(['DEBUG', 'DIGEST'])];
       return digests[0] === digests[1] ? undefined : `${primary.name} and its replica ${replica.name} differ in ${yield* differences(primary, replica)}`;

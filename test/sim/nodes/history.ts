@@ -85,7 +85,7 @@ export function describe({ name, steps, sentMs, answeredMs, outcome, connection 
 }
 
 function seenText(seen: Step['seen']): string {
-  return Array.isArray(seen) ? `${seen.length} up to ${seen.at(-1)}` : String(seen);
+  return Array.isArray(seen) ? `${seen.length} up to ${seen.at(-1) ?? 'none'}` : String(seen);
 }
 
 export function onlyReads({ steps }: Operation): boolean {

@@ -15,7 +15,7 @@
  *   --coverage                                tells for each folder how many of its functions were called
  *   --rest 60                                 lets the clients go on at their ease for so many simulated seconds in the end
  *
- * A failure prints its seed, what did not hold, and the last lines of its trace. Exits with 1 after a failure.
+ * A failure prints its seed, what did not hold, and the last lines of its trace. Exits with 1 after a failure, and with 2 for a wrong option.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -30,7 +30,7 @@ import { startCoverage } from './coverage.ts';
 import { faults } from './faults.ts';
 import { partSeeds, playInParts, Totals } from './parts.ts';
 import { type PastBug, pastBugs } from './past-bugs.ts';
-import { drawPlan, topologies } from './plan.ts';
+import { drawPlan, topologies, type Topology } from './plan.ts';
 import type { Outcome } from './play.ts';
 import { Simulator } from './simulator.ts';
 
@@ -67,11 +67,15 @@ const { values } = toolOptions(import.meta.filename, {
     rest: { type: 'string', default: '0' },
   },
 });
-const [firstSeed, runCount, restMs] = [wholeNumber('seed', values.seed), wholeNumber('runs', values.runs), 1000 * wholeNumber('rest', values.rest)];
-const jobCount = Math.max(1, wholeNumber('jobs', values.jobs));
+const [firstSeed, runCount, restMs] = [wholeNumber('seed', 0), wholeNumber('runs', 1), 1000 * wholeNumber('rest', 0)];
+const jobCount = wholeNumber('jobs', 1);
 const endMs = values.minutes === undefined ? Infinity : 60_000 * Number(values.minutes);
+if (!(endMs > 0)) refuse(`--minutes ${values.minutes} is not a number above 0`);
 const topology = values.topology === undefined ? undefined : oneOf('topology', values.topology, topologies);
 const wantedFaults = values.faults?.split(',').map((fault) => oneOf('faults', fault, faults.map(({ name }) => name)));
+const possible = topologies.filter((each) => faults.every((fault) => wantedFaults?.includes(fault.name) !== true || (fault.topologies?.includes(each) ?? true)));
+if (possible.length === 0) refuse('no topology has all these faults');
+if (topology !== undefined && !possible.includes(topology)) refuse(`these faults need --topology ${possible.join(' or ')}`);
 const bugs = { ...pastBugs, ...brokenRules };
 if (values.bug === 'all' || values.bug === 'rules') findBugs(Object.keys(values.bug === 'all' ? pastBugs : brokenRules));
 else if (values.bug !== undefined || values.coverage || (runCount <= partSeeds && jobCount === 1)) await run();
@@ -86,13 +90,14 @@ async function run(): Promise<void> {
   for (const seed of seedsFor(bug).take(runCount)) {
     if (performance.now() > endMs) break;
     playedCount++;
-    const options = { topology: topology ?? bug?.topology, faults: wantedFaults ?? bug?.faults, restMs };
+    const options = { topology: topology ?? bug?.topology ?? topologyForFaults(seed), faults: wantedFaults ?? bug?.faults, restMs };
     const outcome = await simulator.play(seed, options);
     const differs = values.twice && (await simulator.play(seed, options)).digest !== outcome.digest;
     const failure = differs ? new Error('the same seed gives another trace') : outcome.failure;
     if (values.trace) console.log(`${outcome.trace.join('\n')}\ndigest ${outcome.digest}`);
     for (const [fault, count] of outcome.faults) totals.add(fault, count);
     totals.add(`seeds: ${outcome.topology}`, 1);
+    totals.add('seeds that failed', failure === undefined ? 0 : 1);
     totals.add('simulated seconds', outcome.simulatedMs / 1000);
     totals.add('operations', outcome.operationCount);
     totals.add('operations whose replies were checked', outcome.checkedCount);
@@ -125,6 +130,11 @@ function findBugs(names: readonly string[]): void {
   }
 }
 
+/** Returns a topology in which the wanted faults can happen; undefined if they can in all, so that the seed draws one. */
+function topologyForFaults(seed: number): Topology | undefined {
+  return possible.length < topologies.length ? possible[seed % possible.length] : undefined;
+}
+
 /** Returns the seeds to play: all from the first on, or those in which the bug can happen. */
 function* seedsFor(bug: PastBug | undefined): Generator<number> {
   for (let seed = firstSeed; ; seed++) if (bug?.needs?.(drawPlan(new Scheduler(new Random(seed)), topology ?? bug.topology)) ?? true) yield seed;
@@ -139,7 +149,7 @@ function explain(seed: number, outcome: Outcome): void {
   if (!values.trace && !values['keep-going']) console.log(outcome.trace.filter((line) => !/^ *[\d.]+ (c\d+|last) /.test(line)).slice(-traceLinesMax).join('\n'));
   console.log(`seed ${seed} (${outcome.topology}): ${textOf(outcome.failure)}`);
   const options = (['topology', 'faults', 'bug'] as const).map((name) => (values[name] === undefined ? '' : ` --${name} '${values[name]}'`)).join('');
-  if (!values['keep-going']) console.log(`the whole trace: npm run sim -- --seed ${seed} --runs 1 --trace${options}`);
+  if (!values['keep-going']) console.log(`the whole trace: npm run sim -- --seed ${seed} --runs 1 --trace${options}${restMs > 0 ? ` --rest ${values.rest}` : ''}`);
 }
 
 function cpuSeconds(): number {
@@ -151,12 +161,18 @@ function textOf(failure: unknown): string {
   return failure instanceof Violation ? failure.message : (failure as Error).stack ?? String(failure);
 }
 
-function wholeNumber(name: string, text: string): number {
-  if (!/^\d{1,10}$/.test(text)) throw new Error(`--${name} ${text} is not a whole number`);
+function wholeNumber(name: 'seed' | 'runs' | 'rest' | 'jobs', least: number): number {
+  const text = values[name];
+  if (!/^\d{1,10}$/.test(text) || Number(text) < least) refuse(`--${name} ${text} is not a whole number of at least ${least}`);
   return Number(text);
 }
 
 function oneOf<Word extends string>(name: string, text: string, words: readonly Word[]): Word {
-  if (!words.includes(text as Word)) throw new Error(`--${name} ${text} is none of ${words.join(', ')}`);
+  if (!words.includes(text as Word)) refuse(`--${name} ${text} is none of ${words.join(', ')}`);
   return text as Word;
+}
+
+function refuse(reason: string): never {
+  console.error(reason);
+  process.exit(2);
 }

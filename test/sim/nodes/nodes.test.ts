@@ -42,3 +42,10 @@ test('the patch of each past bug and broken rule fits the sources', () => {
     expect(applyPatch(source, patch)).not.toBe(source);
   }
 });
+
+test.each([
+  [['--runs', '0'], '--runs 0 is not a whole number of at least 1\n'],
+  [['--topology', 'single', '--faults', 'FAILOVER'], 'these faults need --topology pair\n'],
+])('%j is refused in one line', patience, async (words, output) => {
+  expect(await simulate(...words)).toEqual({ hasFailed: true, output });
+});

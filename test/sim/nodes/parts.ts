@@ -44,7 +44,7 @@ export async function playInParts({ firstSeed, runCount, jobCount, endMs, keepsG
     while (begunCount < runCount && performance.now() < endMs) {
       const [seed, count] = [firstSeed + begunCount, Math.min(size, runCount - begunCount)];
       begunCount += count;
-      const part = ['--seed', seed, '--runs', count, '--jobs', 1, '--minutes', (endMs - performance.now()) / 60_000].map(String);
+      const part = ['--seed', seed, '--runs', count, '--jobs', 1, '--minutes', Math.max(1, endMs - performance.now()) / 60_000].map(String);
       const child = spawn(process.execPath, [...process.execArgv, ...process.argv.slice(1), ...part], { stdio: ['ignore', 'pipe', 'inherit'] });
       const ended = once(child, 'close');
       for await (const line of createInterface(child.stdout)) if (!totals.read(line)) console.log(line);

@@ -180,14 +180,14 @@ describe('after a power failure', () => {
 
   test('a file that is cut at any byte gives one whole version', () => {
     const { path } = tempFile();
-    const synced = { ...old, currentEpoch: 123n, lastVoteEpoch: 123n };
+    const kept = { ...old, currentEpoch: 123n, lastVoteEpoch: 123n };
     const written = { ...fresh, currentEpoch: 123n, lastVoteEpoch: 123n };
     const text = printNodesConf(written);
-    save(path, printNodesConf(synced));
+    save(path, printNodesConf(kept));
     writeNodesFile(path, text);
     for (let length = 0; length < text.length; length++) {
       writeFileSync(path, text.slice(0, length));
-      expect(loadNodesFile(path, 0, myShard)?.state, `${length} bytes`).toEqual(length < text.length - 1 ? synced : written);
+      expect(loadNodesFile(path, 0, myShard)?.state, `${length} bytes`).toEqual(length < text.length - 1 ? kept : written);
     }
   });
 
