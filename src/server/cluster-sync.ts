@@ -5,7 +5,7 @@ import type { Host } from './host.ts';
 import type { Replication } from './replication/replication.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'clock' | 'config' | 'pool'> & { readonly replication: Replication };
+type Surroundings = Pick<Host, 'clock' | 'config'> & { readonly replication: Replication };
 
 export class ClusterSync implements SyncPort {
   /** Stands for that of replication, so that a term can wait for the change of role. */
@@ -33,10 +33,6 @@ export class ClusterSync implements SyncPort {
 
   copyId(): string {
     return this.#host.replication.sync.copy.id;
-  }
-
-  hasKeys(): boolean {
-    return this.#host.pool.keyCount(0) > 0;
   }
 
   isPromised(): boolean {

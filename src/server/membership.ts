@@ -59,14 +59,14 @@ export class Membership {
    * Throws NodesFileInUseError, and errors that keep nodes.conf from being read or written.
    */
   open(replication: Replication): void {
-    const { config, clock, logger, pool } = this.#host;
+    const { config, clock, logger } = this.#host;
     // The port is checked first, so that an impossible one is neither told to other nodes nor written to nodes.conf.
     const bus = busPort(config.values);
     if (bus > portMax) throw new StartError(`the port of the cluster bus would be ${bus}, and there are none above ${portMax}: choose it with cluster-port`);
     const configured = config.values['cluster-config-file'];
     const path = resolve(config.values.dir, configured);
     this.#lock = lockNodesFile(path, configured);
-    const sync = config.values['sync-replication'] === 'yes' && !config.values.witness ? new ClusterSync({ clock, config, pool, replication }) : undefined;
+    const sync = config.values['sync-replication'] === 'yes' && !config.values.witness ? new ClusterSync({ clock, config, replication }) : undefined;
     const { node, wasKnown, wasCut } = openClusterNode(path, settings(config.values), {
       keyCount: () => this.#host.pool.keyCount(0),
       slotKeyCount: (slot) => this.#host.pool.slotKeyCount(slot),

@@ -147,10 +147,6 @@ export class SyncNode extends MovingNode implements SyncPort {
     return this.#copyId;
   }
 
-  hasKeys(): boolean {
-    return this.link.last !== undefined;
-  }
-
   isPromised(): boolean {
     return this.uptimeMs() < this.promisedUntilMs;
   }

@@ -68,7 +68,7 @@ test('a primary that was the only copy in sync and comes back empty leads if its
   primary.start();
   await pass(world, 6000);
   expect(beginTerm).not.toHaveBeenCalled();
-  vi.spyOn(replica, 'hasKeys').mockReturnValue(false);
+  vi.spyOn(replica, 'slotKeyCount').mockReturnValue(0);
   await pass(world, 1000);
   expect(beginTerm).toHaveBeenCalledOnce();
 });

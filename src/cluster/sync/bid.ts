@@ -1,7 +1,7 @@
 /** How a node begins to write its shard's roster, and whether a replica should. leadership.ts has the steps that follow. */
 import type { CoreContext } from '../core/context.ts';
 import { epochAfter } from '../epoch-operations.ts';
-import { printHolding } from './holding.ts';
+import { printHolding, slotsOfHolding } from './holding.ts';
 import { compareRosters, registerOf, withRegister } from './register.ts';
 import type { Register, Roster } from './register.ts';
 import type { SyncState } from './sync-state.ts';
@@ -27,6 +27,11 @@ export function isInSync(core: CoreContext, { port }: SyncState): boolean {
   // A new replica keeps its former shard id until its primary has told its own.
   const { shardId } = core.state.nodes.get(core.me.primaryId) ?? core.me;
   return shardId === core.me.shardId && myRegister(core).roster?.copies.includes(port.copyId()) === true;
+}
+
+/** Whether this node has keys in the slots that a roster of its shard names. */
+export function hasKeysOf(core: CoreContext, { holding }: Roster): boolean {
+  return slotsOfHolding(holding).some((slot) => core.keysInSlot(slot) > 0);
 }
 
 /** Whether this replica has to stand for election although its primary has not failed, since that one cannot lead by the roster. */

@@ -9,7 +9,7 @@ import type { SlotMove } from '../migration/moves.ts';
 import { parseRanges, printRanges } from '../migration/ranges.ts';
 import type { Range } from '../migration/ranges.ts';
 import { isPrimary } from '../node-info.ts';
-import { slotsIn, withoutSlots } from '../slot-bitmap.ts';
+import { bitmapOfRanges, slotsIn, withoutSlots } from '../slot-bitmap.ts';
 import { parseSlot } from '../slot-operations.ts';
 import type { ClusterState } from '../state.ts';
 
@@ -42,6 +42,12 @@ export function parseHolding(text: string): Holding | undefined {
     else return undefined;
   }
   return holding;
+}
+
+/** Returns the slots of a holding: those that are owned, and those that come or go. */
+export function slotsOfHolding(text: string): number[] {
+  const { ranges, importingFrom, moves } = parseHolding(text)!;
+  return [...slotsIn(bitmapOfRanges([...ranges, ...[...moves.values()].flatMap((move) => move.ranges)])), ...importingFrom.keys()];
 }
 
 /** Returns `state` with the marks and migrations of a holding. */

@@ -8,6 +8,7 @@ import type { MessageHeader, ModuleMessage } from '../bus/message.ts';
 import { composeHeader } from '../core/compose.ts';
 import type { CoreContext } from '../core/context.ts';
 import { nodeOf } from '../state.ts';
+import { hasKeysOf } from './bid.ts';
 import { encode, merge, parseStatement, registerOf, rosterOf, withRegister, withoutRegisters } from './register.ts';
 
 /** The letters of "tessera". */
@@ -15,8 +16,11 @@ const moduleId = 0x74_65_73_73_65_72_61_00n;
 
 export function sendStatement(core: CoreContext, link: number, shardId: string, wantsAnswer: boolean): void {
   const copyId = core.sync?.port.copyId() ?? '';
-  const isEmpty = copyId !== '' && core.sync?.port.hasKeys() === false;
-  const payload = encode({ shardId, register: registerOf(core.state, shardId), copyId, isEmpty, wantsAnswer });
+  const register = registerOf(core.state, shardId);
+  const { roster } = register;
+  const isOutOfSync = copyId !== '' && shardId === core.me.shardId && roster?.copies.includes(copyId) === false;
+  const isEmpty = isOutOfSync && !hasKeysOf(core, roster);
+  const payload = encode({ shardId, register, copyId, isEmpty, wantsAnswer });
   core.send(link, { kind: 'module', header: composeHeader(core), moduleId, moduleType: 0, payload });
 }
 

@@ -17,13 +17,12 @@ import type { CoreContext } from '../core/context.ts';
 import { follow } from '../core/ownership.ts';
 import { asPrimary } from '../member-operations.ts';
 import { NodeFlag, hasFailed, isPrimary } from '../node-info.ts';
-import { slotsIn } from '../slot-bitmap.ts';
 import { memberOf, nodeOf, replicasOf, withNode } from '../state.ts';
-import { bid, firstRoster, isInSync, myRegister, write } from './bid.ts';
+import { bid, firstRoster, hasKeysOf, isInSync, myRegister, write } from './bid.ts';
 import { parseHolding, printHolding, withMarksAndMoves, withMarksAtLeaders } from './holding.ts';
 import { sendStatement } from './keeper.ts';
 import { compareRosters } from './register.ts';
-import type { Roster } from './register.ts';
+import type { Roster, Statement } from './register.ts';
 import type { SyncState, Tenure } from './sync-state.ts';
 
 const tellAgainMs = 200;
@@ -104,18 +103,19 @@ function copiesToLeadWith(core: CoreContext, sync: SyncState): readonly string[]
 /**
  * Returns the copy with the greatest offset among the nodes that were in sync. They may have been started on the wrong files, so it is undefined
  * while another replica may have more, and an operator has to decide. Keys without an offset come from a log after a crash, which is trusted.
- * A replica without keys has nothing to lose, whatever its offset.
+ * A replica without keys in the shard's slots has nothing to lose, whatever its offset.
  */
-function bestCopyLeft(core: CoreContext, sync: SyncState, { copies, holding }: Roster): [copyId: string] | undefined {
+function bestCopyLeft(core: CoreContext, sync: SyncState, roster: Roster): [copyId: string] | undefined {
   const { me, state } = core;
-  const listed = copies.map(nameInCopyId);
+  const listed = roster.copies.map(nameInCopyId);
   const replicas = replicasOf(state, me.id).map(({ id }) => ({ id, copyId: sync.heard.get(id)?.copyId ?? '', offset: core.peer(id).replicationOffset }));
   let best = { copyId: sync.port.copyId(), offset: BigInt(core.progress().offset) };
   for (const replica of replicas) if (listed.includes(replica.id) && replica.copyId !== '' && replica.offset > best.offset) best = replica;
-  const isFromLog = best.offset === 0n && slotsIn(state.owners.slotsOf(me.id)).some((slot) => core.keysInSlot(slot) > 0);
-  const mayHaveMore = ({ id, offset }: (typeof replicas)[number]): boolean => sync.heard.get(id)?.isEmpty !== true &&
+  const isFromLog = best.offset === 0n && hasKeysOf(core, roster);
+  const isEmpty = (heard: Statement | undefined): boolean => heard?.isEmpty === true && compareRosters(heard.register.roster, roster) === 0;
+  const mayHaveMore = ({ id, offset }: (typeof replicas)[number]): boolean => !isEmpty(sync.heard.get(id)) &&
     (core.peer(id).dataReceivedMs > 0 ? offset > best.offset : best.offset === 0n || (nodeOf(state, id).flags & (NodeFlag.failed | NodeFlag.maybeFailed)) === 0);
-  return isFromLog || holding === '' || !replicas.some(mayHaveMore) ? [best.copyId] : undefined;
+  return isFromLog || roster.holding === '' || !replicas.some(mayHaveMore) ? [best.copyId] : undefined;
 }
 
 /** Writes the next roster if a majority has confirmed the register as it is. Returns whether it has. */

@@ -34,7 +34,7 @@ export interface Statement {
   readonly shardId: string;
   readonly register: Register;
   readonly copyId: string;
-  /** Whether the sender has loaded its data, and has no keys. Earlier releases do not say. */
+  /** Whether the sender is of this shard, is not in sync, and has no keys in the roster's slots. Earlier releases do not say. */
   readonly isEmpty?: boolean;
   readonly wantsAnswer: boolean;
 }

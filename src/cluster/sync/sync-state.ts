@@ -5,7 +5,6 @@ import type { Register, Roster, Statement } from './register.ts';
 export interface SyncPort {
   /** Returns the id of this node's copy of the data, which changes whenever it may have lost some; '' until the data is loaded. */
   copyId(): string;
-  hasKeys(): boolean;
   /** Whether a former primary may still rely on the lease that this node has granted it. */
   isPromised(): boolean;
   /**
