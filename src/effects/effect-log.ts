@@ -253,8 +253,10 @@ export class EffectLog {
         words[LogWord.limit] = (head + this.capacityBytes) | 0;
         return words[LogWord.limit]!;
       }
-      if (head === words[LogWord.written]) this.#waitFor(LogWord.consumed);
-      else this.publish();
+      // What a transaction has announced is not saved yet, so `publish` would take it for done.
+      this.announce();
+      this.save();
+      if (this.consumed === consumed) this.#waitFor(LogWord.consumed);
     }
   }
 

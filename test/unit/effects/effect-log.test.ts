@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import { describe, expect, test } from 'vitest';
-import { EffectLog } from '../../../src/effects/effect-log.ts';
+import { EffectLog, LogWord } from '../../../src/effects/effect-log.ts';
 import { EffectWriter } from '../../../src/effects/effect-writer.ts';
 import { LogControl } from '../../../src/effects/log-control.ts';
 import { roundsOf } from '../../support/long-run.ts';
@@ -87,6 +87,15 @@ describe('an effect log', () => {
     writer.publish();
     takePublished(log);
     expect(log.freeBytes).toBe(1024);
+  });
+
+  test('has its reader take what a transaction has only announced, if that has filled the ring to the last byte', () => {
+    const reader = { published: (full: EffectLog) => void takePublished(full), interrupt: () => {}, mayBlock: false };
+    const log = EffectLog.create(64, LogControl.create(), reader);
+    log.onFull = () => { throw new Error('the writer waits, and nobody would end that'); };
+    log.words[LogWord.head] = 64;
+    log.announce();
+    expect(log.makeRoom()).toBe(128);
   });
 
   test('is the same log for everyone who attaches', () => {
