@@ -43,6 +43,8 @@ export class Node {
   toldOffset = -1;
   /** The time until which a CLUSTER FAILOVER that it has accepted may still take place. */
   failsOverUntilMs = 0;
+  /** When it has logged that it cannot lead, since it has restarted; Infinity if it has not. */
+  stuckSinceMs = Infinity;
   /** How often it has ended. */
   endCount = 0;
   readonly #world: World;
@@ -124,6 +126,7 @@ export class Node {
     if (message.startsWith('FAILOVER given up')) world.risk('crash', world.settledMs);
     // A new member is refused if one that it asks has not heard of the last change of members.
     if (/^The group is .* here, but/.test(message)) this.process!.end('another member has an older list');
+    if (message.startsWith('This primary has restarted')) this.stuckSinceMs = world.nowMs;
     if (lastCopyLine.test(message)) this.#noteLastCopy();
     if (message.startsWith('Received replication offset')) this.toldOffset = Number(message.split(' ').at(-1));
     if (message.startsWith('Elected as the primary')) world.scheduler.count('election in a group');
@@ -154,7 +157,7 @@ export class Node {
     if (this.hasBadDisk) world.risk('unsaved', world.settledMs);
     // An orderly stop writes a snapshot where there is no AOF.
     if (this.unloggedSinceMs < Infinity && (reason !== 'exit code 0' || this.directives['appendonly'] === 'yes')) world.risk('crash', this.unloggedSinceMs);
-    [this.process, this.isReady, this.#isFailingOverByHand] = [undefined, false, false];
+    [this.process, this.isReady, this.#isFailingOverByHand, this.stuckSinceMs] = [undefined, false, false, Infinity];
     this.endCount++;
     world.scheduler.after(this.downMs, () => this.start());
     this.downMs = this.hasBadDisk ? 300 : 10;

@@ -4,7 +4,7 @@ import { fail } from '../violation.ts';
 import { port } from './connection.ts';
 import { formGroup, surveyGroup } from './group.ts';
 import { fieldsOf, type Node } from './node.ts';
-import type { Task, World } from './world.ts';
+import { patienceMs, type Task, type World } from './world.ts';
 
 /** A primary and its replica. A single node has none, and the primary of a group is in a pair with each of its replicas. */
 export interface Pair {
@@ -54,7 +54,7 @@ export function* settle(world: World): Task<Pair[]> {
     return undefined;
   });
   for (const loss of world.losses) loss.toMs = Math.min(loss.toMs, world.nowMs);
-  for (const node of world.nodes) node.hasBadDisk = false;
+  for (const node of world.nodes) [node.hasBadDisk, node.stuckSinceMs] = [false, Infinity];
   world.areRolesUnsaved = false;
   world.risks.length = 0;
   world.note('--', `settled: ${pairs.map(({ primary, replica }) => `${primary.name}${replica === undefined ? '' : ` leads ${replica.name}`}`).join(', ')}`);
@@ -81,6 +81,7 @@ function* survey(world: World): Task<Pair[] | string> {
   const pairs = primaries.map((primary): Pair => ({ primary, replica: replicas.get(primary), id: '', slots: [] }));
   for (const { primary, replica } of world.plan.topology === 'single' ? [] : pairs) {
     if (replica === undefined) return `${primary.name} has no replica`;
+    if (world.nowMs > primary.stuckSinceMs + patienceMs / 2) yield* replaceEmptyPrimary(world, primary, replica);
     const ahead = yield* primary.info('replication');
     yield* world.sleep(10);
     const behind = yield* replica.info('replication');
@@ -88,6 +89,18 @@ function* survey(world: World): Task<Pair[] | string> {
     if (behind['master_link_status'] !== 'up' || !ahead['slave0']?.includes('online') || !hasAll) return `${replica.name} is behind ${primary.name}`;
   }
   return world.plan.isCluster ? yield* surveyCluster(world, pairs) : pairs;
+}
+
+/**
+ * A power loss may leave the only copy that was in sync without keys, while a replica has some. It then looks like a primary on the wrong
+ * directory, which docs/high-availability.md leaves to the operator.
+ */
+function* replaceEmptyPrimary(world: World, primary: Node, replica: Node): Task {
+  const hasLostPower = world.risks.some(({ kind }) => kind === 'power');
+  if (!hasLostPower || (yield* primary.info('keyspace'))['db0'] !== undefined || (yield* replica.info('keyspace'))['db0'] === undefined) return;
+  world.record('CLUSTER FAILOVER TAKEOVER', replica.name);
+  world.allowLoss('crash', 0);
+  yield* replica.ask(['CLUSTER', 'FAILOVER', 'TAKEOVER']);
 }
 
 /** Outside a cluster the roles of the next start are the operator's affair, and so is a FAILOVER that a crash has cut short. */
