@@ -18,7 +18,8 @@ test(`${seedCount} seeds: no node answers without an acknowledged write, and all
   for (let seed = 1; seed <= seedCount; seed++) await expect(simulateSync({ seed }), `npm run sim:core -- --sync --seed ${seed} --runs 1`).resolves.toBeDefined();
 }, timeoutMs);
 
-test('a primary that was the only copy in sync and comes back empty waits for an operator, and the replica keeps its data', async () => {
+/** The primary goes on alone after its replica has crashed with the data `old`, and then crashes too. */
+async function crashedAfterItsReplica() {
   const world = new World({ seed: 1, nodeCount: 3, nodeClass: SyncNode });
   const [witness, primary, replica] = world.nodes as readonly [SyncNode, SyncNode, SyncNode];
   startFormed({ nodes: [primary, replica] }, { primaryCount: 1, collides: false });
@@ -31,6 +32,11 @@ test('a primary that was the only copy in sync and comes back empty waits for an
   replica.link.last = old;
   await pass(world, 3000);
   primary.crash();
+  return { world, primary, replica, old };
+}
+
+test('a primary that was the only copy in sync and comes back empty waits for an operator, and the replica keeps its data', async () => {
+  const { world, primary, replica, old } = await crashedAfterItsReplica();
   const whole = primary.link.last;
   const lines: string[] = [];
   vi.spyOn(replica, 'perform').mockImplementation((output) => (output.do === 'log' ? void lines.push(output.text) : SyncNode.prototype.perform.call(replica, output)));
@@ -49,18 +55,7 @@ test('a primary that was the only copy in sync and comes back empty waits for an
 });
 
 test('a primary that was the only copy in sync and comes back empty leads if its replica has no keys either', async () => {
-  const world = new World({ seed: 1, nodeCount: 3, nodeClass: SyncNode });
-  const [witness, primary, replica] = world.nodes as readonly [SyncNode, SyncNode, SyncNode];
-  startFormed({ nodes: [primary, replica] }, { primaryCount: 1, collides: false });
-  primary.link.write({ [firstMoved]: 1, [keyedSlot]: 1 });
-  witness.start();
-  introduce(witness, primary);
-  await pass(world, 4000);
-  const old = replica.link.last;
-  replica.crash();
-  replica.link.last = old;
-  await pass(world, 3000);
-  primary.crash();
+  const { world, primary, replica } = await crashedAfterItsReplica();
   primary.loseData();
   // Simulated nodes always have keys, so the term must not begin: its checks would find them lost.
   const beginTerm = vi.spyOn(primary, 'beginTerm').mockReturnValue(new Promise(() => {}));
