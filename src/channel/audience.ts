@@ -2,15 +2,15 @@
  * Tells shards how many clients are subscribed to what: a script or a transaction that publishes is told at once how many get
  * the message, which the door hands on later. The door writes, any thread reads.
  *
- *   int32 words: [0] odd while the door writes   [1] channels   [2] bytes of patterns
+ *   int32 words: [0] and [1] a sequence lock   [2] channels   [3] bytes of patterns
  *   then the table, three words a place: subscribers (0: empty), and 64 bits of the channel's hash
  *   then patterns: subscribers (0: none any more), length, and the text, up to a multiple of four bytes
  */
 import { MurmurHash64A } from '../base/murmur-hash64a.ts';
+import { SequenceLock } from './sequence-lock.ts';
 
-const versionWord = 0;
-const channelsWord = 1;
-const patternBytesWord = 2;
+const channelsWord = 2;
+const patternBytesWord = 3;
 const firstPlaceWord = 4;
 const placeWords = 3;
 const places = 1 << 22;
@@ -26,6 +26,7 @@ export class Audience {
   /** The address space that is reserved. Memory is taken as channels come. */
   static readonly byteLength: number = patternsAt + patternBytesMax;
 
+  readonly #lock: SequenceLock;
   readonly #words: Int32Array;
   readonly #bytes: Buffer;
   /** The place of each pattern that has subscribers, and how many bytes those take that have none any more. */
@@ -35,18 +36,21 @@ export class Audience {
   readonly #hashes = [new MurmurHash64A(0), new MurmurHash64A(1)] as const;
 
   constructor(buffer: SharedArrayBuffer, byteOffset: number) {
+    this.#lock = new SequenceLock(buffer, byteOffset);
     this.#words = new Int32Array(buffer, byteOffset, Audience.byteLength / 4);
     this.#bytes = Buffer.from(buffer, byteOffset, Audience.byteLength);
   }
 
   /** Returns how many clients get a message now. */
   count(channel: Uint8Array, isSharded: boolean, matches: Matches): number {
-    const words = this.#words;
-    for (;;) {
-      const version = Atomics.load(words, versionWord);
-      if ((version & 1) === 1) continue;
-      const count = this.#countChannel(channel, isSharded) + (isSharded ? 0 : this.#countPatterns(channel, matches));
-      if (Atomics.load(words, versionWord) === version) return count;
+    const version = this.#lock.beginRead();
+    const count = this.#count(channel, isSharded, matches);
+    if (this.#lock.isValid(version)) return count;
+    this.#lock.lock();
+    try {
+      return this.#count(channel, isSharded, matches);
+    } finally {
+      this.#lock.unlock();
     }
   }
 
@@ -60,7 +64,7 @@ export class Audience {
   /** Sets how many subscribers a channel has now. */
   setChannel(channel: Uint8Array, isSharded: boolean, subscriberCount: number): void {
     const words = this.#words;
-    Atomics.add(words, versionWord, 1);
+    this.#lock.beginWrite();
     const at = this.#placeOf(channel, isSharded);
     if (subscriberCount === 0) this.#remove(at);
     else {
@@ -70,21 +74,21 @@ export class Audience {
       words[at + 1] = hi;
       words[at + 2] = lo;
     }
-    Atomics.add(words, versionWord, 1);
+    this.#lock.endWrite();
   }
 
   /** Sets how many subscribers a pattern, a Latin-1 text, has now. Returns false if there is no room for it. */
   setPattern(pattern: string, subscriberCount: number): boolean {
     const words = this.#words;
     if (!this.#patterns.has(pattern) && !this.#hasPatternRoom(pattern)) return false;
-    Atomics.add(words, versionWord, 1);
+    this.#lock.beginWrite();
     const at = this.#patterns.get(pattern) ?? this.#addPattern(pattern);
     words[at / 4] = subscriberCount;
     if (subscriberCount === 0) {
       this.#patterns.delete(pattern);
       this.#unusedBytes += sizeOf(pattern.length);
     }
-    Atomics.add(words, versionWord, 1);
+    this.#lock.endWrite();
     return true;
   }
 
@@ -93,11 +97,11 @@ export class Audience {
     const words = this.#words;
     const bytes = sizeOf(pattern.length);
     if (words[patternBytesWord]! + bytes <= patternBytesMax && this.#unusedBytes <= Math.max(words[patternBytesWord]! / 2, 4096)) return true;
-    Atomics.add(words, versionWord, 1);
+    this.#lock.beginWrite();
     const counts = [...this.#patterns].map(([text, at]) => [text, words[at / 4]!] as const);
     words[patternBytesWord] = this.#unusedBytes = 0;
     for (const [text, count] of counts) words[this.#addPattern(text) / 4] = count;
-    Atomics.add(words, versionWord, 1);
+    this.#lock.endWrite();
     return words[patternBytesWord]! + bytes <= patternBytesMax;
   }
 
@@ -108,6 +112,10 @@ export class Audience {
     this.#words[patternBytesWord]! += sizeOf(pattern.length);
     this.#patterns.set(pattern, at);
     return at;
+  }
+
+  #count(channel: Uint8Array, isSharded: boolean, matches: Matches): number {
+    return this.#countChannel(channel, isSharded) + (isSharded ? 0 : this.#countPatterns(channel, matches));
   }
 
   #countChannel(channel: Uint8Array, isSharded: boolean): number {

@@ -6,17 +6,19 @@
  *
  * Rounds are odd numbers that wrap around, so 0 stands for no stamp.
  */
+import { OrderedFloats } from './memory-order.ts';
+
 const [onWord, openWord, wantedWord, releasedWord] = [0, 1, 2, 3];
 const voidPlace = 2;
 
 export class Rounds {
   static readonly byteLength = 64;
   readonly #i32: Int32Array;
-  readonly #f64: Float64Array;
+  readonly #voidPlace: OrderedFloats;
 
   constructor(buffer: SharedArrayBuffer, byteOffset: number) {
     this.#i32 = new Int32Array(buffer, byteOffset, Rounds.byteLength / 4);
-    this.#f64 = new Float64Array(buffer, byteOffset, Rounds.byteLength / 8);
+    this.#voidPlace = new OrderedFloats(buffer, byteOffset + voidPlace * 8);
   }
 
   get isOn(): boolean {
@@ -38,7 +40,7 @@ export class Rounds {
 
   /** Whether what was executed at a place in the sequence may be lost, so that nobody must learn of it. To be asked after `isReleased`. */
   isVoid(place: number): boolean {
-    return place < this.#f64[voidPlace]!;
+    return place < this.#voidPlace.get(0);
   }
 
   // The main thread.
@@ -59,6 +61,6 @@ export class Rounds {
   }
 
   voidBefore(place: number): void {
-    this.#f64[voidPlace] = place;
+    this.#voidPlace.set(0, place);
   }
 }

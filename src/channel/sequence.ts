@@ -11,7 +11,9 @@
  *   2 lines a shard [0] tail   [16] head   float64 [9] the place of the part that it took last
  *   then the entries of each queue, one byte each
  */
+import { OrderedFloats } from './memory-order.ts';
 import { maxLaneParts } from './records.ts';
+import { lock, unlock } from './shared-lock.ts';
 
 export const Horizon = {
   /** The first batch that has a client's commands on several shards, and is not wholly executed. */
@@ -25,14 +27,14 @@ const lineWords = 16;
 const lockWord = 0;
 const lastPlace = 1;
 const headWord = lineWords;
-/** The states of the lock. */
-const [free, held, contended] = [0, 1, 2];
-/** The lock is held for less time than a sleep takes, unless its holder loses the processor. */
-const spinsMax = 200;
 
 export class Sequence {
   readonly #i32: Int32Array;
+  /** Holds the places that only the holder of a lock touches. */
   readonly #f64: Float64Array;
+  readonly #horizons: readonly OrderedFloats[];
+  /** The last place taken, for those who do not hold the lock. */
+  readonly #lastPlace: OrderedFloats;
   readonly #entries: Uint8Array;
   readonly #doorCount: number = 0;
   readonly #queueLength: number = 0;
@@ -46,6 +48,8 @@ export class Sequence {
     const bytes = headBytes(shardCount, doorCount);
     this.#i32 = new Int32Array(buffer, byteOffset, bytes / 4);
     this.#f64 = new Float64Array(buffer, byteOffset, bytes / 8);
+    this.#horizons = Object.values(Horizon).map((horizon) => new OrderedFloats(buffer, byteOffset + lineWords * 4 + horizon * 8, doorCount, lineWords * 4));
+    this.#lastPlace = new OrderedFloats(buffer, byteOffset + lastPlace * 8);
     this.#doorCount = doorCount;
     this.#queueLength = queueLength(doorCount);
     this.#entries = new Uint8Array(buffer, byteOffset + bytes, shardCount * this.#queueLength);
@@ -53,14 +57,14 @@ export class Sequence {
 
   /** Prepares new memory. */
   format(): void {
-    for (let door = 0; door < this.#doorCount; door++) this.#f64.fill(Infinity, horizonAt(door, Horizon.executed), horizonAt(door, Horizon.saved) + 1);
+    for (let door = 0; door < this.#doorCount; door++) for (const horizons of this.#horizons) horizons.set(door, Infinity);
   }
 
   // Doors.
 
   /** Takes `count` places and returns the first. The caller has the lock until it calls `end`. */
   begin(count: number): number {
-    if (!this.#isKept) this.#lock();
+    if (!this.#isKept) lock(this.#i32, lockWord);
     const place = this.#f64[lastPlace]! + 1;
     this.#f64[lastPlace] = place + count - 1;
     return place;
@@ -75,13 +79,13 @@ export class Sequence {
   }
 
   end(): void {
-    if (!this.#isKept && Atomics.exchange(this.#i32, lockWord, free) === contended) Atomics.notify(this.#i32, lockWord, 1);
+    if (!this.#isKept) unlock(this.#i32, lockWord);
   }
 
   /** Keeps all other doors from taking places until this thread next awaits something, or calls `letGo`. */
   keep(): void {
     if (this.#isKept || this.#doorCount === 1) return;
-    this.#lock();
+    lock(this.#i32, lockWord);
     this.#isKept = true;
     queueMicrotask(() => this.letGo());
   }
@@ -93,18 +97,17 @@ export class Sequence {
   }
 
   get lastPlace(): number {
-    return this.#f64[lastPlace]!;
+    return this.#lastPlace.get(0);
   }
 
   /** Sets a horizon of a door; Infinity if it has no such batch. To lower it the door needs the lock. */
   setHorizon(door: number, horizon: Horizon, place: number): void {
-    this.#f64[horizonAt(door, horizon)] = place;
-    // No float can be stored atomically. This keeps the store before the look at who has to be woken for it.
-    if (this.#doorCount > 1) Atomics.or(this.#i32, (2 + door) * lineWords - 1, 0);
+    this.#horizons[horizon]!.set(door, place);
   }
 
+  /** Returns a horizon of the calling door. */
   horizonOf(door: number, horizon: Horizon): number {
-    return this.#f64[horizonAt(door, horizon)]!;
+    return this.#horizons[horizon]!.getOwn(door);
   }
 
   /** Returns the lowest of all doors' horizons. */
@@ -113,9 +116,7 @@ export class Sequence {
   }
 
   horizonOfOthers(own: number, horizon: Horizon): number {
-    let lowest = Infinity;
-    for (let door = 0; door < this.#doorCount; door++) if (door !== own) lowest = Math.min(lowest, this.#f64[horizonAt(door, horizon)]!);
-    return lowest;
+    return this.#horizons[horizon]!.lowest(own);
   }
 
   // Whoever holds a shard's lock.
@@ -140,22 +141,9 @@ export class Sequence {
     return this.#f64[(this.#lineOf(shard) + headWord) / 2 + 1]! + 0.5;
   }
 
-  #lock(): void {
-    const i32 = this.#i32;
-    for (let spins = 0; Atomics.compareExchange(i32, lockWord, free, held) !== free; spins++) {
-      if (spins < spinsMax) continue;
-      while (Atomics.exchange(i32, lockWord, contended) !== free) Atomics.wait(i32, lockWord, contended);
-      return;
-    }
-  }
-
   #lineOf(shard: number): number {
     return (1 + this.#doorCount + shard * 2) * lineWords;
   }
-}
-
-function horizonAt(door: number, horizon: Horizon): number {
-  return ((1 + door) * lineWords) / 2 + horizon;
 }
 
 function headBytes(shardCount: number, doorCount: number): number {

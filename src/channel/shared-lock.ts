@@ -1,10 +1,27 @@
-/** A lock in shared memory for work that takes microseconds: the word is 1 while a thread holds it. */
+/** A lock in one word of shared memory, for work that takes microseconds. A thread spins for it a little, and then sleeps. */
+const [free, held, contended] = [0, 1, 2];
+/** The lock is held for less time than a sleep takes, unless its holder loses the processor. */
+const spinsMax = 100;
+
+export function lock(words: Int32Array, word: number): void {
+  if (Atomics.compareExchange(words, word, free, held) === free) return;
+  for (let spins = 0; spins < spinsMax; spins++) {
+    Atomics.pause();
+    // Reading first leaves the cache line with the holder.
+    if (Atomics.load(words, word) === free && Atomics.compareExchange(words, word, free, held) === free) return;
+  }
+  while (Atomics.exchange(words, word, contended) !== free) Atomics.wait(words, word, contended);
+}
+
+export function unlock(words: Int32Array, word: number): void {
+  if (Atomics.exchange(words, word, free) === contended) Atomics.notify(words, word, 1);
+}
+
 export function locked<Result>(words: Int32Array, word: number, work: () => Result): Result {
-  while (Atomics.compareExchange(words, word, 0, 1) !== 0) Atomics.wait(words, word, 1, 1);
+  lock(words, word);
   try {
     return work();
   } finally {
-    Atomics.store(words, word, 0);
-    Atomics.notify(words, word, 1);
+    unlock(words, word);
   }
 }

@@ -5,6 +5,8 @@
  *   int32 words: [0] lock   [1] changes with the lines   [2] bytes of the lines
  *   then a line for each user, as in an ACL file, behind the user's number and a space
  */
+import { locked } from './shared-lock.ts';
+
 const lockWord = 0;
 const versionWord = 1;
 const lengthWord = 2;
@@ -32,7 +34,7 @@ export class UserRules {
 
   /** Writes the lines, one character a byte. Those for which there is no room are left out: without rules nothing is allowed. */
   write(lines: readonly string[]): void {
-    this.#locked(() => {
+    locked(this.#words, lockWord, () => {
       let length = 0;
       for (const line of lines) {
         if (length + line.length + 1 > this.#text.length) break;
@@ -44,16 +46,6 @@ export class UserRules {
   }
 
   read(): readonly string[] {
-    return this.#locked(() => this.#text.toString('latin1', 0, this.#words[lengthWord]).split('\n').slice(0, -1));
-  }
-
-  #locked<Result>(work: () => Result): Result {
-    while (Atomics.compareExchange(this.#words, lockWord, 0, 1) !== 0) Atomics.wait(this.#words, lockWord, 1, 1);
-    try {
-      return work();
-    } finally {
-      Atomics.store(this.#words, lockWord, 0);
-      Atomics.notify(this.#words, lockWord, 1);
-    }
+    return locked(this.#words, lockWord, () => this.#text.toString('latin1', 0, this.#words[lengthWord]).split('\n').slice(0, -1));
   }
 }

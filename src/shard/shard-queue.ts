@@ -3,6 +3,9 @@ import type { Control } from '../channel/control.ts';
 import { PartState, requestWord } from '../channel/records.ts';
 import { Ring } from '../channel/ring.ts';
 
+/** A shard sleeps so long before it looks again whether a door still edits a part. */
+const editingMs = 0.1;
+
 /** The shard's sides of the rings between it and one door. */
 export interface Lane {
   readonly requests: Ring;
@@ -85,7 +88,8 @@ export class ShardQueue {
   /** Begins with the first part, so that its door can no longer reject runs in it. */
   take(): void {
     const { i32, index, place } = this.first;
-    while (Atomics.compareExchange(i32, index + requestWord.state, PartState.queued, PartState.taken) === PartState.editing);
+    const state = index + requestWord.state;
+    while (Atomics.compareExchange(i32, state, PartState.queued, PartState.taken) === PartState.editing) Atomics.wait(i32, state, PartState.editing, editingMs);
     this.#sequence.notePlace(this.#shard, place);
   }
 

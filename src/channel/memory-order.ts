@@ -1,0 +1,57 @@
+/**
+ * Shared words that tell a thread what it may expect in other memory have to be read and written in program order. For integers `Atomics`
+ * does that. It has nothing for floats, and its 64-bit integers allocate. A plain access will not do: arm64 may move it past other reads and
+ * writes, and x64 may move a write past a later read. So such floats lie in `OrderedFloats`, which puts a fence on both sides of each access.
+ *
+ * Plain floats are for figures, and for what a lock or an atomic word hands over. test/unit/channel/memory-order.test.ts lists them.
+ */
+
+/** Each thread has its own, so that fences share no cache line. */
+const ownLine = new Int32Array(new SharedArrayBuffer(128));
+const ownWord = 16;
+
+/** Keeps all reads and writes before it ahead of all behind it: none of the former passes the store, and none of the latter the load. */
+export function fence(): void {
+  Atomics.store(ownLine, ownWord, 0);
+  Atomics.load(ownLine, ownWord);
+}
+
+/** Floats that are `strideBytes` apart. They are aligned, so each is read and written whole. */
+export class OrderedFloats {
+  readonly #f64: Float64Array;
+  readonly #stride: number = 0;
+
+  constructor(buffer: SharedArrayBuffer, byteOffset: number, count = 1, strideBytes = 8) {
+    this.#stride = strideBytes / 8;
+    this.#f64 = new Float64Array(buffer, byteOffset, (count - 1) * this.#stride + 1);
+  }
+
+  get(index: number): number {
+    fence();
+    const value = this.#f64[index * this.#stride]!;
+    fence();
+    return value;
+  }
+
+  /** Returns a float that only this thread writes, or only the holder of a lock that it has. That needs no fence. */
+  getOwn(index: number): number {
+    return this.#f64[index * this.#stride]!;
+  }
+
+  set(index: number, value: number): void {
+    fence();
+    this.#f64[index * this.#stride] = value;
+    fence();
+  }
+
+  /** Returns the lowest of all but the one at `except`; Infinity if there is none. They are read in no order among themselves. */
+  lowest(except: number): number {
+    const f64 = this.#f64;
+    const skipped = except * this.#stride;
+    let lowest = Infinity;
+    fence();
+    for (let at = 0; at < f64.length; at += this.#stride) if (at !== skipped) lowest = Math.min(lowest, f64[at]!);
+    fence();
+    return lowest;
+  }
+}

@@ -1,0 +1,93 @@
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { OrderedFloats } from '../../../src/channel/memory-order.ts';
+import { SequenceLock } from '../../../src/channel/sequence-lock.ts';
+import { readSources } from '../source-tree.ts';
+
+/** The plain floats in what threads share, and why the order in which they are seen does not matter. */
+const plainFloats: Record<string, string> = {
+  'src/channel/control.ts': 'settings reach a thread by the ring or message that follows their change',
+  'src/channel/heaviest-keys.ts': 'figures',
+  'src/channel/hot-keys.ts': 'figures',
+  'src/channel/key-accesses.ts': 'figures',
+  'src/channel/memory-order.ts': 'has the fences',
+  'src/channel/ring.ts': 'the tail hands records over',
+  'src/channel/sequence.ts': 'the lock of the sequence or of a shard hands places over',
+  'src/channel/shard-locks.ts': 'the time since which a shard is busy is a hint',
+  'src/channel/shard-stats.ts': 'figures',
+  'src/effects/effect-log.ts': 'the end of the file belongs to whoever keeps the files',
+  'src/effects/stream-log.ts': 'the count of marks hands them over',
+};
+
+const shared = readSources('src').filter(({ path }) => /^src\/(channel|effects)\//.test(path));
+
+/** Calls `onFence` at each atomic store that an atomic load follows, with the number of fences before it. */
+function atFences(onFence: (count: number) => void): void {
+  let [count, isStored] = [0, false];
+  vi.spyOn(Atomics, 'store').mockImplementation((() => { isStored = true; }) as never);
+  vi.spyOn(Atomics, 'load').mockImplementation(((words: Int32Array, word: number) => {
+    if (isStored) onFence(count++);
+    isStored = false;
+    return words[word];
+  }) as never);
+}
+
+afterEach(() => void vi.restoreAllMocks());
+
+describe('shared memory', () => {
+  it('has plain floats only where their order does not matter', () => {
+    const paths = shared.filter(({ code }) => /new Float64Array\([^)]*(buffer|marks|Shared)/i.test(code)).map(({ path }) => path);
+    expect(paths.filter((path) => !(path in plainFloats))).toEqual([]);
+  });
+});
+
+describe('ordered floats', () => {
+  const buffer = new SharedArrayBuffer(3 * 64);
+  const plain = new Float64Array(buffer);
+  const floats = new OrderedFloats(buffer, 8, 3, 64);
+
+  it.each([['get', () => floats.get(1)], ['lowest', () => floats.lowest(0)]])('are read between two fences by %s', (_, read) => {
+    plain.fill(100);
+    plain[1] = 0;
+    atFences((count) => { plain[9] = count + 1; });
+    expect([read(), plain[9]]).toEqual([1, 2]);
+  });
+
+  it('are written between two fences', () => {
+    plain.fill(0);
+    const seen: number[] = [];
+    atFences(() => seen.push(plain[17]!));
+    floats.set(2, 7);
+    expect(seen).toEqual([0, 7]);
+  });
+});
+
+describe('a sequence lock', () => {
+  const lock = new SequenceLock(new SharedArrayBuffer(SequenceLock.byteLength), 0);
+
+  it('rejects what was read during or across a write', () => {
+    const before = lock.beginRead();
+    lock.beginWrite();
+    expect(lock.isValid(lock.beginRead())).toBe(false);
+    lock.endWrite();
+    expect([lock.isValid(before), lock.isValid(lock.beginRead())]).toEqual([false, true]);
+  });
+
+  it('has a fence between the version and the memory that it guards', () => {
+    const versions: number[] = [];
+    const version = lock.beginRead();
+    atFences(() => {
+      vi.restoreAllMocks();
+      versions.push(lock.beginRead());
+    });
+    lock.beginWrite();
+    lock.endWrite();
+    expect(versions).toEqual([version + 1]);
+
+    atFences(() => {
+      vi.restoreAllMocks();
+      lock.beginWrite();
+      lock.endWrite();
+    });
+    expect(lock.isValid(version + 2)).toBe(false);
+  });
+});
