@@ -6,7 +6,7 @@
  *     line 1 + d        door d: [0] signal, [1] DoorState, [2] the bell that wakes it instead of the signal, or 0, [3] 1 while it waits
  *                       for a horizon or for the AOF
  *   then the shards' locks, the sequence, the rounds, float64 settings (see `Setting`), two bytes for each slot (see `SlotMark` and `SlotAccess`), three for
- *   each client, the scripts, who is subscribed, three words for each client (see `claims`, `pendingReads` and `userRules`), the rules of users,
+ *   each client, the scripts, who is subscribed, five words for each client (see `claims`, `pendingReads`, `remoteWaits` and `userRules`), the rules of users,
  *   and each shard's hot keys
  *
  * Sleeping is announced before the last look at the work, and work is published before the look at
@@ -19,6 +19,7 @@ import { Audience } from './audience.ts';
 import { DefinitionStore } from './definition-store.ts';
 import { HotKeys, hotKeyUsers } from './hot-keys.ts';
 import { KeyAccesses } from './key-accesses.ts';
+import { RemoteWaits } from './remote-waits.ts';
 import { Rounds } from './rounds.ts';
 import { ScriptStore } from './script-store.ts';
 import { Sequence } from './sequence.ts';
@@ -190,6 +191,7 @@ export class Control {
   readonly claims: Int32Array;
   /** Holds at a client's position the number of values that are being read from disk for it (door/prefetch.ts). */
   readonly pendingReads: Int32Array;
+  readonly remoteWaits: RemoteWaits;
   readonly userRules: UserRules;
 
   static create(shardCount: number, doorCount = 1): Control {
@@ -224,6 +226,7 @@ export class Control {
     this.audience = new Audience(buffer, places.audience);
     this.claims = new Int32Array(buffer, places.claims, clientCount);
     this.pendingReads = new Int32Array(buffer, places.pendingReads, clientCount);
+    this.remoteWaits = new RemoteWaits(buffer, places.remoteWaits, clientCount);
     this.userRules = new UserRules(buffer, places.userRules, new Uint32Array(buffer, places.restrictedUsers, clientCount));
   }
 
@@ -334,13 +337,14 @@ function placesOf(shardCount: number, doorCount: number) {
   const audience = texts + SharedTexts.byteLength;
   const claims = audience + Audience.byteLength;
   const pendingReads = claims + clientCount * 4;
-  const restrictedUsers = pendingReads + clientCount * 4;
+  const remoteWaits = pendingReads + clientCount * 4;
+  const restrictedUsers = remoteWaits + clientCount * RemoteWaits.bytesPerClient;
   const userRules = restrictedUsers + clientCount * 4;
   const hotKeys = userRules + UserRules.byteLength;
   const keyAccesses = hotKeys + shardCount * hotKeyUsers.length * HotKeys.byteLength;
   return {
     locks, sequence, rounds, settings, slotMarks, slotAccess, brokenWatches, goneClients, doorOfClient, scripts, definitions, texts, audience, claims,
-    pendingReads, restrictedUsers, userRules, hotKeys, keyAccesses, end: keyAccesses + shardCount * KeyAccesses.byteLength,
+    pendingReads, remoteWaits, restrictedUsers, userRules, hotKeys, keyAccesses, end: keyAccesses + shardCount * KeyAccesses.byteLength,
   };
 }
 

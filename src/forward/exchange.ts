@@ -14,6 +14,7 @@ import { encodeRequest } from '../protocol/encode-request.ts';
 import { unblocked } from '../protocol/errors.ts';
 import { slotMoving } from '../protocol/forward-errors.ts';
 import type { Request } from '../protocol/request.ts';
+import type { BlockingCall, BlockingCalls } from './blocking-calls.ts';
 import type { Command } from './command.ts';
 import type { Link, Loss } from './link.ts';
 import type { Links } from './links.ts';
@@ -24,6 +25,7 @@ export interface ExchangeParts {
   readonly door: Pick<Door, 'resume' | 'waiting' | 'endAfterDefect'>;
   readonly router: Router;
   readonly links: Links;
+  readonly blockingCalls: BlockingCalls;
   readonly delay: (ms: number) => Promise<void>;
   readonly random: Random;
   /** The bytes of commands that still wait for other nodes while their clients are gone. */
@@ -51,6 +53,7 @@ export class Exchange implements Forwarded {
   earlyBytes = 0;
   isClosed = false;
   readonly #privateLinks = new Set<Link>();
+  #blockingCall: BlockingCall | undefined;
   #unblockError: string | undefined;
   #sentBytes = 0;
 
@@ -138,16 +141,14 @@ export class Exchange implements Forwarded {
     return [errorReply(result.error)];
   }
 
-  /** Has `use` work with a private link, which is closed if the client goes meanwhile. */
+  /** Has `use` work with a private link. */
   async withPrivateLink<Result>(peer: Peer, isScript: boolean, use: (link: Link) => Promise<Result>): Promise<Result> {
     if (this.isClosed) throw new Unanswerable();
     const { links } = this.parts;
     const link = links.acquire(peer, this.session, isScript);
     this.#privateLinks.add(link);
     try {
-      const result = use(link);
-      if (this.session.ended) this.onEnd();
-      return await result;
+      return await use(link);
     } finally {
       this.#privateLinks.delete(link);
       links.release(link);
@@ -164,18 +165,31 @@ export class Exchange implements Forwarded {
 
   /** The other node decides, as for a client of its own, whether a blocking command is still answered. */
   onEnd(): void {
-    if (this.blockedBy !== undefined) for (const link of this.#privateLinks) link.endSending();
+    this.#blockingCall?.cancel();
   }
 
   onClose(): void {
     this.isClosed = true;
     this.parts.orphans.bytes += this.#sentBytes;
-    if (this.blockedBy !== undefined) for (const link of this.#privateLinks) link.close();
+    this.#blockingCall?.abandon();
   }
 
   #attempt(command: Command): Attempt {
-    if (this.blockedBy !== undefined) return (peer, isAsking) => this.withPrivateLink(peer, false, (link) => this.call(link, command, isAsking));
+    if (this.blockedBy !== undefined) return (peer, isAsking) => this.withPrivateLink(peer, false, (link) => this.#block(link, command, isAsking));
     return (peer, isAsking) => this.call(this.parts.links.shared(peer, this.session, command.isScript), command, isAsking);
+  }
+
+  async #block(link: Link, command: Command, isAsking: boolean): Promise<Buffer[]> {
+    const call = this.#blockingCall = this.parts.blockingCalls.begin(this.session, link);
+    if (call === undefined) throw new Unanswerable();
+    try {
+      const replies = this.call(link, command, isAsking);
+      if (this.session.ended) call.cancel();
+      return await replies;
+    } finally {
+      this.#blockingCall = undefined;
+      call.end();
+    }
   }
 }
 

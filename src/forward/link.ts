@@ -40,6 +40,8 @@ export interface LinkParts {
   readonly connect: (peer: Peer, onConnected: () => void) => LinkSocket;
   /** Calls a function once the sockets that are readable now have been read. */
   readonly soon: (callback: () => void) => void;
+  /** Whether a link must not send now. If so, `flush` is called when it may (blocking-calls.ts). */
+  readonly holds?: ((address: string, flush: () => void) => boolean) | undefined;
   /** `refusal` is the error with which the handshake has failed, if it has. */
   readonly onClose: (link: Link, refusal: string | undefined) => void;
 }
@@ -85,6 +87,14 @@ export class Link {
 
   get isIdle(): boolean {
     return this.#head === this.#tail;
+  }
+
+  get address(): string {
+    return this.peer.address;
+  }
+
+  get hasUnsent(): boolean {
+    return this.#sent < this.#tail;
   }
 
   /** Whether the link takes further commands. */
@@ -157,7 +167,7 @@ export class Link {
 
   readonly #flush = (): void => {
     this.#isFlushPlanned = false;
-    if (this.isClosed) return;
+    if (this.isClosed || (!this.#isEnding && this.#parts.holds?.(this.peer.address, this.#flush) === true)) return;
     const sink = this.#sink;
     this.#sent = this.#tail;
     if (sink.pendingBytes > 0) this.#socket!.send(sink.pendingBytes > copiedBytesMax ? sink.take() : Buffer.from(sink.peek()));

@@ -44,7 +44,7 @@ export class Links {
 
   constructor(parts: LinksParts) {
     this.#parts = parts;
-    this.#linkParts = { connect: parts.connect, soon: parts.soon, onClose: (link, refusal) => this.#forget(link, refusal) };
+    this.#linkParts = { connect: parts.connect, soon: parts.soon, holds: parts.holds, onClose: (link, refusal) => this.#forget(link, refusal) };
   }
 
   /** Returns the link that the client shares with others. With `isScript` the other node applies the client's own rights. */

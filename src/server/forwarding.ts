@@ -7,6 +7,7 @@ import type { ClusterNode } from '../cluster/cluster-node.ts';
 import type { ConfigValues } from '../config/options.ts';
 import type { Door } from '../door/door.ts';
 import { type ForwardingView, socketOptions } from '../door/threads/forwarding-view.ts';
+import { BlockingCalls, type BlockingCallsParts } from '../forward/blocking-calls.ts';
 import { ClusterRouter } from '../forward/cluster-router.ts';
 import { clusterRoutes } from '../forward/cluster-routes.ts';
 import { Forwarder } from '../forward/forwarder.ts';
@@ -23,13 +24,15 @@ const loopbackOf = new Map([['0.0.0.0', '127.0.0.1'], ['::', '::1']]);
 export class DoorForwarding {
   readonly #door: Door;
   readonly #links: Links;
+  readonly #blockingCalls: BlockingCalls;
   #router: ClusterRouter | undefined;
   #view: ForwardingView | undefined;
 
-  constructor(door: Door, soon: (callback: () => void) => void, logger: Logger) {
+  constructor(door: Door, soon: (callback: () => void) => void, logger: Logger, waits: BlockingCallsParts['waits'] = { begin: () => true, end() {} }) {
     this.#door = door;
+    this.#blockingCalls = new BlockingCalls({ sessions: door.sessions, waits, after });
     this.#links = new Links({
-      soon, logger,
+      soon, logger, holds: this.#blockingCalls.holds,
       settings: () => this.#view!.settings,
       connect: ({ host, port }, onConnected) => connectToNode(this.#view!.socket, host, port, onConnected),
     });
@@ -39,7 +42,8 @@ export class DoorForwarding {
     const door = this.#door;
     if (this.#router === undefined) {
       this.#router = new ClusterRouter(door);
-      door.forwardBy(new Forwarder({ door, router: this.#router, links: this.#links, delay, random: new Random(systemRandom(4).readUInt32LE()) }));
+      const random = new Random(systemRandom(4).readUInt32LE());
+      door.forwardBy(new Forwarder({ door, router: this.#router, links: this.#links, blockingCalls: this.#blockingCalls, delay, random }));
     }
     this.#view = view;
     this.#router.follow(view.routes);
@@ -56,9 +60,9 @@ export class DoorForwarding {
 }
 
 /** Has all doors forward commands from now on. Returns the forwarding of the main thread's door. */
-export function startForwarding(host: Pick<Host, 'config' | 'door' | 'doorThreads' | 'logger'>, cluster: ClusterNode, soon: (callback: () => void) => void): DoorForwarding {
+export function startForwarding(host: Pick<Host, 'config' | 'door' | 'doorThreads' | 'logger' | 'pool'>, cluster: ClusterNode, soon: (callback: () => void) => void): DoorForwarding {
   const { config, door, doorThreads, logger } = host;
-  const own = new DoorForwarding(door, soon, logger);
+  const own = new DoorForwarding(door, soon, logger, host.pool.control.remoteWaits);
   followView(cluster, config, (view) => {
     own.follow(view);
     doorThreads?.forwardBy(view);
@@ -79,6 +83,12 @@ export function followView(cluster: ClusterNode, config: Host['config'], follow:
   tell(config.values);
   cluster.onChange(() => tell(config.values));
   config.onChange([...socketOptions, ...otherOptions], tell);
+}
+
+/** Calls a function later. Returns a function that cancels this. */
+export function after(ms: number, callback: () => void): () => void {
+  const timer = setTimeout(callback, ms);
+  return () => clearTimeout(timer);
 }
 
 function viewOf({ state }: ClusterNode, values: ConfigValues): ForwardingView {

@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { randomHexId } from '../base/random-hex.ts';
 import type { Group, GroupView, MemberView } from '../commands/call/group.ts';
 import { Wait } from '../door/clients/wait.ts';
+import { BlockingCalls } from '../forward/blocking-calls.ts';
 import { GroupForwarder, type Standing } from '../forward/group/group-forwarder.ts';
 import { KnownScripts } from '../forward/group/known-scripts.ts';
 import { PrimaryLinks } from '../forward/group/primary-links.ts';
@@ -11,10 +12,11 @@ import { Message } from '../messages/message.ts';
 import { encodeWords } from '../protocol/encode-request.ts';
 import { memberStops, primaryUnreachable } from '../protocol/forward-errors.ts';
 import { connectToNode, loginWords } from '../socket/node-connection.ts';
+import { after } from './forwarding.ts';
 import type { Host } from './host.ts';
 import { runInternally } from './internal-client.ts';
 
-type Surroundings = Pick<Host, 'config' | 'door' | 'clock' | 'logger' | 'messages'>;
+type Surroundings = Pick<Host, 'config' | 'door' | 'clock' | 'logger' | 'messages' | 'pool'>;
 
 /** Commands wait for a primary for so many times group-timeout, and at least so long. */
 const waitedTimeouts = 5;
@@ -39,6 +41,7 @@ export class GroupClients {
     const { config, door, clock, logger } = host;
     const links = this.#links = new PrimaryLinks({
       logger, after, soon,
+      blockingCalls: new BlockingCalls({ sessions: door.sessions, waits: host.pool.control.remoteWaits, after }),
       connect: (peer, onConnected) => connectToNode({ ...config.values, 'tls-cluster': config.values['tls-replication'] }, peer.host, peer.port, onConnected),
       login: () => loginWords(config.values),
       uptimeMs: () => clock.uptimeMs(),
@@ -115,9 +118,4 @@ export class GroupClients {
 
 function addressOf({ host, port }: MemberView): string {
   return `${host}:${port}`;
-}
-
-function after(ms: number, callback: () => void): () => void {
-  const timer = setTimeout(callback, ms);
-  return () => clearTimeout(timer);
 }

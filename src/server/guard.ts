@@ -103,12 +103,16 @@ export class Guard {
    * subscribed to. The client `by`, which has made the change, gets its reply first.
    */
   #onChange(changed: ReadonlySet<User>, gone: ReadonlySet<User>, by: Client | undefined): void {
-    const { door } = this.#host;
+    const { door, pool } = this.#host;
+    const close = (session: Session): void => {
+      pool.control.remoteWaits.bar(session);
+      door.closeNow(session);
+    };
     const heed = (session: Session): void => {
       const { subscriptions, who: { account: user } } = session;
       if (!gone.has(user) && (subscriptions === undefined || mayHear(user, subscriptions))) session.heedRules();
       else if (session === by) session.closing = true;
-      else door.closeNow(session);
+      else close(session);
       session.home?.recall();
       this.#judgeBlocked(session);
     };

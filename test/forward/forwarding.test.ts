@@ -151,6 +151,17 @@ describe.each([['one door', 0, 'b'], ['several doors', 1, 'c']])('a node with %s
     expect(await increment()).toBe('*-1');
   });
 
+  test.runIf(index === 0)('answers CLIENT KILL when the owner has ended the blocked command', async () => {
+    for (let round = 0; round < 10; round++) {
+      const worker = await plainClient(entry);
+      const id = Number(await worker.call('CLIENT', 'ID'));
+      worker.write('BLPOP a 0\r\n');
+      await until('the worker is blocked', async () => await blockedCount(third) === 1);
+      expect(await say(client, `CLIENT KILL ID ${id}`, 'RPUSH a job', 'LPOP a')).toEqual([':1', ':1', '$3 job']);
+      worker.close();
+    }
+  });
+
   test('blocks a client on the owner, and nobody else', async () => {
     await block('BLPOP a 0');
     const other = await plainClient(entry);

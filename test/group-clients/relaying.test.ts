@@ -102,6 +102,15 @@ describe.each([['replica', 1], ['witness', 2]])('a %s', (_, index) => {
     await untilBlocked(0);
   });
 
+  test.each(['CLIENT KILL USER worker', 'ACL DELUSER worker'])('lets no job go to a worker that %s has ended', async (ending) => {
+    for (let round = 0; round < 5; round++) {
+      await everywhere('ACL', 'SETUSER', 'worker', 'on', '>word', '~*', '+@all');
+      (await logIn(entry, 'worker', 'word')).write('BLPOP jobs 0\r\n');
+      await untilBlocked(1);
+      expect(await say(client, ending, 'RPUSH jobs job', 'LPOP jobs')).toEqual([':1', ':1', '$3 job']);
+    }
+  });
+
   test.each([2, 3])('subscribes as the primary does, in RESP%i', async (resp) => {
     const heard = await Promise.all([client, await logIn(primary!)].map(async (each) => {
       await each.call('HELLO', resp);

@@ -56,7 +56,7 @@ const mayKnow: Record<string, readonly string[]> = {
   main: ['workers'],
   commands: ['memory', 'cluster', 'socket', 'observe', 'config'],
   door: ['config', 'forward'],
-  forward: ['socket'],
+  forward: ['socket', 'channel'],
   http: ['acl', 'door'],
   observe: ['commands'],
   testing: ['health'],

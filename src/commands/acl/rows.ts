@@ -29,7 +29,7 @@ export const acl = containerRow('acl', {
       arity: -3, flags: ['admin', 'noscript', 'loading', 'stale'],
       since: '6.0.0', summary: 'Deletes users, and closes their connections.', syntax: 'ACL DELUSER username [username ...]',
       tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
-      execute: deleteUsers,
+      execute: closingClients(deleteUsers),
     }),
     doorRow('digest', {
       arity: 2, flags: ['admin', 'noscript', 'loading', 'stale'],
@@ -102,7 +102,7 @@ export const acl = containerRow('acl', {
     doorRow('load', {
       arity: 2, flags: ['admin', 'noscript', 'loading', 'stale'],
       since: '6.0.0', summary: 'Takes the users from the ACL file.', syntax: 'ACL LOAD',
-      execute: load,
+      execute: closingClients(load),
     }),
     doorRow('log', {
       arity: -2, flags: ['admin', 'noscript', 'loading', 'stale'],
@@ -124,13 +124,13 @@ export const acl = containerRow('acl', {
       arity: -3, flags: ['admin', 'noscript', 'loading', 'stale'],
       since: '9.2.0', summary: 'Makes a role, or changes what its users may do.', syntax: 'ACL SETROLE rolename [rule [rule ...]]',
       tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
-      execute: setRole,
+      execute: closingClients(setRole),
     }),
     doorRow('setuser', {
       arity: -3, flags: ['admin', 'noscript', 'loading', 'stale'],
       since: '6.0.0', summary: 'Makes a user, or changes what they may do.', syntax: 'ACL SETUSER username [rule [rule ...]]',
       tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
-      execute: setUser,
+      execute: closingClients(setUser),
     }),
     doorRow('users', {
       arity: 2, flags: ['admin', 'noscript', 'loading', 'stale'],
@@ -144,6 +144,14 @@ export const acl = containerRow('acl', {
     }),
   ],
 });
+
+/** Has the reply to a change wait until the clients that it has closed can take nothing from other nodes any more. */
+function closingClients(change: (call: DoorCall) => void): (call: DoorCall) => Promise<void> | undefined {
+  return (call) => {
+    change(call);
+    return call.server.pool.control.remoteWaits.ended();
+  };
+}
 
 function listCategory(call: DoorCall): void {
   const { access } = call.server;

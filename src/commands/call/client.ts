@@ -28,6 +28,8 @@ export interface Client {
   /** Undefined if this thread has the client's socket. */
   readonly home?: ClientHome | undefined;
   readonly id: number;
+  /** The client's position in the tables that threads share. */
+  readonly index: number;
   readonly connection: Connection;
   readonly who: ClientIdentity;
   readonly modes: ClientModes;

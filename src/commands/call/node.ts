@@ -5,6 +5,7 @@
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { NewsReader } from '../../channel/news.ts';
+import type { RemoteWaits } from '../../channel/remote-waits.ts';
 import type { ScriptStore } from '../../channel/script-store.ts';
 import type { ShardStats, SlotCounts } from '../../channel/shard-stats.ts';
 import type { ClusterNode } from '../../cluster/cluster-node.ts';
@@ -42,8 +43,11 @@ export interface Node {
   readonly stats: ShardStats;
   readonly observer: Observer;
   readonly commandLogs: Readonly<Record<CommandLogName, CommandLog>>;
-  /** The shards' keyspaces, whose counts may be read at any time. */
-  readonly pool: { readonly keyspaces: readonly Keyspace[] };
+  readonly pool: {
+    /** The shards' keyspaces, whose counts may be read at any time. */
+    readonly keyspaces: readonly Keyspace[];
+    readonly control: { readonly remoteWaits: Pick<RemoteWaits, 'bar' | 'ended'> };
+  };
   /** Takes in what shards have reported so far. */
   takeReports(): void;
 

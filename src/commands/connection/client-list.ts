@@ -20,8 +20,14 @@ export function info(call: DoorCall): void {
   call.reply.verbatim('txt', clientLines([call.session], call));
 }
 
-export function kill(call: DoorCall): void {
-  if (call.argc === 3) return killByAddress(call);
+/** The reply leaves when the closed clients can take nothing from other nodes any more. */
+export function kill(call: DoorCall): Promise<void> | undefined {
+  if (call.argc === 3) killByAddress(call);
+  else killByFilter(call);
+  return call.server.pool.control.remoteWaits.ended();
+}
+
+function killByFilter(call: DoorCall): void {
   const filter = readClientFilter(call, killIds);
   if (filter === undefined) return;
   const skipsMe = filter.skipsMe ?? true;
@@ -47,6 +53,7 @@ function killByAddress(call: DoorCall): void {
 
 /** Closes a client. The one that asks goes after its reply; others go at once, with what they are still owed. */
 function close(call: DoorCall, victim: Client): void {
+  if (victim !== call.session) call.server.pool.control.remoteWaits.bar(victim);
   if (victim === call.session) victim.closing = true;
   else if (victim.who.isPrimary) call.server.replication.disconnectPrimary();
   else call.server.door.closeNow(victim);

@@ -14,7 +14,6 @@ import type { Door } from '../../door/door.ts';
 import type { Forwarding } from '../../door/forwarding.ts';
 import { localCommandInTransaction, mixedSubscriptions, notPrimary, redirect } from '../../protocol/forward-errors.ts';
 import type { Request } from '../../protocol/request.ts';
-import { mayBlock } from '../command.ts';
 import { written } from '../replies.ts';
 import type { Peer } from '../router.ts';
 import type { KnownScripts } from './known-scripts.ts';
@@ -106,8 +105,6 @@ export class GroupForwarder implements Forwarding {
       for (const command of commands) scripts.note(command);
       relay.sendTransaction(commands, request);
       door.discardTransaction(session);
-    } else if (session.wait.isAbandoned && mayBlock(request)) {
-      session.closing = true;
     } else {
       scripts.note(request);
       relay.send(request, leavesWatches[request.id] === 1);

@@ -7,6 +7,7 @@ import { ReplyScanner, Scan } from '../../protocol/reply-scanner.ts';
 import { ReplyWriter } from '../../protocol/reply-writer.ts';
 import type { Request } from '../../protocol/request.ts';
 import type { BusLink } from '../../socket/bus-link.ts';
+import type { BlockingCalls } from '../blocking-calls.ts';
 import { writeRequest } from '../command.ts';
 
 export type PrimarySocket = Pick<BusLink, 'start' | 'send' | 'endSending' | 'close' | 'setReading'>;
@@ -41,6 +42,7 @@ export class PrimaryLink {
   sentBytes = 0;
 
   readonly #soon: (callback: () => void) => void;
+  readonly #holds: BlockingCalls['holds'];
   readonly #socket: PrimarySocket;
   readonly #sink = new BufferSink();
   readonly #output = new ReplyWriter(this.#sink);
@@ -58,8 +60,9 @@ export class PrimaryLink {
   #isReading = true;
 
   /** Throws what `connect` throws. */
-  constructor(address: string, connect: (onConnected: () => void) => PrimarySocket, soon: (callback: () => void) => void) {
+  constructor(address: string, connect: (onConnected: () => void) => PrimarySocket, soon: (callback: () => void) => void, holds: BlockingCalls['holds']) {
     this.address = address;
+    this.#holds = holds;
     this.#soon = soon;
     this.#socket = connect(() => {
       this.#isConnected = true;
@@ -70,6 +73,10 @@ export class PrimaryLink {
 
   get isIdle(): boolean {
     return this.#head === this.#tail;
+  }
+
+  get hasUnsent(): boolean {
+    return this.#sink.pendingBytes > 0;
   }
 
   /** The number of commands since the link was last idle. */
@@ -126,7 +133,7 @@ export class PrimaryLink {
   readonly #flush = (): void => {
     const sink = this.#sink;
     this.#isFlushPlanned = false;
-    if (this.isClosed) return;
+    if (this.isClosed || (!this.#isEnding && this.#holds(this.address, this.#flush))) return;
     if (sink.pendingBytes > 0) this.#socket.send(sink.pendingBytes > copiedBytesMax ? sink.take() : Buffer.from(sink.peek()));
     sink.clear();
     if (this.#isEnding) this.#socket.endSending();

@@ -1,6 +1,7 @@
 /** The primary as a member that passes commands on knows it: where it is, the links to it, and how long clients have been without it. */
 import type { Logger } from '../../base/logger.ts';
 import { encodeWords } from '../../protocol/encode-request.ts';
+import type { BlockingCalls } from '../blocking-calls.ts';
 import { Link } from '../link.ts';
 import type { Peer } from '../router.ts';
 import { PrimaryLink, type PrimarySocket } from './primary-link.ts';
@@ -16,6 +17,7 @@ export interface PrimaryLinksParts {
   readonly after: (ms: number, callback: () => void) => () => void;
   readonly uptimeMs: () => number;
   readonly logger: Logger;
+  readonly blockingCalls: BlockingCalls;
   /** The longest time that commands wait for a primary. */
   readonly waitMsMax: number;
   /** The time for which a former primary may still answer. */
@@ -90,9 +92,9 @@ export class PrimaryLinks {
       this.#spares.delete(link);
       if (!link.isClosed) return link;
     }
-    const { connect, login, soon } = this.parts;
+    const { connect, login, soon, blockingCalls } = this.parts;
     const primary = this.primary!;
-    const link = new PrimaryLink(primary.address, (onConnected) => connect(primary, onConnected), soon);
+    const link = new PrimaryLink(primary.address, (onConnected) => connect(primary, onConnected), soon, blockingCalls.holds);
     const words = login();
     if (words.length === 0) return link;
     link.send(encodeWords(words), (reply) => {
@@ -102,7 +104,7 @@ export class PrimaryLinks {
     return link;
   }
 
-  /** Takes back a link on which nothing is subscribed or tracked. One that waits for a reply is closed, which ends a blocked command. */
+  /** Takes back a link on which nothing is subscribed or tracked. One that waits for a reply is closed. */
   release(link: PrimaryLink): void {
     const isUseful = link.isIdle && !link.isEnding && link.address === this.primary?.address && this.#spares.size < spareCountMax;
     if (!isUseful) return link.close();

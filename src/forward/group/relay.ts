@@ -14,6 +14,7 @@ import type { Door } from '../../door/door.ts';
 import { encodeRequest } from '../../protocol/encode-request.ts';
 import { linkRefused, noSuchUser, notPrimary, primaryUnreachable } from '../../protocol/forward-errors.ts';
 import type { Request } from '../../protocol/request.ts';
+import type { BlockingCall } from '../blocking-calls.ts';
 import { mayBlock } from '../command.ts';
 import { elementsOf, errorOf, isError, valueOf } from '../replies.ts';
 import { prepareId, selectId, trackingId } from './places.ts';
@@ -61,6 +62,7 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
   /** What the primary knows of the client; undefined before it has been told. */
   #told: { db: number; readonly resp: number; readonly noTouch: boolean; readonly name: string; readonly user: string } | undefined;
   #isTelling = false;
+  #blockingCall: BlockingCall | undefined;
   /** The watch for which the link has watched keys. */
   #watch: RemoteWatch | undefined;
   /** The SUBSCRIBE or its kind that is under way, and the number of confirmations that are missing. */
@@ -135,6 +137,12 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
   send(request: Request, leavesWatches: boolean): void {
     const session = this.#session;
     const link = this.#link!;
+    const blocks = mayBlock(request);
+    if (blocks && !session.wait.isAbandoned) this.#blockingCall = this.#parts.links.parts.blockingCalls.begin(session, link);
+    if (blocks && this.#blockingCall === undefined) {
+      session.closing = true;
+      return;
+    }
     this.#note(request);
     if (leavesWatches) this.#watch = session.remoteWatch ??= new Watch(link);
     this.#begin(link, request, session.modes.isSilent ? 'drop' : 'pass');
@@ -142,10 +150,10 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
     if (change !== undefined) {
       this.#missingCount = request.argc - 1 || session.subscriptions?.of(change.kind).size || 1;
       this.#hold(Wait.command);
-    } else if (mayBlock(request)) {
+    } else if (blocks) {
       this.blockedBy = request.copy();
       this.#hold(Wait.remote);
-      if (session.ended) link.endSending();
+      if (session.ended) this.onEnd();
     }
   }
 
@@ -197,7 +205,8 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
     if (link === undefined) return;
     const isListening = this.#isListening();
     this.#detach(link);
-    if (isListening) link.close();
+    if (this.#blockingCall !== undefined) abandon(link, this.#blockingCall);
+    else if (isListening) link.close();
     else this.#parts.links.release(link);
   }
 
@@ -212,7 +221,7 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
   }
 
   onEnd(): void {
-    if (this.blockedBy !== undefined) this.#link?.endSending();
+    this.#blockingCall?.cancel();
   }
 
   onClose(): void {}
@@ -321,7 +330,8 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
     if (this.#holdsClient) this.#parts.door.waiting.end(session);
     if (!isAnswered) session.failure = undefined;
     session.replies.endForwarded(isAnswered, this.#commandCount);
-    this.blockedBy = this.#change = undefined;
+    this.#blockingCall?.end();
+    this.blockedBy = this.#blockingCall = this.#change = undefined;
     this.#holdsClient = false;
     this.#commandCount = 0;
   }
@@ -334,6 +344,13 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
     if (session.wait.reason !== Wait.turn) this.failure = undefined;
     door.resume(session);
   }
+}
+
+/** Reads the link of a client that is gone until the primary has ended its blocking command. */
+function abandon(link: PrimaryLink, call: BlockingCall): void {
+  link.owner = { takesArraysForMessages: false, onReplyBytes() {}, onMessage() {}, onRead() { if (link.isIdle) call.end(); }, onLinkEnd: () => call.end() };
+  link.setReading(true);
+  call.abandon();
 }
 
 /** Closes a client once it has the replies that have come. */

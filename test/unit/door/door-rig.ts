@@ -97,7 +97,7 @@ export class DoorRig {
     const { values, control, replication } = this;
     const stats = ShardStats.create(rows.length);
     const node = {
-      config: { values }, stats, clock, version: '8.6.3', access: new DoorAccess(values), replication,
+      config: { values }, stats, clock, version: '8.6.3', access: new DoorAccess(values), replication, pool: { control },
       noteDefect: (command: string) => { this.defects.push(command); },
       tell: (news: NewsReader) => this.onNews(news),
     };

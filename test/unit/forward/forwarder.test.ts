@@ -4,6 +4,7 @@ import type { Logger } from '../../../src/base/logger.ts';
 import { Random } from '../../../src/base/random.ts';
 import { SlotOwner } from '../../../src/cluster/slot-table.ts';
 import { slotInputOf } from '../../../src/door/slot-decision.ts';
+import { BlockingCalls } from '../../../src/forward/blocking-calls.ts';
 import { ClusterRouter } from '../../../src/forward/cluster-router.ts';
 import { Forwarder } from '../../../src/forward/forwarder.ts';
 import { Links } from '../../../src/forward/links.ts';
@@ -18,11 +19,12 @@ const routes = [['low', 0], ['high', 8192]].map(([host, start]) => ({
 class FakeSocket {
   hooks!: BusLinkHooks;
   isClosed = false;
+  isEnded = false;
   #received = '';
 
   start(hooks: BusLinkHooks): void { this.hooks = hooks; }
   send(bytes: Uint8Array): void { this.#received += Buffer.from(bytes).toString('latin1'); }
-  endSending(): void {}
+  endSending(): void { this.isEnded = true; }
   close(): void { this.isClosed = true; }
 
   /** Returns the commands that have come since the last call. */
@@ -38,8 +40,14 @@ function forwardingDoor() {
   const { door } = rig;
   const sockets: [string, FakeSocket][] = [];
   const router = new ClusterRouter({ situations: new Uint8Array(16384).fill(SlotOwner.other), scripts: door.scripts, slotInput: ({ modes }, flags) => slotInputOf(modes, flags, false, SlotOwner.other) });
+  const timers = new Set<() => void>();
+  const after = (_: number, callback: () => void): (() => void) => {
+    timers.add(callback);
+    return () => timers.delete(callback);
+  };
+  const blockingCalls = new BlockingCalls({ sessions: door.sessions, waits: rig.control.remoteWaits, after });
   const links = new Links({
-    soon: setImmediate, logger: { warning() {} } as unknown as Logger,
+    soon: setImmediate, holds: blockingCalls.holds, logger: { warning() {} } as unknown as Logger,
     settings: () => ({ login: [], handshakeSecondsMax: 2, idleSecondsMax: 3 }),
     connect: ({ host }, onConnected) => {
       setImmediate(onConnected);
@@ -47,7 +55,7 @@ function forwardingDoor() {
     },
   });
   router.follow(routes);
-  door.forwardBy(new Forwarder({ door, router, links, delay: () => Promise.resolve(), random: new Random(1) }));
+  door.forwardBy(new Forwarder({ door, router, links, blockingCalls, delay: () => Promise.resolve(), random: new Random(1) }));
   const socketOf = (host: string): FakeSocket => sockets.findLast(([name]) => name === host)![1];
   /** Has a node answer, and returns what it was sent before that. */
   const answer = async (host: string, ...replies: string[]): Promise<string[]> => {
@@ -58,7 +66,7 @@ function forwardingDoor() {
     await rig.settle();
     return commands;
   };
-  return { rig, links, sockets, socketOf, answer, client: rig.connect(), greet: (host: string) => answer(host, '+OK', '+OK') };
+  return { rig, links, timers, sockets, socketOf, answer, client: rig.connect(), greet: (host: string) => answer(host, '+OK', '+OK') };
 }
 
 describe('a forwarder', () => {
@@ -86,6 +94,27 @@ describe('a forwarder', () => {
     await greet('low');
     expect([await answer('low', '+OK', ':1'), await answer('high', ':0')]).toEqual([['ASKING', 'INCR a'], ['DECR a']]);
     expect([client.received, sockets.map(([host]) => host)]).toEqual([':1\r\n:0\r\n', ['high', 'low']]);
+  });
+
+  it.each(['confirms', 'stays silent'])('sends a node nothing more while a client that has gone may be blocked there, until it %s', async (outcome) => {
+    const { rig, client, timers, greet, answer, socketOf } = forwardingDoor();
+    const worker = rig.connect();
+    client.send('GET a');
+    await greet('high');
+    await answer('high', ':1');
+    const shared = socketOf('high');
+    worker.send('BLPOP a 0');
+    await answer('high', '+OK', '+OK', ':7');
+    const blocked = socketOf('high');
+    rig.door.closeNow(rig.door.sessions.clients().at(-1)!);
+    await rig.settle();
+    client.send('RPUSH a job');
+    await rig.settle();
+    expect([blocked.take(), blocked.isEnded, blocked.isClosed, shared.take()]).toEqual([['BLPOP a 0'], true, false, []]);
+    if (outcome === 'confirms') blocked.hooks.onEnd();
+    else for (const timer of timers) timer();
+    await rig.settle();
+    expect([blocked.isClosed, shared.take(), timers.size, rig.door.sessions.departures.count]).toEqual([true, ['RPUSH a job'], 0, 0]);
   });
 
   it('gives up on a slot that goes on moving', async () => {
