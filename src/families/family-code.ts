@@ -12,12 +12,15 @@ import type { DefinitionCodec } from '../persistence/rdb/index-definitions.ts';
 import { familyDirectives } from './list.ts';
 
 export type Handler = (call: Call) => void;
+export type Weigh = (call: Call) => number;
 export type DoorHandler = (call: DoorCall) => void | Promise<void>;
 
 export interface FamilyCode {
   /** The handlers by the names of their rows. */
   readonly handlers: Readonly<Record<string, Handler>>;
   readonly doorHandlers?: Readonly<Record<string, DoorHandler>>;
+  /** The `weigh` of each row that says `isWeighed` (commands/table/command.ts). */
+  readonly weights?: Readonly<Record<string, Weigh>>;
   readonly indexes?: IndexCode & DefinitionCodec;
   /** Makes the kind of each type, by the type's name. That happens once for each keyspace and thread. */
   readonly kinds: Readonly<Record<string, (keyspace: Keyspace) => FamilyKind>>;

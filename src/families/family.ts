@@ -71,6 +71,8 @@ export interface FamilyRow extends Omit<RowBase, 'name' | 'acl' | 'keys' | 'text
   readonly place?: 'every-shard' | 'door';
   readonly quickArgc?: number;
   readonly extent?: Extent;
+  /** Whether the command has a `weigh`, which is among the `weights` of the code. */
+  readonly isWeighed?: true;
   readonly mayTakeLong?: true;
   readonly movesValue?: true;
   readonly leavesValues?: true;

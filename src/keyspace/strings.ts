@@ -78,7 +78,7 @@ export class Strings {
     const next = expiry === 'keep' ? (old === 0 ? 'none' : expiryOf(this.#arena, old)) : expiry;
     const entry = newEntry(this.#arena, string.keyBytes, outside ? 0 : valueBytes, next);
     writeKey(this.#arena, entry, string.key, string.keyAt, string.keyBytes);
-    const value = outside ? this.#arena.tryAlloc(valueHeaderBytes + valueBytes, Purpose.value) : 0;
+    const value = outside ? this.#arena.tryAlloc(valueHeaderBytes + valueBytes, Purpose.flat) : 0;
     if (outside && value === 0) {
       this.#arena.free(entry, Purpose.entry);
       throw new ArenaFullError(valueBytes);

@@ -72,7 +72,7 @@ export class Unlinked {
       const type = typeOf(this.#arena, entry);
       const kind = type === ValueType.string ? undefined : this.#kinds.of(type);
       if (kind === undefined) {
-        this.#arena.free(value, Purpose.value);
+        this.#arena.free(value, Purpose.flat);
       } else if (kind.blockCount(entry) > blocksAtOnce) {
         i32[entry * 2 + 2] = i32[rootIndex + entriesWord]!;
         i32[rootIndex + entriesWord] = entry;

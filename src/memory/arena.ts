@@ -11,7 +11,7 @@ import { assert } from '../base/assert.ts';
 import { checkArena } from './arena-check.ts';
 import {
   BUMP, CLASS, CLASS_PAGES, descriptorOf, FREE_LIST, KIND, KIND_BLOCKS, KIND_RUN, LENGTH, LIVE, NEXT, PAGE_BYTES,
-  PAGE_GRANULES, PAGE_SHIFT, PREV, ROOT_INDEX, SHAPE, USED_GRANULES,
+  PAGE_GRANULES, PAGE_SHIFT, PREV, ROOT_INDEX, SHAPE, USED_GRANULES, VALUE_RUN_BITS, VALUE_RUNS,
 } from './layout.ts';
 import { firstPageOf, SharedPages } from './shared-pages.ts';
 import { granulesOfClass, MAX_BLOCK_BYTES, sizeClassOf } from './size-classes.ts';
@@ -19,11 +19,16 @@ import { newWasmMemory, type WasmMemory } from './wasm-memory.ts';
 
 export { ROOT_WORDS } from './layout.ts';
 
-/** The purposes of blocks, for each of which the bytes in use are counted. There may be at most 8. */
-export const Purpose = { entry: 0, table: 1, value: 2, structure: 3, index: 4 } as const;
+/**
+ * The purposes of blocks, for each of which the bytes in use are counted. There may be at most 8. `flat` is for values without elements, which
+ * are strings and sketches, and is reported as `value`.
+ */
+export const Purpose = { entry: 0, table: 1, value: 2, structure: 3, index: 4, flat: 5 } as const;
 export type Purpose = (typeof Purpose)[keyof typeof Purpose];
 
 const PURPOSE_COUNT = 8;
+/** A run of class n has up to 2^n pages, and one of the last class any number. */
+const RUN_CLASSES = 16;
 const LEAST_FALLBACK_BYTES = 2 ** 30;
 const MOST_BYTES = 2 ** 34;
 
@@ -126,11 +131,26 @@ export class Arena extends SharedPages {
     return this.i32[USED_GRANULES + purpose]! * 8;
   }
 
+  /** Whether any block of a value is too large to share a page. */
+  get hasLargeValues(): boolean {
+    return this.i32[VALUE_RUN_BITS] !== 0;
+  }
+
+  /** A bound on the size of the blocks of `Purpose.value`, or 0 if all share pages. */
+  get largestElementBytes(): number {
+    return bytesOfLargestClass(this.i32[VALUE_RUN_BITS]! & 0xffff);
+  }
+
+  /** The same for `Purpose.flat`. */
+  get largestFlatBytes(): number {
+    return bytesOfLargestClass(this.i32[VALUE_RUN_BITS]! >>> RUN_CLASSES);
+  }
+
   /** Returns the bytes in use by the names of their purposes. */
-  usedByPurpose(): Record<keyof typeof Purpose, number> {
-    const { entry, table, value, structure, index } = Purpose;
+  usedByPurpose(): Record<Exclude<keyof typeof Purpose, 'flat'>, number> {
+    const { entry, table, value, structure, index, flat } = Purpose;
     return {
-      entry: this.usedBytesOf(entry), table: this.usedBytesOf(table), value: this.usedBytesOf(value),
+      entry: this.usedBytesOf(entry), table: this.usedBytesOf(table), value: this.usedBytesOf(value) + this.usedBytesOf(flat),
       structure: this.usedBytesOf(structure), index: this.usedBytesOf(index),
     };
   }
@@ -190,6 +210,7 @@ export class Arena extends SharedPages {
     i32[descriptorOf(page) + KIND] = KIND_RUN;
     i32[descriptorOf(page) + LENGTH] = pages;
     i32[USED_GRANULES + purpose]! += pages * PAGE_GRANULES;
+    this.#countRun(pages, purpose, 1);
     return page * PAGE_GRANULES;
   }
 
@@ -200,8 +221,22 @@ export class Arena extends SharedPages {
     assert(i32[descriptor + KIND] === KIND_RUN && addr % PAGE_GRANULES === 0, 'a freed address is that of a block');
     const pages = i32[descriptor + LENGTH]!;
     i32[USED_GRANULES + purpose]! -= pages * PAGE_GRANULES;
+    this.#countRun(pages, purpose, -1);
     this.giveRun(page, pages);
   }
+
+  #countRun(pages: number, purpose: Purpose, change: number): void {
+    if (purpose !== Purpose.value && purpose !== Purpose.flat) return;
+    const i32 = this.i32;
+    const bit = Math.min(32 - Math.clz32(pages - 1), RUN_CLASSES - 1) + (purpose === Purpose.flat ? RUN_CLASSES : 0);
+    i32[VALUE_RUNS + bit]! += change;
+    if (i32[VALUE_RUNS + bit] === 0) i32[VALUE_RUN_BITS]! &= ~(1 << bit);
+    else i32[VALUE_RUN_BITS]! |= 1 << bit;
+  }
+}
+
+function bytesOfLargestClass(bits: number): number {
+  return bits === 0 ? 0 : bits >= 0x8000 ? MOST_BYTES : (1 << (31 - Math.clz32(bits))) * PAGE_BYTES;
 }
 
 function reserve(initialBytes: number, maxBytes: number): WasmMemory {

@@ -35,6 +35,10 @@ export const HELD_PAGES = 17;
 export const LEAST_FREE = 18;
 /** This is 1 once the system was asked for huge pages. */
 export const HUGE = 19;
+/** The number of runs that hold values, for each of 16 classes of length: those of `Purpose.value`, and behind them those of `Purpose.flat`. */
+export const VALUE_RUNS = 32;
+/** A bit for each of those numbers that is not 0. */
+export const VALUE_RUN_BITS = 20;
 /** The first page with room, for each size class. */
 export const CLASS_PAGES = 64;
 /** The first free run that holds memory, and the first that holds none, for each bin. */

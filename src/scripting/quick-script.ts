@@ -10,7 +10,7 @@ import { ScriptTrait } from '../channel/script-store.ts';
 import { askedElements, firstRangeOption } from '../commands/call/asked-elements.ts';
 import { fewArguments } from '../commands/call/extent.ts';
 import { Extent } from '../commands/call/extent-kinds.ts';
-import { extentOf, lookupForClient, quickArgcOf } from '../commands/table/table.ts';
+import { extentOf, lookupForClient, quickArgcOf, rows } from '../commands/table/table.ts';
 import { type List, listOf, onlyRead } from '../lua/indexed-only.ts';
 import type { BinaryExpression, CallExpression, Expression, FunctionBody, NumericFor, Statement, Target, Variable } from '../lua/syntax-tree.ts';
 import type { Request } from '../protocol/request.ts';
@@ -174,6 +174,7 @@ class StepCount {
     const request = requestOf(args);
     const id = lookupForClient(request.bytes, request.offset(0), request.length(0));
     if (id < 0) return Infinity;
+    if ('weigh' in rows[id]!) return Infinity;
     if (isLocal(id) || args.length <= quickArgcOf[id]!) return stepsOfCommand;
     const extent = extentOf[id]!;
     if (extent !== Extent.value && extent !== Extent.range) return Infinity;

@@ -129,6 +129,11 @@ export class Shard {
     return !log.isTapped && log.freeBytes > bytes && this.#parts.stream?.hasRoom(bytes) !== false;
   }
 
+  /** Gives the call the current time, for whoever looks at commands before they are executed. */
+  readClock(): void {
+    this.call.setTime(Math.floor(this.#parts.clock.now()));
+  }
+
   // Parts.
 
   /** Executes the first part of the queue, which `peek` has found and which belongs to no joint batch. */
@@ -242,7 +247,7 @@ export class Shard {
   /** Serves clients for whom something has come about outside of requests. */
   serveWaiters(): void {
     if (!this.#keyspace.waits.hasReady) return;
-    this.call.setTime(Math.floor(this.#parts.clock.now()));
+    this.readClock();
     this.#waiters.serve();
     this.publishEffects();
   }

@@ -218,6 +218,23 @@ export class Call {
     this.#point(id, argc, slot, first);
   }
 
+  /** Returns the sum of what `measure` returns while the call points at each command that EXEC carries. */
+  sumOverParts(measure: (call: Call) => number): number {
+    const { id, argc, slot, db } = this;
+    const index = this.#index;
+    const first = this.#first;
+    let sum = 0;
+    for (let part = first + planWord.firstCommand; part < first + argc * 2; part = nextPart(index, part)) {
+      if (index[part] === replyId) continue;
+      this.db = index[part + partWord.db]!;
+      this.#point(index[part]!, index[part + partWord.argc]!, index[part + partWord.slot]!, part + partWord.args);
+      sum += measure(this);
+    }
+    this.db = db;
+    this.#point(id, argc, slot, first);
+    return sum;
+  }
+
   /** Executes a command that this one has made. */
   executeMade(made: Request): void {
     this.ofMade(made, executePart);

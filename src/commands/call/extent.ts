@@ -23,7 +23,13 @@ const elementsOfValue = 8;
 /** The most keys and other arguments of scripts that are quick with few of them. */
 export const fewArguments = 8;
 /** The bytes that take as long as an element where each byte is read. */
-const bytesPerElement = 8;
+export const bytesPerElement = 8;
+/** The bytes that take as long as an element where they are only copied. */
+export const copiedBytesPerElement = 512;
+/** What an element counts as that may be removed. */
+export const removedElement = 8;
+/** What `peekValue` returns for a value that is not in memory. */
+export const onDisk = -1;
 /** The number of blocks beyond which a value is not measured, since that takes time itself. */
 const measuredBlocks = 64;
 
@@ -38,6 +44,14 @@ export function elementsToRead(call: Call, extent: number): number {
   if (extent === Extent.end) return typeOf(keyspace.arena, entry) === ValueType.list ? elementsOfEnds(keyspace, entry) : 0;
   if (extent === Extent.excess) return Math.max(0, keyspace.kindOf(entry).length(entry) - keptEntries(call));
   return askedElements(call, extent === Extent.range, keyspace.kindOf(entry).length(entry));
+}
+
+/** Returns the entry of key argument `i` if it has a value of this type, expired or not; else 0 or `onDisk`. Nothing changes. */
+export function peekValue(call: Call, i: number, type: number): number {
+  const keyspace = call.keyspaceOf(i);
+  const entry = keyspace.find(call.db, call.slotOf(i), call.bytes, call.offset(i), call.length(i));
+  if (entry !== 0 && isCold(keyspace.arena, entry)) return onDisk;
+  return entry !== 0 && typeOf(keyspace.arena, entry) === type ? entry : 0;
 }
 
 /** Returns the ScriptTrait bits of the script or function that these bytes name, in the way that `extent` says. */

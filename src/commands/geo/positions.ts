@@ -7,6 +7,7 @@ import { geohashText, GeoPosition } from '../../structures/geo/geohash.ts';
 import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
 import { readUnit } from './geo-arguments.ts';
+import { usualQuickArgc } from '../table/command.ts';
 import { shardRow } from './family.ts';
 
 const distanceDecimals = 4;
@@ -15,7 +16,7 @@ const from = new GeoPosition();
 const to = new GeoPosition();
 
 export const geopos = shardRow('geopos', {
-  arity: -2, flags: ['readonly'], keys: 'RO access',
+  arity: -2, flags: ['readonly'], keys: 'RO access', quickArgc: usualQuickArgc,
   since: '3.2.0', summary: 'Tells longitudes and latitudes of members of a geospatial index.', syntax: 'GEOPOS key [member [member ...]]',
   complexity: 'O(1) for each member.',
   execute: (call) => eachMember(call, (isMember) => {
@@ -25,7 +26,7 @@ export const geopos = shardRow('geopos', {
 });
 
 export const geohash = shardRow('geohash', {
-  arity: -2, flags: ['readonly'], keys: 'RO access',
+  arity: -2, flags: ['readonly'], keys: 'RO access', quickArgc: usualQuickArgc,
   since: '3.2.0', summary: 'Tells positions of members of a geospatial index as geohash strings.',
   syntax: 'GEOHASH key [member [member ...]]', complexity: 'O(1) for each member.',
   execute: (call) => eachMember(call, (isMember) => {
@@ -35,7 +36,7 @@ export const geohash = shardRow('geohash', {
 });
 
 export const geodist = shardRow('geodist', {
-  arity: -4, flags: ['readonly'], keys: 'RO access',
+  arity: -4, flags: ['readonly'], keys: 'RO access', quickArgc: usualQuickArgc,
   since: '3.2.0', summary: 'Tells the distance between two members of a geospatial index.',
   syntax: 'GEODIST key member1 member2 [M | KM | FT | MI]',
   execute(call) {

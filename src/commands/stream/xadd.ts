@@ -16,6 +16,7 @@ import { createStream } from './create-stream.ts';
 import { logProducerSettings, logRecord, logSender } from './producer-effects.ts';
 import { replyIdAt } from './stream-replies.ts';
 import { logTrim, logTrimming, trimArguments } from './trim-effect.ts';
+import { weighAdd } from './weights.ts';
 import { shardRow } from './family.ts';
 
 const idmpWord = Buffer.from('IDMP');
@@ -33,7 +34,7 @@ export const xadd = shardRow('xadd', {
   syntax: 'XADD key [NOMKSTREAM] [KEEPREF | DELREF | ACKED] [IDMPAUTO pid | IDMP pid iid] ' +
   '[<MAXLEN | MINID> [= | ~] threshold [LIMIT count]] <* | id> field value [field value ...]',
   complexity: 'O(1) to append; to trim, O(N) with N entries that go',
-  tips: ['nondeterministic_output'],
+  tips: ['nondeterministic_output'], weigh: weighAdd,
   execute(call) {
     if (!request.read(call)) return;
     const fieldCount = call.argc - request.idAt - 1;

@@ -12,6 +12,7 @@ import { createConsumer, findConsumer, findGroupForWrite, FoundGroup } from './g
 import { readStart } from './stream-ids.ts';
 import { replyId } from './stream-replies.ts';
 import { replyClaimed } from './xclaim.ts';
+import { weighClaim } from './weights.ts';
 import { shardRow } from './family.ts';
 
 const COUNT_DEFAULT = 100;
@@ -54,7 +55,7 @@ export const xautoclaim = shardRow('xautoclaim', {
   arity: -6, flags: ['write', 'fast'], keys: 'RW delete',
   since: '6.2.0', summary: 'Hands pending entries of a group that have been idle for long to one of its consumers.',
   syntax: 'XAUTOCLAIM key group consumer min-idle-time start [COUNT count] [JUSTID]', complexity: 'O(1) while COUNT is small',
-  tips: ['nondeterministic_output'],
+  tips: ['nondeterministic_output'], weigh: (call) => weighClaim(call, COUNT_DEFAULT, ATTEMPTS_PER_ENTRY),
   execute(call) {
     const claim = readClaim(call);
     if (claim === undefined || !findGroupForWrite(call, inHand, 1, 2)) return;

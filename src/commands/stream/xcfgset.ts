@@ -37,7 +37,7 @@ const options = new CommandOptions<Config>()
   });
 
 export const xcfgset = shardRow('xcfgset', {
-  arity: -2, flags: ['write', 'fast'], keys: 'RW update',
+  arity: -2, flags: ['write', 'fast'], keys: 'RW update', quickArgc: 0,
   since: '8.6.0', summary: 'Sets for how long, and how many, ids of its producers a stream remembers.',
   syntax: 'XCFGSET key [IDMP-DURATION idmp-duration] [IDMP-MAXSIZE idmp-maxsize]',
   execute(call) {

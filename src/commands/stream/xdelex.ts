@@ -10,6 +10,7 @@ import { findCollectionForWrite, wrongTypeEntry } from '../call/collection.ts';
 import { findGroup, FoundGroup } from './group-lookup.ts';
 import { type IdBlock, RemovalOptions } from './reference-options.ts';
 import { parseId } from './stream-ids.ts';
+import { weighRemoval } from './weights.ts';
 import { shardRow } from './family.ts';
 
 const id = new StreamId();
@@ -20,6 +21,7 @@ export const xdelex = shardRow('xdelex', {
   arity: -5, flags: ['write', 'fast'], keys: 'RW delete',
   since: '8.2.0', summary: 'Removes entries from a stream, with what groups know of them or only if no group needs them.',
   syntax: 'XDELEX key [KEEPREF | DELREF | ACKED] IDS numids id [id ...]', complexity: 'O(log N) for each id and group',
+  weigh: weighRemoval,
   execute(call) {
     const entry = findCollectionForWrite(call, 1, ValueType.stream);
     if (entry === wrongTypeEntry) return;
@@ -42,6 +44,7 @@ export const xackdel = shardRow('xackdel', {
   arity: -6, flags: ['write', 'fast'], keys: 'RW delete update',
   since: '8.2.0', summary: 'Acknowledges entries that are pending for a group and removes them from the stream.',
   syntax: 'XACKDEL key group [KEEPREF | DELREF | ACKED] IDS numids id [id ...]', complexity: 'O(log N) for each id and group',
+  weigh: weighRemoval,
   execute(call) {
     if (!findGroup(call, found, 1, 2)) return;
     if (!options.read(call, 3)) return;

@@ -11,6 +11,7 @@ import { type ConditionKind, meetsCondition } from './condition.ts';
 import { ExpiryOptions, readExpiry } from './expiry-options.ts';
 import { replyValue } from './get.ts';
 import { writeArgument } from './write-string.ts';
+import { usualQuickArgc } from '../table/command.ts';
 import { shardRow } from './family.ts';
 
 const options = new CommandOptions();
@@ -24,7 +25,7 @@ const keepTtl = options.flag('keepttl', lifetime);
 const returnOld = options.flag('get');
 
 export const set = shardRow('set', {
-  arity: -3, flags: ['write', 'denyoom'], keys: 'RW access update variable_flags',
+  arity: -3, flags: ['write', 'denyoom'], keys: 'RW access update variable_flags', quickArgc: usualQuickArgc,
   keyUses: [
     { options: ['get'], flags: ['RW', 'access', 'update'] },
     { options: ['ifeq', 'ifne', 'ifdeq', 'ifdne'], flags: ['RW', 'update'] },
@@ -56,14 +57,14 @@ export const setnx = shardRow('setnx', {
 });
 
 export const setex = shardRow('setex', {
-  arity: 4, flags: ['write', 'denyoom'], keys: 'OW update',
+  arity: 4, flags: ['write', 'denyoom'], keys: 'OW update', quickArgc: usualQuickArgc,
   since: '2.0.0', summary: 'Sets the string value and the time to live of a key.', syntax: 'SETEX key seconds value',
   leavesValues: true,
   execute: (call) => setExpiring(call, 1000, 'setex'),
 });
 
 export const psetex = shardRow('psetex', {
-  arity: 4, flags: ['write', 'denyoom'], keys: 'OW update',
+  arity: 4, flags: ['write', 'denyoom'], keys: 'OW update', quickArgc: usualQuickArgc,
   since: '2.6.0', summary: 'Sets the string value and the time to live in milliseconds of a key.', syntax: 'PSETEX key milliseconds value',
   leavesValues: true,
   execute: (call) => setExpiring(call, 1, 'psetex'),

@@ -47,9 +47,14 @@ export interface ShardCommand extends RowBase {
   readonly sessionArgument?: (client: Client, request: RequestArguments) => Uint8Array;
   /**
    * The number of arguments, with the name, up to which the command is quick: it takes some few steps whatever the size of the
-   * value. Without it `usualQuickArgc` counts for fast commands and those of constant time.
+   * value, unless `weigh` says otherwise. Without it that is `usualQuickArgc` for commands with the flag `fast`, and 0 for others.
    */
   readonly quickArgc?: number;
+  /**
+   * Returns a bound on the work of a call in elements (shard/work-bound.ts), where options or the value can make a quick command long, or
+   * `extent` does not tell all. It changes nothing, and the arguments may be wrong.
+   */
+  readonly weigh?: (call: Call) => number;
   /** How much the command reads or removes of its one key's value, if its time goes with that. */
   readonly extent?: Extent;
   /** Whether the arguments are those of the client's queued commands (transactions/plan.ts). */

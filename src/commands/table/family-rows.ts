@@ -3,6 +3,7 @@ import { assert } from '../../base/assert.ts';
 import type { CommandGroup, Family, FamilyRow } from '../../families/family.ts';
 import { families } from '../../families/list.ts';
 import { loadCode } from '../../families/load.ts';
+import type { Call } from '../call/call.ts';
 import type { CommandRow, DoorCommand, ShardCommand } from './command.ts';
 import { familyOf } from './family.ts';
 
@@ -10,9 +11,12 @@ export const familyCommands: readonly CommandRow[] = families.flatMap((family) =
 
 function rowsOf(family: Family, { group, aclCategory, rows }: CommandGroup): CommandRow[] {
   const { shardRow, doorRow, containerRow } = familyOf(group, [aclCategory]);
-  const row = (name: string, { place, ...facts }: FamilyRow, handlerName: string): ShardCommand | DoorCommand => (place === 'door'
+  const row = (name: string, { place, isWeighed, ...facts }: FamilyRow, handlerName: string): ShardCommand | DoorCommand => (place === 'door'
     ? doorRow(name, { ...facts, isNotForScripts: true, execute: lazyHandler(family, 'doorHandlers', handlerName) })
-    : shardRow(name, { ...facts, ...(place && { place }), execute: lazyHandler(family, 'handlers', handlerName) }));
+    : shardRow(name, {
+      ...facts, ...(place && { place }), ...(isWeighed && { weigh: lazyHandler<Call, number>(family, 'weights', handlerName) }),
+      execute: lazyHandler(family, 'handlers', handlerName),
+    }));
   return Object.entries(rows).map(([name, { subcommands, ...facts }]) => (subcommands === undefined ? row(name, facts, name) : containerRow(name, {
     ...facts, acl: [aclCategory], opaque: true, subcommands: Object.entries(subcommands).map(([word, own]) => row(word, own, `${name}|${word}`)),
   })));

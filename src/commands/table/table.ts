@@ -91,7 +91,7 @@ function quickArgc(row: CommandRow): number {
   if ('isCarried' in row) return usualQuickArgc;
   if (!('place' in row) || row.place !== 'shard' || row.movesValue === true) return 0;
   if (row.quickArgc !== undefined) return row.quickArgc;
-  return row.text.complexity.startsWith('O(1)') || row.flags.includes('fast') ? usualQuickArgc : 0;
+  return row.flags.includes('fast') ? usualQuickArgc : 0;
 }
 
 function singleKey(row: CommandRow): number {

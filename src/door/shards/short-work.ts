@@ -2,25 +2,21 @@
  * Tells whether a part of a batch is known to be short, so that a door executes it itself. To wake a worker and be woken by it costs more than
  * some hundred quick commands.
  */
-import { contextDb, contextFlags, firstCommandOf, RequestFlag, requestWord, runWord, Trait } from '../../channel/records.ts';
-import { elementsToRead } from '../../commands/call/extent.ts';
-import { Extent } from '../../commands/call/extent-kinds.ts';
-import { CommandFlag } from '../../commands/table/command.ts';
-import { extentOf, flagsOf, quickArgcOf } from '../../commands/table/table.ts';
+import { commandArgc, commandId, contextDb, contextFlags, firstCommandOf, RequestFlag, requestWord, runWord, Trait } from '../../channel/records.ts';
 import type { Shard } from '../../shard/shard.ts';
+import { isPlain, plainArgcOf, WorkBound } from '../../shard/work-bound.ts';
 
-/** The most elements of values that a part may read. That takes about as long as a thousand quick commands. */
+/** The most work of a part, in elements (shard/work-bound.ts). That takes about as long as a thousand quick commands. */
 const elementsMax = 32_768;
-/** What an element counts as that may be removed. */
-const removedElement = 8;
 /** The free bytes that an effect log needs, since a door does not wait for the log thread. */
 const effectBytesMin = 4 * 1024 * 1024;
-/** The size of a string is not looked at beforehand. So after replies that have filled a ring, the worker has so many parts. */
+/** Replies that fill a ring have the door copy them twice. After such replies the worker has so many parts. */
 const partsAfterLargeReplies = 1000;
 
 export class ShortWork {
   /** By shard, the number of parts that are left to its worker whatever they are. */
   readonly #leftToWorker: Int32Array;
+  readonly #bound = new WorkBound();
 
   constructor(shardCount: number) {
     this.#leftToWorker = new Int32Array(shardCount);
@@ -41,27 +37,45 @@ export class ShortWork {
     if (!shard.hasRoomForEffects(effectBytesMin)) return false;
     const hasCold = shard.cold?.hasValues === true;
     if (hasCold && (traits & Trait.joint) !== 0) return false;
-    return (!hasCold && (traits & Trait.weighed) === 0) || isLight(shard, hasCold);
+    return (!hasCold && isAllPlain(shard)) || isLight(shard, this.#bound, hasCold);
   };
 }
 
-/** Whether the commands of the part read few elements, as far as their time goes with that, and nothing from disk. */
-function isLight({ call, cold, queue: { first: part } }: Shard, hasCold: boolean): boolean {
+/** Whether each command of the part takes a few steps, whatever its keys hold. Nothing is looked up for that. */
+function isAllPlain({ call, index, queue: { first: part } }: Shard): boolean {
+  const { i32 } = part;
+  const keyspace = call.keyspaceOfSlot(index);
+  keyspace.arena.refresh();
+  for (let runs = part.word(requestWord.runs), run = part.firstRun, plainDb = -1; runs > 0; runs--, run += i32[run + runWord.words]!) {
+    const db = contextDb(i32[run + runWord.context]!);
+    if (i32[run + runWord.shardCount] !== 0 || (db !== plainDb && !isPlain(keyspace, db))) return false;
+    plainDb = db;
+    for (let left = i32[run + runWord.commands]!, at = firstCommandOf(i32, run); left > 0; left--) {
+      const argc = commandArgc(i32[at]!);
+      if (argc > plainArgcOf[commandId(i32[at]!)]!) return false;
+      at += 2 + argc * 2;
+    }
+  }
+  return true;
+}
+
+/** Whether the commands of the part do little work in all, and read nothing from disk. */
+function isLight(shard: Shard, bound: WorkBound, hasCold: boolean): boolean {
+  const { call, cold, queue: { first: part } } = shard;
   const { i32, u8, bytesOffset } = part;
   let elements = 0;
+  shard.readClock();
+  bound.begin();
   for (let runs = part.word(requestWord.runs), run = part.firstRun; runs > 0 && elements <= elementsMax; runs--, run += i32[run + runWord.words]!) {
     const context = i32[run + runWord.context]!;
     if ((contextFlags(context) & RequestFlag.fetch) !== 0) continue;
     call.db = contextDb(context);
     call.hold(i32, run + runWord.shards, i32[run + runWord.shardCount]!);
     for (const { arena } of call.heldKeyspaces()) arena.refresh();
-    for (let left = i32[run + runWord.commands]!, at = firstCommandOf(i32, run); left > 0; left--) {
+    for (let left = i32[run + runWord.commands]!, at = firstCommandOf(i32, run); left > 0 && elements <= elementsMax; left--) {
       at = call.load(i32, at, u8, bytesOffset + i32[run + runWord.base]!);
-      const extent = extentOf[call.id]!;
       if (hasCold) elements += cold!.weigh((contextFlags(context) & RequestFlag.prefetched) !== 0);
-      if (extent === Extent.unknown || call.argc <= quickArgcOf[call.id]!) continue;
-      const removes = (flagsOf[call.id]! & CommandFlag.write) !== 0 && extent !== Extent.bytes;
-      elements += elementsToRead(call, extent) * (removes ? removedElement : 1);
+      elements += bound.of(call);
     }
   }
   call.hold(i32, 0, 0);

@@ -8,6 +8,7 @@ import { numincrby, nummultby, numpowby, strappend, toggle } from './commands/sc
 import { merge, mset, set } from './commands/set.ts';
 import { guarded } from './commands/target.ts';
 import { Documents } from './documents.ts';
+import { weights } from './weights.ts';
 
 const handlers = {
   set, mset, merge, get, mget, del, forget: del, clear, type, resp, toggle, numincrby, nummultby, numpowby, strappend, strlen,
@@ -16,5 +17,6 @@ const handlers = {
 
 export const code: FamilyCode = {
   handlers: Object.fromEntries(Object.entries(handlers).map(([name, handler]) => [`json.${name}`, guarded(handler)])),
+  weights,
   kinds: { 'ReJSON-RL': (keyspace) => new Documents(keyspace) },
 };

@@ -3,8 +3,8 @@ import { Extent } from '../../commands/call/extent-kinds.ts';
 import { allKeys, keysBeforeTimeout } from '../../commands/table/key-specs.ts';
 import type { Family, FamilyRow } from '../family.ts';
 
-/** A path may select all of a document, so the size of that decides whether a command is short. */
-const ofDocument = { since: '1.0.0', complexity: 'O(N) where N is the size of what the path visits', extent: Extent.bytes } as const;
+/** A path may select all of a document, so the size of that and the kind of path decide whether a command is short (weights.ts). */
+const ofDocument = { since: '1.0.0', complexity: 'O(N) where N is the size of what the path visits', extent: Extent.bytes, isWeighed: true } as const;
 const reads = { ...ofDocument, flags: ['readonly'], keys: 'RO access' } as const;
 const changes = { ...ofDocument, flags: ['write'], keys: 'RW access update' } as const;
 const adds = { ...changes, flags: ['write', 'denyoom'] } as const;

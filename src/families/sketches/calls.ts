@@ -22,6 +22,13 @@ export function indexOfWord(call: Call, first: number, lowerCaseWord: Uint8Array
   return 0;
 }
 
+/** Returns the bytes of every `step`th argument behind the key. */
+export function itemBytes(call: Call, step: number): number {
+  let bytes = 0;
+  for (let i = 2; i < call.argc; i += step) bytes += call.length(i);
+  return bytes;
+}
+
 export function failArity(call: Call): void {
   call.fail(wrongArity(call.latin1(0).toLowerCase()));
 }

@@ -10,9 +10,11 @@ import { TDigestKind } from './t-digest/t-digest-codec.ts';
 import { tDigestHandlers } from './t-digest/t-digest-handlers.ts';
 import { TopKKind } from './top-k/top-k-codec.ts';
 import { topKHandlers } from './top-k/top-k-handlers.ts';
+import { weights } from './weights.ts';
 
 export const code: FamilyCode = {
   handlers: { ...bloomHandlers, ...cuckooHandlers, ...countMinHandlers, ...topKHandlers, ...tDigestHandlers },
+  weights,
   kinds: {
     'MBbloom--': ({ arena }) => new BloomKind(arena),
     MBbloomCF: ({ arena }) => new CuckooKind(arena),

@@ -1,4 +1,6 @@
 /** The error texts of the sketches. As in Redis, many have no prefix. */
+export const tooCostly = 'ERR too much work for one command with a sketch of this shape, use fewer or shorter items';
+
 export const filter = {
   notFound: 'ERR not found',
   exists: 'ERR item exists',

@@ -4,14 +4,18 @@ import type { FamilyRow } from '../family.ts';
 
 type Rows = Readonly<Record<string, FamilyRow>>;
 
-/** Commands with up to so many arguments take about as long as a SET. Those that may go through a whole sketch say `movesValue`. */
+/**
+ * Commands with up to so many arguments take about as long as a SET, if the sketch has a usual shape (weights.ts).
+ * Those that may go through a whole sketch say `movesValue`.
+ */
 const quickArgc = 32;
 const creates = { flags: ['write', 'denyoom', 'fast'], keys: 'RW insert', movesValue: true } as const;
 const writes = { flags: ['write', 'denyoom'], keys: 'RW access update' } as const;
-const adds = { ...writes, quickArgc } as const;
+const adds = { ...writes, quickArgc, isWeighed: true } as const;
 const removes = { flags: ['write', 'fast'], keys: 'RW access delete', movesValue: true } as const;
 const merges = { flags: ['write', 'denyoom', 'movablekeys'], keys: [...oneKey('RW access update'), ...countedKeys('RO access', 2)] } as const;
 const looksUp = { flags: ['readonly', 'fast'], keys: 'RO access' } as const;
+const probes = { ...looksUp, isWeighed: true } as const;
 const dumps = { ...looksUp, movesValue: true } as const;
 const estimates = { flags: ['readonly'], keys: 'RO access' } as const;
 
@@ -34,11 +38,11 @@ export const bloomRows: Rows = {
     complexity: 'O(N × H) with N items and H hashes in all layers',
   },
   'bf.exists': {
-    ...looksUp, arity: 3, since: '1.0.0', summary: 'Tells whether a Bloom filter may have an item.',
+    ...probes, arity: 3, since: '1.0.0', summary: 'Tells whether a Bloom filter may have an item.',
     syntax: 'BF.EXISTS key item', complexity: 'O(H) with H hashes in all layers',
   },
   'bf.mexists': {
-    ...looksUp, arity: -3, since: '1.0.0', summary: 'Tells for each item whether a Bloom filter may have it.',
+    ...probes, arity: -3, since: '1.0.0', summary: 'Tells for each item whether a Bloom filter may have it.',
     syntax: 'BF.MEXISTS key item [item ...]', complexity: 'O(N × H) with N items and H hashes in all layers',
   },
   'bf.card': {
@@ -46,11 +50,11 @@ export const bloomRows: Rows = {
     syntax: 'BF.CARD key',
   },
   'bf.info': {
-    ...looksUp, arity: -2, since: '1.0.0', summary: 'Returns the capacity, size and counts of a Bloom filter.',
+    ...looksUp, quickArgc: 0, arity: -2, since: '1.0.0', summary: 'Returns the capacity, size and counts of a Bloom filter.',
     syntax: 'BF.INFO key [CAPACITY | SIZE | FILTERS | ITEMS | EXPANSION]', complexity: 'O(L) with L layers',
   },
   'bf.debug': {
-    ...looksUp, arity: 2, since: '1.0.0', summary: 'Describes each layer of a Bloom filter.',
+    ...looksUp, quickArgc: 0, arity: 2, since: '1.0.0', summary: 'Describes each layer of a Bloom filter.',
     syntax: 'BF.DEBUG key', complexity: 'O(L) with L layers',
   },
   'bf.scandump': {
@@ -85,15 +89,15 @@ export const cuckooRows: Rows = {
     syntax: 'CF.INSERTNX key [CAPACITY capacity] [NOCREATE] ITEMS item [item ...]', complexity: 'O(N × L) with N items and L layers',
   },
   'cf.exists': {
-    ...looksUp, arity: 3, since: '1.0.0', summary: 'Tells whether a Cuckoo filter may have an item.',
+    ...probes, arity: 3, since: '1.0.0', summary: 'Tells whether a Cuckoo filter may have an item.',
     syntax: 'CF.EXISTS key item', complexity: 'O(L) with L layers',
   },
   'cf.mexists': {
-    ...looksUp, arity: -3, since: '1.0.0', summary: 'Tells for each item whether a Cuckoo filter may have it.',
+    ...probes, arity: -3, since: '1.0.0', summary: 'Tells for each item whether a Cuckoo filter may have it.',
     syntax: 'CF.MEXISTS key item [item ...]', complexity: 'O(N × L) with N items and L layers',
   },
   'cf.count': {
-    ...looksUp, arity: 3, since: '1.0.0', summary: 'Estimates how often a Cuckoo filter has an item.',
+    ...probes, arity: 3, since: '1.0.0', summary: 'Estimates how often a Cuckoo filter has an item.',
     syntax: 'CF.COUNT key item', complexity: 'O(L) with L layers',
   },
   'cf.del': {
@@ -105,7 +109,7 @@ export const cuckooRows: Rows = {
     syntax: 'CF.COMPACT key', complexity: 'O(B) with B bytes',
   },
   'cf.info': {
-    ...looksUp, arity: 2, since: '1.0.0', summary: 'Returns the size and counts of a Cuckoo filter.',
+    ...looksUp, quickArgc: 0, arity: 2, since: '1.0.0', summary: 'Returns the size and counts of a Cuckoo filter.',
     syntax: 'CF.INFO key', complexity: 'O(L) with L layers',
   },
   'cf.debug': {
@@ -136,7 +140,7 @@ export const countMinRows: Rows = {
     syntax: 'CMS.INCRBY key item increment [item increment ...]', complexity: 'O(N × D) with N items and depth D',
   },
   'cms.query': {
-    ...estimates, quickArgc, arity: -3, since: '2.0.0', summary: 'Estimates the counts of items in a count-min sketch.',
+    ...estimates, quickArgc, isWeighed: true, arity: -3, since: '2.0.0', summary: 'Estimates the counts of items in a count-min sketch.',
     syntax: 'CMS.QUERY key item [item ...]', complexity: 'O(N × D) with N items and depth D',
   },
   'cms.merge': {

@@ -124,7 +124,7 @@ export abstract class SketchKind implements ValueKind {
 
   freeBlock(row: number): void {
     const { f64 } = this.arena;
-    if (f64[row + Row.address] !== 0) this.arena.free(f64[row + Row.address]!, Purpose.value);
+    if (f64[row + Row.address] !== 0) this.arena.free(f64[row + Row.address]!, Purpose.flat);
     f64[row + Row.address] = f64[row + Row.bytes] = 0;
   }
 
@@ -139,7 +139,7 @@ export abstract class SketchKind implements ValueKind {
       if (freed >= budget) return false;
       this.removeLastRow(entry);
     }
-    this.arena.free(root, Purpose.value);
+    this.arena.free(root, Purpose.flat);
     setValueAddress(this.arena, entry, 0);
     return true;
   }
@@ -189,7 +189,7 @@ export abstract class SketchKind implements ValueKind {
 
   /** Gives a row without a block a copy of `bytes`. Throws ArenaFullError. */
   storeBlock(row: number, bytes: Uint8Array): void {
-    const address = this.arena.alloc(bytes.length, Purpose.value);
+    const address = this.arena.alloc(bytes.length, Purpose.flat);
     const { f64, u8 } = this.arena;
     copyBytes(u8, address * 8, bytes, 0, bytes.length);
     f64[row + Row.address] = address;
@@ -204,14 +204,14 @@ export abstract class SketchKind implements ValueKind {
     const { arena } = this;
     const root = valueAddress(arena, entry);
     if (this.#rootBytes(rowCount) <= arena.capacityBytes(root)) return;
-    const grown = arena.alloc(this.#rootBytes(rowCount), Purpose.value);
+    const grown = arena.alloc(this.#rootBytes(rowCount), Purpose.flat);
     copyAligned(arena.u8, grown * 8, arena.u8, root * 8, this.#rootBytes(this.rowCount(entry)));
-    arena.free(root, Purpose.value);
+    arena.free(root, Purpose.flat);
     setValueAddress(arena, entry, grown);
   }
 
   #allocZeroed(bytes: number): number {
-    const address = this.arena.alloc(bytes, Purpose.value);
+    const address = this.arena.alloc(bytes, Purpose.flat);
     this.arena.f64.fill(0, address, address + Math.ceil(bytes / 8));
     return address;
   }

@@ -9,6 +9,7 @@ import { get, info, range } from './read.ts';
 import { createRule, deleteRule } from './rule-commands.ts';
 import { SeriesStore } from './store.ts';
 import { endEffects } from './transaction.ts';
+import { weights } from './weights.ts';
 import { add, decrby, del, incrby, madd } from './write.ts';
 
 const handlers: Record<string, Handler> = {
@@ -20,6 +21,7 @@ const handlers: Record<string, Handler> = {
 
 export const code: FamilyCode = {
   handlers: Object.fromEntries(Object.entries(handlers).map(([name, handler]) => [name, (call: Call) => execute(call, handler)])),
+  weights,
   kinds: { 'TSDB-TYPE': (keyspace) => new SeriesStore(keyspace) },
   prepareRename: (call, entry) => execute(call, () => prepareRename(call, entry)),
 };

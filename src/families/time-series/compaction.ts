@@ -61,7 +61,7 @@ export function compactRemoval(call: Call, series: Series, from: number, to: num
 }
 
 /** Returns a view that belongs to that of the series, so that a sample within the open bucket allocates nothing. */
-function firstRuleOf(series: Series): Rule {
+export function firstRuleOf(series: Series): Rule {
   if (!views.has(series)) views.set(series, new Rule(series.arena, 0));
   const rule = views.get(series)!;
   rule.address = series.firstRule;

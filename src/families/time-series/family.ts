@@ -9,12 +9,13 @@ const buckets = '[COUNT count] [ALIGN align] [AGGREGATION aggregators bucket-dur
 const labels = '[WITHLABELS | SELECTED_LABELS label [label ...]]';
 const argumentTypes = { 'retention': 'integer', 'bucket-duration': 'integer', 'min': 'double', 'max': 'double', 'max-value-diff': 'double' };
 const write = { flags: ['write', 'denyoom'], keys: 'RW update', argumentTypes } as const;
+const adds = { ...write, linkedKeys: 'uses', quickArgc: 32, isWeighed: true } as const;
 const read = { flags: ['readonly'], keys: 'RO access', argumentTypes, linkedKeys: 'uses' } as const;
 const query = { flags: ['readonly'], place: 'every-shard', argumentTypes, tips: ['request_policy:all_shards'] } as const;
 const twoKeys = [...oneKey('RW update'), ...oneKey('RW update', 2)];
 
 const increment = (name: string, summary: string): FamilyRow => ({
-  ...write, arity: -3, linkedKeys: 'uses', since: '1.0.0', summary, syntax: `${name} key value [TIMESTAMP timestamp] ${settings} ${ignoreAndLabels}`,
+  ...adds, arity: -3, since: '1.0.0', summary, syntax: `${name} key value [TIMESTAMP timestamp] ${settings} ${ignoreAndLabels}`,
 });
 const range = (name: string, order: string): FamilyRow => ({
   ...read, arity: -4, since: '1.0.0', summary: `Returns the samples of a time series in a range, ${order} first.`,
@@ -28,7 +29,7 @@ const ranges = (name: string, order: string): FamilyRow => ({
 
 const rows: Record<string, FamilyRow> = {
   'ts.add': {
-    ...write, arity: -4, linkedKeys: 'uses', since: '1.0.0', summary: 'Adds a sample to a time series; creates the key if need be.',
+    ...adds, arity: -4, since: '1.0.0', summary: 'Adds a sample to a time series; creates the key if need be.',
     syntax: `TS.ADD key timestamp value ${settings} [ON_DUPLICATE policy] ${ignoreAndLabels}`,
   },
   'ts.alter': {
@@ -38,7 +39,7 @@ const rows: Record<string, FamilyRow> = {
   'ts.create': { ...write, arity: -2, since: '1.0.0', summary: 'Creates a time series.', syntax: `TS.CREATE key ${settings} ${ignoreAndLabels}` },
   'ts.createrule': {
     ...write, arity: -6, keys: twoKeys, linkedKeys: 'creates', since: '1.0.0', summary: 'Has the buckets of one time series aggregated into another.',
-    syntax: 'TS.CREATERULE source destination AGGREGATION aggregator bucket-duration [align]', quickArgc: 0,
+    syntax: 'TS.CREATERULE source destination AGGREGATION aggregator bucket-duration [align]',
   },
   'ts.decrby': increment('TS.DECRBY', 'Adds a sample whose value is that of the newest less a number.'),
   'ts.del': {
@@ -48,15 +49,15 @@ const rows: Record<string, FamilyRow> = {
   'ts.deleterule': {
     arity: 3, flags: ['write'], keys: twoKeys, since: '1.0.0', summary: 'Removes a compaction rule.', syntax: 'TS.DELETERULE source destination',
   },
-  'ts.get': { ...read, arity: -2, since: '1.0.0', summary: 'Returns the newest sample of a time series.', syntax: 'TS.GET key [LATEST]' },
+  'ts.get': { ...read, arity: -2, quickArgc: 2, since: '1.0.0', summary: 'Returns the newest sample of a time series.', syntax: 'TS.GET key [LATEST]' },
   'ts.incrby': increment('TS.INCRBY', 'Adds a sample whose value is that of the newest plus a number.'),
   'ts.info': {
     ...read, arity: -2, since: '1.0.0', summary: 'Returns the settings, labels, rules and size of a time series.', syntax: 'TS.INFO key [DEBUG]',
     complexity: 'O(N) with N chunks',
   },
   'ts.madd': {
-    ...write, arity: -4, keys: allKeys('RW update', 3), linkedKeys: 'uses', since: '1.0.0', summary: 'Adds samples to time series that exist.',
-    syntax: 'TS.MADD key timestamp value [key timestamp value ...]', complexity: 'O(N) with N samples', quickArgc: 32,
+    ...adds, arity: -4, keys: allKeys('RW update', 3), since: '1.0.0', summary: 'Adds samples to time series that exist.',
+    syntax: 'TS.MADD key timestamp value [key timestamp value ...]', complexity: 'O(N) with N samples',
   },
   'ts.mget': {
     ...query, arity: -3, readsAnyKey: true, since: '1.0.0', summary: 'Returns the newest sample of each time series whose labels match.',

@@ -19,7 +19,7 @@ const rows: Record<string, FamilyRow> = {
     since: '8.0.0', summary: 'Returns the number of components that the vectors of a vector set have.', syntax: 'VDIM key',
   },
   vemb: {
-    arity: -3, flags: ['readonly', 'fast'], keys: 'RO access',
+    arity: -3, flags: ['readonly', 'fast'], keys: 'RO access', quickArgc: 0,
     since: '8.0.0', summary: 'Returns the vector of an element, as exactly as the vector set keeps it.', syntax: 'VEMB key element [RAW]',
     complexity: 'O(N) with N components of the vector',
   },
@@ -32,11 +32,11 @@ const rows: Record<string, FamilyRow> = {
     since: '8.0.0', summary: 'Tells how a vector set is made.', syntax: 'VINFO key',
   },
   vismember: {
-    arity: 3, flags: ['readonly'], keys: 'RO access',
+    arity: 3, flags: ['readonly'], keys: 'RO access', quickArgc: 3,
     since: '8.2.0', summary: 'Tells whether a vector set has an element.', syntax: 'VISMEMBER key element',
   },
   vlinks: {
-    arity: -3, flags: ['readonly', 'fast'], keys: 'RO access',
+    arity: -3, flags: ['readonly', 'fast'], keys: 'RO access', quickArgc: 0,
     since: '8.0.0', summary: 'Returns the elements to which an element is linked, layer by layer from the highest.', syntax: 'VLINKS key element [WITHSCORES]',
   },
   vrandmember: {

@@ -251,6 +251,12 @@ export class Streams implements ValueKind {
     return this.#tree.first(head * 2 + HeadWord.nodes, this.#nodeCursor) ? this.#nodeCursor.ref : 0;
   }
 
+  /** Returns the number of nodes that begin at an id or before it. */
+  nodeCountUpTo(head: number, id: StreamId): number {
+    this.#order.probe.copy(id);
+    return this.#tree.upperBoundOfProbe(head * 2 + HeadWord.nodes, id.ms, this.#nodeCursor);
+  }
+
   /** Returns the node behind another one, or 0. */
   nodeAfter(head: number, node: number): number {
     this.#order.probe.load(this.arena.i32, node * 2);

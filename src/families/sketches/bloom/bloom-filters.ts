@@ -103,6 +103,23 @@ export class BloomFilters extends SketchKind {
     return (this.get(entry, Filter.options) & Option.nonScaling) === 0;
   }
 
+  /** Returns a bound on the steps of one item (limits.ts). */
+  lookUpSteps(entry: number): number {
+    let hashes = 0;
+    for (let i = this.rowCount(entry) - 1; i >= 0; i--) hashes += this.arena.f64[this.row(entry, i) + Layer.hashes]!;
+    return 2 * this.rowCount(entry) + (hashes >> 2);
+  }
+
+  /** Returns about how many bytes of new layers so many further items take. */
+  growthBytes(entry: number, items: number): number {
+    const { f64 } = this.arena;
+    const newest = this.lastRow(entry);
+    const expansion = this.get(entry, Filter.expansion);
+    const lacking = items - (f64[newest + Layer.capacity]! - f64[newest + Layer.items]!);
+    if (lacking <= 0 || !this.isScaling(entry)) return 0;
+    return (Math.max(lacking, f64[newest + Layer.capacity]!) * expansion * f64[newest + Layer.bitsPerItem]!) / 8;
+  }
+
   has(entry: number, bytes: Uint8Array, offset: number, length: number): boolean {
     this.#hash(entry, bytes, offset, length);
     return this.#isInLayers(entry, this.rowCount(entry));

@@ -9,7 +9,7 @@ import { directiveValue, type Handler } from '../../family-code.ts';
 import { doubleAt, failArity, indexOfWord, replyInfo, replyItemError } from '../calls.ts';
 import * as errors from '../errors.ts';
 import { beginsItems, headerCursor, logAdded, logHeader, parseHeader, pieceAfter, replyChunk, storePiece, targetOfPiece } from '../filters.ts';
-import { maxBytes, maxCapacity, maxExpansion } from '../limits.ts';
+import { maxBytes, maxCapacity, maxExpansion, maxSteps, mayTake } from '../limits.ts';
 import { Outcome } from '../outcome.ts';
 import { SketchKeys } from '../sketch-keys.ts';
 import { headerOf, shapeOfHeader } from './bloom-codec.ts';
@@ -32,6 +32,8 @@ const [expansionWord, nonScalingWord] = [wordBytes('expansion'), wordBytes('nons
 const maxErrorRate = 0.25;
 /** The bytes that BF.INFO adds to the bits for a filter and for each layer: those of Redis's structures. */
 const [filterOverhead, layerOverhead] = [32, 64];
+/** Each attempt to grow makes an object of each layer. */
+const stepsToDescribeLayer = 16;
 const infoFields = new Map([
   ['capacity', 'Capacity'], ['size', 'Size'], ['filters', 'Number of filters'], ['items', 'Number of items inserted'], ['expansion', 'Expansion rate'],
 ]);
@@ -89,6 +91,7 @@ function exists(call: Call): void {
 
 function mexists(call: Call): void {
   const entry = keys.ofType(call, call.findForRead(1));
+  if (entry !== 0 && !mayTake(call, (call.argc - 2) * keys.kind(call).lookUpSteps(entry))) return;
   call.reply.array(call.argc - 2);
   for (let i = 2; i < call.argc; i++) replyExists(call, entry, i);
 }
@@ -202,7 +205,7 @@ function createAndReply(call: Call, shape: BloomShape): void {
 
 /**
  * Adds the items from argument `first` on to the filter, which may be new, and logs them. They end at the first that finds the
- * filter full. Fills `outcomes`, or returns false after an error reply.
+ * filter full, or no steps left. Fills `outcomes`, or returns false after an error reply.
  */
 function addItems(call: Call, first: number, request?: Wanted): boolean {
   const found = keys.findForWrite(call);
@@ -216,10 +219,11 @@ function addItems(call: Call, first: number, request?: Wanted): boolean {
     logHeader(call, 'BF.LOADCHUNK', headerOf(filters.shape(entry)));
   }
   empty(outcomes);
-  for (let i = first; i < call.argc; i++) {
-    const outcome = addItem(call, filters, entry, i);
+  for (let i = first, steps = 0; i < call.argc; i++) {
+    const outcome = steps > 0 && steps > maxSteps(call) ? Outcome.tooCostly : addItem(call, filters, entry, i);
     outcomes.push(outcome);
-    if (outcome === Outcome.full) break;
+    if (outcome === Outcome.full || outcome === Outcome.tooCostly || i + 1 === call.argc) break;
+    steps += filters.lookUpSteps(entry) + (outcome === Outcome.cannotGrow ? filters.rowCount(entry) * stepsToDescribeLayer : 0);
   }
   logAdded(call, 'BF.INSERT', first, outcomes);
   if (found === 0) call.effects.endTransaction();
@@ -233,7 +237,7 @@ function addItem(call: Call, filters: BloomFilters, entry: number, i: number): n
 }
 
 function errorOf(outcome: number): string {
-  return outcome === Outcome.full ? errors.bloom.full : errors.bloom.cannotGrow;
+  return outcome === Outcome.full ? errors.bloom.full : outcome === Outcome.tooCostly ? errors.tooCostly : errors.bloom.cannotGrow;
 }
 
 function replyOutcomes(call: Call): void {

@@ -4,9 +4,9 @@ import type { Call } from '../../../commands/call/call.ts';
 import { changeMark } from '../../../keyspace/change-mark.ts';
 import { wordBytes } from '../../../protocol/ascii.ts';
 import type { Handler } from '../../family-code.ts';
-import { doubleAt, failArity, indexOfWord, logArguments, logValue, replyInfo, replyItemError } from '../calls.ts';
+import { doubleAt, failArity, indexOfWord, itemBytes, logArguments, logValue, replyInfo, replyItemError } from '../calls.ts';
 import * as errors from '../errors.ts';
-import { maxDepth } from '../limits.ts';
+import { maxDepth, mayTake } from '../limits.ts';
 import { SketchKeys } from '../sketch-keys.ts';
 import { counterBytes, type CountMinSketches, maxCount, mergeCounters, Sketch } from './count-min-sketches.ts';
 
@@ -44,6 +44,7 @@ function incrBy(call: Call): void {
     if (!(call.int(i) >= 0)) return call.fail(call.int(i) < 0 ? errors.countMin.negative : errors.countMin.increment);
   }
   const sketches = keys.kind(call);
+  if (!mayTake(call, sketches.steps(entry, call.argc / 2 - 1, itemBytes(call, 2)))) return;
   changeMark.isSet = true;
   empty(estimates);
   for (let i = 2; i < call.argc; i += 2) {
@@ -64,6 +65,7 @@ function query(call: Call): void {
   const entry = keys.read(call);
   if (entry === 0) return;
   const sketches = keys.kind(call);
+  if (!mayTake(call, sketches.steps(entry, call.argc - 2, itemBytes(call, 1)))) return;
   call.reply.array(call.argc - 2);
   for (let i = 2; i < call.argc; i++) call.reply.integer(sketches.count(entry, call.bytes, call.offset(i), call.length(i), 0));
 }

@@ -4,6 +4,7 @@
  */
 import { uint32Range } from '../../../base/uint32-range.ts';
 import type { Arena } from '../../../memory/arena.ts';
+import { bytesPerStep } from '../limits.ts';
 import { murmurHash2 } from '../murmur-hash2.ts';
 import { firstField, Row, SketchKind } from '../sketch-kind.ts';
 
@@ -25,6 +26,11 @@ export class CountMinSketches extends SketchKind {
     this.addRow(entry, width * depth * counterBytes);
     this.set(entry, Sketch.width, width);
     this.set(entry, Sketch.depth, depth);
+  }
+
+  /** Returns the steps (limits.ts) of so many items with so many bytes in all. */
+  steps(entry: number, items: number, bytes: number): number {
+    return this.get(entry, Sketch.depth) * (items + Math.floor(bytes / bytesPerStep));
   }
 
   /** Adds `increment`, which may be 0, to the item's counters, but not to the total. Returns the item's estimate. */

@@ -42,6 +42,8 @@ export function layerBuckets({ layers, buckets, expansion }: CuckooShape): numbe
 }
 
 export class CuckooFilters extends SketchKind {
+  /** The steps (limits.ts) that additions have taken to move other items, since somebody has last set this to 0. */
+  movingSteps = 0;
   readonly #murmur = new MurmurHash64A(0);
   /** The current item: its fingerprint, and the lower 32 bits of its hash, which hold the number of its first bucket. */
   #print = 0;
@@ -90,6 +92,20 @@ export class CuckooFilters extends SketchKind {
     return this.arena.f64[row + Layer.buckets]!;
   }
 
+  /** Returns a bound on the steps that it takes to look for an item or a free slot. */
+  lookUpSteps(entry: number): number {
+    return this.rowCount(entry) * 2 * this.#bucketSteps(entry);
+  }
+
+  /** Returns a bound on the steps of an addition, without those of a new layer. */
+  additionSteps(entry: number): number {
+    return this.lookUpSteps(entry) + this.get(entry, Filter.maxIterations) * this.#bucketSteps(entry);
+  }
+
+  nextLayerBytes(entry: number): number {
+    return this.arena.f64[this.lastRow(entry) + Row.bytes]! * this.get(entry, Filter.expansion);
+  }
+
   /** Makes an item the current one, which the methods below are about. */
   select(entry: number, bytes: Uint8Array, offset: number, length: number): void {
     const murmur = this.#murmur;
@@ -121,7 +137,7 @@ export class CuckooFilters extends SketchKind {
     changeMark.isSet = true;
     const free = this.#findInNewest(entry, 0);
     if (free !== none) this.arena.u8[free] = this.#print;
-    else if (!this.#displace(this.lastRow(entry), this.get(entry, Filter.maxIterations))) return false;
+    else if (!this.#displace(this.lastRow(entry), this.get(entry, Filter.maxIterations), this.#bucketSteps(entry))) return false;
     this.increment(entry, Filter.items);
     return true;
   }
@@ -175,10 +191,11 @@ export class CuckooFilters extends SketchKind {
    * Puts the fingerprint in place of another, that one into its other bucket, and so on until one finds a free slot. If none has
    * after `maxIterations` steps, all are taken back and the result is false.
    */
-  #displace(row: number, maxIterations: number): boolean {
+  #displace(row: number, maxIterations: number, stepsPerMove: number): boolean {
     const { u8 } = this.arena;
     let [hash, print] = [this.#hash, this.#print];
     for (let step = 0; step < maxIterations; step++) {
+      this.movingSteps += stepsPerMove;
       print = exchange(u8, this.#bucket(row, hash) + (step % this.#bucketSize), print);
       hash = otherHash(hash, print);
       const free = this.#findInBucket(this.#bucket(row, hash), 0);
@@ -211,6 +228,10 @@ export class CuckooFilters extends SketchKind {
       if (u8[bucket + slot] === byte) return bucket + slot;
     }
     return none;
+  }
+
+  #bucketSteps(entry: number): number {
+    return 1 + (this.get(entry, Filter.bucketSize) >> 2);
   }
 
   /** Returns the offset of a hash's bucket. A layer has at most 2^32 of them. */

@@ -8,7 +8,7 @@ import { directiveValue, type Handler } from '../../family-code.ts';
 import { failArity, indexOfWord, logArguments, replyInfo, replyItemError } from '../calls.ts';
 import * as errors from '../errors.ts';
 import { beginsItems, headerCursor, logAdded, logHeader, parseHeader, pieceAfter, replyChunk, storePiece, targetOfPiece } from '../filters.ts';
-import { isRepeated, maxBytes, maxCapacity, maxExpansion } from '../limits.ts';
+import { isRepeated, maxBytes, maxCapacity, maxExpansion, maxSteps, mayTake } from '../limits.ts';
 import { Outcome } from '../outcome.ts';
 import { SketchKeys } from '../sketch-keys.ts';
 import { headerOf, shapeOfHeader } from './cuckoo-codec.ts';
@@ -74,6 +74,7 @@ function insert(call: Call, isUnique: boolean): void {
   for (let i = 0; i < outcomes.length; i++) {
     const outcome = outcomes[i]!;
     if (outcome === Outcome.cannotGrow) replyItemError(call, errors.cuckoo.cannotGrow);
+    else if (outcome === Outcome.tooCostly) replyItemError(call, errors.tooCostly);
     else if (reply.resp === 3 && !isUnique) reply.boolean(outcome === Outcome.added);
     else reply.integer(outcome === Outcome.full ? -1 : outcome);
   }
@@ -86,6 +87,7 @@ function exists(call: Call): void {
 
 function mexists(call: Call): void {
   const entry = keys.ofType(call, call.findForRead(1));
+  if (entry !== 0 && !mayTake(call, (call.argc - 2) * keys.kind(call).lookUpSteps(entry))) return;
   call.reply.array(call.argc - 2);
   for (let i = 2; i < call.argc; i++) call.reply.boolean(entry !== 0 && select(call, entry, i).has(entry));
 }
@@ -195,7 +197,10 @@ function createAndReply(call: Call, shape: CuckooShape): void {
   call.reply.ok();
 }
 
-/** Adds the items from argument `first` on to the filter, which may be new, and logs them. Fills `outcomes`, or returns false after an error reply. */
+/**
+ * Adds the items from argument `first` on to the filter, which may be new, and logs them. They end at the first that finds no steps left. Fills
+ * `outcomes`, or returns false after an error reply.
+ */
 function addItems(call: Call, first: number, request: Wanted): boolean {
   const found = keys.findForWrite(call);
   if (found === wrongTypeEntry) return false;
@@ -210,7 +215,11 @@ function addItems(call: Call, first: number, request: Wanted): boolean {
     logHeader(call, 'CF.LOADCHUNK', headerOf(filters.shape(entry)));
   }
   empty(outcomes);
-  for (let i = first; i < call.argc; i++) outcomes.push(addItem(call, entry, i, request.isUnique));
+  filters.movingSteps = 0;
+  for (let i = first, steps = 0; i < call.argc && outcomes.at(-1) !== Outcome.tooCostly; i++) {
+    outcomes.push(i > first && steps + filters.movingSteps > maxSteps(call) ? Outcome.tooCostly : addItem(call, entry, i, request.isUnique));
+    steps += filters.lookUpSteps(entry);
+  }
   logAdded(call, 'CF.INSERT', first, outcomes);
   if (found === 0) call.effects.endTransaction();
   return true;

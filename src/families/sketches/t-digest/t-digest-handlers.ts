@@ -6,6 +6,7 @@ import { wordBytes } from '../../../protocol/ascii.ts';
 import type { Handler } from '../../family-code.ts';
 import { doubleAt, failArity, indexOfWord, logArguments, logValue, replyInfo } from '../calls.ts';
 import * as errors from '../errors.ts';
+import { mayTake } from '../limits.ts';
 import { SketchKeys } from '../sketch-keys.ts';
 import type { Distribution } from './distribution.ts';
 import { capacityOf, centroidBytes, Digest, type TDigests } from './t-digests.ts';
@@ -31,6 +32,8 @@ const [compressionWord, overrideWord] = [wordBytes('compression'), wordBytes('ov
 const defaultCompression = 100;
 /** The bytes that TDIGEST.INFO adds to those of the centroids: those of Redis's structure. */
 const overheadBytes = 80;
+/** The means and weights that an estimate passes in a step (limits.ts). */
+const numbersPerStep = 8;
 
 const ofRanks = { argument: 'rank', parse: (call: Call, i: number) => call.int(i), check: (rank: number) => (rank < 0 ? errors.tDigest.rank : undefined) };
 
@@ -153,6 +156,7 @@ function query({ argument, parse = doubleAt, check, givesIntegers, estimate }: Q
       if (error !== undefined) return call.fail(error);
     }
     const distribution = keys.kind(call).distribution(entry);
+    if (call.argc > 3 && !mayTake(call, ((call.argc - 2) * distribution.centroids.length) / numbersPerStep)) return;
     call.reply.array(call.argc - 2);
     for (let i = 2; i < call.argc; i++) {
       if (givesIntegers) call.reply.integer(estimate(distribution, parse(call, i)));

@@ -6,17 +6,19 @@ import { assureRoomForArguments } from '../../../commands/call/collection.ts';
 import { changeMark } from '../../../keyspace/change-mark.ts';
 import { wordBytes } from '../../../protocol/ascii.ts';
 import type { Handler } from '../../family-code.ts';
-import { doubleAt, failArity, logArguments, replyItemError } from '../calls.ts';
+import { doubleAt, failArity, itemBytes, logArguments, replyItemError } from '../calls.ts';
 import * as errors from '../errors.ts';
-import { maxDepth } from '../limits.ts';
+import { maxDepth, maxSteps, mayTake } from '../limits.ts';
 import { SketchKeys } from '../sketch-keys.ts';
 import { cellBytes, Item, type TopKShape, type TopKSketches } from './top-k-sketches.ts';
 
 const keys = new SketchKeys<TopKSketches>('TopK-TYPE', errors.topK);
 const withCountWord = wordBytes('withcount');
 const maxIncrement = 100_000;
+/** An item is looked for among all that are listed, and TOPK.LIST sorts them. Files and primaries may have sketches that list more. */
+const maxListed = 1_000_000;
 /** The size of a row of the heap. */
-const itemBytes = (Item.count + 1) * 8;
+const rowBytes = (Item.count + 1) * 8;
 const expelled: (Uint8Array | undefined)[] = [];
 
 export const topKHandlers: Record<string, Handler> = {
@@ -31,7 +33,8 @@ function reserve(call: Call): void {
   const shape = call.argc === 3 ? { k, width: 8, depth: 7, decay: 0.9 } : { k, width: call.int(3), depth: call.int(4), decay: doubleAt(call, 5) };
   const error = checkShape(shape);
   if (error !== undefined) return call.fail(error);
-  if (keys.create(call, shape.width * shape.depth * cellBytes + k * itemBytes, (sketches, entry) => sketches.create(entry, shape)) === 0) return;
+  if (k > maxListed && call.nowMs !== 0) return call.fail(errors.topK.tooLarge);
+  if (keys.create(call, shape.width * shape.depth * cellBytes + k * rowBytes, (sketches, entry) => sketches.create(entry, shape)) === 0) return;
   logArguments(call, 'TOPK.RESERVE');
   call.reply.ok();
 }
@@ -41,7 +44,10 @@ function incrBy(call: Call): void {
   else add(call, 'TOPK.INCRBY', 2);
 }
 
-/** Counts items, each with an increment behind it if `step` is 2. A bad increment ends the command, and the items before it count. */
+/**
+ * Counts items, each with an increment behind it if `step` is 2. A bad increment ends the command, and so does an item for which too few steps
+ * are left. The items before it count.
+ */
 function add(call: Call, name: string, step: number): void {
   const entry = keys.write(call);
   if (entry === 0) return;
@@ -49,9 +55,17 @@ function add(call: Call, name: string, step: number): void {
   const sketches = keys.kind(call);
   empty(expelled);
   let end = 2;
+  let stepsLeft = maxSteps(call);
+  let error: string = errors.topK.increment;
+  sketches.decaySteps = 0;
   for (; end < call.argc; end += step) {
     const increment = step === 1 ? 1 : call.int(end + 1);
     if (!(increment >= 0 && increment <= maxIncrement)) break;
+    stepsLeft -= sketches.listSteps(entry, 1) + sketches.cellSteps(entry, 1, call.length(end));
+    if (sketches.decaySteps + sketches.maxDecaySteps(entry, increment) > stepsLeft) {
+      error = errors.tooCostly;
+      break;
+    }
     changeMark.isSet = true;
     expelled.push(sketches.add(entry, call.bytes, call.offset(end), call.length(end), increment));
   }
@@ -61,13 +75,13 @@ function add(call: Call, name: string, step: number): void {
     if (item === undefined) call.reply.nil();
     else call.reply.bulk(item, 0, item.length);
   }
-  if (end < call.argc) replyItemError(call, errors.topK.increment);
+  if (end < call.argc) replyItemError(call, error);
   empty(expelled);
 }
 
 function query(call: Call): void {
   const entry = keys.read(call);
-  if (entry === 0) return;
+  if (entry === 0 || !mayTake(call, keys.kind(call).listSteps(entry, call.argc - 2))) return;
   call.reply.array(call.argc - 2);
   for (let i = 2; i < call.argc; i++) call.reply.boolean(keys.kind(call).isListed(entry, call.bytes, call.offset(i), call.length(i)));
 }
@@ -75,8 +89,10 @@ function query(call: Call): void {
 function count(call: Call): void {
   const entry = keys.read(call);
   if (entry === 0) return;
+  const sketches = keys.kind(call);
+  if (!mayTake(call, sketches.listSteps(entry, call.argc - 2) + sketches.cellSteps(entry, call.argc - 2, itemBytes(call, 1)))) return;
   call.reply.array(call.argc - 2);
-  for (let i = 2; i < call.argc; i++) call.reply.integer(keys.kind(call).count(entry, call.bytes, call.offset(i), call.length(i)));
+  for (let i = 2; i < call.argc; i++) call.reply.integer(sketches.count(entry, call.bytes, call.offset(i), call.length(i)));
 }
 
 function list(call: Call): void {

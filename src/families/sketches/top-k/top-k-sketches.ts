@@ -9,6 +9,7 @@
 import { copyOf } from '../../../base/copy-bytes.ts';
 import { uint32Range } from '../../../base/uint32-range.ts';
 import type { Arena } from '../../../memory/arena.ts';
+import { bytesPerStep } from '../limits.ts';
 import { murmurHash2 } from '../murmur-hash2.ts';
 import { firstField, firstRowField, Row, SketchKind } from '../sketch-kind.ts';
 
@@ -26,8 +27,15 @@ export interface TopKShape {
 export const cellBytes = 8;
 const printSeed = 1919;
 const maxCount = uint32Range - 1;
+/** The steps (limits.ts) of a random draw, and the listed items that take a step to look through. */
+const [stepsPerDraw, listedPerStep] = [8, 2];
+/** No increment lowers a count whose chance to decay is below e to the minus this. */
+const leastChanceLog = 32;
 
 export class TopKSketches extends SketchKind {
+  /** The steps that additions have taken to wear counts down, since somebody has last set this to 0. */
+  decaySteps = 0;
+
   constructor(arena: Arena) {
     super(arena, Sketch, Item);
   }
@@ -48,6 +56,22 @@ export class TopKSketches extends SketchKind {
   /** Returns the rows of the heap. */
   heap(entry: number): number[] {
     return this.rows(entry).slice(1);
+  }
+
+  /** Returns the steps that it takes to look for so many items in the list. */
+  listSteps(entry: number, items: number): number {
+    return (items * this.rowCount(entry)) / listedPerStep;
+  }
+
+  /** Returns the steps that it takes to find the cells of so many items with so many bytes in all. */
+  cellSteps(entry: number, items: number, bytes: number): number {
+    return this.get(entry, Sketch.depth) * (items + Math.floor(bytes / bytesPerStep));
+  }
+
+  /** Returns a bound on what one item adds to `decaySteps`. */
+  maxDecaySteps(entry: number, increment: number): number {
+    const decays = Math.min(increment, leastChanceLog / Math.abs(Math.log(this.get(entry, Sketch.decay))));
+    return this.get(entry, Sketch.depth) * decays * stepsPerDraw;
   }
 
   isListed(entry: number, bytes: Uint8Array, offset: number, length: number): boolean {
@@ -115,6 +139,7 @@ export class TopKSketches extends SketchKind {
   #unitsUntilDecay(entry: number, count: number, units: number): number {
     const probability = this.get(entry, Sketch.decay) ** count;
     const draw = this.#random(entry);
+    this.decaySteps += stepsPerDraw;
     return draw >= probability * units ? units + 1 : 1 + Math.floor(Math.log1p(-draw) / Math.log1p(-probability));
   }
 

@@ -1,9 +1,12 @@
 /** Tests what a door executes itself, and what it leaves to a shard's worker. */
 import { describe, expect, it } from 'vitest';
+import { Setting } from '../../../../src/channel/control.ts';
 import { firstCommandOf } from '../../../../src/channel/records.ts';
 import { elementsToRead } from '../../../../src/commands/call/extent.ts';
-import { extentOf } from '../../../../src/commands/table/table.ts';
+import { extentOf, fullNames } from '../../../../src/commands/table/table.ts';
 import { doorAsStreamReader, StreamLog } from '../../../../src/effects/stream-log.ts';
+import { familyDirectives } from '../../../../src/families/list.ts';
+import { plainArgcOf } from '../../../../src/shard/work-bound.ts';
 import { ShardRig } from '../../shard/shard-rig.ts';
 import { DoorRig } from '../door-rig.ts';
 
@@ -66,6 +69,87 @@ describe('a door', () => {
     expect(clients[1]!.received).toBe('');
     clients[0]!.send(...pipeline);
     expect(clients[1]!.received).toBe('$-1\r\n'.repeat(64));
+  });
+});
+
+const times = (count: number, make: (i: number) => string): string[] => Array.from({ length: count }, (_, i) => make(i));
+
+async function rigWith(lines: readonly string[]): Promise<DoorRig> {
+  const rig = new DoorRig(1, { doorsExecute: true });
+  for (const [i, directive] of familyDirectives.entries()) {
+    if (directive.kind === 'integer' || directive.kind === 'real') rig.control.settings[Setting.familyDirectives + i] = directive.usual;
+  }
+  const client = rig.connect();
+  client.send(...lines, 'PING');
+  while (!client.received.endsWith('+PONG\r\n')) await rig.drain();
+  expect(client.received).not.toMatch(/^-/m);
+  return rig;
+}
+
+describe('the bound on work', () => {
+  const fields = times(5000, (i) => `f${i}`).join(' ');
+  const stream = times(6000, (i) => `XADD k ${i + 1}-0 f v`);
+  const series = ['TS.CREATE k', 'TS.CREATE d', 'TS.CREATERULE k d AGGREGATION avg 100000',
+    ...times(8, (i) => `TS.MADD ${times(1000, (j) => `k ${i * 1000 + j + 1} ${Math.sqrt(j)}`).join(' ')}`)];
+  const document = `JSON.SET k $ '{"a":["b","c"]}'`;
+  const large = 'v'.repeat(50_000);
+
+  it.each<[string, readonly string[], readonly string[], readonly string[]]>([
+    ['JSON paths', [document], ['JSON.GET k $.a[*]', 'JSON.GET k $.a $.b', 'JSON.SET k $.a[0] 1'],
+      [`JSON.GET k '$.a[?(@=~"b")]'`, 'JSON.TYPE k $..*', 'JSON.GET k $.a[0,0]', 'JSON.SET k $.a[*] 1', 'JSON.GET k INDENT x $']],
+    ['trimming', [...stream, 'XGROUP CREATE k g 0'], ['XADD k * f v', 'XADD k MAXLEN ~ 6000 * f v', 'XADD k MINID 150 * f v', 'XAUTOCLAIM k g c 0 0'],
+      ['XADD k ACKED MAXLEN 0 * f v', 'XADD k MINID = 5900 ACKED * f v', 'XAUTOCLAIM k g c 0 0 COUNT 100000', 'XGROUP DELCONSUMER k g c']],
+    ['a large string', ['SETRANGE k 20000000 x', 'SET small 1', `SADD s ${fields}`],
+      ['GET small', 'MGET small small', 'SRANDMEMBER s', 'STRLEN k', 'GETBIT k 5', 'EXPIRE k 100'], ['DIGEST k', 'DELEX k IFDEQ 0000000000000000']],
+    ['large elements', [`HSET k ${times(600, (i) => `f${i} ${i}`).join(' ')}`, ...times(2, (i) => `HSET k f${i} ${large}`), 'HSET small a 1'],
+      ['HSET k a 1', 'HLEN k', 'HGETALL small'], ['HKEYS k']],
+    ['sketches', ['CMS.INITBYDIM k 1 60000', 'CMS.INITBYDIM c 100 5', 'CF.RESERVE cf 100 MAXITERATIONS 60000', 'BF.RESERVE bf 0.01 10 EXPANSION 30000'],
+      ['CMS.INCRBY c a 1', 'BF.ADD new a', 'BF.INSERT new ITEMS a', 'CF.ADD other a', 'CF.EXISTS cf a', 'BF.EXISTS bf a'],
+      ['CMS.QUERY k a', 'CF.ADD cf a', 'BF.ADD bf a', 'BF.INSERT third CAPACITY 1000 ITEMS a']],
+    ['time series', series, ['TS.ADD k 20001 1', 'TS.INCRBY k 1 TIMESTAMP 20002', 'TS.GET k'], ['TS.ADD k 5 1 ON_DUPLICATE LAST']],
+  ])('knows %s', async (_, before, short, long) => {
+    const rig = await rigWith(before);
+    for (const line of [...short, ...long]) expect([line, await executes(rig, line)]).toEqual([line, short.includes(line)]);
+  });
+
+  it('counts the entries that a pipeline of XADD may trim', async () => {
+    const rig = await rigWith(stream);
+    expect(await executes(rig, ...times(30, () => 'XADD k MAXLEN 6000 * f v'))).toBe(true);
+    expect(await executes(rig, ...times(30, () => 'XADD k MAXLEN 0 * f v'))).toBe(false);
+  });
+
+  it('counts the fields whose time is over', async () => {
+    const rig = await rigWith([`HSET k stays 1 ${fields.replaceAll(' ', ' 1 ')} 1`, `HPEXPIRE k 5000 FIELDS 5000 ${fields}`]);
+    expect(await executes(rig, 'HLEN k')).toBe(true);
+    rig.nowMs += 6000;
+    expect([await executes(rig, 'GET other'), await executes(rig, 'HLEN k'), await executes(rig, 'HLEN k')]).toEqual([true, false, true]);
+  });
+
+  it('looks into transactions', async () => {
+    const rig = await rigWith(['CMS.INITBYDIM k 1 60000']);
+    expect(await executes(rig, 'MULTI', 'SET a 1', 'XADD s * f v', 'EXEC')).toBe(true);
+    expect(await executes(rig, 'MULTI', 'SET a 1', 'CMS.QUERY k a', 'EXEC')).toBe(false);
+  });
+
+  it('lets a large string be replaced and deleted, which only returns its pages, and forgets it then', async () => {
+    const rig = await rigWith(['SETRANGE a 20000000 x', 'SETRANGE b 20000000 x']);
+    const { arena } = rig.node.keyspaces[0]!;
+    expect([await executes(rig, 'SET a 1'), arena.hasLargeValues, await executes(rig, 'DEL b'), arena.hasLargeValues]).toEqual([true, true, true, false]);
+  });
+
+  // A command belongs here only if neither an option nor the number of elements in its value can make it long. Else its row needs `weigh`.
+  it('takes these commands for a few steps without looking at them', () => {
+    expect(fullNames.filter((_, id) => plainArgcOf[id]! > 0).map((name) => name.toLowerCase()).toSorted()).toEqual(`
+      arcount ardel arget arinsert arlen armget armset arnext arseek arset bf.card bitfield_ro bless|clear bless|get bless|set blpop brpop
+      bzpopmax bzpopmin cf.debug cms.info decr decrby del delex delifeq digest exists expire expireat expiretime geoadd geodist geohash geopos
+      get getbit getdel getex getset hdel hexists hexpire hexpireat hexpiretime hget hgetdel hgetex hincrby hincrbyfloat hlen hmget hmset
+      hpersist hpexpire hpexpireat hpexpiretime hpttl hset hsetex hsetnx hstrlen httl incr incrby incrbyfloat increx llen lpop lpush lpushx mget
+      mset msetex msetnx persist pexpire pexpireat pexpiretime pfadd phget phmget phmset phpathexists phset psetex pttl publish rpop rpush rpushx
+      sadd saddex scard set setex setnx sexpire sexpireat sexpiretime sismember smismember smove spersist spexpire spexpireat spexpiretime spop
+      spttl spublish srandmember srem strlen sttl tdigest.info tdigest.max tdigest.min topk.info touch ts.get ttl type unlink vcard vdim vgetattr
+      vinfo vismember vsetattr watch xack xclaim xdel xidmprecord xlen xnack xsetid zadd zcard zcount zincrby zlexcount zmscore zpopmax zpopmin
+      zrank zrem zrevrank zscore
+    `.trim().split(/\s+/));
   });
 });
 

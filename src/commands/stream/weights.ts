@@ -1,0 +1,58 @@
+/** Bounds on the work of those quick commands of streams that options or the stream can make long (`weigh` of their rows). */
+import { ValueType } from '../../keyspace/entry.ts';
+import { wordBytes } from '../../protocol/ascii.ts';
+import { StreamId } from '../../structures/stream-id.ts';
+import type { Call } from '../call/call.ts';
+import { copiedBytesPerElement, onDisk, peekValue, removedElement } from '../call/extent.ts';
+import { isCharacter, parseId } from './stream-ids.ts';
+
+const [maxlenWord, minidWord, countWord] = [wordBytes('maxlen'), wordBytes('minid'), wordBytes('count')];
+const [delrefWord, ackedWord] = [wordBytes('delref'), wordBytes('acked')];
+const [star, tilde, equals] = [0x2a, 0x7e, 0x3d];
+/** Entries go with their whole node, so several count as one element. */
+const entriesPerElement = 4;
+const minId = new StreamId();
+
+/** Bounds XADD by what it may trim. A field that is spelled like an option only makes the bound larger. */
+export function weighAdd(call: Call): number {
+  let excess = 0;
+  let asksGroups = false;
+  for (let i = 2; i < call.argc - 3 && !(i === 2 && isCharacter(call, i, star)); i++) {
+    if (call.is(i, maxlenWord) || call.is(i, minidWord)) excess = Math.max(excess, excessOf(call, i));
+    else asksGroups ||= call.is(i, delrefWord) || call.is(i, ackedWord);
+  }
+  return asksGroups && excess > 0 ? excess * elementsOfGroups(call) : excess / entriesPerElement;
+}
+
+/** Bounds XDELEX and XACKDEL, which may ask each group about each id. */
+export function weighRemoval(call: Call): number {
+  return call.argc * elementsOfGroups(call);
+}
+
+/** Bounds XAUTOCLAIM, which looks at `attemptsPerEntry` pending entries for each that it may return. */
+export function weighClaim(call: Call, defaultCount: number, attemptsPerEntry: number): number {
+  let count = 0;
+  for (let i = 6; i < call.argc - 1; i++) if (call.is(i, countWord) && call.int(i + 1) > count) count = call.int(i + 1);
+  const largestBytes = call.keyspaceOf(1).arena.largestElementBytes;
+  return (count || defaultCount) * (attemptsPerEntry * removedElement + largestBytes / copiedBytesPerElement);
+}
+
+/** Returns about how many entries lie before the threshold behind argument `i`. */
+function excessOf(call: Call, i: number): number {
+  const entry = peekValue(call, 1, ValueType.stream);
+  if (entry === 0 || entry === onDisk) return entry === 0 ? 0 : Infinity;
+  const { streams, limits } = call.keyspaceOf(1);
+  const at = isCharacter(call, i + 1, tilde) || isCharacter(call, i + 1, equals) ? i + 2 : i + 1;
+  const length = streams.length(entry);
+  if (call.is(i, maxlenWord)) return call.int(at) >= 0 ? length - call.int(at) : 0;
+  if (!parseId(call, at, minId)) return 0;
+  return Math.min(length, streams.nodeCountUpTo(streams.headOf(entry), minId) * (limits.streamNodeMaxEntries || length) || 0);
+}
+
+/** Returns what it takes to remove an entry and to ask all groups about it. */
+function elementsOfGroups(call: Call): number {
+  const entry = peekValue(call, 1, ValueType.stream);
+  if (entry === 0 || entry === onDisk) return entry === 0 ? 0 : Infinity;
+  const { streams } = call.keyspaceOf(1);
+  return removedElement * (1 + streams.groups.count(streams.headOf(entry)));
+}

@@ -1,0 +1,48 @@
+/**
+ * Bounds the work of a JSON command by the size of its document and arguments (`weigh` of rows). That holds for paths that visit and select no
+ * value twice. Filters, unions and `..` have no such bound, nor has a write to many matches, or a layout.
+ */
+import type { Call } from '../../commands/call/call.ts';
+import { bytesPerElement, elementsToRead } from '../../commands/call/extent.ts';
+import { Extent } from '../../commands/call/extent-kinds.ts';
+import type { Weigh } from '../family-code.ts';
+import { json } from './family.ts';
+
+const [dollar, dot, question, comma, star, colon] = Buffer.from('$.?,*:');
+/** JSON.ARRINDEX may read its value again for each element. So many bytes of it take as long as the element. */
+const comparedBytes = 32;
+
+const special: Record<string, Weigh> = {
+  'json.get': weighGet,
+  'json.arrindex': (call) => weighOnePath(call, true) * Math.ceil(call.length(3) / comparedBytes),
+};
+
+export const weights: Record<string, Weigh> = Object.fromEntries(Object.entries(json.commands[0]!.rows).map(([name, { flags }]) => {
+  const mayMatchMany = flags.includes('readonly');
+  return [name, special[name] ?? ((call: Call) => weighOnePath(call, mayMatchMany))];
+}));
+
+function weighOnePath(call: Call, mayMatchMany: boolean): number {
+  if (call.argc > 2 && !isLinear(call, 2, mayMatchMany)) return Infinity;
+  return elementsToRead(call, Extent.bytes) + call.spanBytes / bytesPerElement;
+}
+
+/** Of several arguments, those that do not begin like a path may be options. */
+function weighGet(call: Call): number {
+  for (let i = 2; i < call.argc && call.argc > 3; i++) {
+    const first = call.bytes[call.offset(i)];
+    if ((first !== dollar && first !== dot) || !isLinear(call, i, true)) return Infinity;
+  }
+  return weighOnePath(call, true) * Math.max(1, call.argc - 2);
+}
+
+/** Judges the path in argument `i` without parsing it. Signs within names only make it seem worse than it is. */
+function isLinear(call: Call, i: number, mayMatchMany: boolean): boolean {
+  const { bytes } = call;
+  for (let at = call.offset(i), end = at + call.length(i), before = 0; at < end; before = bytes[at++]!) {
+    const byte = bytes[at];
+    if (byte === question || byte === comma || (byte === dot && before === dot)) return false;
+    if (!mayMatchMany && (byte === star || byte === colon)) return false;
+  }
+  return true;
+}

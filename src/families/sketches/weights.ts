@@ -1,0 +1,54 @@
+/** Bounds the work of the sketches' quick commands by the shape of the sketch (`weigh` of rows). */
+import type { Call } from '../../commands/call/call.ts';
+import { onDisk, peekValue } from '../../commands/call/extent.ts';
+import { wordBytes } from '../../protocol/ascii.ts';
+import { directiveValue, typeNamed, type Weigh } from '../family-code.ts';
+import type { BloomFilters } from './bloom/bloom-filters.ts';
+import { itemBytes } from './calls.ts';
+import type { CountMinSketches } from './count-min/count-min-sketches.ts';
+import type { CuckooFilters } from './cuckoo/cuckoo-filters.ts';
+import { Digest, type TDigests } from './t-digest/t-digests.ts';
+
+/** A new layer is cleared. That is rare, so it counts for less than it takes, but for enough that no door clears gigabytes. */
+const clearedBytesPerElement = 8192;
+/** The centroids are sorted once in many additions. */
+const centroidsPerElement = 32;
+/** More items than a door adds at once. */
+const itemsAtOnce = 32_768;
+const [itemsWord, noCreateWord] = [wordBytes('items'), wordBytes('nocreate')];
+const [bloomCapacity, cuckooCapacity] = [directiveValue('bf-initial-size'), directiveValue('cf-initial-size')];
+
+const bloomLookUp = weighing<BloomFilters>('MBbloom--', (call, filters, entry) => itemsOf(call) * filters.lookUpSteps(entry));
+const bloomAdd = weighing<BloomFilters>('MBbloom--', (call, filters, entry) =>
+  itemsOf(call) * filters.lookUpSteps(entry) + filters.growthBytes(entry, itemsAtOnce) / clearedBytesPerElement, bloomCapacity);
+const cuckooLookUp = weighing<CuckooFilters>('MBbloomCF', (call, filters, entry) => itemsOf(call) * filters.lookUpSteps(entry));
+const cuckooAdd = weighing<CuckooFilters>('MBbloomCF', (call, filters, entry) =>
+  itemsOf(call) * filters.additionSteps(entry) + filters.nextLayerBytes(entry) / clearedBytesPerElement, cuckooCapacity);
+const countMin = weighing<CountMinSketches>('CMSk-TYPE', (call, sketches, entry) => sketches.steps(entry, itemsOf(call), itemBytes(call, 1)));
+
+export const weights: Record<string, Weigh> = {
+  'bf.add': bloomAdd, 'bf.madd': bloomAdd, 'bf.insert': withoutOptions(bloomAdd), 'bf.exists': bloomLookUp, 'bf.mexists': bloomLookUp,
+  'cf.add': cuckooAdd, 'cf.addnx': cuckooAdd, 'cf.insert': withoutOptions(cuckooAdd), 'cf.insertnx': withoutOptions(cuckooAdd),
+  'cf.exists': cuckooLookUp, 'cf.mexists': cuckooLookUp, 'cf.count': cuckooLookUp,
+  'cms.incrby': countMin, 'cms.query': countMin,
+  'tdigest.add': weighing<TDigests>('TDIS-TYPE', (call, digests, entry) => itemsOf(call) + digests.get(entry, Digest.count) / centroidsPerElement),
+};
+
+/** `capacityOfNew` tells the size of the filter that the command creates where there is none. */
+function weighing<Kind>(typeName: string, weigh: (call: Call, kind: Kind, entry: number) => number, capacityOfNew?: (call: Call) => number): Weigh {
+  const type = typeNamed(typeName);
+  return (call) => {
+    const entry = peekValue(call, 1, type);
+    if (entry === onDisk) return Infinity;
+    return Math.ceil(entry === 0 ? (capacityOfNew?.(call) ?? 0) / 64 : weigh(call, call.keyspaceOf(1).kindOfType(type) as Kind, entry));
+  };
+}
+
+/** The options of an INSERT may ask for a filter of any size, and the key may be gone by the time it is executed. */
+function withoutOptions(weigh: Weigh): Weigh {
+  return (call) => (call.is(call.is(2, noCreateWord) ? 3 : 2, itemsWord) ? weigh(call) : Infinity);
+}
+
+function itemsOf(call: Call): number {
+  return call.argc - 2;
+}

@@ -1,0 +1,113 @@
+/**
+ * Bounds the work of commands before they are executed, in elements: about what it takes to read one small element of a collection.
+ *
+ * A row says what its command does with small elements: a few steps (`quickArgc`), or as much as its `extent` or `weigh` tells. Two things can
+ * make any command long, and are counted here: the bytes of large strings and elements, and fields whose time is over, which go when a command
+ * meets their key. A shard knows whether it has either, so keys are looked up only where it does.
+ */
+import type { Call } from '../commands/call/call.ts';
+import { copiedBytesPerElement, elementsToRead, removedElement } from '../commands/call/extent.ts';
+import { Extent } from '../commands/call/extent-kinds.ts';
+import { CommandFlag, type CommandRow, type ShardCommand } from '../commands/table/command.ts';
+import { findKeys, KeyList } from '../commands/table/keys.ts';
+import { execId, extentOf, flagsOf, quickArgcOf, rows, singleKeyOf } from '../commands/table/table.ts';
+import { fieldExpiryFlag, isCold, typeOf, ValueType } from '../keyspace/entry.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
+import { Request } from '../protocol/request.ts';
+
+/** The bytes that commands may copy at worst before their keys are looked up to know better. */
+const unseenBytesMax = 16 * 2 ** 20;
+/** The most commands of a quick script (scripting/quick-script.ts). */
+const commandsOfScript = 30;
+/** Fields that expire within this time may be over when the command is executed. */
+const soonMs = 100;
+/** The number of blocks up to which a collection is measured. */
+const measuredBlocks = 64;
+const never = 0xffff;
+
+const weighOf = rows.map((row) => ('weigh' in row ? row.weigh : undefined));
+/** The number of arguments from which on each command may copy or compare what is stored. */
+const copiesFromArgcOf = Uint16Array.from(rows, copiesFromArgc);
+/** The number of arguments up to which each command takes a few steps on a plain shard. */
+export const plainArgcOf: Uint8Array = quickArgcOf.map((argc, id) => (weighOf[id] === undefined && id !== execId ? argc : 0));
+
+/** Whether the quick commands of a database take a few steps, whatever their keys are. */
+export function isPlain(keyspace: Keyspace, db: number): boolean {
+  return !keyspace.arena.hasLargeValues && keyspace.expiringFieldsCount(db) === 0;
+}
+
+export class WorkBound {
+  readonly #request = new Request();
+  readonly #keys = new KeyList();
+  #unseenBytes = 0;
+
+  /** Begins commands that are executed together. */
+  begin(): void {
+    this.#unseenBytes = 0;
+  }
+
+  /** Returns the bound for the command that the call points at, which is quick or has an extent. Nothing changes. */
+  readonly of = (call: Call): number => {
+    const { id } = call;
+    if (id === execId) return call.sumOverParts(this.of);
+    const extent = extentOf[id]!;
+    const weigh = weighOf[id];
+    if (weigh !== undefined) return weigh(call);
+    if (extent === Extent.unknown || call.argc <= quickArgcOf[id]!) return this.#ofKeys(call, Math.max(1, call.argc - 2));
+    const elements = elementsToRead(call, extent);
+    const removes = (flagsOf[id]! & CommandFlag.write) !== 0 && extent !== Extent.bytes;
+    const copies = extent >= Extent.script ? commandsOfScript + elements : extent === Extent.value || extent === Extent.range ? elements : 0;
+    return elements === Infinity ? Infinity : elements * (removes ? removedElement : 1) + this.#ofKeys(call, copies);
+  };
+
+  /** Returns what the values of a command's keys add to its work, if it reads up to `count` strings or elements. */
+  #ofKeys(call: Call, count: number): number {
+    const { id } = call;
+    const held = call.heldKeyspaces();
+    let largestBytes = 0;
+    let hasExpiring = false;
+    for (let i = 0; i < held.length; i++) {
+      const { arena } = held[i]!;
+      largestBytes = Math.max(largestBytes, arena.largestElementBytes, arena.largestFlatBytes);
+      hasExpiring ||= held[i]!.expiringFieldsCount(call.db) > 0;
+    }
+    let copies = call.argc >= copiesFromArgcOf[id]! ? count : 0;
+    if (this.#unseenBytes + copies * largestBytes <= unseenBytesMax) {
+      this.#unseenBytes += copies * largestBytes;
+      copies = 0;
+    }
+    if (copies === 0 && !hasExpiring) return 0;
+    if (singleKeyOf[id] !== 0) return ofKey(call, singleKeyOf[id]!, copies);
+    call.showRequest(this.#request);
+    if ((rows[id] as ShardCommand).readsOtherKeys?.(this.#request, call.control.scripts) === true) return Infinity;
+    if (!findKeys(this.#request, this.#keys)) return 0;
+    let elements = 0;
+    for (let i = 0; i < this.#keys.length; i++) elements += ofKey(call, this.#keys.at(i), extentOf[id] === Extent.unknown ? Math.min(copies, 1) : copies);
+    return elements;
+  }
+}
+
+function ofKey(call: Call, i: number, copies: number): number {
+  const keyspace = call.keyspaceOf(i);
+  const { arena } = keyspace;
+  const entry = keyspace.find(call.db, call.slotOf(i), call.bytes, call.offset(i), call.length(i));
+  if (entry === 0 || isCold(arena, entry)) return 0;
+  const due = (arena.i32[entry * 2]! & fieldExpiryFlag) === 0 ? 0 : keyspace.expiringKindOf(entry).dueCount(entry, call.nowMs + soonMs);
+  return due * removedElement + (copies === 0 ? 0 : (copies * elementBytesMax(keyspace, entry)) / copiedBytesPerElement);
+}
+
+/** Returns a bound on the bytes of a string, or of any element of a collection. It may be 0 for those that fit a page. */
+function elementBytesMax(keyspace: Keyspace, entry: number): number {
+  if (typeOf(keyspace.arena, entry) === ValueType.string) return keyspace.entryBytes(entry);
+  const largestBytes = keyspace.arena.largestElementBytes;
+  return largestBytes === 0 || keyspace.kindOf(entry).blockCount(entry) > measuredBlocks ? largestBytes : Math.min(largestBytes, keyspace.entryBytes(entry));
+}
+
+/** Commands copy nothing that is stored if they only add, ask for a size or a presence, or read single bits. SET copies only with an option. */
+function copiesFromArgc(row: CommandRow): number {
+  if ('extent' in row) return 0;
+  if (row.keyUses !== undefined) return Math.abs(row.arity) + 1;
+  const accesses = row.keys.some(({ flags }) => flags.includes('access'));
+  const onlyAddsOrAsks = !accesses && (row.flags.includes('denyoom') || !row.flags.includes('write'));
+  return onlyAddsOrAsks || 'leavesValues' in row || row.acl.includes('bitmap') ? never : 0;
+}
