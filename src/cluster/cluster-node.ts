@@ -90,6 +90,7 @@ export class ClusterNode {
     linksOverLimit: 0, waitingBytes: () => 0, failedToSave() {}, perform: (output) => { if (output.do === 'log') this.#earlyLines.push(output); },
   };
   #isHeld: boolean;
+  #canVote = true;
   #isLoading = false;
   #handover = noHandover;
   /** The type of bus packets that are dropped for a test: -1 for none, -2 for all. With `closesLink` their link ends too. */
@@ -314,6 +315,7 @@ export class ClusterNode {
     this.#core.tick(this.#host.now());
     this.#settle();
     const failure = this.#keeper.tick(this.state);
+    this.#canVote = failure === undefined;
     if (failure !== undefined) this.#noteUnsaved(failure);
   }
 
@@ -382,7 +384,9 @@ export class ClusterNode {
   infoText(): string {
     const sentByType = this.#core.sentByType();
     const receivedByType = this.#core.receivedByType();
-    return clusterInfoText(this.#table, { sentByType, receivedByType, linksOverLimit: this.#bus.linksOverLimit }, this.forming, this.term?.inSyncIds);
+    const text = clusterInfoText(this.#table, { sentByType, receivedByType, linksOverLimit: this.#bus.linksOverLimit }, this.forming, this.term?.inSyncIds);
+    // Any other node ends when it cannot save.
+    return this.#settings.savesBestEffort ? `${text}cluster_can_vote:${Number(this.#canVote)}\r\n` : text;
   }
 
   links(): LinkView[] {

@@ -70,7 +70,7 @@ export class Member {
 
   /** The status of the primary, if that is another member and answers. */
   get primary(): Status | undefined {
-    const status = this.#formerPrimary();
+    const status = this.#unsavedPrimary() ?? this.#formerPrimary();
     return status !== undefined && isPrimary(status.role) ? status : undefined;
   }
 
@@ -275,6 +275,20 @@ export class Member {
     const roster = this.kept?.roster;
     const status = roster === undefined ? undefined : this.statusOf(roster.primary);
     return status?.kept?.roster.epoch === roster?.epoch ? status : undefined;
+  }
+
+  /**
+   * Returns the status of a primary whose election this member has failed to save. It may follow that one: a majority has stored its roster, so
+   * nobody is elected with the older one here.
+   */
+  #unsavedPrimary(): Status | undefined {
+    let newest: Status | undefined;
+    for (const name of this.kept?.roster.members ?? []) {
+      const status = this.statusOf(name);
+      const known = newest?.kept ?? this.kept!;
+      if (status?.role === 'leading' && status.kept !== undefined && status.kept.epoch >= known.epoch && status.kept.roster.epoch > known.roster.epoch) newest = status;
+    }
+    return newest;
   }
 
   #stepDown(): void {

@@ -35,6 +35,9 @@ export interface Holdings {
   readonly hasKeys: boolean;
   /** Whether its data is what its append-only files had at its start. */
   readonly isFromLog: boolean;
+  /** Whether its disk fails to take its votes, and its data. Earlier releases do not tell. */
+  readonly cannotVote?: boolean;
+  readonly cannotWrite?: boolean;
   /** On the primary, the bytes that each replica has not acknowledged. */
   readonly lags: Readonly<Record<string, number>>;
 }
@@ -82,6 +85,7 @@ type Check = (value: unknown) => boolean;
 const isText: Check = (value) => typeof value === 'string' && /^[!-~]{0,2000}( [!-~]{1,300})*$/.test(value);
 const isName: Check = (value) => typeof value === 'string' && /^(\[[\w:.%]+\]|[\w.-]+):\d{1,5}$/.test(value) && portOf(value) <= 0xffff;
 const isFlag: Check = (value) => typeof value === 'boolean';
+const isFlagOrAbsent: Check = (value) => value === undefined || isFlag(value);
 const isNumber: Check = Number.isSafeInteger;
 const listOf = (check: Check): Check => (value) => Array.isArray(value) && value.length <= 100 && value.every(check);
 const isObject = (value: unknown): value is Record<string, unknown> => typeof value === 'object' && value !== null;
@@ -97,7 +101,7 @@ const isKept = shaped<Kept>({
 
 const isStatus = shaped<Status>({
   name: isName, run: isText, serial: isNumber, list: listOf(isName), kept: (value) => value === undefined || isKept(value),
-  role: (value) => roles.includes(value as Role), hearsPrimary: isFlag, successor: isText,
+  role: (value) => roles.includes(value as Role), hearsPrimary: isFlag, successor: isText, cannotVote: isFlagOrAbsent, cannotWrite: isFlagOrAbsent,
   copyId: isText, isEligible: isFlag, offset: isNumber, hasKeys: isFlag, isFromLog: isFlag, lags: (value) => isObject(value) && Object.values(value).every(isNumber),
 });
 

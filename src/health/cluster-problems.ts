@@ -16,6 +16,9 @@ export function clusterProblems(info: Fields, nodes: string): Problem[] {
     info.get('cluster_state') !== 'ok'
       && problem('cluster-down', 'down', 'the cluster is down', `Clients get CLUSTERDOWN. ${causeOfOutage(members, unassignedCount)}`),
     unassignedCount > 0 && problem('slots-unassigned', 'error', `no node has ${slotsText(unassignedCount)}`, 'Commands for their keys fail.'),
+    info.get('cluster_can_vote') === '0' && {
+      ...problem('node-cannot-vote', 'warning', 'nodes.conf cannot be written, so this node cannot vote', 'Do not count on it in a failover. Its log says what fails.'), scope: 'node' as const,
+    },
     info.get('cluster_voting_witness') === ''
       && problem('witness-without-vote', 'warning', 'the witness does not vote, as when a member is no Tessera or a second witness', 'Its log names the node.'),
     ...members.map((member) => memberProblem(member, members)),

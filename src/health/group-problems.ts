@@ -17,9 +17,14 @@ function sizeProblem({ members }: GroupState): Problem | false {
   return members.length < memberCountMin && problem('group-too-small', 'warning', 'the group has too few members to survive a failure', 'It needs three: add one.');
 }
 
-function memberProblem({ address, role, condition, lagBytes }: GroupMember, { primary }: GroupState): Problem | false {
+function memberProblem({ address, role, condition, lagBytes, canVote, canWrite }: GroupMember, { primary }: GroupState): Problem | false {
   if (condition === 'unreachable') {
     return { ...problem('member-unreachable', 'warning', `the ${role} ${address} does not answer`, 'Start it again, or replace it.'), nodeId: address };
+  }
+  if (!canVote || !canWrite) {
+    const what = [!canVote && 'its votes', !canWrite && 'its data'].filter((part) => part !== false).join(' or ');
+    const detail = `Do not count on it in ${canVote ? 'a failover' : 'an election'} until its disk has room or is repaired. Its log says what fails.`;
+    return { ...problem(canWrite ? 'member-cannot-vote' : 'member-cannot-write', 'warning', `the ${role} ${address} cannot write ${what} to disk`, detail), nodeId: address };
   }
   // Without a primary there is nobody to be in sync with.
   if (condition !== 'not in sync' || primary === null) return false;

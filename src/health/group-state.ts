@@ -21,10 +21,13 @@ export interface GroupMember {
   /** `primary`, `replica` or `witness`. */
   readonly role: string;
   /** How it is, for people. A replica with `sync-eligible no` is `asynchronous`. */
-  readonly condition: 'leads' | 'in sync' | 'votes' | 'asynchronous' | 'not in sync' | 'unreachable';
+  readonly condition: 'leads' | 'in sync' | 'votes' | 'asynchronous' | 'not in sync' | 'cannot vote' | 'cannot write' | 'unreachable';
   readonly isReachable: boolean;
   /** Whether it has every acknowledged write, and so can be elected. */
   readonly isInSync: boolean;
+  /** False while its disk fails to take its votes, and its data. */
+  readonly canVote: boolean;
+  readonly canWrite: boolean;
   /** The bytes of the replication stream that it has not acknowledged; null if it does not follow the stream. */
   readonly lagBytes: number | null;
 }
@@ -37,6 +40,7 @@ export function groupStateOf(info: Fields): GroupState | undefined {
     name: text('name'), myself: text('myself'), state: text('state'), error: text('error'), epoch: Number(text('epoch')), primary: text('primary') || null,
     members: rowsNamed(info, /^member\d+$/).map((row) => ({
       address: row.get('address')!, role: row.get('role')!, condition: conditionOf(row, text('primary')),
+      canVote: row.get('can_vote') !== '0', canWrite: row.get('can_write') !== '0',
       isReachable: row.get('reachable') === '1', isInSync: row.get('in_sync') === '1', lagBytes: row.has('lag_bytes') ? Number(row.get('lag_bytes')) : null,
     })),
   };
@@ -44,6 +48,8 @@ export function groupStateOf(info: Fields): GroupState | undefined {
 
 function conditionOf(row: Fields, primary: string): GroupMember['condition'] {
   if (row.get('reachable') !== '1') return 'unreachable';
+  if (row.get('can_write') === '0') return 'cannot write';
+  if (row.get('can_vote') === '0') return 'cannot vote';
   if (row.get('role') === 'witness') return 'votes';
   if (row.get('address') === primary) return 'leads';
   // A replica that is listed, but does not follow the primary yet, may be about to give its data up for a full sync.

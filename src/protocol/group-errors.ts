@@ -58,6 +58,10 @@ export function notInSync(name: string): string {
   return `ERR ${name} is not in sync`;
 }
 
+export function cannotElect(name: string): string {
+  return `ERR ${name} cannot be elected, since members cannot write their votes to disk`;
+}
+
 export function cannotAdd(name: string, reason: string): string {
   return `ERR Can't add ${name}: ${reason}`;
 }

@@ -2,6 +2,8 @@
  * Two primaries with a replica each and a witness, all with `sync-replication yes`. A client counts up throughout, and never gets a number twice.
  * test/sim/sync.test.ts has the orders of events that real processes do not show at will.
  */
+import { mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { keySlot } from '../../src/base/crc16.ts';
@@ -113,6 +115,19 @@ test('CLUSTER FAILOVER and SHUTDOWN FAILOVER hand the shard over', async () => {
   await kill(replica);
   expect(await countUp()).toBe(primary);
   await start(replica);
+}, 120_000);
+
+test('a primary that cannot write to its disk hands the shard over', async () => {
+  const [primary, replica] = await settled();
+  const obstacle = join(primary.server.dir, 'dump.rdb');
+  rmSync(obstacle, { force: true });
+  mkdirSync(obstacle);
+  await say(primary, 'CONFIG', 'SET', 'save', '3600 1');
+  await say(primary, 'BGSAVE');
+  await until('the replica takes writes', async () => await countUp() === replica, patienceMs);
+  expect(primary.server.log).toContain('which cannot write to its disk');
+  await say(primary, 'CONFIG', 'SET', 'save', '');
+  rmSync(obstacle, { recursive: true });
 }, 120_000);
 
 test.runIf(isLong)('the replica of a destination has a slot that has moved whole', async () => {

@@ -24,7 +24,7 @@ function headLine({ name, isWell, primary, members, epoch }: GroupStatus): Part[
 }
 
 function rowOf({ address, role, condition, lagBytes, figures }: MemberStatus): StretchCell[] {
-  const style = condition === 'unreachable' ? 'red' : condition === 'not in sync' ? 'yellow' : 'green';
+  const style = ['unreachable', 'cannot vote', 'cannot write'].includes(condition) ? 'red' : condition === 'not in sync' ? 'yellow' : 'green';
   const lag = role === 'replica' && lagBytes !== null ? formatAmount(lagBytes) : '';
   const about: StretchCell[] = [condition === 'leads' ? ['bold', address] : address, role, [style, condition], lag];
   if (figures === null) return about;

@@ -44,8 +44,11 @@ export interface MemberView {
   readonly isReachable: boolean;
   /** Whether it has every acknowledged write, and so can be elected. */
   readonly isInSync: boolean;
-  /** False for a replica with `sync-eligible no`, which is never in sync. */
+  /** False for a replica with `sync-eligible no`, which is never in sync, and for one whose disk fails. */
   readonly isEligible?: boolean;
+  /** False while its disk fails to take its votes, and its data. */
+  readonly canVote?: boolean;
+  readonly canWrite?: boolean;
   /** The bytes of the primary's stream that it has not acknowledged; undefined if it does not follow the stream. */
   readonly lagBytes: number | undefined;
 }

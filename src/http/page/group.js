@@ -4,7 +4,7 @@ import { size } from './units.js';
 
 const roles = ['primary', 'replica', 'witness'];
 /** @type {Record<string, string>} */
-const levels = { 'unreachable': 'error', 'not in sync': 'warning' };
+const levels = { 'unreachable': 'error', 'cannot vote': 'error', 'cannot write': 'error', 'not in sync': 'warning' };
 
 /** @param {{ name: string, myself: string, epoch: number, members: any[] }} group */
 export function drawGroup({ name, myself, epoch, members }) {

@@ -13,9 +13,10 @@ export function groupFields({ source }: InfoContext): readonly Field[] {
     ['group_members', members.length],
     ['group_reachable_members', members.filter(({ isReachable }) => isReachable).length],
     ['group_in_sync_members', members.filter(({ isInSync }) => isInSync).length],
-    ...members.map(({ name: address, role, isReachable, isInSync, isEligible = role !== 'witness', lagBytes }, index): Field => [
+    ...members.map(({ name: address, role, isReachable, isInSync, isEligible = role !== 'witness', lagBytes, canVote, canWrite }, index): Field => [
       `member${index}`,
-      `address=${address},role=${role},reachable=${Number(isReachable)},eligible=${Number(isEligible)},in_sync=${Number(isInSync)}${lagBytes === undefined ? '' : `,lag_bytes=${lagBytes}`}`,
+      `address=${address},role=${role},reachable=${Number(isReachable)},eligible=${Number(isEligible)},in_sync=${Number(isInSync)}${lagBytes === undefined ? '' : `,lag_bytes=${lagBytes}`}` +
+        `${canVote === false ? ',can_vote=0' : ''}${canWrite === false ? ',can_write=0' : ''}`,
     ]),
   ];
 }

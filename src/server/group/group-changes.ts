@@ -64,10 +64,21 @@ export class GroupChanges {
       if (name === me) return undefined;
       if (name !== '' && !members.some((other) => other.name === name)) return errors.notMember(name);
       const successor = members.filter((other) => other.role === 'replica' && other.isInSync && other.isReachable && (name === '' || other.name === name))
-        .toSorted((one, other) => (one.lagBytes ?? Infinity) - (other.lagBytes ?? Infinity))[0];
+        .toSorted((one, other) => Number(hasGoodDisk(other)) - Number(hasGoodDisk(one)) || (one.lagBytes ?? Infinity) - (other.lagBytes ?? Infinity))[0];
       if (successor === undefined) return name === '' ? errors.noSuccessor : errors.notInSync(name);
+      if (successor.canVote === false || !canElect(members)) return errors.cannotElect(successor.name);
       return await this.#handTo(successor.name);
     });
+  }
+
+  /** Hands the role of a primary whose disk fails to a replica whose disk works, if one can be elected. Resolves with whether it has tried. */
+  async giveWay(): Promise<boolean> {
+    const { members } = this.#parts.group.view();
+    if (!canElect(members) || !members.some((other) => other.role === 'replica' && other.isInSync && other.isReachable && hasGoodDisk(other))) return false;
+    this.#host.logger.warning('This member cannot write to its disk, so another one is to lead');
+    const refusal = await this.handOver(undefined);
+    if (refusal !== undefined) this.#host.logger.warning(`The role of primary was not handed over: ${refusal.replace(/^\w+ /, '')}`);
+    return true;
   }
 
   async takeOver(): Promise<string | undefined> {
@@ -160,4 +171,12 @@ export class GroupChanges {
     while (!isMet() && clock.uptimeMs() < endMs) await delay(1);
     return isMet();
   }
+}
+
+function hasGoodDisk({ canVote, canWrite }: MemberView): boolean {
+  return canVote !== false && canWrite !== false;
+}
+
+function canElect(members: readonly MemberView[]): boolean {
+  return members.filter(({ isReachable, canVote }) => isReachable && canVote !== false).length >= majorityOf(members.map(({ name }) => name));
 }

@@ -2,13 +2,14 @@
 import { randomHexId } from '../../base/random-hex.ts';
 import type { Client } from '../../commands/call/client.ts';
 import type { Group, GroupView } from '../../commands/call/group.ts';
-import { systemReason } from '../../config/system-reason.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { Member } from '../../group/member.ts';
 import { addressOf, type Holdings, type Kept, parseStatus } from '../../group/status.ts';
 import * as errors from '../../protocol/group-errors.ts';
 import { timeoutTicks } from '../../replication/in-sync.ts';
+import { FailingDisk, refusesWrites } from '../replication/failing-disk.ts';
 import type { Replication } from '../replication/replication.ts';
+import { DiskWatch } from './disk-watch.ts';
 import { GroupChanges, type ChangesHost } from './group-changes.ts';
 import { type Situation, situationOf, type Viewed, viewOf } from './group-view.ts';
 import { MemberLink } from './member-link.ts';
@@ -16,7 +17,7 @@ import { writeStateFile } from './state-file.ts';
 import type { Host } from '../host.ts';
 
 /** What is needed of the node. */
-export type GroupHost = ChangesHost & Pick<Host, 'pool'>;
+export type GroupHost = ChangesHost & Pick<Host, 'pool' | 'logControl'>;
 
 /** How a member begins. */
 export interface Seat {
@@ -35,6 +36,8 @@ export class GroupNode implements Group {
   readonly #seat: Seat;
   readonly #member: Member;
   readonly #viewed: Viewed;
+  readonly #disk: DiskWatch;
+  readonly #failingDisk: FailingDisk;
   readonly #links = new Map<string, MemberLink>();
   readonly #callbacks = new Set<() => void>();
   #situation: Situation = { state: 'electing', trouble: errors.electing, primary: undefined };
@@ -42,12 +45,13 @@ export class GroupNode implements Group {
   /** What replication has been told to do, and the part of the status that others have been told at once. */
   #duty = '';
   #told = '';
-  #saveFailure = '';
 
   constructor(host: GroupHost, replication: Replication, seat: Seat) {
     this.#host = host;
     this.#replication = replication;
     this.#seat = seat;
+    this.#disk = new DiskWatch(seat.path, host.logger);
+    this.#failingDisk = new FailingDisk(host);
     const member = new Member({
       name: seat.name, run: randomHexId(), list: seat.list, kept: seat.kept, logger: host.logger,
       holdings: () => this.#holdings(),
@@ -113,6 +117,16 @@ export class GroupNode implements Group {
   #tick(): void {
     this.#member.tick();
     for (const link of this.#links.values()) link.tick();
+    const { kept, role } = this.#member;
+    if (kept !== undefined) this.#disk.tick(() => this.#save(kept));
+    this.#failingDisk.look(role === 'leading' && this.#hasFailingDisk(), async () => {
+      await this.#disk.probe();
+      return await this.changes.giveWay();
+    }).catch(this.#host.onFault);
+  }
+
+  #hasFailingDisk(): boolean {
+    return this.#disk.failure !== '' || refusesWrites(this.#host);
   }
 
   #holdings(): Holdings {
@@ -121,7 +135,9 @@ export class GroupNode implements Group {
     const hasKeys = pool.keyspaces.some((keyspace) => Array.from({ length: keyspace.databaseCount }, (_, db) => keyspace.keyCount(db)).some((count) => count > 0));
     return {
       copyId: values.witness ? '' : sync.copy.id,
-      isEligible: values['sync-eligible'] && !this.changes.isLeaving,
+      isEligible: values['sync-eligible'] && !this.changes.isLeaving && !this.#hasFailingDisk(),
+      cannotVote: this.#disk.failure !== '',
+      cannotWrite: refusesWrites(this.#host),
       offset: history.isExact ? history.offset : -1,
       hasKeys: hasKeys || this.#seat.hasServed,
       isFromLog: sync.copy.isFromLog,
@@ -131,15 +147,7 @@ export class GroupNode implements Group {
 
   #save(kept: Kept): boolean {
     const { path, name } = this.#seat;
-    let failure = '';
-    try {
-      writeStateFile(path, name, kept);
-    } catch (error) {
-      failure = systemReason(error);
-      if (failure !== this.#saveFailure) this.#host.logger.warning(`Can't write ${path}, so this member takes no part in decisions: ${failure}`);
-    }
-    this.#saveFailure = failure;
-    return failure === '';
+    return this.#disk.attempt(() => writeStateFile(path, name, kept));
   }
 
   #onStep(): void {
@@ -171,7 +179,7 @@ export class GroupNode implements Group {
     const roster = member.kept?.roster;
     const follows = state === 'following' && !this.#host.config.values.witness;
     const leads = member.role === 'leading' || (member.role === 'elected' && (this.#duty === `lead ${roster!.epoch}` || member.isRosterStored));
-    const duty = leads ? `lead ${roster!.epoch}` : follows ? `follow ${roster!.epoch}` : `stand by ${primary ?? ''}`;
+    const duty = leads ? `lead ${roster!.epoch}` : follows ? `follow ${member.primary!.kept!.roster.epoch}` : `stand by ${primary ?? ''}`;
     if (duty === this.#duty) return;
     this.#duty = duty;
     if (leads) this.#lead(duty).catch(this.#host.onFault);

@@ -1,7 +1,7 @@
 /** Tells what a member knows of its group, as commands and operators see it. */
 import type { GroupView, MemberView } from '../../commands/call/group.ts';
 import type { Member } from '../../group/member.ts';
-import { addressOf } from '../../group/status.ts';
+import { addressOf, majorityOf } from '../../group/status.ts';
 import * as errors from '../../protocol/group-errors.ts';
 import { nameInCopyId } from '../../replication/in-sync.ts';
 
@@ -19,10 +19,15 @@ export function situationOf({ member, me, failureOf }: Viewed): Situation {
   if (member.role === 'leading') return { state: 'leading', trouble: '', primary: me };
   if (primary?.role === 'leading' && members.includes(me)) return { state: 'following', trouble: '', primary: primary.name };
   if (!members.includes(me)) return without('no-majority', errors.notListed(me));
+  const voters = member.voters();
+  const unable = voters.filter(({ cannotVote }) => cannotVote === true).map(({ name }) => `${name} (it cannot write to its disk)`);
+  if (member.hasMajority && primary === undefined && voters.length - unable.length < majorityOf(members)) {
+    return without('no-majority', errors.noMajority(voters.length - unable.length, members.length, unable.join(', ')));
+  }
   if (member.hasMajority && kept !== undefined) return without('electing', primary === undefined && member.role === 'follower' ? member.candidates().trouble : errors.electing);
   const silent = members.filter((name) => name !== me && member.statusOf(name)?.kept === undefined && (kept !== undefined || member.statusOf(name) === undefined))
     .map((name) => (failureOf(name) === '' ? name : `${name} (${failureOf(name)})`)).join(', ');
-  const trouble = kept === undefined ? errors.notFormed(silent) : errors.noMajority(member.voters().length, members.length, silent);
+  const trouble = kept === undefined ? errors.notFormed(silent) : errors.noMajority(voters.length, members.length, silent);
   return without(member.isStarting ? 'electing' : 'no-majority', trouble);
 }
 
@@ -32,7 +37,8 @@ function without(state: GroupView['state'], trouble: string): Situation {
 
 export function viewOf({ member, me }: Viewed, name: string, { state, trouble, primary }: Situation): GroupView {
   const own = member.status();
-  const roster = member.kept?.roster;
+  // A member that cannot save the roster has only an old one of its own.
+  const roster = ((own.cannotVote === true ? member.primary?.kept : undefined) ?? member.kept)?.roster;
   const lags = (primary === me ? own : member.primary)?.lags ?? {};
   const members = member.members.map((other): MemberView => {
     const status = other === me ? own : member.statusOf(other);
@@ -44,6 +50,8 @@ export function viewOf({ member, me }: Viewed, name: string, { state, trouble, p
       isReachable: status !== undefined,
       isInSync: roster?.inSync.some((copyId) => (status === undefined ? nameInCopyId(copyId) === other : copyId === status.copyId)) === true,
       isEligible: status?.isEligible !== false,
+      canVote: status?.cannotVote !== true,
+      canWrite: status?.cannotWrite !== true,
       lagBytes: other === primary ? 0 : lags[other],
     };
   });

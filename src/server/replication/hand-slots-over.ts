@@ -1,5 +1,5 @@
 /**
- * Hands the slots of a primary that stops to one of its replicas, as a Valkey 9 does. Writes wait until a replica has everything.
+ * Hands the slots of a primary that stops, or whose disk fails, to one of its replicas, as a Valkey 9 does. Writes wait until a replica has everything.
  * Then the stream tells all replicas which of them is to lead, and this node stays until that one has been elected. Replicas that
  * do not say which node of the cluster they are, as those of Redis, are never asked, nor those that are not in sync under
  * synchronous replication.
@@ -9,25 +9,62 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { SLOT_COUNT } from '../../base/crc16.ts';
-import { isReplica } from '../../cluster/node-info.ts';
+import { isReplica, NodeFlag } from '../../cluster/node-info.ts';
+import { votersOf } from '../../cluster/voters.ts';
 import { encodeRequest } from '../../protocol/encode-request.ts';
 import type { Host } from '../host.ts';
+import { FailingDisk, refusesWrites } from './failing-disk.ts';
 import type { Feed } from './feed.ts';
 import type { Replica } from './replica.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'config' | 'clock' | 'door' | 'logger' | 'cluster' | 'replication' | 'settleWrites'>;
+type Surroundings = Pick<Host, 'config' | 'clock' | 'door' | 'logger' | 'logControl' | 'cluster' | 'replication' | 'settleWrites'>;
 
 const lookMs = 10;
 /** How long the election may take. */
 const electionMsMax = 5000;
 const allSlots = Array.from({ length: SLOT_COUNT }, (_, slot) => slot);
+/** The time for which a replica that has handed the slots back is not asked again. Its disk fails too. */
+const sparedMs = 300_000;
 
-export async function handSlotsOver(host: Surroundings, feed: Feed): Promise<void> {
+/** Under synchronous replication, hands the slots over while the disk makes this primary refuse writes. */
+export class DiskHandOver {
+  readonly #host: Surroundings;
+  readonly #feed: Feed;
+  readonly #failingDisk: FailingDisk;
+  /** The replicas that have taken over since the disk began to fail, and when. */
+  readonly #heirs = new Map<string, number>();
+
+  constructor(host: Surroundings, feed: Feed) {
+    this.#host = host;
+    this.#feed = feed;
+    this.#failingDisk = new FailingDisk(host);
+  }
+
+  async everySecond(): Promise<void> {
+    const host = this.#host;
+    const { cluster, clock } = host;
+    if (cluster?.term === undefined) return;
+    const hasFailed = refusesWrites(host);
+    if (!hasFailed) this.#heirs.clear();
+    const isWanted = ({ nodeId }: Replica): boolean =>
+      (cluster.state.nodes.get(nodeId)!.flags & NodeFlag.noFailover) === 0 && clock.uptimeMs() > (this.#heirs.get(nodeId) ?? -Infinity) + sparedMs;
+    await this.#failingDisk.look(hasFailed && cluster.term.isOpen && cluster.isVoter, async () => {
+      if (!heirsOf(host, this.#feed).some(isWanted)) return false;
+      // With fewer than three voters, the election needs the vote of this node.
+      if (votersOf(cluster.state).length < 3 && cluster.saveConfig() !== undefined) return true;
+      await handSlotsOver(host, this.#feed, 'cannot write to its disk', isWanted);
+      if (isReplica(cluster.myself)) this.#heirs.set(cluster.myself.primaryId, clock.uptimeMs());
+      return true;
+    });
+  }
+}
+
+/** `reason` says for the log what this node does. */
+export async function handSlotsOver(host: Surroundings, feed: Feed, reason = 'stops', isWanted: (replica: Replica) => boolean = () => true): Promise<void> {
   const { cluster, clock, door, logger, replication, config: { values } } = host;
   if (cluster === undefined || !cluster.isVoter) return;
-  const candidates = (): Replica[] => [...feed.replicas].filter(({ isOnline, nodeId }) =>
-    isOnline && cluster.state.nodes.get(nodeId)?.primaryId === cluster.state.myId && cluster.term?.inSyncIds.includes(nodeId) !== false);
+  const candidates = (): Replica[] => heirsOf(host, feed).filter(isWanted);
   const deadlineMs = clock.now() + values['shutdown-timeout'] * 1000;
   door.pause.begin('clusterFailover', deadlineMs + electionMsMax, false);
   try {
@@ -40,10 +77,10 @@ export async function handSlotsOver(host: Surroundings, feed: Feed): Promise<voi
     while (find() === undefined && candidates().length > 0 && clock.now() < deadlineMs) await delay(lookMs);
     const heir = find();
     if (heir === undefined) {
-      logger.warning('No replica can take over the slots of this node, which stops nevertheless');
+      logger.warning(`No replica can take over the slots of this node, which ${reason}`);
       return;
     }
-    logger.notice(`The replica ${heir.name} is asked to take over the slots of this node, which stops`);
+    logger.notice(`The replica ${heir.name} is asked to take over the slots of this node, which ${reason}`);
     const request = encodeRequest('CLUSTER', 'FAILOVER', 'FORCE', 'REPLICAID', heir.nodeId);
     feed.append(request, 0, request.length);
     feed.pump();
@@ -53,4 +90,9 @@ export async function handSlotsOver(host: Surroundings, feed: Feed): Promise<voi
   } finally {
     door.pause.end('clusterFailover');
   }
+}
+
+function heirsOf({ cluster }: Surroundings, feed: Feed): Replica[] {
+  const { state, term } = cluster!;
+  return [...feed.replicas].filter(({ isOnline, nodeId }) => isOnline && state.nodes.get(nodeId)?.primaryId === state.myId && term?.inSyncIds.includes(nodeId) !== false);
 }

@@ -16,7 +16,7 @@ import type { Host } from '../host.ts';
 import { Feed } from './feed.ts';
 import { Failover } from './failover.ts';
 import { Follower, type FollowerParts, type FollowingHost } from './follower.ts';
-import { handSlotsOver } from './hand-slots-over.ts';
+import { DiskHandOver, handSlotsOver } from './hand-slots-over.ts';
 import type { Message } from '../../messages/message.ts';
 import type { PrimaryAddress } from './primary-connection.ts';
 import { Replica } from './replica.ts';
@@ -59,6 +59,7 @@ export class Replication implements Commands, StreamSource {
   readonly #waiting = new Set<() => void>();
   readonly #failover: Failover;
   readonly #intake: ReplicaIntake;
+  readonly #diskHandOver: DiskHandOver;
   readonly sync: SyncReplication;
   readonly end: StreamEnd;
 
@@ -66,6 +67,7 @@ export class Replication implements Commands, StreamSource {
     this.#host = host;
     this.#feed = new Feed(host, this.history);
     this.end = new StreamEnd(host, this.#feed);
+    this.#diskHandOver = new DiskHandOver(host, this.#feed);
     this.sync = new SyncReplication(host, { feed: this.#feed, findEnd: (found) => this.findEnd(found), tellDoor: () => this.#tellDoor() });
     this.#feed.onRemoved = (replica) => this.sync.primary?.giveUp(replica);
     this.#intake = new ReplicaIntake(host, {
@@ -158,6 +160,7 @@ export class Replication implements Commands, StreamSource {
     this.#follower?.everySecond(nowMs);
     this.#failover.look();
     this.#intake.everySecond();
+    this.#diskHandOver.everySecond().catch(this.#host.onFault);
     const isLeading = this.#stream !== undefined && this.#follower === undefined;
     if (this.#feed.everySecond(nowMs, isLeading) && !this.sync.isOn) void (this.#feed.isForReadersAlone ? this.beginAnew() : this.#forget());
     this.#tellDoor();

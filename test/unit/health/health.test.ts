@@ -59,3 +59,8 @@ test('members have their names, slots and open slots', () => {
     { ip: '10.0.0.2', address: 'db.internal:7001', primaryId: 'a', isLinked: false, ranges: [] },
   ]);
 });
+
+test('a node of a cluster that cannot save its votes has a problem of its own', () => {
+  const { problems } = healthOf({ info: well.join('\r\n'), cluster: { info: 'cluster_state:ok\r\ncluster_can_vote:0\r\n', nodes: [me, second, third].join('\n') } });
+  expect(problems).toMatchObject([{ code: 'node-cannot-vote', scope: 'node' }]);
+});
