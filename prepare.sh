@@ -4,6 +4,14 @@
 
 set -eu
 
+# To install from git, npm runs another npm in a temporary clone, which is meant to fetch the tools. That one inherits --global, so it fetches
+# nothing, and links the clone where the package is about to be unpacked. The variable is set for it alone.
+if [ -n "${_PACOTE_NO_PREPARE_-}" ] && [ ! -d node_modules ]; then
+  installed=$(npm root --global)/$npm_package_name
+  [ ! -h "$installed" ] || { rm "$installed" && mkdir "$installed"; }
+  npm ci --no-global --include=dev --ignore-scripts --no-audit --no-fund < /dev/null
+fi
+
 root=$PWD
 node=$root/runtime/node
 version=$("$node" --version 2> /dev/null || echo none)
