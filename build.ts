@@ -1,6 +1,7 @@
 /**
  * Bundles the program into dist, with the libraries that it uses: an entry for each kind of thread and what they share. It starts in little more than
- * half the time of the source tree, whose hundreds of modules every thread would look for one by one.
+ * half the time of the source tree, whose hundreds of modules every thread would look for one by one. It needs no other package, and
+ * runs from an archive of these files (src/base/archive.ts).
  *
  * `npm ci` makes it (as `prepare`), and so does packing; one that is newer than the sources is left alone. src/launch.sh
  * takes no other. With `--types`, as packing does it, the types of what tests import (src/testing) are added. With `--testing` the
@@ -8,9 +9,10 @@
  */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { appendFileSync, cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { appendFileSync, cpSync, existsSync, globSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import manifest from './package.json' with { type: 'json' };
 
 const root = import.meta.dirname;
@@ -18,6 +20,8 @@ const [next, dist] = [`${root}/dist.next`, `${root}/dist`];
 /** The files of src/testing that tests import. */
 const libraryEntries = { js: ['library', 'vitest', 'started-ioredis', 'started-ioredis-setup'], cjs: ['library', 'jest', 'ioredis', 'ioredis-setup'] } as const;
 const allLibraryEntries = [...new Set(Object.values(libraryEntries).flat())];
+/** A library that the sources load on first use, as the bundler leaves the call. It follows no such call by itself. */
+const lateLibrary = /(\bcreateRequire[\w$]*\([\w.]+\))\("([^."][^"]*)"\)/g;
 
 if (!isFresh()) {
   const bundler = await findBundler();
@@ -47,7 +51,7 @@ async function bundle({ rolldown }: typeof import('rolldown')): Promise<void> {
   rmSync(next, { recursive: true, force: true });
   const build = await rolldown({
     input: {
-      'src/main': `${root}/src/main.ts`, 'src/node-check': `${root}/src/node-check.ts`, 'src/scripting/scripts': `${root}/src/scripting/scripts.ts`, ...threadEntries(),
+      'src/shared/main': `${root}/src/main.ts`, 'src/node-check': `${root}/src/node-check.ts`, 'src/scripting/scripts': `${root}/src/scripting/scripts.ts`, ...threadEntries(),
       ...Object.fromEntries(familyNames().map((name) => [`src/families/${name}/code`, `${root}/src/families/${name}/code.ts`])),
       // Piscina begins its threads with the file of this name beside itself.
       'src/shared/worker': `${root}/node_modules/piscina/dist/worker.js`,
@@ -59,14 +63,57 @@ async function bundle({ rolldown }: typeof import('rolldown')): Promise<void> {
   const { output } = await build.write({ dir: next, format: 'esm', entryFileNames: '[name].js', chunkFileNames: 'src/shared/[name].js', comments: false, sourcemap: 'hidden' });
   await bundleLibrary(rolldown);
   await bundleQuickPrograms(rolldown);
+  const chunks = output.filter((part) => part.type === 'chunk');
+  const libraries = await bundleLateLibraries(rolldown, chunks.map(({ code }) => code));
   for (const part of output) {
-    if (part.type === 'chunk') writeFileSync(`${next}/${part.fileName}`, escapeBeyondAscii(takeBuiltins(part.code)));
+    if (part.type === 'chunk') writeFileSync(`${next}/${part.fileName}`, escapeBeyondAscii(takeBuiltins(takeLateLibraries(part.code, dirname(part.fileName)))));
     else if (part.fileName.endsWith('.map')) writeFileSync(`${next}/${part.fileName}`, withoutSources(String(part.source)));
   }
   // The live page is sent as it is (src/http/live/page.ts).
   cpSync(`${root}/src/http/page`, `${next}/src/shared/page`, { recursive: true });
+  const page = readdirSync(`${next}/src/shared/page`).map((name) => `src/shared/page/${name}`);
+  await writeArchive(rolldown, [...output.map(({ fileName }) => fileName), ...libraries, ...page]);
+  // Nothing imports these at once. The tests of the packages have to make a server load each (test/packaging/late-parts.ts).
+  const entries = chunks.filter(({ isEntry, isDynamicEntry }) => isEntry || isDynamicEntry).map(({ fileName }) => fileName);
+  writeFileSync(`${next}/late-parts.json`, JSON.stringify([...entries, ...libraries].toSorted(), null, 2));
   rmSync(dist, { recursive: true, force: true });
   renameSync(next, dist);
+}
+
+/** Makes a file of each library that one of `codes` loads on first use. Returns their paths. */
+async function bundleLateLibraries(rolldown: typeof import('rolldown').rolldown, codes: readonly string[]): Promise<string[]> {
+  const names = new Set(codes.flatMap((code) => Array.from(code.matchAll(lateLibrary), ([, , name]) => name!)));
+  return await Promise.all([...names].map(async (name) => {
+    const library = await rolldown({ input: fileURLToPath(import.meta.resolve(name)), platform: 'node' });
+    // Names stay as they are, for the stacks of errors.
+    await library.write({ file: `${next}/${libraryPath(name)}`, format: 'cjs', comments: { legal: true }, minify: { compress: false, mangle: false } });
+    return libraryPath(name);
+  }));
+}
+
+/** Has the code of a file in `folder` load those libraries from their files. */
+function takeLateLibraries(code: string, folder: string): string {
+  return code.replaceAll(lateLibrary, (_, require: string, name: string) => `${require}("${relative(folder, libraryPath(name))}")`);
+}
+
+function libraryPath(name: string): string {
+  return `libraries/${name}.cjs`;
+}
+
+/** Writes the files at `paths` one behind the other, and the start of the program, which knows where each lies. */
+async function writeArchive(rolldown: typeof import('rolldown').rolldown, paths: readonly string[]): Promise<void> {
+  const contents = paths.map((path) => readFileSync(`${next}/${path}`));
+  let end = 0;
+  const index = Object.fromEntries(contents.map(({ length }, i) => [paths[i]!, [(end += length) - length, length]]));
+  const whole = Buffer.concat(contents);
+  // Another version has another name, so even one that is copied over this one leaves the open file as it is.
+  const name = `program-${shortHash(whole)}.archive`;
+  writeFileSync(`${next}/${name}`, whole);
+  await writeStart(rolldown, 'src/archived-main', { archiveName: name, archiveIndex: index }, 'src/main');
+}
+
+function shortHash(content: string | Buffer): string {
+  return createHash('sha256').update(content).digest('hex').slice(0, 16);
 }
 
 /** A source map is there for the stacks of errors in the log (base/source-stack.ts), which only need the places. */
@@ -80,8 +127,8 @@ function withoutSources(map: string): string {
  */
 async function bundleQuickPrograms(rolldown: typeof import('rolldown').rolldown): Promise<void> {
   const main = await writeProgram(rolldown, 'src/quick-main');
-  await writeStart(rolldown, 'src/quick-start', main);
-  await writeStart(rolldown, 'src/quick-shard', await writeProgram(rolldown, 'workers/shard'));
+  await writeStart(rolldown, 'src/quick-start', { programName: main });
+  await writeStart(rolldown, 'src/quick-shard', { programName: await writeProgram(rolldown, 'workers/shard') });
 }
 
 /** Returns the name of the file. */
@@ -96,22 +143,24 @@ async function writeProgram(rolldown: typeof import('rolldown').rolldown, entry:
     plugins: [{ name: 'all at once', transform: importAtOnce }],
   });
   const { output: [{ code }] } = await program.generate({ format: 'esm', codeSplitting: false, comments: false });
-  const body = takeBuiltins(code).replaceAll('import.meta.url', 'moduleUrl')
+  const body = takeBuiltins(takeLateLibraries(code, 'src/shared')).replaceAll('import.meta.url', 'moduleUrl')
     .replace(/^export (\{.*\});?$/m, (_, names: string) => `return ${names.replaceAll(/([\w$]+) as ([\w$]+)/g, '$2: $1')};`);
   // Names stay as they are, for the stacks of errors.
   const { minify } = await import('rolldown/utils');
   const { code: small } = await minify('program.js', `(function (moduleDirectory, moduleUrl) {"use strict";${body}})`, { compress: false, mangle: false });
   const text = escapeBeyondAscii(small);
   // What is kept of one program must never be taken for another, and V8 compares only their lengths.
-  const name = `program-${createHash('sha256').update(text).digest('hex').slice(0, 16)}.js`;
+  const name = `program-${shortHash(text)}.js`;
   writeFileSync(`${next}/src/shared/${name}`, text);
   return name;
 }
 
-async function writeStart(rolldown: typeof import('rolldown').rolldown, entry: string, programName: string): Promise<void> {
-  const start = await rolldown({ input: `${root}/${entry}.ts`, platform: 'node', external: [/^node:/], transform: { define: { programName: JSON.stringify(programName) } } });
+/** Makes one file of `entry`, with the values of the constants that it declares. */
+async function writeStart(rolldown: typeof import('rolldown').rolldown, entry: string, constants: Record<string, unknown>, target = entry): Promise<void> {
+  const define = Object.fromEntries(Object.entries(constants).map(([name, value]) => [name, JSON.stringify(value)]));
+  const start = await rolldown({ input: `${root}/${entry}.ts`, platform: 'node', external: [/^node:/], transform: { define } });
   const { output: [{ code }] } = await start.generate({ format: 'esm', comments: false });
-  writeFileSync(`${next}/${entry}.js`, takeBuiltins(code));
+  writeFileSync(`${next}/${target}.js`, takeBuiltins(code));
 }
 
 /**
@@ -182,7 +231,7 @@ function writeIfNew(path: string, text: string): void {
 function makeTestingPackage(): void {
   const target = `${root}/dist-testing`;
   rmSync(target, { recursive: true, force: true });
-  for (const path of ['dist', 'LICENSE', 'src/node-options.txt']) cpSync(`${root}/${path}`, `${target}/${path}`, { recursive: true, filter: (file) => !/\.map$|program-\w+\.js\./.test(file) });
+  for (const path of ['dist', 'LICENSE', 'src/node-options.txt']) cpSync(`${root}/${path}`, `${target}/${path}`, { recursive: true, filter: (file) => !/\.(map|archive)$|late-parts\.json$|program-\w+\.js\./.test(file) });
   removeOperatorsProgram(`${target}/dist`);
   cpSync(`${root}/docs/testing.md`, `${target}/README.md`);
   const { version, license, type, main, types, exports } = manifest;
@@ -195,12 +244,12 @@ function makeTestingPackage(): void {
 
 /** Removes the program that operators start, and what nobody else imports. */
 function removeOperatorsProgram(folder: string): void {
-  for (const path of ['src/main.js', 'src/node-check.js', 'src/scripting', 'src/families', 'workers/shard.js']) rmSync(`${folder}/${path}`, { recursive: true, force: true });
+  for (const path of ['src/main.js', 'src/node-check.js', 'workers/shard.js']) rmSync(`${folder}/${path}`, { recursive: true, force: true });
   const shared = `${folder}/src/shared`;
   for (;;) {
     const parts = readdirSync(shared).filter((name) => name.endsWith('.js'));
-    const texts = [...parts.map((name) => `${shared}/${name}`), ...readdirSync(`${folder}/workers`).map((name) => `${folder}/workers/${name}`)]
-      .map((path) => readFileSync(path, 'utf8'));
+    // The threads of doors load scripts and families from files of their own.
+    const texts = globSync('{workers,src/shared,src/scripting,src/families/*}/*.js', { cwd: folder }).map((path) => readFileSync(`${folder}/${path}`, 'utf8'));
     // Piscina's worker is found by its name, and the programs by that which their starts know.
     const unused = parts.filter((name) => !/^(worker|program-\w+)\.js$/.test(name) && !texts.some((text) => text.includes(`/${name}"`)));
     if (unused.length === 0) return;

@@ -2,7 +2,7 @@
  * Names the sources in the stack of an error. The program runs from a few bundled files, each of which has a source map beside it. They
  * are read here, when an error is told, so that they cost nothing before.
  */
-import { readFileSync } from 'node:fs';
+import { readProgramFile } from './archive.ts';
 
 const place = /(file:\/\/\S+\.js):(\d+):(\d+)/g;
 
@@ -14,7 +14,7 @@ export function sourceStack(stack: string): string {
 function sourcePlace(url: string, line: number, column: number): string | undefined {
   try {
     const { SourceMap } = process.getBuiltinModule('node:module');
-    const map = new SourceMap(JSON.parse(readFileSync(new URL(`${url}.map`), 'utf8')));
+    const map = new SourceMap(JSON.parse(readProgramFile(new URL(`${url}.map`)).toString()));
     const entry = map.findEntry(line - 1, column - 1);
     return 'originalSource' in entry ? `${new URL(entry.originalSource, url).href}:${entry.originalLine + 1}:${entry.originalColumn + 1}` : undefined;
   } catch {

@@ -22,7 +22,8 @@ function sourcesOf(map: URL): string[] {
 test('a server loads the code of a family with its first command', async () => {
   const dir = makeTempDir();
   writeFileSync(`${dir}/recorder.mjs`, recorder(`${dir}/loaded`));
-  const words = ['--import', `${dir}/recorder.mjs`, `${root}dist/src/main.js`, '--port', '0', '--unixsocket', `${dir}/socket`, '--dir', dir, '--shards', '2', '--save', ''];
+  // This start passes over the archive, whose loads no other hook would see.
+  const words = ['--import', `${dir}/recorder.mjs`, `${root}dist/src/shared/main.js`, '--port', '0', '--unixsocket', `${dir}/socket`, '--dir', dir, '--shards', '2', '--save', ''];
   const child = spawn(process.execPath, words, { stdio: 'ignore' });
   onTestFinished(async () => { if (child.kill('SIGKILL')) await once(child, 'exit'); });
   let client: RespClient | undefined;

@@ -3,14 +3,16 @@
  * with what the charts and the operator of Valkey write. The image itself is built where there is a container engine.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { chmodSync, chownSync, copyFileSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, copyFileSync, mkdirSync, readFileSync, renameSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
-import { beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import { usageText } from '../../src/config/version.ts';
 import { claimPort } from '../support/free-port.ts';
 import { RespClient } from '../support/resp-client.ts';
 import { Server } from '../support/server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { directives, optionsOf, useCommandParts, useServerParts, withoutPackages } from './late-parts.ts';
 
 const source = new URL('../..', import.meta.url).pathname;
 /** The user of the official images. */
@@ -54,6 +56,17 @@ function makeData(): string {
   if (isRoot) chownSync(data, userId, userId);
   return data;
 }
+
+test('it has every part that loads late, and a server needs none of its files', async () => {
+  const [port, httpPort, data] = [await claimPort(), await claimPort(), makeData()];
+  const [command, program, variables] = [join(commands, 'tessera'), join(root, 'opt/tessera'), withoutPackages];
+  const server = await start({ words: [command, ...optionsOf({ ...directives, port, 'http-port': httpPort, bind: '127.0.0.1' })], port, data, variables });
+  expect(useCommandParts(command, program, port)).toEqual([]);
+  renameSync(join(program, 'dist'), join(program, 'gone'));
+  onTestFinished(() => renameSync(join(program, 'gone'), join(program, 'dist')));
+  expect(await useServerParts(port, httpPort)).toEqual([]);
+  await server.stop();
+});
 
 test('a node starts with what the operator writes, and comes back with another address', async () => {
   const [port, busPort, data] = [await claimPort(), await claimPort(), makeData()];
@@ -153,6 +166,16 @@ test.runIf(isRoot)('root hands over to the owner of the volume, and a volume of 
 test('the version is told whatever the variables hold', () => {
   const env = { PATH: `${commands}:${process.env.PATH}`, VALKEY_EXTRA_FLAGS: '--appendonly yes' };
   expect(execFileSync(join(commands, 'container-entrypoint'), ['--version'], { env, encoding: 'utf8' })).toMatch(/^Tessera server v=/);
+});
+
+test('the commands of tessera get no options of the server', () => {
+  const env = { PATH: `${commands}:${process.env.PATH}`, REDIS_ARGS: '--appendonly yes' };
+  const names = new Set(Array.from(usageText.matchAll(/^ +tessera ([a-z]+) --help/gm), ([, name]) => name!));
+  expect(names).toContain('group');
+  // This program stands where the server does, and tells its arguments.
+  const program = join(makeTempDir('program'), 'tessera');
+  writeFileSync(program, '#!/bin/sh\necho "$@"\n', { mode: 0o755 });
+  for (const name of names) expect(execFileSync(join(commands, 'container-entrypoint'), [program, name, 'status'], { env, encoding: 'utf8' })).toBe(`${name} status\n`);
 });
 
 test('other programs run as they are', () => {

@@ -1,18 +1,16 @@
 /** The published package: what is in it, and that it runs where there is no source tree. */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, globSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { claimPort, claimPortRow } from '../support/free-port.ts';
 import { isLong, longOnly } from '../support/long-run.ts';
-import { RespClient } from '../support/resp-client.ts';
 import { Server } from '../support/server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { builtParts, directives, optionsOf, useCommandParts, usedParts, useServerParts, withoutPackages } from './late-parts.ts';
 
 const root = new URL('../..', import.meta.url).pathname;
-const { version, main, types, dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
-  version: string; main: string; types: string; dependencies: Record<string, string>;
-};
+const { version, main, types } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string; main: string; types: string };
 
 let application: string;
 let command: string;
@@ -23,14 +21,13 @@ function run(program: string, ...words: string[]): string {
   return stdout;
 }
 
-/** Packs, and lays the package out as npm does, with its dependencies linked from this tree. */
+/** Packs, and lays the package out as npm does. It has to do without its dependencies, which only the sources need. */
 beforeAll(() => {
   application = makeTempDir('package');
   const modules = join(application, 'node_modules');
   mkdirSync(join(modules, 'tessera-server'), { recursive: true });
   run('npm', 'pack', '--pack-destination', application);
   run('tar', '-xzf', join(application, `tessera-server-${version}.tgz`), '-C', join(modules, 'tessera-server'), '--strip-components=1');
-  for (const name of Object.keys(dependencies)) symlinkSync(join(root, 'node_modules', name), join(modules, name));
   symlinkSync(process.execPath, join(modules, 'tessera-server/runtime/node'));
   command = join(modules, 'tessera-server/src/tessera.cjs');
 }, 180_000);
@@ -41,7 +38,7 @@ describe('the packed package', () => {
     expect(files).toEqual(expect.arrayContaining([
       'package.json', 'LICENSE', 'README.md', 'docs/architecture.md', 'cluster.conf', 'src/launch.sh', 'src/find-node.sh', 'src/fetch-node.sh',
       'runtime/package.json', 'runtime/package-lock.json', main.slice(2), types.slice(2),
-      'dist/src/main.js', 'dist/src/main.js.map', 'dist/workers/shard.js', 'dist/workers/log.js', 'dist/testing/library.js', 'dist/testing/library.cjs', 'dist/types/testing/library.d.ts',
+      'dist/src/main.js', 'dist/workers/shard.js', 'dist/workers/log.js', 'dist/testing/library.js', 'dist/testing/library.cjs', 'dist/types/testing/library.d.ts',
     ]));
     const strangers = files.filter((file) => /(?<!\.d)\.ts$|\.tgz$|^(test|bench)\b/.test(file));
     expect(strangers).toEqual([]);
@@ -66,17 +63,20 @@ describe('the packed package', () => {
     expect(run(command, 'cluster', 'stop', '--dir', dir)).toBe(`  127.0.0.1:${port}  stopped\n`);
   });
 
-  it('serves, and stops in order', async () => {
-    const port = await claimPort();
-    const server = new Server({
-      command, args: ['--port', String(port), '--bind', '127.0.0.1', '--shards', '2'],
-      address: { host: '127.0.0.1', port }, dir: makeTempDir('packed-data'),
-    });
-    await server.ready();
-    const client = await RespClient.connect({ host: '127.0.0.1', port });
-    expect(await client.call('SET', 'key', 'value')).toBe('OK');
-    expect(await client.call('GET', 'key')).toBe('value');
-    client.close();
+  it('is tested with every part that the build loads late', () => {
+    expect(usedParts).toEqual(builtParts());
+  });
+
+  it('serves with all these parts, and stops in order, after another version was copied over it', async () => {
+    const [port, httpPort, dir, copy] = [await claimPort(), await claimPort(), makeTempDir('packed-data'), makeTempDir('upgraded')];
+    cpSync(join(application, 'node_modules/tessera-server'), copy, { recursive: true });
+    const [ownCommand, environment] = [join(copy, 'src/tessera.cjs'), withoutPackages];
+    const args = optionsOf({ ...directives, port, 'http-port': httpPort, bind: '127.0.0.1' });
+    const server = await new Server({ command: ownCommand, args, environment, address: { host: '127.0.0.1', port }, dir }).ready();
+    expect(useCommandParts(ownCommand, copy, port)).toEqual([]);
+    for (const path of globSync(`${copy}/dist/**/*.{js,cjs,html}`)) writeFileSync(path, 'throw new Error("another version");');
+    for (const path of globSync(`${copy}/dist/*.archive`)) rmSync(path);
+    expect(await useServerParts(port, httpPort)).toEqual([]);
     await server.stop();
   });
 });

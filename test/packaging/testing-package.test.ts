@@ -1,11 +1,13 @@
 /** The package tessera-testing: that it is small, and takes the place of a mock in the tests of an application. */
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once as first } from 'node:events';
 import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeAll, expect, it } from 'vitest';
+import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { longOnly } from '../support/long-run.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { patienceMs } from '../support/until.ts';
+import { directives, useServerParts, withoutPackages } from './late-parts.ts';
 
 const root = new URL('../..', import.meta.url).pathname;
 const megabyte = 1024 * 1024;
@@ -37,7 +39,7 @@ function sizeOf(path: string): number {
 }
 
 it('is small, needs no other package, and runs nothing when it is installed', () => {
-  expect(sizeOf(join(root, 'dist-testing'))).toBeLessThan(9 * megabyte);
+  expect(sizeOf(join(root, 'dist-testing'))).toBeLessThan(12 * megabyte);
   const manifest = JSON.parse(readFileSync(join(root, 'dist-testing/package.json'), 'utf8')) as object;
   expect(Object.keys(manifest).filter((key) => /dependencies|scripts/i.test(key))).toEqual([]);
 });
@@ -65,6 +67,23 @@ it('has all that a server does in its two programs, and keeps what V8 has compil
   const once = "import { startServer } from 'tessera-testing'; await (await startServer()).stop();";
   expect(run(['--input-type=module', '--eval', once], application)).toBe('passed');
   expect(timesMs()).toEqual(before);
+});
+
+it('has every part that a server loads late', async () => {
+  const script = `
+    import { startServer } from 'tessera-testing';
+    const server = await startServer(${JSON.stringify(directives)});
+    process.send([server.port, server.httpPort]);
+    process.once('disconnect', () => server.stop());`;
+  const env = { ...process.env, TMPDIR: temporary, ...withoutPackages };
+  const child = spawn(process.execPath, ['--input-type=module', '--eval', script], { cwd: application, env, stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
+  const exited = first(child, 'exit');
+  onTestFinished(async () => {
+    if (child.connected) child.disconnect();
+    await exited;
+  });
+  const [[port, httpPort]] = await first(child, 'message') as [[number, number]];
+  expect(await useServerParts(port, httpPort)).toEqual([]);
 });
 
 it.each([...longOnly('ioredis-mock'), 'tessera-testing/ioredis'])('an application has the same tests on %s', (module) => {

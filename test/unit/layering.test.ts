@@ -107,7 +107,7 @@ describe('imports', () => {
   it('use every file but the entries', () => {
     const used = new Set(sources.flatMap(({ imports }) => imports.map(({ target }) => target)));
     const unused = sources.map(({ path }) => path)
-      .filter((path) => !used.has(path) && !['src/main.ts', 'src/node-check.ts', 'src/quick-main.ts', 'src/quick-shard.ts', 'src/quick-start.ts', 'src/testing/library.ts', 'src/testing/vitest.ts', 'src/testing/jest.ts', 'src/testing/started-ioredis.ts', 'src/testing/started-ioredis-setup.ts'].includes(path) && !path.startsWith('workers/'))
+      .filter((path) => !used.has(path) && !['src/main.ts', 'src/archived-main.ts', 'src/node-check.ts', 'src/quick-main.ts', 'src/quick-shard.ts', 'src/quick-start.ts', 'src/testing/library.ts', 'src/testing/vitest.ts', 'src/testing/jest.ts', 'src/testing/started-ioredis.ts', 'src/testing/started-ioredis-setup.ts'].includes(path) && !path.startsWith('workers/'))
       .filter((path) => !/^src\/families\/([\w-]+\/code|family-code)\.ts$/.test(path));
     expect(unused).toEqual([]);
   });

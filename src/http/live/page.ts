@@ -2,8 +2,8 @@
  * Serves the live page. Its files are sent as they are, and nothing in them comes from what users have stored: that is fetched by the
  * page's script, which makes text of it and never markup.
  */
-import { readdirSync, readFileSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
+import { listProgramFolder, readProgramFile } from '../../base/archive.ts';
 import type { HttpClient } from '../http-client.ts';
 import type { HttpHost } from '../http-host.ts';
 import { Collector } from './collector.ts';
@@ -25,7 +25,7 @@ interface PageFile {
 
 export class LivePage {
   readonly #collector: Collector;
-  /** The files by their paths. They are read at once, so that they belong together when another version is installed. */
+  /** The files by their paths. */
   #files: ReadonlyMap<string, PageFile> | undefined;
 
   constructor(host: HttpHost) {
@@ -65,9 +65,9 @@ export class LivePage {
 }
 
 function readFiles(): ReadonlyMap<string, PageFile> {
-  return new Map(readdirSync(folder).flatMap((name) => {
+  return new Map(listProgramFolder(folder).flatMap((name) => {
     const type = types[name.split('.').at(-1)!];
-    return type === undefined ? [] : [[name === 'page.html' ? '/' : `/page/${name}`, { type, content: readFileSync(new URL(name, folder)) }] as const];
+    return type === undefined ? [] : [[name === 'page.html' ? '/' : `/page/${name}`, { type, content: readProgramFile(new URL(name, folder)) }] as const];
   }));
 }
 
