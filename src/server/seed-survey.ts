@@ -1,5 +1,6 @@
 /** Asks the seeds and other nodes, over their client ports, how they see the cluster. */
 import { isIP } from 'node:net';
+import { ipsOf } from '../base/name-lookup.ts';
 import { NodesConfError } from '../cluster/nodes-conf.ts';
 import { type Address, type Report, reportOf, type Survey } from '../cluster/forming/survey.ts';
 import type { ConfigValues } from '../config/options.ts';
@@ -30,16 +31,10 @@ export async function takeSurvey(values: ConfigValues, others: readonly Address[
 /** Asks all addresses of a seed. Returns its name with the reason, unless all its IPv4 addresses or all its IPv6 addresses have answered. */
 async function silenceOf(seed: Seed, values: ConfigValues, askOnce: (address: Address) => Promise<Report | string>): Promise<string | undefined> {
   const port = seed.port || (values['tls-cluster'] ? values['tls-port'] || values.port : values.port || values['tls-port']);
-  const families = Map.groupBy(await resolve(seed.host), isIP);
+  const families = Map.groupBy(await ipsOf(seed.host), isIP);
   const reasons = await Promise.all([...families.values()].map(async (ips) =>
     (await Promise.all(ips.map((ip) => askOnce({ ip, port })))).find((answer) => typeof answer === 'string')));
   return reasons.includes(undefined) ? undefined : `${seedText(seed)} (${reasons.find((reason) => reason !== noAnswer) ?? reasons[0] ?? 'unknown host'})`;
-}
-
-async function resolve(host: string): Promise<string[]> {
-  if (isIP(host) !== 0) return [host];
-  const found = await process.getBuiltinModule('node:dns/promises').lookup(host, { all: true }).catch(() => []);
-  return found.map(({ address }) => address);
 }
 
 /** Resolves with a node's report, or with why there is none. */

@@ -42,7 +42,7 @@ export class GroupMembership {
     }
     const list = listedNames(values);
     if (state !== undefined && !list.includes(state.name)) throw new StartError(`The group '${list.join(' ')}' lacks this server, which ${path} calls ${state.name}`);
-    const name = state?.name ?? await findOwnName(list, values);
+    const name = state?.name ?? await findOwnName(list, values, this.#host.logger);
     const members = (state?.roster.members ?? list).join(' ');
     if (members !== list.join(' ')) this.#host.logger.warning(`The members are ${members}, as ${path} says, and not those of the group directive`);
     this.#seat = { name, list, kept: state && { epoch: state.epoch, votedFor: state.votedFor, roster: state.roster }, path, hasServed: false };

@@ -1,9 +1,16 @@
 /** Makes the names of members from the `group` directive, and finds this server among them. */
 import { isIP } from 'node:net';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Logger } from '../../base/logger.ts';
+import { ipsOf } from '../../base/name-lookup.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import { type Seed, seedText } from '../../config/seeds.ts';
 import { addressOf } from '../../group/status.ts';
 import { StartError } from '../../lifecycle/start-error.ts';
+import { parseBindAddress } from '../../socket/bind-address.ts';
+
+const retryMs = 500;
+const triesPerWarning = 120;
 
 /** Returns `host:port`. A member without a port has that of this server. */
 export function memberName({ host, port }: Seed, values: ConfigValues): string {
@@ -18,15 +25,15 @@ export function listedNames(values: ConfigValues): string[] {
   return names;
 }
 
-/** Returns the name under which others reach this server. Throws StartError. */
-export async function findOwnName(names: readonly string[], values: ConfigValues): Promise<string> {
+/**
+ * Returns the name under which others reach this server. While that may be one that does not resolve, as in a container that has just started, it
+ * waits if there is a `logger` to say so. Throws StartError.
+ */
+export async function findOwnName(names: readonly string[], values: ConfigValues, logger?: Pick<Logger, 'warning'>): Promise<string> {
   const port = ownPort(values);
   const announced = values['replica-announce-ip'].toLowerCase();
-  const found = [];
-  for (const name of names) {
-    const address = addressOf(name);
-    if (address.port === port && (announced === '' ? await listensAt(address.host, values) : address.host === announced)) found.push(name);
-  }
+  const possible = names.filter((name) => addressOf(name).port === port && (announced === '' || addressOf(name).host === announced));
+  const found = announced === '' ? await listenedAt(possible, values, logger) : possible;
   if (found.length === 1) return found[0]!;
   throw new StartError(found.length === 0
     ? `The group '${names.join(' ')}' lacks this server, which has port ${port}: add its address, or name it with replica-announce-ip and replica-announce-port`
@@ -37,18 +44,20 @@ function ownPort(values: ConfigValues): number {
   return values['replica-announce-port'] || (values['tls-replication'] && values['tls-port']) || values.port || values['tls-port'];
 }
 
-async function listensAt(host: string, { bind }: ConfigValues): Promise<boolean> {
-  const bound = (await Promise.all(bind.map((address) => resolve(address.replace(/^-/, ''))))).flat();
-  return (await resolve(host)).some((ip) => bound.includes(ip) || (bound.includes(isIP(ip) === 4 ? '0.0.0.0' : '::') && isLocal(ip)));
+/** Returns the names at whose addresses this server listens. */
+async function listenedAt(names: readonly string[], { bind }: ConfigValues, logger: Pick<Logger, 'warning'> | undefined): Promise<string[]> {
+  const bound = (await Promise.all(bind.map((word) => ipsOf(parseBindAddress(word).host)))).flat();
+  const isBound = (ip: string): boolean => bound.includes(ip) || (bound.includes(isIP(ip) === 4 ? '0.0.0.0' : '::') && isLocal(ip));
+  for (let tries = 0; ; tries++) {
+    const ips = await Promise.all(names.map((name) => ipsOf(addressOf(name).host)));
+    const found = names.filter((_, i) => ips[i]!.some(isBound));
+    const unknown = names.filter((_, i) => ips[i]!.length === 0);
+    if (found.length > 0 || unknown.length === 0 || logger === undefined) return found;
+    if (tries % triesPerWarning === 0) logger.warning(`This server waits until it finds itself in its group. These names do not resolve yet: ${unknown.join(' ')}`);
+    await delay(retryMs);
+  }
 }
 
 function isLocal(ip: string): boolean {
   return ip.startsWith('127.') || Object.values(process.getBuiltinModule('node:os').networkInterfaces()).flat().some((local) => local?.address === ip);
-}
-
-async function resolve(host: string): Promise<string[]> {
-  if (host === '*' || host === '::*') return [host === '*' ? '0.0.0.0' : '::'];
-  if (isIP(host) !== 0) return [host];
-  const found = await process.getBuiltinModule('node:dns/promises').lookup(host, { all: true }).catch(() => []);
-  return found.map(({ address }) => address);
 }
