@@ -1,9 +1,11 @@
 /** A client that sends pipelines, follows redirections, connects anew after an error, and sometimes goes away at any byte. */
 import { type Reply, ReplyError } from '../../support/resp-reply.ts';
 import { fail } from '../violation.ts';
-import { Connection, encodeAll, type Words } from './connection.ts';
+import { Cache } from './cache.ts';
+import { Connection, encodeAll, noForwarding, type Words } from './connection.ts';
 import { describe, onlyReads, type Operation } from './history.ts';
 import type { Node } from './node.ts';
+import type { Observations } from './observations.ts';
 import type { Request, Requests } from './requests.ts';
 import type { Task, World } from './world.ts';
 
@@ -15,8 +17,18 @@ const confirmMs = 100;
 interface Link {
   readonly name: string;
   readonly connection: Connection;
+  readonly cache: Cache | undefined;
+  /** Whether a node of a cluster passes its commands on. */
+  readonly isForwarded: boolean;
   /** Whether the node has executed something for it, and so is not loading. */
   isServed: boolean;
+}
+
+export interface Habits {
+  /** Whether it only reads, and says READONLY so that replicas answer. */
+  readonly readsReplicas?: boolean;
+  /** Takes what it has cached. Without this it has no cache. */
+  readonly observations?: Observations;
 }
 
 export class Client {
@@ -28,13 +40,14 @@ export class Client {
   isStopping = false;
   readonly #world: World;
   readonly #requests: Requests;
-  /** Whether it only reads, and says READONLY so that replicas answer. */
   readonly #readsReplicas: boolean;
+  readonly #observations: Observations | undefined;
   readonly #links = new Map<Node, Link>();
   readonly #routes = new Map<string, Node>();
   #linkCount = 0;
 
-  constructor(world: World, requests: Requests, name: string, readsReplicas = false) {
+  constructor(world: World, requests: Requests, name: string, { readsReplicas = false, observations }: Habits = {}) {
+    this.#observations = observations;
     this.#readsReplicas = readsReplicas;
     this.#world = world;
     this.#requests = requests;
@@ -46,7 +59,8 @@ export class Client {
     const { scheduler, plan } = world;
     while (!this.isStopping) {
       const group = scheduler.pick(plan.groups);
-      const isDone = yield* this.send(group, this.#requests.drawPipeline(group, this.#readsReplicas));
+      const reads = this.#readsReplicas || (this.#observations !== undefined && scheduler.chance(0.6));
+      const isDone = yield* this.send(group, this.#requests.drawPipeline(group, reads));
       this.successCount = isDone ? this.successCount + 1 : 0;
       yield* world.sleep(scheduler.spread(0.05, 5) * (isDone ? 1 : 10));
       do yield* world.rest(scheduler.spread(100, 2000));
@@ -90,10 +104,12 @@ export class Client {
     const operations = requests.map(({ steps }): Operation => {
       const operation: Operation = { name: `#${world.operations.length}`, steps, connection: link.name, sentMs: world.nowMs, answeredMs: Infinity, outcome: 'unknown' };
       operation.mayBeStale = this.#readsReplicas;
+      operation.server = link.isForwarded ? undefined : node.server;
       world.operations.push(operation);
       return operation;
     });
     const { connection } = link;
+    const wasInEpisode = world.isInEpisode;
     const leaves = !world.isCalm && scheduler.chance(0.02);
     connection.send(leaves && scheduler.chance(0.5) ? bytes.subarray(0, scheduler.random.below(bytes.length)) : bytes);
     if (leaves) {
@@ -107,6 +123,7 @@ export class Client {
       const own = yield* replies(connection, request.commands.length);
       if (own === undefined) break;
       errors.push(this.#finish(operations[i]!, request, own));
+      link.cache?.note(operations[i]!);
     }
     const last = yield* replies(connection, role.length + confirmation.length);
     this.awaited = undefined;
@@ -115,7 +132,8 @@ export class Client {
     link.isServed ||= operations.some(({ outcome, steps }) => outcome === 'done' && steps.length > 0);
     for (const operation of operations) {
       const { outcome, steps } = operation;
-      if (outcome === 'done' && !isPrimary && onlyReads(operation)) operation.outcome = 'refused';
+      if (outcome === 'done' && !isPrimary && onlyReads(operation)) operation.outcome = steps.some(({ kind }) => kind === 'publish') ? 'unknown' : 'refused';
+      operation.mayOvertake = link.isForwarded && (wasInEpisode || world.isInEpisode || last === undefined);
       if (isConfirmed && steps.every(({ kind }) => ['append', 'add', 'swap', 'set', 'push'].includes(kind))) operation.survives = topology === 'single' ? 'power' : 'failover';
       operation.mustPrecede = topology === 'single' && link.isServed && node.isSimple;
       if (steps.length > 0) world.note(this.name, describe(operation));
@@ -137,15 +155,23 @@ export class Client {
   }
 
   *#linkTo(node: Node): Task<Link | undefined> {
-    if (!this.#links.has(node)) {
-      const connection = yield* Connection.open(this.#world, node.machine.ip);
-      if (connection !== undefined) this.#links.set(node, { name: `${this.name}.${this.#linkCount++} to ${node.name}`, connection, isServed: false });
-    }
+    if (this.#links.has(node)) return this.#links.get(node);
+    const world = this.#world;
+    const connection = yield* Connection.open(world, node.machine.ip);
+    if (connection === undefined) return undefined;
+    const name = `${this.name}.${this.#linkCount++} to ${node.name}`;
+    const cache = this.#observations && new Cache(world, this.#observations, name);
+    const isForwarded = world.plan.forwards && cache === undefined && world.scheduler.chance(0.7);
+    this.#links.set(node, { name, connection, cache, isForwarded, isServed: false });
+    if (world.plan.forwards && !isForwarded && cache === undefined) yield* connection.call([noForwarding]);
+    if (cache !== undefined && !(yield* cache.begin(connection, node))) this.#drop(node);
     return this.#links.get(node);
   }
 
   #drop(node: Node): void {
-    this.#links.get(node)!.connection.close();
+    const { connection, cache } = this.#links.get(node)!;
+    connection.close();
+    cache?.close();
     this.#links.delete(node);
   }
 }

@@ -9,13 +9,19 @@ export type Words = readonly (string | number)[];
 export const port = 6379;
 /** The address of all clients, which no partition cuts off. */
 export const clientIp = '127.0.0.2';
+/** Has a node with `cluster-forward` answer for itself alone. */
+export const noForwarding: Words = ['CLIENT', 'CAPA', 'redirect'];
+const pushMark = '>'.charCodeAt(0);
 
 export function encodeAll(commands: readonly Words[]): Buffer {
   return Buffer.concat(commands.map((words) => encodeWords(words.map(String))));
 }
 
 export class Connection {
+  /** Takes the push messages of RESP3, which are otherwise returned as replies. */
+  onPush: ((message: readonly Reply[]) => void) | undefined;
   readonly #endpoint: Endpoint;
+  #isReading = true;
   #unsent: Buffer = Buffer.alloc(0);
   #received: Buffer[] = [];
   #receivedBytes = 0;
@@ -25,7 +31,7 @@ export class Connection {
     this.#endpoint = endpoint;
     endpoint.onChange = () => {
       this.#flush();
-      if (endpoint.hasBytes) this.#keep(endpoint.read(Infinity));
+      if (endpoint.hasBytes && this.#isReading) this.#keep(endpoint.read(Infinity));
       this.#onChange();
     };
   }
@@ -39,6 +45,17 @@ export class Connection {
     return undefined;
   }
 
+  /** Whether nothing more will come. */
+  get isOver(): boolean {
+    return this.#endpoint.isReset || this.#endpoint.isAtEnd || this.#endpoint.isClosed;
+  }
+
+  /** A connection that does not read holds its sender back once the window is full. */
+  setReading(isReading: boolean): void {
+    this.#isReading = isReading;
+    this.#endpoint.onChange();
+  }
+
   send(bytes: Buffer): void {
     this.#unsent = this.#unsent.length === 0 ? bytes : Buffer.concat([this.#unsent, bytes]);
     this.#flush();
@@ -46,8 +63,11 @@ export class Connection {
 
   /** Returns the next reply, or undefined once the connection has ended. */
   *reply(): Task<Reply | undefined> {
-    const bytes = yield* this.#take((received) => findReplyEnd(received, 0).end);
-    return bytes && decodeReply(bytes);
+    for (;;) {
+      const bytes = yield* this.#take((received) => findReplyEnd(received, 0).end);
+      if (this.onPush === undefined || bytes?.[0] !== pushMark) return bytes && decodeReply(bytes);
+      this.onPush(decodeReply(bytes) as Reply[]);
+    }
   }
 
   /** Passes over the answer to SYNC. Returns false if that is no data set. */
@@ -85,7 +105,7 @@ export class Connection {
         this.#keep(length <= bytes.length ? bytes.subarray(length) : bytes);
         if (length <= bytes.length) return bytes.subarray(0, length);
       }
-      if (this.#endpoint.isReset || this.#endpoint.isAtEnd || this.#endpoint.isClosed) return undefined;
+      if (this.isOver) return undefined;
       yield (resume) => { this.#onChange = resume; };
     }
   }

@@ -13,7 +13,7 @@ const append = (key: string, token: string, seen: number): Step => ({ kind: 'app
 const read = (key: string, ...seen: string[]): Step => ({ kind: 'read', key, seen });
 
 function check(operations: Operation[], ends: Record<string, string[]>, losses: Loss[] = [], streams: string[][] = []): () => number {
-  return () => checkHistory(operations, losses, new Map(Object.entries(ends)), streams);
+  return () => checkHistory(operations, losses, new Map(Object.entries(ends)), { streams });
 }
 
 test('a read may miss a write that is under way, but none that was answered', () => {

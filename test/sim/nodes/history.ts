@@ -5,15 +5,16 @@
  *
  * Where the configuration allows a loss, the replies of that time are ignored, except for writes that WAIT or WAITAOF have confirmed.
  */
-import { fail } from '../violation.ts';
+import { fail, type Invariant } from '../violation.ts';
 
 /** One access to a key. */
 export interface Step {
   /**
    * `append` and `read` are for strings and lists that only grow, `add` and `count` for counters, `swap`, `set` and `get` for registers.
    * `push` adds to a queue, and `pop` moves its first element to the end of the list `<key>:done`.
+   * `publish` sends a message to the channel that is its key, and `notify` writes a key of its own to cause keyspace events.
    */
-  readonly kind: 'append' | 'read' | 'add' | 'count' | 'swap' | 'set' | 'get' | 'push' | 'pop';
+  readonly kind: 'append' | 'read' | 'add' | 'count' | 'swap' | 'set' | 'get' | 'push' | 'pop' | 'publish' | 'notify';
   readonly key: string;
   /** What it writes. */
   readonly token?: string;
@@ -36,6 +37,25 @@ export interface Operation {
   mustPrecede?: boolean;
   /** Whether it reads from a replica. It need not see the latest writes, nor those that its connection has seen, but none that it sees may be lost. */
   mayBeStale?: boolean;
+  /** Whether it may take effect before an earlier operation of its pipeline, or after a later one, as a forwarded one may while slots change hands. */
+  mayOvertake?: boolean;
+  /** The node that executes it, or the group, which counts as one. Undefined where that is not known. */
+  server?: string | undefined;
+}
+
+/** The order of operations, to which other checks add what they know. */
+export interface Order {
+  /** Whether it is answered, and no loss is allowed that concerns it. */
+  isTrusted(operation: Operation): boolean;
+  add(first: Operation | undefined, second: Operation | undefined, why: string): void;
+}
+
+/** What others than the clients have seen. */
+export interface Views {
+  /** The orders in which replicas have got tokens. */
+  readonly streams?: readonly (readonly string[])[];
+  /** Adds what subscribers and their kind know. Where no client has ordered two writes, they may see another order than replicas do. */
+  readonly observe?: (order: Order) => void;
 }
 
 /** A time whose writes may be lost. `unsaved` is about writes that a bad disk did not take: they were not answered, but may have been read. */
@@ -54,12 +74,9 @@ interface Access {
 
 type Use = readonly [operation: Operation, step: Step];
 
-/**
- * `ends` are the tokens that each growing key has in the end, and `streams` the orders in which replicas have got tokens. Returns the number of
- * operations whose replies were checked.
- */
+/** `ends` are the tokens that each growing key has in the end. Returns the number of operations whose replies were checked. */
 export function checkHistory(
-  operations: readonly Operation[], losses: readonly Loss[], ends: ReadonlyMap<string, readonly string[]>, streams: readonly (readonly string[])[] = [],
+  operations: readonly Operation[], losses: readonly Loss[], ends: ReadonlyMap<string, readonly string[]>, { streams = [], observe }: Views = {},
 ): number {
   const trusted = new Set(operations.filter((operation) => operation.outcome === 'done' && !losses.some((loss) => concerns(loss, operation))));
   const history = new History(trusted);
@@ -69,13 +86,16 @@ export function checkHistory(
     if (kind === 'append' || kind === 'read') history.addGrowing(key, ofKey, ends.get(key)!);
     else if (kind === 'push' || kind === 'pop') history.addQueue(key, ofKey, ends.get(`${key}:done`)!, ends.get(key)!);
     else if (kind === 'add' || kind === 'count') history.addCounter(key, ofKey);
-    else history.addRegister(key, ofKey);
+    else if (kind !== 'publish' && kind !== 'notify') history.addRegister(key, ofKey);
   }
   const effective = operations.filter(({ outcome }) => outcome !== 'refused');
   history.addTime(effective);
+  const observed = history.copy();
   history.addStreams(uses, streams);
   checkWhole(effective, history.kept, losses);
-  history.findCycle();
+  history.findCycle('serial order');
+  observe?.(observed);
+  observed.findCycle('messages');
   return trusted.size;
 }
 
@@ -88,8 +108,14 @@ function seenText(seen: Step['seen']): string {
   return Array.isArray(seen) ? `${seen.length} up to ${seen.at(-1) ?? 'none'}` : String(seen);
 }
 
+/** Whether it changes no key. */
 export function onlyReads({ steps }: Operation): boolean {
-  return steps.every(({ kind }) => kind === 'read' || kind === 'count' || kind === 'get');
+  return steps.every(({ kind }) => kind === 'read' || kind === 'count' || kind === 'get' || kind === 'publish');
+}
+
+/** Whether it touches no key of the history. */
+export function hasOnlyMessages({ steps }: Operation): boolean {
+  return steps.every(({ kind }) => kind === 'publish');
 }
 
 function concerns({ kind, fromMs, toMs }: Loss, operation: Operation): boolean {
@@ -113,7 +139,7 @@ function checkWhole(operations: readonly Operation[], kept: ReadonlySet<Step>, l
 /** An operation, or the moment at which one was answered. */
 type Vertex = Operation | number;
 
-class History {
+class History implements Order {
   /** The appends and pushes that are there in the end. */
   readonly kept = new Set<Step>();
   readonly #trusted: ReadonlySet<Operation>;
@@ -122,6 +148,20 @@ class History {
 
   constructor(trusted: ReadonlySet<Operation>) {
     this.#trusted = trusted;
+  }
+
+  copy(): History {
+    const copy = new History(this.#trusted);
+    for (const [vertex, next] of this.#after) copy.#after.set(vertex, new Map(next));
+    return copy;
+  }
+
+  isTrusted(operation: Operation): boolean {
+    return this.#trusted.has(operation);
+  }
+
+  add(first: Operation | undefined, second: Operation | undefined, why: string): void {
+    this.#add(first, second, why);
   }
 
   addGrowing(key: string, uses: readonly Use[], end: readonly string[]): void {
@@ -180,7 +220,7 @@ class History {
 
   addTime(operations: readonly Operation[]): void {
     const bySending = operations.toSorted((one, other) => one.sentMs - other.sentMs);
-    for (const own of Map.groupBy(bySending.filter(({ mayBeStale }) => mayBeStale !== true), ({ connection }) => connection).values()) {
+    for (const own of Map.groupBy(bySending.filter(({ mayBeStale, mayOvertake }) => mayBeStale !== true && mayOvertake !== true), ({ connection }) => connection).values()) {
       for (let i = 1; i < own.length; i++) this.#add(own[i - 1], own[i], 'follows on its connection');
     }
     const byAnswer = [...this.#trusted].toSorted((one, other) => one.answeredMs - other.answeredMs);
@@ -204,7 +244,7 @@ class History {
   }
 
   /** Fails with a shortest cycle through one of the operations that are on any. */
-  findCycle(): void {
+  findCycle(invariant: Invariant): void {
     const before = new Map<Vertex, Vertex[]>();
     for (const [vertex, next] of this.#after) for (const each of next.keys()) before.set(each, [...before.get(each) ?? [], vertex]);
     const counts = new Map(Array.from(before, ([vertex, { length }]) => [vertex, length]));
@@ -231,7 +271,7 @@ class History {
       const later = next.get(vertex)!;
       if (typeof later !== 'number') lines.push(`  ${describe(later)}: ${this.#after.get(vertex)!.get(later)}`);
     }
-    fail('serial order', `each of these comes after the one above it, and the first after the last:\n${lines.join('\n')}`);
+    fail(invariant, `each of these comes after the one above it, and the first after the last:\n${lines.join('\n')}`);
   }
 
   #trustedOf(uses: readonly Use[]): Use[] {

@@ -5,6 +5,8 @@
  *   npm run sim -- --seed 17 --runs 1 --trace prints all that happens in one
  *   --topology NAME                           single, pair, cluster, sync-cluster or group, instead of the one that each seed draws
  *   --faults 'kill -9,BGSAVE'                 these alone (faults.ts)
+ *   --with doors,caches                       only seeds that have all these: doors, subscribers, caches, monitors, forwarding
+ *   --cache-order                             also checks that a caching client is told of a write before it sees any later one
  *   --jobs 2                                  plays in so many processes at a time, of up to 5 GB each
  *   --minutes 30                              stops after that time
  *   --keep-going                              goes on after a failure
@@ -30,7 +32,7 @@ import { startCoverage } from './coverage.ts';
 import { faults } from './faults.ts';
 import { partSeeds, playInParts, Totals } from './parts.ts';
 import { type PastBug, pastBugs } from './past-bugs.ts';
-import { drawPlan, topologies, type Topology } from './plan.ts';
+import { drawPlan, features, topologies, type Topology } from './plan.ts';
 import type { Outcome } from './play.ts';
 import { Simulator } from './simulator.ts';
 
@@ -56,6 +58,8 @@ const { values } = toolOptions(import.meta.filename, {
     runs: { type: 'string', default: '100' },
     topology: { type: 'string' },
     faults: { type: 'string' },
+    with: { type: 'string' },
+    'cache-order': { type: 'boolean', default: false },
     jobs: { type: 'string', default: '1' },
     minutes: { type: 'string' },
     trace: { type: 'boolean', default: false },
@@ -73,12 +77,14 @@ const endMs = values.minutes === undefined ? Infinity : 60_000 * Number(values.m
 if (!(endMs > 0)) refuse(`--minutes ${values.minutes} is not a number above 0`);
 const topology = values.topology === undefined ? undefined : oneOf('topology', values.topology, topologies);
 const wantedFaults = values.faults?.split(',').map((fault) => oneOf('faults', fault, faults.map(({ name }) => name)));
+const wantedFeatures = values.with?.split(',').map((name) => features[oneOf('with', name, Object.keys(features) as (keyof typeof features)[])]) ?? [];
 const possible = topologies.filter((each) => faults.every((fault) => wantedFaults?.includes(fault.name) !== true || (fault.topologies?.includes(each) ?? true)));
 if (possible.length === 0) refuse('no topology has all these faults');
 if (topology !== undefined && !possible.includes(topology)) refuse(`these faults need --topology ${possible.join(' or ')}`);
+if (wantedFeatures.includes(features.forwarding) && (topology === 'single' || topology === 'pair')) refuse('forwarding needs a cluster or a group');
 const bugs = { ...pastBugs, ...brokenRules };
 if (values.bug === 'all' || values.bug === 'rules') findBugs(Object.keys(values.bug === 'all' ? pastBugs : brokenRules));
-else if (values.bug !== undefined || values.coverage || (runCount <= partSeeds && jobCount === 1)) await run();
+else if (values.bug !== undefined || values.with !== undefined || values.coverage || (runCount <= partSeeds && jobCount === 1)) await run();
 else if (!await playInParts({ firstSeed, runCount, jobCount, endMs, keepsGoing: values['keep-going'] })) process.exitCode = 1;
 
 async function run(): Promise<void> {
@@ -90,7 +96,7 @@ async function run(): Promise<void> {
   for (const seed of seedsFor(bug).take(runCount)) {
     if (performance.now() > endMs) break;
     playedCount++;
-    const options = { topology: topology ?? bug?.topology ?? topologyForFaults(seed), faults: wantedFaults ?? bug?.faults, restMs };
+    const options = { topology: topology ?? bug?.topology ?? topologyForFaults(seed), faults: wantedFaults ?? bug?.faults, restMs, checksCacheOrder: values['cache-order'] };
     const outcome = await simulator.play(seed, options);
     const differs = values.twice && (await simulator.play(seed, options)).digest !== outcome.digest;
     const failure = differs ? new Error('the same seed gives another trace') : outcome.failure;
@@ -135,9 +141,12 @@ function topologyForFaults(seed: number): Topology | undefined {
   return possible.length < topologies.length ? possible[seed % possible.length] : undefined;
 }
 
-/** Returns the seeds to play: all from the first on, or those in which the bug can happen. */
+/** Returns the seeds to play: all from the first on, or those that have the wanted features and in which the bug can happen. */
 function* seedsFor(bug: PastBug | undefined): Generator<number> {
-  for (let seed = firstSeed; ; seed++) if (bug?.needs?.(drawPlan(new Scheduler(new Random(seed)), topology ?? bug.topology)) ?? true) yield seed;
+  for (let seed = firstSeed; ; seed++) {
+    const plan = drawPlan(new Scheduler(new Random(seed)), topology ?? bug?.topology ?? topologyForFaults(seed));
+    if ((bug?.needs?.(plan) ?? true) && wantedFeatures.every((has) => has(plan))) yield seed;
+  }
 }
 
 function explain(seed: number, outcome: Outcome): void {
@@ -146,7 +155,7 @@ function explain(seed: number, outcome: Outcome): void {
     writeFileSync(`${values.traces}/${outcome.topology}-${seed}.txt`, [...outcome.trace, textOf(outcome.failure), ''].join('\n'));
   }
   // The lines of clients are too many. A failure names those that matter.
-  if (!values.trace && !values['keep-going']) console.log(outcome.trace.filter((line) => !/^ *[\d.]+ (c\d+|last) /.test(line)).slice(-traceLinesMax).join('\n'));
+  if (!values.trace && !values['keep-going']) console.log(outcome.trace.filter((line) => !/^ *[\d.]+ ([cms]\d[\d.]*|last) /.test(line)).slice(-traceLinesMax).join('\n'));
   console.log(`seed ${seed} (${outcome.topology}): ${textOf(outcome.failure)}`);
   const options = (['topology', 'faults', 'bug'] as const).map((name) => (values[name] === undefined ? '' : ` --${name} '${values[name]}'`)).join('');
   if (!values['keep-going']) console.log(`the whole trace: npm run sim -- --seed ${seed} --runs 1 --trace${options}${restMs > 0 ? ` --rest ${values.rest}` : ''}`);

@@ -3,7 +3,7 @@ import { readyLine } from '../../../src/lifecycle/log-lines.ts';
 import { type Reply, ReplyError } from '../../support/resp-reply.ts';
 import { type LogLine, Machine, Process, Thread } from '../platform/process.ts';
 import { fail, type Invariant, Violation } from '../violation.ts';
-import { Connection, port, type Words } from './connection.ts';
+import { Connection, noForwarding, port, type Words } from './connection.ts';
 import { type Directives, drawThreads } from './plan.ts';
 import { patienceMs, type Task, type World } from './world.ts';
 
@@ -45,6 +45,8 @@ export class Node {
   failsOverUntilMs = 0;
   /** When it has logged that it cannot lead, since it has restarted; Infinity if it has not. */
   stuckSinceMs = Infinity;
+  /** When it was last elected in a group. */
+  electedMs = -1;
   /** How often it has ended. */
   endCount = 0;
   readonly #world: World;
@@ -60,6 +62,11 @@ export class Node {
     this.directives = { ...plan.directives, ...drawThreads(world), port, bind: this.machine.ip, ...(isWitness ? { witness: 'yes' } : {}) };
     this.unloggedSinceMs = plan.directives['appendonly'] === 'yes' ? Infinity : 0;
     this.weakestPolicy = String(plan.directives['appendfsync']);
+  }
+
+  /** See `Operation.server`. */
+  get server(): string {
+    return this.#world.plan.topology === 'group' ? 'group' : this.name;
   }
 
   start(): void {
@@ -86,7 +93,8 @@ export class Node {
   }
 
   /** Sends commands over a connection of their own. Returns the last reply; undefined if the connection fails. */
-  *ask(...commands: Words[]): Task<Reply | undefined> {
+  *ask(...asked: Words[]): Task<Reply | undefined> {
+    const commands = this.#world.plan.forwards ? [noForwarding, ...asked] : asked;
     const connection = yield* Connection.open(this.#world, this.machine.ip);
     if (connection === undefined) return undefined;
     let isOver = false;
@@ -129,7 +137,10 @@ export class Node {
     if (message.startsWith('This primary has restarted')) this.stuckSinceMs = world.nowMs;
     if (lastCopyLine.test(message)) this.#noteLastCopy();
     if (message.startsWith('Received replication offset')) this.toldOffset = Number(message.split(' ').at(-1));
-    if (message.startsWith('Elected as the primary')) world.scheduler.count('election in a group');
+    if (message.startsWith('Elected as the primary')) {
+      this.electedMs = world.nowMs;
+      world.scheduler.count('election in a group');
+    }
     if (/manual failover/i.test(message)) this.#isFailingOverByHand = message.includes('can start');
     if (message.startsWith('Manual failover user request accepted')) this.failsOverUntilMs = world.nowMs + manualFailoverMs;
     if (message.startsWith('Failover election won')) {

@@ -40,7 +40,15 @@ export interface Plan {
   readonly readsReplicas: boolean;
   /** Whether a tool follows the stream for replicas. */
   readonly isWatched: boolean;
-  /** The chance that a start has a second door. */
+  readonly subscriberCount: number;
+  /** Whether keyspace events are on. */
+  readonly hasKeyEvents: boolean;
+  /** The number of further clients, which cache what they read. */
+  readonly cachingCount: number;
+  readonly isMonitored: boolean;
+  /** Whether the nodes of a cluster forward commands. The members of a group always do. */
+  readonly forwards: boolean;
+  /** The chance that a start has several doors. */
   readonly doorChance: number;
 }
 
@@ -53,6 +61,15 @@ const sizesOf: Record<Topology, readonly (readonly [number, number])[]> = {
   group: [[3, 0], [3, 0], [3, 0], [3, 1], [3, 1], [3, 1], [5, 0], [5, 1], [5, 2]],
 };
 
+/** What a search can ask its seeds to have. */
+export const features = {
+  doors: (plan) => plan.doorChance > 0,
+  subscribers: (plan) => plan.subscriberCount > 0,
+  caches: (plan) => plan.cachingCount > 0,
+  monitors: (plan) => plan.isMonitored,
+  forwarding: (plan) => plan.forwards || plan.topology === 'group',
+} satisfies Record<string, (plan: Plan) => boolean>;
+
 const [kilobyte, megabyte] = [2 ** 10, 2 ** 20];
 
 export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Plan {
@@ -63,6 +80,9 @@ export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Pl
   const [nodeCount, witnessCount] = pick(...sizesOf[topology]);
   const timeoutMs = isCluster ? pick(1000, 2000) : pick(300, 1000);
   const isCold = scheduler.chance(0.2);
+  const subscriberCount = pick(0, 0, 0, 1, 2, 3);
+  const hasKeyEvents = scheduler.chance(subscriberCount > 0 ? 0.6 : 0.15);
+  const forwards = isCluster && scheduler.chance(0.4);
   const effectLogBytes = pick(4 * kilobyte, 64 * kilobyte, 256 * kilobyte, megabyte);
   const streamLogBytes = pick(4 * kilobyte, 64 * kilobyte, 512 * kilobyte);
   const replyRingBytes = pick(128 * kilobyte, 512 * kilobyte);
@@ -83,7 +103,8 @@ export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Pl
     'repl-ping-replica-period': isSynchronous ? pick(1, 10, 10) : 1,
     'repl-timeout': pick(4, 10),
     'shutdown-timeout': 3,
-    ...(scheduler.chance(0.2) ? { 'notify-keyspace-events': 'KEA' } : {}),
+    ...(hasKeyEvents ? { 'notify-keyspace-events': 'KEA' } : {}),
+    ...(forwards ? { 'cluster-forward': 'yes' } : {}),
     ...(isCold ? { 'cold-directory': 'cold', maxmemory: '1gb' } : {}),
     ...(isCluster ? { 'cluster-enabled': 'yes', 'cluster-node-timeout': timeoutMs, 'cluster-allow-replica-migration': 'no' } : {}),
     ...(topology === 'sync-cluster' ? { 'sync-replication': 'yes', 'group-timeout': pick(500, 1000) } : {}),
@@ -123,11 +144,16 @@ export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Pl
     isCold,
     readsReplicas: isSynchronous && scheduler.chance(0.5),
     isWatched: topology === 'single' && scheduler.chance(0.4),
-    doorChance: pick(0, 0, 0, nodeCount > 2 ? 0.5 : 0.9),
+    subscriberCount,
+    hasKeyEvents,
+    cachingCount: pick(0, 0, 0, 1, 2),
+    isMonitored: scheduler.chance(0.15),
+    forwards,
+    doorChance: pick(0, nodeCount > 3 ? 0.4 : 0.9),
   };
 }
 
 /** Returns the directives that each start of a node may draw anew. */
 export function drawThreads({ scheduler, plan }: { readonly scheduler: Scheduler; readonly plan: Plan }): Directives {
-  return { shards: scheduler.pick(plan.nodeCount > 2 ? [1, 2, 2] : [1, 2, 2, 3, 3, 4]), 'io-threads': scheduler.chance(plan.doorChance) ? 2 : 1 };
+  return { shards: scheduler.pick(plan.nodeCount > 2 ? [1, 2, 2] : [1, 2, 2, 3, 3, 4]), 'io-threads': scheduler.chance(plan.doorChance) ? scheduler.pick([2, 2, 3, 4]) : 1 };
 }

@@ -7,10 +7,13 @@ import { Client } from './client.ts';
 import { checkCopies, checkLeftovers, checkMoves, checkRestart, readEnds, usedBytesOf } from './end-checks.ts';
 import { type Fault, faults } from './faults.ts';
 import { checkHistory } from './history.ts';
+import { Monitor } from './monitor.ts';
+import { Observations } from './observations.ts';
 import { form, type Pair, settle } from './operator.ts';
 import type { Topology } from './plan.ts';
 import { Requests } from './requests.ts';
 import { StreamWatcher } from './stream-watcher.ts';
+import { Subscriber } from './subscriber.ts';
 import { patienceMs, type Task, World } from './world.ts';
 
 export interface Outcome {
@@ -33,17 +36,19 @@ export interface PlayOptions {
   readonly faults?: readonly string[] | undefined;
   /** How long the clients go on at their ease in the end. */
   readonly restMs?: number;
+  /** Whether a caching client has to be told of a write before it sees any later one. */
+  readonly checksCacheOrder?: boolean;
 }
 
 const seedMsMax = 20 * patienceMs;
 
-export function play(seed: number, realms: Realms, { topology, faults: wanted, restMs = 0 }: PlayOptions = {}): Outcome {
+export function play(seed: number, realms: Realms, { topology, faults: wanted, restMs = 0, checksCacheOrder = false }: PlayOptions = {}): Outcome {
   const world = new World(seed, realms, topology);
   const { scheduler, plan, trace } = world;
   let checkedCount = 0;
   world.note('--', JSON.stringify(plan));
   world.spawn((function* () {
-    checkedCount = yield* story(world, drawLots(world, wanted), restMs);
+    checkedCount = yield* story(world, drawLots(world, wanted), restMs, new Observations(checksCacheOrder));
     scheduler.end();
   })());
   scheduler.after(seedMsMax + restMs, () => fail('answered', 'the seed does not come to its end'));
@@ -57,7 +62,7 @@ export function play(seed: number, realms: Realms, { topology, faults: wanted, r
   return outcome;
 }
 
-function* story(world: World, lots: readonly Fault[], restMs: number): Task<number> {
+function* story(world: World, lots: readonly Fault[], restMs: number, observations: Observations): Task<number> {
   const { scheduler, plan, network } = world;
   Object.assign(network, { windowBytes: scheduler.pick([16_384, 262_144]), splitChance: scheduler.pick([0, 0.2]) });
   scheduler.timing.readingMs = scheduler.pick([0.0005, 0.002, 0.02]);
@@ -67,8 +72,11 @@ function* story(world: World, lots: readonly Fault[], restMs: number): Task<numb
   const ballast = yield* loadBallast(world, pairs);
   const requests = new Requests(world);
   const clients = Array.from({ length: plan.clientCount }, (_, i) => new Client(world, requests, `c${i + 1}`));
-  if (plan.readsReplicas) clients.push(new Client(world, requests, 'c0', true));
-  const ends = clients.map((client) => world.spawn(client.run()));
+  if (plan.readsReplicas) clients.push(new Client(world, requests, 'c0', { readsReplicas: true }));
+  for (let count = 0; count < plan.cachingCount; count++) clients.push(new Client(world, requests, `c${clients.length + 1}`, { observations }));
+  const listeners: (Subscriber | Monitor)[] = Array.from({ length: plan.subscriberCount }, (_, i) => new Subscriber(world, observations, `s${i + 1}`));
+  if (plan.isMonitored) listeners.push(new Monitor(world, observations));
+  const ends = [...clients, ...listeners].map((client) => world.spawn(client.run()));
   const watcher = new StreamWatcher();
   if (plan.isWatched) ends.push(world.spawn(watcher.run(world, world.nodes[0]!)));
   for (let count = 0; count < plan.episodeCount; count++) {
@@ -91,10 +99,12 @@ function* story(world: World, lots: readonly Fault[], restMs: number): Task<numb
     return waiting.length === 0 ? undefined : waiting.map(({ name, awaited }) => `${name} ${awaited === undefined ? 'is refused' : `waits on ${awaited}`}`).join('; ');
   });
   watcher.stop();
+  for (const listener of listeners) listener.isStopping = true;
   for (const end of ends) yield* end;
   pairs = yield* settle(world);
   const tokens = yield* readEnds(world, requests);
-  const checkedCount = checkHistory(world.operations, world.losses, tokens, watcher.orders);
+  const checkedCount = checkHistory(world.operations, world.losses, tokens, { streams: watcher.orders, observe: (order) => observations.check(world.operations, tokens, order) });
+  for (const [kind, count] of Object.entries(observations.counts)) scheduler.faults.set(`${kind} that were checked`, count);
   yield* checkBallast(world, pairs, ballast);
   yield* checkCopies(world, pairs);
   if (!plan.isCluster) yield* checkMoves(pairs[0]!.primary);

@@ -18,6 +18,8 @@ type Command = Request & { readonly commands: readonly [Words]; readonly keyCoun
 const keysOfKind = 2;
 /** All tokens are this long, so that the length of a string tells their number. */
 const tokenBytes = 6;
+/** This is more than a reply ring holds. */
+const messageBytesMax = 600_000;
 const kinds = ['text', 'list', 'counter', 'register', 'queue'] as const;
 
 export class Requests {
@@ -27,11 +29,13 @@ export class Requests {
   readonly #kinds: readonly (typeof kinds)[number][];
   /** The keys that are still to be moved to the second database, once. */
   readonly #unmoved: string[] = [];
+  readonly #hasMessages: boolean;
   #tokenCount = 0;
 
   constructor(world: World) {
     const { scheduler } = world;
-    const some = (group: string): Command[] => Array.from({ length: 2 + scheduler.random.below(3) }, () => this.#command(group));
+    const some = (group: string): Command[] => Array.from({ length: 2 + scheduler.random.below(3) }, () =>
+      (this.#hasMessages && scheduler.chance(0.25) ? this.#message(group) : this.#command(group)));
     const plain = (group: string): Request => this.#command(group);
     const lasting = (group: string): Request => unchecked(this.#lastingNoise(group));
     const others = [
@@ -42,7 +46,9 @@ export class Requests {
       (group: string) => unchecked([this.#noise(group)]),
     ];
     this.#world = world;
+    this.#hasMessages = world.plan.subscriberCount + world.plan.cachingCount > 0;
     this.#forms = [plain, plain, plain, plain, ...others.filter(() => scheduler.chance(0.45))];
+    if (this.#hasMessages) this.#forms.push((group) => this.#message(group), (group) => this.#message(group));
     if (world.plan.hasLastingNoise) this.#forms.push(lasting, lasting);
     this.#kinds = [scheduler.pick(['text', 'list'] as const), ...kinds.filter(() => scheduler.chance(0.5))];
   }
@@ -53,7 +59,7 @@ export class Requests {
       const kind = scheduler.pick(this.#kinds.filter((each) => each !== 'queue'));
       return read(this.#key(group, kind), kind);
     };
-    if (plan.isChained && !onlyReads) return [drawRead(), this.#command(group, 0)];
+    if (plan.isChained && !onlyReads) return [drawRead(), this.#hasMessages && scheduler.chance(0.4) ? this.#message(group) : this.#command(group, 0)];
     return Array.from({ length: Math.floor(scheduler.spread(1, plan.pipelineMax)) }, () => (onlyReads ? drawRead() : scheduler.pick(this.#forms)(group)));
   }
 
@@ -87,6 +93,17 @@ export class Requests {
     if (kind === 'text') return command(['APPEND', key, token], { kind: 'append', key, token }, (length) => Number(length) / tokenBytes);
     if (kind === 'register') return command(['SET', key, padded(token, this.#size()), 'GET'], { kind: 'swap', key, token }, tokenOf);
     return command(['RPUSH', key, token], { kind: kind === 'list' ? 'append' : 'push', key, token }, Number);
+  }
+
+  /** Returns a command that subscribers hear of. No other sets a bit, so the events of SETBIT name the token. */
+  #message(group: string): Command {
+    const { scheduler, plan } = this.#world;
+    const token = this.#token();
+    if (plan.hasKeyEvents && scheduler.chance(0.35)) return command(['SETBIT', `${group}mark-${token}`, 0, 1], { kind: 'notify', key: `${group}mark`, token }, Number);
+    const isSharded = scheduler.chance(0.3);
+    const key = this.#key(group, isSharded ? 'shard' : 'news');
+    const text = padded(token, Math.min(this.#size(), messageBytesMax));
+    return command([isSharded ? 'SPUBLISH' : 'PUBLISH', key, text], { kind: 'publish', key, token }, Number, Number(isSharded));
   }
 
   #manyKeys(group: string): Request {
@@ -200,7 +217,7 @@ export function padded(token: string, size: number): string {
   return `${token}:${size}:`.padEnd(size, `${token};`);
 }
 
-function tokenOf(value: Reply): string | null {
+export function tokenOf(value: Reply): string | null {
   if (value === null) return null;
   const [token, size] = String(value).split(':', 2);
   if (value !== padded(token!, Number(size))) fail('replies', `nobody has written the value ${String(value).slice(0, 60)}`);
