@@ -25,8 +25,8 @@ import type { SlotChange } from './slot-operations.ts';
 import type { ClusterSettings } from './settings.ts';
 import { changeMoves, rangesInMoves } from './migration/moves.ts';
 import type { MoveChange } from './migration/moves.ts';
-import { buildSlotTable, noHandover } from './slot-table.ts';
-import type { Handover, SlotTable } from './slot-table.ts';
+import { buildSlotTable, markIncomplete, noHandover } from './slot-table.ts';
+import type { Handover, SlotTable, WholeSlotsOf } from './slot-table.ts';
 import { StateKeeper } from './state-keeper.ts';
 import type { StateFile } from './state-keeper.ts';
 import { NO_OWNER } from './slot-owners.ts';
@@ -91,6 +91,7 @@ export class ClusterNode {
   };
   #isHeld: boolean;
   #canVote = true;
+  #whole: WholeSlotsOf | undefined;
   #isLoading = false;
   #handover = noHandover;
   /** The type of bus packets that are dropped for a test: -1 for none, -2 for all. With `closesLink` their link ends too. */
@@ -214,6 +215,12 @@ export class ClusterNode {
   /** Sets which clients wait while slots are handed over. */
   setHandover(handover: Handover): void {
     this.#handover = handover;
+    this.#replace(this.state, this.#isHeld);
+  }
+
+  /** Sets of which slots this replica's primary has all keys. */
+  setWholeSlots(slots: Uint8Array): void {
+    this.#whole = { primaryId: this.myself.primaryId, slots };
     this.#replace(this.state, this.#isHeld);
   }
 
@@ -447,11 +454,11 @@ export class ClusterNode {
 
   /**
    * Returns the host:port that a redirect of `slot` names: that of the owner for MOVED, and that of the node to which the slot is
-   * moving for ASK. Returns '' if there is no such node.
+   * moving for ASK, for which a replica names the owner. Returns '' if there is no such node.
    */
   redirectEndpoint(redirect: 'moved' | 'ask', slot: number, overTls: boolean, overIpv6 = false): string {
     const { owners, migratingTo, nodes } = this.state;
-    const node = nodes.get((redirect === 'moved' ? owners.at(slot) : migratingTo.get(slot)) ?? NO_OWNER);
+    const node = nodes.get((redirect === 'moved' || isReplica(this.myself) ? owners.at(slot) : migratingTo.get(slot)) ?? NO_OWNER);
     return node === undefined ? '' : `${this.endpointOf(node, overIpv6) ?? ''}:${clientPort(node, overTls)}`;
   }
 
@@ -474,6 +481,8 @@ export class ClusterNode {
   #replace(state: ClusterState, isHeld: boolean): void {
     this.#isHeld = isHeld;
     this.#table = buildSlotTable(state, this.#settings.requireFullCoverage, isHeld || this.#isLoading, this.#handover, this.term?.uncommittedSlots);
+    if (this.#whole?.primaryId !== myself(state).primaryId || !isReplica(myself(state))) this.#whole = undefined;
+    if (this.#whole !== undefined) markIncomplete(this.#table, this.#whole);
     if (!this.#isLoading) this.#role.follow(state, this.#settings.overTls);
     for (const listener of this.#listeners) listener(this.#table);
   }

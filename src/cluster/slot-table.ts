@@ -7,13 +7,15 @@
  *
  * A byte of 0 says that the slot is this node's, stable, and that the cluster is up, so the command is served without further
  * questions. Every other value is an input of the decision table (door/slot-decision.ts). A migrating mark counts only while this
- * node owns the slot, and hides an importing mark. The door applies holds itself; the decision table does not know them.
+ * node owns the slot, and hides an importing mark; a replica has it on the slots of which its primary may lack keys. The door applies holds itself;
+ * the decision table does not know them.
  */
 import { SLOT_COUNT } from '../base/crc16.ts';
 import { clusterHealth } from './health.ts';
 import type { ClusterHealth } from './health.ts';
 import { rangesInMoves } from './migration/moves.ts';
 import type { Range } from './migration/ranges.ts';
+import { hasSlot } from './slot-bitmap.ts';
 import { myself } from './state.ts';
 import type { ClusterState } from './state.ts';
 
@@ -74,6 +76,19 @@ export function buildSlotTable(state: ClusterState, requireFullCoverage: boolean
   mark(situations, rangesInMoves(state, 'granted'), handover.isPatient ? SlotHold.all : SlotHold.refuse);
   if (health.up) for (const slot of waiting) situations[slot]! |= SlotHold.all;
   return { situations, state, health };
+}
+
+/** The slots of which a primary has said in its stream that it has all keys. */
+export interface WholeSlotsOf {
+  readonly primaryId: string;
+  readonly slots: Uint8Array;
+}
+
+/** Marks the other slots of that primary as migrating, in a table that nobody has seen yet. */
+export function markIncomplete({ situations, state }: SlotTable, whole: WholeSlotsOf): void {
+  for (const { start, end } of state.owners.rangesOf(whole.primaryId)) {
+    for (let slot = start; slot <= end; slot++) if (!hasSlot(whole.slots, slot)) situations[slot]! |= SlotOpen.migrating;
+  }
 }
 
 function mark(situations: Uint8Array, ranges: readonly Range[], bits: number): void {

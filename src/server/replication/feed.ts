@@ -23,7 +23,6 @@ const slowLookMs = 2;
 const pingToleranceMs = 500;
 
 const ping = encodeRequest('PING');
-const question = encodeRequest('REPLCONF', 'GETACK', '*');
 
 export class Feed {
   readonly history: History;
@@ -143,8 +142,9 @@ export class Feed {
   }
 
   /** Adds a question to the stream, which replicas answer at once with how far they are. */
-  askForAcknowledgements(): void {
-    if (!this.#mayAdd()) return;
+  askForAcknowledgements(argument = '*'): void {
+    if (!this.mayAdd()) return;
+    const question = encodeRequest('REPLCONF', 'GETACK', argument);
     const start = this.history.offset;
     this.append(question, 0, question.length);
     this.#question = { start, end: this.history.offset };
@@ -152,7 +152,7 @@ export class Feed {
   }
 
   /** Whether pings and questions may go into the stream. In a manual failover a redis-server waits for exactly the offset that it was told. */
-  #mayAdd(): boolean {
+  mayAdd(): boolean {
     return !this.isQuiet && !this.#host.door.pause.has('clusterFailover');
   }
 
@@ -173,7 +173,7 @@ export class Feed {
       const isOver = this.isForReadersAlone || (ttlMs > 0 && nowMs - this.#lonelySinceMs > ttlMs);
       return isLeading && this.backlog !== undefined && this.#readers.size === 0 && isOver;
     }
-    if (isLeading && this.#mayAdd() && nowMs - this.#pingedMs >= values['repl-ping-replica-period'] * 1000 - pingToleranceMs) {
+    if (isLeading && this.mayAdd() && nowMs - this.#pingedMs >= values['repl-ping-replica-period'] * 1000 - pingToleranceMs) {
       this.#pingedMs = nowMs;
       this.append(ping, 0, ping.length);
     }

@@ -28,6 +28,7 @@ import { StreamEnd } from './stream-end.ts';
 import type { StreamReader, StreamSource } from './stream-source.ts';
 import { type SyncHost, SyncReplication } from './sync-replication.ts';
 import { tellDoor } from './tell-door.ts';
+import { WholeSlots } from './whole-slots.ts';
 
 /** What is needed of the node: for following a primary, and for having replicas. */
 type Surroundings = FollowingHost & IntakeHost & SyncHost & Pick<Host, 'messages' | 'replication' | 'settleWrites' | 'stopWaits' | 'doorThreads'>;
@@ -60,6 +61,7 @@ export class Replication implements Commands, StreamSource {
   readonly #failover: Failover;
   readonly #intake: ReplicaIntake;
   readonly #diskHandOver: DiskHandOver;
+  readonly #wholeSlots: WholeSlots;
   readonly sync: SyncReplication;
   readonly end: StreamEnd;
 
@@ -68,12 +70,14 @@ export class Replication implements Commands, StreamSource {
     this.#feed = new Feed(host, this.history);
     this.end = new StreamEnd(host, this.#feed);
     this.#diskHandOver = new DiskHandOver(host, this.#feed);
+    this.#wholeSlots = new WholeSlots({ host, feed: this.#feed, isLeading: () => this.#stream !== undefined && !this.isReplica, settle: () => this.settle() });
     this.sync = new SyncReplication(host, { feed: this.#feed, findEnd: (found) => this.findEnd(found), tellDoor: () => this.#tellDoor() });
     this.#feed.onRemoved = (replica) => this.sync.primary?.giveUp(replica);
     this.#intake = new ReplicaIntake(host, {
       feed: this.#feed, source: this,
       onOnline: (replica) => {
         this.sync.primary?.greet(replica);
+        this.#wholeSlots.repeat();
         this.#tellDoor();
       },
     });
@@ -151,6 +155,7 @@ export class Replication implements Commands, StreamSource {
 
   /** Called in each turn of the door. */
   pump(): void {
+    this.#wholeSlots.pump();
     this.#stream?.pump();
     this.sync.pump();
     this.#feed.pump();

@@ -60,7 +60,10 @@ function oracle(facts: Facts): Answer {
   if (isMigrating && facts.present === 'some') return 'tryAgain';
   if (isMigrating && facts.present === 'none') return 'ask';
   if (isTaking) return facts.keys === 'many' && facts.present !== 'all' ? 'tryAgain' : 'serve';
-  if (facts.owner === 'my primary' && facts.isReadonlyClient && !facts.writes) return 'serve';
+  if (facts.owner === 'my primary' && facts.isReadonlyClient && !facts.writes) {
+    if (facts.open !== 'migrating' || facts.present === 'all') return 'serve';
+    return facts.present === 'unknown' ? 'askShard' : 'ask';
+  }
   return facts.owner === 'me' ? 'serve' : 'moved';
 }
 
