@@ -15,6 +15,9 @@ export const moduleIdBytes = 9;
 
 const letters = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
 const shapes: readonly (readonly ShapePart[])[] = [[], ['count'], ['count'], [4], [8], ['string']];
+/** The size of the number with which data beside the keys begins, and a count of 0 with the end mark. */
+const whenBytes = 2;
+const emptyCount = Uint8Array.of(numberMark, 0, 0);
 
 export function readModuleId(scanner: RdbScanner): bigint {
   return scanner.decode(scanner.copy(['count']), (reader) => reader.count64());
@@ -42,6 +45,20 @@ export function skipKeyMetadata(scanner: RdbScanner): string[] {
     skipModuleData(scanner);
     return Array.from({ length: 4 }, (_, i) => letters[(id >>> (18 - i * 6)) & 63]).join('');
   });
+}
+
+/**
+ * Reads past a module's data beside the keys, and returns whether there is any. It begins with a number that says where in the file it stands. Some
+ * modules write that also when they have nothing to keep, alone or with a count of 0.
+ */
+export function skipAuxiliaryData(scanner: RdbScanner): boolean {
+  const start = scanner.window.offset;
+  skipModuleData(scanner);
+  const length = scanner.window.offset - start;
+  if (length > emptyCount.length + whenBytes) return true;
+  const data = Buffer.alloc(length);
+  scanner.window.copyPassed(start, data, 0);
+  return length > whenBytes + 1 && !data.subarray(whenBytes).equals(emptyCount);
 }
 
 export function skipModuleData(scanner: RdbScanner): void {

@@ -16,7 +16,7 @@ import { BadFormatError } from './bad-format.ts';
 import { HashTemplateReferences, PACKED_REFERENCE, STRINGS_REFERENCE } from './hash-template-references.ts';
 import { isDefinitionsId, readDefinitions, versionFact } from './index-definitions.ts';
 import { LeftOut } from './left-out.ts';
-import { moduleIdBytes, moduleName, readModuleId, skipKeyMetadata, skipModuleData } from './module-data.ts';
+import { moduleIdBytes, moduleName, readModuleId, skipAuxiliaryData, skipKeyMetadata, skipModuleData } from './module-data.ts';
 import type { PlainString } from './plain-string.ts';
 import { type RdbOrigin, RdbScanner } from './rdb-scanner.ts';
 import { payloadVersion, RdbType, rdbTypeOf, typeByte, valkeyTypes } from './rdb-types.ts';
@@ -242,8 +242,8 @@ export class RdbFile {
     const scanner = this.#scanner;
     const id = readModuleId(scanner);
     if (!isDefinitionsId(id)) {
-      this.leftOut.modules.add(moduleName(id));
-      return skipModuleData(scanner);
+      if (skipAuxiliaryData(scanner)) this.leftOut.modules.add(moduleName(id));
+      return;
     }
     const onLeftOut = (what: string): void => void this.leftOut.modules.add(`${moduleName(id)} (${what})`);
     this.definitions.push(...scanner.decode(scanner.copyWith(() => skipModuleData(scanner), 0, 0), (reader) => readDefinitions(reader, id, onLeftOut)));

@@ -59,6 +59,28 @@ test(`a definition is read from its words and from an RDB file as it was (TEST_S
   expect(definitions.map((definition) => parseCreate(createWords(definition)))).toEqual(definitions);
 });
 
+// Each field has its type, flags and place among the sortable ones, and then what its type keeps.
+test.each([
+  ['SVS-VAMANA', [16, 0, -1, 16, 2, 3, 1024, 0, 4, 0, 0, 0, 32, 200, 0, 10, 0.01]],
+  ['TYPE', [16, 0, -1, 16, 0, 77, 4, 0, 0]],
+  ['DISTANCE_METRIC', [16, 0, -1, 16, 0, 0, 4, 77, 0]],
+  ['GEOSHAPE', [32, 0, -1, 1]],
+])('an index that cannot be built for its %s is left out alone', (reason, oddField) => {
+  const indexOf = (name: string, field: readonly number[]) => [name, 0x53, 1, 'f', 0, ...field, 'HASH', 1, `${name}:`, 0, 0, 0, 0, 0.5, 0, 0, -1000, 0];
+  const numeric = [2, 0, -1];
+  const rdb = new RdbWriter();
+  const writer = new ModuleWriter(rdb);
+  for (const item of [3, ...indexOf('before', numeric), ...indexOf('odd', oddField), ...indexOf('behind', numeric)]) {
+    if (typeof item === 'string') writer.string(Buffer.from(`${item}\0`), 0, item.length + 1);
+    else if (Number.isInteger(item)) writer.unsigned64(BigInt(item));
+    else writer.double(item);
+  }
+  const leftOut: string[] = [];
+  const definitions = readDefinitions(new ModuleReader(new RdbReader(rdb.view(), 0, rdb.length), 25), (what) => leftOut.push(what));
+  expect(definitions.map(({ name }) => name)).toEqual(['before', 'behind']);
+  expect(leftOut).toEqual([expect.stringMatching(`^the index odd: .*${reason}`)]);
+});
+
 test(`definitions survive every way of saving and sending them (TEST_SEED=${seed})`, async () => {
   const indexCount = sized(6, 20);
   const primary = await startTessera({ shards: 2, config: { 'appendonly': 'yes', 'repl-diskless-sync-delay': '0' } });

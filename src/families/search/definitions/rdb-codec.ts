@@ -17,7 +17,7 @@ const storedBits = { NOOFFSETS: 0x1, NOFIELDS: 0x2, NOFREQS: 0x10, NOHL: 0x40 } 
 const typeBits = { TEXT: 1, NUMERIC: 2, GEO: 4, TAG: 8, VECTOR: 16, GEOSHAPE: 32 } as const;
 const flagBits = { SORTABLE: 1, NOSTEM: 2, NOINDEX: 4, PHONETIC: 8, UNF: 0x20, WITHSUFFIXTRIE: 0x40, INDEXEMPTY: 0x100, INDEXMISSING: 0x200 } as const;
 const TagBit = { caseSensitive: 1, usual: 6 } as const;
-const Algorithm = { flat: 0, hnsw: 1, tiered: 2 } as const;
+const Algorithm = { flat: 0, hnsw: 1, tiered: 2, svs: 3 } as const;
 const elementTypes: readonly ElementType[] = ['FLOAT32', 'FLOAT64', 'BFLOAT16', 'FLOAT16', 'INT8', 'UINT8'];
 const metrics = ['L2', 'IP', 'COSINE'] as const;
 const languages = (
@@ -27,6 +27,8 @@ const languages = (
 /** What Redis writes for the capacity and the block size of vector indexes, and for the timeout of an index without one. */
 const usualCapacity = 1024;
 const noTimeoutMs = -1000n;
+/** An SVS-VAMANA field has its compression, the degree of its graph, its reduced dimension and two window sizes, and then its epsilon. */
+const svsNumberCount = 5;
 
 export function writeDefinitions(writer: ModuleWriter, definitions: readonly IndexDefinition[]): void {
   writer.unsigned(definitions.length);
@@ -158,15 +160,21 @@ function readField(reader: ModuleReader): Field {
   return { ...base, type, weight: reader.double(), ...(given.has('PHONETIC') && { phonetic: 'dm:en' }) };
 }
 
+/** What is not supported is read to its end all the same, so that the next index is found. It keeps a name that the parser refuses. */
 function readVector(reader: ModuleReader): Omit<VectorField, 'name' | 'path' | 'type' | 'flags'> {
   const hasCapacity = reader.version < 25;
   reader.unsigned();
   let algorithm = reader.unsigned();
   if (algorithm === Algorithm.tiered) [algorithm] = [reader.unsigned(), reader.unsigned()];
-  const [elementType, dimension, metric] = [elementTypes[reader.unsigned()], reader.unsigned(), metrics[reader.unsigned()], reader.unsigned()];
-  expectFormat(algorithm <= Algorithm.hnsw && elementType !== undefined && metric !== undefined, 'a vector field is of a kind that is known');
+  const [elementType = 'unknown', dimension, metric = 'unknown'] = [elementTypes[reader.unsigned()], reader.unsigned(), metrics[reader.unsigned()], reader.unsigned()];
+  const shape = { ...usualGraph, elementType: elementType as ElementType, dimension, metric: metric as 'L2' };
+  if (algorithm === Algorithm.svs) {
+    for (let i = 0; i < svsNumberCount; i++) reader.unsigned64();
+    reader.double();
+    return { ...shape, algorithm: 'SVS-VAMANA' as 'FLAT' };
+  }
+  expectFormat(algorithm <= Algorithm.hnsw, 'a vector field is of a kind that is known');
   if (hasCapacity) reader.unsigned64();
-  const shape = { ...usualGraph, elementType, dimension, metric };
   if (algorithm === Algorithm.flat) {
     if (hasCapacity) reader.unsigned64();
     return { ...shape, algorithm: 'FLAT' };

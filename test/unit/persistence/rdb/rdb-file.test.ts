@@ -118,6 +118,15 @@ describe('an RDB file', () => {
     expect([...rdb.leftOut.modules]).toEqual(['QeJSON-RL']);
   });
 
+  test.each([
+    ['nothing', '', []], ['a count of 0', '\x02\x00', []], ['a count of 1', '\x02\x01', ['QeJSON-RL']], ['more behind a 0', '\x02\x00\x05\x01x', ['QeJSON-RL']],
+  ])('tells of a module only if it has kept something: %s', (_, items, modules) => {
+    const files = new FaultyFiles(1);
+    files.put(path, file(`\xf7\x81${Buffer.from(rejson, 'hex').toString('latin1')}\x02\x02${items}\x00\x00\x01a\x011`));
+    const rdb = new RdbFile(new FileWindow(files, path), 'dump');
+    expect([Buffer.from(rdb.next()!.key).toString(), [...rdb.leftOut.modules]]).toEqual(['a', modules]);
+  });
+
   test('of Redis 8.10 gives hashes with the names of their fields, which it keeps apart', () => {
     const names = '\x02\x01f\x02gg';
     const listpack = '\x0e\0\0\0\x03\0\x07\x01\x811\x02\x05\x01\xff';
