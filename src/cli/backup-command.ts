@@ -1,5 +1,5 @@
 /**
- * `tessera backup …` writes a node's data to a file. It fetches the data over the node's client port. Exit codes: 0 done, 1
+ * `tessera backup …` writes a node's data to a file or to standard output. It fetches the data over the node's client port. Exit codes: 0 done, 1
  * failed, 2 wrong arguments.
  */
 import { SLOT_COUNT } from '../base/crc16.ts';
@@ -7,13 +7,15 @@ import { formatAmount } from './amounts.ts';
 import { type BackupRequest, parseBackupArguments } from './arguments.ts';
 import { isErrorReply, withClient } from './connect.ts';
 import type { Client } from './connect.ts';
-import { fetchSnapshot } from './fetch-snapshot.ts';
+import { fetchSnapshot, streamSnapshot } from './fetch-snapshot.ts';
 import { interruptible, interruption } from './interrupt.ts';
 import { firstContactReason, reasonOf } from './reason.ts';
 import { isMyself, parseNodeLines, parsePairs } from './replies.ts';
 import { countSlots } from './slot-ranges.ts';
 import { processTerminal } from './terminal.ts';
 import { backupUsage, CommandError, UsageError } from './usage.ts';
+
+const standardOutputNames = ['-', '/dev/stdout', '/dev/fd/1', '/proc/self/fd/1'];
 
 /** Runs the command. `argv` has the words after `tessera backup`. */
 export async function runBackupCommand(argv: readonly string[]): Promise<void> {
@@ -22,8 +24,13 @@ export async function runBackupCommand(argv: readonly string[]): Promise<void> {
     const request = parseBackupArguments(argv, process.env);
     if (request.action === 'help') return terminal.say(backupUsage.trimEnd());
     const share = request.isNodeOnly ? undefined : await askForShare(request);
-    const { bytes } = await interruptible((signal) => fetchSnapshot({ ...request, signal }), interruption(`${request.path} is as it was`));
-    terminal.say(`${request.path}: ${formatAmount(bytes)}`);
+    if (standardOutputNames.includes(request.path)) {
+      // There is nothing to clean up, so a signal may end the process at once, also while nobody reads the output.
+      await streamSnapshot({ ...request, signal: new AbortController().signal }, process.stdout);
+    } else {
+      const { bytes } = await interruptible((signal) => fetchSnapshot({ ...request, signal }), interruption(`${request.path} is as it was`));
+      terminal.say(`${request.path}: ${formatAmount(bytes)}`);
+    }
     if (share === undefined) return;
     terminal.complain(`WARNING: this is no backup of the cluster. The node has ${share}, and the file lacks the keys of the other nodes.
 "tessera cluster backup HOST:PORT DIR" saves the whole cluster; --node-only says that this node alone is meant.`);

@@ -1,8 +1,10 @@
-/** Fetches a snapshot of a node over its client port, as a replica would, and writes it to a file. */
+/** Fetches a snapshot of a node over its client port, as a replica would, and writes it to a file or a stream. */
 import { createHash } from 'node:crypto';
-import { open, rename, rm } from 'node:fs/promises';
+import { open, rename, rm, stat } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { dirname } from 'node:path';
+import type { Writable } from 'node:stream';
+import { promisify } from 'node:util';
 import { syncDirectory } from '../base/sync-directory.ts';
 import { encodeRequest } from '../protocol/encode-request.ts';
 import { Payload } from '../protocol/payload.ts';
@@ -32,6 +34,8 @@ class Refusal extends CommandError {}
 /** Resolves with the size and checksum of the file. An earlier file at `path` is only replaced when the new one is complete. */
 export async function fetchSnapshot(request: SnapshotRequest): Promise<{ readonly bytes: number; readonly sha256: string }> {
   const { path, onBytes } = request;
+  // A device or a named pipe would be replaced by a file.
+  if ((await stat(path).catch(() => undefined))?.isFile() === false) throw new CommandError(`cannot write ${path}: it is no regular file`);
   const temporary = `${path}.part-${process.pid}`;
   const file = await open(temporary, 'w', 0o600).catch((error: unknown) => {
     throw new CommandError(`cannot write ${path}: ${reasonOf(error)}`, { cause: error });
@@ -57,7 +61,17 @@ export async function fetchSnapshot(request: SnapshotRequest): Promise<{ readonl
   }
 }
 
-async function* snapshotPieces({ from, access, signal, nodeId }: SnapshotRequest): AsyncGenerator<Buffer> {
+/** Resolves once `output` has taken the whole snapshot. */
+export async function streamSnapshot(request: Omit<SnapshotRequest, 'path'>, output: Writable): Promise<void> {
+  const write = promisify<Buffer, void>(output.write.bind(output));
+  for await (const piece of snapshotPieces(request)) {
+    await write(piece).catch((error: unknown) => {
+      throw new CommandError(`cannot write the output: ${reasonOf(error)}`, { cause: error });
+    });
+  }
+}
+
+async function* snapshotPieces({ from, access, signal, nodeId }: Omit<SnapshotRequest, 'path'>): AsyncGenerator<Buffer> {
   signal.throwIfAborted();
   const source = new Source(openSocket(from, access));
   const close = (): void => source.close();

@@ -100,6 +100,7 @@ export const backupUsage = `Usage: tessera backup HOST:PORT FILE
 
 Writes all keys of a node as they are at this moment into FILE, while the node serves its clients. FILE is only replaced once all is there and on
 the disk. To restore it, start a node with it as dump.rdb in an empty data directory: a tessera, or a redis-server from 7.0 on.
+With - as FILE the data goes to standard output, and is whole only if the exit code is 0.
 For a node that has only a part of a cluster's keys it warns: "tessera cluster backup" saves them all.
 
   -s, --socket PATH    the node at this unix socket

@@ -1,5 +1,6 @@
 /** What the commands that operate a cluster refuse, what they keep, and how they go on after an interruption. The tests share two nodes. */
-import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { slotOfKey } from '../../src/base/slot-of-key.ts';
@@ -12,6 +13,7 @@ import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
 import { clientOf, fill, form, missing, Node, operate, refusal, succeeds } from './support.ts';
 
+const launcher = new URL('../../src/launch.sh', import.meta.url).pathname;
 let a: Node, b: Node, spare: Node;
 
 beforeAll(async () => {
@@ -49,6 +51,25 @@ describe('tessera backup', () => {
     expect(await runProgram(['backup', a.name, path, ...asSaver])).toMatchObject({ code: 0, errors: expect.stringContaining('"tessera cluster backup') });
     expect(existsSync(path)).toBe(true);
     expect(await runProgram(['backup', a.name, path, '--node-only', ...asSaver])).toMatchObject({ code: 0, errors: '' });
+  });
+
+  test('writes the snapshot to standard output for -, and fails if that takes none', async () => {
+    const [node, dir] = [await ownerOf('order'), makeTempDir('backup')];
+    await node.call('SET', 'order', 'paid');
+    const backUp = (output: string) => spawnSync('sh', ['-c', `sh "$0" backup ${node.name} - ${output}`, launcher], { cwd: dir, encoding: 'utf8' });
+    expect(backUp('| cat > piped.rdb')).toMatchObject({ status: 0, stderr: expect.stringContaining('WARNING') });
+    expect(readdirSync(dir)).toEqual(['piped.rdb']);
+    await flush();
+    expect(await succeeds('restore', [a.name, join(dir, 'piped.rdb')])).toContain('Restored 1 key.');
+    // This output is open for reading only.
+    expect(backUp('1< piped.rdb')).toMatchObject({ status: 1, stderr: expect.stringContaining('cannot write the output') });
+  });
+
+  test('does not replace a named pipe with a file', async () => {
+    const path = join(makeTempDir('backup'), 'pipe');
+    execFileSync('mkfifo', [path]);
+    expect(await runProgram(['backup', a.name, path])).toMatchObject({ code: 1, errors: expect.stringContaining('it is no regular file') });
+    expect(statSync(path).isFIFO()).toBe(true);
   });
 
   test('says that nobody listens', async () => {
@@ -89,6 +110,27 @@ describe('backup and restore', () => {
     expect(await answers()).toEqual(before);
     await node.call('TS.ADD', '{t}raw', '11', '1');
     expect(await node.call('TS.GET', '{t}sums')).toEqual([0, '5']);
+  });
+
+  test('keep search indexes with their aliases, and those of the cluster unless told to replace them', async () => {
+    const [client, path] = [clientOf(a), makeTempDir('backup')];
+    await a.call('FT.CREATE', 'blå', 'PREFIX', '1', 'p:', 'SCHEMA', 'colour', 'TAG');
+    await a.call('FT.ALIASADD', 'goods', 'blå');
+    for (let at = 0; at < 6; at++) await client.hset(`p:${at}`, 'colour', 'red');
+    const countsOf = async (index: string, query: string): Promise<unknown> => await Promise.all([a, b].map((node) => node.call('FT.SEARCH', index, query, 'LIMIT', '0', '0')));
+    await succeeds('backup', [a.name, path]);
+    await a.call('FT.DROPINDEX', 'blå', 'DD');
+    expect(await succeeds('restore', [b.name, path])).toContain('Restored 6 keys. Search indexes: 1 of 1 created.');
+    expect(await countsOf('goods', '@colour:{red}')).toEqual([[6], [6]]);
+
+    await a.call('FT.DROPINDEX', 'blå');
+    await a.call('FT.CREATE', 'blå', 'PREFIX', '1', 'own:', 'TEMPORARY', '3600', 'SCHEMA', 'size', 'NUMERIC');
+    await client.hset('own:1', 'size', 1);
+    expect(await succeeds('restore', [a.name, path, '--keep'])).toContain('the cluster has an index blå already');
+    expect(await countsOf('blå', '*')).toEqual([[1], [1]]);
+    await succeeds('restore', [a.name, path, '--replace']);
+    expect([await countsOf('goods', '@colour:{red}'), await client.exists('own:1')]).toEqual([[[6], [6]], 1]);
+    await a.call('FT.DROPINDEX', 'blå');
   });
 
   test('restore goes on after an interruption, and touches other keys only when told how', async () => {

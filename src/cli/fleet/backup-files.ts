@@ -41,6 +41,9 @@ export interface Contents {
   /** The number of keys outside database 0. */
   readonly foreignKeys: number;
   readonly functions: readonly Uint8Array[];
+  readonly definitions: Readonly<RdbFile['definitions']>;
+  /** What modules have left beside the keys that cannot be taken over. */
+  readonly leftOut: readonly string[];
 }
 
 export const format = 1;
@@ -76,16 +79,15 @@ export async function verifyChecksum(directory: string, { file, sha256 }: Backup
 /** Reads a whole file. Values that cannot be loaded here are an error, unless `skipsUnknown`. Throws CommandError. */
 export async function survey(directory: string, part: BackupPart, signal: AbortSignal, skipsUnknown: boolean): Promise<Contents> {
   let [keys, foreignKeys] = [0, 0];
-  const functions = await withFile(directory, part, new LeftOut(skipsUnknown), async (file, isInPart) => {
+  return await withFile(directory, part, new LeftOut(skipsUnknown), async (file, isInPart) => {
     const count = (name: RdbKeyName): boolean => {
       if (!isInPart(name)) return false;
       if (name.db !== 0) foreignKeys++;
       return ++keys % keysPerTurn === 0;
     };
     while (file.next(count, false) !== undefined) await nextTurn(undefined, { signal });
-    return file.functions;
+    return { keys, foreignKeys, functions: file.functions, definitions: file.definitions, leftOut: [...file.leftOut.modules] };
   });
-  return { keys, foreignKeys, functions };
 }
 
 /** Calls `use` with each key of a part, and waits for what it returns. Throws CommandError. */

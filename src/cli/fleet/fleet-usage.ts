@@ -29,8 +29,8 @@ Saves all keys and functions into the directory BACKUP: a snapshot of each prima
 
 Loads a backup into an empty cluster with any number of nodes. BACKUP is a directory of "tessera cluster backup", or one RDB file.
 
-      --keep           the cluster may have keys; where the backup has the same key, the cluster's stays
-      --replace        the cluster may have keys; where the backup has the same key, the backup's replaces it`,
+      --keep           the cluster may have keys; where the backup has the same key or search index, the cluster's stays
+      --replace        the cluster may have keys; where the backup has the same key or search index, the backup's replaces it`,
   restart: `CLUSTER [--allow-downtime [--primaries-first]] [--start-over]
 
 Stops one node after the other, replicas first, and waits until its supervisor has started it again and it has caught up. A primary

@@ -1,7 +1,7 @@
 /**
- * `tessera cluster restore`: sends each key of a backup to the owner of its slot, with RESTORE. All files are checked before the first
- * key is sent. While it runs, the cluster holds a marker key with the backup's checksum, by which a run after an interruption knows that
- * the keys in the cluster are its own.
+ * `tessera cluster restore`: sends each key of a backup to the owner of its slot, with RESTORE, behind its functions and search indexes.
+ * All files are checked before the first key is sent. While it runs, the cluster holds a marker key with the backup's checksum, by which a run
+ * after an interruption knows that the keys in the cluster are its own.
  */
 import { createHash } from 'node:crypto';
 import { SLOT_COUNT } from '../../base/crc16.ts';
@@ -17,6 +17,7 @@ import type { Contents } from './backup-files.ts';
 import type { RestoreTask } from './fleet-arguments.ts';
 import type { Fleet } from './fleet.ts';
 import { loadFunctions } from './functions.ts';
+import { createIndexes, indexesOf } from './indexes.ts';
 import { answers, hasSlots, isPrimary, isReplica, memberOf } from './members.ts';
 import type { Member } from './members.ts';
 import { refuseOpenSlots } from './move-by-key.ts';
@@ -50,12 +51,18 @@ export async function planRestore(fleet: Fleet, { path, existingKeys }: RestoreT
     throw new CommandError(`the cluster has ${plural(keyCount, 'key')}: say with --keep or --replace what becomes of those that the backup has too`);
   }
   const total = contents.reduce((sum, { keys }) => sum + keys, 0);
+  const indexes = indexesOf(contents.flatMap(({ definitions }) => definitions));
+  for (const what of contents.flatMap(({ leftOut }) => leftOut)) fleet.report.note(`the backup holds data of the module ${what}, which is left out`);
   return {
-    steps: parts.map(({ file }, at) => ({ step: 'load', file, keys: contents[at]!.keys, text: `load ${formatKeys(contents[at]!.keys)} of ${file}` })),
+    steps: [
+      ...indexes.map(({ name }) => ({ step: 'index', name, text: `create the search index ${name}` })),
+      ...parts.map(({ file }, at) => ({ step: 'load', file, keys: contents[at]!.keys, text: `load ${formatKeys(contents[at]!.keys)} of ${file}` })),
+    ],
     async run() {
       await fleet.call(markerNode, 'SET', marker, backupId);
       const functions = contents.flatMap((part) => part.functions);
       for (const node of members.filter((member) => answers(member) && isPrimary(member))) await loadFunctions(fleet, node, functions, existingKeys === 'replace');
+      const indexCount = await createIndexes(fleet, markerNode, indexes, existingKeys === 'replace');
       for (const part of parts) {
         await eachKey(directory, part, (key) => writer.add(key, total));
         await writer.flush();
@@ -65,7 +72,8 @@ export async function planRestore(fleet: Fleet, { path, existingKeys }: RestoreT
       await fleet.call(markerNode, 'DEL', marker);
       const { restored, kept, expired } = writer.counts;
       const rest = [kept > 0 ? `; ${kept} were there already` : '', expired > 0 ? `; ${expired} have expired` : ''].join('');
-      return { text: `Restored ${plural(restored, 'key')}${rest}. ${checked}`, ...writer.counts };
+      const indexed = indexes.length === 0 ? '' : ` Search indexes: ${indexCount} of ${indexes.length} created.`;
+      return { text: `Restored ${plural(restored, 'key')}${rest}.${indexed} ${checked}`, ...writer.counts, indexes: indexCount };
     },
   };
 }
