@@ -59,6 +59,9 @@ test(`a definition is read from its words and from an RDB file as it was (TEST_S
   expect(definitions.map((definition) => parseCreate(createWords(definition)))).toEqual(definitions);
 });
 
+/** The items of an index with one field, in version 25. */
+const indexOf = (name: string, field: readonly number[]) => [name, 0x53, 1, 'f', 0, ...field, 'HASH', 1, `${name}:`, 0, 0, 0, 0, 0.5, 0, 0, -1000, 0];
+
 // Each field has its type, flags and place among the sortable ones, and then what its type keeps.
 test.each([
   ['SVS-VAMANA', [16, 0, -1, 16, 2, 3, 1024, 0, 4, 0, 0, 0, 32, 200, 0, 10, 0.01]],
@@ -66,7 +69,6 @@ test.each([
   ['DISTANCE_METRIC', [16, 0, -1, 16, 0, 0, 4, 77, 0]],
   ['GEOSHAPE', [32, 0, -1, 1]],
 ])('an index that cannot be built for its %s is left out alone', (reason, oddField) => {
-  const indexOf = (name: string, field: readonly number[]) => [name, 0x53, 1, 'f', 0, ...field, 'HASH', 1, `${name}:`, 0, 0, 0, 0, 0.5, 0, 0, -1000, 0];
   const numeric = [2, 0, -1];
   const rdb = new RdbWriter();
   const writer = new ModuleWriter(rdb);
