@@ -110,6 +110,11 @@ export class ReplyStream implements ReplySink {
     if (this.#silent && !this.isPostponed) writer.pos = this.#runStart;
     const wrote = this.#effects.position === this.#firstEffect ? 0 : RunEnd.wrote;
     this.#ends[this.#endCount++] = ((writer.pos - this.#payloadByte) << runEndBits) | this.#runEnd | wrote;
+    this.noteNews(number, newsBytes);
+  }
+
+  /** Notes that the news of the part up to `newsBytes` are those of run `number`, unless an earlier run has them. */
+  noteNews(number: number, newsBytes: number): void {
     if (newsBytes === this.#newsBytes) return;
     this.#newsBytes = newsBytes;
     this.#newsRuns.push(this.#connection, number, newsBytes);
