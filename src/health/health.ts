@@ -44,7 +44,9 @@ export function healthOf({ info, cluster }: HealthFacts): Health {
 
 /** Finds why the node serves no clients, or is a replica that does not keep up: without a link to its primary, or out of sync or with a failing disk in its group. */
 export function findLag(facts: HealthFacts): Problem | undefined {
-  const myself = groupStateOf(fieldsOf(facts.info))?.myself;
+  const group = groupStateOf(fieldsOf(facts.info));
+  // A primary whose disk fails still serves reads.
+  const myself = group?.state === 'leading' ? undefined : group?.myself;
   return healthOf(facts).problems.find(({ level, code, nodeId }) => level === 'down' || code === 'primary-link-down' || (code.startsWith('member-') && nodeId === myself));
 }
 

@@ -3,6 +3,7 @@ import { hash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { healthOf } from '../../src/health/health.ts';
 import { claimPort } from '../support/free-port.ts';
 import { encodeCommand } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
@@ -203,6 +204,23 @@ test('passwords may be any bytes', async () => {
   await until('the replica has the data', async () => await reader.call('GET', 'a') === '1');
   await replica.stop();
   await again.stop();
+});
+
+test('an ACL file that takes the password of requirepass away is warned of, until it has one', async () => {
+  const path = join(makeTempDir('users'), 'users.acl');
+  writeFileSync(path, '');
+  const server = await startTessera({ shards: 1, config: { aclfile: path, requirepass: 'secret' } });
+  const client = await connect(server);
+  const warnings = (count: number) => until(`the log has ${count} warnings`, () => server.log.split('requirepass has no effect').length === count + 1);
+  const problemsAfter = async (text: string): Promise<string[]> => {
+    writeFileSync(path, text);
+    await client.call('ACL', 'LOAD');
+    return healthOf({ info: String(await client.call('INFO')) }).problems.filter(({ level }) => level === 'warning').map(({ code }) => code);
+  };
+  await warnings(1);
+  expect(await problemsAfter('user default on >other ~* +@all\n')).toEqual([]);
+  expect(await problemsAfter('user app on >other +@read\n')).toEqual(['password-ignored']);
+  await warnings(2);
 });
 
 test('users are kept in an ACL file as people save it', async () => {

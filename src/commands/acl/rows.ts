@@ -1,4 +1,5 @@
 /** ACL: users, roles, and what they may do. The rules themselves are in src/acl. */
+import { ignoredPasswordLine, isPasswordIgnored } from '../../base/ignored-password.ts';
 import { crypto } from '../../base/lazy-modules.ts';
 import { systemRandom } from '../../base/system-random.ts';
 import * as errors from '../../protocol/acl-errors.ts';
@@ -304,6 +305,7 @@ function load(call: DoorCall): void {
   const { access } = call.server;
   if (!access.hasFile) return call.fail(errors.noFile);
   const refusal = access.load(call.session);
+  if (refusal === undefined && isPasswordIgnored(call.server.config.values, access)) call.server.logger.warning(ignoredPasswordLine);
   replyOutcome(call, refusal === undefined ? undefined : `ERR ${refusal}`);
 }
 

@@ -2,6 +2,7 @@
  * Writes the text of INFO: decides which sections a request means, and writes them. A field that this server cannot fill
  * truthfully is left out.
  */
+import { isPasswordIgnored } from '../../base/ignored-password.ts';
 import { moduleVersions } from '../../families/list.ts';
 import { clientFields } from './clients-section.ts';
 import { commandFields, errorFields, latencyFields } from './command-sections.ts';
@@ -9,7 +10,7 @@ import { groupFields } from './group-section.ts';
 import { memoryFields } from './memory-section.ts';
 import { persistenceFields } from './persistence-section.ts';
 import { replicationFields } from './replication-section.ts';
-import type { InfoContext, Section } from './section.ts';
+import type { Field, InfoContext, Section } from './section.ts';
 import { clusterFields, cpuFields, hotKeyFields, serverFields } from './server-section.ts';
 import { shardFields } from './shards-section.ts';
 import { keyspaceFields, statsFields } from './stats-section.ts';
@@ -23,7 +24,7 @@ const modules = [...moduleVersions].map(([name, version]) =>
 /** All sections, in the order in which they are written. */
 const sections: readonly Section[] = [
   { title: 'Server', names: ['server'], isDefault: true, fields: serverFields },
-  { title: 'Clients', names: ['clients'], isDefault: true, fields: clientFields },
+  { title: 'Clients', names: ['clients'], isDefault: true, fields: (context) => [...clientFields(context), ...passwordFields(context)] },
   { title: 'Memory', names: ['memory'], isDefault: true, fields: memoryFields },
   { title: 'Persistence', names: ['persistence'], isDefault: true, fields: persistenceFields },
   { title: 'Threads', names: ['threads'], isDefault: true, fields: threadFields },
@@ -50,6 +51,10 @@ export function infoText(wanted: readonly string[], context: InfoContext): strin
   const words = wanted.length === 0 ? ['default'] : wanted.map((word) => word.toLowerCase());
   const chosen = sections.filter((section) => words.some((word) => asksFor(word, section)) && section.isThere?.(context) !== false);
   return chosen.map((section) => sectionText(section, context)).join('\r\n');
+}
+
+function passwordFields({ source: { config, access } }: InfoContext): readonly Field[] {
+  return access !== undefined && isPasswordIgnored(config.values, access) ? [['requirepass_ignored', 1]] : [];
 }
 
 function asksFor(word: string, { names, isDefault }: Section): boolean {
