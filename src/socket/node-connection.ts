@@ -5,6 +5,7 @@
 import { connect as connectTcp, isIP } from 'node:net';
 import type { Socket } from 'node:net';
 import { tls } from '../base/lazy-modules.ts';
+import { lookup } from '../base/name-lookup.ts';
 import type { ConfigValues } from '../config/options.ts';
 import { BusLink } from './bus-link.ts';
 import { cuttable } from './partition.ts';
@@ -29,7 +30,7 @@ export function loginWords({ masterauth, masteruser, requirepass }: Pick<ConfigV
 /** Opens a socket. The caller has to handle its errors. */
 export function openNodeSocket(values: SocketValues, host: string, port: number, onConnected: () => void, localAddress = ''): Socket {
   const overTls = values['tls-cluster'];
-  const to = { host, port, ...(localAddress === '' ? {} : { localAddress, family: isIP(localAddress) }) };
+  const to = { host, port, lookup, ...(localAddress === '' ? {} : { localAddress, family: isIP(localAddress) }) };
   const socket = cuttable(overTls ? tls().connect({ ...tlsClientOptions(values), ...to }) : connectTcp(to), to);
   socket.once(overTls ? 'secureConnect' : 'connect', onConnected);
   return socket;
