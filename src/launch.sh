@@ -48,7 +48,11 @@ if [ -w "$root" ]; then
 fi
 # The C library reserves 64 MB of address space for each thread that allocates, which src/server/address-space.ts does not count.
 [ "$(ulimit -v)" = unlimited ] || export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-2}"
+# glibc raises these limits with each large block that is freed, until every thread's allocator keeps up to 64 MB that it does not use.
+export MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_:-2097152}" MALLOC_TRIM_THRESHOLD_="${MALLOC_TRIM_THRESHOLD_:-2097152}"
 # The options keep the room for young objects small, since even an idle thread goes through all of it; V8 enlarges it under load.
+# Old objects are collected when they have grown by half: V8 would let each thread's heap grow to four times what is in use.
+# V8's compilation cache would keep every Lua script through six such collections, long after the server has dropped it.
 # A thread frees the garbage of its start and of bursts itself, for which it needs gc().
 # And room for inlining: a request passes through many small functions, which as calls took a fifth of its time.
 # And fewer threads for V8's own work than there are processors (0 means one less): Node's default of four can take all of them

@@ -1,8 +1,21 @@
 /** The `resourceLimits` of every worker thread. */
 import type { ResourceLimits } from 'node:worker_threads';
 import { hostLimits } from './host-limits.ts';
+import { v8 } from './lazy-modules.ts';
 
-/** V8 reserves 512 MB of address space for the compiled code of each thread, and uses a few. Under `ulimit -v` the data needs that room. */
-export function threadLimits(): ResourceLimits {
-  return hostLimits().addressSpaceBytes === Infinity ? {} : { codeRangeSizeMb: 64 };
+/**
+ * The largest semi-space of each kind of thread. V8 keeps young objects in two of them, and sooner or later enlarges them to the limit in every
+ * thread that is in use. A script that builds 10,000 tables takes four times as long with 4 MB as with 16, and such scripts run in shards'
+ * workers. Doors make few objects, and snapshots hardly any. The main thread's size is in src/node-options.txt.
+ */
+const semiSpaceMb = { shard: 16, door: 4, snapshot: 1 } as const;
+/** V8 counts the young generation as this many semi-spaces. */
+const semiSpaceCount = 3;
+
+export function threadLimits(kind: keyof typeof semiSpaceMb = 'shard'): ResourceLimits {
+  // The flag would override the limit of every new thread. Threads that run already keep their sizes.
+  v8().setFlagsFromString('--max-semi-space-size=0');
+  const limits = { maxYoungGenerationSizeMb: semiSpaceMb[kind] * semiSpaceCount };
+  // V8 reserves 512 MB of address space for the compiled code of each thread, and uses a few. Under `ulimit -v` the data needs that room.
+  return hostLimits().addressSpaceBytes === Infinity ? limits : { ...limits, codeRangeSizeMb: 64 };
 }
