@@ -1,7 +1,8 @@
 /**
  * Frees the large buffers that a thread has dropped. V8 collects garbage when the heap fills, which on an idle thread is never, and it
  * does not count shared memory at all. So each thread looks once a second whether it has gone through much memory, and collects when
- * that burst is over. Ordinary commands never cause a collection.
+ * that burst is over. Memory that V8 does not show adds up over any time, so a trickle of it is collected too. Ordinary commands never cause
+ * a collection.
  *
  * Node must have been started with `--expose-gc`, as src/launch.sh does. Otherwise nothing happens.
  */
@@ -15,7 +16,7 @@ const burstSecondsMax = 60;
 
 let notedBytes = 0;
 
-/** Reports memory whose growth V8 does not show: shared memory, and what has been in use for a while and is dropped now. */
+/** Reports memory that only a full collection frees, and that does not bring one about: shared memory, and buffers that were kept for long. */
 export function noteGarbage(bytes: number): void {
   notedBytes += bytes;
 }
@@ -40,14 +41,15 @@ export class LargeGarbage {
     this.#heap = heap;
   }
 
-  everySecond(): void {
+  /** `droppedBytes` is memory that was in use for a while, and has been dropped within this second. */
+  everySecond(droppedBytes = 0): void {
     const heap = this.#heap;
     // V8 frees buffers in the background after a collection, so the allocator has them only a moment later.
     if (this.#isTrimDue) heap.trim();
     this.#isTrimDue = false;
     const usedBytes = heap.usedBytes();
-    const isBusy = notedBytes + Math.max(0, usedBytes - this.#usedBytes) >= burstBytes;
-    notedBytes = 0;
+    const isBusy = notedBytes >= burstBytes || droppedBytes + Math.max(0, usedBytes - this.#usedBytes) >= burstBytes;
+    if (isBusy) notedBytes = 0;
     this.#usedBytes = usedBytes;
     if (!isBusy && this.#burstSeconds === 0) return;
     this.#burstSeconds++;
@@ -73,12 +75,19 @@ const threadHeap: Heap = {
   trim: trimAllocator,
 };
 
+let trim: (() => void) | undefined;
+
 /** glibc keeps free pages that lie below used ones until it is asked for them. Other C libraries have no such function. */
 export function trimAllocator(): void {
+  (trim ??= openTrim())();
+}
+
+function openTrim(): () => void {
   try {
-    using library = linuxFfi()?.dlopen(null, { malloc_trim: { arguments: ['uint64', 'int32', 'int32', 'int32'], return: 'int32' } });
-    library?.functions.malloc_trim(0n, 0, 0, 0);
+    const library = linuxFfi()?.dlopen(null, { malloc_trim: { arguments: ['uint64', 'int32', 'int32', 'int32'], return: 'int32' } });
+    return () => void library?.functions.malloc_trim(0n, 0, 0, 0);
   } catch {
     // The memory stays with the process, which uses it again.
+    return () => undefined;
   }
 }

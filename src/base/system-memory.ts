@@ -1,8 +1,9 @@
 /**
- * Advises the system about memory with `madvise`. Node can call that from version 26.9 on (`node:ffi`), and only on Linux does the
- * call mean what is needed here. Elsewhere, memory that was used once stays with the process.
+ * Advises the system about memory with `madvise`, and asks what is resident. Node can call that from version 26.9 on (`node:ffi`), and only
+ * on Linux do the calls mean what is needed here. Elsewhere, memory that was used once stays with the process.
  */
-import { linuxFfi } from './ffi.ts';
+import { readFileSync } from 'node:fs';
+import { type Ffi, linuxFfi } from './ffi.ts';
 import { noteGarbage } from './large-garbage.ts';
 
 /** Gives the memory of a part of `buffer` back to the system. The part reads as zeros afterwards. Returns false if the system refuses. */
@@ -12,15 +13,41 @@ export type GiveBack = (buffer: SharedArrayBuffer, offset: number, bytes: number
 const dontNeed = 4;
 const hugePage = 14;
 
-type Advise = (buffer: SharedArrayBuffer, offset: number, bytes: number, advice: number) => boolean;
+/** A ring keeps this many bytes at its beginning, which ordinary work uses all the time. */
+const ringKeptBytes = 256 * 1024;
+/** The time between two calls of `shrinkRing` for a ring. Steady work that needs more of it pays for new pages this often. */
+export const ringShrinkSeconds = 5;
 
-let advise: Advise | undefined;
+let pages: Pages | undefined;
 let isLoaded = false;
 
 /** Returns the function that gives memory back, or undefined where that is not possible. */
 export function memoryReturn(): GiveBack | undefined {
-  const known = adviser();
-  return known === undefined ? undefined : (buffer, offset, bytes) => known(buffer, offset, bytes, dontNeed);
+  const known = systemPages();
+  return known === undefined ? undefined : (buffer, offset, bytes) => known.advise(buffer, offset, bytes, dontNeed);
+}
+
+/** Gives back all of a ring but its beginning, which has its header. Nobody may read or write the rest meanwhile, and it reads as zeros afterwards. */
+export function shrinkRing(buffer: SharedArrayBuffer): void {
+  const known = systemPages();
+  if (known === undefined) return;
+  const { offset, bytes } = known.wholePagesOf(buffer, ringKeptBytes);
+  if (bytes > 0) known.advise(buffer, offset, bytes, dontNeed);
+}
+
+/** Returns how much of the buffers is in memory, or 0 where the system does not tell. */
+export function residentBytesOf(buffers: readonly SharedArrayBuffer[]): number {
+  return buffers.reduce((sum, buffer) => sum + (systemPages()?.residentBytesOf(buffer) ?? 0), 0);
+}
+
+/** Returns the resident memory that maps files, which are Node and its libraries, or undefined where the system does not tell. */
+export function residentFileBytes(): number | undefined {
+  try {
+    const kilobytes = /^RssFile:\s+(\d+)/m.exec(readFileSync('/proc/self/status', 'latin1'))?.[1];
+    return kilobytes === undefined ? undefined : Number(kilobytes) * 1024;
+  } catch {
+    return undefined;
+  }
 }
 
 /**
@@ -29,7 +56,7 @@ export function memoryReturn(): GiveBack | undefined {
  * memories are faster.
  */
 export function wantHugePages(buffer: SharedArrayBuffer, offset: number): void {
-  adviser()?.(buffer, offset, buffer.maxByteLength - offset, hugePage);
+  systemPages()?.advise(buffer, offset, buffer.maxByteLength - offset, hugePage);
 }
 
 const largeBytes = 2 ** 22;
@@ -44,17 +71,47 @@ export function freshBuffer(bytes: number): Buffer {
   return Buffer.from(memory, 0, bytes);
 }
 
-function adviser(): Advise | undefined {
-  if (!isLoaded) advise = load();
+function systemPages(): Pages | undefined {
+  if (isLoaded) return pages;
   isLoaded = true;
-  return advise;
+  const ffi = linuxFfi();
+  return (pages = ffi === undefined ? undefined : openPages(ffi));
 }
 
-function load(): Advise | undefined {
-  const ffi = linuxFfi();
-  if (ffi === undefined) return undefined;
-  const { functions } = ffi.dlopen(null, { madvise: { arguments: ['pointer', 'uint64', 'int32'], return: 'int32' } });
+type Pages = ReturnType<typeof openPages>;
+
+/** The functions have four arguments each, as ffi.ts explains. */
+function openPages(ffi: Ffi) {
+  const { madvise, mincore, getpagesize } = ffi.dlopen(null, {
+    madvise: { arguments: ['pointer', 'uint64', 'int32', 'int32'], return: 'int32' },
+    mincore: { arguments: ['pointer', 'uint64', 'buffer', 'int32'], return: 'int32' },
+    getpagesize: { arguments: ['int32', 'int32', 'int32', 'int32'], return: 'int32' },
+  }).functions;
   // The types of Node's functions do not allow shared buffers.
   const addressOf = ffi.getRawPointer as unknown as (buffer: SharedArrayBuffer) => bigint;
-  return (buffer, offset, bytes, advice) => functions.madvise(addressOf(buffer) + BigInt(offset), BigInt(bytes), advice) === 0;
+  const pageBytes = getpagesize(0, 0, 0, 0);
+  /** A byte for each page, whose lowest bit says whether it is resident. */
+  let states = Buffer.alloc(0);
+
+  /** Returns the pages that lie within the buffer from `from` on. The allocator may have other things on its first and last page. */
+  function wholePagesOf(buffer: SharedArrayBuffer, from: number): { readonly offset: number; readonly bytes: number } {
+    const skew = Number(addressOf(buffer) % BigInt(pageBytes));
+    const offset = Math.ceil((skew + from) / pageBytes) * pageBytes - skew;
+    return { offset, bytes: Math.max(0, Math.floor((buffer.byteLength - offset) / pageBytes) * pageBytes) };
+  }
+
+  return {
+    wholePagesOf,
+    advise: (buffer: SharedArrayBuffer, offset: number, bytes: number, advice: number): boolean =>
+      madvise(addressOf(buffer) + BigInt(offset), BigInt(bytes), advice, 0) === 0,
+    residentBytesOf(buffer: SharedArrayBuffer): number {
+      const { offset, bytes } = wholePagesOf(buffer, 0);
+      const pageCount = bytes / pageBytes;
+      if (states.length < pageCount) states = Buffer.alloc(pageCount);
+      if (pageCount === 0 || mincore(addressOf(buffer) + BigInt(offset), BigInt(bytes), states, 0) !== 0) return 0;
+      let count = 0;
+      for (let page = 0; page < pageCount; page++) count += states[page]! & 1;
+      return count * pageBytes;
+    },
+  };
 }

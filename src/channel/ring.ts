@@ -18,6 +18,7 @@
  * nothing is seen by the consumer before `publish`.
  */
 import { assert } from '../base/assert.ts';
+import { shrinkRing } from '../base/system-memory.ts';
 
 const tailWord = 0;
 const shiftWord = 1;
@@ -81,6 +82,11 @@ export class Ring {
   startOver(): void {
     this.#seen = Atomics.load(this.i32, headWord);
     if (this.#seen === this.#position) this.i32[shiftWord] = this.#shift = -this.#position & this.#mask;
+  }
+
+  /** Gives the pages that a burst has used back to the system, if the ring is empty. All that was written has to be published. */
+  shrink(): void {
+    if (this.isDrained) shrinkRing(this.buffer);
   }
 
   /** Int32 index of `bytes` contiguous bytes to write, or -1 while the consumer is too far behind. */

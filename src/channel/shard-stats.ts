@@ -11,7 +11,7 @@ export const Counter = {
   keyspaceHits: 2,
   keyspaceMisses: 3,
   batches: 4,
-  /** Bytes of JavaScript heap in use in the shard's thread. */
+  /** Bytes of JavaScript heap in use in the thread. */
   heapUsedBytes: 5,
   gcPauseMaxMs: 6,
   gcPauseTotalMs: 7,
@@ -56,7 +56,15 @@ export const Counter = {
   activelyExpiredFields: 33,
   /** What clients have given to RESTORE, each of which is checked whole. */
   checkedPayloads: 34,
+  /** The resident bytes of the thread's JavaScript heap, used or not, and the bytes of the buffers that only this thread has. */
+  heapResidentBytes: 35,
+  bufferBytes: 36,
+  /** The resident bytes of the shard's lanes and logs. */
+  ringBytes: 37,
 } as const;
+
+/** These are measured rather than counted, so they stay when statistics are reset. */
+const gauges = [Counter.heapUsedBytes, Counter.heapResidentBytes, Counter.bufferBytes, Counter.ringBytes];
 
 /** The prefixes of our own errors. Others, which scripts make, are counted by name as far as there is room, and behind that as the last. */
 export const errorPrefixes = [
@@ -224,10 +232,10 @@ export class ShardStats {
 
   /** Sets back what is counted, but not what is measured, as CONFIG RESETSTAT asks for. A shard that counts meanwhile may keep a few. */
   reset(): void {
-    const heapBytes = this.get(Counter.heapUsedBytes);
+    const measured = gauges.map((gauge) => this.get(gauge));
     this.f64.fill(0, 0, this.#databases);
     this.f64.fill(0, this.#slots);
-    this.set(Counter.heapUsedBytes, heapBytes);
+    gauges.forEach((gauge, i) => this.set(gauge, measured[i]!));
   }
 
   #histogram(command: number): number {

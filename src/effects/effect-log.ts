@@ -31,6 +31,7 @@
  * A tap has such logs as well (tap.ts): the words from 40 on are its own.
  */
 import { assert } from '../base/assert.ts';
+import { shrinkRing } from '../base/system-memory.ts';
 import { FileOutput } from './file-output.ts';
 import { LogControl } from './log-control.ts';
 
@@ -72,6 +73,10 @@ const maxCapacityBytes = 2 ** 30;
 export interface EffectLogHandle {
   readonly ring: SharedArrayBuffer;
   readonly control: SharedArrayBuffer;
+}
+
+export function bytesOfLogs(logs: readonly EffectLogHandle[]): number {
+  return logs.reduce((sum, { ring }) => sum + ring.byteLength, 0);
 }
 
 /** Whoever reads a log. */
@@ -193,6 +198,11 @@ export class EffectLog {
     const mask = capacityBytes - 1;
     const head = words[LogWord.head]!;
     if (Atomics.load(words, LogWord.consumed) === head) words[LogWord.shift] = (capacityBytes - (head & mask)) & mask;
+  }
+
+  /** Gives the pages that a burst has used back to the system, if everything is consumed. */
+  shrink(): void {
+    if (this.consumed === this.words[LogWord.head]) shrinkRing(this.words.buffer as SharedArrayBuffer);
   }
 
   /** Publishes everything written so far and has it go into the file. Returns the position behind it. */

@@ -9,8 +9,7 @@
  *
  *   0   signal, on which it sleeps     1   1 while it sleeps
  */
-import { EffectLog, type EffectLogHandle, type LogReader } from './effect-log.ts';
-import type { LogControl } from './log-control.ts';
+import type { EffectLog, EffectLogHandle, LogReader } from './effect-log.ts';
 
 export const SnapshotWord = { savedTable: 44, savedPlaces: 45, savedCount: 46, loss: 47, isHeld: 54 } as const;
 
@@ -87,9 +86,4 @@ export class SnapshotReader implements LogReader {
 export function loseSnapshot(log: EffectLog, loss: SnapshotLoss): void {
   Atomics.compareExchange(log.words, SnapshotWord.loss, SnapshotLoss.none, loss);
   log.lose();
-}
-
-/** The logs of a snapshot that `count` shards are about to begin. */
-export function createSnapshotLogs(count: number, capacityBytes: number, control: LogControl, reader: SnapshotReader): EffectLog[] {
-  return Array.from({ length: count }, () => EffectLog.create(capacityBytes, control, reader));
 }

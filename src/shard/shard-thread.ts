@@ -9,13 +9,13 @@ import { receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
 import { assert } from '../base/assert.ts';
 import { BusyShare } from '../base/busy-share.ts';
 import { Clock } from '../base/clock.ts';
-import { LargeGarbage, noteGarbage } from '../base/large-garbage.ts';
+import { LargeGarbage, noteGarbage, trimAllocator } from '../base/large-garbage.ts';
 import { type Loop, loopEnd, runLoop } from '../base/loop.ts';
 import { Random } from '../base/random.ts';
 import { freeStartGarbage } from '../base/thread-start.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import { EffectWriter } from '../effects/effect-writer.ts';
-import { watchGarbageCollection } from '../channel/gc-watch.ts';
+import { publishHeap, watchGarbageCollection } from '../channel/gc-watch.ts';
 import type { BigRequest } from '../channel/records.ts';
 import { Counter, ShardStats } from '../channel/shard-stats.ts';
 import { flagsOf, rows } from '../commands/table/table.ts';
@@ -23,6 +23,7 @@ import type { Keyspace } from '../keyspace/keyspace.ts';
 import { PageReturn } from '../memory/page-return.ts';
 import { ExpiryCycle, nextTickMs, periodMs } from './expiry-cycle.ts';
 import { IndexUpkeep } from './index-upkeep.ts';
+import { RingMemory } from './ring-memory.ts';
 import { Runner } from './runner.ts';
 import { attachShards, type ShardMemory } from './shard-memory.ts';
 import { type NumberedOrder, ShardOrders } from './shard-orders.ts';
@@ -56,6 +57,8 @@ const pauseMs = 1;
 /** The time after a command in which more are expected. */
 const recentMs = 10;
 const statisticsPeriodMs = 1000;
+/** The first worker has the allocator of the whole process return its free pages this often. V8's compiler and dead buffers leave tens of megabytes. */
+const trimSeconds = 5;
 const messageWaitMs = 10;
 /** The shortest time for which a shard frees what is unlinked before it looks at its ring again. */
 const freeingMs = 0.2;
@@ -76,6 +79,7 @@ export class ShardThread implements Loop {
   readonly #taps: Taps;
   readonly #indexes: IndexUpkeep;
   readonly #pageReturn: PageReturn;
+  readonly #rings: RingMemory;
   readonly #runner: Runner;
   #statisticsDueMs = Infinity;
   /** Whether work is left from the last step, or the second is over after which the worker looks at everything. */
@@ -118,6 +122,7 @@ export class ShardThread implements Loop {
       onDefect: post,
     });
     this.shard = shardAt(task.index);
+    this.#rings = new RingMemory(this.shard.queue.lanes, logs[task.index]!, this.#taps.stream);
     this.#runner = new Runner({ control: this.#control, shardAt, own: task.index });
     this.#expiry = new ExpiryCycle(this.shard.call, this.keyspace, this.#control, this.#stats, this.#clock);
   }
@@ -126,7 +131,8 @@ export class ShardThread implements Loop {
   async run(): Promise<void> {
     freeStartGarbage();
     watchGarbageCollection(this.#stats);
-    while (!this.#isDone()) {
+    for (let seconds = 1; !this.#isDone(); seconds++) {
+      if (this.#task.index === 0 && seconds % trimSeconds === 0) trimAllocator();
       await this.#publishStatistics();
       await runLoop(this);
     }
@@ -166,6 +172,7 @@ export class ShardThread implements Loop {
 
   /** Does a step of all that is the worker's beside commands, after those that began at `fromMs`. Returns whether there is more. */
   #tend(fromMs: number): boolean {
+    this.#rings.shrinkIfDue();
     if (this.#expiry.isDue) this.#expire();
     const indexed = this.#indexes.step();
     const evicted = this.shard.evict();
@@ -219,7 +226,9 @@ export class ShardThread implements Loop {
     this.#statisticsDueMs = nextTickMs(this.#clock, statisticsPeriodMs);
     this.#mustTend = true;
     this.#garbage.everySecond();
-    this.#stats.set(Counter.heapUsedBytes, process.memoryUsage().heapUsed);
+    this.#rings.everySecond();
+    publishHeap(this.#stats);
+    this.#stats.set(Counter.ringBytes, this.#rings.residentBytes());
     this.#stats.set(Counter.busyPercent, this.#busyShare.measure(this.#clock.uptimeMs()));
     // Node notes in one turn what the garbage collector did, and tells in the next.
     for (let turns = 0; turns < 2; turns++) await new Promise((resolve) => { setImmediate(resolve); });

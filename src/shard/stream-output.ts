@@ -2,8 +2,9 @@
  * What a thread writes for replicas on a shard. The stream is opened and closed by an order, at one place among the commands of all
  * shards; while it is closed, commands do not know of it. A thread that takes the shard over finds in the shard's log whether it is open.
  */
+import { noteGarbage } from '../base/large-garbage.ts';
 import type { Control } from '../channel/control.ts';
-import type { EffectLog } from '../effects/effect-log.ts';
+import { bytesOfLogs, type EffectLog } from '../effects/effect-log.ts';
 import { EffectWriter } from '../effects/effect-writer.ts';
 import type { Effects } from '../effects/effects.ts';
 import { doorAsStreamReader, StreamLog, type StreamLogHandle } from '../effects/stream-log.ts';
@@ -49,6 +50,7 @@ export class StreamOutput {
 
   /** Gets to know a stream that may be opened later, by another thread. `makeRoom`: for a log that is full, if this thread reads it as well. */
   prepare(handle: StreamHandle, makeRoom?: () => void): void {
+    if (this.#handle !== undefined && this.#handle.number !== handle.number) noteGarbage(bytesOfLogs(this.#handle.logs.map(({ log }) => log)));
     this.#handle = handle;
     this.#log = StreamLog.attach(handle.logs[this.#own]!, doorAsStreamReader(this.#control));
     this.#log.log.onFull = makeRoom;
@@ -77,6 +79,11 @@ export class StreamOutput {
   hasRoom(bytes: number): boolean {
     const number = this.#shardLog.streamNumber;
     return number === 0 || (number === this.#handle?.number && this.#log!.hasRoom(bytes));
+  }
+
+  /** The shard's log in the newest stream, if there has been one. */
+  get log(): EffectLog | undefined {
+    return this.#log?.log;
   }
 
   get isOpen(): boolean {

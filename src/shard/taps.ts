@@ -3,8 +3,9 @@
  * among the commands.
  */
 import type { Clock } from '../base/clock.ts';
+import { noteGarbage } from '../base/large-garbage.ts';
 import type { Control } from '../channel/control.ts';
-import type { EffectLog } from '../effects/effect-log.ts';
+import { bytesOfLogs, type EffectLog } from '../effects/effect-log.ts';
 import type { SharedEffects } from '../effects/shared-effects.ts';
 import { doorAsReader, type TapHandle } from '../effects/tap.ts';
 import type { Call } from '../commands/call/call.ts';
@@ -36,6 +37,8 @@ export class Taps {
   readonly stream: StreamOutput;
   #taps: readonly OpenTap[] = [];
   #snapshots: readonly OpenSnapshot[] = [];
+  /** The size of the logs of each, by its id. They are freed only when every thread that has seen them has collected its garbage. */
+  readonly #logBytes = new Map<string, number>();
   /** Whether the last step went through keys for a snapshot. */
   isSaving = false;
 
@@ -54,6 +57,7 @@ export class Taps {
   }
 
   open(handle: TapHandle): void {
+    this.#logBytes.set(handle.id, bytesOfLogs(handle.logs));
     if ('reader' in handle) {
       const snapshot = new OpenSnapshot(handle, this.#keyspaces, this.#own, this.#control);
       this.#set(this.#taps, [...this.#snapshots, snapshot]);
@@ -65,6 +69,8 @@ export class Taps {
 
   /** What has been written can still be read. */
   close(id: string): void {
+    noteGarbage(this.#logBytes.get(id) ?? 0);
+    this.#logBytes.delete(id);
     this.#snapshots.find((snapshot) => snapshot.id === id)?.close();
     this.#set(this.#taps.filter((tap) => tap.id !== id), this.#snapshots.filter((snapshot) => snapshot.id !== id));
   }

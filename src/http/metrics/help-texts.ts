@@ -230,15 +230,20 @@ const tessera = textsOf('tessera_', `
   shard_reply_ring_bytes Replies of a shard that wait for the main thread.
   shard_ring_capacity_bytes Capacity of a shard's request queue.
   shard_heap_used_bytes JavaScript heap of a shard's thread.
+  shard_heap_resident_bytes Resident memory of the JavaScript heap of a shard's thread, used or not.
+  shard_buffer_bytes Buffers that only a shard's thread has.
   shard_gc_count Garbage collections of a shard's thread.
   shard_gc_pause_max_ms Longest garbage collection of a shard's thread.
   shard_gc_pause_total_ms Time that a shard's thread has spent on garbage collection.
   thread_clients Clients of the main thread (door) or another front door.
   thread_busy_percent Share of the last second in which a thread worked.
   thread_heap_used_bytes JavaScript heap of a thread.
+  thread_heap_resident_bytes Resident memory of a thread's JavaScript heap, used or not.
+  thread_buffer_bytes Buffers that only this thread has.
   thread_gc_count Garbage collections of a thread.
   thread_gc_pause_max_ms Longest garbage collection of a thread.
   thread_gc_pause_total_ms Time that a thread has spent on garbage collection.
+  process_memory_bytes Resident memory outside the shards' arenas, by what it holds.
   throttled_connections_total Connections that were delayed or rejected by a rate limit.
   throttled_commands_total Commands that were delayed or rejected by a rate limit.
   group_info The name of the group, and this member's address.

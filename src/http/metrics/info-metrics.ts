@@ -60,6 +60,7 @@ const rows: readonly (readonly [RegExp, (metrics: Exposition, name: string, valu
   ],
   [/^shard(\d+)$/, (metrics, shard, value) => addEach(metrics, 'tessera_shard', value, { shard })],
   [/^(sockets\d+|door)$/, (metrics, thread, value) => addEach(metrics, 'tessera_thread', value, { thread })],
+  [/^mem_process_(.+)/, (metrics, part, value) => metrics.add('gauge', 'tessera_process_memory_bytes', numberOf(value), { part })],
   [/^throttled_(connections|commands)$/, (metrics, name, value) => metrics.add('counter', `tessera_throttled_${name}_total`, numberOf(value))],
 ];
 

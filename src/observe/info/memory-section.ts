@@ -4,10 +4,12 @@
  */
 import { totalmem } from 'node:os';
 import { formatBytesHuman } from '../../base/memory-size.ts';
-import { memoryReturn } from '../../base/system-memory.ts';
+import { memoryReturn, residentFileBytes } from '../../base/system-memory.ts';
+import { publishHeap } from '../../channel/gc-watch.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import { memoryFigures, replicationMemory } from '../memory-figures.ts';
 import { coldFields } from './cold-fields.ts';
+import { counted } from './info-source.ts';
 import { hundredths, nothingOf, type Field, type InfoContext } from './section.ts';
 
 export function memoryFields(context: InfoContext): readonly Field[] {
@@ -52,6 +54,7 @@ export function memoryFields(context: InfoContext): readonly Field[] {
     ['mem_clients_normal', traffic.measure().bufferBytes],
     ['mem_cluster_links', figures.clusterLinkBytes],
     ['mem_aof_buffer', figures.logBytes],
+    ...processFields(source, residentBytes - heldBytes),
     ['mem_allocator', 'arena'],
     // This tells what happens to pages that no key needs any more.
     ['mem_free_pages', memoryReturn() === undefined ? 'kept' : 'returned'],
@@ -59,6 +62,21 @@ export function memoryFields(context: InfoContext): readonly Field[] {
     ['lazyfree_pending_objects', source.pool.keyspaces.reduce((sum, { unlinked }) => sum + unlinked.pendingCount, 0)],
     ['lazyfreed_objects', traffic.lazyFreedCount],
   ];
+}
+
+/**
+ * Returns the parts of `rss_overhead_bytes`, which is all that lies outside the arenas. Other threads have published their figures: workers
+ * within the last second that they were free, doors at their last garbage collection. A part that the system does not tell is left out.
+ */
+function processFields(source: InfoContext['source'], overheadBytes: number): readonly Field[] {
+  publishHeap(source.stats);
+  const parts = Object.entries({
+    heaps: counted(source, Counter.heapResidentBytes),
+    buffers: counted(source, Counter.bufferBytes),
+    rings: memoryReturn() === undefined ? undefined : counted(source, Counter.ringBytes),
+    program: residentFileBytes(),
+  }).flatMap(([name, bytes]) => (bytes === undefined ? [] : [[`mem_process_${name}`, bytes] as const]));
+  return [...parts, ['mem_process_other', Math.max(0, parts.reduce((left, [, bytes]) => left - bytes, overheadBytes))]];
 }
 
 /**

@@ -1,8 +1,8 @@
 /**
  * Writes the section `shards` of INFO, which only this server has: a line for each thread that serves commands or sockets. The
- * heap figure of a busy shard dates from its last turn; everything else is current.
+ * heap figures of a busy shard date from its last turn, and those of a door from its last garbage collection; everything else is current.
  */
-import { v8 } from '../../base/lazy-modules.ts';
+import { publishHeap } from '../../channel/gc-watch.ts';
 import { Counter, type ShardStats } from '../../channel/shard-stats.ts';
 import type { ShardKeys, ShardRings } from './info-source.ts';
 import type { Field, InfoContext } from './section.ts';
@@ -17,11 +17,12 @@ export function shardFields({ source, sampler }: InfoContext): readonly Field[] 
     pairs({ ...storage(keyspaces[shard]!), ...work(one, sampler.shardCommands[shard]!.perSecond), ...rings(links[shard]!), ...heap(one) }),
   ]);
   const sockets = (source.doorThreads?.figures ?? []).map(({ connectionCount, busyPercent }, index): Field => [
-    `sockets${index}`, pairs({ clients: connectionCount, busy_percent: busyPercent }),
+    `sockets${index}`, pairs({ clients: connectionCount, busy_percent: busyPercent, ...heap(source.doorThreads!.stats[index]!) }),
   ]);
+  publishHeap(source.stats);
   const door = {
     clients: source.door.sessions.count, busy_percent: Math.min(100, Math.round(sampler.doorWork.perSecond / usPerPercent)),
-    ...heap(source.stats, v8().getHeapStatistics().used_heap_size),
+    ...heap(source.stats),
   };
   return [...shards, ...sockets, ['door', pairs(door)]];
 }
@@ -52,9 +53,11 @@ function rings({ requests, replies }: ShardRings): Record<string, number> {
   return { request_ring_bytes: requests.filledBytes, reply_ring_bytes: replies.filledBytes, ring_capacity_bytes: requests.capacityBytes };
 }
 
-function heap(stats: ShardStats, usedBytes = stats.get(Counter.heapUsedBytes)): Record<string, number | string> {
+function heap(stats: ShardStats): Record<string, number | string> {
   return {
-    heap_used_bytes: usedBytes,
+    heap_used_bytes: stats.get(Counter.heapUsedBytes),
+    heap_resident_bytes: stats.get(Counter.heapResidentBytes),
+    buffer_bytes: stats.get(Counter.bufferBytes),
     gc_pause_max_ms: stats.get(Counter.gcPauseMaxMs).toFixed(3),
     gc_pause_total_ms: stats.get(Counter.gcPauseTotalMs).toFixed(3),
     gc_count: stats.get(Counter.gcCount),

@@ -5,15 +5,15 @@
  */
 import { dirname, join } from 'node:path';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
-import { v8 } from '../../base/lazy-modules.ts';
 import { Piscina } from 'piscina';
 import { SLOT_COUNT } from '../../base/crc16.ts';
 import { evictionPolicies } from '../../base/eviction-policy.ts';
+import { noteGarbage } from '../../base/large-garbage.ts';
 import { threadEntry } from '../../base/thread-entry.ts';
 import { threadLimits } from '../../base/thread-limits.ts';
 import { Setting } from '../../channel/control.ts';
-import type { EffectLog } from '../../effects/effect-log.ts';
-import { createSnapshotLogs, loseSnapshot, type SnapshotHandle, SnapshotLoss, SnapshotReader, type UseNotes } from '../../effects/snapshot-logs.ts';
+import { bytesOfLogs, EffectLog } from '../../effects/effect-log.ts';
+import { loseSnapshot, type SnapshotHandle, SnapshotLoss, SnapshotReader, type UseNotes } from '../../effects/snapshot-logs.ts';
 import type { FilePlace } from '../../persistence/snapshot/file-output.ts';
 import { LateFacts } from '../../persistence/snapshot/late-facts.ts';
 import type { SnapshotResult, SnapshotTask } from '../../persistence/snapshot/snapshot-thread.ts';
@@ -24,14 +24,11 @@ export interface SnapshotsHost extends Pick<Host, 'version' | 'config' | 'clock'
 
 /** The size of each shard's log for one snapshot. The walk through the keys fills half of it at most. The rest is for keys that are about to change. */
 const logBytes = 2 * 2 ** 20;
+/** The size of the log of a shard whose keys are left out. A rewrite of the AOF takes a snapshot of each shard alone. */
+const unusedLogBytes = 4096;
 /** The most snapshots that can be under way. Each has a thread of its own. */
 const snapshotsMax = 16;
 const idleThreadMs = 2000;
-/**
- * V8's flags for the memory for young objects in a snapshot's thread. The thread makes few, and would otherwise take as much memory
- * for them as a shard may. V8 reads these flags when a thread begins, so the threads that serve clients keep what they have.
- */
-const youngObjects = '--min-semi-space-size=1 --max-semi-space-size=1';
 
 const lossTexts: Record<SnapshotLoss, string> = {
   [SnapshotLoss.none]: '',
@@ -112,7 +109,7 @@ export class Snapshots {
     const { config, pool, logControl } = this.#server;
     if (this.#open.size >= snapshotsMax) throw new Error(`there are ${snapshotsMax} snapshots under way already`);
     const reader = new SnapshotReader();
-    const logs = createSnapshotLogs(pool.links.length, logBytes, logControl, reader);
+    const logs = pool.links.map((_, shard) => EffectLog.create(options.shards?.includes(shard) === false ? unusedLogBytes : logBytes, logControl, reader));
     const handle = this.#handle(options, logs, reader);
     const lose = (loss: SnapshotLoss): void => {
       for (const log of logs) loseSnapshot(log, loss);
@@ -143,17 +140,15 @@ export class Snapshots {
     } finally {
       await opened;
       await this.#server.order(() => ({ order: 'close-tap', id }));
+      noteGarbage(bytesOfLogs(task.logs));
     }
   }
 
   get #threads(): Piscina {
-    if (this.#pool === undefined) {
-      v8().setFlagsFromString(youngObjects);
-      this.#pool = new Piscina({
-        filename: threadEntry('snapshot'), minThreads: 0, maxThreads: snapshotsMax, idleTimeout: idleThreadMs, atomics: 'disabled', resourceLimits: threadLimits(),
-      });
-    }
-    return this.#pool;
+    return this.#pool ??= new Piscina({
+      filename: threadEntry('snapshot'), minThreads: 0, maxThreads: snapshotsMax, idleTimeout: idleThreadMs, atomics: 'disabled',
+      resourceLimits: threadLimits('snapshot'),
+    });
   }
 
   #handle({ shards, isCommands = false, dialect = 'redis' }: SnapshotOptions, logs: readonly EffectLog[], reader: SnapshotReader): SnapshotHandle {

@@ -4,6 +4,7 @@
  */
 import { SLOT_COUNT } from '../../base/crc16.ts';
 import { guarded } from '../../base/guarded.ts';
+import { noteGarbage } from '../../base/large-garbage.ts';
 import type { EffectLog } from '../../effects/effect-log.ts';
 import { createTapLogs, doorAsReader, emptyTap, isTapEmpty, isWalkOver, isWritingKeys, takeFromTap } from '../../effects/tap.ts';
 import { ExportTask } from '../../cluster/migration/export-task.ts';
@@ -318,6 +319,7 @@ export class ExportJob {
   async #closeStream(): Promise<void> {
     this.#stream = 'closing';
     if (await this.#host.insist(() => this.#host.server.order(() => ({ order: 'close-tap', id: this.task.id }))) === undefined) return;
+    noteGarbage(this.#taps.length * tapBytes);
     this.#taps = [];
     this.#stream = 'none';
     this.#host.settle();

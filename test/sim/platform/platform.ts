@@ -77,7 +77,7 @@ const modules: Record<string, unknown> = {
   os: {
     constants, availableParallelism: () => 4, totalmem: () => memoryBytes, machine: () => 'x86_64', platform: () => 'simulated', release: () => '1', type: () => 'Simulated',
   },
-  v8: { setFlagsFromString: ignore, getHeapStatistics: () => ({ used_heap_size: usedBytes, heap_size_limit: memoryBytes }) },
+  v8: { setFlagsFromString: ignore, getHeapStatistics: () => ({ used_heap_size: usedBytes, total_physical_size: usedBytes, external_memory: 0, heap_size_limit: memoryBytes }) },
 
   'timers/promises': timerPromises,
   perf_hooks: { performance, PerformanceObserver: class { observe() {} } },

@@ -9,6 +9,7 @@ function actionsOf(seconds: readonly (number | (() => void))[]): string[] {
   let done: string[] = [];
   const heap = { usedBytes: () => usedBytes, collect: (type: string) => done.push(type), trim: () => done.push('trim') };
   // Other tests of this process may have noted garbage.
+  noteGarbage(100 * MB);
   new LargeGarbage(heap).everySecond();
   const garbage = new LargeGarbage(heap);
   garbage.everySecond();
@@ -31,6 +32,20 @@ test('a burst is collected once, when it is over', () => {
 
 test('memory that V8 does not show counts when it is reported', () => {
   expect(actionsOf([() => noteGarbage(100 * MB), 0, 0, 0])).toEqual(['minor', '', 'major', 'trim']);
+});
+
+test('memory that V8 does not show adds up, however slowly it comes', () => {
+  const snapshot = [() => noteGarbage(10 * MB), 0, 0, 0];
+  expect(actionsOf([...snapshot, ...snapshot, ...snapshot, ...snapshot]).join()).toBe(',,,,,,,,minor,,major,trim,,,,');
+});
+
+test('what clients drop counts only within its second', () => {
+  const done: string[] = [];
+  const garbage = new LargeGarbage({ usedBytes: () => 0, collect: (type) => done.push(type), trim: () => undefined });
+  for (let second = 0; second < 100; second++) garbage.everySecond(16 * MB);
+  expect(done).toEqual([]);
+  garbage.everySecond(100 * MB);
+  expect(done).toEqual(['minor']);
 });
 
 test('a burst that does not end is collected once a minute', () => {

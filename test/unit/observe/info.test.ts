@@ -73,6 +73,23 @@ describe('figures', () => {
     expect(Number(fields('memory')['mem_fragmentation_ratio'])).toBeCloseTo(2, 1);
   });
 
+  it('of memory divide up what is outside the arenas, by what the threads have published', () => {
+    const MB = 2 ** 20;
+    for (const stats of node.pool.stats) {
+      stats.set(Counter.heapResidentBytes, MB);
+      stats.set(Counter.bufferBytes, 1000);
+      stats.reset();
+    }
+    const memory = fields('memory');
+    const door = pairs(fields('shards')['door']!);
+    const parts = Object.entries(memory).filter(([name]) => name.startsWith('mem_process_')).map(([, bytes]) => Number(bytes));
+    expect(Number(door['heap_resident_bytes'])).toBeGreaterThan(MB);
+    const again = fields('memory');
+    expect(Number(again['mem_process_heaps']) - node.stats.get(Counter.heapResidentBytes)).toBe(2 * MB);
+    expect(Number(again['mem_process_buffers']) - node.stats.get(Counter.bufferBytes)).toBe(2000);
+    expect(parts.reduce((sum, bytes) => sum + bytes)).toBeGreaterThanOrEqual(Number(memory['rss_overhead_bytes']));
+  });
+
   it('of memory remember the peak', () => {
     node.shards[0]!.entryBytes = 1_000_000;
     observer.sample(nowMs);
