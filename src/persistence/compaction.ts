@@ -12,6 +12,7 @@ import type { Files } from './files.ts';
 import { shardDirectory } from './layout.ts';
 import { baseName, incrementName, type Manifest, type ManifestFile, readManifest, writeManifest } from './manifest.ts';
 import { PersistenceError } from './persistence-error.ts';
+import { sizeOfFile } from './with-file.ts';
 
 /** Says where one shard's log lies. Plain data. */
 export interface LogPlace {
@@ -51,7 +52,9 @@ export function adoptBase(files: Files, place: LogPlace, { base, increment }: Ne
   const increments = manifest.increments.filter(({ sequence }) => sequence >= increment.sequence);
   const superseded = manifest.increments.filter(({ sequence }) => sequence < increment.sequence);
   const history = manifest.base === undefined ? superseded : [manifest.base, ...superseded];
-  const next = { base, increments, foldedId };
+  const sizeOf = ({ name }: ManifestFile): number => sizeOfFile(files, `${directory}/${name}`);
+  const replacedBytes = superseded.reduce((sum, file) => sum + sizeOf(file), manifest.replacedBytes ?? 0);
+  const next = { base, increments, foldedId, baseBytes: sizeOf(base), replacedBytes };
   writeManifest(files, directory, place.appendFilename, { ...next, history });
   for (const { name } of history) files.remove(`${directory}/${name}`);
   writeManifest(files, directory, place.appendFilename, { ...next, history: [] });

@@ -17,6 +17,7 @@ import type { Files } from './files.ts';
 import { ifThereIsRoom } from './full-disk.ts';
 import { emptyLayout, generationDirectory, readLayout, shardDirectory, writeLayout } from './layout.ts';
 import { baseName, incrementName, writeManifest } from './manifest.ts';
+import { sizeOfFile } from './with-file.ts';
 
 /** The file to which a shard's log is written next. */
 export interface LogTarget {
@@ -63,7 +64,8 @@ export function createShardLog(
   else writeBaseFile(files, `${directory}/${base.name}`, emit);
   createEmptyFile(files, `${directory}/${increment.name}`);
   files.syncDirectory(directory);
-  writeManifest(files, directory, appendFilename, { base, history: [], increments: [increment], foldedId });
+  const baseBytes = sizeOfFile(files, `${directory}/${base.name}`);
+  writeManifest(files, directory, appendFilename, { base, history: [], increments: [increment], foldedId, baseBytes });
   return { generation, sequence: 1 };
 }
 

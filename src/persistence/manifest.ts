@@ -1,12 +1,13 @@
 /**
  * The manifest of a multi-part append-only file, as Redis 7 writes it: one line a file.
  *
- *   file appendonly.aof.2.base.aof seq 2 type b folded 417
+ *   file appendonly.aof.2.base.aof seq 2 type b folded 417 size 52311 replaces 904117
  *   file appendonly.aof.2.incr.aof seq 2 type i
  *
  * `b` is the base, `h` history (superseded, to be removed), `i` increments in order. Unknown pairs are
- * ignored by Redis and by redis-check-aof; ours is `folded`: transactions with an id up to it are in
- * the base. Lines that begin with # are comments. The type comes last, so a line that was cut off is no entry.
+ * ignored by Redis and by redis-check-aof. Ours are `folded`: transactions with an id up to it are in
+ * the base; its `size` as it was written; and how many bytes of increments it `replaces` (log-lengths.ts).
+ * Lines that begin with # are comments. The type comes last, so a line that was cut off is no entry.
  */
 import { quoteIfNeeded, splitWords } from '../base/words.ts';
 import { editedLines } from './edited-lines.ts';
@@ -24,6 +25,9 @@ export interface Manifest {
   readonly history: readonly ManifestFile[];
   readonly increments: readonly ManifestFile[];
   readonly foldedId: number;
+  /** Earlier releases and Redis tell neither. */
+  readonly baseBytes?: number | undefined;
+  readonly replacedBytes?: number | undefined;
 }
 
 /** The name of a base, which holds either commands or keys in RDB format. */
@@ -45,16 +49,16 @@ export function writeManifest(files: Files, directory: string, appendFilename: s
 }
 
 export function formatManifest(manifest: Manifest): string {
-  const folded = manifest.foldedId > 0 ? ` folded ${manifest.foldedId}` : '';
-  return (manifest.base === undefined ? '' : formatLine(manifest.base, 'b', folded))
+  const { foldedId: folded, baseBytes: size, replacedBytes: replaces } = manifest;
+  const more = Object.entries({ folded, size, replaces }).map(([key, value = 0]) => (value > 0 ? ` ${key} ${value}` : '')).join('');
+  return (manifest.base === undefined ? '' : formatLine(manifest.base, 'b', more))
     + manifest.history.map((file) => formatLine(file, 'h')).join('')
     + manifest.increments.map((file) => formatLine(file, 'i')).join('');
 }
 
 /** Parses the text of a manifest. `path` is only for messages. */
 export function parseManifest(text: string, path: string): Manifest {
-  let base: ManifestFile | undefined;
-  let foldedId = 0;
+  let base: Entry | undefined;
   const history: ManifestFile[] = [];
   const increments: ManifestFile[] = [];
   const lines = editedLines(text);
@@ -69,25 +73,23 @@ export function parseManifest(text: string, path: string): Manifest {
       history.push(entry.file);
     } else if (entry.type === 'b') {
       if (base !== undefined) fail(number, 'a second base');
-      base = entry.file;
-      foldedId = entry.foldedId;
+      base = entry;
     } else {
       const last = increments.at(-1);
       if (last !== undefined && last.sequence >= entry.file.sequence) fail(number, 'increments are not in order');
       increments.push(entry.file);
     }
   }
-  return { base, history, increments, foldedId };
+  return { base: base?.file, history, increments, foldedId: base?.foldedId ?? 0, baseBytes: base?.baseBytes, replacedBytes: base?.replacedBytes };
 }
 
 function formatLine(file: ManifestFile, type: string, more = ''): string {
   return `file ${quoteIfNeeded(file.name)} seq ${file.sequence} type ${type}${more}\n`;
 }
 
-interface Entry {
+interface Entry extends Pick<Manifest, 'foldedId' | 'baseBytes' | 'replacedBytes'> {
   readonly file: ManifestFile;
   readonly type: 'b' | 'h' | 'i';
-  readonly foldedId: number;
 }
 
 function parseLine(line: string): Entry | undefined {
@@ -101,5 +103,6 @@ function parseLine(line: string): Entry | undefined {
   const foldedId = Number(pairs.get('folded') ?? 0);
   if (name === '' || name.includes('/') || (type !== 'b' && type !== 'h' && type !== 'i')) return undefined;
   if (!Number.isSafeInteger(sequence) || sequence < 1 || !Number.isSafeInteger(foldedId) || foldedId < 0) return undefined;
-  return { file: { name, sequence }, type, foldedId };
+  const [baseBytes, replacedBytes] = ['size', 'replaces'].map((key) => (/^\d{1,15}$/.test(pairs.get(key) ?? '') ? Number(pairs.get(key)) : undefined));
+  return { file: { name, sequence }, type, foldedId, baseBytes, replacedBytes };
 }

@@ -32,7 +32,7 @@ export interface RecoveryOptions {
 }
 
 /** One shard's log as it lies on disk. */
-export interface LogPlan {
+export interface LogPlan extends Pick<Manifest, 'baseBytes' | 'replacedBytes'> {
   /** The paths of the base, if there is one, and of the increments, in order, without later increments that are still empty. */
   readonly paths: readonly string[];
   /** The index of the first increment in `paths`. */
@@ -125,7 +125,8 @@ function logPlan(files: Files, directory: string, manifest: Manifest): LogPlan {
   const firstIncrement = manifest.base === undefined ? 0 : 1;
   // A compaction adds an increment before the shard goes over to it, so a crash may have torn the one before.
   while (paths.length > firstIncrement + 1 && sizeOfFile(files, paths.at(-1)!) === 0) paths.pop();
-  return { paths, firstIncrement, lastSequence: last.sequence, foldedId: manifest.foldedId };
+  const { foldedId, baseBytes, replacedBytes } = manifest;
+  return { paths, firstIncrement, lastSequence: last.sequence, foldedId, baseBytes, replacedBytes };
 }
 
 function refuseMissingParts(files: Files, directory: string, paths: readonly string[]): void {

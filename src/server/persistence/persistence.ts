@@ -28,6 +28,7 @@ import { errnoOf } from '../../persistence/errno-of.ts';
 import { fullDiskErrno, ifThereIsRoom } from '../../persistence/full-disk.ts';
 import { beginGeneration, commitGeneration, type LogTarget, removeLeftovers } from '../../persistence/generation.ts';
 import { raiseFormat } from '../../persistence/layout.ts';
+import { type Extent, LogLengths, measureLogs } from '../../persistence/log-lengths.ts';
 import type { LogTask } from '../../persistence/log-thread.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
 import { LoadProgress } from '../../persistence/load-progress.ts';
@@ -63,6 +64,10 @@ export class Persistence {
   readonly root: string;
   /** The generation of the files that are in force. */
   generation = 0;
+  /** The extent of the node's own files at the start, before any repair; undefined if there were none. */
+  foundExtent: Extent | undefined;
+  /** Undefined while the files in force are not written. */
+  logLengths: LogLengths | undefined;
   #lock: DirectoryLock | undefined;
   #logThread: Promise<void> | undefined;
   #logPool: Piscina | undefined;
@@ -245,6 +250,7 @@ export class Persistence {
 
   #beginWhatIsDue(): void {
     const { clock, door, logControl, observer: { logSizes } } = this.#server;
+    this.logLengths?.now();
     if (door.loading) return;
     if (logControl.staleError !== 0) return void this.#retry();
     const nowMs = clock.now();
@@ -305,10 +311,13 @@ export class Persistence {
    * Where the disk has no room for those, reads are served meanwhile.
    */
   async #loadOwn(plan: OwnPlan): Promise<void> {
+    this.foundExtent = measureLogs(diskFiles, plan);
     const reports = await this.#replay(plan);
     if (keepsCount(plan) && ifThereIsRoom(() => raiseFormat(diskFiles, this.root))) {
       const targets = await this.#order((shard) => ({ order: 'repair-log', plan, report: reports[shard]! })) as LogTarget[];
+      const extent = measureLogs(diskFiles, plan);
       await this.#order((shard) => ({ order: 'log-to', ...targets[shard]! }));
+      this.logLengths = new LogLengths(this.#server.pool.effectLogs, extent);
       this.generation = plan.generation;
     } else {
       await this.#beginGeneration().catch((error: unknown) => {
@@ -377,11 +386,14 @@ export class Persistence {
   async #beginGeneration(obsolete: readonly string[] = []): Promise<void> {
     const root = this.root;
     const { appendfilename: appendFilename } = this.#server.config.values;
+    const { effectLogs } = this.#server.pool;
+    this.logLengths = undefined;
     try {
       const generation = beginGeneration(diskFiles, root);
       await this.#order(() => ({ order: 'begin-log', root, appendFilename, generation, foldedId: this.newestTransactionId }));
       commitGeneration(diskFiles, root, generation, this.#server.pool.links.length, obsolete);
       this.generation = generation;
+      this.logLengths = new LogLengths(effectLogs, { generation, lengths: effectLogs.map(() => 0), lostBaseBytes: 0 });
     } catch (error) {
       if (this.isOn) this.#refuseWrites(error);
       // Shards that did begin must not go on with a generation that never comes into force.
@@ -438,6 +450,7 @@ export class Persistence {
    */
   async #endLogs(): Promise<void> {
     const { pool, logControl } = this.#server;
+    this.logLengths = undefined;
     await this.#order(() => ({ order: 'log-to', generation: 0, sequence: 0 }));
     while (!pool.effectLogs.every((log) => log.isSwitched) || logControl.error !== 0) await new Promise((done) => { setTimeout(done, 1); });
   }

@@ -1,0 +1,60 @@
+/**
+ * The length of a shard's log is the number of bytes that were appended to it since its generation began. A compaction does not change it, since
+ * the manifest says how many bytes the base replaces. So files that are shorter than they once were can be told by their lengths.
+ */
+import { type EffectLog, LogWord } from '../effects/effect-log.ts';
+import type { Files } from './files.ts';
+import type { OwnPlan } from './recovery-plan.ts';
+import { sizeOfFile } from './with-file.ts';
+
+export interface Extent {
+  readonly generation: number;
+  /** One for each shard. */
+  readonly lengths: readonly number[];
+  /** The bytes by which the bases are shorter than they were written. */
+  readonly lostBaseBytes: number;
+}
+
+export function measureLogs(files: Files, { generation, logs }: OwnPlan): Extent {
+  const sizeOf = (path: string): number => sizeOfFile(files, path);
+  return {
+    generation,
+    lengths: logs.map(({ paths, firstIncrement, replacedBytes = 0 }) => paths.slice(firstIncrement).reduce((sum, path) => sum + sizeOf(path), replacedBytes)),
+    lostBaseBytes: logs.reduce((sum, { paths, baseBytes }) => sum + (baseBytes === undefined ? 0 : Math.max(0, baseBytes - sizeOf(paths[0]!))), 0),
+  };
+}
+
+/** Follows the lengths of logs that are being written. The rings' positions wrap, so it has to be asked at least once for each GiB. */
+export class LogLengths {
+  readonly #logs: readonly EffectLog[];
+  readonly #start: Extent;
+  readonly #lengths: number[];
+  readonly #positions: number[];
+
+  /** The logs have last been switched to files of the extent `start`. */
+  constructor(logs: readonly EffectLog[], start: Extent) {
+    this.#logs = logs;
+    this.#start = start;
+    this.#lengths = [...start.lengths];
+    this.#positions = logs.map(({ words }) => words[LogWord.switchPosition]!);
+  }
+
+  get generation(): number {
+    return this.#start.generation;
+  }
+
+  /** Returns the extent that the files have once all that is published is in them. */
+  now(): Extent {
+    for (const [shard, { written }] of this.#logs.entries()) {
+      this.#lengths[shard]! += (written - this.#positions[shard]!) | 0;
+      this.#positions[shard] = written;
+    }
+    return { ...this.#start, lengths: [...this.#lengths] };
+  }
+
+  /** Whether the files have an extent that `now` has returned, in the page cache or on the disk. */
+  has({ generation, lengths }: Extent, stage: 'consumed' | 'durable'): boolean {
+    return generation === this.generation &&
+      this.#logs.every((log, shard) => this.#lengths[shard]! + ((log[stage] - this.#positions[shard]!) | 0) >= lengths[shard]!);
+  }
+}
