@@ -12,7 +12,7 @@
 import type { Logger } from '../base/logger.ts';
 import { nameInCopyId, timeoutTicks } from '../replication/in-sync.ts';
 import { type Candidates, candidatesOf } from './candidates.ts';
-import { compareRosters, fitsList, type Holdings, type Kept, majorityOf, type Role, type Roster, type Status } from './status.ts';
+import { areStrangers, compareRosters, fitsList, type Holdings, type Kept, majorityOf, type Role, type Roster, type Status } from './status.ts';
 
 export interface MemberParts {
   readonly name: string;
@@ -24,6 +24,10 @@ export interface MemberParts {
   holdings(): Holdings;
   /** Whether it has promised a primary not to stand yet. */
   isPromised(): boolean;
+  /** Whether another member answers that it is loading its data. */
+  isLoading(name: string): boolean;
+  /** Returns a random id, in hex digits. */
+  newId(): string;
   /** Puts the state on disk. Returns false if that has failed. */
   save(kept: Kept): boolean;
   /** Called after each step, before anybody can be told of it. */
@@ -31,7 +35,7 @@ export interface MemberParts {
 }
 
 /** A change of the roster that the primary wants. It is given the roster at that time. */
-export type Change = (roster: Roster) => Partial<Pick<Roster, 'members' | 'inSync'>>;
+export type Change = (roster: Roster) => Partial<Pick<Roster, 'members' | 'inSync' | 'idEpoch'>>;
 
 /** The ticks by which each candidate waits longer than the one before it. */
 const rankTicks = 3;
@@ -43,6 +47,8 @@ const forgottenVote = '?';
 export class Member {
   role: Role = 'follower';
   kept: Kept | undefined;
+  /** Whether it was not in sync when it was last elected. */
+  mayLackWrites = false;
   readonly #parts: MemberParts;
   readonly #peers = new Map<string, { status: Status; silentTicks: number }>();
   /** Changes of the roster. The first has been written if `#isWriting`. */
@@ -97,7 +103,8 @@ export class Member {
   }
 
   candidates(): Candidates {
-    return candidatesOf(this.kept!.roster, this.voters());
+    const mayBeUp = (name: string): boolean => this.isStarting || this.statusOf(name) !== undefined || this.#parts.isLoading(name);
+    return candidatesOf(this.kept!.roster, this.voters(), mayBeUp);
   }
 
   tick(): void {
@@ -157,7 +164,7 @@ export class Member {
     const { name, list } = this.#parts;
     if (status.name === name) return false;
     if (this.kept === undefined) return fitsList(name, list, status);
-    return status.kept === undefined || status.kept.roster.origin === this.kept.roster.origin;
+    return status.kept === undefined || !areStrangers(status.kept.roster, this.kept.roster);
   }
 
   /** Takes over a newer epoch and roster, and votes if it is asked to and may. */
@@ -195,6 +202,7 @@ export class Member {
     const states = heard.flatMap(({ kept }) => kept ?? []);
     const hearsAll = heard.length === list.filter((other) => other !== name).length;
     if (!hearsAll && (this.#ageTicks < 2 * timeoutTicks || states.length <= list.length - majorityOf(list))) return;
+    if (states.some((one) => states.some((other) => areStrangers(one.roster, other.roster)))) return;
     const first: Roster = { origin: list.join(' '), epoch: 0, version: 0, primary: '', members: list, witnesses: [], inSync: [] };
     const roster = states.map((state) => state.roster).toSorted(compareRosters).at(-1) ?? first;
     this.#keep({ epoch: Math.max(0, ...states.map(({ epoch }) => epoch)), votedFor: forgottenVote, roster });
@@ -213,7 +221,7 @@ export class Member {
       return;
     }
     if (this.#waitedTicks < rank * rankTicks) return;
-    if (candidates!.mayLackWrites) logger.warning('All members that were in sync have restarted. This one has the most data of them, and stands for election. Writes that were not on its disk are lost');
+    if (candidates!.mayLackWrites) logger.warning('All members that were in sync have restarted. Of their copies this one reaches furthest, so it stands for election. Writes that were not on its disk are lost');
     this.#stand();
   }
 
@@ -234,11 +242,14 @@ export class Member {
       return;
     }
     const { copyId } = this.#parts.holdings();
+    this.mayLackWrites = !roster.inSync.includes(copyId);
     // A member that was not in sync has other data than those that were.
-    const others = roster.inSync.includes(copyId) ? voters.filter((voter) => voter.name !== name && voter.isEligible && roster.inSync.includes(voter.copyId)) : [];
+    const others = this.mayLackWrites ? [] : voters.filter((voter) => voter.name !== name && voter.isEligible && roster.inSync.includes(voter.copyId));
     const inSync = [copyId, ...others.map((other) => other.copyId)];
     this.#stepDown();
-    if (!this.#keep({ epoch, votedFor, roster: { ...roster, epoch, version: 1, primary: name, witnesses: this.#witnesses(roster), inSync } })) return;
+    const { id = this.#parts.newId() } = roster;
+    if (!this.#keep({ epoch, votedFor, roster: { ...roster, id, epoch, version: 1, primary: name, witnesses: this.#witnesses(roster), inSync } })) return;
+    if (roster.idEpoch === undefined) this.#writes.push({ change: () => ({ idEpoch: epoch }), settle: () => {} });
     this.role = 'elected';
     logger.notice(`Elected as the primary in epoch ${epoch}`);
   }

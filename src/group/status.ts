@@ -1,9 +1,16 @@
 /** What the members of a group keep on disk and tell each other. All of it is JSON. */
+import { type Evidence, isEvidence } from '../replication/reach.ts';
 
 /** What a majority decides. Only the primary of an epoch writes it, and counts its versions. */
 export interface Roster {
   /** The list with which the group was formed, which tells it from others. */
   readonly origin: string;
+  /**
+   * Tells the group from an earlier one with the same list. The first primary draws it, but so may a rival whose election fails. So it counts only
+   * with `idEpoch`, the epoch in which a primary has found it stored. Earlier releases write neither, and pass both on.
+   */
+  readonly id?: string;
+  readonly idEpoch?: number;
   /** 0 before the first election. */
   readonly epoch: number;
   readonly version: number;
@@ -35,6 +42,8 @@ export interface Holdings {
   readonly hasKeys: boolean;
   /** Whether its data is what its append-only files had at its start. */
   readonly isFromLog: boolean;
+  /** Earlier releases show none. A witness has only a floor. */
+  readonly evidence?: Evidence | undefined;
   /** Whether its disk fails to take its votes, and its data. Earlier releases do not tell. */
   readonly cannotVote?: boolean;
   readonly cannotWrite?: boolean;
@@ -64,6 +73,12 @@ export interface Status extends Holdings {
 /** Compares two rosters of a group. Above 0 if `one` is the newer. */
 export function compareRosters(one: Roster, other: Roster): number {
   return one.epoch - other.epoch || one.version - other.version;
+}
+
+/** Whether two rosters are of different groups. Every roster from `idEpoch` on has the group's id. */
+export function areStrangers(one: Roster, other: Roster): boolean {
+  const disowns = ({ idEpoch }: Roster, theirs: Roster): boolean => idEpoch !== undefined && (theirs.idEpoch !== undefined || theirs.epoch >= idEpoch);
+  return one.origin !== other.origin || (one.id !== other.id && (disowns(one, other) || disowns(other, one)));
 }
 
 export function majorityOf(members: readonly string[]): number {
@@ -96,6 +111,7 @@ const isKept = shaped<Kept>({
   votedFor: isText,
   roster: shaped<Roster>({
     origin: isText, epoch: isNumber, version: isNumber, primary: isText, members: listOf(isName), witnesses: listOf(isName), inSync: listOf(isText),
+    id: (value) => value === undefined || (typeof value === 'string' && /^[\da-f]{1,40}$/.test(value)), idEpoch: (value) => value === undefined || isNumber(value),
   }),
 });
 
@@ -103,6 +119,7 @@ const isStatus = shaped<Status>({
   name: isName, run: isText, serial: isNumber, list: listOf(isName), kept: (value) => value === undefined || isKept(value),
   role: (value) => roles.includes(value as Role), hearsPrimary: isFlag, successor: isText, cannotVote: isFlagOrAbsent, cannotWrite: isFlagOrAbsent,
   copyId: isText, isEligible: isFlag, offset: isNumber, hasKeys: isFlag, isFromLog: isFlag, lags: (value) => isObject(value) && Object.values(value).every(isNumber),
+  evidence: (value) => value === undefined || isEvidence(value),
 });
 
 /** Returns undefined if the text is no status. Fields that a later release may add are passed over. */

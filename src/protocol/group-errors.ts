@@ -34,8 +34,19 @@ export function nobodyInSync(names: readonly string[]): string {
   return `MASTERDOWN The group waits for ${names.join(' or ')}, since no other member is known to have all acknowledged writes`;
 }
 
-export function needsForce(names: readonly string[]): string {
-  return `MASTERDOWN Only ${names.join(' and ')} had all acknowledged writes, and came back without them. Restore the data there, or give it up with GROUP FAILOVER FORCE on the member that is to lead`;
+/** `best` is the member with the most data; '' if none has keys. */
+export function needsForce(names: readonly string[], best: string): string {
+  return `MASTERDOWN Only ${names.join(' and ')} had all acknowledged writes, and came back without them. Restore the data there, or give it up with GROUP FAILOVER FORCE on the member that is to lead${best === '' ? '' : `. The most is left on ${best}`}`;
+}
+
+export function foreignData(name: string, theirId: string, id: string): string {
+  return `MASTERDOWN ${name} has come back with data of the group ${theirId}, and this is the group ${id}. Restore its own data there, or use GROUP FAILOVER FORCE on the member that is to lead`;
+}
+
+/** Returns why a member does not count. An id is absent where the group is of an earlier release. */
+export function ofOtherGroup(theirId: string | undefined, id: string | undefined): string {
+  const [theirs, own] = [theirId, id].map((each) => (each === undefined ? 'an earlier group' : `the group ${each}`));
+  return `its files are of ${theirs}, and those here of ${own}: start the member that has the wrong ones on an empty directory`;
 }
 
 export function severalWithData(names: readonly string[]): string {

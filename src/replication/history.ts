@@ -29,7 +29,7 @@ export class History {
 
   /** Makes the history this node's own, before its clients change anything: a new one, or the same one under a new id. */
   lead(): void {
-    if (!this.isExact) this.replace(randomHexId(), 0);
+    if (!this.isExact) this.replace(randomHexId(), this.offset);
     else if (!this.isOwn) this.rename(randomHexId());
     this.isOwn = true;
   }

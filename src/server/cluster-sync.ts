@@ -1,6 +1,7 @@
 /** Gives a cluster node what it needs of synchronous replication (cluster/sync). */
 import type { ReplicationPort } from '../cluster/replication-port.ts';
 import type { SyncPort } from '../cluster/sync/sync-state.ts';
+import type { Election } from '../replication/reach.ts';
 import type { Host } from './host.ts';
 import type { Replication } from './replication/replication.ts';
 
@@ -35,16 +36,21 @@ export class ClusterSync implements SyncPort {
     return this.#host.replication.sync.copy.id;
   }
 
+  files(): ReturnType<SyncPort['files']> {
+    const { evidence, copy: { isFromLog } } = this.#host.replication.sync;
+    return { evidence, isFromLog };
+  }
+
   isPromised(): boolean {
     return this.#host.clock.uptimeMs() < this.#host.replication.sync.replica.promisedUntilMs;
   }
 
-  async beginTerm(inSync: readonly string[], store: (inSync: readonly string[]) => Promise<boolean>, isWanted: () => boolean): Promise<boolean> {
+  async beginTerm(inSync: readonly string[], store: (inSync: readonly string[]) => Promise<boolean>, isWanted: () => boolean, election: Election): Promise<boolean> {
     const { replication, config } = this.#host;
     const leading = this.#leading ?? replication.lead();
     this.#leading = undefined;
     await leading;
-    return isWanted() && await replication.sync.beginTerm({ inSync, store, timeoutMs: config.values['group-timeout'] });
+    return isWanted() && await replication.sync.beginTerm({ election, inSync, store, timeoutMs: config.values['group-timeout'] });
   }
 
   commit(): Promise<boolean> {

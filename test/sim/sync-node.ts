@@ -147,6 +147,10 @@ export class SyncNode extends MovingNode implements SyncPort {
     return this.#copyId;
   }
 
+  files(): ReturnType<SyncPort['files']> {
+    return { isFromLog: false };
+  }
+
   isPromised(): boolean {
     return this.uptimeMs() < this.promisedUntilMs;
   }

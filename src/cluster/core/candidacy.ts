@@ -17,8 +17,9 @@ import type { Range } from '../migration/ranges.ts';
 import { NodeFlag, hasFailed, isReplica } from '../node-info.ts';
 import type { NodeInfo } from '../node-info.ts';
 import { replicasOf, withNode } from '../state.ts';
-import { bid, isCalledToLead, isInSync } from '../sync/bid.ts';
+import { bid, isCalledToLead } from '../sync/bid.ts';
 import { rosterOf } from '../sync/register.ts';
+import { copiesToLeadWith } from '../sync/restart.ts';
 import { broadcastPong, composeHeader, sendPing } from './compose.ts';
 import type { CoreContext } from './context.ts';
 import { majority } from './failure.ts';
@@ -53,7 +54,7 @@ export function stand(core: CoreContext): void {
     core.candidacy = undefined;
     return;
   }
-  const isOutOfSync = core.sync !== undefined && !isInSync(core, core.sync);
+  const isOutOfSync = core.sync !== undefined && copiesToLeadWith(core, core.sync) === undefined;
   const hindrance = isOutOfSync ? 'this replica is not in sync, so it may lack acknowledged writes' : isManual ? undefined : hindranceOf(core, primary);
   if (hindrance !== undefined) {
     explain(core, hindrance);

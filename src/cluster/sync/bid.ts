@@ -19,6 +19,7 @@ export function takeOver(core: CoreContext, sync: SyncState): void {
   const { me, state } = core;
   const holding = myRegister(core).roster?.holding ?? printHolding({ ...state, myId: me.primaryId });
   bid(core, sync);
+  sync.takeOverEpoch = sync.epoch;
   write(core, sync, { ...firstRoster(core, sync), primaryId: me.primaryId, epoch: sync.epoch, keepers: [[me.id]], holding });
 }
 

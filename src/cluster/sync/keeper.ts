@@ -20,7 +20,7 @@ export function sendStatement(core: CoreContext, link: number, shardId: string, 
   const { roster } = register;
   const isOutOfSync = copyId !== '' && shardId === core.me.shardId && roster?.copies.includes(copyId) === false;
   const isEmpty = isOutOfSync && !hasKeysOf(core, roster);
-  const payload = encode({ shardId, register, copyId, isEmpty, wantsAnswer });
+  const payload = encode({ shardId, register, copyId, isEmpty, ...(isOutOfSync ? core.sync!.port.files() : {}), wantsAnswer });
   core.send(link, { kind: 'module', header: composeHeader(core), moduleId, moduleType: 0, payload });
 }
 

@@ -7,22 +7,22 @@
  *
  * A replica bids where Redis would ask for votes. A primary bids at its start, and when another node has bid in vain. From then on it writes one
  * change at a time: of the in-sync replicas, of its slots, and of the keepers, which follow the cluster's voters. A primary whose copy is not
- * in the roster has restarted without its data, and waits for a replica to take its place.
+ * in the roster has restarted, and waits for a replica to take its place (restart.ts).
  */
 import { nameInCopyId } from '../../replication/in-sync.ts';
-import { MessageFlag } from '../bus/message.ts';
 import { replacePrimary } from '../core/candidacy.ts';
 import { broadcastPong } from '../core/compose.ts';
 import type { CoreContext } from '../core/context.ts';
 import { follow } from '../core/ownership.ts';
 import { asPrimary } from '../member-operations.ts';
-import { NodeFlag, hasFailed, isPrimary } from '../node-info.ts';
-import { memberOf, nodeOf, replicasOf, withNode } from '../state.ts';
-import { bid, firstRoster, hasKeysOf, isInSync, myRegister, write } from './bid.ts';
+import { hasFailed, isPrimary } from '../node-info.ts';
+import { memberOf, withNode } from '../state.ts';
+import { bid, firstRoster, isInSync, myRegister, write } from './bid.ts';
 import { parseHolding, printHolding, withMarksAndMoves, withMarksAtLeaders } from './holding.ts';
 import { sendStatement } from './keeper.ts';
 import { compareRosters } from './register.ts';
-import type { Roster, Statement } from './register.ts';
+import type { Roster } from './register.ts';
+import { choiceAfterRestart, copiesToLeadWith, isAsynchronous } from './restart.ts';
 import type { SyncState, Tenure } from './sync-state.ts';
 
 const tellAgainMs = 200;
@@ -33,6 +33,7 @@ const yieldMs = 500;
 export function advance(core: CoreContext, sync: SyncState): void {
   if (nameInCopyId(sync.port.copyId()) !== core.me.id) return;
   sync.isDue = false;
+  sync.beganMs ??= core.uptimeMs();
   settleRole(core, sync);
   const register = myRegister(core);
   if (sync.epoch !== 0n && (register.epoch !== sync.epoch || register.writerId !== core.me.id || isVain(core, sync))) endBid(core, sync);
@@ -83,48 +84,13 @@ function endBid(core: CoreContext, sync: SyncState): void {
   sync.yieldsUntilMs = core.uptimeMs() + yieldMs + core.random.below(yieldMs);
 }
 
-/**
- * Returns the copies of the roster with which this node would begin an epoch; undefined if it may not. If every listed copy is known to be lost,
- * the primary lists the best data that is left, which may be a replica's.
- */
-function copiesToLeadWith(core: CoreContext, sync: SyncState): readonly string[] | undefined {
-  const { me, state } = core;
-  const { roster } = myRegister(core);
-  if (roster === undefined) return core.isPrimary ? [sync.port.copyId()] : undefined;
-  if (core.isPrimary && roster.primaryId !== me.id && state.nodes.has(roster.primaryId)) return undefined;
-  if (isInSync(core, sync)) return roster.copies;
-  const mayExist = (copyId: string): boolean => {
-    const id = nameInCopyId(copyId);
-    return id !== me.id && state.nodes.has(id) && (sync.heard.get(id)?.copyId ?? copyId) === copyId;
-  };
-  return !core.isPrimary || roster.copies.some(mayExist) ? undefined : bestCopyLeft(core, sync, roster);
-}
-
-/**
- * Returns the copy with the greatest offset among the nodes that were in sync. They may have been started on the wrong files, so it is undefined
- * while another replica may have more, and an operator has to decide. Keys without an offset come from a log after a crash, which is trusted.
- * A replica without keys in the shard's slots has nothing to lose, whatever its offset.
- */
-function bestCopyLeft(core: CoreContext, sync: SyncState, roster: Roster): [copyId: string] | undefined {
-  const { me, state } = core;
-  const listed = roster.copies.map(nameInCopyId);
-  const replicas = replicasOf(state, me.id).map(({ id }) => ({ id, copyId: sync.heard.get(id)?.copyId ?? '', offset: core.peer(id).replicationOffset }));
-  let best = { copyId: sync.port.copyId(), offset: BigInt(core.progress().offset) };
-  for (const replica of replicas) if (listed.includes(replica.id) && replica.copyId !== '' && replica.offset > best.offset) best = replica;
-  const isFromLog = best.offset === 0n && hasKeysOf(core, roster);
-  const isEmpty = (heard: Statement | undefined): boolean => heard?.isEmpty === true && compareRosters(heard.register.roster, roster) === 0;
-  const mayHaveMore = ({ id, offset }: (typeof replicas)[number]): boolean => !isEmpty(sync.heard.get(id)) &&
-    (core.peer(id).dataReceivedMs > 0 ? offset > best.offset : best.offset === 0n || (nodeOf(state, id).flags & (NodeFlag.failed | NodeFlag.maybeFailed)) === 0);
-  return isFromLog || roster.holding === '' || !replicas.some(mayHaveMore) ? [best.copyId] : undefined;
-}
-
 /** Writes the next roster if a majority has confirmed the register as it is. Returns whether it has. */
 function writeNext(core: CoreContext, sync: SyncState): boolean {
   const roster = myRegister(core).roster ?? firstRoster(core, sync);
   if (!isConfirmed(core, sync, roster.keepers)) return false;
   if (roster.epoch !== sync.epoch) {
     const copies = copiesToLeadWith(core, sync)!;
-    if (copies.join() !== roster.copies.join() && roster.holding !== '') core.log('warning', 'Every copy that was in sync has restarted, and may lack acknowledged writes. The shard goes on with the best data that is left');
+    if (copies.join() !== roster.copies.join() && roster.holding !== '') core.log('warning', 'Every copy that was in sync has restarted, and may lack acknowledged writes. The shard goes on with the one that reaches furthest');
     write(core, sync, { ...roster, epoch: sync.epoch, version: 0, copies });
     return true;
   }
@@ -163,7 +129,7 @@ function beginTenure(core: CoreContext, sync: SyncState, roster: Roster): Tenure
   }
   const myCopyId = sync.port.copyId();
   const replicas = roster.copies.filter((copyId) => copyId !== myCopyId && nameInCopyId(copyId) !== roster.primaryId);
-  return { predecessorId, copies: [myCopyId, ...replicas], committed: undefined, mayServe: false };
+  return { epoch: sync.epoch, predecessorId, copies: [myCopyId, ...replicas], committed: undefined, mayServe: false };
 }
 
 /** Others are told only what is committed (claims.ts), so they are told now. */
@@ -210,13 +176,16 @@ function logLongWait(core: CoreContext, sync: SyncState): void {
 /** Returns what keeps this node from leading or following; '' if nothing does. */
 function obstacleOf(core: CoreContext, sync: SyncState): string {
   if (!core.isPrimary) {
-    const flags = core.peers.get(core.me.primaryId)?.pongFlags ?? MessageFlag.syncReplication;
-    return (flags & MessageFlag.syncReplication) === 0 ? 'This replica has sync-replication yes, so it does not follow its primary until that has it too' : '';
+    return isAsynchronous(core, core.me.primaryId) ? 'This replica has sync-replication yes, so it does not follow its primary until that has it too' : '';
   }
-  const { keepers } = myRegister(core).roster ?? firstRoster(core, sync);
+  const roster = myRegister(core).roster ?? firstRoster(core, sync);
+  const { keepers } = roster;
   if (sync.epoch === 0n && !isInSync(core, sync)) {
+    const choice = choiceAfterRestart(core, sync, roster);
+    const hint = choice?.kind === 'waits' ? `. It waits for ${choice.names.join(' and ')}` : choice?.kind === 'lost' ? `. The most data is left on ${choice.name}`
+      : choice?.kind === 'foreign' ? `. The data on ${choice.name} is of another shard` : '';
     return 'This primary has restarted and may lack acknowledged writes, and no replica has taken its place. Start it on its data if that is missing, ' +
-      'or start its replicas. CLUSTER FAILOVER TAKEOVER on a replica goes on with the data there, and CLUSTER FORGET gives up one that is gone for good';
+      `or start its replicas. CLUSTER FAILOVER TAKEOVER on a replica goes on with the data there, and CLUSTER FORGET gives up one that is gone for good${hint}`;
   }
   const silent = [...new Set(keepers.flat())].filter((id) => !hasConfirmed(core, sync, id));
   return isConfirmed(core, sync, keepers) ? ''

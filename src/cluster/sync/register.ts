@@ -4,6 +4,7 @@
  *
  * In nodes.conf a register is the variable `register-<shard id>`, whose value is JSON in hex digits.
  */
+import { type Evidence, isEvidence } from '../../replication/reach.ts';
 import { isNodeId } from '../node-info.ts';
 import type { ClusterState } from '../state.ts';
 import { parseHolding } from './holding.ts';
@@ -36,6 +37,9 @@ export interface Statement {
   readonly copyId: string;
   /** Whether the sender is of this shard, is not in sync, and has no keys in the roster's slots. Earlier releases do not say. */
   readonly isEmpty?: boolean;
+  /** What a sender of this shard that is not in sync has (replication/survivors.ts). Earlier releases do not say. */
+  readonly evidence?: Evidence | undefined;
+  readonly isFromLog?: boolean;
   readonly wantsAnswer: boolean;
 }
 
@@ -102,7 +106,8 @@ export function encode(value: Register | Statement): Buffer {
 /** Returns undefined if the bytes are no statement. */
 export function parseStatement(bytes: Uint8Array): Statement | undefined {
   const statement = decode(bytes) as Statement | undefined;
-  return isId(statement?.shardId) && isText(statement.copyId) && isRegister(statement.register) ? statement : undefined;
+  const isValid = isId(statement?.shardId) && isText(statement.copyId) && isRegister(statement.register) && (statement.evidence === undefined || isEvidence(statement.evidence));
+  return isValid ? statement : undefined;
 }
 
 function decode(bytes: Uint8Array): unknown {

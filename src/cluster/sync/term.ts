@@ -86,7 +86,8 @@ export class Term {
     };
     // The role of the node has to be followed first.
     await Promise.resolve();
-    if (tenure !== this.#tenure || !await this.#sync.port.beginTerm(inSync, store, () => tenure === this.#tenure) || tenure !== this.#tenure) return;
+    const election = { origin: this.#sync.shardId, term: Number(tenure.epoch), mayLackWrites: tenure.epoch === this.#sync.takeOverEpoch };
+    if (tenure !== this.#tenure || !await this.#sync.port.beginTerm(inSync, store, () => tenure === this.#tenure, election) || tenure !== this.#tenure) return;
     this.isOpen = true;
     this.#onChange();
   }

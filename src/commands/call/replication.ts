@@ -14,7 +14,7 @@ export interface Replication {
   readonly sync: {
     readonly isOn: boolean;
     /** Undefined unless the node is an elected primary under synchronous replication. */
-    readonly primary: object | undefined;
+    readonly primary: { readonly lineage: string } | undefined;
     /** Resolves with whether a command's reply may leave, once `outcome` has and all that the command has seen is committed. */
     commit(outcome: Promise<void> | undefined): Promise<boolean>;
   };
@@ -74,6 +74,7 @@ export interface ReplicaFacts {
   /** The name of a synchronous replica among those who elect, and whether it may be in sync. */
   readonly syncName?: string;
   readonly isSyncEligible?: boolean;
+  readonly knowsLineage?: boolean;
   /** Which node of the cluster the replica is. */
   readonly nodeId?: string;
   /** Whether the replica wants the data set and nothing behind it. */

@@ -41,6 +41,13 @@ const options = new CommandOptions<Answering, DoorCall>({ unknown: (call, i) => 
     if (call.server.replication.sync.primary === undefined) return call.fail(notInTerm);
     introduce(call, { syncName: call.latin1(i) });
   })
+  .on('sync-lineage', 1, (answering, call) => {
+    const { primary } = call.server.replication.sync;
+    if (primary === undefined) return call.fail(notInTerm);
+    introduce(call, { knowsLineage: true });
+    call.reply.simple(primary.lineage);
+    return endSilently(answering, call);
+  })
   .on('lease', 1, (answering, call, i) => {
     if (i + 2 < call.argc) call.server.replication.takeLease(call.session, call.int(i), call.latin1(i + 2));
     return endSilently(answering, call);

@@ -7,7 +7,7 @@ import { parseSeed } from '../../config/seeds.ts';
 import { memberCountMax } from '../../config/table/group.ts';
 import { isAnswering } from '../../door/closing.ts';
 import type { Member } from '../../group/member.ts';
-import { majorityOf } from '../../group/status.ts';
+import { areStrangers, majorityOf } from '../../group/status.ts';
 import * as errors from '../../protocol/group-errors.ts';
 import type { Host } from '../host.ts';
 import type { Replication } from '../replication/replication.ts';
@@ -135,7 +135,9 @@ export class GroupChanges {
       status = await surveyMember(this.#host, name);
     }
     if (typeof status === 'string') return status;
-    if (status.kept?.roster.origin !== member.kept!.roster.origin) return `start it with group '${[...member.members, name].join(' ')}'`;
+    const { roster } = member.kept!;
+    if (status.kept?.roster.origin !== roster.origin) return `start it with group '${[...member.members, name].join(' ')}'`;
+    if (areStrangers(status.kept.roster, roster)) return errors.ofOtherGroup(status.kept.roster.id, roster.id);
     // A former member has a place in the stream. Keys without one are data that the group knows nothing of.
     return status.hasKeys && status.offset < 0 && status.copyId !== '' ? 'it has keys, which would be replaced' : undefined;
   }

@@ -4,9 +4,10 @@ import type { Client } from '../../commands/call/client.ts';
 import type { Group, GroupView } from '../../commands/call/group.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { Member } from '../../group/member.ts';
-import { addressOf, type Holdings, type Kept, parseStatus } from '../../group/status.ts';
+import { addressOf, type Holdings, type Kept, parseStatus, type Status } from '../../group/status.ts';
 import * as errors from '../../protocol/group-errors.ts';
 import { timeoutTicks } from '../../replication/in-sync.ts';
+import type { Reach } from '../../replication/reach.ts';
 import { FailingDisk, refusesWrites } from '../replication/failing-disk.ts';
 import type { Replication } from '../replication/replication.ts';
 import { DiskWatch } from './disk-watch.ts';
@@ -17,7 +18,7 @@ import { writeStateFile } from './state-file.ts';
 import type { Host } from '../host.ts';
 
 /** What is needed of the node. */
-export type GroupHost = ChangesHost & Pick<Host, 'pool' | 'logControl'>;
+export type GroupHost = ChangesHost & Pick<Host, 'pool' | 'logControl' | 'persistence'>;
 
 /** How a member begins. */
 export interface Seat {
@@ -28,6 +29,8 @@ export interface Seat {
   /** Whether it has served clients as a server of its own, so that the group is to begin with its data even if that has no keys. */
   readonly hasServed: boolean;
 }
+
+const idDigits = 16;
 
 export class GroupNode implements Group {
   readonly changes: GroupChanges;
@@ -45,6 +48,10 @@ export class GroupNode implements Group {
   /** What replication has been told to do, and the part of the status that others have been told at once. */
   #duty = '';
   #told = '';
+  /** On a witness, the floor that a primary has last told. */
+  #floor: Reach | undefined;
+  /** Whether its data is a snapshot that somebody may have put there to restore it. */
+  #hasBackup: boolean;
 
   constructor(host: GroupHost, replication: Replication, seat: Seat) {
     this.#host = host;
@@ -52,10 +59,13 @@ export class GroupNode implements Group {
     this.#seat = seat;
     this.#disk = new DiskWatch(seat.path, host.logger);
     this.#failingDisk = new FailingDisk(host);
+    this.#hasBackup = (host.persistence.dump?.keyCount ?? 0) > 0 && (seat.kept === undefined || host.config.values.appendonly || replication.sync.reach.reach === undefined);
     const member = new Member({
       name: seat.name, run: randomHexId(), list: seat.list, kept: seat.kept, logger: host.logger,
       holdings: () => this.#holdings(),
       isPromised: () => host.clock.uptimeMs() < replication.sync.replica.promisedUntilMs,
+      isLoading: (name) => this.#links.get(name)?.failure.startsWith('LOADING') === true,
+      newId: () => randomHexId().slice(0, idDigits),
       save: (kept) => this.#save(kept),
       onStep: () => this.#onStep(),
     });
@@ -141,6 +151,7 @@ export class GroupNode implements Group {
       offset: history.isExact ? history.offset : -1,
       hasKeys: hasKeys || this.#seat.hasServed,
       isFromLog: sync.copy.isFromLog,
+      evidence: values.witness ? { ...sync.evidence, floor: this.#floor } : sync.evidence,
       lags: sync.primary?.lags() ?? {},
     };
   }
@@ -152,6 +163,7 @@ export class GroupNode implements Group {
 
   #onStep(): void {
     if (this.#timer === undefined) return;
+    this.#floor = this.#member.primary?.evidence?.floor ?? this.#floor;
     this.#followSituation();
     this.#followDuty();
     this.#followMembers();
@@ -182,6 +194,12 @@ export class GroupNode implements Group {
     const duty = leads ? `lead ${roster!.epoch}` : follows ? `follow ${member.primary!.kept!.roster.epoch}` : `stand by ${primary ?? ''}`;
     if (duty === this.#duty) return;
     this.#duty = duty;
+    if (follows && this.#hasBackup) {
+      const { dbfilename } = this.#host.config.values;
+      this.#host.logger.warning(`The keys of ${dbfilename} do not become the group's data, since this member follows ${primary}. ` +
+        'To restore a backup, stop all members, empty their directories, and put the file into one of them');
+    }
+    if (follows || leads) this.#hasBackup = false;
     if (leads) this.#lead(duty).catch(this.#host.onFault);
     else if (follows) this.#replication.port.follow({ ip: addressOf(primary!).host, port: addressOf(primary!).port, overTls: this.#host.config.values['tls-replication'] });
     else void this.#replication.standBy(addressOf(primary ?? (roster?.primary || this.#seat.name)));
@@ -190,14 +208,22 @@ export class GroupNode implements Group {
   async #lead(duty: string): Promise<void> {
     const member = this.#member;
     const { sync } = this.#replication;
-    const [, ...inSync] = member.kept!.roster.inSync;
+    const { id, epoch, inSync: [, ...inSync] } = member.kept!.roster;
     await this.#replication.lead();
     const hasBegun = this.#duty === duty && await sync.beginTerm({
+      election: { origin: id!, term: epoch, mayLackWrites: member.mayLackWrites },
       inSync,
       timeoutMs: this.#host.config.values['group-timeout'],
       store: (replicas) => member.write(() => ({ inSync: [sync.copy.id, ...replicas] })),
     });
     if (hasBegun && this.#duty === duty) member.lead();
+  }
+
+  /** Returns why the status does not count, if it is of another group; else ''. */
+  #hear(status: Status): string {
+    if (this.#timer === undefined || this.#member.hear(status)) return '';
+    const [theirs, own] = [status.kept?.roster, this.#member.kept?.roster];
+    return own !== undefined && own.origin === theirs?.origin ? errors.ofOtherGroup(theirs.id, own.id) : `it belongs to the group of ${status.list.join(' ')}`;
   }
 
   /** Keeps a link to each other member, and has the directive show the members. */
@@ -206,7 +232,7 @@ export class GroupNode implements Group {
     const others = member.members.filter((name) => name !== this.#seat.name);
     for (const [name, link] of this.#links) if (!others.includes(name) && this.#links.delete(name)) link.close();
     for (const name of others.filter((other) => !this.#links.has(other))) {
-      this.#links.set(name, new MemberLink(this.#host, name, { status: () => member.status(), onStatus: (status) => this.#timer === undefined || member.hear(status) }));
+      this.#links.set(name, new MemberLink(this.#host, name, { status: () => member.status(), onStatus: (status) => this.#hear(status) }));
     }
     if (others.length < member.members.length) Object.assign(this.#host.config.values, { group: member.members.map(addressOf) });
   }

@@ -12,8 +12,8 @@ type Surroundings = Pick<Host, 'clock' | 'config' | 'logger' | 'onFault'>;
 
 export interface LinkHooks {
   readonly status: () => Status;
-  /** Returns false if the status is of another group. */
-  readonly onStatus: (status: Status) => boolean;
+  /** Returns why the status does not count, if it is of another group; else ''. */
+  readonly onStatus: (status: Status) => string;
 }
 
 export class MemberLink {
@@ -64,8 +64,9 @@ export class MemberLink {
     while (this.#isDue) {
       this.#askedTicks = 0;
       const answer = await this.#exchange().catch((error: Error) => error.message);
-      if (typeof answer !== 'string' && this.#hooks.onStatus(answer)) this.#note('');
-      else this.#fail(typeof answer === 'string' ? answer : `it belongs to the group of ${answer.list.join(' ')}`);
+      const failure = typeof answer === 'string' ? answer : this.#hooks.onStatus(answer);
+      if (typeof answer !== 'string' && failure === '') this.#note('');
+      else this.#fail(failure);
     }
     this.#isAsking = false;
   }

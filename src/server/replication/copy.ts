@@ -1,7 +1,7 @@
 /**
  * The id of this node's copy of the data, by which it is listed as in sync. It gets a new one whenever it may lack something that it has
- * acknowledged. Only under `appendfsync always` does the id outlive the process: it is then kept beside the append-only files,
- * until they fail to take a write.
+ * acknowledged, and so at each start. Under `appendfsync always` the id is kept beside the append-only files until they fail to take a write,
+ * so that the next process can tell whose writes they have synced.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import type { Config } from '../../config/config.ts';
 import type { LogControl } from '../../effects/log-control.ts';
 import { diskFiles } from '../../persistence/files.ts';
 import { readTextFile, replaceTextFile } from '../../persistence/text-file.ts';
-import { copyIdOf, nameInCopyId } from '../../replication/in-sync.ts';
+import { copyIdOf } from '../../replication/in-sync.ts';
 import { logDirectory } from './kept-history.ts';
 
 const fileName = 'replication.copy';
@@ -34,6 +34,11 @@ export class Copy {
     config.onChange(['appendonly', 'appendfsync'], () => (this.#isDurable() ? undefined : this.#forget()));
   }
 
+  /** The id under which the files have synced every acknowledged write; '' if there is none. */
+  get syncedId(): string {
+    return this.#keptId;
+  }
+
   /** Reads the id that was kept. Called before the data is loaded. */
   recall(): void {
     if (!this.#config.values.appendonly) return;
@@ -42,10 +47,12 @@ export class Copy {
   }
 
   /** Called once the data is loaded, and before it changes. `name` is '' where replication is asynchronous. */
-  begin(name: string): void {
+  begin(name: string, wasCut = false): void {
     this.name = name;
-    if (name !== '') this.id = this.#keptId !== '' && nameInCopyId(this.#keptId) === name ? this.#keptId : this.#newId();
-    this.keep();
+    if (name !== '') this.id = this.#newId();
+    if (wasCut) this.isFromLog = false;
+    if (name === '' || wasCut || !this.#isDurable()) this.#forget();
+    else this.#logControl.setFilesTrusted(this.#keptId !== '');
   }
 
   /** Takes a new id, before the data is replaced or after it was harmed. */
@@ -55,11 +62,11 @@ export class Copy {
     this.#forget();
   }
 
-  /** Keeps the id if all that the node acknowledges from now on is synced first. The files have to hold all that is in memory. */
+  /** Keeps the id if all that the node acknowledges from now on is synced first. Called when it has caught up with a primary, or become one. */
   keep(): void {
-    if (this.id === '' || !this.#isDurable()) return this.#forget();
+    if (!this.#isDurable() || this.#logControl.refusal !== 0) return;
     this.#logControl.setFilesTrusted(true);
-    if (this.#keptId === this.id) return undefined;
+    if (this.#keptId === this.id) return;
     this.#keptId = this.id;
     try {
       replaceTextFile(diskFiles, this.#path, `${this.#path}.new`, `${this.id}\n`);
@@ -67,7 +74,6 @@ export class Copy {
       // Without the file the next start takes a new id, which is safe.
       if ((error as NodeJS.ErrnoException).errno === undefined) throw error;
     }
-    return undefined;
   }
 
   /** Stops keeping the id if the files have failed, so that reads may show what only memory and replicas have. Returns true if it has done so now. */

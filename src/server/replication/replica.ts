@@ -26,6 +26,8 @@ export class Replica {
   /** Its name among those who elect, and whether it may be in sync; '' if it follows asynchronously. */
   syncName = '';
   isSyncEligible = false;
+  /** Whether it has asked for the primary's lineage, which its notes then have too. */
+  knowsLineage = false;
   /** The id of its copy of the data; '' until it has answered a note (sync-primary.ts). */
   copyId = '';
   /** The note that it gets when it has been sent the stream up to `position`. */

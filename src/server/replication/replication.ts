@@ -124,8 +124,8 @@ export class Replication implements Commands, StreamSource {
     const { config: { values: { replicaof, 'cluster-enabled': isInCluster } }, persistence: { dump } } = this.#host;
     const place = placeIn(dump?.facts ?? {});
     if (place !== undefined) this.history.replace(place.id, place.offset, place.db);
-    if (syncName !== '') return this.sync.turnOn(syncName);
-    this.sync.copy.begin('');
+    this.sync.begin(syncName);
+    if (syncName !== '') return;
     if (replicaof !== undefined && !isInCluster) void this.#change(replicaof, undefined);
     else if (this.history.isExact) await this.#openStream();
     // In a cluster the data stands still until the node knows its role there.
@@ -165,6 +165,7 @@ export class Replication implements Commands, StreamSource {
     this.#follower?.everySecond(nowMs);
     this.#failover.look();
     this.#intake.everySecond();
+    this.sync.everySecond();
     this.#diskHandOver.everySecond().catch(this.#host.onFault);
     const isLeading = this.#stream !== undefined && this.#follower === undefined;
     if (this.#feed.everySecond(nowMs, isLeading) && !this.sync.isOn) void (this.#feed.isForReadersAlone ? this.beginAnew() : this.#forget());
@@ -451,7 +452,8 @@ export class Replication implements Commands, StreamSource {
 
   async beginSnapshot<T>(begin: (options: PlaceOptions) => T): Promise<T> {
     const isCounted = this.#follower === undefined ? this.#stream !== undefined : !this.#follower.isTakingOver;
-    return this.history.isExact && isCounted ? await beginAtPlace(this.#host, this, begin) : begin({});
+    const withReach = (options: PlaceOptions): T => begin({ ...options, aux: { ...options.aux, ...this.sync.reach.facts } });
+    return this.history.isExact && isCounted ? await beginAtPlace(this.#host, this, withReach) : withReach({});
   }
 
   addReader(reader: StreamReader): void {

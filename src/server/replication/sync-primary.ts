@@ -2,12 +2,13 @@
  * A primary's side of synchronous replication, for one term. At each tick it sends its replicas a note, between two commands of the stream and
  * not counted in it. The answer renews the lease, and shows that the replica has executed all before the note.
  *
- *   to the replica:   REPLCONF COMMIT offset LEASE milliseconds sent-at
+ *   to the replica:   REPLCONF COMMIT offset LEASE milliseconds sent-at [lineage]
  *   to the primary:   REPLCONF LEASE sent-at COPY id      it stands for no election for so many milliseconds
  *                     REPLCONF AWAIT-COMMIT offset        it wants a note as soon as this offset is committed
  */
 import { encodeRequest } from '../../protocol/encode-request.ts';
 import { InSync, nameInCopyId, timeoutTicks } from '../../replication/in-sync.ts';
+import { type Election, type Lineage, printLineage } from '../../replication/reach.ts';
 import type { Host } from '../host.ts';
 import type { Feed } from './feed.ts';
 import type { Replica } from './replica.ts';
@@ -18,6 +19,7 @@ type Surroundings = Pick<Host, 'clock' | 'config' | 'logger' | 'pool' | 'onFault
 
 /** What the primary is given by those who have elected it. */
 export interface Term {
+  readonly election: Election;
   /** The copy ids of the replicas that are stored as in sync. */
   readonly inSync: readonly string[];
   readonly timeoutMs: number;
@@ -30,6 +32,7 @@ export interface PrimaryHooks {
   readonly onProgress: () => void;
   /** Called when `inSyncCount` has changed, before anything is committed without a replica that has left. */
   readonly onCount: () => void;
+  readonly lineage: () => Lineage;
 }
 
 /** The share of a lease that the primary relies on. The rest is for clocks that run at different rates. */
@@ -67,6 +70,15 @@ export class SyncPrimary {
 
   get inSyncCount(): number {
     return this.#stored.length;
+  }
+
+  get lineage(): string {
+    return printLineage(this.#hooks.lineage());
+  }
+
+  /** The offset up to which all in-sync replicas have the stream. */
+  get replicatedOffset(): number {
+    return this.#inSync.commitOffset;
   }
 
   /** Replies that depend on the stream up to this offset may leave now; -1 while another primary could have been elected. */
@@ -142,7 +154,8 @@ export class SyncPrimary {
     if (replica.note !== undefined) return;
     replica.awaitedCommit = Infinity;
     const sentAtMs = Math.floor(this.#host.clock.uptimeMs());
-    const bytes = encodeRequest('REPLCONF', 'COMMIT', String(this.#toldOffset()), 'LEASE', String(this.#term.timeoutMs), String(sentAtMs));
+    const lineage = replica.knowsLineage ? [this.lineage] : [];
+    const bytes = encodeRequest('REPLCONF', 'COMMIT', String(this.#toldOffset()), 'LEASE', String(this.#term.timeoutMs), String(sentAtMs), ...lineage);
     replica.note = { position: this.#feed.history.offset, bytes };
     this.#feed.pump();
   }

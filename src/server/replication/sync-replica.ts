@@ -1,9 +1,11 @@
 /** A replica's side of synchronous replication: it grants the primary its lease, and learns what is committed. sync-primary.ts has the messages. */
-import type { Host } from '../host.ts';
+import { type Lineage, parseLineage } from '../../replication/reach.ts';
 import type { Copy } from './copy.ts';
 import type { PrimaryConnection } from './primary-connection.ts';
+import type { ReachKeeper } from './reach-keeper.ts';
+import { type AsideHost, setAside } from './set-aside.ts';
 
-const notePattern = /^\*6\r\n\$8\r\nREPLCONF\r\n\$6\r\nCOMMIT\r\n\$\d+\r\n(-?\d+)\r\n\$5\r\nLEASE\r\n\$\d+\r\n(\d+)\r\n\$\d+\r\n(\d+)\r\n$/;
+const notePattern = /^\*[67]\r\n\$8\r\nREPLCONF\r\n\$6\r\nCOMMIT\r\n\$\d+\r\n(-?\d+)\r\n\$5\r\nLEASE\r\n\$\d+\r\n(\d+)\r\n\$\d+\r\n(\d+)\r\n(?:\$\d+\r\n(.*)\r\n)?$/;
 
 export interface ReplicaHooks {
   /** Called when more is committed than before. */
@@ -21,15 +23,21 @@ export class SyncReplica {
   /** Whether notes are answered. It is cleared at the moment when the node turns away from its primary. */
   isFollowing = false;
   readonly copy: Copy;
-  readonly #host: Pick<Host, 'clock' | 'config'>;
+  readonly reach: ReachKeeper;
+  readonly #host: AsideHost;
   readonly #hooks: ReplicaHooks;
   /** The link, from the first note on. */
   #link: PrimaryConnection | undefined;
   #isAwaiting = false;
+  /** The lineage of the primary that was last asked; undefined if that is of an earlier release. */
+  #lineage: Lineage | undefined;
+  /** Whether the present data has been looked after for a full sync, or that has failed. */
+  #aside: 'untried' | 'failed' | 'done' = 'untried';
 
-  constructor(host: Pick<Host, 'clock' | 'config'>, copy: Copy, hooks: ReplicaHooks) {
+  constructor(host: AsideHost, copy: Copy, reach: ReachKeeper, hooks: ReplicaHooks) {
     this.#host = host;
     this.copy = copy;
+    this.reach = reach;
     this.#hooks = hooks;
   }
 
@@ -42,12 +50,42 @@ export class SyncReplica {
     return [...(this.#host.config.values['sync-eligible'] ? ['capa', 'sync-replica'] : []), 'sync-name', this.copy.name];
   }
 
+  /** Takes the primary's answer to REPLCONF SYNC-LINEAGE. Rejects as long as data that it would replace cannot be kept, which spares it a snapshot. */
+  async takeLineage(answer: string): Promise<void> {
+    const lineage = parseLineage(answer.slice(1));
+    if (lineage?.start.since !== this.#lineage?.start.since) this.#aside = 'untried';
+    this.#lineage = lineage;
+    if (this.#aside === 'failed') await this.beforeFullSync();
+  }
+
+  /** Keeps the data aside if the primary may lack some of it. Rejects if that fails. */
+  async beforeFullSync(): Promise<void> {
+    if (this.#aside === 'done' || this.#lineage === undefined) return;
+    this.#aside = 'failed';
+    await setAside(this.#host, this.reach.reach, this.#lineage);
+    this.#aside = 'done';
+  }
+
+  /** Called before the data is replaced. The files keep their checkpoints until they are. */
+  loseCopy(): void {
+    this.reach.drop();
+    this.copy.renew();
+  }
+
+  /** Called when the data is the primary's. */
+  takeCopy(): void {
+    this.reach.follow(this.#lineage);
+    this.reach.leave();
+  }
+
   /** Takes a REPLCONF that has come in the stream at `offset`. Returns false if it is no note. */
   takeNote(bytes: Uint8Array, offset: number, link: PrimaryConnection): boolean {
-    const [, commit, leaseMs, sentAt] = notePattern.exec(Buffer.from(bytes).toString('latin1')) ?? [];
+    const [, commit, leaseMs, sentAt, lineage = ''] = notePattern.exec(Buffer.from(bytes).toString('latin1')) ?? [];
     if (sentAt === undefined) return false;
     if (!this.isFollowing) return true;
     this.promisedUntilMs = Math.max(this.promisedUntilMs, this.#host.clock.uptimeMs() + Number(leaseMs));
+    this.reach.follow(parseLineage(lineage));
+    if (this.#link === undefined) this.copy.keep();
     link.send('REPLCONF', 'LEASE', sentAt, 'COPY', this.copy.id);
     this.commitOffset = Number(commit);
     this.executedOffset = offset;
@@ -70,6 +108,8 @@ export class SyncReplica {
   endLink(): void {
     if (this.#link === undefined) return;
     this.#link = undefined;
+    this.#aside = 'untried';
+    this.reach.leave();
     this.#hooks.onLink();
   }
 }

@@ -5,18 +5,21 @@
  *   turnOn        once the data is loaded
  *   beginTerm     after Replication's `lead`. Any change of role ends the term, and closes the clients whose replies are still owed
  *   copy.id       what has to be listed as in sync for this node to be elected
+ *   evidence      what counts instead once no listed copy is left
  *   replica.promisedUntilMs    before which it must not stand. After a start it has to wait a timeout, since it has forgotten its promise
  */
 import * as errors from '../../protocol/replication-errors.ts';
+import type { Evidence } from '../../replication/reach.ts';
 import type { Host } from '../host.ts';
 import { Copy } from './copy.ts';
 import type { Feed } from './feed.ts';
+import { type ReachHost, ReachKeeper } from './reach-keeper.ts';
 import { type FindEnd, RoundKeeper } from './round-keeper.ts';
 import { SyncPrimary, type Term } from './sync-primary.ts';
 import { SyncReplica } from './sync-replica.ts';
 
 /** What is needed of the node. */
-export type SyncHost = Pick<Host, 'clock' | 'config' | 'door' | 'doorThreads' | 'logControl' | 'logger' | 'onFault' | 'order' | 'pool'>;
+export type SyncHost = ReachHost & Pick<Host, 'clock' | 'config' | 'door' | 'doorThreads' | 'logControl' | 'logger' | 'onFault' | 'order' | 'persistence' | 'pool'>;
 
 export interface SyncParts {
   readonly feed: Feed;
@@ -29,6 +32,7 @@ export interface SyncParts {
 export class SyncReplication {
   isOn = false;
   readonly copy: Copy;
+  readonly reach: ReachKeeper;
   readonly replica: SyncReplica;
   /** Undefined outside a term. */
   primary: SyncPrimary | undefined;
@@ -46,19 +50,40 @@ export class SyncReplication {
     this.#parts = parts;
     this.#rounds = new RoundKeeper(host);
     this.copy = new Copy(host.config, host.logControl);
-    this.replica = new SyncReplica(host, this.copy, {
+    this.reach = new ReachKeeper(host, parts.feed.history);
+    this.replica = new SyncReplica(host, this.copy, this.reach, {
       onProgress: () => this.pump(),
       onLink: () => (this.replica.isLinked ? parts.tellDoor() : this.#withdraw()),
     });
     host.config.onChange(['min-sync-replicas'], () => this.#count());
   }
 
-  /** `name` is the node's among those who elect. */
+  /** Called once the data is loaded. `name` is the node's among those who elect; '' where replication is asynchronous. */
+  begin(name: string): void {
+    if (name !== '') {
+      this.reach.recall();
+      this.turnOn(name);
+    } else {
+      this.reach.forget();
+      this.copy.begin('');
+    }
+  }
+
+  /** Makes replication synchronous. */
   turnOn(name: string): void {
-    this.copy.begin(name);
+    this.copy.begin(name, this.reach.wasCut);
     this.isOn = true;
     this.#host.pool.control.rounds.turnOn();
     this.#parts.tellDoor();
+  }
+
+  get evidence(): Evidence {
+    const { reach, floor, isIntact } = this.reach;
+    return { reach, floor, isIntact, syncedCopyId: this.copy.syncedId };
+  }
+
+  everySecond(): void {
+    if (this.isOn) this.reach.everySecond(this.primary?.replicatedOffset ?? -1);
   }
 
   /** The error for commands about data; '' while they are served. */
@@ -83,7 +108,9 @@ export class SyncReplication {
     await this.#rounds.settled;
     if (count !== this.#changeCount) return false;
     this.copy.isFromLog = false;
-    this.primary = new SyncPrimary(this.#host, this.#parts.feed, term, { onProgress: () => this.pump(), onCount: () => this.#count() });
+    this.copy.keep();
+    this.reach.lead(term.election);
+    this.primary = new SyncPrimary(this.#host, this.#parts.feed, term, { onProgress: () => this.pump(), onCount: () => this.#count(), lineage: () => this.reach.lineage });
     this.#lackedReplicas = this.lacksReplicas;
     this.#parts.tellDoor();
     return true;
@@ -95,6 +122,7 @@ export class SyncReplication {
     this.replica.isFollowing = false;
     this.replica.endLink();
     if (this.primary === undefined) return;
+    this.reach.leave();
     this.primary.end();
     this.primary = undefined;
     this.#withdraw();
@@ -110,6 +138,7 @@ export class SyncReplication {
     const { primary, replica } = this;
     const rounds = this.#rounds;
     rounds.close(primary === undefined ? this.#findReplicaEnd : this.#parts.findEnd);
+    if (primary !== undefined) this.reach.advance();
     if (rounds.awaitedOffset === undefined) return;
     if (primary !== undefined) return rounds.release(primary.releasedOffset);
     // What is executed without a primary or a link has seen no data.

@@ -81,7 +81,7 @@ function* survey(world: World): Task<Pair[] | string> {
   const pairs = primaries.map((primary): Pair => ({ primary, replica: replicas.get(primary), id: '', slots: [] }));
   for (const { primary, replica } of world.plan.topology === 'single' ? [] : pairs) {
     if (replica === undefined) return `${primary.name} has no replica`;
-    if (world.nowMs > primary.stuckSinceMs + patienceMs / 2) yield* replaceEmptyPrimary(world, primary, replica);
+    if (world.nowMs > primary.stuckSinceMs + patienceMs / 2) yield* replaceLesserPrimary(world, replica);
     const ahead = yield* primary.info('replication');
     yield* world.sleep(10);
     const behind = yield* replica.info('replication');
@@ -92,12 +92,12 @@ function* survey(world: World): Task<Pair[] | string> {
 }
 
 /**
- * A power loss may leave the only copy that was in sync without keys, while a replica has some. It then looks like a primary on the wrong
+ * A power loss may leave the only copy that was in sync with less data than a replica has. It then looks like a primary on the wrong
  * directory, which docs/high-availability.md leaves to the operator.
  */
-function* replaceEmptyPrimary(world: World, primary: Node, replica: Node): Task {
+function* replaceLesserPrimary(world: World, replica: Node): Task {
   const hasLostPower = world.risks.some(({ kind }) => kind === 'power');
-  if (!hasLostPower || (yield* primary.info('keyspace'))['db0'] !== undefined || (yield* replica.info('keyspace'))['db0'] === undefined) return;
+  if (!hasLostPower || (yield* replica.info('keyspace'))['db0'] === undefined) return;
   world.record('CLUSTER FAILOVER TAKEOVER', replica.name);
   world.allowLoss('crash', 0);
   yield* replica.ask(['CLUSTER', 'FAILOVER', 'TAKEOVER']);

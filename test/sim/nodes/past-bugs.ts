@@ -93,7 +93,7 @@ export const pastBugs: Record<string, PastBug> = {
   'empty-shard-stays-down': {
     topology: 'sync-cluster', faults: ['slot moved whole', 'primary killed while a replica is cut off'],
     needs: (plan) => plan.nodeCount > 3 && plan.directives['appendfsync'] !== 'always' && plan.episodeCount > 2,
-    patches: [['src/cluster/sync/leadership.ts', ' !isEmpty(sync.heard.get(id)) &&', '']],
+    patches: [['src/cluster/sync/restart.ts', 'heard.isEmpty !== true', 'true']],
   },
   'rewrite-undoes-config-set-appendfsync': {
     fix: '5a29d2df', topology: 'single', faults: ['power loss after appendfsync always is set'], needs: (plan) => plan.directives['appendonly'] === 'yes',

@@ -7,7 +7,7 @@ import { TestHost, me, owning, settings, stateWith } from './support.ts';
 
 function start(state: ClusterState, copy: string): { state: ClusterState; lines: string[] } {
   const syncPort = {
-    copyId: () => copyIdOf(me, copy), isPromised: () => false, beginTerm: () => Promise.resolve(true), commit: () => Promise.resolve(true),
+    copyId: () => copyIdOf(me, copy), files: () => ({ isFromLog: false }), isPromised: () => false, beginTerm: () => Promise.resolve(true), commit: () => Promise.resolve(true),
   };
   const node = new ClusterNode(Object.assign(new TestHost(), { syncPort }), settings, state);
   const lines: string[] = [];

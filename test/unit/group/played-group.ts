@@ -91,6 +91,8 @@ export class PlayedGroup {
       logger: { notice: () => {}, warning: (text) => { this.hasLostAll ||= text.includes('have restarted'); } },
       holdings: () => ({ copyId: node.copyId, isEligible: true, offset: node.data.length, hasKeys: node.data.length > 0, isFromLog: false, lags: {} }),
       isPromised: () => false,
+      isLoading: () => false,
+      newId: () => String(++this.#count),
       save: (kept) => {
         if (this.#flaw !== 'does not save its state' || node.disk === undefined) node.disk = kept;
         return true;

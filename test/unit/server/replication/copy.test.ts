@@ -6,24 +6,29 @@ import { LogControl } from '../../../../src/effects/log-control.ts';
 import { Copy } from '../../../../src/server/replication/copy.ts';
 import { makeTempDir, removeTempDir } from '../../../support/temp-dir.ts';
 
-test('a copy keeps its id over restarts until its files fail to take a write', () => {
+test('a copy tells under which id it has synced every write, until its files fail to take one or are cut', () => {
   const dir = makeTempDir();
   onTestFinished(() => removeTempDir(dir));
   mkdirSync(`${dir}/appendonlydir`);
   writeFileSync(`${dir}/appendonlydir/tessera.layout`, '');
-  const start = () => {
+  const start = (wasCut = false) => {
     const [config, logControl] = [new Config(), LogControl.create('always')];
     Object.assign(config.values, { dir, appendonly: true, appendfsync: 'always' });
     const copy = new Copy(config, logControl);
     copy.recall();
-    copy.begin('a:6379');
+    copy.begin('a:6379', wasCut);
     return { copy, logControl };
   };
-  const { id } = start().copy;
+  const first = start().copy;
+  first.keep();
+  start();
   const { copy, logControl } = start();
-  expect([copy.id, copy.forgetAfterFailure(), logControl.areFilesTrusted]).toEqual([id, false, true]);
+  expect(copy.id).not.toBe(first.id);
+  expect([copy.syncedId, copy.forgetAfterFailure(), logControl.areFilesTrusted]).toEqual([first.id, false, true]);
 
   logControl.setError(constants.errno.ENOSPC);
-  expect([copy.forgetAfterFailure(), logControl.areFilesTrusted, copy.id]).toEqual([true, false, id]);
-  expect(start().copy.id).not.toBe(id);
+  expect([copy.forgetAfterFailure(), logControl.areFilesTrusted, start().copy.syncedId]).toEqual([true, false, '']);
+
+  start().copy.keep();
+  expect([start(true).copy.syncedId, start().copy.syncedId]).toEqual(['', '']);
 });

@@ -1,0 +1,173 @@
+/**
+ * Knows how far this node's copy reaches (replication/reach.ts), and has its files say so: snapshots by a field, append-only files by checkpoints
+ * (reach-file.ts). The reach follows the stream while the node is a primary in its term or is linked to one, and stands still otherwise.
+ *
+ * A checkpoint is written for each acknowledgement, once the logs have what it names, and one is synced each second. One that is missing only
+ * makes the files claim less, so failures to write are passed over.
+ */
+import { errnoOf } from '../../persistence/errno-of.ts';
+import type { Extent, LogLengths } from '../../persistence/log-lengths.ts';
+import type { History } from '../../replication/history.ts';
+import type { Facts } from '../../replication/place.ts';
+import { compareReaches, type Election, type Lineage, parseReach, printReach, type Reach } from '../../replication/reach.ts';
+import type { Host } from '../host.ts';
+import { logDirectory } from './kept-history.ts';
+import { type Checkpoint, ReachFile } from './reach-file.ts';
+
+/** What is needed of the node. */
+export type ReachHost = Pick<Host, 'config' | 'logger' | 'onFault' | 'persistence'> & {
+  readonly persistence: { readonly foundExtent?: Extent | undefined; readonly logLengths?: LogLengths | undefined };
+};
+
+const factName = 'repl-reach';
+
+export class ReachKeeper {
+  /** These three are as in `Evidence`. */
+  reach: Reach | undefined;
+  floor: Reach | undefined;
+  isIntact = false;
+  /** Whether the append-only files were shorter at the start than they once were. */
+  wasCut = false;
+  readonly #host: ReachHost;
+  readonly #history: History;
+  readonly #file: ReachFile;
+  /** That of the last primary with which this process has had its data. */
+  #lineage: Lineage | undefined;
+  #isCounting = false;
+  /** The last checkpoint that was written, one that waits for the logs to be written, and one that waits for them to be synced. */
+  #written: Checkpoint | undefined;
+  #unwritten: Checkpoint | undefined;
+  #unsynced: Checkpoint | undefined;
+  #synced: Checkpoint | undefined;
+  #isSyncing = false;
+
+  constructor(host: ReachHost, history: History) {
+    this.#host = host;
+    this.#history = history;
+    this.#file = new ReachFile(logDirectory(host.config.values));
+  }
+
+  /** What the node tells its replicas as their primary. */
+  get lineage(): Lineage {
+    return { ...this.#lineage!, floor: this.floor };
+  }
+
+  /** What a snapshot that begins now says of itself. */
+  get facts(): Facts {
+    this.advance();
+    return this.reach === undefined ? {} : { [factName]: printReach(this.reach) };
+  }
+
+  /** Finds out how far the data reaches that has been loaded. Called before it changes. */
+  recall(): void {
+    const { logger, persistence: { dump, foundExtent, logLengths } } = this.#host;
+    const found = foundExtent && this.#file.recall(foundExtent);
+    this.reach = found?.reach ?? parseReach(dump?.facts[factName] ?? '');
+    this.floor = found?.floor;
+    this.isIntact = found?.isIntact === true;
+    this.wasCut = found?.isIntact === false;
+    if (this.wasCut) logger.warning('The append only files are shorter than they once were, so this node may lack writes that it has acknowledged');
+    if (this.reach !== undefined && logLengths !== undefined) this.#write(this.#checkpoint());
+    // Logs that grow again must not meet the checkpoints that they have lost.
+    if (!this.#file.isOpen && logLengths !== undefined && !this.isIntact) this.#file.remove();
+  }
+
+  /** Notes that the data in memory is about to be replaced. */
+  drop(): void {
+    this.#isCounting = false;
+    this.reach = this.floor = this.#lineage = this.#written = this.#unwritten = this.#unsynced = undefined;
+  }
+
+  /** Has the files claim nothing either, since they are about to change in a way that no reach tells. */
+  forget(): void {
+    this.drop();
+    if (this.#host.config.values.appendonly) errnoOf(() => this.#file.remove());
+  }
+
+  /** Begins this node's own term. */
+  lead({ origin, term, mayLackWrites }: Election): void {
+    const former = mayLackWrites || this.#lineage?.start.origin !== origin ? undefined : this.#lineage;
+    const start = { origin, term, since: former?.start.since ?? term, offset: this.#history.offset };
+    const own = this.reach?.origin === origin ? this.reach : undefined;
+    this.follow({ start, base: former === undefined ? own : former.base, floor: own && this.floor });
+  }
+
+  /** Notes that the data is that of a primary, up to the present offset. Earlier releases tell no lineage. */
+  follow(lineage: Lineage | undefined): void {
+    if (lineage === undefined) return this.reach === undefined ? undefined : this.forget();
+    this.#lineage = lineage;
+    this.floor = lineage.floor;
+    this.isIntact = this.#isCounting = true;
+    return this.advance();
+  }
+
+  leave(): void {
+    this.advance();
+    this.#isCounting = false;
+  }
+
+  /** Notes that all of the stream that is counted has been executed. */
+  advance(): void {
+    const { offset, isExact } = this.#history;
+    const start = this.#lineage?.start;
+    const hasMoved = this.#isCounting && isExact && (offset !== this.reach?.offset || start!.term !== this.reach.term || start!.origin !== this.reach.origin);
+    if (hasMoved) this.reach = { ...start!, offset };
+    const { logLengths } = this.#host.persistence;
+    if (logLengths === undefined || !(hasMoved || this.#unwritten !== undefined)) return;
+    const now = hasMoved ? this.#checkpoint() : this.#unwritten!;
+    const waiting = this.#unwritten?.generation === now.generation ? this.#unwritten : now;
+    const ready = [now, waiting].find((checkpoint) => logLengths.has(checkpoint, 'consumed'));
+    this.#unwritten = ready === now || now.generation !== logLengths.generation ? undefined : ready === undefined ? waiting : now;
+    if (ready !== undefined) this.#write(ready);
+  }
+
+  /** Syncs a checkpoint, which on a primary becomes the floor as far as it is committed. `commitOffset` is -1 on all others. */
+  everySecond(commitOffset: number): void {
+    const { persistence: { logLengths }, onFault } = this.#host;
+    if (logLengths === undefined) return this.#file.close();
+    const isRecorded = this.#file.isOpen && this.#written?.generation === logLengths.generation;
+    if (!isRecorded) {
+      this.#file.close();
+      this.#written = undefined;
+      this.#unwritten ??= this.reach && this.#checkpoint();
+    }
+    this.advance();
+    if (!isRecorded || !this.#file.isOpen || this.#isSyncing) return undefined;
+    const ready = [this.#written, this.#unsynced].find((checkpoint) => checkpoint !== undefined && logLengths.has(checkpoint, 'durable'));
+    if (ready !== undefined || this.#unsynced?.generation !== logLengths.generation) this.#unsynced = this.#written;
+    if (ready !== undefined && (ready.reach !== this.#synced?.reach || !isSame(this.floor, this.#synced.floor))) this.#sync({ ...ready, floor: this.floor }, commitOffset).catch(onFault);
+    return undefined;
+  }
+
+  async #sync(checkpoint: Checkpoint, commitOffset: number): Promise<void> {
+    const { reach } = checkpoint;
+    const isOwn = commitOffset >= 0 && reach.term === this.#lineage?.start.term;
+    this.#isSyncing = true;
+    try {
+      await this.#file.sync(checkpoint);
+      this.#synced = checkpoint;
+      if (isOwn && this.#isCounting && reach.term === this.reach?.term) this.floor = { ...reach, offset: Math.min(reach.offset, commitOffset) };
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).errno === undefined) throw error;
+    } finally {
+      this.#isSyncing = false;
+    }
+  }
+
+  #checkpoint(): Checkpoint {
+    return { ...this.#host.persistence.logLengths!.now(), reach: this.reach!, floor: this.floor, isIntact: this.isIntact };
+  }
+
+  /** The first checkpoint of a term or a generation is synced at once. If the file cannot be written, that is tried again each second. */
+  #write(checkpoint: Checkpoint): void {
+    const former = this.#written;
+    const isFirst = former?.generation !== checkpoint.generation || former.reach.term !== checkpoint.reach.term || former.reach.origin !== checkpoint.reach.origin;
+    this.#written = checkpoint;
+    if (isFirst) errnoOf(() => this.#file.rewrite(checkpoint));
+    else if (this.#file.isOpen) errnoOf(() => this.#file.write(checkpoint));
+  }
+}
+
+function isSame(one: Reach | undefined, other: Reach | undefined): boolean {
+  return one === undefined || other === undefined ? one === other : compareReaches(one, other) === 0;
+}
