@@ -9,6 +9,7 @@
  *               20   the second since 1970 that logs tell, 0 = none   21   syncs that took too long
  *               22   errno of what keeps the files from holding what is in memory, 0 = they do
  *               23   1 while a restart would take the files for all that replies have shown
+ *               24   1 while the main thread takes the stream for replicas by a timer, and need not be woken for it
  *               32   publications begun                      33   publications ended
  *               48…  file-keeper.ts
  *
@@ -30,6 +31,7 @@ const secondWord = 20;
 const slowSyncsWord = 21;
 const staleWord = 22;
 const trustedWord = 23;
+const polledWord = 24;
 const begunWord = 32;
 const endedPublicationsWord = 33;
 const firstKeeperWord = 48;
@@ -85,6 +87,14 @@ export class LogControl {
 
   setFilesTrusted(areTrusted: boolean): void {
     Atomics.store(this.#words, trustedWord, Number(areTrusted));
+  }
+
+  get isStreamPolled(): boolean {
+    return Atomics.load(this.#words, polledWord) === 1;
+  }
+
+  setStreamPolled(isPolled: boolean): void {
+    Atomics.store(this.#words, polledWord, Number(isPolled));
   }
 
   get policy(): FsyncPolicyName {

@@ -2,7 +2,7 @@
  * One shard's part of the stream that replicas are sent: its effects in a log of their own, and marks that tell where a reader can
  * cut it. Between two marks lie whole commands and transactions.
  *
- *   int32 word  0   marks written           1   position of the last one       16   marks taken
+ *   int32 word  0   marks published     1   position of the last one set     2   marks set     16   marks taken
  *              32…  the marks, a ring: position behind it, database selected there, number of its run, moment, float64 place in the sequence
  *
  * Places and runs tell the reader in which order the logs of all shards belong together. A moment that is to be found again has a mark in the
@@ -13,8 +13,9 @@ import { EffectLog, LogWord } from './effect-log.ts';
 import type { EffectLogHandle, LogReader } from './effect-log.ts';
 import type { LogControl } from './log-control.ts';
 
-const writtenWord = 0;
+const publishedWord = 0;
 const positionWord = 1;
+const setWord = 2;
 const takenWord = 16;
 const firstMark = 32;
 const markWords = 6;
@@ -73,36 +74,49 @@ export class StreamLog {
 
   /** The number of marks that the reader has not taken. */
   get markCount(): number {
-    return (Atomics.load(this.#marks, writtenWord) - Atomics.load(this.#marks, takenWord)) | 0;
+    return (Atomics.load(this.#marks, publishedWord) - Atomics.load(this.#marks, takenWord)) | 0;
   }
 
   // The writer.
 
-  /** Sets a mark behind what was written since the last one; false if that was nothing. */
+  /**
+   * Sets a mark behind what was written since the last one, unless that was nothing. Run 0 ends a part, and only then the reader is shown the
+   * part's marks. Returns whether the reader has to be woken for them.
+   */
   mark(place: number, run: number): boolean {
-    if (this.log.words[LogWord.head] === this.#marks[positionWord]) return false;
-    this.#put(place, run, 0);
-    return true;
+    if (this.log.words[LogWord.head] !== this.#marks[positionWord]) this.#put(place, run, 0);
+    if (run !== 0 || !this.#publish()) return false;
+    if (!this.log.control.isStreamPolled) return true;
+    if (this.markCount >= marksMax / 4 || this.log.freeBytes < this.log.capacityBytes / 2) this.#reader.interrupt();
+    return false;
   }
 
   markMoment(place: number, moment: number): void {
     this.#put(place, 0, moment);
+    this.#publish();
   }
 
   #put(place: number, run: number, moment: number): void {
     const marks = this.#marks;
     const { words } = this.log;
-    const written = marks[writtenWord]!;
-    while (this.markCount >= marksMax) this.#waitForRoom();
-    this.log.announce();
-    const at = firstMark + (written & (marksMax - 1)) * markWords;
+    const count = marks[setWord]!;
+    if (((count - marks[takenWord]!) | 0) >= marksMax) this.#waitForRoom();
+    const at = firstMark + (count & (marksMax - 1)) * markWords;
     marks[at] = words[LogWord.head]!;
     marks[at + 1] = words[LogWord.selectedDb]!;
     marks[at + 2] = run;
     marks[at + 3] = moment;
     this.#places[(at >> 1) + 2] = place;
     marks[positionWord] = words[LogWord.head]!;
-    Atomics.store(marks, writtenWord, written + 1);
+    marks[setWord] = count + 1;
+  }
+
+  #publish(): boolean {
+    const marks = this.#marks;
+    if (marks[setWord] === marks[publishedWord]) return false;
+    this.log.announce();
+    Atomics.store(marks, publishedWord, marks[setWord]!);
+    return true;
   }
 
   /** Whether so many bytes of effects can be written without waiting for the reader. */
@@ -131,7 +145,10 @@ export class StreamLog {
   }
 
   #waitForRoom(): void {
-    this.#reader.interrupt();
-    Atomics.wait(this.#marks, takenWord, this.#marks[takenWord]!, waitMs);
+    this.#publish();
+    while (this.markCount >= marksMax) {
+      this.#reader.interrupt();
+      Atomics.wait(this.#marks, takenWord, this.#marks[takenWord]!, waitMs);
+    }
   }
 }

@@ -1,16 +1,18 @@
 /**
  * The newest bytes of the stream, for replicas that are being sent them and for those that come back. Positions count bytes from
- * the beginning of the history, as replicas do. Memory is taken in blocks. A block never changes once it is full, and is given
- * back when nobody needs its bytes any more.
+ * the beginning of the history, as replicas do. Memory is taken in blocks. A block is used again when nobody needs its bytes
+ * any more: V8 collects its whole heap for each 64 MB of new blocks, which takes longer than to fill them.
  */
 import { copyBytes } from '../base/copy-bytes.ts';
 
 const blockBytes = 128 * 1024;
+const spareBlocksMax = 64;
 
 export class Backlog {
   /** The position behind the last byte. */
   end: number;
   #blocks: Buffer[] = [];
+  readonly #spare: Buffer[] = [];
   /** The position at which the first block begins, and that of the first byte that can still be read. */
   #origin: number;
   #start: number;
@@ -33,7 +35,7 @@ export class Backlog {
   append(source: Uint8Array, offset: number, length: number): void {
     for (let from = offset, left = length; left > 0;) {
       const at = (this.end - this.#origin) % blockBytes;
-      if (at === 0 && this.end - this.#origin === this.usedBytes) this.#blocks.push(Buffer.allocUnsafeSlow(blockBytes));
+      if (at === 0 && this.end - this.#origin === this.usedBytes) this.#blocks.push(this.#spare.pop() ?? Buffer.allocUnsafeSlow(blockBytes));
       const piece = Math.min(left, blockBytes - at);
       copyBytes(this.#blocks.at(-1)!, at, source, from, piece);
       this.end += piece;
@@ -42,7 +44,7 @@ export class Backlog {
     }
   }
 
-  /** Returns bytes from `position` on: as many as lie together, and at most `bytesMax`. They stay valid. */
+  /** Returns bytes from `position` on: as many as lie together, and at most `bytesMax`. They stay valid until they are released. */
   read(position: number, bytesMax: number): Buffer {
     const distance = position - this.#origin;
     const at = distance % blockBytes;
@@ -54,7 +56,7 @@ export class Backlog {
     this.#start = Math.max(this.#start, Math.min(position, this.end));
     const count = Math.floor((this.#start - this.#origin) / blockBytes);
     if (count === 0) return;
-    this.#blocks.splice(0, count);
+    this.#spare.push(...this.#blocks.splice(0, count).slice(0, spareBlocksMax - this.#spare.length));
     this.#origin += count * blockBytes;
   }
 }

@@ -4,7 +4,11 @@
  *
  * A batch that has a client's writes on several shards is taken only once it is whole, which the horizon tells. Any other that is still being
  * executed has had no answer, so nobody can tell that later ones are taken before it.
+ *
+ * With many shards most runs have one command, so a run must cost no more than its copy: a batch's runs are put in order through a table, short
+ * ones are gathered for the sink, and the logs are told only once a round what has been taken.
  */
+import { copyWords } from '../base/word-copier.ts';
 import { selectCommand } from '../effects/effect-writer.ts';
 import type { Mark, StreamLog } from '../effects/stream-log.ts';
 
@@ -19,7 +23,10 @@ export interface StreamSink {
 /** A shard's log, with what had to be taken out of it when it was full and it was not its turn yet. */
 interface Held {
   readonly log: StreamLog;
+  readonly view: DataView;
   readonly pieces: Buffer[];
+  /** The position up to which bytes have been taken out of the log. */
+  position: number;
   /** The database at the last mark. */
   db: number;
   /** The next mark, while `taken` is below `seen`. */
@@ -33,6 +40,11 @@ interface Held {
 }
 
 const selectPrefix = Buffer.from('*2\r\n$6\r\nSELECT\r\n');
+/** The number of consecutive run numbers that are put in order at once. */
+const turnCount = 4096;
+/** Runs of fewer bytes are gathered, and reach the sink in pieces of up to `gatheredBytesMax`. */
+const shortBytes = 1024;
+const gatheredBytesMax = 32 * 1024;
 
 export class StreamMerger {
   /** Whether the last `pump` has left something behind that was there when it began. */
@@ -40,9 +52,19 @@ export class StreamMerger {
 
   readonly #shards: readonly Held[];
   readonly #sink: StreamSink;
+  /** For each run from some number on, its shard + 1; else 0. */
+  readonly #turns = new Uint16Array(turnCount);
+  readonly #later = newMark();
+  readonly #gathered = new Uint8Array(gatheredBytesMax);
+  readonly #gatheredView = new DataView(this.#gathered.buffer);
+  #gatheredBytes = 0;
 
   constructor(logs: readonly StreamLog[], sink: StreamSink) {
-    this.#shards = logs.map((log) => ({ log, pieces: [], db: -1, mark: { position: 0, db: 0, place: 0, run: 0, moment: 0 }, ripe: 0, seen: 0, taken: 0, takenBefore: 0 }));
+    this.#shards = logs.map((log) => {
+      const { ring, consumed: position } = log.log;
+      const view = new DataView(ring.buffer, ring.byteOffset, ring.length);
+      return { log, view, pieces: [], position, db: -1, mark: newMark(), ripe: 0, seen: 0, taken: 0, takenBefore: 0 };
+    });
     this.#sink = sink;
   }
 
@@ -84,12 +106,15 @@ export class StreamMerger {
         isInTheWay = shards.some((shard) => shard.taken < shard.ripe);
         break;
       }
-      if (next.mark.moment === 0) this.#take(next);
+      if (next.mark.moment === 0) this.#takeRuns(next);
       else if (!this.#takeMoment(next.mark.moment)) break;
     }
+    this.#flush();
     for (const shard of shards) {
       if (shard.taken < shard.ripe) this.isBehind = true;
-      if (shard.taken > 0) shard.log.take(shard.taken);
+      if (shard.taken === 0) continue;
+      shard.log.log.setConsumed(shard.position);
+      shard.log.take(shard.taken);
       shard.takenBefore += shard.taken;
       shard.taken = 0;
     }
@@ -107,53 +132,106 @@ export class StreamMerger {
     return earliest;
   }
 
+  /** Takes the next mark of `first`, and behind it those of the same batch in the order of their runs, as far as they are ripe. */
+  #takeRuns(first: Held): void {
+    const [shards, turns, later] = [this.#shards, this.#turns, this.#later];
+    const { place, run } = first.mark;
+    this.#take(first);
+    let limit = turnCount;
+    let end = 0;
+    for (let index = 0; index < shards.length; index++) {
+      const { log, taken, seen, ripe } = shards[index]!;
+      for (let i = taken, last = 0; i < seen; i++) {
+        log.read(i, later);
+        if (later.place !== place) break;
+        const turn = (later.run - run) | 0;
+        // Only the runs of one batch have numbers that ascend and differ.
+        if (i >= ripe || turn <= last || turn >= limit || turns[turn] !== 0 || later.moment !== 0) {
+          limit = Math.min(limit, turn);
+          break;
+        }
+        turns[turn] = index + 1;
+        last = turn;
+        if (turn >= end) end = turn + 1;
+      }
+    }
+    for (let turn = 1; turn < end; turn++) {
+      if (turns[turn] !== 0 && turn < limit) this.#take(shards[turns[turn]! - 1]!);
+      turns[turn] = 0;
+    }
+  }
+
   /** Takes a moment from all logs. Returns false if some shard has not come to it. */
   #takeMoment(moment: number): boolean {
     if (!this.#shards.every(({ taken, seen, mark }) => taken < seen && mark.moment === moment)) return false;
     for (const shard of this.#shards) this.#take(shard);
+    this.#flush();
     this.#sink.moment(moment);
     return true;
   }
 
   /** Takes the shard's bytes up to its next mark. */
   #take(shard: Held): void {
-    const { log, pieces, mark: { position, db } } = shard;
-    const from = log.log.consumed;
+    const { log, mark } = shard;
     // It is below 0 if the mark is among what was taken out of the log.
-    const length = (position - from) | 0;
-    const heldBytes = pieces.length === 0 ? 0 : pieces.reduce((sum, piece) => sum + piece.length, 0);
-    if (length + heldBytes > 0) {
-      this.#select(shard);
-      if (heldBytes > 0) for (const piece of takeOut(pieces, heldBytes + Math.min(0, length))) this.#sink.append(piece, 0, piece.length);
-      if (length > 0) {
-        copyOut(log, from, length, this.#sink);
-        log.log.setConsumed(position);
-      }
-      this.#sink.db = db;
+    const length = (mark.position - shard.position) | 0;
+    const at = log.log.placeOf(shard.position);
+    if (length >= 8 && length < shortBytes && shard.db === this.#sink.db && shard.pieces.length === 0 && at + length <= log.log.capacityBytes) {
+      if (this.#gatheredBytes + length > gatheredBytesMax) this.#flush();
+      copyWords(this.#gatheredView, this.#gatheredBytes, shard.view, at, length);
+      this.#gatheredBytes += length;
+      shard.position = mark.position;
+      this.#sink.db = mark.db;
+    } else {
+      this.#takeAny(shard, length);
     }
-    shard.db = db;
-    if (++shard.taken < shard.seen) log.read(shard.taken, shard.mark);
+    shard.db = mark.db;
+    if (++shard.taken < shard.seen) log.read(shard.taken, mark);
+  }
+
+  #takeAny(shard: Held, length: number): void {
+    const { log, pieces, mark } = shard;
+    const heldBytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
+    if (length + heldBytes <= 0) return;
+    this.#flush();
+    this.#select(shard);
+    if (heldBytes > 0) for (const piece of takeOut(pieces, heldBytes + Math.min(0, length))) this.#sink.append(piece, 0, piece.length);
+    if (length > 0) {
+      copyOut(log, shard.position, length, this.#sink);
+      shard.position = mark.position;
+    }
+    this.#sink.db = mark.db;
   }
 
   /** Selects the database that the shard's next command needs, unless that command does so itself. */
-  #select({ log, pieces, db }: Held): void {
+  #select({ log: { log }, pieces, position, db }: Held): void {
     if (db < 0 || db === this.#sink.db) return;
-    const { ring, consumed } = log.log;
-    const isNext = selectPrefix.every((byte, i) => (pieces.length > 0 ? pieces[0]![i] : ring[log.log.placeOf(consumed + i)]) === byte);
+    const isNext = selectPrefix.every((byte, i) => (pieces.length > 0 ? pieces[0]![i] : log.ring[log.placeOf(position + i)]) === byte);
     if (isNext) return;
     const select = selectCommand(db);
     this.#sink.append(select, 0, select.length);
   }
+
+  #flush(): void {
+    const length = this.#gatheredBytes;
+    this.#gatheredBytes = 0;
+    if (length > 0) this.#sink.append(this.#gathered, 0, length);
+  }
+}
+
+function newMark(): Mark {
+  return { position: 0, db: 0, place: 0, run: 0, moment: 0 };
 }
 
 /** Makes room in a full log. This is needed for a batch larger than the log, whose writer has to go on before any of it can be taken. */
 function makeRoom(shard: Held): void {
   const { log } = shard.log;
-  const from = log.consumed;
+  const from = shard.position;
   const length = (log.written - from) | 0;
   if (length < log.capacityBytes / 2) return;
   copyOut(shard.log, from, length, { append: (ring, at, count) => { shard.pieces.push(Buffer.from(ring.subarray(at, at + count))); } });
-  log.setConsumed((from + length) | 0);
+  shard.position = (from + length) | 0;
+  log.setConsumed(shard.position);
 }
 
 /** Takes the first `length` bytes out of `pieces`. */

@@ -6,10 +6,15 @@ import { StreamMerger, type StreamSink } from '../../replication/stream-merger.t
 import type { Host } from '../host.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'pool' | 'logControl' | 'order' | 'doorThreads'>;
+type Surroundings = Pick<Host, 'pool' | 'logControl' | 'order' | 'doorThreads' | 'door' | 'clock'>;
 
 /** The size of each shard's log of what the door has not taken yet. The shard waits while it is full. */
 const logBytes = 16 * 1024 * 1024;
+/**
+ * A stream that grows by so many bytes in this time is taken by a timer. A turn of this thread costs as much as some hundred commands, and one of
+ * each replica too.
+ */
+const [fastBytes, pollMs] = [32 * 1024, 4];
 
 export interface StreamTarget {
   append(source: Uint8Array, offset: number, length: number): void;
@@ -29,6 +34,9 @@ export class ShardStream {
   readonly #ends: { readonly isReached: () => boolean; readonly found: (position: number) => void }[] = [];
   #nextMoment = -1;
   #lastMoment: number | undefined;
+  #isPolled = false;
+  /** When the speed of the stream was last looked at, and its position then. */
+  readonly #sample = { atMs: 0, position: 0 };
 
   /** Opens a stream. All shards begin to write to it at the same place among the commands. */
   static async open(host: Surroundings, target: StreamTarget): Promise<ShardStream> {
@@ -71,6 +79,29 @@ export class ShardStream {
   pump(): void {
     this.#merger.pump(this.#horizon);
     while (this.#ends.length > 0 && this.#ends[0]!.isReached()) this.#ends.shift()!.found(this.#target.position);
+    if (!this.#isPolled && this.#isFast()) void this.#poll();
+  }
+
+  /** Under synchronous replication clients wait for the stream, which is then never put off. */
+  #isFast(): boolean {
+    const [sample, { position }] = [this.#sample, this.#target];
+    if (Math.abs(position - sample.position) < fastBytes || this.#host.pool.control.rounds.isOn) return false;
+    const { atMs } = sample;
+    sample.atMs = this.#host.clock.uptimeMs();
+    sample.position = position;
+    return sample.atMs - atMs <= pollMs;
+  }
+
+  async #poll(): Promise<void> {
+    const { logControl, door } = this.#host;
+    logControl.setStreamPolled(this.#isPolled = true);
+    for (let from = -Infinity; this.#target.position - from >= fastBytes;) {
+      from = this.#target.position;
+      await sleep(pollMs);
+      this.pump();
+      door.planTurn();
+    }
+    logControl.setStreamPolled(this.#isPolled = false);
   }
 
   /** Calls back with a position that lies behind everything executed so far. That is within the call, unless an earlier batch is not whole yet. */

@@ -64,10 +64,26 @@ describe('a merged stream', () => {
       for (const word of ['a', 'b']) rig.write(shard, db, `${run}${word}`);
       rig.writers[shard]!.endTransaction();
       rig.logs[shard]!.mark(place, run);
+      if (!left.some((each) => each.shard === shard && each.place === place)) rig.logs[shard]!.mark(place, 0);
       if (random.below(5) === 0) rig.pump(left[0]?.place);
     }
     rig.pump();
     expect(rig.commands()).toEqual(runs.flatMap(({ run, db }) => ['MULTI', `${db}:${run}a`, `${db}:${run}b`, 'EXEC']));
+  });
+
+  it.each([1, 3, 2000])('has the runs of a large batch in order if their numbers are up to %i apart', (gap) => {
+    const random = new Random(gap);
+    const rig = new Rig(5, 128 * 1024);
+    const words = Array.from({ length: 3000 }, (_, i) => `${i}`.padEnd(i % 500 === 0 ? 2000 : 0, '.'));
+    let run = 0;
+    for (const word of words) {
+      const shard = random.below(5);
+      rig.write(shard, 0, word);
+      rig.logs[shard]!.mark(1, run += 1 + random.below(gap));
+    }
+    for (const log of rig.logs) log.mark(1, 0);
+    rig.pump();
+    expect(rig.commands()).toEqual(words.map((word) => `0:${word}`));
   });
 
   it('ends before the horizon', () => {
