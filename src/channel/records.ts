@@ -64,7 +64,12 @@ export const Trait = {
   behindLongWrites: 256,
   /** The batch has a client's commands on several shards, so replicas get its runs in the order of their numbers. */
   crossed: 512,
+  /** The part's one run stands for those of a record outside the lane (door/shards/routing.ts). */
+  routed: 1024,
 } as const;
+
+/** The bits in the number of that run: which of two records it is, and whether that is the next message on the port, a BigRequest. */
+export const RoutedRun = { routing: 1, isPosted: 2 } as const;
 
 export const RequestFlag = {
   /** The command is not in the ring: it is the next message on the port, a BigRequest. */

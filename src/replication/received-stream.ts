@@ -2,8 +2,14 @@
  * Cuts the commands that another node sends into pieces that can be executed. A piece has whole commands, and whole transactions
  * from MULTI to EXEC, so that the count of executed bytes never lies within one. What is said to this node and is not to be
  * executed comes as a piece of its own: a primary's question how far its replica is, or what a migration's source has to say.
+ *
+ * The bytes are kept in shared memory, where shards can execute them.
  */
+import { copyBytes } from '../base/copy-bytes.ts';
+import { noteGarbage } from '../base/large-garbage.ts';
+import { memoryReturn } from '../base/system-memory.ts';
 import { equalsIgnoreCase, wordBytes } from '../protocol/ascii.ts';
+import type { Request } from '../protocol/request.ts';
 import { ParseStatus, RequestParser } from '../protocol/request-parser.ts';
 import { internalRequestLimits } from '../protocol/request-limits.ts';
 
@@ -11,21 +17,41 @@ const multi = wordBytes('multi');
 const exec = wordBytes('exec');
 const select = wordBytes('select');
 /** A piece ends behind the command with which it becomes longer than this. */
-const pieceBytes = 1024 * 1024;
+const pieceBytes = 512 * 1024;
 const initialBytes = 64 * 1024;
 /** Memory beyond this, which larger transactions have needed, is given back. */
-const keptBytesMax = 4 * 1024 * 1024;
+const keptBytesMax = 16 * 1024 * 1024;
 
-export interface Piece {
-  /** The bytes of the commands; valid until the next call. */
+/** Is shown the commands of each piece while they are parsed. */
+export interface Router<Routing> {
+  begin(): void;
+  /** Parses and takes ordinary commands from `from` on, as far as it can. Returns where it has stopped. The piece begins at `start`. */
+  skim(bytes: Buffer, start: number, from: number, end: number): number;
+  /** Takes the command at `offset` in the piece. Returns false to end the piece before it, or before its transaction. The first is always taken. */
+  add(request: Request, offset: number): boolean;
+  /** Ends the piece, which has no open transaction. */
+  end(length: number): Routing | undefined;
+}
+
+export interface StreamOptions<Routing> {
+  /** The name of the command that is not to be executed. */
+  readonly question?: string;
+  /** What is for a database beyond these ends the stream: it would be executed in the one that was selected before. */
+  readonly databaseCount?: number;
+  readonly router?: Router<Routing>;
+}
+
+export interface Piece<Routing> {
+  /** The bytes of the commands; valid until the next `push`. */
   readonly bytes: Uint8Array;
   /** Whether the piece is a command that is said to this node. */
   readonly isQuestion: boolean;
+  readonly routing: Routing | undefined;
 }
 
-export class ReceivedStream {
+export class ReceivedStream<Routing = never> {
   readonly #parser = new RequestParser(internalRequestLimits);
-  #bytes = Buffer.alloc(initialBytes);
+  #bytes = sharedBytes(initialBytes);
   /** The bytes from `#start` to `#end` have come and are in no piece yet. Up to `#parsed` they are whole commands. */
   #start = 0;
   #parsed = 0;
@@ -34,28 +60,31 @@ export class ReceivedStream {
 
   readonly #question: Uint8Array;
   readonly #databaseCount: number;
+  readonly #router: Router<Routing> | undefined;
 
-  /**
-   * `question` is the name of the command that is not to be executed. What is for a database beyond `databaseCount` ends the stream:
-   * it would be executed in the one that was selected before.
-   */
-  constructor({ question = 'replconf', databaseCount = Infinity }: { readonly question?: string; readonly databaseCount?: number } = {}) {
+  constructor({ question = 'replconf', databaseCount = Infinity, router }: StreamOptions<Routing> = {}) {
+    this.#router = router;
     this.#question = wordBytes(question);
     this.#databaseCount = databaseCount;
     this.#parser.authenticated = true;
   }
 
   push(chunk: Uint8Array): void {
-    if (this.#end + chunk.length > this.#bytes.length) this.#makeRoom(chunk.length);
-    this.#bytes.set(chunk, this.#end);
+    const isPastLarge = this.#bytes.length > keptBytesMax && this.#start > keptBytesMax / 2;
+    if (this.#end + chunk.length > this.#bytes.length || isPastLarge) this.#makeRoom(chunk.length);
+    copyBytes(this.#bytes, this.#end, chunk, 0, chunk.length);
     this.#end += chunk.length;
   }
 
   /** Returns the next piece that has come completely. Throws if the bytes are no commands, or none that can be executed here. */
-  next(): Piece | undefined {
+  next(): Piece<Routing> | undefined {
     const { request } = this.#parser;
+    const router = this.#router;
     let wholeTo = this.#start;
+    if (this.#parsed === wholeTo) router?.begin();
     while (wholeTo - this.#start < pieceBytes) {
+      if (router !== undefined) this.#skim(router);
+      if (!this.#isInTransaction) wholeTo = this.#parsed;
       const status = this.#parser.parseNext(this.#bytes, this.#parsed, this.#end);
       if (status === ParseStatus.Incomplete) break;
       if (status === ParseStatus.Failed) throw new Error(`it sends what is no command: ${this.#parser.failure}`);
@@ -72,6 +101,7 @@ export class ReceivedStream {
           const there = this.#databaseCount === 1 ? 'is only database 0' : `are only ${this.#databaseCount}`;
           throw new Error(`it uses database ${this.#selected}, and there ${there} here`);
         }
+        if (router?.add(request, from - this.#start) === false) break;
         if (this.#is(multi)) this.#isInTransaction = true;
         else if (this.#is(exec)) this.#isInTransaction = false;
       }
@@ -81,10 +111,17 @@ export class ReceivedStream {
     return wholeTo === this.#start ? undefined : this.#take(wholeTo, false);
   }
 
+  #skim(router: Router<Routing>): void {
+    const end = this.#isInTransaction ? this.#end : Math.min(this.#end, this.#start + pieceBytes);
+    const to = router.skim(this.#bytes, this.#start, this.#parsed, end);
+    if (to > this.#parsed) this.#parser.reset();
+    this.#parsed = to;
+  }
+
   /** The database that the command in hand selects. */
   get #selected(): number {
     const { request } = this.#parser;
-    return Number(this.#bytes.toString('latin1', request.offset(1), request.offset(1) + request.length(1)));
+    return Number(request.text(1));
   }
 
   #is(word: Uint8Array): boolean {
@@ -92,25 +129,37 @@ export class ReceivedStream {
     return request.length(0) === word.length && equalsIgnoreCase(request.bytes, request.offset(0), word.length, word);
   }
 
-  #take(end: number, isQuestion: boolean): Piece {
-    const piece = { bytes: this.#bytes.subarray(this.#start, end), isQuestion };
-    this.#start = end;
-    return piece;
+  #take(end: number, isQuestion: boolean): Piece<Routing> {
+    const bytes = this.#bytes.subarray(this.#start, end);
+    // A transaction that has begun is parsed again, as the first thing of the next piece.
+    if (this.#parsed > end) this.#parser.reset();
+    this.#isInTransaction = false;
+    this.#start = this.#parsed = end;
+    return { bytes, isQuestion, routing: isQuestion ? undefined : this.#router?.end(bytes.length) };
   }
 
   #makeRoom(length: number): void {
+    const old = this.#bytes;
     const kept = this.#end - this.#start;
-    const needed = kept + length;
-    const isWasteful = this.#bytes.length > keptBytesMax && needed <= keptBytesMax / 2;
-    if (needed > this.#bytes.length || isWasteful) {
-      const larger = Buffer.allocUnsafe(isWasteful ? keptBytesMax : Math.max(needed, this.#bytes.length * 2));
-      larger.set(this.#bytes.subarray(this.#start, this.#end));
-      this.#bytes = larger;
+    // A large value gets all its memory at once, so that it is never copied.
+    const needed = Math.max(kept + length, this.#parsed - this.#start + this.#parser.neededBytes);
+    const isWasteful = old.length > keptBytesMax && needed <= keptBytesMax / 2;
+    if (needed > old.length || isWasteful) {
+      this.#bytes = sharedBytes(isWasteful ? keptBytesMax : Math.max(needed + Math.min(needed, keptBytesMax / 2), old.length * 2));
+      copyBytes(this.#bytes, 0, old, this.#start, kept);
+      // Workers may keep it from being collected.
+      if (old.length > keptBytesMax) memoryReturn()?.(old.buffer as SharedArrayBuffer, 0, old.length);
+      noteGarbage(old.length);
     } else {
-      this.#bytes.copyWithin(0, this.#start, this.#end);
+      old.copyWithin(0, this.#start, this.#end);
     }
     this.#parsed -= this.#start;
     this.#start = 0;
     this.#end = kept;
   }
+}
+
+function sharedBytes(length: number): Buffer {
+  // Only memory that can grow begins at a page, and so can be given back.
+  return Buffer.from(new SharedArrayBuffer(length, length > keptBytesMax ? { maxByteLength: length } : undefined), 0, length);
 }

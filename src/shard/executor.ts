@@ -54,6 +54,8 @@ export class Executor {
   #looksAtSizes = false;
   /** Some of the run's commands may be refused: memory is limited, or effects cannot be saved. */
   #isLimited = false;
+  /** Routed commands of a primary are never refused, since that could leave a part of a transaction. */
+  #mayRefuse = true;
   /** Whether the command in hand has carried others, which have counted what they have changed. */
   #hasParts = false;
   readonly #shard: ShardParts;
@@ -76,8 +78,9 @@ export class Executor {
     this.#largeCommands = new LargeCommands(shard.control.settings, shard.onLarge ?? (() => undefined));
   }
 
-  /** Begins a run of commands. `isBig`: they are not in the ring, since they are large. */
-  begin(isBig: boolean): void {
+  /** Begins a run of commands. `isBig`: they are not in the ring, and may be large. */
+  begin(isBig: boolean, mayRefuse: boolean): void {
+    this.#mayRefuse = mayRefuse;
     this.#looksAtSizes = !this.#accounting.isInternal && (isBig || this.#largeCommands.areOrdinary);
     this.#isLimited = this.#shard.control.settings[Setting.maxmemory] !== 0 || this.#parts.writeRefusal.saveError !== 0;
   }
@@ -142,7 +145,7 @@ export class Executor {
   #isAllowed(flags: number): boolean {
     // Reads need memory where values come back from disk.
     if ((flags & CommandFlag.readonly) === 0 || this.#hasCold) this.#parts.eviction.free();
-    const refusal = this.#parts.writeRefusal.of(flags);
+    const refusal = this.#mayRefuse ? this.#parts.writeRefusal.of(flags) : '';
     if (refusal !== '') this.#call.fail(refusal);
     return refusal === '';
   }

@@ -5,7 +5,7 @@
  * looked up ahead across runs, and the clock is read once for a stretch of equal quick commands, whichever clients have sent them.
  */
 import {
-  commandArgc, commandId, contextDb, contextFlags, contextResp, firstCommandOf, RequestFlag, requestWord, runWord,
+  commandArgc, commandId, contextDb, contextFlags, contextResp, firstCommandOf, RequestFlag, requestWord, runWord, Trait,
 } from '../channel/records.ts';
 import type { NewsWriter } from '../channel/news.ts';
 import type { Call } from '../commands/call/call.ts';
@@ -17,12 +17,15 @@ import type { CommandUse } from './command-use.ts';
 import type { EffectReaders } from './effect-readers.ts';
 import { type Executor, Extra } from './executor.ts';
 import type { ReplyStream } from './reply-stream.ts';
+import { RoutedParts } from './routed-parts.ts';
 import type { ShardParts } from './shard-parts.ts';
 import { Part } from './shard-queue.ts';
 import type { Waiters } from './waiters.ts';
 
 /** Runs with these flags have no commands in the ring that are to be executed. */
 const unusual = RequestFlag.big | RequestFlag.fetch | RequestFlag.rejected;
+/** The first byte of an error reply. */
+const minus = 0x2d;
 
 export interface RunLoopParts {
   readonly call: Call;
@@ -56,6 +59,10 @@ export class RunLoop {
   /** Whether equal commands share a reading of the clock, whatever their arguments. */
   #isAllQuick = false;
   #timesEach = false;
+  readonly #routedParts = new RoutedParts();
+  #isRouted = false;
+  /** Whether the next run belongs to the same transaction of a routed part, so that no waiting client may be served yet. */
+  #isMidTransaction = false;
 
   /** The commands since the clock was read: their id, their number, where the first is, and how many reply records were opened before. */
   #stretchId = -1;
@@ -95,13 +102,11 @@ export class RunLoop {
     const context = i32[run + runWord.context]!;
     const flags = contextFlags(context);
     const first = firstCommandOf(i32, run);
-    const isAlike = this.#isPlain && context === this.#context;
-    // While the call is still that of the stretch's last command, which the slow log may have to show.
-    if (!isAlike || this.#endsStretch(i32[first]!)) this.endStretch();
-    if (!isAlike) this.#enter(context);
+    this.#beginRun(context, i32[first]!);
     this.#call.connection = i32[run + runWord.connection]!;
     this.#stream.beginRun(this.#call.reply, this.#call.connection, (flags & RequestFlag.silent) !== 0);
     if ((flags & unusual) === 0) this.#executeCommands(first, i32[run + runWord.commands]!);
+    else if ((this.#part.traits & Trait.routed) !== 0) this.#executeRouted();
     else if ((flags & RequestFlag.big) !== 0) this.#executeBig();
     else if ((flags & RequestFlag.rejected) === 0) this.#parts.cold?.fetch(this.#part, run);
   }
@@ -126,6 +131,14 @@ export class RunLoop {
     this.#isPlain = false;
   }
 
+  /** `head` is the first word of the run's first command. */
+  #beginRun(context: number, head: number): void {
+    const isAlike = this.#isPlain && context === this.#context;
+    // While the call is still that of the stretch's last command, which the slow log may have to show.
+    if (!isAlike || this.#endsStretch(head)) this.endStretch();
+    if (!isAlike) this.#enter(context);
+  }
+
   #enter(context: number): void {
     const { use, readers, waiters } = this.#parts;
     const accounting = this.#accounting;
@@ -139,12 +152,12 @@ export class RunLoop {
     accounting.isInternal = (flags & (RequestFlag.internal | RequestFlag.stream)) === RequestFlag.internal;
     let extras = (flags & (RequestFlag.internal | RequestFlag.replay)) === 0 ? use.begin() : 0;
     if ((flags & RequestFlag.tracked) !== 0) extras |= Extra.reads;
-    if (readers.hasWaiters || (flags & RequestFlag.mayWait) !== 0) extras |= Extra.waits;
+    if ((readers.hasWaiters && !this.#isMidTransaction) || (flags & RequestFlag.mayWait) !== 0) extras |= Extra.waits;
     accounting.extras = extras;
     this.#isPlain = extras === 0 && (flags & unusual) === 0 && !use.takesSamples;
     this.#parts.cold?.expect((flags & RequestFlag.prefetched) !== 0);
     this.#timesEach = accounting.timesEach;
-    this.#executor.begin((flags & RequestFlag.big) !== 0);
+    this.#executor.begin((flags & RequestFlag.big) !== 0 || this.#isRouted, !this.#isRouted);
     if ((flags & RequestFlag.mayWait) !== 0) waiters.expect(this.#part.i32[this.run + runWord.number]!, context);
   }
 
@@ -185,6 +198,32 @@ export class RunLoop {
     this.#call.loadBig(index, bytes);
     this.#executor.executeWithExtras();
     this.#accounting.endOne();
+  }
+
+  /** Executes the runs of a primary's stream that the run in hand stands for. Of their replies only errors are kept. */
+  #executeRouted(): void {
+    const [inLane, laneRun, stream] = [this.#part, this.run, this.#stream];
+    const { reply } = this.#call;
+    const part = this.#routedParts.find(inLane.i32[laneRun + runWord.number]!, inLane.door, this.#shard.worker!);
+    const { i32 } = part;
+    this.begin(part);
+    this.#isRouted = true;
+    for (; this.runsLeft > 0; this.runsLeft--) {
+      const { run } = this;
+      const next = run + i32[run + runWord.words]!;
+      const { opened } = stream;
+      const { pos } = reply;
+      this.#isMidTransaction = this.runsLeft > 1 && i32[next + runWord.base] === i32[run + runWord.base];
+      if (this.#parts.readers.hasWaiters) this.forgetContext();
+      this.#beginRun(i32[run + runWord.context]!, i32[run + runWord.shards]!);
+      this.#executeCommands(run + runWord.shards, 1);
+      if (stream.opened === opened && reply.bytes[pos] !== minus) reply.pos = pos;
+      this.run = next;
+    }
+    this.endStretch();
+    this.#isRouted = this.#isMidTransaction = false;
+    this.begin(inLane);
+    reply.ok();
   }
 
   /** Finds the keys of the next commands that have a single one. The first is at `first`, and its run has `count` from there on. */

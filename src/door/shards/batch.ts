@@ -141,6 +141,11 @@ export class Batch {
     this.#writtenShard = shard;
   }
 
+  /** Has the batch count only as a whole in the AOF, also if it is for one shard. */
+  keepWhole(): void {
+    this.#hasCrossedWrites = true;
+  }
+
   /** Adds a reply of the door to the current client. */
   addLocal(bytes: Uint8Array, length: number): void {
     this.#addSegment(local, this.#keepLocal(bytes, length), length);

@@ -11,18 +11,21 @@ import { resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileSystem } from '../../base/lazy-modules.ts';
 import { Counter } from '../../channel/shard-stats.ts';
+import type { Routing } from '../../door/shards/routing.ts';
 import { Arrival } from '../../persistence/arrival.ts';
 import type { History } from '../../replication/history.ts';
 import { Payload } from '../../protocol/payload.ts';
 import { streamDatabaseOf } from '../../replication/stream-database.ts';
-import { ReceivedStream } from '../../replication/received-stream.ts';
+import { type Piece, ReceivedStream } from '../../replication/received-stream.ts';
 import { loginWords } from '../../socket/node-connection.ts';
 import type { Host } from '../host.ts';
 import { type Loss, lossTo } from '../../replication/loss.ts';
 import { ReplayClient } from '../slot-migration/replay-client.ts';
+import { applyPiece, inSlices } from './apply-piece.ts';
 import type { Feed } from './feed.ts';
 import { type PrimaryAddress, PrimaryConnection } from './primary-connection.ts';
 import { type TakeOverHost, takeOver } from './staged-sync.ts';
+import { StreamRouter } from './stream-router.ts';
 import type { SyncReplica } from './sync-replica.ts';
 import { SyncedOffset } from './synced-offset.ts';
 
@@ -337,8 +340,9 @@ export class Follower {
   }
 
   async #execute(connection: PrimaryConnection): Promise<void> {
-    const { history, feed, host, sync } = this.#parts;
-    const stream = new ReceivedStream({ databaseCount: host.config.values['cluster-enabled'] ? 1 : host.pool.keyspaces[0]!.databaseCount });
+    const { history, host } = this.#parts;
+    const databaseCount = host.config.values['cluster-enabled'] ? 1 : host.pool.keyspaces[0]!.databaseCount;
+    const stream = new ReceivedStream({ databaseCount, router: new StreamRouter(host.door.shardCount, history.db) });
     const client = new ReplayClient(host.door, (error) => this.#noteError(error), connection.address);
     client.onClose = () => connection.close('its client was closed here');
     this.#client = client;
@@ -346,40 +350,56 @@ export class Follower {
     for (;;) {
       do stream.push(await connection.chunk());
       while (connection.hasMore);
-      for (let piece = stream.next(); piece !== undefined; piece = stream.next()) {
+      for (let piece = stream.next(); piece !== undefined;) {
+        if (!piece.isQuestion) await this.#awaitDisk(connection);
         if (this.#isStopped) return;
-        if (piece.isQuestion && sync?.takeNote(piece.bytes, history.offset, connection) === true) continue;
-        if (sync !== undefined) sync.executedOffset = history.offset + piece.bytes.length;
-        if (piece.isQuestion) this.#acknowledge(connection);
-        else await this.#perform(client, piece.bytes, connection);
-        feed.append(piece.bytes, 0, piece.bytes.length);
-        history.db = client.db;
-        if (sync !== undefined && this.#acknowledgedOffset !== history.offset) this.#acknowledge(connection);
-        feed.pump();
-        this.#useRest();
-        if (this.#isToDisconnect) throw new Error('its client was closed here');
+        const taken = this.#take(client, piece, connection);
+        try {
+          // Shards execute meanwhile.
+          piece = stream.next();
+        } finally {
+          await taken;
+        }
       }
     }
   }
 
-  /** Executes a piece of the stream as a whole. If that fails, the data has no place in the stream any more, and only a full sync helps. */
-  async #perform(client: ReplayClient, bytes: Uint8Array, connection: PrimaryConnection): Promise<void> {
-    await this.#awaitDisk(connection);
-    if (client.isClosed) throw new Error('its client was closed here');
+  /** Answers or executes a piece of the stream, and counts it. */
+  async #take(client: ReplayClient, piece: Piece<Routing>, connection: PrimaryConnection): Promise<void> {
+    const { history, feed, sync } = this.#parts;
+    if (piece.isQuestion && sync?.takeNote(piece.bytes, history.offset, connection) === true) return;
+    if (sync !== undefined) sync.executedOffset = history.offset + piece.bytes.length;
+    if (piece.isQuestion) this.#acknowledge(connection);
     this.#isBusy = true;
+    try {
+      if (!piece.isQuestion) await this.#perform(client, piece, connection);
+      history.db = client.db;
+      await inSlices(piece.bytes, (slice) => {
+        feed.append(slice, 0, slice.length);
+        feed.pump();
+      });
+    } finally {
+      this.#isBusy = false;
+    }
+    if (sync !== undefined && this.#acknowledgedOffset !== history.offset) this.#acknowledge(connection);
+    this.#useRest();
+    if (this.#isToDisconnect) throw new Error('its client was closed here');
+  }
+
+  /** Executes a piece of the stream as a whole. If that fails, the data has no place in the stream any more, and only a full sync helps. */
+  async #perform(client: ReplayClient, piece: Piece<Routing>, connection: PrimaryConnection): Promise<void> {
+    if (client.isClosed) throw new Error('its client was closed here');
     const { sync, host, history } = this.#parts;
     // Without files, a piece that is sure to be executed is as safe as one that has been. The primary's clients need not wait for that.
-    if (sync !== undefined && !host.config.values.appendonly) this.#acknowledge(connection, history.offset + bytes.length);
+    if (sync !== undefined && !host.config.values.appendonly) this.#acknowledge(connection, history.offset + piece.bytes.length);
     try {
-      await client.feed(bytes);
+      await applyPiece(host, client, piece);
     } catch (error) {
       history.isExact = false;
       this.#parts.feed.end();
       // This comes last, since it writes to the disk, which has just failed.
       sync?.copy.renew();
       throw error;
-    } finally {
-      this.#isBusy = false;
     }
   }
 

@@ -6,6 +6,7 @@
 import type { Socket } from 'node:net';
 import type { Door } from '../../door/door.ts';
 import type { Session } from '../../door/clients/session.ts';
+import type { Routing } from '../../door/shards/routing.ts';
 import { ReplySink, type SocketAddress } from '../reply-sink.ts';
 
 /** How the answer to a write begins that was not executed because the logs cannot be written. */
@@ -51,6 +52,23 @@ export class ReplayClient {
    */
   async feed(bytes: Uint8Array): Promise<void> {
     this.#receive(bytes);
+    await this.#settle();
+  }
+
+  /** Whether `feedRouted` may be used now. Monitors have to be shown each command by the door. */
+  get takesRoutings(): boolean {
+    return !this.#session.modes.isMonitored && this.#door.links.batches.takesWordsEverywhere;
+  }
+
+  /** Does as `feed` does with commands that are sorted by shard already. */
+  async feedRouted(routing: Routing, bytes: Uint8Array): Promise<void> {
+    this.#session.lastInteractionMs = Math.floor(this.#door.clock.now());
+    routing.send(this.#door.links, this.#session, bytes);
+    this.#door.planTurn();
+    await this.#settle();
+  }
+
+  async #settle(): Promise<void> {
     if (!this.#isSettled) {
       await new Promise<void>((resolve) => {
         this.#done = resolve;

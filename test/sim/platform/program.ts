@@ -36,6 +36,8 @@ const reserves: Readonly<Record<string, number>> = {
   'src/channel/definition-store.ts#byteLength': 65_536,
   'src/channel/user-rules.ts#byteLength': 65_536,
   'src/memory/shared-pages.ts#GROWTH_PAGES': 16,
+  // Simulated clients are too slow for long pieces of the replication stream.
+  'src/server/replication/stream-router.ts#routedCommandsMin': 2,
 };
 
 /** What a chunk is given in place of the realm's own globals. */

@@ -1,0 +1,40 @@
+/** Executes a piece of a primary's stream. However large it is, this thread goes on with its other work in between. */
+import { Setting } from '../../channel/control.ts';
+import { Counter } from '../../channel/shard-stats.ts';
+import { followsLinks } from '../../commands/table/command.ts';
+import { execId } from '../../commands/table/table.ts';
+import type { Routing } from '../../door/shards/routing.ts';
+import type { Piece } from '../../replication/received-stream.ts';
+import type { Host } from '../host.ts';
+import type { ReplayClient } from '../slot-migration/replay-client.ts';
+import { multiId, selectId } from './stream-router.ts';
+
+/** The most bytes that this thread parses or copies in one turn. */
+const sliceBytes = 1024 * 1024;
+
+/** Begins within the call, and resolves when the piece is executed and saved. Rejects if it cannot be. */
+export async function applyPiece({ pool, stats }: Pick<Host, 'pool' | 'stats'>, client: ReplayClient, { bytes, routing }: Piece<Routing>): Promise<void> {
+  if (routing === undefined || !client.takesRoutings || needsDoor(routing, pool.control.settings)) {
+    await inSlices(bytes, (slice) => client.feed(slice));
+  } else {
+    await client.feedRouted(routing, bytes);
+    stats.countCalls(selectId, routing.selects, 0);
+    stats.countCalls(multiId, routing.transactions, 0);
+    stats.countCalls(execId, routing.transactions, 0);
+    stats.add(Counter.commandsProcessed, routing.selects + routing.transactions * 2);
+  }
+  routing?.clear();
+}
+
+/** Whether the door has to put keyspace events in order, or values may name keys of other shards. */
+function needsDoor({ flags }: Routing, settings: Float64Array): boolean {
+  return settings[Setting.eventClasses] !== 0 || ((flags & followsLinks) !== 0 && settings[Setting.linksCrossSlots] === 1);
+}
+
+/** Hands `take` the bytes slice by slice, with a turn of the event loop in between. */
+export async function inSlices(bytes: Uint8Array, take: (slice: Uint8Array) => Promise<void> | void): Promise<void> {
+  for (let at = 0; at < bytes.length; at += sliceBytes) {
+    if (at > 0) await new Promise((resolve) => { setImmediate(resolve); });
+    await take(bytes.subarray(at, at + sliceBytes));
+  }
+}
