@@ -97,7 +97,7 @@ export class ReplyGate {
     sequence.setHorizon(door, Horizon.saved, saved);
     if (doorCount === 1) return;
     this.#control.wakeGatedDoors();
-    if (door !== 0 && this.#links[0]!.effects?.streamNumber !== 0) this.#control.wakeDoor();
+    if (door !== 0 && this.#links[0]!.effects?.streamNumber !== 0 && this.#logControl?.isStreamPolled !== true) this.#control.wakeDoor();
   }
 
   /** Whether a batch has been saved since `moveHorizons` was called. */
