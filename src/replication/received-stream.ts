@@ -21,6 +21,11 @@ const pieceBytes = 512 * 1024;
 const initialBytes = 64 * 1024;
 /** Memory beyond this, which larger transactions have needed, is given back. */
 const keptBytesMax = 16 * 1024 * 1024;
+/** Offsets in the memory are int32. */
+const memoryBytesMax = 2 ** 31 - 1;
+
+/** The stream has a transaction that cannot be held, and would have it again after a partial resync. */
+export class TooLongError extends Error {}
 
 /** Is shown the commands of each piece while they are parsed. */
 export interface Router<Routing> {
@@ -39,6 +44,8 @@ export interface StreamOptions<Routing> {
   /** What is for a database beyond these ends the stream: it would be executed in the one that was selected before. */
   readonly databaseCount?: number;
   readonly router?: Router<Routing>;
+  /** The most bytes that may wait for the end of their transaction. */
+  readonly heldBytesMax?: number;
 }
 
 export interface Piece<Routing> {
@@ -60,16 +67,19 @@ export class ReceivedStream<Routing = never> {
 
   readonly #question: Uint8Array;
   readonly #databaseCount: number;
+  readonly #heldBytesMax: number;
   readonly #router: Router<Routing> | undefined;
 
-  constructor({ question = 'replconf', databaseCount = Infinity, router }: StreamOptions<Routing> = {}) {
+  constructor({ question = 'replconf', databaseCount = Infinity, router, heldBytesMax = memoryBytesMax - keptBytesMax }: StreamOptions<Routing> = {}) {
     this.#router = router;
+    this.#heldBytesMax = heldBytesMax;
     this.#question = wordBytes(question);
     this.#databaseCount = databaseCount;
     this.#parser.authenticated = true;
   }
 
   push(chunk: Uint8Array): void {
+    if (this.#end - this.#start + chunk.length > this.#heldBytesMax) throw new TooLongError('it sends a transaction of more than 2 GiB');
     const isPastLarge = this.#bytes.length > keptBytesMax && this.#start > keptBytesMax / 2;
     if (this.#end + chunk.length > this.#bytes.length || isPastLarge) this.#makeRoom(chunk.length);
     copyBytes(this.#bytes, this.#end, chunk, 0, chunk.length);
@@ -142,10 +152,10 @@ export class ReceivedStream<Routing = never> {
     const old = this.#bytes;
     const kept = this.#end - this.#start;
     // A large value gets all its memory at once, so that it is never copied.
-    const needed = Math.max(kept + length, this.#parsed - this.#start + this.#parser.neededBytes);
+    const needed = Math.max(kept + length, Math.min(this.#heldBytesMax, this.#parsed - this.#start + this.#parser.neededBytes));
     const isWasteful = old.length > keptBytesMax && needed <= keptBytesMax / 2;
     if (needed > old.length || isWasteful) {
-      this.#bytes = sharedBytes(isWasteful ? keptBytesMax : Math.max(needed + Math.min(needed, keptBytesMax / 2), old.length * 2));
+      this.#bytes = sharedBytes(isWasteful ? keptBytesMax : Math.min(memoryBytesMax, Math.max(needed + Math.min(needed, keptBytesMax / 2), old.length * 2)));
       copyBytes(this.#bytes, 0, old, this.#start, kept);
       // Workers may keep it from being collected.
       if (old.length > keptBytesMax) memoryReturn()?.(old.buffer as SharedArrayBuffer, 0, old.length);

@@ -218,6 +218,7 @@ export class RunLoop {
       this.#beginRun(i32[run + runWord.context]!, i32[run + runWord.shards]!);
       this.#executeCommands(run + runWord.shards, 1);
       if (stream.opened === opened && reply.bytes[pos] !== minus) reply.pos = pos;
+      stream.noteNews(i32[run + runWord.number]!, this.#parts.news.length);
       this.run = next;
     }
     this.endStretch();

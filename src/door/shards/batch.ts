@@ -141,6 +141,11 @@ export class Batch {
     this.#writtenShard = shard;
   }
 
+  /** Has later messages wait until the batch is executed, as if it had several shards. */
+  holdMessages(): void {
+    this.#isCrossed = true;
+  }
+
   /** Has the batch count only as a whole in the AOF, also if it is for one shard. */
   keepWhole(): void {
     this.#hasCrossedWrites = true;

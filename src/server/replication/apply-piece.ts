@@ -14,7 +14,9 @@ const sliceBytes = 1024 * 1024;
 
 /** Begins within the call, and resolves when the piece is executed and saved. Rejects if it cannot be. */
 export async function applyPiece({ pool, stats }: Pick<Host, 'pool' | 'stats'>, client: ReplayClient, { bytes, routing }: Piece<Routing>): Promise<void> {
-  if (routing === undefined || !client.takesRoutings || needsDoor(routing, pool.control.settings)) {
+  // Values may name keys of other shards, as those of time series do.
+  const hasLinks = pool.control.settings[Setting.linksCrossSlots] === 1;
+  if (routing === undefined || !client.takesRoutings || (hasLinks && (routing.flags & followsLinks) !== 0)) {
     await inSlices(bytes, (slice) => client.feed(slice));
   } else {
     await client.feedRouted(routing, bytes);
@@ -24,11 +26,6 @@ export async function applyPiece({ pool, stats }: Pick<Host, 'pool' | 'stats'>, 
     stats.add(Counter.commandsProcessed, routing.selects + routing.transactions * 2);
   }
   routing?.clear();
-}
-
-/** Whether the door has to put keyspace events in order, or values may name keys of other shards. */
-function needsDoor({ flags }: Routing, settings: Float64Array): boolean {
-  return settings[Setting.eventClasses] !== 0 || ((flags & followsLinks) !== 0 && settings[Setting.linksCrossSlots] === 1);
 }
 
 /** Hands `take` the bytes slice by slice, with a turn of the event loop in between. */

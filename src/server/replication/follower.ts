@@ -16,7 +16,7 @@ import { Arrival } from '../../persistence/arrival.ts';
 import type { History } from '../../replication/history.ts';
 import { Payload } from '../../protocol/payload.ts';
 import { streamDatabaseOf } from '../../replication/stream-database.ts';
-import { type Piece, ReceivedStream } from '../../replication/received-stream.ts';
+import { type Piece, ReceivedStream, TooLongError } from '../../replication/received-stream.ts';
 import { loginWords } from '../../socket/node-connection.ts';
 import type { Host } from '../host.ts';
 import { type Loss, lossTo } from '../../replication/loss.ts';
@@ -164,8 +164,13 @@ export class Follower {
     }
   }
 
-  #noteEnd({ message }: Error): void {
-    const { host: { logger, clock }, primary } = this.#parts;
+  #noteEnd(error: Error): void {
+    const { host: { logger, clock }, primary, history, feed } = this.#parts;
+    const { message } = error;
+    if (error instanceof TooLongError) {
+      history.isExact = false;
+      feed.end();
+    }
     if (this.state === 'connected') {
       this.downSinceMs = clock.now();
       this.attempts.current = 0;

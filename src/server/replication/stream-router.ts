@@ -18,7 +18,6 @@ import type { Router } from '../../replication/received-stream.ts';
 /** Fewer commands are not worth waking the workers for, unless they have so many bytes. */
 const routedCommandsMin = 64;
 const routedBytesMin = 64 * 1024;
-const offsetMax = 2 ** 31 - 1;
 
 export const [multiId, selectId] = [fullNames.indexOf('multi'), fullNames.indexOf('select')];
 const flags = RequestFlag.replay | RequestFlag.internal | RequestFlag.stream;
@@ -62,7 +61,7 @@ export class StreamRouter implements Router<Routing> {
 
   /** Takes commands whose first argument is their one key. This loop is what a replica's main thread does for each command, so it has its own parser. */
   skim(bytes: Buffer, start: number, from: number, end: number): number {
-    if (!this.#isRoutable || end > offsetMax) return from;
+    if (!this.#isRoutable) return from;
     const [routing, request, shardCount, transaction] = [this.#routing, this.#skimmed, this.#shardCount, this.#transaction];
     const { args } = request;
     const context = packContext(this.#db, 2, flags);
@@ -129,7 +128,7 @@ export class StreamRouter implements Router<Routing> {
   #shardOf(request: Request, id: number): number {
     const { argc } = request;
     const arity = arityOf[id]!;
-    if ((arity > 0 ? argc !== arity : argc < -arity) || argc > maxRingArguments || request.next > offsetMax) return -1;
+    if ((arity > 0 ? argc !== arity : argc < -arity) || argc > maxRingArguments) return -1;
     request.id = id;
     const key = singleKeyOf[id]!;
     if (key !== 0) return (request.slot = keySlot(request.bytes, request.offset(key), request.length(key))) % this.#shardCount;

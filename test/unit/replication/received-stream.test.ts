@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { encodeRequest } from '../../../src/protocol/encode-request.ts';
-import { ReceivedStream } from '../../../src/replication/received-stream.ts';
+import { ReceivedStream, TooLongError } from '../../../src/replication/received-stream.ts';
 
 const set = encodeRequest('SET', 'key', 'value');
 const question = encodeRequest('REPLCONF', 'GETACK', '*');
@@ -43,6 +43,13 @@ describe('a received stream', () => {
     stream.push(Buffer.concat([mine, before, encodeRequest('SELECT', '2'), set, encodeRequest('EXEC')]));
     expect(Buffer.from(stream.next()!.bytes)).toEqual(mine);
     expect(() => stream.next()).toThrow('it uses database 2, and there are only 2 here');
+  });
+
+  it('ends at a transaction that it cannot hold', () => {
+    const stream = new ReceivedStream({ heldBytesMax: 100 });
+    stream.push(transaction.subarray(0, 100));
+    expect(stream.next()).toBeUndefined();
+    expect(() => stream.push(transaction.subarray(100))).toThrow(TooLongError);
   });
 
   it('says what is wrong with bytes that are no commands', () => {
