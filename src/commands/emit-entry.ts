@@ -1,18 +1,30 @@
 /**
  * The effects that make a key with its value and expiry, whatever was there before. Hashes and sets get the expiries of their elements
  * behind the value, since Redis and Valkey do not read each other's payloads that have them.
+ *
+ * No effect may reach 2 GiB. A larger list, set, hash or sorted set is made by the commands that add elements. The payload of any other value is
+ * cut into pieces, which are pushed onto a list under the key, and RESTORE with JOIN makes the value of them. Only Tessera knows that option.
  */
 import type { Effects } from '../effects/effects.ts';
 import { expiryOf, fieldExpiryFlag, isBlessed, keyLength, keyOffset, typeOf, valueLength, valueOffset, ValueType } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { dumpValue } from '../persistence/rdb/value-codec.ts';
+import { emitBlessing } from './emit-blessing.ts';
+import { PartEmitter } from './part-emitter.ts';
 
 const longestInteger = 20;
 const digits = new Uint8Array(longestInteger);
 
-/** Whether `emitValue` leaves several effects, which then need a transaction. */
-export function hasSeveralEffects({ arena }: Keyspace, entry: number): boolean {
-  return (arena.i32[entry * 2]! & fieldExpiryFlag) !== 0;
+/** Readers of a log find a command's arguments by int32 offsets. This leaves room for what they read ahead. */
+const usualEffectBytesMax = 2 ** 31 - 2 ** 24;
+/** The number of pieces into which a payload of that size is cut. */
+const piecesAtLimit = 32;
+
+/** Whether `emitValue` may leave several effects, which then need a transaction. */
+export function hasSeveralEffects(keyspace: Keyspace, entry: number): boolean {
+  if (typeOf(keyspace.arena, entry) === ValueType.string) return false;
+  // A copy or a payload may be larger than the value is here.
+  return hasExpiringElements(keyspace, entry) || keyspace.entryBytes(entry) > effectBytesMax(keyspace) / 4;
 }
 
 export function emitEntry(effects: Effects, db: number, keyspace: Keyspace, entry: number): void {
@@ -20,37 +32,80 @@ export function emitEntry(effects: Effects, db: number, keyspace: Keyspace, entr
   if (isBlessed(keyspace.arena, entry)) emitBlessing(effects, db, keyspace, entry);
 }
 
-/** Leaves the effect that blesses a key if it is blessed, and else takes that back. */
-export function emitBlessing(effects: Effects, db: number, { arena }: Keyspace, entry: number): void {
-  effects.command(db, 'BLESS', 3);
-  effects.text(isBlessed(arena, entry) ? 'SET' : 'CLEAR');
-  effects.bytes(arena.u8, keyOffset(arena, entry), keyLength(arena, entry));
-  effects.text('NO-EVICT');
+/** Does what `emitValue` does for a command that has begun no transaction, in one of its own where that is needed. */
+export function emitValueAtomically(effects: Effects, db: number, keyspace: Keyspace, entry: number): void {
+  const several = hasSeveralEffects(keyspace, entry);
+  if (several) effects.beginTransaction();
+  emitValue(effects, db, keyspace, entry);
+  if (several) effects.endTransaction();
 }
 
 /** Leaves the effects that give a key its value and expiry. It stays blessed if it was. */
 export function emitValue(effects: Effects, db: number, keyspace: Keyspace, entry: number): void {
-  const { arena } = keyspace;
+  const type = typeOf(keyspace.arena, entry);
+  if (type === ValueType.string) return emitString(effects, db, keyspace, entry);
+  if (needsParts(keyspace, entry)) new PartEmitter(keyspace, effects).emitAll(db, entry);
+  else emitPayload(effects, db, keyspace, entry);
+  if (!hasExpiringElements(keyspace, entry)) return;
+  if (type === ValueType.set) emitMemberExpiries(effects, db, keyspace, entry);
+  else emitFieldExpiries(effects, db, keyspace, entry);
+}
+
+function effectBytesMax({ limits }: Keyspace): number {
+  return limits.effectBytesMax ?? usualEffectBytesMax;
+}
+
+function hasExpiringElements({ arena }: Keyspace, entry: number): boolean {
+  return (arena.i32[entry * 2]! & fieldExpiryFlag) !== 0;
+}
+
+function emitString(effects: Effects, db: number, { arena }: Keyspace, entry: number): void {
   const expiry = expiryOf(arena, entry);
-  if (typeOf(arena, entry) !== ValueType.string) {
-    const payload = dumpValue(keyspace, entry, 'plain');
-    effects.command(db, 'RESTORE', 5);
-    effects.bytes(arena.u8, keyOffset(arena, entry), keyLength(arena, entry));
-    effects.text(expiry === 'none' ? '0' : String(expiry));
-    effects.bytes(payload, 0, payload.length);
-    effects.text('REPLACE');
-    effects.text('ABSTTL');
-    if (!hasSeveralEffects(keyspace, entry)) return;
-    if (typeOf(arena, entry) === ValueType.set) emitMemberExpiries(effects, db, keyspace, entry);
-    else emitFieldExpiries(effects, db, keyspace, entry);
-    return;
-  }
   effects.command(db, 'SET', expiry === 'none' ? 2 : 4);
   effects.bytes(arena.u8, keyOffset(arena, entry), keyLength(arena, entry));
   effects.bytes(arena.u8, valueOffset(arena, entry), valueLength(arena, entry));
   if (expiry === 'none') return;
   effects.text('PXAT');
   effects.text(String(expiry));
+}
+
+function needsParts(keyspace: Keyspace, entry: number): boolean {
+  const type = typeOf(keyspace.arena, entry);
+  const isCollection = type === ValueType.list || type === ValueType.set || type === ValueType.hash || type === ValueType.zset;
+  // The compact forms are one block.
+  return isCollection && keyspace.entryBytes(entry) > effectBytesMax(keyspace) && keyspace.kindOf(entry).blockCount(entry) > 1;
+}
+
+function emitPayload(effects: Effects, db: number, keyspace: Keyspace, entry: number): void {
+  const { arena } = keyspace;
+  const payload = dumpValue(keyspace, entry, 'plain');
+  const isCut = keyLength(arena, entry) + payload.length > effectBytesMax(keyspace);
+  if (isCut) emitPieces(effects, db, keyspace, entry, payload);
+  const expiry = expiryOf(arena, entry);
+  effects.command(db, 'RESTORE', isCut ? 6 : 5);
+  effects.bytes(arena.u8, keyOffset(arena, entry), keyLength(arena, entry));
+  effects.text(expiry === 'none' ? '0' : String(expiry));
+  effects.bytes(payload, 0, isCut ? 0 : payload.length);
+  effects.text('REPLACE');
+  effects.text('ABSTTL');
+  if (!isCut) return;
+  effects.text('JOIN');
+  // DEL has taken the mark away.
+  if (isBlessed(arena, entry)) emitBlessing(effects, db, keyspace, entry);
+}
+
+/** Leaves the effects that make the key a list of the payload's pieces. */
+function emitPieces(effects: Effects, db: number, keyspace: Keyspace, entry: number, payload: Buffer): void {
+  const { arena } = keyspace;
+  const pieceBytes = Math.ceil(effectBytesMax(keyspace) / piecesAtLimit);
+  effects.command(db, 'DEL', 1);
+  effects.bytes(arena.u8, keyOffset(arena, entry), keyLength(arena, entry));
+  for (let at = 0; at < payload.length; at += pieceBytes) {
+    const piece = payload.subarray(at, at + pieceBytes);
+    effects.command(db, 'RPUSH', 2);
+    effects.bytes(arena.u8, keyOffset(arena, entry), keyLength(arena, entry));
+    effects.bytes(piece, 0, piece.length);
+  }
 }
 
 function emitFieldExpiries(effects: Effects, db: number, { arena, hashes }: Keyspace, entry: number): void {

@@ -4,7 +4,7 @@ import { KeyEvent } from '../effects/key-events.ts';
 import { changeMark } from '../keyspace/change-mark.ts';
 import { isBlessed } from '../keyspace/entry.ts';
 import type { Call } from './call/call.ts';
-import { emitValue } from './emit-entry.ts';
+import { emitValueAtomically } from './emit-entry.ts';
 
 const changed = new ChangedKey();
 
@@ -37,14 +37,14 @@ export function logDelete(call: Call, i: number, event: KeyEvent = KeyEvent.del)
 }
 
 /**
- * Leaves the new value of key argument `i` as one effect if the key is blessed, and returns whether it is. The DEL that stands before other
+ * Leaves the new value of key argument `i` whole if the key is blessed, and returns whether it is. The DEL that stands before other
  * new values would take the mark away.
  */
 export function logBlessedValue(call: Call, i: number): boolean {
   const keyspace = call.keyspaceOf(i);
   const entry = keyspace.find(call.db, call.slotOf(i), call.bytes, call.offset(i), call.length(i));
   if (!isBlessed(keyspace.arena, entry)) return false;
-  emitValue(call.effects, call.db, keyspace, entry);
+  emitValueAtomically(call.effects, call.db, keyspace, entry);
   return true;
 }
 

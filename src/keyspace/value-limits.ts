@@ -18,6 +18,9 @@ export const valueLimits = {
   streamIdmpMaxSize: { directive: 'stream-idmp-maxsize', usual: 100 },
 } as const;
 
-export type ValueLimits = Readonly<Record<keyof typeof valueLimits, number>>;
+export type ValueLimits = Readonly<Record<keyof typeof valueLimits, number>> & {
+  /** Tests lower the size from which a value is logged in several effects (commands/emit-entry.ts). */
+  readonly effectBytesMax?: number;
+};
 
 export const defaultLimits = Object.fromEntries(Object.entries(valueLimits).map(([name, { usual }]) => [name, usual])) as ValueLimits;

@@ -3,14 +3,13 @@ import type { Control } from '../channel/control.ts';
 import { logLibrary } from '../commands/scripting/log-functions.ts';
 import type { Effects } from '../effects/effects.ts';
 import { emitEntry } from '../commands/emit-entry.ts';
+import { PartEmitter } from '../commands/part-emitter.ts';
 import { typeOf, ValueType } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { partsEnd } from '../keyspace/value-parts.ts';
 import { commandsOfDefinitions, emitCommands } from '../persistence/rdb/index-definitions.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { scanEnd } from '../structures/scan-end.ts';
 import { hasParts } from './key-walk.ts';
-import { PartEmitter } from './part-emitter.ts';
 
 /** A collection is written and replayed fastest as one effect, which has to be in memory whole. A larger one gets many. */
 const oneEffectBytesMax = 512 * 2 ** 20;
@@ -43,6 +42,5 @@ export function emitAtOnce(effects: Effects, db: number, keyspace: Keyspace, ent
     emitEntry(effects, db, keyspace, entry);
     return;
   }
-  const parts = new PartEmitter(keyspace, effects);
-  for (let position = 0; position !== partsEnd;) position = parts.emit(db, entry, position);
+  new PartEmitter(keyspace, effects).emitAll(db, entry);
 }

@@ -2,7 +2,7 @@
  * The keys that a transaction has blessed, or no longer. Their marks are told behind it, as they are then: whatever the transaction has
  * done to the keys after that, replicas that know marks end up with the same.
  */
-import { emitBlessing } from '../commands/emit-entry.ts';
+import { emitBlessing } from '../commands/emit-blessing.ts';
 import type { ChangedKey } from '../effects/changed-key.ts';
 import type { Effects } from '../effects/effects.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';

@@ -4,11 +4,11 @@
  */
 import { ColdReadError } from '../cold/cold-files.ts';
 import { emitEntry } from '../commands/emit-entry.ts';
+import { PartEmitter } from '../commands/part-emitter.ts';
 import type { EffectWriter } from '../effects/effect-writer.ts';
 import { isWalkOver, setWritingKeys, type TapOptions } from '../effects/tap.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { KeyWalk } from './key-walk.ts';
-import { PartEmitter } from './part-emitter.ts';
 import { WalkPath } from './walk-path.ts';
 
 export class SlotWalk {

@@ -20,7 +20,7 @@ import { AddressList } from '../structures/address-list.ts';
 import { emitAtOnce, emitNodeWide, type NodeWide } from './base-emitter.ts';
 import { CommandPieces } from './command-pieces.ts';
 import { KeyWalk } from './key-walk.ts';
-import { PartEmitter } from './part-emitter.ts';
+import { PartEmitter } from '../commands/part-emitter.ts';
 import { SavedKeys } from './saved-keys.ts';
 import { WalkPath } from './walk-path.ts';
 

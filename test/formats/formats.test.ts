@@ -83,6 +83,14 @@ test.each(Object.keys(newerTypes).flatMap((name) => [2, ...longOnly(3)].map((sha
   },
 );
 
+test('the values in pieces open whole', async () => {
+  const dir = makeTempDir('format');
+  cpSync(join(import.meta.dirname, 'pieces'), dir, { recursive: true });
+  const questions = [['KEYS', '*'], ['XRANGE', 'new', '-', '+'], ['PEXPIRETIME', 'new']];
+  const entries = [1, 2, 3].map((id) => [`${id}-0`, ['field', String(id).repeat(100)]]);
+  expect(await use(dir, 2, (client) => client.pipeline(questions))).toEqual([['new'], entries, 4_102_444_800_000]);
+});
+
 test.each([3, 2])('the files in batches open with %i shards as they were before the incomplete batch, and take writes', async (shards) => {
   const dir = makeTempDir('format');
   cpSync(join(import.meta.dirname, 'batches'), dir, { recursive: true });

@@ -1,24 +1,30 @@
 /** DUMP, RESTORE and RESTORE-ASKING: values in Redis's serialized form, between servers of any kind. */
 import { INT64_MAX } from '../../base/int64.ts';
+import { freshBuffer } from '../../base/system-memory.ts';
 import { Setting } from '../../channel/control.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
-import { expiryOf, type NextExpiry, setAccessClock } from '../../keyspace/entry.ts';
+import { expiryOf, type NextExpiry, setAccessClock, typeOf, ValueType } from '../../keyspace/entry.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { type PartSink, partsEnd, readPart } from '../../keyspace/value-parts.ts';
 import { BadFormatError } from '../../persistence/rdb/bad-format.ts';
 import { RdbType } from '../../persistence/rdb/rdb-types.ts';
 import { dumpValue, hasValidFooter, restorePayload } from '../../persistence/rdb/value-codec.ts';
 import * as errors from '../../protocol/errors.ts';
-import { emitValue, hasSeveralEffects } from '../emit-entry.ts';
+import { emitValueAtomically } from '../emit-entry.ts';
 import { beginEffect, logDelete, noteChange } from '../log-change.ts';
 import type { Call } from '../call/call.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import type { FlagName, ShardCommand } from '../table/command.ts';
 import { CommandOptions } from '../call/options.ts';
+import { withValue } from '../call/with-value.ts';
 import { shardRow } from './family.ts';
 
 const options = new CommandOptions();
 const replace = options.flag('replace');
 const absTtl = options.flag('absttl');
+/** The payload is too large for a command, and waits in pieces in a list under the key (emit-entry.ts). */
+const join = options.flag('join');
 const usage = options.group();
 const idleTime = options.integer('idletime', usage);
 const frequency = options.integer('freq', usage);
@@ -65,18 +71,34 @@ function restoreKey(call: Call): void {
   if (ttlMs < 0n) return call.fail(errors.invalidRestoreTtl);
   const atMs = ttlMs === 0n || absTtl.at !== 0 ? ttlMs : ttlMs + BigInt(call.countedFromMs);
   if (atMs > INT64_MAX) return call.fail(errors.invalidExpire('restore'));
-  if (!hasValidFooter(call.bytes, call.offset(3), call.length(3))) return call.fail(errors.badDumpPayload);
-  store(call, old, atMs);
+  if (join.at === 0) return store(call, old, atMs, call.bytes.subarray(call.offset(3), call.offset(3) + call.length(3)));
+  if (old === 0 || typeOf(call.keyspaceOf(1).arena, old) !== ValueType.list || call.length(3) > 0) return call.fail(errors.badDumpPayload);
+  const pieces = withValue(call, 1, old);
+  store(call, pieces, atMs, joined(call.keyspaceOf(1), pieces));
 }
 
-function store(call: Call, old: number, atMs: bigint): void {
+/** Returns the elements of a list one behind the other. */
+function joined(keyspace: Keyspace, list: number): Uint8Array {
+  const readAll = (element: PartSink['element']): void => {
+    for (let position = 0; position !== partsEnd;) position = readPart(keyspace, list, position, { element, member() {} });
+  };
+  let length = 0;
+  readAll((value) => { length += value.byteLength(); });
+  const bytes = freshBuffer(length);
+  let at = 0;
+  readAll((value) => { at = value.writeBytes(bytes, at); });
+  return bytes;
+}
+
+function store(call: Call, old: number, atMs: bigint, payload: Uint8Array): void {
+  if (!hasValidFooter(payload, 0, payload.length)) return call.fail(errors.badDumpPayload);
   const keyspace = call.keyspaceOf(1);
   const isReplaying = call.nowMs === 0;
   let isMended = false;
   if (!isReplaying) call.stats.add(Counter.checkedPayloads, 1);
   const expiry: NextExpiry = atMs === 0n ? 'none' : atMs <= BigInt(Number.MAX_SAFE_INTEGER) ? Number(atMs) : atMs;
   try {
-    const entry = restorePayload(call.bytes, call.offset(3), call.length(3), {
+    const entry = restorePayload(payload, 0, payload.length, {
       keyspace, db: call.db, slot: call.slotOf(1), key: call.bytes, keyAt: call.offset(1), keyBytes: call.length(1), expiry, old,
       isStored: isReplaying,
       onMended: () => { isMended = true; },
@@ -119,15 +141,8 @@ function logRestore(call: Call, entry: number, isMended: boolean): void {
   if (!effects.enabled) return;
   call.keyspaceOf(1).noteRenewed(call.db, entry);
   const expiry = expiryOf(call.keyspaceOf(1).arena, entry);
-  if (isMended || call.bytes[call.offset(3)]! > newestCommonType) {
-    const several = hasSeveralEffects(call.keyspaceOf(1), entry);
-    if (several) effects.beginTransaction();
-    noteChange(call, 1, KeyEvent.restore);
-    emitValue(effects, call.db, call.keyspaceOf(1), entry);
-    if (several) effects.endTransaction();
-    return;
-  }
   noteChange(call, 1, KeyEvent.restore);
+  if (isMended || join.at !== 0 || call.bytes[call.offset(3)]! > newestCommonType) return emitValueAtomically(effects, call.db, call.keyspaceOf(1), entry);
   beginEffect(call, 1, 'RESTORE', 5);
   effects.text(expiry === 'none' ? '0' : String(expiry));
   effects.bytes(call.bytes, call.offset(3), call.length(3));

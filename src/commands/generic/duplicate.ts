@@ -8,7 +8,8 @@ import { activeTimesOf, setActiveTimes } from '../../persistence/rdb/active-time
 import { dumpValue, restorePayload } from '../../persistence/rdb/value-codec.ts';
 import type { Call } from '../call/call.ts';
 import { stringUnder } from '../string/write-string.ts';
-import { emitBlessing, emitValue, hasSeveralEffects } from '../emit-entry.ts';
+import { emitBlessing } from '../emit-blessing.ts';
+import { emitValue, hasSeveralEffects } from '../emit-entry.ts';
 import { noteChange } from '../log-change.ts';
 
 /**

@@ -7,7 +7,7 @@ import type { KeyEvent } from '../../effects/key-events.ts';
 import { ValueType } from '../../keyspace/entry.ts';
 import type { SortedSets } from '../../keyspace/sorted-sets/sorted-sets.ts';
 import type { Call } from '../call/call.ts';
-import { emitValue } from '../emit-entry.ts';
+import { emitValueAtomically } from '../emit-entry.ts';
 import { noteChange, removeTarget } from '../log-change.ts';
 
 /** A draft in the keyspace of key argument `i`, to which `fill` gives its value; when that throws the draft is freed. */
@@ -34,7 +34,7 @@ export function storeDraft(call: Call, event: KeyEvent, draft: number): void {
     keyspace.install(call.db, call.slotOf(1), call.findForWrite(1), draft);
     call.touch(keyspace, draft);
     noteChange(call, 1, event);
-    if (call.effects.enabled) emitValue(call.effects, call.db, keyspace, draft);
+    if (call.effects.enabled) emitValueAtomically(call.effects, call.db, keyspace, draft);
     call.changes++;
   }
   call.reply.integer(count);

@@ -4,7 +4,7 @@
  */
 import { parseDouble } from '../../base/parse-double.ts';
 import type { Call } from '../../commands/call/call.ts';
-import { emitValue } from '../../commands/emit-entry.ts';
+import { emitValueAtomically } from '../../commands/emit-entry.ts';
 import { beginEffect, noteChange } from '../../commands/log-change.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
 import { wrongArity } from '../../protocol/errors.ts';
@@ -44,7 +44,7 @@ export function logArguments(call: Call, name: string, end: number = call.argc):
 /** Logs the whole value of the first key as the effect. */
 export function logValue(call: Call, entry: number): void {
   noteChange(call, 1, KeyEvent.unnamed);
-  if (call.effects.enabled) emitValue(call.effects, call.db, call.keyspaceOf(1), entry);
+  if (call.effects.enabled) emitValueAtomically(call.effects, call.db, call.keyspaceOf(1), entry);
 }
 
 /** Writes an error as an element of an array. */

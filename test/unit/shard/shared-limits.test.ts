@@ -2,10 +2,10 @@
 import { expect, test } from 'vitest';
 import { Control, Setting } from '../../../src/channel/control.ts';
 import { options } from '../../../src/config/options.ts';
-import { defaultLimits, type ValueLimits, valueLimits } from '../../../src/keyspace/value-limits.ts';
+import { defaultLimits, valueLimits } from '../../../src/keyspace/value-limits.ts';
 import { sharedLimits } from '../../../src/shard/shared-limits.ts';
 
-const names = Object.keys(valueLimits) as (keyof ValueLimits)[];
+const names = Object.keys(valueLimits) as (keyof typeof valueLimits)[];
 
 test('each limit is read where its directive is written, also when that has changed', () => {
   const control = Control.create(1);

@@ -1,10 +1,10 @@
 /** The effects that make a large key again part by part (keyspace/value-parts.ts), whatever was there before. None of them is large. */
 import { formatDouble } from '../base/format-double.ts';
-import { emitBlessing } from '../commands/emit-entry.ts';
 import type { Effects } from '../effects/effects.ts';
 import { expiryOf, isBlessed, keyLength, keyOffset, typeOf, valueLength, valueOffset, ValueType } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { partBytes, partsEnd, readPart } from '../keyspace/value-parts.ts';
+import { emitBlessing } from './emit-blessing.ts';
 
 const addingCommands: Readonly<Record<number, string>> = {
   [ValueType.list]: 'RPUSH', [ValueType.set]: 'SADD', [ValueType.hash]: 'HSET', [ValueType.zset]: 'ZADD',
@@ -21,6 +21,10 @@ export class PartEmitter {
   constructor(keyspace: Keyspace, effects: Effects) {
     this.#keyspace = keyspace;
     this.#effects = effects;
+  }
+
+  emitAll(db: number, entry: number): void {
+    for (let position = 0; position !== partsEnd;) position = this.emit(db, entry, position);
   }
 
   /** Emits the part at `position`. Returns the position of the next part. */
