@@ -198,6 +198,7 @@ const redis = textsOf('redis_', `
 
   cluster_enabled 1 in cluster mode.
   cluster_state 1 while the cluster serves.
+  cluster_can_vote 0 while nodes.conf cannot be written, under cluster-config-save-behavior best-effort.
   cluster_connections Connections of the cluster bus.
   cluster_known_nodes Nodes that this node knows, itself included.
   cluster_size Primaries that have slots.
@@ -253,6 +254,8 @@ const tessera = textsOf('tessera_', `
   group_member_primary 1 for the member that serves as the primary.
   group_member_reachable 1 if a member answers this one.
   group_member_in_sync 1 if a member has every acknowledged write. Witnesses are left out.
+  group_member_can_vote 0 if a member that answers cannot write its votes to disk.
+  group_member_can_write 0 if a member that answers cannot write its data to disk. Witnesses are left out.
   group_member_lag_bytes Bytes of the replication stream that a member has not acknowledged.
   slot_key_count Keys of a slot, for the slots with the most.
   slot_memory_bytes Memory of a slot's keys.

@@ -32,10 +32,12 @@ function addGroup(metrics: Exposition, { name, myself, state, epoch, primary, me
   metrics.add('gauge', 'tessera_group_epoch', epoch);
   metrics.add('gauge', 'tessera_group_has_primary', Number(primary !== null));
   metrics.add('gauge', 'tessera_group_has_majority', Number(state !== 'no-majority'));
-  for (const { address: member, role, isReachable, isInSync, lagBytes } of members) {
+  for (const { address: member, role, isReachable, isInSync, canVote, canWrite, lagBytes } of members) {
     metrics.add('gauge', 'tessera_group_member_primary', Number(member === primary), { member });
     metrics.add('gauge', 'tessera_group_member_reachable', Number(isReachable), { member });
     if (role !== 'witness') metrics.add('gauge', 'tessera_group_member_in_sync', Number(isInSync), { member });
+    if (isReachable) metrics.add('gauge', 'tessera_group_member_can_vote', Number(canVote), { member });
+    if (isReachable && role !== 'witness') metrics.add('gauge', 'tessera_group_member_can_write', Number(canWrite), { member });
     if (lagBytes !== null) metrics.add('gauge', 'tessera_group_member_lag_bytes', lagBytes, { member });
   }
 }

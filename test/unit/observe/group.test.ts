@@ -41,6 +41,7 @@ test.each<[string, Partial<GroupView>, string[]]>([
   ['a listed replica that does not follow yet', { members: [primary, { ...replica, lagBytes: undefined }, witness] }, ['warning member-not-in-sync']],
   ['a replica that catches up', { members: [primary, { ...replica, isInSync: false }, witness] }, ['warning member-not-in-sync']],
   ['a replica that is never waited for', { members: [primary, { ...replica, isInSync: false, isEligible: false }, witness] }, []],
+  ['full disks', { members: [primary, { ...replica, canWrite: false }, { ...witness, canVote: false }] }, ['warning member-cannot-write', 'warning member-cannot-vote']],
   ['two members', { members: [primary, replica] }, ['warning group-too-small']],
   ['an election', { state: 'electing', primary: undefined, members: [{ ...primary, ...gone }, replica, witness] }, ['down group-electing', 'warning member-unreachable']],
   ['no majority', alone, ['down group-no-majority', 'warning member-unreachable', 'warning member-unreachable']],
@@ -54,7 +55,7 @@ test.each<[string, Partial<GroupView>, string[]]>([
 test('a rolling restart waits for the replica that catches up, and for an election', () => {
   const members = [primary, { ...replica, isInSync: false }, witness];
   const lagOf = (change: Partial<GroupView>): string | undefined => findLag({ info: infoOf({ members, ...change }, 'group') })?.code;
-  expect(members.map(({ name }) => lagOf({ me: name }))).toEqual([undefined, 'member-not-in-sync', undefined]);
+  expect(members.map(({ name }) => lagOf({ me: name, state: name === primary.name ? 'leading' : 'following' }))).toEqual([undefined, 'member-not-in-sync', undefined]);
   expect(lagOf(alone)).toBe('group-no-majority');
   expect(findLag({ info: 'master_link_status:down' })?.code).toBe('primary-link-down');
 });
@@ -66,12 +67,21 @@ function linesOf(change: Partial<GroupView>): string[] {
   return metrics.toString().split('\n').filter((line) => line.startsWith('tessera_group_')).map((line) => line.slice('tessera_group_'.length));
 }
 
+test('a failing disk shows in the metrics, and holds a rolling restart up unless it is the primary\'s', () => {
+  const members = [{ ...primary, canWrite: false }, replica, { ...witness, canVote: false }];
+  expect(linesOf({ members })).toEqual(expect.arrayContaining(['member_can_write{member="a:6379"} 0', 'member_can_vote{member="[::1]:6379"} 0']));
+  const lags = [{}, { me: witness.name, state: 'following' as const }].map((change) => findLag({ info: infoOf({ members, ...change }, 'group') })?.code);
+  expect(lags).toEqual([undefined, 'member-cannot-vote']);
+});
+
 test('metrics tell who leads, who is in sync, and the lag', () => {
   expect(linesOf({})).toEqual([
     'info{name="shop",myself="a:6379"} 1', 'epoch 4', 'has_primary 1', 'has_majority 1',
     'member_primary{member="a:6379"} 1', 'member_primary{member="b:6379"} 0', 'member_primary{member="[::1]:6379"} 0',
     'member_reachable{member="a:6379"} 1', 'member_reachable{member="b:6379"} 1', 'member_reachable{member="[::1]:6379"} 1',
-    'member_in_sync{member="a:6379"} 1', 'member_in_sync{member="b:6379"} 1', 'member_lag_bytes{member="b:6379"} 2048',
+    'member_in_sync{member="a:6379"} 1', 'member_in_sync{member="b:6379"} 1',
+    'member_can_vote{member="a:6379"} 1', 'member_can_vote{member="b:6379"} 1', 'member_can_vote{member="[::1]:6379"} 1',
+    'member_can_write{member="a:6379"} 1', 'member_can_write{member="b:6379"} 1', 'member_lag_bytes{member="b:6379"} 2048',
   ]);
   expect(linesOf(alone)).toEqual(expect.arrayContaining(['has_primary 0', 'has_majority 0', 'member_primary{member="a:6379"} 0', 'member_in_sync{member="b:6379"} 0']));
 });
