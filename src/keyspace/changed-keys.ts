@@ -40,6 +40,10 @@ export class ChangedKeys {
     return this.#arena.i32[record * 2 + Word.slot]!;
   }
 
+  has(key: Uint8Array, offset: number, length: number): boolean {
+    return this.first !== 0 && this.#table.find(this.#root + RootWord.table, this.#hash.hash(key, offset, length), key, offset, length) !== 0;
+  }
+
   add(slot: number, key: Uint8Array, offset: number, length: number): void {
     const arena = this.#arena;
     const root = this.#root;

@@ -8,6 +8,8 @@ interface Input {
   at: number;
 }
 
+type Ranked = Pick<Hit, 'age' | 'score' | 'sortKey'>;
+
 const pageHitsMax = 1000;
 const pageBytesMax = 1024 * 1024;
 
@@ -27,7 +29,6 @@ class MergedHits implements HitSource {
   readonly #compare: (a: Hit, b: Hit) => number;
   readonly #work: Work;
   #inputs: Input[] | undefined;
-  #total = 0;
   #remaining: number;
 
   constructor(sources: readonly HitSource[], order: SearchRequest['order'], limit: number, work: Work) {
@@ -46,13 +47,13 @@ class MergedHits implements HitSource {
         while (input.at === input.page.hits.length && !input.page.isLast) [input.page, input.at] = [await input.source.next(), 0];
         if (input.at < input.page.hits.length && (best === undefined || this.#compare(input.page.hits[input.at]!, best.page.hits[best.at]!) < 0)) best = input;
       }
-      if (best === undefined) return { total: this.#total, hits, isLast: true };
+      if (best === undefined) return { total: totalOf(inputs), hits, isLast: true };
       hits.push(best.page.hits[best.at++]!);
       bytes += hitBytes(hits.at(-1)!);
     }
     if (this.#work.isDue) await this.#work.pause();
     if (this.#remaining === 0) this.close();
-    return { total: this.#total, hits, isLast: this.#remaining === 0 };
+    return { total: totalOf(inputs), hits, isLast: this.#remaining === 0 };
   }
 
   close(): void {
@@ -61,7 +62,6 @@ class MergedHits implements HitSource {
 
   async #open(): Promise<Input[]> {
     const pages = await Promise.all(this.#sources.map((source) => source.next()));
-    for (const { total } of pages) this.#total += total;
     return pages.map((page, i) => ({ source: this.#sources[i]!, page, at: 0 }));
   }
 }
@@ -113,7 +113,12 @@ class NearestHits implements HitSource {
   }
 }
 
-function comparisonFor(order: SearchRequest['order']): (a: Hit, b: Hit) => number {
+/** A source lowers its total when it finds that a hit no longer matches. */
+function totalOf(inputs: readonly Input[]): number {
+  return inputs.reduce((sum, { page }) => sum + page.total, 0);
+}
+
+export function comparisonFor(order: SearchRequest['order']): (a: Ranked, b: Ranked) => number {
   if (order === 'age') return (a, b) => a.age - b.age;
   if (order === 'score') return (a, b) => b.score - a.score || a.age - b.age;
   const sign = order.isDescending ? -1 : 1;

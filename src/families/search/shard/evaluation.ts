@@ -4,55 +4,63 @@ import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { Glob } from '../../../structures/glob.ts';
 import type { SearchRequest, Statistics } from '../query-tree.ts';
 import { nodesOf } from '../statistics.ts';
-import { lowerCase } from '../text/words.ts';
 import { DocumentWord, Fact } from './document.ts';
-import { fieldNumber, surveyIndex } from './expansion.ts';
+import { fieldNumber, surveyIndex, withOwnTerms } from './expansion.ts';
+import { type Found, foundOf, rankingByNumber, rankingByText, sortTextOf } from './found.ts';
 import { Highlighter } from './highlighter.ts';
 import { among, end, type Matcher } from './matchers.ts';
 import { Plan } from './plan.ts';
-import { type Match, Ranking } from './ranking.ts';
-import { type Found, pageHits, Results } from './results.ts';
+import { type Match, Ranking, sortedMatchesMax } from './ranking.ts';
+import { Recheck } from './recheck.ts';
+import { pageHits, Results } from './results.ts';
 import type { ShardIndex } from './shard-index.ts';
-import { Place, type Source } from './source.ts';
+import type { Source } from './source.ts';
 import type { Steps } from './steps.ts';
 import { tagGroup } from './terms.ts';
+import type { Upkeep } from './upkeep.ts';
 
 export interface EvaluationParts {
   readonly index: ShardIndex;
   readonly keyspace: Keyspace;
   readonly source: Source;
+  readonly upkeep: Upkeep;
   readonly control: Control;
   readonly nowMs: number;
 }
 
 /** About so many nodes of a query are evaluated between two yields. */
 const nodesPerStep = 256;
+/** So many matches beyond the limit are kept, to stand in for those that change before their values are read. */
+const spareMatches = 16;
 
 export function* evaluate(parts: EvaluationParts, request: SearchRequest, statistics: Statistics | undefined): Steps<Results> {
   const { index } = parts;
   const { documents } = index;
   const { query, nearest, order, limit = Infinity } = request;
-  const surveyed = statistics ?? (yield* surveyIndex(index, query));
+  const negated = new Set(nodesOf(query).filter(({ kind }) => kind === 'not').flatMap(nodesOf));
+  const surveyed = yield* (statistics === undefined ? surveyIndex(index, query) : withOwnTerms(index, query, statistics, negated));
   const plan = new Plan(index, request, surveyed);
   const root = yield* plan.matcherOf(query);
   const isVisible = visibilityOf(parts, request.reader);
   const stride = Math.ceil(nodesPerStep / nodesOf(query).length);
   let matches: Matcher = root;
+  let farthest = Infinity;
   if (nearest !== undefined) {
     const distances = yield* plan.vectorSearch(nearest.field, nearest.vector).nearest(nearest, { matcher: root, isVisible, stride });
     plan.distances.set(nearest.as, (document) => distances.get(document));
     matches = among(distances);
+    if (distances.size === nearest.count) farthest = distances.values().reduce((a, b) => Math.max(a, b), -Infinity);
   }
-  const rankOf = rankingOf(parts, plan, order);
-  const results = new Results(index.definition, request, request.highlight && new Highlighter(index.definition, request.highlight, query, surveyed));
-  const foundOf = ({ document, age, score, rank }: Match): Found => ({
-    key: documents.key(document), slot: documents.word(document, DocumentWord.slot), age, score,
-    ...(typeof order === 'object' && rank !== undefined && { sortKey: rank }),
-    ...(plan.distances.size > 0 && { distances: distancesOf(plan, document) }),
-  });
+  const sortText = sortTextOf(index.definition, plan, order);
+  const rankOf = sortText === undefined ? rankingByNumber(index, plan, order) : rankingByText(parts, sortText);
+  const readsKeys = request.load.length > 0 || request.loadsContent === true || request.loadsPayload === true || sortText !== undefined;
+  const recheck = readsKeys ? new Recheck(parts.upkeep, { index, request, statistics: surveyed, sortText, farthest }) : undefined;
+  const results = new Results(index.definition, request, request.highlight && new Highlighter(index.definition, request.highlight, query, surveyed), recheck);
+  const toFound = (each: Match): Found => foundOf(index, plan, order, each);
   // Who wants all matches by age gets them a page at a time, each in order, and no worker holds them all on its heap.
   const isPaged = order === 'age' && limit === Infinity;
-  const ranking = new Ranking(limit, order === 'score' || (typeof order === 'object' && order.isDescending));
+  const kept = readsKeys && limit + spareMatches < sortedMatchesMax ? limit + spareMatches : limit;
+  const ranking = new Ranking(kept, order === 'score' || (typeof order === 'object' && order.isDescending));
   const match: Match = { document: 0, age: 0, score: 0, rank: 0 };
   for (let document = matches.next(), left = stride; document !== end; document = matches.next()) {
     if (document > 0 && isVisible(document)) {
@@ -64,15 +72,15 @@ export function* evaluate(parts: EvaluationParts, request: SearchRequest, statis
         match.rank = order === 'score' ? match.score : rankOf(document);
         ranking.offer(match);
       }
-      if (isPaged && results.total % pageHits === 0) results.addBehind(takeLast(ranking).map(foundOf));
+      if (isPaged && results.total % pageHits === 0) results.addBehind(takeLast(ranking).map(toFound));
     }
     if (--left > 0) continue;
     left = stride;
     yield;
   }
   for (let page = takeLast(ranking); page.length > 0; page = takeLast(ranking)) {
-    if (isPaged) results.addBehind(page.map(foundOf));
-    else results.addBefore(page.map(foundOf));
+    if (isPaged) results.addBehind(page.map(toFound));
+    else results.addBefore(page.map(toFound));
     yield;
   }
   return results;
@@ -100,38 +108,6 @@ function visibilityOf({ index: { documents }, control }: EvaluationParts, reader
   const hidden = control.settings[Setting.hiddenSlots] === 0 ? undefined : Array.from(control.slotMarks, (_, slot) => control.isHidden(slot));
   return (document) => hidden?.[documents.word(document, DocumentWord.slot)] !== true
     && (globs === undefined || globs.some((glob) => glob.matches(documents.arena.u8, documents.keyOffset(document), documents.keyLength(document))));
-}
-
-/** Numbers are in the document. Text is read from the key, whether or not its field is SORTABLE. */
-function rankingOf({ index, keyspace, source, nowMs }: EvaluationParts, plan: Plan, order: SearchRequest['order']): (document: number) => Match['rank'] {
-  if (typeof order === 'string') return () => 0;
-  const distance = plan.distances.get(order.by);
-  if (distance !== undefined) return distance;
-  const { documents, definition } = index;
-  const number = fieldNumber(definition, order.by);
-  const { type, path, flags } = definition.fields[number]!;
-  if (type === 'NUMERIC') {
-    const column = index.columns.findIndex(({ field }) => field === number);
-    return (document) => {
-      const at = documents.valuesAt(document, column);
-      return at === documents.valuesAt(document, column + 1) ? undefined : documents.arena.f64[at];
-    };
-  }
-  const place = new Place(path);
-  const isLowered = flags.includes('SORTABLE') && !flags.includes('UNF');
-  return (document) => {
-    const slot = documents.word(document, DocumentWord.slot);
-    const entry = keyspace.find(0, slot, documents.arena.u8, documents.keyOffset(document), documents.keyLength(document));
-    const text = source.open(definition.keyType, slot, entry, nowMs) ? source.text(place) : null;
-    return text === null ? undefined : isLowered ? lowerCase(text) : text;
-  };
-}
-
-function distancesOf({ distances }: Plan, document: number): Record<string, number> {
-  return Object.fromEntries([...distances].flatMap(([name, distanceOf]) => {
-    const distance = distanceOf(document);
-    return distance === undefined ? [] : [[name, distance]];
-  }));
 }
 
 /** Takes a page from the end of a ranking, and returns it in order. */

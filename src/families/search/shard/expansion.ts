@@ -17,6 +17,21 @@ export function* surveyIndex(index: ShardIndex, query: Query): Steps<Statistics>
   return { documentCount: index.documentCount, totalLength: index.totalLength, terms };
 }
 
+/**
+ * Adds to statistics the terms of an index that have come about since they were gathered, for the patterns among `nodes`. Without them a
+ * negated pattern would let through the documents that have such a term.
+ */
+export function* withOwnTerms(index: ShardIndex, query: Query, statistics: Statistics, nodes: ReadonlySet<Query>): Steps<Statistics> {
+  const terms = [...statistics.terms];
+  for (const [i, node] of nodesOf(query).filter(isTermQuery).entries()) {
+    if (node.match.how === 'exact' || !nodes.has(node)) continue;
+    const known = new Map(terms[i]);
+    const last = known.size < expansionsMax ? undefined : terms[i]!.at(-1)![0];
+    terms[i] = [...known, ...(yield* expand(index, node)).filter(([text]) => !known.has(text) && (last === undefined || text < last))];
+  }
+  return { ...statistics, terms };
+}
+
 /** Returns the number of a field. The index may have been made anew since the query was parsed. */
 export function fieldNumber({ fields }: IndexDefinition, name: string, type?: Field['type']): number {
   const number = fields.findIndex((field) => field.name === name && (type === undefined || field.type === type));

@@ -131,7 +131,7 @@ export class Scheduler implements ShardIndexes {
 
   *#answer(question: Extract<Question, { kind: 'survey' | 'search' | 'tags' }>, index: ShardIndex): Steps<unknown> {
     const { keyspace, control } = this.#parts;
-    const parts = { index, keyspace, control, source: this.#source, nowMs: this.#upkeep.nowMs };
+    const parts = { index, keyspace, control, source: this.#source, upkeep: this.#upkeep, nowMs: this.#upkeep.nowMs };
     let results: Results;
     index.readers++;
     try {
@@ -150,7 +150,7 @@ export class Scheduler implements ShardIndexes {
     const results = this.#results.get(search);
     if (results === undefined) throw new SearchError('The search has been closed');
     this.#results.delete(search);
-    const page = yield* results.nextPage(this.#parts.keyspace, this.#source, this.#upkeep.nowMs);
+    const page = yield* results.nextPage(this.#parts.keyspace, this.#source, this.#upkeep);
     if (!page.isLast) this.#results.set(search, results);
     return page;
   }

@@ -11,7 +11,7 @@ import { AddressList } from '../../../structures/address-list.ts';
 import { keyLengthOf, keyOffsetOf } from '../../../structures/keyed-record.ts';
 import { scanEnd } from '../../../structures/scan-end.ts';
 import type { IndexDefinition } from '../schema.ts';
-import { DocumentWord } from './document.ts';
+import { DocumentWord, Fact } from './document.ts';
 import { GraphKeeper, removeUnusedFiles } from './graph-keeper.ts';
 import { type Key, ShardIndex, spareBytes } from './shard-index.ts';
 import type { Source } from './source.ts';
@@ -38,6 +38,7 @@ export class Upkeep {
   readonly #vectorTools: VectorTools;
   /** The rest of the work on the key that is being indexed. */
   #update: Steps | undefined;
+  #updatedSlot = 0;
   #definitions: readonly IndexDefinition[] = [];
   #kept: Kept[] = [];
   readonly #dropped: { readonly index: ShardIndex; readonly freeing: Steps }[] = [];
@@ -56,6 +57,18 @@ export class Upkeep {
 
   indexNamed(name: string): ShardIndex | undefined {
     return this.#kept.find(({ index }) => index.definition.name === name)?.index;
+  }
+
+  /** Whether an index still has a key as the document of this age, and the key has not changed since. In doubt it has. */
+  isCurrent(index: ShardIndex, { slot, bytes, offset, length }: Key, age: number): boolean {
+    if (this.indexNamed(index.definition.name) !== index || (this.isUpdating && this.#updatedSlot === slot)) return false;
+    const document = this.#parts.keyspace.changedKeys.has(bytes, offset, length) ? 0 : index.find(bytes, offset, length);
+    return document !== 0 && index.documents.fact(document, Fact.age) === age && index.documents.fact(document, Fact.expiresMs) > this.nowMs;
+  }
+
+  /** Returns an empty index, which whoever asks for it has to keep up and to free. Throws ArenaFullError. */
+  newIndex(definition: IndexDefinition): ShardIndex {
+    return new ShardIndex(definition, { keyspace: this.#parts.keyspace, source: this.#source, vectorTools: this.#vectorTools });
   }
 
   /** Makes and drops indexes as the definitions say, and begins them anew if any key may have changed. */
@@ -133,6 +146,7 @@ export class Upkeep {
   }
 
   #begin(indexes: readonly ShardIndex[], key: Key): true {
+    this.#updatedSlot = key.slot;
     this.#update = updateAll(indexes, detached(key), this.nowMs);
     this.resume();
     return true;
@@ -141,7 +155,7 @@ export class Upkeep {
   /** Returns no index if the arena is full. It is tried again in the next step. */
   #make(definition: IndexDefinition, skipsScan: boolean): Kept[] {
     if (!this.#hasRoom()) return [];
-    const index = new ShardIndex(definition, { keyspace: this.#parts.keyspace, source: this.#source, vectorTools: this.#vectorTools });
+    const index = this.newIndex(definition);
     const graphs = index.columns.flatMap(({ vectors }) => (vectors?.field.algorithm === 'HNSW' ? new GraphKeeper(vectors, this.#parts) : []));
     if (skipsScan) index.scannedShare = 1;
     return [{ index, graphs, scan: this.#scan(index) }];
