@@ -226,6 +226,7 @@ export function unknownPfdebug(subcommand: string): string {
 // Keys and expiry
 
 export const invalidCursor = 'ERR invalid cursor';
+export const patternTooComplex = 'ERR pattern is too complex: it has more than 1024 stars in a row, or more than 1024 bytes with ? or [ between stars';
 export const unknownTypeName = (name: string): string => `ERR unknown type name '${name}'`;
 export const dbIndexOutOfRange = 'ERR DB index is out of range';
 export const invalidFirstDb = 'ERR invalid first DB index';

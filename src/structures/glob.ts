@@ -8,9 +8,11 @@
  * backwards; `-` accepts even `]` as the end of its range; bytes above 127 come before the others in a range (its char is
  * signed); only the empty pattern matches the empty text.
  *
- * Every element except `*` takes exactly one byte, so only the last `*` ever has to take one byte more. That makes the time
- * O(pattern × text), never exponential, and nothing is allocated.
+ * Every element except `*` takes exactly one byte, so only the last `*` ever has to take one byte more. Nothing is allocated for that. But its time
+ * is pattern × text, so once it has taken long, the stretch up to the next `*` is searched for in one pass (text-search.ts).
  */
+import { findBytes, findElements, type Text } from './text-search.ts';
+
 const STAR = 0x2a;
 const QUESTION = 0x3f;
 const OPEN = 0x5b;
@@ -18,6 +20,22 @@ const CLOSE = 0x5d;
 const CARET = 0x5e;
 const DASH = 0x2d;
 const BACKSLASH = 0x5c;
+/** The bytes of the pattern that attempts behind one star may read in vain. */
+const wastedBytesMax = 16_384;
+const pieceBytesMax = 1024;
+
+/** Whether no text can make a pattern slow: it has no long run of stars, and no long stretch without one that has `?` or a class. */
+export function isSimpleGlob(pattern: Uint8Array, offset: number, length: number): boolean {
+  if (length <= pieceBytesMax) return true;
+  for (let at = offset, end = offset + length; at < end;) {
+    const from = at;
+    let isLiteral = pattern[at] !== STAR;
+    if (!isLiteral) at = skipStars(pattern, at, end);
+    else for (; at < end && pattern[at] !== STAR; at = elementEnd(pattern, at, end)) isLiteral &&= pattern[at] !== QUESTION && pattern[at] !== OPEN;
+    if (!isLiteral && at - from > pieceBytesMax) return false;
+  }
+  return true;
+}
 
 /** A pattern, which can be kept, or set again for each text. */
 export class Glob {
@@ -46,23 +64,49 @@ export class Glob {
     let next = this.#start;
     let afterStar = -1;
     let starText = 0;
+    let wastedBytes = 0;
     for (;;) {
       if (next < patternEnd && pattern[next] === STAR) {
         next = skipStars(pattern, next, patternEnd);
         if (next === patternEnd) return true;
         afterStar = next;
         starText = at;
+        wastedBytes = 0;
       }
       if (next < patternEnd && matchesByte(pattern, next, patternEnd, text[at]!, ignoreCase)) {
         next = elementEnd(pattern, next, patternEnd);
         at++;
       } else {
         if (afterStar < 0) return false;
+        wastedBytes += (next < patternEnd ? elementEnd(pattern, next, patternEnd) : next) - afterStar;
         next = afterStar;
         at = ++starText;
+        if (wastedBytes > wastedBytesMax) {
+          while (next < patternEnd && pattern[next] !== STAR) next = elementEnd(pattern, next, patternEnd);
+          at = this.#findStretch(afterStar, next, { bytes: text, from: at, to: textEnd });
+          if (at < 0) return false;
+        }
       }
       if (at === textEnd) return skipStars(pattern, next, patternEnd) === patternEnd;
     }
+  }
+
+  /** Returns the end of the first match of the elements from `start` to `end`, or -1. Those that end the pattern have to end the text. */
+  #findStretch(start: number, end: number, text: Text): number {
+    const pattern = this.#pattern;
+    const ignoreCase = this.#ignoresCase;
+    const starts = new Int32Array(Math.min(end - start, text.to - text.from));
+    let count = 0;
+    for (let at = start; at < end; at = elementEnd(pattern, at, this.#end)) {
+      if (count === starts.length) return -1;
+      starts[count++] = at - start;
+    }
+    const elements = starts.subarray(0, count);
+    const accepts = (element: number, byte: number): boolean => matchesByte(pattern, start + elements[element]!, this.#end, byte, ignoreCase);
+    if (end === this.#end) return elements.every((_, element) => accepts(element, text.bytes[text.to - count + element]!)) ? text.to : -1;
+    if (elements.some((at) => pattern[start + at] === QUESTION || pattern[start + at] === OPEN)) return findElements(count, accepts, text);
+    const literal = new Uint8Array(count).map((_, element) => pattern[elementEnd(pattern, start + elements[element]!, this.#end) - 1]!);
+    return findBytes(literal, text, ignoreCase ? lowerCase : (byte) => byte);
   }
 }
 

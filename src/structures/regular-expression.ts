@@ -1,18 +1,26 @@
 /**
  * Extended regular expressions of POSIX over bytes, with the additions of the library TRE that Redis uses: `\w`, `\s`, `\d`, `\b`, `\<`, `\>`,
- * `\x41`, `\Q...\E`, `(?:...)` and `(?i)`, but no approximate matching. They only tell whether a text holds a match. All ways
- * through the expression are followed at once, so a match takes time in proportion to the text and the expression, whatever they are.
+ * `\x41`, `\Q...\E`, `(?:...)` and `(?i)`, but no approximate matching. They only tell whether a text holds a match, which
+ * automaton.ts finds out.
  */
-const Op = { bytes: 0, fork: 1, jump: 2, start: 3, end: 4, edge: 5, inner: 6, wordStart: 7, wordEnd: 8, match: 9 } as const;
+import { Automaton, type Budget, Op, Position } from './automaton.ts';
+
 const instructionsMax = 20_000;
+/** Repetitions of nothing make no instructions, so they are counted too. */
+const repetitionsMax = 100_000;
 const repeatMax = 255;
 const classes: Readonly<Record<string, RegExp>> = {
   alpha: /[a-z]/i, digit: /\d/, alnum: /[a-z\d]/i, upper: /[A-Z]/, lower: /[a-z]/, space: /[\t-\r ]/, blank: /[\t ]/, punct: /[!-/:-@[-`{-~]/,
   print: /[ -~]/, graph: /[!-~]/, cntrl: /[^ -~\u0080-\u00ff]/, xdigit: /[\da-f]/i,
 };
 const escapes: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', f: '\f', a: '\x07', e: '\x1b' };
-const assertions: Readonly<Record<string, number>> = { b: Op.edge, B: Op.inner, '<': Op.wordStart, '>': Op.wordEnd };
-const word = setOf((char) => /\w/.test(char));
+/** As in TRE, both ends of the text are edges whatever stands there. */
+const assertions: Readonly<Record<string, number>> = { b: Position.looseEdge, B: Position.looseInner, '<': Position.wordStart, '>': Position.wordEnd };
+const anyByte = setOf(() => true);
+const escapedClasses = new Map([...'wsdWSD'].map((letter) => {
+  const pattern = { w: /\w/, s: classes['space']!, d: /\d/ }[letter.toLowerCase()]!;
+  return [letter, setOf((char) => pattern.test(char) === (letter === letter.toLowerCase()))];
+}));
 
 /** Says in a few words what is wrong with an expression. */
 export class ExpressionError extends Error {}
@@ -30,17 +38,12 @@ export class RegularExpression {
   /** The greatest number of a group that is referred to; -1 for none. */
   #referenceMax = -1;
   readonly #ops: number[] = [];
-  /** Where forks and jumps lead. */
+  /** What a Program has as `next` and `other`. A jump is a check of nothing. */
   readonly #first: number[] = [];
   readonly #second: number[] = [];
   readonly #sets: (Uint8Array | undefined)[] = [];
-  /** The instructions that wait for the next byte, and at which position each was reached last. */
-  #waiting: number[] = [];
-  readonly #reachedAt: number[] = [];
-  /** The text that is looked through, which begins at #from in #bytes. */
-  #bytes: Uint8Array = new Uint8Array(0);
-  #from = 0;
-  #end = 0;
+  #repetitions = 0;
+  readonly #automaton: Automaton;
 
   /** Throws ExpressionError. */
   constructor(pattern: Uint8Array, ignoresCase = false) {
@@ -50,6 +53,10 @@ export class RegularExpression {
     if (this.#referenceMax > this.#groupCount) throw new ExpressionError('Invalid back reference');
     whole();
     this.#add(Op.match);
+    const sets = this.#sets;
+    this.#automaton = new Automaton({
+      start: 0, ops: this.#ops, next: this.#first, other: this.#second, isUtf8: false, isWhole: false, accepts: (i, byte) => sets[i]![byte] === 1,
+    });
   }
 
   /** Such an expression is well formed, but cannot be matched. */
@@ -57,56 +64,21 @@ export class RegularExpression {
     return this.#referenceMax >= 0;
   }
 
-  matches(bytes: Uint8Array, offset = 0, length = bytes.length): boolean {
-    this.#reachedAt.length = 0;
-    this.#waiting = [];
-    this.#bytes = bytes;
-    this.#from = offset;
-    this.#end = offset + length;
-    for (let at = offset; ; at++) {
-      const waiting = this.#waiting;
-      this.#waiting = [];
-      const isMatch = waiting.some((i) => this.#sets[i]![bytes[at - 1]!] === 1 && this.#reach(i + 1, at));
-      if (isMatch || this.#reach(0, at)) return true;
-      if (at === this.#end) return false;
-    }
-  }
-
-  /** Follows what needs no byte from instruction `start` on; true if that is a match. */
-  #reach(start: number, at: number): boolean {
-    const open = [start];
-    const [followsWord, precedesWord] = [this.#isWord(at - 1), this.#isWord(at)];
-    // As in TRE, both ends of the text are edges whatever stands there.
-    const isEdge = followsWord !== precedesWord || at === this.#from || at === this.#end;
-    for (let i = open.pop(); i !== undefined; i = open.pop()) {
-      if (this.#reachedAt[i] === at) continue;
-      this.#reachedAt[i] = at;
-      switch (this.#ops[i]) {
-        case Op.match: return true;
-        case Op.bytes: this.#waiting.push(i); break;
-        case Op.fork: open.push(this.#second[i]!, this.#first[i]!); break;
-        case Op.jump: open.push(this.#first[i]!); break;
-        case Op.start: if (at === this.#from) open.push(i + 1); break;
-        case Op.end: if (at === this.#end) open.push(i + 1); break;
-        case Op.edge: if (isEdge) open.push(i + 1); break;
-        case Op.wordStart: if (!followsWord && precedesWord) open.push(i + 1); break;
-        case Op.wordEnd: if (followsWord && !precedesWord) open.push(i + 1); break;
-        default: if (!isEdge) open.push(i + 1);
-      }
-    }
-    return false;
-  }
-
-  #isWord(at: number): boolean {
-    return at >= this.#from && at < this.#end && word[this.#bytes[at]!] === 1;
+  /** Returns false also if the budget ends, which is below 0 then. */
+  matches(bytes: Uint8Array, offset = 0, length = bytes.length, budget: Budget = { stepsLeft: Infinity }): boolean {
+    return this.#automaton.matches(bytes, offset, length, budget);
   }
 
   #add(op: number, set?: Uint8Array): number {
     if (this.#ops.length === instructionsMax) throw new ExpressionError('Out of memory');
     this.#sets.push(set);
-    this.#first.push(0);
+    this.#first.push(this.#ops.length + 1);
     this.#second.push(0);
     return this.#ops.push(op) - 1;
+  }
+
+  #check(position: number): Part {
+    return () => { this.#second[this.#add(Op.check)] = position; };
   }
 
   #alternatives(): Part {
@@ -118,7 +90,7 @@ export class RegularExpression {
       const fork = this.#add(Op.fork);
       this.#first[fork] = fork + 1;
       branch();
-      const jump = this.#add(Op.jump);
+      const jump = this.#add(Op.check);
       this.#second[fork] = jump + 1;
       others();
       this.#first[jump] = this.#ops.length;
@@ -140,11 +112,13 @@ export class RegularExpression {
     if (this.#text[this.#at] === '?') this.#at++;
     else if (this.#text[this.#at] === '*' || this.#text[this.#at] === '+') throw new ExpressionError('Invalid use of repetition operators');
     return this.#repeated(() => {
+      this.#repetitions += 1 + least;
+      if (this.#repetitions > repetitionsMax) throw new ExpressionError('Out of memory');
       for (let left = least; left > 0; left--) atom();
       if (most === Infinity) {
         const fork = this.#add(Op.fork);
         atom();
-        this.#first[this.#add(Op.jump)] = fork;
+        this.#first[this.#add(Op.check)] = fork;
         this.#first[fork] = fork + 1;
         this.#second[fork] = this.#ops.length;
         return;
@@ -185,9 +159,9 @@ export class RegularExpression {
     switch (char) {
       case '(': return this.#text[this.#at] === '?' ? this.#extension() : this.#group(true);
       case '[': return this.#one(this.#bracket());
-      case '.': return this.#one(setOf(() => true));
-      case '^': return () => { this.#add(Op.start); };
-      case '$': return () => { this.#add(Op.end); };
+      case '.': return this.#one(anyByte);
+      case '^': return this.#check(Position.textStart);
+      case '$': return this.#check(Position.textEnd);
       case '\\': return this.#escape();
       case '*': case '+': case '?': case '{':
         // What it repeats is empty.
@@ -227,13 +201,10 @@ export class RegularExpression {
       this.#referenceMax = Math.max(this.#referenceMax, Number(char));
       return nothing;
     }
-    if (char in assertions) return () => { this.#add(assertions[char]!); };
+    if (char in assertions) return this.#check(assertions[char]!);
     if (char === 'x') return this.#hexadecimal();
     if (char === 'Q') return this.#quoted();
-    if (/[wsd]/i.test(char)) {
-      const pattern = { w: /\w/, s: classes['space']!, d: /\d/ }[char.toLowerCase()]!;
-      return this.#one(setOf((other) => pattern.test(other) === (char === char.toLowerCase())));
-    }
+    if (escapedClasses.has(char)) return this.#one(escapedClasses.get(char)!);
     return this.#literal(escapes[char] ?? char);
   }
 
@@ -243,7 +214,7 @@ export class RegularExpression {
     if (whole === undefined) throw new ExpressionError("Missing '}'");
     this.#at += whole.length;
     const code = Number.parseInt(`0${inBraces ?? plain}`, 16);
-    return this.#one(setOf((_, byte) => byte === code));
+    return this.#one(new Uint8Array(256).fill(1, code, code + 1));
   }
 
   /** Reads a text that stands for itself, up to `\E`. A repetition after that repeats nothing. */
@@ -256,7 +227,7 @@ export class RegularExpression {
   }
 
   #literal(char: string): Part {
-    return this.#one(setOf((other) => other === char));
+    return this.#one(new Uint8Array(256).fill(1, char.charCodeAt(0), char.charCodeAt(0) + 1));
   }
 
   #bracket(): Uint8Array {
@@ -292,17 +263,19 @@ export class RegularExpression {
 
   #one(set: Uint8Array): Part {
     const cased = this.#withBothCases(set);
-    return () => { this.#add(Op.bytes, cased); };
+    return () => { this.#add(Op.consume, cased); };
   }
 
   #withBothCases(set: Uint8Array): Uint8Array {
     if (!this.#ignoresCase) return set;
-    return setOf((char, byte) => set[byte] === 1 || (/[a-z]/i.test(char) && set[byte ^ 0x20] === 1));
+    const cased = set.slice();
+    for (let upper = 0x41; upper <= 0x5a; upper++) cased[upper] = cased[upper | 0x20] = set[upper]! | set[upper | 0x20]!;
+    return cased;
   }
 }
 
 function nothing(): void {}
 
-function setOf(has: (char: string, byte: number) => boolean): Uint8Array {
-  return Uint8Array.from({ length: 256 }, (_, byte) => (has(String.fromCharCode(byte), byte) ? 1 : 0));
+function setOf(has: (char: string) => boolean): Uint8Array {
+  return Uint8Array.from({ length: 256 }, (_, byte) => (has(String.fromCharCode(byte)) ? 1 : 0));
 }

@@ -1,6 +1,6 @@
 /** What SCAN, SSCAN, HSCAN and ZSCAN have in common: reading a cursor, MATCH and COUNT, and judging by a pattern. */
 import * as errors from '../../protocol/errors.ts';
-import { Glob } from '../../structures/glob.ts';
+import { Glob, isSimpleGlob } from '../../structures/glob.ts';
 import type { Call } from './call.ts';
 import { CommandOptions } from './options.ts';
 
@@ -31,7 +31,7 @@ export class ScanOptions extends CommandOptions {
 
   constructor() {
     super();
-    this.on('match', 1, (_, call, i) => { this.match = isStar(call, i) ? 0 : i; });
+    this.on('match', 1, (_, call, i) => { this.match = isStar(call, i) || !acceptsPattern(call, i) ? 0 : i; });
     this.on('count', 1, (_, call, i) => {
       this.count = call.int(i);
       if (Number.isNaN(this.count)) call.fail(errors.notInteger);
@@ -44,6 +44,13 @@ export class ScanOptions extends CommandOptions {
     this.match = 0;
     return super.read(call, first);
   }
+}
+
+/** Whether the pattern in argument `i` can be matched quickly. If not, the call fails. */
+export function acceptsPattern(call: Call, i: number): boolean {
+  if (isSimpleGlob(call.bytes, call.offset(i), call.length(i))) return true;
+  call.fail(errors.patternTooComplex);
+  return false;
 }
 
 /** Whether the pattern in argument `i` is `*`. */

@@ -9,7 +9,7 @@ import { slotCount, type Keyspace } from '../../keyspace/keyspace.ts';
 import { scanWithType } from '../../protocol/private-options.ts';
 import { scanEnd } from '../../structures/scan-end.ts';
 import type { Call } from '../call/call.ts';
-import { isStar, readCursor, ScanOptions } from '../call/scan-arguments.ts';
+import { acceptsPattern, isStar, readCursor, ScanOptions } from '../call/scan-arguments.ts';
 import { FoundKeys, matches, replyKey } from './found-keys.ts';
 import { shardRow } from './family.ts';
 
@@ -38,6 +38,7 @@ export const keys = shardRow('keys', {
   since: '1.0.0', summary: 'Lists all keys that match a pattern.', syntax: 'KEYS pattern', complexity: 'O(N) with N keys of the database',
   tips: ['request_policy:all_shards', 'nondeterministic_output_order'], place: 'every-shard',
   execute(call) {
+    if (!acceptsPattern(call, 1)) return;
     const walk = new KeyWalk(call, 0);
     const deferred = call.reply.arrayDeferred();
     let count = 0;

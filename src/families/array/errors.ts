@@ -13,6 +13,7 @@ export const tooManyPredicates = 'ERR too many predicates, maximum is 250';
 export const emptyExpression = 'ERR regular expression is empty';
 export const backReferences = 'ERR regular expression backreferences are not supported';
 export const expressionTooLong = 'ERR regular expression is too long, maximum is 2048 bytes';
+export const searchTooCostly = 'ERR predicates take too many steps, use simpler ones or a shorter range';
 
 export function invalidExpression(reason: string): string {
   return `ERR invalid regular expression: ${reason}`;

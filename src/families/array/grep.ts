@@ -1,23 +1,33 @@
 /** ARGREP: the elements of an array whose text is, holds or fits what is given. */
-import { backReferences, emptyExpression, expressionTooLong, invalidExpression, limitNotPositive, tooManyPredicates } from './errors.ts';
+import { backReferences, emptyExpression, expressionTooLong, invalidExpression, limitNotPositive, searchTooCostly, tooManyPredicates } from './errors.ts';
 import { lowerCase, wordBytes } from '../../protocol/ascii.ts';
 import * as errors from '../../protocol/errors.ts';
+import type { Budget } from '../../structures/automaton.ts';
 import { Glob } from '../../structures/glob.ts';
 import { ExpressionError, RegularExpression } from '../../structures/regular-expression.ts';
+import { findBytes } from '../../structures/text-search.ts';
 import { WideIndex } from './wide-index.ts';
 import type { Call } from '../../commands/call/call.ts';
 import { findCollection, wrongTypeEntry } from '../../commands/call/collection.ts';
 import { CommandOptions } from '../../commands/call/options.ts';
+import { acceptsPattern } from '../../commands/call/scan-arguments.ts';
 import { readIndex } from './elements.ts';
 import { beginWalk, nextOfWalk, replyPair, replyWalkIndex } from './read.ts';
 import { arrayType, arraysOf } from './type.ts';
 
 const predicatesMax = 250;
 const expressionBytesMax = 2048;
+/** A search has so many steps (automaton.ts), and more for each element and byte that it looks at, which is enough for some simple predicates. */
+const [leastSteps, stepsPerElement, stepsPerByte] = [2 ** 25, 32, 8];
+/** The bytes of a glob that count as a step for each byte of an element. */
+const [globBytesPerStep, globStepsMax] = [128, 8];
+/** A text up to this length is compared at each place of an element. */
+const shortTextBytes = 8;
+const stepsPerSearch = 8;
 const [start, end] = [new WideIndex(), new WideIndex()];
 const [minus, plus] = [wordBytes('-'), wordBytes('+')];
 
-type Test = (bytes: Uint8Array, offset: number, length: number) => boolean;
+type Test = (bytes: Uint8Array, offset: number, length: number, budget: Budget) => boolean;
 
 /** A predicate that is not accepted. The message is the error reply. */
 class Rejection extends Error {}
@@ -35,17 +45,18 @@ class Search {
 const options = new CommandOptions<Search>()
   .on('exact', 1, (search, call, i) => take(search, call, (ignoresCase) => equals(textOf(call, i), ignoresCase)))
   .on('match', 1, (search, call, i) => take(search, call, (ignoresCase) => contains(textOf(call, i), ignoresCase)))
-  .on('glob', 1, (search, call, i) => take(search, call, (ignoresCase) => {
+  .on('glob', 1, (search, call, i) => (acceptsPattern(call, i) ? take(search, call, (ignoresCase) => {
     const glob = new Glob().of(textOf(call, i), 0, call.length(i), ignoresCase);
-    return (bytes, offset, length) => glob.matches(bytes, offset, length);
-  }))
+    const steps = Math.min(globStepsMax, Math.ceil(call.length(i) / globBytesPerStep));
+    return (bytes, offset, length, budget) => (budget.stepsLeft -= length * steps) >= 0 && glob.matches(bytes, offset, length);
+  }) : undefined))
   .on('re', 1, (search, call, i) => {
     if (call.length(i) > expressionBytesMax) call.fail(expressionTooLong);
     take(search, call, (ignoresCase) => {
       if (call.length(i) === 0) throw new Rejection(emptyExpression);
       const expression = new RegularExpression(textOf(call, i), ignoresCase);
       if (expression.hasBackReference) throw new Rejection(backReferences);
-      return (bytes, offset, length) => expression.matches(bytes, offset, length);
+      return (bytes, offset, length, budget) => expression.matches(bytes, offset, length, budget);
     });
   })
   .on('limit', 1, (search, call, i) => {
@@ -88,11 +99,18 @@ function answer(call: Call, entry: number, { wantsAll, withValues, limit }: Sear
   const { arena: { u8 } } = call.keyspaceOf(1);
   const arrays = arraysOf(call.keyspaceOf(1));
   const handle = call.reply.arrayDeferred();
+  const budget = { stepsLeft: leastSteps };
   let count = 0;
   for (let word = beginWalk(call, entry, start, end); word !== 0 && count < limit; word = nextOfWalk(call, entry)) {
     const [offset, length] = [arrays.elementOffset(word), arrays.elementLength(word)];
-    const fits = (test: Test): boolean => test(u8, offset, length);
-    if (!(wantsAll ? tests.every(fits) : tests.some(fits))) continue;
+    const fits = (test: Test): boolean => test(u8, offset, length, budget);
+    budget.stepsLeft += stepsPerElement + length * stepsPerByte;
+    const isMatch = wantsAll ? tests.every(fits) : tests.some(fits);
+    if (budget.stepsLeft < 0) {
+      call.reply.dropDeferred(handle);
+      return call.fail(searchTooCostly);
+    }
+    if (!isMatch) continue;
     if (withValues) replyPair(call, word);
     else replyWalkIndex(call);
     count++;
@@ -121,8 +139,10 @@ function equals(text: Uint8Array, ignoresCase: boolean): Test {
 }
 
 function contains(text: Uint8Array, ignoresCase: boolean): Test {
-  return (bytes, offset, length) => {
+  return (bytes, offset, length, budget) => {
+    if ((budget.stepsLeft -= stepsPerSearch + (ignoresCase ? length : length >> 3)) < 0) return false;
     if (!ignoresCase) return Buffer.from(bytes.buffer, bytes.byteOffset + offset, length).includes(text);
+    if (text.length > shortTextBytes) return findBytes(text, { bytes, from: offset, to: offset + length }, lowerCase) >= 0;
     for (let at = 0; at <= length - text.length; at++) if (isAt(text, bytes, offset + at, true)) return true;
     return false;
   };

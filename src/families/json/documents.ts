@@ -9,6 +9,7 @@ import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { type Arena, Purpose } from '../../memory/arena.ts';
 import type { FamilyKind } from '../../persistence/rdb/family-codec.ts';
 import type { ModuleReader, ModuleWriter } from '../../persistence/rdb/module-items.ts';
+import type { Budget } from '../../structures/automaton.ts';
 import { readDocument, versionOf, writeDocument } from './codec.ts';
 import { Editor } from './document/editor.ts';
 import { documentBytes, documentGranulesWord, setSlot, Tag } from './document/slots.ts';
@@ -23,6 +24,8 @@ import { Search } from './path/search.ts';
 /** A search may take so many steps, and some more for each byte of its document. A long path, such as a filter with many terms, gets more. */
 const leastSteps = 2 ** 17;
 const stepsPerByte = ({ length }: Path): number => Math.min(64, 2 + (length >> 4));
+/** The Budget of a command has so many steps, and more for each byte of its documents, which is enough to go through them once. */
+export const [leastBudget, budgetPerByte] = [2 ** 25, 8];
 /** The bytes that count as one block where documents are freed in parts. */
 const bytesPerBlock = 128;
 
@@ -49,11 +52,12 @@ export class Documents implements FamilyKind {
   }
 
   /**
-   * Returns what a path selects; that is good until the next call. Throws JsonError if it takes too many steps, unless `isReplay` says
-   * that the command has been executed before.
+   * Returns what a path selects; that is good until the next call. Throws JsonError if it takes too many steps, or more than are left in
+   * `budget`. An infinite budget is for a command that has been executed before, and lifts both limits.
    */
-  select(entry: number, path: Path, isReplay = false): Matches {
-    this.#search.stepsLeft = isReplay ? Infinity : leastSteps + stepsPerByte(path) * this.usedBytes(entry);
+  select(entry: number, path: Path, budget: Budget = { stepsLeft: leastBudget + budgetPerByte * this.usedBytes(entry) }): Matches {
+    this.#search.budget = budget;
+    this.#search.stepsLeft = budget.stepsLeft === Infinity ? Infinity : leastSteps + stepsPerByte(path) * this.usedBytes(entry);
     return this.#search.run(path, this.root(entry));
   }
 

@@ -11,7 +11,7 @@ export const maxExpansion = 32_768;
 export const maxDepth = 65_536;
 const maxSketchBytes = 2 ** 32;
 /** A step is about one hash of a short item. A command has so many, and more in proportion to its own size, which is enough for usual shapes. */
-const [leastSteps, stepsPerArgument, stepsPerByte] = [2 ** 25, 64, 2];
+const [leastSteps, stepsPerArgument, stepsPerByte] = [2 ** 24, 64, 2];
 /** The bytes of an item that take a step to hash. */
 export const bytesPerStep = 8;
 

@@ -56,7 +56,7 @@ export const unknownBucketTimestamp = tsdb('unknown BUCKETTIMESTAMP parameter');
 export const unknownAlign = tsdb('unknown ALIGN parameter');
 export const alignWithoutAggregation = tsdb('ALIGN parameter can only be used with AGGREGATION');
 export const alignWithoutBound = (end: string): string => tsdb(`${end} alignment can only be used with explicit ${end} timestamp`);
-export const tooManyBuckets = tsdb('EMPTY would return more than 10000000 buckets, use a shorter range, longer buckets or COUNT');
+export const tooManyBuckets = tsdb('EMPTY would return more than 500000 values of empty buckets, use a shorter range, longer buckets or COUNT');
 
 export const invalidFilter = tsdb('failed parsing labels');
 export const noMatcher = tsdb('please provide at least one matcher');

@@ -10,16 +10,21 @@ import type { Series } from './series.ts';
 /** Takes a time with a value for each aggregator, or with the one of a sample. It must not keep the values. */
 export type RowSink = (time: number, values: readonly number[]) => void;
 
-/** Empty buckets take no memory, so nothing else bounds a reply that has them. */
-const bucketsMax = 10_000_000;
+/** Empty buckets take no memory, so nothing else bounds a reply that has them. Each has a value for each aggregator. */
+const emptyValuesMax = 500_000;
 
-/** Rejects a query whose empty buckets would be too many in all of these series together. */
+/** Rejects a query whose empty buckets would be too many in all of these series together. Each sample may fill a bucket. */
 export function expectFewBuckets(call: Call, all: readonly Series[], { from, to, count, isLatest, aggregation }: RangeQuery): void {
   if (aggregation?.withEmpty !== true) return;
   const lastOf = (series: Series): number => (isLatest ? openBucketOf(call, series)?.time : undefined) ?? series.lastTime;
   const spanOf = (series: Series): number =>
     (series.chunkCount === 0 ? 0 : Math.max(0, Math.min(to, lastOf(series)) - Math.max(from, series.firstTimeOf(0), series.keptFrom)));
-  if (all.reduce((sum, series) => sum + Math.min(count, spanOf(series) / aggregation.duration), 0) > bucketsMax) reject(tooManyBuckets);
+  const emptyOf = (series: Series): number => {
+    let buckets = Math.min(count, spanOf(series) / aggregation.duration);
+    for (let i = series.search(from); buckets > 0 && i < series.chunkCount && series.firstTimeOf(i) <= to; i++) buckets -= series.countOf(i);
+    return Math.max(0, buckets);
+  };
+  if (all.reduce((sum, series) => sum + emptyOf(series), 0) * aggregation.aggregators.length > emptyValuesMax) reject(tooManyBuckets);
 }
 
 /** `latest` is a sample behind all of the series. Returns the number of rows. */

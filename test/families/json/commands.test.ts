@@ -47,6 +47,27 @@ describe('paths', () => {
     expect(run('JSON.GET', 'k', 'INDENT', ' '.repeat(1e6))).toBe('-ERR reply is too large\r\n');
   });
 
+  test.each(['GET', 'MGET', 'RESP', 'OBJKEYS'])('JSON.%s of the same value many times is refused before any of it is written', (name) => {
+    set(`[{"${'x'.repeat(100_000)}":1}]`);
+    const before = process.memoryUsage().arrayBuffers;
+    expect(run(`JSON.${name}`, 'k', `$[${Array(1500).fill(0).join()}]`)).toMatch(/^(\*1\r\n)?-ERR reply is too large\r\n$/);
+    expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(2 ** 24);
+  });
+
+  test('a pattern is refused by the steps that it takes, and not by its size', () => {
+    set(`["${'xy'.repeat(150_000)}"]`);
+    expect(run('JSON.TYPE', 'k', '$[?(@=~"x.{400}[qz]")]')).toBe('-ERR path visits too many values\r\n');
+    expect(run('JSON.TYPE', 'k', `$[?(@=~"q.{400}|${Array.from({ length: 100 }, (_, i) => `z${i}`).join('|')}")]`)).toBe('*0\r\n');
+  });
+
+  test('the paths of a command share a limit, and so do the comparisons of JSON.ARRINDEX', () => {
+    set(list(20_000, () => ({})));
+    const paths = Array.from({ length: 400 }, (_, i) => `$..a${i}`);
+    expect(run('JSON.GET', 'k', ...paths.slice(0, 5))).toMatch(/^\$/);
+    expect(run('JSON.GET', 'k', ...paths)).toBe('-ERR path visits too many values\r\n');
+    expect(run('JSON.ARRINDEX', 'k', '$', `{"a":"${'x'.repeat(100_000)}"}`)).toBe('-ERR path visits too many values\r\n');
+  });
+
   test('a pattern that would make backtracking take years is matched', () => {
     set(`["${'a'.repeat(5000)}!"]`);
     expect(get('$[?(@=~"^(a+)+$")]')).toBe('[]');

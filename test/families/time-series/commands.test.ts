@@ -112,10 +112,11 @@ test('options of the other commands', () => {
 test('input past the limits is rejected at once', () => {
   runAll('TS.ADD k 0 1 LABELS t x', 'TS.ADD k 100000000000 1');
   expect(bench.run('TS.ADD k 9007199254740992 1')).toContain('must be at most 9007199254740991');
-  expect(bench.run('TS.RANGE k - + AGGREGATION avg 1 EMPTY')).toContain('more than 10000000 buckets');
-  expect(bench.run('TS.MRANGE - + AGGREGATION twa 1 EMPTY FILTER t=x')).toContain('more than 10000000 buckets');
+  expect(bench.run('TS.RANGE k - + AGGREGATION avg 1 EMPTY')).toContain('more than 500000 values');
+  expect(bench.run('TS.MRANGE - + AGGREGATION twa 1 EMPTY FILTER t=x')).toContain('more than 500000 values');
   runAll('TS.ADD d 0 1', 'TS.CREATERULE k d AGGREGATION sum 10', 'TS.ADD k 100000000001 1');
-  expect(bench.run('TS.RANGE d - + LATEST AGGREGATION avg 1 EMPTY')).toContain('more than 10000000 buckets');
+  expect(bench.run('TS.RANGE d - + LATEST AGGREGATION avg 1 EMPTY')).toContain('more than 500000 values');
+  expect(bench.run('TS.RANGE k - + COUNT 300000 AGGREGATION min,max 1 EMPTY')).toContain('more than 500000 values');
   expect(bench.rows('TS.RANGE k 0 9223372036854775807 COUNT 2 AGGREGATION sum 1 EMPTY')).toEqual([[0, 1], [1, 0]]);
 });
 

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
-import { Glob } from '../../../src/structures/glob.ts';
+import { Glob, isSimpleGlob } from '../../../src/structures/glob.ts';
 import { hasRedis } from '../../support/redis-binary.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
@@ -26,6 +26,39 @@ describe('a glob', () => {
       const expected = positions.map((position) => among[position]!);
       expect([pattern, ourMatches(pattern, among, kind === 'name')]).toEqual([pattern, expected]);
     }
+  });
+
+  it(`finds in a long text what a regular expression does (TEST_SEED=${seed})`, () => {
+    const random = new Random(seed);
+    const some = (count: number, choices: readonly string[]): string => Array.from({ length: count }, () => choices[random.below(choices.length)]).join('');
+    let matched = 0;
+    for (let round = 0; round < 150; round++) {
+      const elements = round % 2 === 0 ? ['a', 'a', '\\a', 'A'] : ['a', '?', '[ab]', '[^b]'];
+      const stretch = (): string => `${some(random.below(70), round % 4 === 0 ? elements : elements.filter((each) => each !== 'A'))}b${some(random.below(2), ['a', 'b'])}`;
+      const pattern = `*${stretch()}${some(1, ['', '*', `*${stretch()}`])}`;
+      const text = Array.from({ length: 3 }, () => `${'a'.repeat(random.below(1500))}${some(1 + random.below(2), ['a', 'b'])}`).join('');
+      const source = pattern.replaceAll('\\', '').replaceAll('?', '.').replaceAll('*', '.*');
+      const isMatch = new RegExp(`^${source}$`, round % 4 === 0 ? 'i' : '').test(text);
+      expect([pattern, new Glob().of(Buffer.from(pattern), 0, pattern.length, round % 4 === 0).matches(Buffer.from(text))]).toEqual([pattern, isMatch]);
+      matched += Number(isMatch);
+    }
+    expect([matched > 20, matched < 130]).toEqual([true, true]);
+  });
+
+  it.each([`*${'a'.repeat(100_000)}b`, `*${'a'.repeat(100_000)}b*`, `*${'a?'.repeat(500)}b*`])('reads a long text a few times at most: pattern %#', (pattern) => {
+    let reads = 0;
+    const text = new Proxy(Buffer.alloc(150_000, 'a'), {
+      get(bytes, at): unknown {
+        if (++reads > 500_000) throw new Error('the text is read too often');
+        return Reflect.get(bytes, at);
+      },
+    });
+    expect(new Glob().of(Buffer.from(pattern)).matches(text)).toBe(false);
+  });
+
+  it('is simple unless it has a long run of stars, or a long stretch with wildcards', () => {
+    const patterns = ['a'.repeat(5000), '*?'.repeat(5000), `*${'?'.repeat(1024)}*`, `*${'?'.repeat(1025)}*`, '*'.repeat(1025), `[${'a'.repeat(1025)}]`];
+    expect(patterns.map((pattern) => isSimpleGlob(Buffer.from(pattern), 0, pattern.length))).toEqual([true, true, true, false, false, false]);
   });
 
   it('takes an escaped byte for itself, whatever it is', () => {

@@ -56,7 +56,7 @@ export function existing(call: Call): number {
 export function changeMatches<Result>(call: Call, entry: number, path: Path, change: Change<Result>): (Result | undefined)[] {
   const documents = documentsOf(call);
   const { values } = documents;
-  const matches = select(call, documents, entry, path);
+  const matches = select(documents, entry, path);
   const isAccepted: boolean[] = [];
   const results: (Result | undefined)[] = [];
   for (let match = 0; match < matches.count; match++) {

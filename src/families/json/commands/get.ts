@@ -12,7 +12,7 @@ import * as errors from '../errors.ts';
 import { JsonError } from '../errors.ts';
 import { isLegacyPath } from '../path/compile.ts';
 import type { Matches } from '../path/matches.ts';
-import { documentsOf, expectArity, findForRead, jsonType, out, pathAt, select, wellFormedPathAt } from './target.ts';
+import { documentsOf, expectArity, findForRead, jsonType, out, pathAt, selectWhole, wellFormedPathAt } from './target.ts';
 
 /** JSON.GET's options. `paths` are the indexes of its other arguments. */
 interface Options {
@@ -25,7 +25,6 @@ const optionWords = ['indent', 'newline', 'space', 'format', 'noescape'].map(wor
 /** The options of a call that has at most a path. */
 const plain: Options = { layout: undefined, format: 'string', paths: [2] };
 const laidOut = new TextBuffer();
-laidOut.bytesMax = out.bytesMax;
 
 export function get(call: Call): void {
   const { layout, format, paths } = call.argc === 2 || (call.argc === 3 && !isOption(call, 2)) ? plain : readOptions(call);
@@ -37,7 +36,7 @@ export function get(call: Call): void {
   } else {
     const documents = documentsOf(call);
     const path = pathAt(call, paths[0]!);
-    if (!writeMatches(documents.values, select(call, documents, entry, path), path.isLegacy)) throw new JsonError(errors.noPath);
+    if (!writeMatches(documents.values, selectWhole(documents, entry, path), path.isLegacy)) throw new JsonError(errors.noPath);
   }
   return replyText(call.reply, layout);
 }
@@ -53,7 +52,7 @@ export function mget(call: Call): void {
     }
     const documents = documentsOf(call, i);
     try {
-      if (writeMatches(documents.values, select(call, documents, entry, path), path.isLegacy)) replyText(call.reply, undefined);
+      if (writeMatches(documents.values, selectWhole(documents, entry, path), path.isLegacy)) replyText(call.reply, undefined);
       else call.reply.nil();
     } catch (error) {
       if (!(error instanceof JsonError)) throw error;
@@ -68,7 +67,7 @@ export function resp(call: Call): void {
   if (entry === 0) return call.reply.nil();
   const documents = documentsOf(call);
   const path = pathAt(call, 2);
-  const matches = select(call, documents, entry, path);
+  const matches = selectWhole(documents, entry, path);
   if (!path.isLegacy) call.reply.array(matches.count);
   else if (matches.count === 0) throw new JsonError(errors.noPath);
   for (let match = 0; match < (path.isLegacy ? 1 : matches.count); match++) replyNested(call.reply, documents.values, matches.ref(match), false);
@@ -131,13 +130,14 @@ function writeByPath(call: Call, entry: number, paths: readonly number[]): void 
     if (out.length > 1) out.byte(comma);
     out.string(call.bytes, call.offset(i), call.offset(i) + call.length(i));
     out.byte(colon);
-    if (!writeMatches(documents.values, select(call, documents, entry, path), isLegacy)) throw new JsonError(errors.noPath);
+    if (!writeMatches(documents.values, selectWhole(documents, entry, path, out.length), isLegacy)) throw new JsonError(errors.noPath);
   }
   out.byte(closeObject);
 }
 
 /** Answers with the text that has been written, and empties the buffers. */
 function replyText(reply: ReplyWriter, layout: Layout | undefined): void {
+  laidOut.bytesMax = out.bytesMax;
   try {
     if (layout !== undefined) writeLaidOut(laidOut, out, layout);
     const { bytes, length } = layout === undefined ? out : laidOut;
@@ -158,7 +158,7 @@ function replyExpanded(call: Call, entry: number, paths: readonly number[], isDe
   try {
     for (const i of paths) {
       const path = wellFormedPathAt(call, i);
-      const matches = path && select(call, documents, entry, path);
+      const matches = path && selectWhole(documents, entry, path, reply.pos);
       reply.array(matches?.count ?? 0);
       for (let match = 0; match < (matches?.count ?? 0); match++) {
         const ref = matches!.ref(match);

@@ -7,11 +7,14 @@ import { equalsText, writeValue } from '../document/writer.ts';
 import * as errors from '../errors.ts';
 import { JsonError } from '../errors.ts';
 import { isLegacyPath } from '../path/compile.ts';
-import { documentsOf, draft, expectArity, findForRead, integerAt, out, parseArgument, pathAt, select, wellFormedPathAt } from './target.ts';
+import { documentsOf, draft, expectArity, findForRead, integerAt, out, parseArgument, pathAt, select, selectWhole, spend, wellFormedPathAt } from './target.ts';
 
 /** A fact about values of one type. Of the errors, one that is absent stands for the reply null. */
 interface Fact {
   readonly of: JsonType;
+  /** Whether the reply grows with the value, and the steps that each of the value's elements takes if that is more than one. */
+  readonly readsWhole?: true;
+  readonly stepsEach?: number;
   readonly reply: (call: Call, values: Values, ref: Ref) => void;
   /** The error for a missing key with a JSONPath. */
   readonly noKey: string;
@@ -34,7 +37,7 @@ export const arrlen = factHandler({ of: JsonType.array, noKey: errors.noKey, noM
 export const objlen = factHandler({ of: JsonType.object, noKey: errors.noObject, otherType: errors.wrongValueType('object'), reply: replyCount });
 
 export const objkeys = factHandler({
-  of: JsonType.object, noKey: errors.noKey, otherType: errors.noObject,
+  of: JsonType.object, noKey: errors.noKey, otherType: errors.noObject, readsWhole: true,
   reply({ reply }, values, ref) {
     reply.array(values.count(ref));
     for (let index = 0, child = values.next(ref, 0, 0); child !== 0; child = values.next(ref, ++index, child)) reply.bulkLatin1(values.name());
@@ -50,6 +53,8 @@ export function arrindex(call: Call): void {
   if (entry === 0) throw new JsonError(errors.noPath);
   replyFacts(call, entry, {
     of: JsonType.array, noKey: errors.noPath, noMatch: errors.noPath, otherType: errors.wrongValueType('array'),
+    // An object is parsed again for each element that it is compared with.
+    stepsEach: 2 + (draft.depth > 0 ? draft.length >> 1 : 0),
     reply: ({ reply }, values, ref) => reply.integer(indexOfDraft(values, ref, start, stop)),
   });
 }
@@ -59,7 +64,7 @@ export function type(call: Call): void {
   const entry = findForRead(call);
   const path = entry === 0 ? undefined : hasLegacyPath(call, 2) ? wellFormedPathAt(call, 2) : pathAt(call, 2);
   const documents = documentsOf(call);
-  const matches = path && select(call, documents, entry, path);
+  const matches = path && select(documents, entry, path);
   if (reply.resp === 3) reply.array(1);
   if (matches === undefined || (path!.isLegacy && matches.count === 0)) return reply.nil();
   if (!path!.isLegacy) reply.array(matches.count);
@@ -81,7 +86,7 @@ function replyMemory(call: Call): void {
   const path = pathAt(call, 3);
   if (entry === 0) return path.isLegacy ? reply.integer(0) : reply.array(0);
   const documents = documentsOf(call, 2);
-  const matches = select(call, documents, entry, path);
+  const matches = selectWhole(documents, entry, path);
   if (!path.isLegacy) reply.array(matches.count);
   else if (matches.count === 0) throw new JsonError(errors.noPath);
   for (let match = 0; match < (path.isLegacy ? 1 : matches.count); match++) {
@@ -111,7 +116,10 @@ function replyFacts(call: Call, entry: number, fact: Fact): void {
   const documents = documentsOf(call);
   const { values } = documents;
   const path = pathAt(call, 2);
-  const matches = select(call, documents, entry, path);
+  const matches = fact.readsWhole ? selectWhole(documents, entry, path) : select(documents, entry, path);
+  for (let match = 0; fact.stepsEach !== undefined && match < (path.isLegacy ? Math.min(1, matches.count) : matches.count); match++) {
+    if (values.type(matches.ref(match)) === fact.of) spend(values.count(matches.ref(match)) * fact.stepsEach);
+  }
   if (!path.isLegacy) {
     call.reply.array(matches.count);
   } else if (matches.count === 0) {

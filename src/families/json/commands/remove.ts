@@ -28,7 +28,7 @@ export function del(call: Call): void {
   const entry = findForWrite(call);
   if (entry === 0) return call.reply.integer(0);
   const documents = documentsOf(call);
-  const matches = select(call, documents, entry, pathAt(call, 2));
+  const matches = select(documents, entry, pathAt(call, 2));
   if (matches.count === 0) return call.reply.integer(0);
   const removed = outermost(matches);
   const isRoot = matches.place(0) === rootPlace;
@@ -47,7 +47,7 @@ export function clear(call: Call): void {
   const entry = existing(call);
   const documents = documentsOf(call);
   const { values } = documents;
-  const matches = select(call, documents, entry, pathAt(call, 2));
+  const matches = select(documents, entry, pathAt(call, 2));
   const places = outermost(matches).filter((match) => isClearable(values, matches.ref(match))).map((match) => matches.place(match));
   if (places.length === 0) return call.reply.integer(0);
   if (places.length > 1) assureRoom(call, 1, roomFor(documents, entry, 0));

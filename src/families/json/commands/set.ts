@@ -10,7 +10,7 @@ import type { Matches } from '../path/matches.ts';
 import { isSingular, type Path } from '../path/query.ts';
 import { assureRoom, checkDepth, draftBytes, log, logged, roomFor } from './change.ts';
 import { mergeDraft } from './merge-patch.ts';
-import { documentsOf, draft, expectArity, findForWrite, jsonType, parseArgument, pathAt, select } from './target.ts';
+import { documentsOf, draft, expectArity, findForWrite, jsonType, parseArgument, pathAt, renewBudget, select } from './target.ts';
 
 /** What a command is going to do with the draft. It is filled anew for each key and path. */
 class Plan {
@@ -62,6 +62,7 @@ export function mset(call: Call): void {
     roomByShard.set(shard, (roomByShard.get(shard) ?? 0) + roomOfPlan(call) + 2 * call.length(i));
     assureRoom(call, i, roomByShard.get(shard)!);
   }
+  renewBudget(call);
   call.effects.beginTransaction();
   try {
     for (const keys of byKey.values()) setOfOneKey(call, keys);
@@ -121,7 +122,7 @@ function prepare(call: Call, key: number, condition: number): boolean {
     if (path.segments.length > 0) throw new JsonError(errors.notAtRoot);
     return true;
   }
-  const matches = plan.matches = select(call, documentsOf(call, key), entry, path);
+  const matches = plan.matches = select(documentsOf(call, key), entry, path);
   if (condition === Condition.isAbsent && !isSingular(path.segments)) throw new JsonError(errors.notStatic);
   if (matches.count === 0) return condition !== Condition.isPresent && prepareMember(call, path);
   if (condition === Condition.isAbsent) return false;
@@ -134,7 +135,7 @@ function prepareMember(call: Call, path: Path): boolean {
   const last = path.segments.at(-1)!.selectors[0]!;
   if (last.kind !== 'name') throw new JsonError(errors.indexOutOfRange);
   const documents = documentsOf(call, plan.key);
-  const parents = select(call, documents, plan.entry, { ...path, segments: path.segments.slice(0, -1) });
+  const parents = select(documents, plan.entry, { ...path, segments: path.segments.slice(0, -1) });
   if (parents.count === 0 || documents.values.type(parents.ref(0)) !== JsonType.object) return false;
   checkDepth(path.segments.length);
   plan.name = last.name;

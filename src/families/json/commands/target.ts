@@ -5,23 +5,26 @@ import * as general from '../../../protocol/errors.ts';
 import { type Handler, typeNamed } from '../../family-code.ts';
 import { Draft } from '../document/draft.ts';
 import { TextBuffer } from '../document/text-buffer.ts';
-import type { Documents } from '../documents.ts';
-import { JsonError, notInteger, wrongKeyType } from '../errors.ts';
+import { budgetPerByte, type Documents, leastBudget } from '../documents.ts';
+import { JsonError, notInteger, pathTooCostly, replyTooLarge, wrongKeyType } from '../errors.ts';
 import { compilePath, legacyRoot } from '../path/compile.ts';
 import type { Matches } from '../path/matches.ts';
 import type { Path } from '../path/query.ts';
-
-/** A path can select the same values many times, and a layout can add any amount of white space. */
-const replyBytesMax = 2 ** 30;
+import { matchedBytes, replyBytesMax } from './reply-size.ts';
 
 export const jsonType = typeNamed('ReJSON-RL');
 /** The values among the arguments of the current command, and the text of its reply. */
 export const draft = new Draft();
 export const out = new TextBuffer();
-out.bytesMax = replyBytesMax;
+/** The steps that all paths of the current command have left and have had, and the entry that they were last applied to. */
+const budget = { stepsLeft: 0, granted: 0, entry: 0 };
+/** Each path brings the steps of a simple one along. */
+const budgetPerPath = 1024;
 
 export function guarded(handler: Handler): Handler {
   return (call) => {
+    budget.stepsLeft = budget.granted = call.nowMs === 0 ? Infinity : leastBudget;
+    budget.entry = 0;
     try {
       handler(call);
     } catch (error) {
@@ -62,8 +65,32 @@ export function wellFormedPathAt(call: Call, i: number): Path | undefined {
   }
 }
 
-export function select(call: Call, documents: Documents, entry: number, path: Path): Matches {
-  return documents.select(entry, path, call.nowMs === 0);
+export function select(documents: Documents, entry: number, path: Path): Matches {
+  const steps = budgetPerPath + (entry === budget.entry ? 0 : budgetPerByte * documents.usedBytes(entry));
+  budget.stepsLeft += steps;
+  budget.granted += steps;
+  budget.entry = entry;
+  return documents.select(entry, path, budget);
+}
+
+/** Selects values of which all is going to be read. Throws JsonError unless they fit a reply that has `writtenBytes` so far, and sets the limit of `out`. */
+export function selectWhole(documents: Documents, entry: number, path: Path, writtenBytes = 0): Matches {
+  const matches = select(documents, entry, path);
+  out.bytesMax = replyBytesMax(documents, entry);
+  const leftBytes = out.bytesMax - writtenBytes;
+  if (!path.isLegacy && matches.count > 1 && matchedBytes(documents, entry, matches, leftBytes) > leftBytes) throw new JsonError(replyTooLarge);
+  return matches;
+}
+
+/** Takes steps out of the command's budget. Throws JsonError if it has fewer. */
+export function spend(steps: number): void {
+  budget.stepsLeft -= steps;
+  if (budget.stepsLeft < 0) throw new JsonError(pathTooCostly);
+}
+
+/** Gives the command twice the steps that it has had, for paths that it is going to apply again and that must not fail then. */
+export function renewBudget(call: Call): void {
+  budget.stepsLeft += 2 * (budget.granted + budgetPerByte * call.spanBytes);
 }
 
 /** Adds the JSON in argument `i` to the draft. */

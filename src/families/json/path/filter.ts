@@ -6,7 +6,7 @@ import { TextBuffer } from '../document/text-buffer.ts';
 import { JsonType } from '../document/text.ts';
 import type { Ref, Values } from '../document/values.ts';
 import { equalsText, writeValue } from '../document/writer.ts';
-import { compilePattern, fromUtf8 } from './patterns.ts';
+import { compilePattern } from './patterns.ts';
 import type { Operand, Operator, Scalar, Test } from './query.ts';
 import type { Search } from './search.ts';
 
@@ -17,8 +17,6 @@ type Term = Scalar | { readonly container: Ref };
 const bytesPerStep = 16;
 /** The steps that an instruction of a regular expression takes to compile. */
 const stepsPerInstruction = 8;
-/** The product of a text's bytes and a pattern's instructions that counts as one step. Most instructions are idle for most bytes. */
-const matchWorkPerStep = 256;
 const text = new TextBuffer();
 
 export class Filter {
@@ -78,10 +76,11 @@ export class Filter {
   }
 
   #isMatch(operator: Operator, subject: string, source: string): boolean {
-    const pattern = compilePattern(source, operator !== '=~', (instructions) => this.#search.spend(instructions * stepsPerInstruction));
+    const pattern = compilePattern(source, operator, (instructions) => this.#search.spend(instructions * stepsPerInstruction));
     if (pattern === null) return false;
-    this.#search.spend(Math.ceil(subject.length * pattern.programSize() / matchWorkPerStep));
-    return operator === 'match' ? pattern.testExact(fromUtf8(subject)) : pattern.test(fromUtf8(subject));
+    const isMatch = pattern.matches(Buffer.from(subject, 'latin1'), 0, subject.length, this.#search.budget);
+    this.#search.spend(1);
+    return isMatch;
   }
 
   #terms(operand: Operand, current: Ref): Term[] {

@@ -1,7 +1,12 @@
-/** The regular expressions of filters. RE2 matches in time that is linear in the text, and is loaded with the first of them. */
+/**
+ * The regular expressions of filters. The library re2js compiles them, and is loaded with the first. Its own matching cannot be stopped, so an
+ * Automaton runs its programs.
+ */
 import { createRequire } from 'node:module';
 import type { RE2JS } from 're2js';
+import { Automaton, Op, type Program } from '../../../structures/automaton.ts';
 import { JsonError, patternTooLarge } from '../errors.ts';
+import type { Operator } from './query.ts';
 
 const patternBytesMax = 1024;
 const instructionsMax = 10_000;
@@ -9,30 +14,57 @@ const cacheSize = 32;
 /** An escape, a class, a count of repetitions, or any other character. */
 const token = /\\.|\[(?:\\.|[^\\\]])*\]|\{(?:\d+,)?(\d+),?\}|./gs;
 
+/** An instruction of re2js. The bits that its checks have in `arg` are those of Position. */
+interface Instruction {
+  readonly op: number;
+  readonly out: number;
+  readonly arg: number;
+  matchRune(character: number): boolean;
+}
+
+const Code = { alternative: 1, lastAlternative: 2, capture: 3, check: 4, fail: 5, match: 6, nothing: 7, firstRune: 8, lastRune: 11 } as const;
+
 let library: typeof import('re2js') | undefined;
-const cache = new Map<string, RE2JS | null>();
+const cache = new Map<string, Automaton | null>();
 
 /**
- * Compiles a pattern that has one character for each byte, or returns null if it is invalid. In a pattern of RFC 9485, which `isStandard`
- * asks for, a dot matches no carriage return. `onCompile` is told the number of instructions, unless the pattern is a recent one.
+ * Compiles a pattern that has one character for each byte, or returns null if it is invalid. `match` and `search` take a pattern of RFC 9485, in
+ * which a dot matches no carriage return, and `match` has it match all of a text. `onCompile` is told the number of instructions, unless the
+ * pattern is a recent one.
  */
-export function compilePattern(pattern: string, isStandard: boolean, onCompile: (instructions: number) => void): RE2JS | null {
+export function compilePattern(pattern: string, operator: Operator, onCompile: (instructions: number) => void): Automaton | null {
   if (pattern.length > patternBytesMax) throw new JsonError(patternTooLarge);
-  const source = isStandard ? pattern.replaceAll(token, (part) => (part === '.' ? '[^\\n\\r]' : part)) : pattern;
-  let compiled = cache.get(source);
-  if (compiled !== undefined) return compiled;
+  const key = `${operator} ${pattern}`;
+  const known = cache.get(key);
+  if (known !== undefined) return known;
+  const source = operator === '=~' ? pattern : pattern.replaceAll(token, (part) => (part === '.' ? '[^\\n\\r]' : part));
   if (expandedLength(source) > instructionsMax) throw new JsonError(patternTooLarge);
-  compiled = compile(fromUtf8(source));
+  const compiled = compile(fromUtf8(source));
   const instructions = compiled?.programSize() ?? pattern.length;
   if (instructions > instructionsMax) throw new JsonError(patternTooLarge);
+  const automaton = compiled && new Automaton(programOf(compiled, operator === 'match'));
   if (cache.size === cacheSize) cache.clear();
-  cache.set(source, compiled);
+  cache.set(key, automaton);
   onCompile(instructions);
-  return compiled;
+  return automaton;
+}
+
+function programOf(compiled: RE2JS, isWhole: boolean): Program {
+  const { start, inst } = compiled.re2().prog as { readonly start: number; readonly inst: readonly Instruction[] };
+  return {
+    start, isWhole, isUtf8: true, ops: inst.map(opOf), next: inst.map(({ out }) => out),
+    other: inst.map(({ op, arg }) => (op === Code.capture || op === Code.nothing ? 0 : arg)), accepts: (i, character) => inst[i]!.matchRune(character),
+  };
+}
+
+function opOf({ op }: Instruction): number {
+  if (op === Code.alternative || op === Code.lastAlternative) return Op.fork;
+  if (op === Code.capture || op === Code.check || op === Code.nothing) return Op.check;
+  return op >= Code.firstRune && op <= Code.lastRune ? Op.consume : op === Code.match ? Op.match : Op.fail;
 }
 
 /** Decodes a text that has one character for each byte of its UTF-8. */
-export function fromUtf8(text: string): string {
+function fromUtf8(text: string): string {
   return /[\x80-\xff]/.test(text) ? Buffer.from(text, 'latin1').toString() : text;
 }
 

@@ -2,6 +2,7 @@
  * Finds the values that a path selects. Paths can ask for work that grows much faster than their document, as `$..*..*..*` does, so a
  * search counts its steps and ends with an error at a limit.
  */
+import type { Budget } from '../../../structures/automaton.ts';
 import { JsonType } from '../document/text.ts';
 import type { Ref, Values } from '../document/values.ts';
 import { JsonError, pathTooCostly } from '../errors.ts';
@@ -11,12 +12,17 @@ import type { Path, Query, Segment, Selector } from './query.ts';
 
 type Slice = Extract<Selector, { kind: 'slice' }>;
 
+/** A step of a search takes as long as so many of a regular expression. */
+const budgetStepsPerStep = 8;
+
 export class Search {
   readonly matches = new Matches();
   readonly values: Values;
   /** Whether the rules of RFC 9535 count where Redis has others. */
   isStandard = false;
+  /** The steps that this path has left, and those that all paths of the command and their regular expressions have. */
   stepsLeft = 0;
+  budget: Budget = { stepsLeft: 0 };
   readonly #filter: Filter;
 
   constructor(values: Values) {
@@ -47,7 +53,8 @@ export class Search {
 
   spend(steps: number): void {
     this.stepsLeft -= steps;
-    if (this.stepsLeft < 0) throw new JsonError(pathTooCostly);
+    this.budget.stepsLeft -= steps * budgetStepsPerStep;
+    if (this.stepsLeft < 0 || this.budget.stepsLeft < 0) throw new JsonError(pathTooCostly);
   }
 
   /** Applies the segments from `at` on to the value of a place. */

@@ -1,5 +1,6 @@
 /** Finds the terms that the words and patterns of a query stand for in one shard. */
 import { isUtf8 } from 'node:buffer';
+import { Glob } from '../../../structures/glob.ts';
 import type { Query, Statistics, TermMatch } from '../query-tree.ts';
 import type { Field, IndexDefinition } from '../schema.ts';
 import { SearchError } from '../search-error.ts';
@@ -10,6 +11,7 @@ import type { Steps } from './steps.ts';
 import { tagGroup, textGroup } from './terms.ts';
 
 const termsPerStep = 16;
+const [star, backslash] = [0x2a, 0x5c];
 
 export function* surveyIndex(index: ShardIndex, query: Query): Steps<Statistics> {
   const terms: Statistics['terms'][number][] = [];
@@ -74,8 +76,7 @@ function testOf(match: TermMatch): { readonly prefix: string; readonly matches: 
     return { prefix: '', matches: (term) => isWithin(wanted, charactersOf(term), match.distance) };
   }
   if (match.how === 'wildcard') {
-    const pattern = charactersOf(text);
-    return { prefix: /^[^*?\\]*/.exec(text)![0], matches: (term) => fits(pattern, charactersOf(term)) };
+    return { prefix: /^[^*?\\]*/.exec(text)![0], matches: wildcardTest(charactersOf(text)) };
   }
   if (match.how === 'prefix') return { prefix: text, matches: (term) => term.startsWith(text) };
   return { prefix: '', matches: match.how === 'suffix' ? (term) => term.endsWith(text) : (term) => term.includes(text) };
@@ -97,16 +98,26 @@ function isWithin(a: ArrayLike<string>, b: ArrayLike<string>, edits: number, fro
   return edits > 0 && (isWithin(a, b, edits - 1, i + 1, j + 1) || isWithin(a, b, edits - 1, i + 1, j) || isWithin(a, b, edits - 1, i, j + 1));
 }
 
-/** Only the last star ever has to take one character more, so the time is at most the product of the lengths. */
-function fits(pattern: ArrayLike<string>, text: ArrayLike<string>): boolean {
-  let [at, star, starredFrom] = [0, -1, 0];
-  for (let i = 0; i < text.length;) {
-    const isEscaped = pattern[at] === '\\' && at + 1 < pattern.length;
-    if (pattern[at] === '*') [star, starredFrom] = [++at, i];
-    else if (pattern[at] === '?' || pattern[isEscaped ? at + 1 : at] === text[i]) [at, i] = [at + (isEscaped ? 2 : 1), i + 1];
-    else if (star < 0) return false;
-    else [at, i] = [star, ++starredFrom];
+/** Makes a glob of a pattern. Each of its characters becomes a byte of its own, in terms too, and all other characters become 0. */
+function wildcardTest(pattern: ArrayLike<string>): (term: string) => boolean {
+  const codes = new Map<string, number>();
+  const bytes: number[] = [];
+  for (let at = 0; at < pattern.length; at++) {
+    if (pattern[at] === '*' || pattern[at] === '?') {
+      bytes.push(pattern[at]!.charCodeAt(0));
+      continue;
+    }
+    const character = pattern[pattern[at] === '\\' && at + 1 < pattern.length ? ++at : at]!;
+    if (!codes.has(character)) codes.set(character, codes.size + 1);
+    bytes.push(backslash, codes.get(character)!);
   }
-  while (pattern[at] === '*') at++;
-  return at === pattern.length;
+  const glob = new Glob().of(Uint8Array.from(bytes));
+  const matchesEmpty = bytes.every((byte) => byte === star);
+  let coded = new Uint8Array(64);
+  return (term) => {
+    const characters = charactersOf(term);
+    if (characters.length > coded.length) coded = new Uint8Array(characters.length);
+    for (let i = 0; i < characters.length; i++) coded[i] = codes.get(characters[i]!) ?? 0;
+    return term === '' ? matchesEmpty : glob.matches(coded, 0, characters.length);
+  };
 }
