@@ -44,13 +44,13 @@ class Rig {
 
   /** Calls `between` after each step until the answer comes. */
   ask(question: object, between: (step: number) => void = () => undefined): Answer {
-    let answer: Answer | undefined;
-    this.scheduler.ask({ id: 1, search: 1, timeoutMs: Infinity, ...question }, (given) => { answer = given as Answer; });
-    for (let step = 0; answer === undefined; step++) {
+    const answers: Answer[] = [];
+    this.scheduler.ask({ id: 1, search: 1, timeoutMs: Infinity, ...question }, (given) => answers.push(given as Answer));
+    for (let step = 0; answers.length === 0; step++) {
       this.scheduler.step();
       between(step);
     }
-    return answer;
+    return answers[0]!;
   }
 
   search(request: SearchRequest, between?: (step: number) => void, statistics?: Statistics): { total: number; hits: Hit[] } {
