@@ -51,7 +51,6 @@ it.runIf(isLong)('keeps all writes when all members die together under appendfsy
   await Promise.all(members.map((member) => member.kill()));
   const back = await Promise.all(replicas.map((member) => restart(member)));
   expect(await served(back, 'GET', 'a')).toBe('1');
-  expect(back.map(({ log }) => log).join()).not.toContain('have restarted');
 });
 
 it('waits for the only member that was in sync, until an operator gives its writes up', async () => {

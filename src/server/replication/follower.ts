@@ -233,6 +233,7 @@ export class Follower {
     const answer = sync === undefined ? '+OK' : await ask(connection, 'REPLCONF', ...sync.introduction);
     // Any other server at this address would replace the data here with its own.
     if (answer !== '+OK') throw new Error(`it is not the elected primary (${answer.slice(1)})`);
+    await sync?.takeLineage(await ask(connection, 'REPLCONF', 'sync-lineage', '?'));
   }
 
   async #findLoss(connection: PrimaryConnection): Promise<void> {
@@ -291,12 +292,13 @@ export class Follower {
     const path = resolve(host.config.values.dir, `temp-${process.pid}.replication.rdb`);
     this.#change('sync');
     try {
+      await sync?.beforeFullSync();
       const arrival = new Arrival();
       const whole = this.#receive(connection, path, arrival);
       // Whoever awaits `whole` gets its failure, which may be some time after it has failed.
       whole.catch(() => undefined);
       const placeAtEnd = await takeOver(host, { path, arrival, whole, expectGoingOn: () => this.#expectGoingOn(connection) }, () => {
-        sync?.copy.renew();
+        sync?.loseCopy();
         history.isExact = false;
         feed.end();
       });
@@ -304,7 +306,7 @@ export class Follower {
       const offset = Number(placeAtEnd?.['repl-offset'] ?? next.offset);
       await host.persistence.rebase();
       history.replace(next.id, offset, db);
-      sync?.copy.keep();
+      sync?.takeCopy();
       this.#synced = new SyncedOffset(host.pool.effectLogs);
       feed.begin();
       host.logger.notice('MASTER <-> REPLICA sync: Finished with success');
@@ -441,6 +443,7 @@ export class Follower {
 
   #acknowledge(connection: PrimaryConnection, offset = this.#parts.history.offset): void {
     this.#acknowledgedOffset = offset;
+    this.#parts.sync?.reach.advance();
     const { isLogging } = this.#parts.host.persistence;
     connection.send('REPLCONF', 'ACK', String(offset), ...(isLogging ? ['FACK', String(this.#synced.at(offset))] : []));
   }
