@@ -9,6 +9,7 @@
  *   line 0          [0] the lock   float64 [1] the last place taken
  *   line 1 + d      door d, float64: [0] and [1] its horizons
  *   2 lines a shard [0] tail   [16] head   float64 [9] the place of the part that it took last
+ *                   float64 [10] the place and int32 [22] the number of the run that it executes next, while others need to know (shard/wait-order.ts)
  *   then the entries of each queue, one byte each
  */
 import { OrderedFloats } from './memory-order.ts';
@@ -27,6 +28,8 @@ const lineWords = 16;
 const lockWord = 0;
 const lastPlace = 1;
 const headWord = lineWords;
+const nextPlaceWord = headWord + 4;
+const nextRunWord = headWord + 6;
 
 export class Sequence {
   readonly #i32: Int32Array;
@@ -35,6 +38,7 @@ export class Sequence {
   readonly #horizons: readonly OrderedFloats[];
   /** The last place taken, for those who do not hold the lock. */
   readonly #lastPlace: OrderedFloats;
+  readonly #nextPlaces: OrderedFloats;
   readonly #entries: Uint8Array;
   readonly #doorCount: number = 0;
   readonly #queueLength: number = 0;
@@ -51,6 +55,7 @@ export class Sequence {
     this.#horizons = Object.values(Horizon).map((horizon) => new OrderedFloats(buffer, byteOffset + lineWords * 4 + horizon * 8, doorCount, lineWords * 4));
     this.#lastPlace = new OrderedFloats(buffer, byteOffset + lastPlace * 8);
     this.#doorCount = doorCount;
+    this.#nextPlaces = new OrderedFloats(buffer, byteOffset + (this.#lineOf(0) + nextPlaceWord) * 4, shardCount, 2 * lineWords * 4);
     this.#queueLength = queueLength(doorCount);
     this.#entries = new Uint8Array(buffer, byteOffset + bytes, shardCount * this.#queueLength);
   }
@@ -139,6 +144,29 @@ export class Sequence {
   /** Returns the place of what a shard does between two parts, such as to expire keys. */
   placeBetween(shard: number): number {
     return this.#f64[(this.#lineOf(shard) + headWord) / 2 + 1]! + 0.5;
+  }
+
+  setNext(shard: number, place: number, run: number): void {
+    Atomics.store(this.#i32, this.#lineOf(shard) + nextRunWord, run);
+    this.#nextPlaces.set(shard, place);
+  }
+
+  /** Returns a place before which another shard has executed all that is queued. */
+  nextPlace(shard: number): number {
+    const place = this.#nextPlaces.get(shard);
+    return this.first(shard) < 0 ? Infinity : place;
+  }
+
+  /** Returns the number of that shard's next run. It may be of a later part by now. */
+  nextRun(shard: number): number {
+    return Atomics.load(this.#i32, this.#lineOf(shard) + nextRunWord);
+  }
+
+  /** Returns once every batch that has a part in some queue has all its parts in theirs. */
+  awaitQueued(): void {
+    if (this.#isKept) return;
+    lock(this.#i32, lockWord);
+    unlock(this.#i32, lockWord);
   }
 
   #lineOf(shard: number): number {

@@ -6,7 +6,9 @@
  *
  *   one line of int32 words a shard:
  *     [0] Lock   [1] 1 while the worker wants it   [2] the worker's signal   [3] 1 while the worker sleeps
- *     [4] long commands that are not done   [5] those of them that write   float64 [3] since when the worker executes its part, or 0
+ *     [4] long commands that are not done   [5] those of them that write
+ *   then a line with the number of shards that are parked
+ *   then a line a shard, which all doors read in each turn: float64 [0] since when its worker executes a part, or 0
  *
  * Sleep is announced before the last look at the work, and work is published before the look at the announcement. So no wake-up is lost, and
  * a thread that is awake is never notified.
@@ -15,25 +17,30 @@
 const Lock = {
   free: 0,
   held: 1,
-  /** All shards of a joint batch have come to it, and this shard's worker is to execute it. */
+  /** All shards of a joint batch have come to it, and this shard's worker is to execute it. Or the worker is to go on after `parked`. */
   handedOver: 2,
+  /** The worker has the lock, and sleeps until other shards have got further. */
+  parked: 3,
 } as const;
 
 const lineWords = 16;
 const Word = { lock: 0, wanted: 1, signal: 2, sleeping: 3, long: 4, longWrites: 5 } as const;
-const busySince = 3;
 
 export class ShardLocks {
   readonly #i32: Int32Array;
-  readonly #f64: Float64Array;
+  readonly #busySince: Float64Array;
+  readonly #shardCount: number = 0;
+  readonly #parkedWord: number = 0;
 
   static byteLength(shardCount: number): number {
-    return shardCount * lineWords * 4;
+    return (2 * shardCount + 1) * lineWords * 4;
   }
 
   constructor(buffer: SharedArrayBuffer, byteOffset: number, shardCount: number) {
-    this.#i32 = new Int32Array(buffer, byteOffset, shardCount * lineWords);
-    this.#f64 = new Float64Array(buffer, byteOffset, (shardCount * lineWords) / 2);
+    this.#i32 = new Int32Array(buffer, byteOffset, (shardCount + 1) * lineWords);
+    this.#busySince = new Float64Array(buffer, byteOffset + this.#i32.byteLength, (shardCount * lineWords) / 2);
+    this.#shardCount = shardCount;
+    this.#parkedWord = shardCount * lineWords;
   }
 
   // Any thread.
@@ -64,6 +71,18 @@ export class ShardLocks {
     this.wake(coordinator);
   }
 
+  /** Has the workers of all parked shards look again whether they may go on. */
+  resumeParked(): void {
+    if (Atomics.load(this.#i32, this.#parkedWord) > 0) for (let shard = 0; shard < this.#shardCount; shard++) this.resume(shard);
+  }
+
+  resume(shard: number): void {
+    const lock = shard * lineWords + Word.lock;
+    if (Atomics.load(this.#i32, lock) !== Lock.parked || Atomics.compareExchange(this.#i32, lock, Lock.parked, Lock.handedOver) !== Lock.parked) return;
+    Atomics.sub(this.#i32, this.#parkedWord, 1);
+    this.wake(shard);
+  }
+
   wake(shard: number): void {
     const line = shard * lineWords;
     if (Atomics.load(this.#i32, line + Word.sleeping) === 0) return;
@@ -73,13 +92,13 @@ export class ShardLocks {
 
   /** Returns the time at which the worker has begun the part that it executes; 0 if there is none. */
   busySinceMs(shard: number): number {
-    return this.#f64[(shard * lineWords) / 2 + busySince]!;
+    return this.#busySince[(shard * lineWords) / 2]!;
   }
 
   // The holder of the lock.
 
   setBusySince(shard: number, ms: number): void {
-    this.#f64[(shard * lineWords) / 2 + busySince] = ms;
+    this.#busySince[(shard * lineWords) / 2] = ms;
   }
 
   /** Returns the number of long commands that the worker has put off, or of those among them that write. */
@@ -99,6 +118,12 @@ export class ShardLocks {
     if (!this.#change(shard, Lock.handedOver)) return false;
     Atomics.store(this.#i32, shard * lineWords + Word.wanted, 0);
     return true;
+  }
+
+  /** Keeps the lock until somebody calls `resume`. The worker has to look once more at what it waits for. */
+  park(shard: number): void {
+    Atomics.add(this.#i32, this.#parkedWord, 1);
+    Atomics.store(this.#i32, shard * lineWords + Word.lock, Lock.parked);
   }
 
   /** Takes the lock. If it is held, the worker is woken once it is free or handed over. */

@@ -6,6 +6,7 @@
  *
  *   root word 8   the table: as many chains of lines by key, then as many of waits by client     9   how many waits
  *             10  chains of a kind     11  first and 12  last line of the queue     13  lines, and 14  those with `anyChange`
+ *             17  waits of clients that also wait in other shards
  *   line          LineWord, then the key
  *   wait          WaitWord, then a pair of byte offset and length for each argument, then their bytes
  */
@@ -20,6 +21,7 @@ const firstReadyWord = 11;
 const lastReadyWord = 12;
 const linesWord = 13;
 const anyChangeLinesWord = 14;
+const spanningWord = 17;
 const leastChains = 16;
 
 const LineWord = {
@@ -34,9 +36,14 @@ const LineWord = {
   /** The next line of the queue, or `queueEnd`; 0 for a line that is not in the queue. */
   nextReady: 6,
   keyBytes: 7,
-  key: 8,
+  /** Tells which of two lines in the queues of different shards has become ready first. */
+  readyNumber: 8,
+  key: 9,
 } as const;
 const queueEnd = -1;
+
+/** The number of lines that this thread has put into queues. */
+let readyCount = 0;
 
 export const WaitWord = {
   line: 0,
@@ -61,7 +68,11 @@ export const WaitWord = {
   /** The command's row in the table, and its number of arguments. */
   id: 12,
   argc: 13,
-  args: 14,
+  /** The place of the key among those that the command waits for. */
+  rank: 14,
+  /** 1 if some of those are in other shards. */
+  spans: 15,
+  args: 16,
 } as const;
 
 /** A wait to be added. */
@@ -73,6 +84,8 @@ export interface NewWait {
   readonly type: number;
   readonly target: number;
   readonly anyChange: boolean;
+  readonly rank: number;
+  readonly spans: boolean;
   readonly id: number;
   /** The command's arguments, by their places among those of `from`, or as bytes. */
   readonly words: readonly (number | Uint8Array)[];
@@ -107,6 +120,11 @@ export class Waits {
     return this.#arena.i32[this.#arena.rootIndex + anyChangeLinesWord]!;
   }
 
+  /** The number of waits whose clients also wait in other shards. Any thread may ask. */
+  get spanningCount(): number {
+    return this.#arena.i32[this.#arena.rootIndex + spanningWord]!;
+  }
+
   /** Whether a line is in the queue. */
   get hasReady(): boolean {
     return this.#arena.i32[this.#arena.rootIndex + firstReadyWord]! !== 0;
@@ -128,6 +146,7 @@ export class Waits {
     this.#append(line, added);
     this.#linkToClient(added);
     this.#arena.i32[this.#arena.rootIndex + countWord]! += 1;
+    this.#arena.i32[this.#arena.rootIndex + spanningWord]! += Number(wait.spans);
   }
 
   /** Returns the line of a key, or 0. */
@@ -148,9 +167,25 @@ export class Waits {
     const { i32, rootIndex } = this.#arena;
     if (i32[line * 2 + LineWord.nextReady] !== 0) return;
     i32[line * 2 + LineWord.nextReady] = queueEnd;
+    i32[line * 2 + LineWord.readyNumber] = readyCount = (readyCount + 1) | 0;
     const last = i32[rootIndex + lastReadyWord]!;
     i32[last === 0 ? rootIndex + firstReadyWord : last * 2 + LineWord.nextReady] = line;
     i32[rootIndex + lastReadyWord] = line;
+  }
+
+  /** Whether the first line of the queue has become ready before that of another shard. Neither queue is empty. */
+  isReadyBefore(other: Waits): boolean {
+    return ((this.#firstReadyNumber() - other.#firstReadyNumber()) | 0) < 0;
+  }
+
+  #firstReadyNumber(): number {
+    const { i32, rootIndex } = this.#arena;
+    return i32[i32[rootIndex + firstReadyWord]! * 2 + LineWord.readyNumber]!;
+  }
+
+  /** Returns the waits of a client whose lines are in the queue. */
+  readyWaitsOf(client: number): number[] {
+    return this.hasReady ? this.#waitsOf(client).filter((wait) => this.#arena.i32[this.word(wait, WaitWord.line) * 2 + LineWord.nextReady] !== 0) : [];
   }
 
   markAllReady(): void {
@@ -245,6 +280,7 @@ export class Waits {
     let from = this.#chainOfClient(i32[at + WaitWord.client]!);
     while (i32[from] !== wait) from = i32[from]! * 2 + WaitWord.nextOfClient;
     i32[from] = i32[at + WaitWord.nextOfClient]!;
+    i32[rootIndex + spanningWord]! -= i32[at + WaitWord.spans]!;
     this.#arena.free(wait, Purpose.index);
     i32[rootIndex + countWord]! -= 1;
     if (this.first(line) === 0) this.markReady(line);
@@ -264,7 +300,7 @@ export class Waits {
     return line;
   }
 
-  #write(wait: number, { client, claim, run, context, type, target, anyChange, id, words, from }: NewWait): void {
+  #write(wait: number, { client, claim, run, context, type, target, anyChange, rank, spans, id, words, from }: NewWait): void {
     const { i32, u8 } = this.#arena;
     const at = wait * 2;
     i32[at + WaitWord.client] = client;
@@ -275,6 +311,8 @@ export class Waits {
     i32[at + WaitWord.target] = target;
     i32[at + WaitWord.anyChange] = anyChange ? 1 : 0;
     i32[at + WaitWord.called] = 0;
+    i32[at + WaitWord.rank] = rank;
+    i32[at + WaitWord.spans] = spans ? 1 : 0;
     i32[at + WaitWord.id] = id;
     i32[at + WaitWord.argc] = words.length;
     let offset = (at + WaitWord.args + words.length * 2) * 4;

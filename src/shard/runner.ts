@@ -5,6 +5,8 @@
  *   2. A door does so only if the part is known to be short. Anything else it leaves to the shard's worker.
  *   3. A shard that comes to a joint batch stays locked. Whoever brings the last shard there has all the locks. A door executes the batch if it
  *      is short, and the worker of one of its shards if nothing in it is slow. Else the worker of its coordinator does.
+ *   4. What may serve a client that waits in several shards comes after all earlier work of those shards (wait-order.ts). Until then the
+ *      worker keeps the locks, and is parked.
  *
  * All queues have the batches in one order, so the oldest batch never waits for a lock that a later one holds.
  */
@@ -51,19 +53,23 @@ export class Runner {
   }
 
   /**
-   * Takes a shard for its worker, and executes its queue up to the next joint batch. Returns false if the worker has to wait for the lock. Else
-   * it holds the lock until it calls `release`.
+   * Takes a shard for its worker, and executes its queue up to the next joint batch. Returns false if the worker has to wait for the lock, or is
+   * parked. Else it holds the lock until it calls `release`.
    */
   acquire(index: number): boolean {
     const shard = this.#shardAt(index);
-    if (this.#locks.takeHandedOver(index)) {
+    if (!this.#locks.takeHandedOver(index)) {
+      if (!this.#locks.tryLockOwn(index)) return false;
+    } else if (shard.isMidway) {
+      shard.resume();
+    } else {
       shard.queue.peek();
+      if (!this.#isTurnOfJoint(shard)) return this.#park(shard);
       this.#executeJoint(shard, index);
       this.#passOnAll();
-    } else if (!this.#locks.tryLockOwn(index)) {
-      return false;
     }
-    for (let left = partsMax; left > 0 && this.#isNextAlone(shard); left--) shard.executeFirst();
+    for (let left = partsMax; left > 0 && !shard.isMidway && this.#isNextAlone(shard); left--) shard.executeFirst();
+    if (shard.isMidway) return this.#park(shard);
     shard.takeOver();
     return true;
   }
@@ -84,7 +90,7 @@ export class Runner {
     const shard = this.#shardAt(index);
     const { queue } = shard;
     while (!locks.isWanted(index)) {
-      if (!queue.peek()) {
+      if (!shard.peek()) {
         locks.unlock(index);
         // Whoever has added a part meanwhile may have found the shard locked.
         if (queue.isEmpty || !locks.tryLock(index)) return;
@@ -92,7 +98,7 @@ export class Runner {
         break;
       } else if ((queue.first.traits & Trait.joint) !== 0) {
         if (!this.#arrive(shard)) return;
-      } else if (this.#mayExecute(shard)) {
+      } else if (this.#mayExecute(shard) && shard.waitOrder.allowsPart(queue.first)) {
         shard.executeFirst();
       } else {
         break;
@@ -101,8 +107,26 @@ export class Runner {
     locks.leaveToWorker(index);
   }
 
-  #isNextAlone({ queue, index }: Shard): boolean {
-    return queue.peek() && (queue.first.traits & Trait.joint) === 0 && !this.#waitsForLong(index, queue.first);
+  #park(shard: Shard): false {
+    this.#locks.park(shard.index);
+    if (shard.isMidway ? shard.mayResume : this.#isTurnOfJoint(shard)) this.#locks.resume(shard.index);
+    return false;
+  }
+
+  /** Whether the joint batch that is first in the queue of a shard, and whose locks this thread has, need not wait for other shards. */
+  #isTurnOfJoint({ queue: { first }, waitOrder }: Shard): boolean {
+    if (waitOrder.allowsJoint(first)) return true;
+    for (let i = 0; i < first.word(requestWord.shardCount); i++) {
+      const { queue } = this.#shardAt(first.word(requestWord.shards + i));
+      queue.peek();
+      if ((queue.first.traits & Trait.writes) !== 0) return false;
+    }
+    return true;
+  }
+
+  #isNextAlone(shard: Shard): boolean {
+    const { queue, index } = shard;
+    return shard.peek() && (queue.first.traits & Trait.joint) === 0 && !this.#waitsForLong(index, queue.first);
   }
 
   #mayExecute(shard: Shard): boolean {
@@ -117,12 +141,13 @@ export class Runner {
   }
 
   /** Brings a shard to the joint batch that is first in its queue. Returns true if the batch has been executed, and the lock is still this thread's. */
-  #arrive({ queue: { first }, index }: Shard): boolean {
+  #arrive(shard: Shard): boolean {
+    const { queue: { first }, index } = shard;
     const coordinator = this.#shardAt(first.word(requestWord.coordinator));
     const count = first.word(requestWord.shardCount);
     const arrivals = first.word(requestWord.coordinatorRecord) + requestWord.arrivals;
     if (Atomics.add(coordinator.queue.lanes[first.door]!.requests.i32, arrivals, 1) + 1 < count) return false;
-    const mayExecute = this.#mayExecuteJoint(first, count);
+    const mayExecute = this.#mayExecuteJoint(first, count) && this.#isTurnOfJoint(shard);
     if (mayExecute) this.#executeJoint(coordinator, index);
     else this.#locks.handOver(coordinator.index);
     return mayExecute;

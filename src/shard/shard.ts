@@ -31,6 +31,7 @@ import { RunLoop } from './run-loop.ts';
 import type { ShardParts } from './shard-parts.ts';
 import { Part, ShardQueue } from './shard-queue.ts';
 import { scriptsOf } from './shard-scripts.ts';
+import { WaitOrder } from './wait-order.ts';
 import { Waiters } from './waiters.ts';
 import { WriteRefusal } from './write-refusal.ts';
 
@@ -38,6 +39,9 @@ export class Shard {
   readonly index: number = 0;
   readonly call: Call;
   readonly queue: ShardQueue;
+  readonly waitOrder: WaitOrder;
+  /** Whether the worker has stopped between two runs of the first part. */
+  isMidway = false;
   /** Absent where all values stay in memory. */
   readonly cold: ColdKeys | undefined;
 
@@ -72,6 +76,7 @@ export class Shard {
     this.#separateEffects = new SeparateEffects(parts.effectWriters);
     this.#savedPosition = effects.position;
     this.queue = new ShardQueue(index, control, lanes);
+    this.waitOrder = new WaitOrder(parts);
     const stream = new ReplyStream({ lanes, control, effects, mayAbandon: () => (flagsOf[call.id]! & CommandFlag.readonly) !== 0, onFull: parts.onFullReplies });
     const reply = new ReplyWriter(stream);
     const call = new Call({ reply, keyspaces, own: index, stats: parts.stats, control, random: parts.random, flagsOf, news }, effects);
@@ -136,10 +141,18 @@ export class Shard {
 
   // Parts.
 
-  /** Executes the first part of the queue, which `peek` has found and which belongs to no joint batch. */
+  /** Looks at the first part of the queue, as `queue.peek` does, and tells shards that wait for this one how far it has got. */
+  peek(): boolean {
+    const { queue, waitOrder } = this;
+    const hasPart = queue.peek();
+    if (hasPart && waitOrder.isNeeded) waitOrder.noteNext(queue.first, queue.first.firstRun);
+    this.#parts.control.locks.resumeParked();
+    return hasPart;
+  }
+
+  /** Executes the first part of the queue, which `peek` has found and which belongs to no joint batch. A worker may stop midway. */
   executeFirst(): void {
     const { queue } = this;
-    const loop = this.#loop;
     const part = queue.first;
     queue.take();
     if ((part.traits & Trait.long) !== 0) {
@@ -148,12 +161,37 @@ export class Shard {
     }
     if ((part.traits & Trait.order) !== 0) this.#executeOrder();
     this.begin(part);
+    return this.#executeRuns();
+  }
+
+  /** Whether a worker that has stopped midway may go on. */
+  get mayResume(): boolean {
+    return this.waitOrder.allowsRun(this.#part, this.#loop.run);
+  }
+
+  resume(): void {
+    this.#accounting.startOver();
+    this.#loop.forgetContext();
+    this.#executeRuns();
+  }
+
+  #executeRuns(): void {
+    const { waitOrder } = this;
+    const loop = this.#loop;
+    const part = this.#part;
+    const isOrdered = waitOrder.isNeeded;
     while (loop.runsLeft > 0) {
+      // A door has made sure that the whole part may be executed.
+      this.isMidway = isOrdered && this.#parts.worker !== undefined && !this.mayResume;
+      if (this.isMidway) return loop.endStretch();
       loop.executeRun();
       this.#endRun();
+      if (!isOrdered || loop.runsLeft === 0 || (part.traits & Trait.crossed) === 0) continue;
+      waitOrder.noteNext(part, loop.run);
+      this.#parts.control.locks.resumeParked();
     }
     this.end();
-    return queue.pop();
+    return this.queue.pop();
   }
 
   /** Begins a part. `before` is the shard on which this thread has just worked for the same batch. */
@@ -163,7 +201,7 @@ export class Shard {
     this.takeOver();
     if (before === undefined) this.#accounting.startOver();
     else this.#accounting.continueFrom(before.#accounting);
-    control.locks.setBusySince(this.index, this.#accounting.nowMs);
+    this.#setBusySince(this.#accounting.nowMs);
     if ((part.traits & Trait.marked) !== 0 && this.#effects.enabled) {
       empty(this.#markedShards);
       for (let i = 0; i < part.word(requestWord.shardCount); i++) this.#markedShards.push(part.word(requestWord.shards + i));
@@ -214,7 +252,7 @@ export class Shard {
     const hasMarked = stream?.mark(part.place, 0) === true || ((part.traits & Trait.joint) !== 0 && stream?.isOpen === true);
     if (hasMarked && (part.traits & Trait.crossed) === 0) control.wakeDoor();
     stats.f64[Counter.batches]! += 1;
-    control.locks.setBusySince(this.index, 0);
+    this.#setBusySince(0);
     this.#stream.end(this.call.reply, this.#news.length > 0 || this.#waiters.hasMessages ? this.#tellOthers : undefined);
     // Only the shard's own worker frees what is unlinked, and it may be asleep.
     if (this.#keyspace.unlinked.hasAny && (part.traits & Trait.joint) !== 0) control.wakeShard(this.index);
@@ -262,6 +300,11 @@ export class Shard {
     this.#tellOthers();
   }
 
+  /** What doors execute is short, so the time stays in all their caches until a worker has a part. */
+  #setBusySince(ms: number): void {
+    if (this.#parts.worker !== undefined) this.#parts.control.locks.setBusySince(this.index, ms);
+  }
+
   #executeOrder(): void {
     this.takeOver();
     this.#parts.worker!.executeOrder();
@@ -276,7 +319,7 @@ export class Shard {
     loop.executeRun();
     loop.endStretch();
     if (this.#long.isPutOff) {
-      this.#parts.control.locks.setBusySince(this.index, 0);
+      this.#setBusySince(0);
       this.publishEffects();
       return false;
     }

@@ -4,9 +4,9 @@
  * its shard (keyspace/waits.ts). The command of the first client that the key can serve is executed here, as if it came now, and
  * its answer is kept until the part in hand has been answered.
  *
- * A client is served once, though it may wait for keys of several shards: whoever serves it has to claim it first. One whose
- * command also writes to a key of a shard that is not held, or to keys that are locked, is left to the door, which sends for
- * both shards; until then nobody behind it is served.
+ * A client is served once, though it may wait for keys of several shards: whoever serves it has to claim it first, and
+ * wait-order.ts lets the earliest write do so. One whose command also writes to a key of a shard that is not held, or to keys
+ * that are locked, is left to the door, which sends for both shards; until then nobody behind it is served.
  */
 import type { Clock } from '../base/clock.ts';
 import { empty } from '../base/empty.ts';
@@ -15,7 +15,7 @@ import { claimOf, type Control, Setting } from '../channel/control.ts';
 import { contextDb, contextFlags, contextResp, ReplyKind, RequestFlag } from '../channel/records.ts';
 import type { Call } from '../commands/call/call.ts';
 import type { KeyWait, KeyWaits } from '../commands/call/key-waits.ts';
-import { typeOfKey } from '../keyspace/entry.ts';
+import { typeOfKey, ValueType } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { WaitWord, type Waits } from '../keyspace/waits.ts';
 import { latin1 } from '../protocol/ascii.ts';
@@ -39,6 +39,12 @@ const State = {
   /** The client waits, or goes on waiting. */
   waits: 5,
 } as const;
+
+/** A wait whose key is ready. */
+interface Ready {
+  readonly keyspace: Keyspace;
+  readonly wait: number;
+}
 
 const noType = -1;
 const keptBytes = 64 * 1024;
@@ -144,7 +150,8 @@ export class Waiters implements KeyWaits {
   #standInLine(waits: readonly KeyWait[]): void {
     const call = this.#call;
     const seen = waits.length === 1 ? undefined : new Set<string>();
-    for (const { key, type, words, target, wantsAnyChange = false } of waits) {
+    const spans = waits.some(({ key }) => call.keyspaceOf(key) !== call.keyspaceOf(waits[0]!.key));
+    for (const [rank, { key, type, words, target, wantsAnyChange = false }] of waits.entries()) {
       if (seen !== undefined) {
         const name = latin1(call.bytes, call.offset(key), call.length(key));
         if (seen.has(name)) continue;
@@ -153,7 +160,7 @@ export class Waiters implements KeyWaits {
       const keyspace = call.keyspaceOf(key);
       keyspace.waits.add(call.db, keyspace.hashOf(call.bytes, call.offset(key), call.length(key)), key, {
         client: call.connection, claim: this.#claim, run: this.#run, context: this.#context, type, anyChange: wantsAnyChange,
-        target: target === undefined ? -1 : call.slotOf(target), id: call.id, words, from: call,
+        target: target === undefined ? -1 : call.slotOf(target), rank, spans, id: call.id, words, from: call,
       });
     }
   }
@@ -161,19 +168,19 @@ export class Waiters implements KeyWaits {
   #serveLine(keyspace: Keyspace, line: number): void {
     const { waits } = keyspace;
     if (waits.first(line) === 0) return waits.close(line);
-    const slot = keySlot(keyspace.arena.u8, waits.keyOffset(line), waits.keyBytes(line));
     for (let wait = waits.first(line), next = 0; wait !== 0; wait = next) {
       next = waits.word(wait, WaitWord.next);
       if (this.#isOver(waits, wait)) {
         waits.remove(wait);
         continue;
       }
-      const type = typeWaitedFor(keyspace, line, slot);
+      const type = typeWaitedFor(keyspace, line);
       if (type === noType && !waits.wantsAnyChange(line)) return;
-      if (type !== waits.word(wait, WaitWord.type) && waits.word(wait, WaitWord.anyChange) === 0) continue;
+      if (!accepts(waits, wait, type)) continue;
       if (!this.#isHeld(waits.word(wait, WaitWord.target))) return this.#callDoor(waits, wait);
-      if (!this.#isServed(keyspace, wait, slot)) continue;
       const client = waits.word(wait, WaitWord.client);
+      this.#load(this.#readyWaitsLike({ keyspace, wait }));
+      if (!this.#isServed(waits, wait)) continue;
       for (const held of this.#call.heldKeyspaces()) held.waits.release(client);
     }
   }
@@ -196,15 +203,41 @@ export class Waiters implements KeyWaits {
     });
   }
 
-  /** Executes the client's command about a key of `slot`; false if it goes on waiting. */
-  #isServed({ waits, arena }: Keyspace, wait: number, slot: number): boolean {
-    const call = this.#call;
+  /** Returns a wait and the others of its command whose keys have become ready with it, as in a transaction, in the order of the arguments. */
+  #readyWaitsLike(first: Ready): Ready[] {
+    const [client, claim] = [WaitWord.client, WaitWord.claim].map((word) => first.keyspace.waits.word(first.wait, word));
+    const all = [first];
+    for (const keyspace of this.#call.heldKeyspaces()) {
+      const { waits } = keyspace;
+      for (const wait of waits.readyWaitsOf(client!)) {
+        const isOther = (keyspace !== first.keyspace || wait !== first.wait) && waits.word(wait, WaitWord.claim) === claim;
+        if (isOther && accepts(waits, wait, typeWaitedFor(keyspace, waits.word(wait, WaitWord.line)))) all.push({ keyspace, wait });
+      }
+    }
+    return all.toSorted((one, other) => one.keyspace.waits.word(one.wait, WaitWord.rank) - other.keyspace.waits.word(other.wait, WaitWord.rank));
+  }
+
+  /** Makes the request the command about the first of these keys, or about all if they are streams. */
+  #load(all: readonly Ready[]): void {
+    const { keyspace, keyspace: { waits, arena }, wait } = all[0]!;
     const request = this.#request;
     request.id = waits.word(wait, WaitWord.id);
     request.argc = waits.word(wait, WaitWord.argc);
-    request.slot = slot;
+    request.slot = slotOf(keyspace, waits.word(wait, WaitWord.line));
     request.args = arena.i32.subarray(wait * 2 + WaitWord.args);
     request.bytes = arena.u8;
+    if (all.length === 1 || waits.word(wait, WaitWord.type) !== ValueType.stream) return;
+    // A command about one stream ends with its key and an id.
+    const keyAt = request.argc - 2;
+    const options = Array.from({ length: keyAt }, (_, i) => argumentOf(all[0]!, i));
+    const { argc, args, bytes } = Request.of(request.id, [...options, ...all.map((each) => argumentOf(each, keyAt)), ...all.map((each) => argumentOf(each, keyAt + 1))]);
+    Object.assign(request, { argc, args, bytes });
+  }
+
+  /** Executes the request for the client of a wait; false if it goes on waiting. */
+  #isServed(waits: Waits, wait: number): boolean {
+    const call = this.#call;
+    const request = this.#request;
     const context = waits.word(wait, WaitWord.context);
     const { db, connection, noTouch } = call;
     call.db = contextDb(context);
@@ -255,11 +288,26 @@ export class Waiters implements KeyWaits {
 }
 
 function findReady(keyspaces: readonly Keyspace[]): Keyspace | undefined {
-  return keyspaces.find(({ waits }) => waits.hasReady);
+  let first: Keyspace | undefined;
+  for (const keyspace of keyspaces) if (keyspace.waits.hasReady && (first === undefined || keyspace.waits.isReadyBefore(first.waits))) first = keyspace;
+  return first;
 }
 
-function typeWaitedFor(keyspace: Keyspace, line: number, slot: number): number {
+function accepts(waits: Waits, wait: number, type: number): boolean {
+  return type === waits.word(wait, WaitWord.type) || waits.word(wait, WaitWord.anyChange) === 1;
+}
+
+function argumentOf({ keyspace: { waits, arena }, wait }: Ready, i: number): Uint8Array {
+  const offset = waits.word(wait, WaitWord.args + i * 2);
+  return arena.u8.subarray(offset, offset + waits.word(wait, WaitWord.args + i * 2 + 1));
+}
+
+function slotOf({ waits, arena }: Keyspace, line: number): number {
+  return keySlot(arena.u8, waits.keyOffset(line), waits.keyBytes(line));
+}
+
+function typeWaitedFor(keyspace: Keyspace, line: number): number {
   const { waits, arena } = keyspace;
-  const entry = keyspace.find(waits.databaseOf(line), slot, arena.u8, waits.keyOffset(line), waits.keyBytes(line));
+  const entry = keyspace.find(waits.databaseOf(line), slotOf(keyspace, line), arena.u8, waits.keyOffset(line), waits.keyBytes(line));
   return entry === 0 ? noType : typeOfKey(arena, entry);
 }

@@ -48,6 +48,35 @@ test('CLIENT UNBLOCK ends the waiting of a client as if its time were over, or w
   expect(await main.call('LRANGE', 'a', 0, -1)).toEqual(['2']);
 });
 
+// Of three shards, these keys are in the third and in the second.
+const [urgent, ordinary] = ['urgent', 'jobs'];
+
+test.each([
+  ['BLPOP', (keys: Word[]) => ['BLPOP', ...keys, 0], (key: string) => ['RPUSH', key, 1]],
+  ['BLMPOP', (keys: Word[]) => ['BLMPOP', 0, 2, ...keys, 'LEFT'], (key: string) => ['RPUSH', key, 1]],
+  ['BZPOPMIN', (keys: Word[]) => ['BZPOPMIN', ...keys, 0], (key: string) => ['ZADD', key, 1, 1]],
+  ['XREAD', (keys: Word[]) => ['XREAD', 'BLOCK', 0, 'STREAMS', ...keys, 0, 0], (key: string) => ['XADD', key, '*', 'n', 1]],
+])('%s over several shards is served by the first write of a pipeline', async (_, waitFor, writeTo) => {
+  const [main, worker] = crowd.clients as [RespClient, RespClient];
+  for (const [first, second] of [[urgent, ordinary], [ordinary, urgent]] as const) {
+    await main.call('DEL', first, second);
+    await haveWait(worker, ...waitFor([urgent, ordinary]));
+    await main.pipeline([writeTo(first), writeTo(second)]);
+    expect([await read(worker)].flat(2)[0]).toBe(first);
+  }
+});
+
+// Redis does so since 7.2.
+test.skipIf(subjectIsRedis())('a command whose keys a transaction has all made ready is executed as if it came then', async () => {
+  const [main, worker] = crowd.clients as [RespClient, RespClient];
+  await haveWait(worker, 'BLPOP', urgent, ordinary, 0);
+  await main.pipeline([['MULTI'], ['RPUSH', ordinary, 1], ['RPUSH', urgent, 2], ['EXEC'], ['DEL', ordinary]]);
+  expect(await read(worker)).toEqual([urgent, '2']);
+  await haveWait(worker, 'XREAD', 'BLOCK', 0, 'STREAMS', urgent, ordinary, '$', '$');
+  await main.pipeline([['MULTI'], ['XADD', ordinary, 1, 'n', 1], ['XADD', urgent, 2, 'n', 2], ['EXEC']]);
+  expect(await read(worker)).toEqual([[urgent, [['2-0', ['n', '2']]]], [ordinary, [['1-0', ['n', '1']]]]]);
+});
+
 test('CLIENT UNBLOCK ends the waiting for replicas, too', async () => {
   const [main, worker] = crowd.clients as [RespClient, RespClient];
   const id = await worker.call('CLIENT', 'ID') as number;

@@ -19,7 +19,7 @@ class Bench {
     // The key is the only argument that is taken from where it lies.
     const from = { bytes: Buffer.from(`>${key}`), offset: () => 1, length: () => key.length };
     this.waits.add(db, hashOf(key), 7, {
-      client, claim, run: client * 10, context: 5, type: 1, target: -1, anyChange, id: 3, words: words.map((word) => (word === key ? 7 : Buffer.from(word))), from,
+      client, claim, run: client * 10, context: 5, type: 1, target: -1, anyChange, rank: 0, spans: false, id: 3, words: words.map((word) => (word === key ? 7 : Buffer.from(word))), from,
     });
   }
 

@@ -63,7 +63,7 @@ export class Operations {
     ];
     const pops: Form[] = [{ commands: [['BLPOP', list, '0']], pops: true }, { commands: [['BLPOP', list, otherList, '0']], pops: true }];
     const kind = this.#random.below(10);
-    const forms = kind < 2 && mayBlock ? pops : kind < 7 ? common : rare;
+    const forms = kind < 3 && mayBlock ? pops : kind < 7 ? common : rare;
     return this.#add(client, forms[this.#random.below(forms.length)]!);
   }
 

@@ -134,7 +134,7 @@ export class Schedule {
     const interrupt = (): void => {
       if (this.#running.length > 0 && this.#random.below(12) === 0) for (let steps = 1 + this.#random.below(4); steps > 0; steps--) this.step();
     };
-    for (const name of ['tryLock', 'unlock', 'leaveToWorker', 'handOver', 'setBusySince'] as const) before(control.locks, name, interrupt);
+    for (const name of ['tryLock', 'unlock', 'leaveToWorker', 'handOver', 'setBusySince', 'park', 'resumeParked'] as const) before(control.locks, name, interrupt);
     for (const name of ['begin', 'pop', 'setHorizon'] as const) {
       // Nobody can take a place while a door has the sequence's lock.
       before(control.sequence, name, () => { if (!isLocked) interrupt(); });

@@ -69,7 +69,7 @@ class Play {
     while (this.operations.all.length < operationCount) {
       const client = random.below(clientCount);
       if (this.#clients[client]!.open.length < 4) this.#send(Array.from({ length: 1 + random.below(2) * random.below(5) }, () => this.operations.next(client, client > 0)));
-      else if (random.below(8) === 0) this.#send([this.operations.push(0, this.#lists[random.below(2)]!)]);
+      else if (random.below(8) === 0) this.#send(this.#lists.map(() => this.operations.push(0, this.#lists[random.below(2)]!)));
       if (random.below(3) === 0) for (let steps = random.below(12); steps > 0; steps--) this.schedule.step();
     }
     for (let rounds = 0; rounds < 20; rounds++) {
@@ -116,6 +116,21 @@ class Play {
   }
 }
 
+/** Returns the pops that have taken from their second list while the first had an element, by the order of `changes`. */
+function popsOutOfTurn(operations: readonly Operation[], changes: readonly Change[]): string[] {
+  const lists = new Map(changes.map(({ key }): [string, string[]] => [key, []]));
+  return changes.flatMap(({ key, name, isPop }) => {
+    if (!isPop) {
+      lists.get(key)!.push(name!);
+      return [];
+    }
+    const element = lists.get(key)!.shift();
+    const pop = operations.find(({ pops, values }) => pops && values[0] === key && values[1] === element)!;
+    const first = pop.commands[0]![1]!;
+    return first !== key && (lists.get(first)?.length ?? 0) > 0 ? [pop.name] : [];
+  });
+}
+
 test.each(Array.from({ length: scheduleCount }, (_, i) => firstSeed + i))('all observers see a serial order, with seed %i', async (seed) => {
   const play = new Play(seed);
   const { schedule, messages, operations: { all } } = play;
@@ -134,6 +149,7 @@ test.each(Array.from({ length: scheduleCount }, (_, i) => firstSeed + i))('all o
   // A command over several shards is in the logs of all of them.
   const logs = schedule.files.map((file, shard) => changesIn(file).filter(({ key }) => play.shardOf(key) === shard));
   expect([stream.length, messages.length, logs.flat().length]).toEqual([changeCount, play.hasSubscribers ? changeCount : 0, play.isLogged ? changeCount : 0]);
+  expect(popsOutOfTurn(all, stream)).toEqual([]);
   for (const [observer, changes] of Object.entries({ stream, messages })) {
     const history = new History(all, stream).observe(changes, observer);
     for (const [shard, log] of logs.entries()) history.observe(log, `log ${shard}`);

@@ -1,0 +1,99 @@
+/**
+ * Has a client that waits for keys of several shards served by the write that comes first in the sequence. Shards do not wait for each other
+ * otherwise, so a later write might get there first. Therefore a shard in which such a client waits executes what may serve anybody only when
+ * all other shards of that kind have executed what comes earlier. Until then it is parked (runner.ts). The earliest write waits for no other,
+ * so there is no deadlock.
+ */
+import type { Control } from '../channel/control.ts';
+import { commandArgc, commandId, contextDb, contextFlags, firstCommandOf, RequestFlag, requestWord, runWord, Trait } from '../channel/records.ts';
+import { CommandFlag } from '../commands/table/command.ts';
+import { flagsOf, singleKeyOf } from '../commands/table/table.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
+import type { ShardParts } from './shard-parts.ts';
+import type { Part } from './shard-queue.ts';
+
+/** Stands for all runs of a part. */
+const wholePart = -1;
+
+export class WaitOrder {
+  readonly #shard: number = 0;
+  readonly #control: Control;
+  readonly #keyspaces: readonly Keyspace[];
+
+  constructor({ index, control, keyspaces }: ShardParts) {
+    this.#shard = index;
+    this.#control = control;
+    this.#keyspaces = keyspaces;
+  }
+
+  /** Whether a client waits here that also waits in another shard. */
+  get isNeeded(): boolean {
+    return this.#keyspaces[this.#shard]!.waits.spanningCount > 0;
+  }
+
+  /** Tells other shards that the run at index `run` of a part comes next here. */
+  noteNext(part: Part, run: number): void {
+    this.#control.sequence.setNext(this.#shard, part.place, part.word(requestWord.runs) === 0 ? 0 : part.i32[run + runWord.number]!);
+  }
+
+  /** Whether the run at index `run` of a part that is not joint may be executed now. */
+  allowsRun(part: Part, run: number): boolean {
+    return !this.#mayServe(part, run) || this.#isFirst(part, run);
+  }
+
+  /** Whether all runs of a part that is not joint may be executed now. */
+  allowsPart(part: Part): boolean {
+    if (!this.isNeeded) return true;
+    for (let runs = part.word(requestWord.runs), run = part.firstRun; runs > 0; runs--, run += part.i32[run + runWord.words]!) {
+      if (this.#mayServe(part, run)) return this.#isFirst(part, wholePart);
+    }
+    return true;
+  }
+
+  /** Whether a joint batch that writes may be executed now. `part` is any of its parts. */
+  allowsJoint(part: Part): boolean {
+    let isNeeded = false;
+    for (let i = 0; i < part.word(requestWord.shardCount); i++) isNeeded ||= this.#keyspaces[part.word(requestWord.shards + i)]!.waits.spanningCount > 0;
+    return !isNeeded || this.#isFirst(part, wholePart);
+  }
+
+  /** Whether a run may write to a key that somebody waits for. To serve one client may make the key of another ready. */
+  #mayServe({ i32, u8, bytesOffset, traits }: Part, run: number): boolean {
+    if ((traits & Trait.writes) === 0) return false;
+    const context = i32[run + runWord.context]!;
+    if ((contextFlags(context) & RequestFlag.big) !== 0) return true;
+    const keyspace = this.#keyspaces[this.#shard]!;
+    keyspace.arena.refresh();
+    for (let left = i32[run + runWord.commands]!, at = firstCommandOf(i32, run); left > 0; left--, at += 2 + commandArgc(i32[at]!) * 2) {
+      const id = commandId(i32[at]!);
+      if ((flagsOf[id]! & CommandFlag.readonly) !== 0) continue;
+      if (singleKeyOf[id] === 0) return true;
+      const offset = bytesOffset + i32[run + runWord.base]! + i32[at + 2 + singleKeyOf[id]! * 2]!;
+      const length = i32[at + 3 + singleKeyOf[id]! * 2]!;
+      if (keyspace.waits.find(contextDb(context), keyspace.hashOf(u8, offset, length), u8, offset, length) !== 0) return true;
+    }
+    return false;
+  }
+
+  /** Whether no other shard in which such clients wait has anything left that comes before a run. */
+  #isFirst(part: Part, run: number): boolean {
+    const { sequence, shardCount } = this.#control;
+    // Only in a crossed batch do the runs of different shards have an order. One thread executes those of a joint one.
+    const isCrossed = (part.traits & (Trait.crossed | Trait.joint)) === Trait.crossed;
+    if (isCrossed) sequence.awaitQueued();
+    for (let shard = 0; shard < shardCount; shard++) {
+      if (shard === this.#shard || this.#keyspaces[shard]!.waits.spanningCount === 0 || isHeldBy(part, shard)) continue;
+      const place = sequence.nextPlace(shard);
+      if (place < part.place) return false;
+      if (place > part.place || !isCrossed) continue;
+      if (run === wholePart || ((sequence.nextRun(shard) - part.i32[run + runWord.number]!) | 0 || shard - this.#shard) < 0) return false;
+    }
+    return true;
+  }
+}
+
+function isHeldBy(part: Part, shard: number): boolean {
+  if ((part.traits & Trait.joint) === 0) return false;
+  for (let i = 0; i < part.word(requestWord.shardCount); i++) if (part.word(requestWord.shards + i) === shard) return true;
+  return false;
+}
