@@ -28,6 +28,7 @@ import { type TakeOverHost, takeOver } from './staged-sync.ts';
 import { StreamRouter } from './stream-router.ts';
 import type { SyncReplica } from './sync-replica.ts';
 import { SyncedOffset } from './synced-offset.ts';
+import { takeWholeSlots } from './whole-slots.ts';
 
 /** What is needed of the node to follow a primary. */
 export interface FollowingHost extends TakeOverHost, Pick<Host, 'clock' | 'cluster' | 'logControl' | 'noteDefect' | 'persistence' | 'stats'> {}
@@ -375,6 +376,7 @@ export class Follower {
   async #take(client: ReplayClient, piece: Piece<Routing>, connection: PrimaryConnection): Promise<void> {
     const { history, feed, sync } = this.#parts;
     if (piece.isQuestion && sync?.takeNote(piece.bytes, history.offset, connection) === true) return;
+    if (piece.isQuestion) await takeWholeSlots(this.#parts.host, piece.bytes);
     if (sync !== undefined) sync.executedOffset = history.offset + piece.bytes.length;
     if (piece.isQuestion) this.#acknowledge(connection);
     this.#isBusy = true;
