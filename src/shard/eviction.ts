@@ -8,6 +8,9 @@
  * another.
  * Nobody waits for long: a command frees for a moment and is executed, and the shard's thread goes on between the batches.
  * Only when nothing is left to free are commands refused that need memory.
+ *
+ * A write does not add up what all shards use, since other cores keep changing that. It reads the sum of their ceilings
+ * (channel/memory-ceilings.ts), so freeing begins up to 8.5 KB a shard below the limit. Commands are refused by the exact sum.
  */
 import type { Clock } from '../base/clock.ts';
 import { canFree, evictionPolicies, type EvictionPolicy } from '../base/eviction-policy.ts';
@@ -72,7 +75,7 @@ export class Eviction {
     if (!this.isNeeded() || this.#keepsKeys()) return true;
     this.#nowMs = this.#clock.now();
     this.#followPolicy();
-    return this.#keyspaces.some((keyspace) => this.#canFree(keyspace));
+    return this.#keyspaces.some((keyspace) => this.#canFree(keyspace)) || this.#usedBytes() <= this.#control.settings[Setting.maxmemory]!;
   }
 
   /** Frees memory for a moment, if more is in use than allowed; false if there was nothing to do. */
@@ -82,13 +85,13 @@ export class Eviction {
     this.#followPolicy();
     this.#nowMs = this.#clock.now();
     const limitBytes = this.#control.settings[Setting.maxmemory]!;
-    const shareBytes = this.#shareOf(limitBytes);
+    const shareBytes = this.#shareOf(limitBytes - (this.#keyspaces.length === 1 ? 0 : this.#control.locks.ceilings.excessBytes(limitBytes)));
     const endMs = this.#nowMs + stepMs(this.#control.settings[Setting.evictionTenacity]!);
     let hasFreed = false;
     const slackBytes = shareBytes * slack;
     while (this.#hasTooMuch(this.#own, shareBytes - slackBytes) && this.#freeSome()) {
       hasFreed = true;
-      if (this.#usedBytes() <= limitBytes) return true;
+      if (!this.#isStillNeeded(limitBytes)) return true;
       if (this.#clock.now() >= endMs) break;
     }
     // While none of them has so much, this shard is above what it goes down to.
@@ -106,10 +109,27 @@ export class Eviction {
     return canFree(this.#policy, keyspace) || (keyspace.cold?.takesMore(this.#nowMs) === true && canFree(anyKey, keyspace));
   }
 
-  /** Whether more memory is in use than allowed. */
+  /** Whether more memory is in use than allowed, or nearly so. */
   isNeeded(): boolean {
     const limitBytes = this.#control.settings[Setting.maxmemory]!;
-    return limitBytes !== 0 && this.#usedBytes() > limitBytes;
+    if (limitBytes === 0) return false;
+    if (this.#keyspaces.length === 1) return this.#own.arena.usedBytes > limitBytes;
+    const { ceilings } = this.#control.locks;
+    this.noteUse();
+    if (ceilings.areWithin(limitBytes)) return false;
+    // The ceiling of another shard may be outdated for a moment, for which no key is to go.
+    return this.#usedBytes() + (ceilings.areKnown ? ceilings.excessBytes(limitBytes) : 0) > limitBytes;
+  }
+
+  /** Tells other shards how much this one uses. It has to be called before anybody learns of a change. Returns whether that is news. */
+  noteUse(): boolean {
+    return this.#control.locks.ceilings.note(this.#own.shard, this.#own.arena.usedBytes, this.#control.settings[Setting.maxmemory]!);
+  }
+
+  /** Answers as `isNeeded` does after this shard has freed something, and adds up only when its ceiling has come down. */
+  #isStillNeeded(limitBytes: number): boolean {
+    const { ceilings } = this.#control.locks;
+    return this.#keyspaces.length === 1 || this.noteUse() || !ceilings.areKnown ? this.isNeeded() : !ceilings.areWithin(limitBytes);
   }
 
   /** Whether no key may go: the node takes in data, or clients are paused, and then the data stands still. */

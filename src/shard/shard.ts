@@ -343,6 +343,7 @@ export class Shard {
   }
 
   #saveEffects(): void {
+    this.#eviction.noteUse();
     const { log, position } = this.#effects;
     if (position !== this.#savedPosition) {
       this.#savedPosition = position;

@@ -95,6 +95,41 @@ describe('eviction', () => {
     expect(rig.evictions[0]!.hasRoom).toBe(true);
   });
 
+  it('keeps the limit, and seldom adds up what the shards use', () => {
+    const [rig, limitBytes, writeCount] = [new EvictionRig('allkeys-lru', 2), 8 << 20, 3000];
+    for (let i = 0; rig.usedBytes < limitBytes - 100_000; i++) rig.bench.run(`SETRANGE old:${i} 1000 x`);
+    rig.limitBytes = limitBytes;
+    const { arena } = rig.bench.keyspaces[1]!;
+    const reads = vi.spyOn(arena, 'usedBytes', 'get');
+    let [mostBytes, foreignReadCount] = [0, 0];
+    for (let i = 0; i < writeCount; i++) {
+      const shard = slotOf(`key:${i}`) % 2;
+      reads.mockClear();
+      rig.evictions[shard]!.free();
+      if (rig.evictions[shard]!.hasRoom && shard === 0 && reads.mock.calls.length > 0) foreignReadCount++;
+      mostBytes = Math.max(mostBytes, rig.usedBytes);
+      rig.bench.run(`SET key:${i} ${'x'.repeat(400)}`);
+      rig.evictions[shard]!.noteUse();
+    }
+    expect(rig.evictedCount).toBeGreaterThan(writeCount / 8);
+    expect(mostBytes).toBeLessThanOrEqual(limitBytes);
+    expect(rig.usedBytes).toBeGreaterThan(limitBytes - 20_000);
+    expect(foreignReadCount).toBeLessThan(writeCount / 30);
+  });
+
+  it('refuses by the exact sum, also after another shard has grown or a limit has been lifted for a while', () => {
+    const rig = openUneven('noeviction');
+    const noteAll = (): void => { for (const eviction of rig.evictions) eviction.noteUse(); };
+    const limitBytes = rig.limitBytes = rig.usedBytes;
+    noteAll();
+    expect(rig.evictions[1]!.hasRoom).toBe(true);
+    rig.limitBytes = 0;
+    for (let i = 0; i < 10; i++) rig.bench.run(`SET more:${i} ${'x'.repeat(5000)}`);
+    noteAll();
+    rig.limitBytes = limitBytes + 40_000;
+    expect(rig.evictions.map(({ hasRoom }) => hasRoom)).toEqual([false, false, false]);
+  });
+
   it('passes over a key that was used after it had been sampled', () => {
     const rig = openWithKeys('allkeys-lru');
     rig.bench.control.settings[Setting.evictionSamples] = 20;
@@ -199,7 +234,8 @@ describe('eviction from several shards', () => {
     expect(rig.evictions[0]!.hasRoom).toBe(true);
     rig.settle();
     expect(rig.evictedCount).toBeGreaterThan(2);
-    expect(rig.evictedCount).toBeLessThan(10);
+    // Eviction goes on until the ceilings are within the limit, a little below it.
+    expect(rig.evictedCount).toBeLessThan(16);
     rig.limitBytes = 1;
     rig.settle();
     expect(rig.evictions.map(({ hasRoom }) => hasRoom)).toEqual([false, false, false]);

@@ -1,0 +1,62 @@
+/**
+ * An upper bound of the memory that all shards use, which takes one read. Each shard publishes a ceiling a little above what it uses, and moves
+ * it only when its use has passed it or has fallen well below it. So the sum of the ceilings is seldom written.
+ *
+ *   int32 [0] the sum   [1] the number of shards that have a ceiling   [16 + s] the ceiling of shard s, or 0 while it has none
+ */
+const sumWord = 0;
+const countWord = 1;
+const firstCeilingWord = 16;
+/** Ceilings count in this unit, so that the sum of the largest arenas fits into a word. */
+const unitBytes = 512;
+/** The most that a new ceiling is above the use. A shard evicts up to twice as much in one go. */
+const marginBytesMax = 4096;
+/** The share of the limit that the margins of all shards take at most. */
+const marginShare = 1 / 1024;
+
+export class MemoryCeilings {
+  readonly #words: Int32Array;
+  readonly #shardCount: number = 0;
+
+  static byteLength(shardCount: number): number {
+    return (firstCeilingWord + ((shardCount + 15) & ~15)) * 4;
+  }
+
+  constructor(buffer: SharedArrayBuffer, byteOffset: number, shardCount: number) {
+    this.#words = new Int32Array(buffer, byteOffset, MemoryCeilings.byteLength(shardCount) / 4);
+    this.#shardCount = shardCount;
+  }
+
+  /** Whether the sum is known to be within the limit. */
+  areWithin(limitBytes: number): boolean {
+    return this.areKnown && (this.#words[sumWord]! >>> 0) * unitBytes <= limitBytes;
+  }
+
+  /** Whether all shards have a ceiling. None has one while there is no limit. */
+  get areKnown(): boolean {
+    return Atomics.load(this.#words, countWord) === this.#shardCount;
+  }
+
+  /** Returns by how much the sum may exceed what is in use. */
+  excessBytes(limitBytes: number): number {
+    return this.#shardCount * (2 * this.#marginBytes(limitBytes) + unitBytes);
+  }
+
+  /** Moves a shard's ceiling if that is due, and returns whether it was. Without a limit it takes the ceiling away. */
+  note(shard: number, usedBytes: number, limitBytes: number): boolean {
+    const ceilingBytes = this.#words[firstCeilingWord + shard]! * unitBytes;
+    const marginBytes = this.#marginBytes(limitBytes);
+    const fits = limitBytes === 0 ? ceilingBytes === 0 : ceilingBytes > usedBytes && ceilingBytes <= usedBytes + 2 * marginBytes + unitBytes;
+    if (fits) return false;
+    const ceiling = limitBytes === 0 ? 0 : Math.floor((usedBytes + marginBytes) / unitBytes) + 1;
+    const former = Atomics.exchange(this.#words, firstCeilingWord + shard, ceiling);
+    if (ceiling === 0 && former !== 0) Atomics.sub(this.#words, countWord, 1);
+    Atomics.add(this.#words, sumWord, ceiling - former);
+    if (ceiling !== 0 && former === 0) Atomics.add(this.#words, countWord, 1);
+    return true;
+  }
+
+  #marginBytes(limitBytes: number): number {
+    return Math.min(marginBytesMax, Math.floor((limitBytes * marginShare) / this.#shardCount));
+  }
+}
