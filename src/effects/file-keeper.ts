@@ -3,11 +3,14 @@
  * wait for another thread. The log thread takes all files over where there is more to do than to write: under `always`,
  * while a log goes on in another file, and while the disk fails. It lends them again once they hold all that is published.
  * All files change hands at once.
+ *
+ * Writers are counted on several cache lines, by the descriptors of their files, so that shards do not write to the same one.
  */
 const keeperWord = 0;
-const writersWord = 1;
-const syncingWord = 2;
-const wordCount = 16;
+const syncingWord = 1;
+const lineWords = 16;
+const counterCount = 32;
+const wordCount = (1 + counterCount) * lineWords;
 
 const logThread = 0;
 const executingThreads = 1;
@@ -37,8 +40,8 @@ export class FileKeeper {
 
   // A thread that executes.
 
-  /** True if the thread may write to the logs it holds, until it calls `leave`. */
-  enter(): boolean {
+  /** True if the thread may write to the logs it holds, until it calls `leave` with the same `file`. */
+  enter(file: number): boolean {
     for (;;) {
       const keeper = Atomics.load(this.#words, keeperWord);
       if (keeper === logThread) return false;
@@ -46,14 +49,14 @@ export class FileKeeper {
         Atomics.wait(this.#words, keeperWord, changing);
         continue;
       }
-      Atomics.add(this.#words, writersWord, 1);
+      Atomics.add(this.#words, writersWord(file), 1);
       if (this.isLent) return true;
-      this.leave();
+      this.leave(file);
     }
   }
 
-  leave(): void {
-    Atomics.sub(this.#words, writersWord, 1);
+  leave(file: number): void {
+    Atomics.sub(this.#words, writersWord(file), 1);
   }
 
   /** Leaves all files to the log thread; called between `enter` and `leave`. */
@@ -85,10 +88,12 @@ export class FileKeeper {
     Atomics.store(this.#words, keeperWord, keeper);
     Atomics.notify(this.#words, keeperWord);
     if (keeper === executingThreads) return;
-    for (let count = this.#writerCount; count > 0; count = this.#writerCount) Atomics.wait(this.#words, writersWord, count, lookAgainMs);
+    for (let word = lineWords; word < wordCount; word += lineWords) {
+      for (let count = Atomics.load(this.#words, word); count > 0; count = Atomics.load(this.#words, word)) Atomics.wait(this.#words, word, count, lookAgainMs);
+    }
   }
+}
 
-  get #writerCount(): number {
-    return Atomics.load(this.#words, writersWord);
-  }
+function writersWord(file: number): number {
+  return (1 + (file & (counterCount - 1))) * lineWords;
 }

@@ -20,10 +20,11 @@ export class FileOutput implements LogReader {
 
   published(log: EffectLog): void {
     const { keeper } = this.#control;
-    if (keeper.enter()) {
+    const { file } = log;
+    if (keeper.enter(file)) {
       const isWritten = log.isSwitched && this.#isWritten(log);
       if (!isWritten) keeper.handBack();
-      keeper.leave();
+      keeper.leave(file);
       if (isWritten) return;
     }
     this.#control.wake();
