@@ -1,5 +1,6 @@
 /** Runs the threads that take in snapshots, and that do the work on files around them. */
 import { setPriority } from 'node:os';
+import { nameThread } from '../src/base/thread-name.ts';
 import { addIncrement, adoptBase, type LogPlace, type NextParts } from '../src/persistence/compaction.ts';
 import { readableError } from '../src/persistence/file-error.ts';
 import { diskFiles } from '../src/persistence/files.ts';
@@ -7,6 +8,8 @@ import { runSnapshotThread, type SnapshotResult, type SnapshotTask } from '../sr
 
 /** The priority that these threads get. They then have a third of the share of processor time of the threads that serve clients. */
 const priority = 5;
+
+nameThread('snapshot');
 
 /** If processors are scarce, clients come first. Only Linux has priorities of single threads. */
 if (process.platform === 'linux') {
