@@ -12,6 +12,7 @@
  */
 import { redisVersion } from '../support/redis-binary.ts';
 import { startSubject } from '../support/start-server.ts';
+import { varyThreads } from '../support/thread-mix.ts';
 import { toolOptions } from '../support/tool-options.ts';
 import { startColdSubject } from './cold-subject.ts';
 import { POLICIES, runCrashes } from './crash-run.ts';
@@ -28,6 +29,7 @@ const { values } = toolOptions(import.meta.filename, {
 const start = values.cold ? startColdSubject : startSubject;
 const seed = Number(values.seed ?? Math.floor(Math.random() * 1e9));
 const onRound = (line: string): void => console.log(line);
+varyThreads(seed);
 if (values.group !== undefined) await failHosts(Number(values.group));
 else if (values.primaries === undefined) await killAlone();
 else await endPrimaries(Number(values.primaries));

@@ -3,6 +3,7 @@
  * others listen, against a server of its own. Exits with 1 if somebody gets no answer, or if a PING took longer than that.
  */
 import { startTessera } from '../support/start-server.ts';
+import { varyThreads } from '../support/thread-mix.ts';
 import { toolOptions } from '../support/tool-options.ts';
 import { soak } from './soak.ts';
 
@@ -15,7 +16,8 @@ const pingMaxMs = Number(values['ping-max-ms'] ?? 1000);
 const roundSeconds = 60;
 console.log(`seed ${seed}, ${seconds} seconds`);
 
-const server = await startTessera({ shards: Number(values.shards ?? 3), config: { appendonly: 'yes' } });
+varyThreads(seed);
+const server = await startTessera({ shards: Number(values.shards ?? 2 + (seed % 3)), config: { appendonly: 'yes' } });
 let slowestMs = 0;
 for (let done = 0, round = 0; done < seconds; done += roundSeconds, round++) {
   const { commandCount, heardCount, slowestPingMs } = await soak(server, { seed: seed + round, seconds: Math.min(roundSeconds, seconds - done) });

@@ -13,6 +13,7 @@ import type { Target } from './resp-client.ts';
 import { Server } from './server.ts';
 import type { ServerAddress } from './server.ts';
 import { makeTempDir } from './temp-dir.ts';
+import { drawThreads } from './thread-mix.ts';
 import { patienceMs } from './until.ts';
 
 export interface StartOptions {
@@ -61,10 +62,10 @@ export async function startProgram(command: string, options: StartOptions = {}):
   return await launch({ program: command, words: [], environment: {} }, prepared, options);
 }
 
-/** Tessera from this source tree, ready. Unless the test says otherwise it has one front door, or TEST_IO_THREADS of them. */
+/** Tessera from this source tree, ready. Unless the test says otherwise, thread-mix.ts decides on its doors and shards. */
 export async function startTessera(options: StartOptions = {}): Promise<Server> {
   const shards = options.shards === undefined ? {} : { shards: String(options.shards) };
-  const prepared = await prepare(options, { save: '', 'enable-debug-command': 'yes', 'io-threads': process.env['TEST_IO_THREADS'] ?? '1', ...shards });
+  const prepared = await prepare(options, { save: '', 'enable-debug-command': 'yes', ...drawThreads(), ...shards });
   return await launch(tesseraCommand(options.asOperatorsDo), prepared, options);
 }
 
