@@ -48,7 +48,7 @@ const mayImport: Record<string, readonly string[]> = {
   cli: ['persistence', 'health', 'config', 'protocol', 'base'],
   testing: ['cli', 'config', 'base'],
   main: ['server', 'cli', 'socket', 'lifecycle', 'persistence', 'memory', 'config', 'base'],
-  workers: ['shard', 'persistence', 'server'],
+  workers: ['shard', 'persistence', 'server', 'base'],
 };
 
 /** The folders of which a folder may import types only, mostly the shape of what calls it. */
