@@ -7,7 +7,7 @@
  */
 import { copyBytes } from '../base/copy-bytes.ts';
 import { noteGarbage } from '../base/large-garbage.ts';
-import { memoryReturn } from '../base/system-memory.ts';
+import { memoryReturn, wantHugePages } from '../base/system-memory.ts';
 import { equalsIgnoreCase, wordBytes } from '../protocol/ascii.ts';
 import type { Request } from '../protocol/request.ts';
 import { ParseStatus, RequestParser } from '../protocol/request-parser.ts';
@@ -80,8 +80,8 @@ export class ReceivedStream<Routing = never> {
 
   push(chunk: Uint8Array): void {
     if (this.#end - this.#start + chunk.length > this.#heldBytesMax) throw new TooLongError('it sends a transaction of more than 2 GiB');
-    const isPastLarge = this.#bytes.length > keptBytesMax && this.#start > keptBytesMax / 2;
-    if (this.#end + chunk.length > this.#bytes.length || isPastLarge) this.#makeRoom(chunk.length);
+    // It is cheapest to begin anew while little has to be moved.
+    if (this.#end + chunk.length > this.#bytes.length || this.#start > (this.#end - this.#start) * 8) this.#makeRoom(chunk.length);
     copyBytes(this.#bytes, this.#end, chunk, 0, chunk.length);
     this.#end += chunk.length;
   }
@@ -170,6 +170,9 @@ export class ReceivedStream<Routing = never> {
 }
 
 function sharedBytes(length: number): Buffer {
-  // Only memory that can grow begins at a page, and so can be given back.
-  return Buffer.from(new SharedArrayBuffer(length, length > keptBytesMax ? { maxByteLength: length } : undefined), 0, length);
+  if (length <= keptBytesMax) return Buffer.from(new SharedArrayBuffer(length));
+  // Only memory that can grow begins at a page, and so takes advice.
+  const memory = new SharedArrayBuffer(length, { maxByteLength: length });
+  wantHugePages(memory, 0);
+  return Buffer.from(memory, 0, length);
 }
