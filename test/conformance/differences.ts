@@ -25,11 +25,6 @@ export const differences: readonly Difference[] = [
     answer: '-ERR Client names cannot contain spaces, newlines or special characters.',
   },
   { script: 'lists', line: /^LSET l -?92233720368547758\d+ x$/, reason: defect, answer: '-ERR index out of range' },
-  {
-    script: 'blocking-lists', line: '!read 1',
-    reason: 'who waits for several keys is served from the one that was written to first, not from the one that was named first',
-    answer: '*2\\r\\n$3\\r\\ntwo\\r\\n$1\\r\\n2',
-  },
   { script: 'debug', line: /^DEBUG DIGEST(-VALUE sorted.*)?$/, reason: digest },
   { script: 'sets', line: 'DUMP one', reason: 'a dumped set has the form that redis-server 7.0 reads' },
   { script: 'stream', line: 'DUMP r', reason: 'a dumped stream has the form that redis-server 7.0 reads' },
