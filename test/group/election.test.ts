@@ -1,5 +1,7 @@
 /** Who leads a group after members have died, and with which data. */
+import { cpSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import type { Status } from '../../src/group/status.ts';
 import { isLong } from '../support/long-run.ts';
 import { ReplyError } from '../support/resp-reply.ts';
 import type { Server } from '../support/server.ts';
@@ -7,6 +9,8 @@ import { connect, startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
 import { ask, claimPorts, nameOf, never, restart, settled, startMember, startMembers, viewOf } from './members.ts';
+
+const evidenceOf = async (member: Server) => (JSON.parse(await ask(member, 'GROUP', 'TELL') as string) as Status).evidence!;
 
 /** Asks until the reply is no error, since a slow machine may cause an election at any time. */
 async function served(servers: readonly Server[], ...words: string[]) {
@@ -51,6 +55,24 @@ it.runIf(isLong)('keeps all writes when all members die together under appendfsy
   await Promise.all(members.map((member) => member.kill()));
   const back = await Promise.all(replicas.map((member) => restart(member)));
   expect(await served(back, 'GET', 'a')).toBe('1');
+});
+
+it.runIf(isLong)('does not elect the only member that was in sync on an older volume, if the witness knows that it had more', async () => {
+  const members = await startMembers({ appendonly: 'yes', 'group-timeout': '3000' }, { witness: 'yes', shards: '1' });
+  const [primary] = members;
+  const { name } = (await viewOf(primary)).members.find(({ role }) => role === 'witness')!;
+  const witness = members.find((member) => nameOf(member) === name)!;
+  await members.find((member) => member !== primary && member !== witness)!.kill();
+  await served([primary], 'SET', 'a', 'older');
+  const volume = makeTempDir();
+  cpSync(primary.dir, volume, { recursive: true });
+  await served([primary], 'SET', 'a', 'newer');
+  const { reach } = await evidenceOf(primary);
+  await until('the witness knows what is synced', async () => ((await evidenceOf(witness)).floor?.offset ?? 0) >= reach!.offset);
+  await primary.kill();
+  const back = await restart(primary, { dir: volume });
+  await until('it says that writes are gone', async () => (await viewOf(back)).trouble.includes(`Only ${nameOf(primary)} had all acknowledged writes`));
+  expect((await viewOf(back)).state).toBe('electing');
 });
 
 it('waits for the only member that was in sync, until an operator gives its writes up', async () => {

@@ -46,6 +46,18 @@ export const brokenRules: Record<string, PastBug> = {
     topology: 'group', faults: ['power loss of all'], needs: ({ directives }) => directives['appendonly'] === 'yes' && directives['appendfsync'] === 'always',
     patches: [['src/persistence/log-file.ts', 'this.#files.sync(this.#file);', '']],
   },
+  'former-primary-wins-with-less': {
+    topology: 'group', faults: ['older files', 'cut files'], needs: ({ directives }) => directives['appendonly'] === 'yes',
+    patches: [['src/replication/survivors.ts', 'return [term, offset,', 'return [']],
+  },
+  'cut-log-claims-all-it-had': {
+    topology: 'sync-cluster', faults: ['cut files'], needs: ({ directives }) => directives['appendonly'] === 'yes',
+    patches: [['src/server/replication/reach-file.ts', 'length <= found.lengths[shard]!', 'true'], ['src/server/replication/reach-file.ts', 'offset + sum(found.lengths) - sum(last.lengths)', 'offset + 1000']],
+  },
+  'group-is-known-by-its-list': {
+    topology: 'group', faults: ['files of another group'],
+    patches: [['src/group/status.ts', 'one.id !== other.id &&', 'false &&']],
+  },
   'cluster-replies-before-replicas-have-the-write': {
     topology: 'sync-cluster', faults: ['partition', 'power loss'],
     patches: [[inSync, 'offset = Math.min(offset, acknowledged);', ';']],

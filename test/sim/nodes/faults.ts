@@ -8,6 +8,7 @@ import type { Node } from './node.ts';
 import { ownerOf, type Pair, slotOf } from './operator.ts';
 import { drawThreads, type Topology } from './plan.ts';
 import type { Task, World } from './world.ts';
+import { cutFiles, useForeignFiles, useOlderFiles } from './wrong-files.ts';
 
 export interface Scene {
   readonly world: World;
@@ -39,6 +40,9 @@ export const faults: readonly Fault[] = [
   { name: 'power loss', weight: 6, play: (scene) => crash(scene, () => scene.node.losePower()) },
   { name: 'power loss of all', weight: 3, topologies: synchronous, play: blackOut },
   { name: 'lost disk', weight: 3, topologies: ['group'], play: loseDisk },
+  { name: 'older files', weight: 3, topologies: synchronous, needsQuiet: true, play: useOlderFiles },
+  { name: 'cut files', weight: 3, topologies: synchronous, needsQuiet: true, play: cutFiles },
+  { name: 'files of another group', weight: 2, topologies: ['group'], needsQuiet: true, play: useForeignFiles },
   { name: 'SIGTERM', weight: 4, play: terminate },
   { name: 'SHUTDOWN FORCE on a full disk', weight: 2, play: forceStop },
   { name: 'start on a full disk', weight: 1, topologies: ['single'], needsQuiet: true, play: startFull },

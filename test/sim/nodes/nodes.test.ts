@@ -24,6 +24,7 @@ test.each([
   ['a cluster moves slots and fails over', ['--topology', 'cluster', '--runs', '1', '--faults', 'slot moved whole,CLUSTER FAILOVER']],
   ['a group loses nothing when its primary is cut off', ['--topology', 'group', '--runs', '1', '--faults', 'stalled and cut off,kill -9']],
   ['subscribers, caching clients and a monitor are served through several doors', ['--topology', 'single', '--runs', '1', '--with', 'doors,subscribers,caches,monitors']],
+  ['no copy with wrong files wins', ['--topology', 'group', '--runs', '1', '--faults', 'older files,cut files']],
   ['seeds draw their own nodes and faults', ['--seed', '2', '--runs', '4']],
 ])('%s', patience, async (_, words) => {
   const { hasFailed, output } = await simulate(...words);
