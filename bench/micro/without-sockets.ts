@@ -45,5 +45,7 @@ export function services(rules: readonly string[]): DoorServices {
     noteArrival: () => performance.timeOrigin + performance.now(),
     beforeTurn: () => undefined,
     afterReplies: () => undefined,
+    onSlots: () => undefined,
+    showAtOnce: () => undefined,
   };
 }

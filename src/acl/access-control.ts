@@ -33,6 +33,16 @@ export interface AccessParts {
   readonly shared: { write(lines: readonly string[]): void };
 }
 
+/** The users that are new or changed, each with its number and its line, and the names of those that are gone. */
+export interface UserChanges {
+  readonly changed: readonly (readonly [number: number, line: string])[];
+  readonly gone: readonly string[];
+}
+
+export function userChanges(changed: Iterable<User>, gone: Iterable<User> = []): UserChanges {
+  return { changed: Array.from(changed, ({ number, lineWithoutRoles }) => [number, lineWithoutRoles]), gone: Array.from(gone, ({ name }) => name) };
+}
+
 const defaultName = 'default';
 /** Holds 1 for each command that runs a script or function. */
 const isScript = Uint8Array.from(rows, (row) => (row.acl.includes('scripting') ? 1 : 0));
@@ -87,7 +97,17 @@ export class AccessControl implements Access {
     changed.become(this.defaultUser);
     changed.apply(password === '' ? 'nopass' : 'resetpass', true);
     if (password !== '') changed.apply(`>${password}`, true);
-    this.defaultUser.become(changed);
+    this.#exchange([changed], []);
+  }
+
+  /** Takes over the changes of the main thread's users, in another door. */
+  follow({ changed, gone }: UserChanges): void {
+    const users = changed.map(([number, line]) => {
+      const user = readUser(line.split(' ').slice(1), false);
+      Object.assign(this.#users.get(user.name) ?? user, { number });
+      return user;
+    });
+    this.#exchange(users, gone.map((name) => this.#users.get(name)!));
   }
 
   setUser(name: string, words: readonly string[], by?: Client): string | undefined {
@@ -195,7 +215,7 @@ export class AccessControl implements Access {
     }
   }
 
-  /** Brings the rules in shared memory up to date, by which scripts and other front doors judge. */
+  /** Brings the rules in shared memory up to date, by which scripts judge. */
   shareRules(): void {
     if (!this.#areRulesNew) return;
     this.#areRulesNew = false;

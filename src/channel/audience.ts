@@ -1,39 +1,60 @@
 /**
- * Tells shards how many clients are subscribed to what: a script or a transaction that publishes is told at once how many get
- * the message, which the door hands on later. The door writes, any thread reads.
+ * Tells every thread who listens to what, and in which doors. So a shard answers PUBLISH at once, and sends a push message only to the doors
+ * that have a client for it. Each door writes its own entries, under a sequence lock.
  *
- *   int32 words: [0] and [1] a sequence lock   [2] channels   [3] bytes of patterns
- *   then the table, three words a place: subscribers (0: empty), and 64 bits of the channel's hash
- *   then patterns: subscribers (0: none any more), length, and the text, up to a multiple of four bytes
+ *   head    int32 words: the lock, sizes, the number of names of each topic, the doors of each interest; then a byte for each interest and door
+ *   table   four words an entry: a value, an owner (0: empty), and 64 bits of the name's hash with its topic. It doubles as it fills. A name has an entry for
+ *           each door, whose value is the number of its clients, and a name in the list has one more, whose value is its place there
+ *   list    patterns and prefixes: topic (0: unused), length, hash, and the text, up to a multiple of four bytes
+ *
+ * A set of doors is a word with the bit `1 << door`. With more than 32 doors several share a bit, and get messages that they have no use for.
  */
 import { MurmurHash64A } from '../base/murmur-hash64a.ts';
 import { SequenceLock } from './sequence-lock.ts';
 
-const channelsWord = 2;
-const patternBytesWord = 3;
-const firstPlaceWord = 4;
-const placeWords = 3;
-const places = 1 << 22;
-const patternsAt = (firstPlaceWord + places * placeWords) * 4;
-const patternBytesMax = 16 * 1024 * 1024;
-/** The most channels in the table. With more of them a search would take long. */
-const channelsMax = (places / 4) * 3;
+/** The kinds of names. The first three are those of subscriptions, and prefixes are those of keys that caching clients are told of. */
+export const Topic = { channel: 0, pattern: 1, shardChannel: 2, prefix: 3 } as const;
+export type Topic = (typeof Topic)[keyof typeof Topic];
+
+/** What a door may want without naming it. */
+export const Interest = {
+  keyEvents: 0,
+  /** The lines of MONITOR. */
+  commands: 1,
+  /** It has caching clients. */
+  changes: 2,
+  /** All that is published, for replicas or the cluster bus. */
+  messages: 3,
+} as const;
+export type Interest = (typeof Interest)[keyof typeof Interest];
 
 /** Whether a pattern matches a channel. */
 export type Matches = (pattern: Uint8Array, offset: number, length: number, channel: Uint8Array) => boolean;
 
+const [entriesWord, growthWord, listBytesWord, unusedBytesWord, namesWord, interestsWord] = [2, 3, 4, 5, 8, 16];
+const doorsMax = 256;
+const interestsAt = 128;
+const tableWord = (interestsAt + 4 * doorsMax) / 4;
+const entryWords = 4;
+const placesMin = 1 << 6;
+const placesMax = 1 << 22;
+/** The owner of the entry that has a name's place in the list. That of a door's entry is its number and 1. */
+const listOwner = doorsMax + 1;
+const listAt = (tableWord + placesMax * entryWords) * 4;
+const listHeadBytes = 16;
+const listBytesMax = 16 * 1024 * 1024;
+
 export class Audience {
-  /** The address space that is reserved. Memory is taken as channels come. */
-  static readonly byteLength: number = patternsAt + patternBytesMax;
+  /** The address space that is reserved. Memory is taken as names come. */
+  static readonly byteLength: number = listAt + listBytesMax;
+
+  /** The doors of the clients that were counted last. */
+  doors = 0;
 
   readonly #lock: SequenceLock;
   readonly #words: Int32Array;
   readonly #bytes: Buffer;
-  /** The place of each pattern that has subscribers, and how many bytes those take that have none any more. */
-  readonly #patterns = new Map<string, number>();
-  #unusedBytes = 0;
-  /** The hashes of channels and of sharded channels, which are others even if they have the same name. */
-  readonly #hashes = [new MurmurHash64A(0), new MurmurHash64A(1)] as const;
+  readonly #hash = new MurmurHash64A(0);
 
   constructor(buffer: SharedArrayBuffer, byteOffset: number) {
     this.#lock = new SequenceLock(buffer, byteOffset);
@@ -41,128 +62,213 @@ export class Audience {
     this.#bytes = Buffer.from(buffer, byteOffset, Audience.byteLength);
   }
 
-  /** Returns how many clients get a message now. */
-  count(channel: Uint8Array, isSharded: boolean, matches: Matches): number {
+  /**
+   * Returns how many clients have named a channel, or a prefix of a key, and sets `doors`. With `matches` those count too whose patterns
+   * match the channel.
+   */
+  count(topic: Topic, bytes: Uint8Array, offset: number, length: number, matches?: Matches): number {
     const version = this.#lock.beginRead();
-    const count = this.#count(channel, isSharded, matches);
+    const count = this.#count(topic, bytes, offset, length, matches);
     if (this.#lock.isValid(version)) return count;
     this.#lock.lock();
     try {
-      return this.#count(channel, isSharded, matches);
+      return this.#count(topic, bytes, offset, length, matches);
     } finally {
       this.#lock.unlock();
     }
   }
 
-  // The door.
-
-  /** Whether there is room for channels of a new name. */
-  get hasRoom(): boolean {
-    return this.#words[channelsWord]! < channelsMax;
+  /** Returns the number of different names that have clients. */
+  nameCount(topic: Topic): number {
+    return this.#words[namesWord + topic]!;
   }
 
-  /** Sets how many subscribers a channel has now. */
-  setChannel(channel: Uint8Array, isSharded: boolean, subscriberCount: number): void {
+  doorsWith(interest: Interest): number {
+    return this.#words[interestsWord + interest]!;
+  }
+
+  setInterest(interest: Interest, door: number, isWanted: boolean): void {
+    const first = interestsAt + interest * doorsMax;
+    if (this.#bytes[first + door] === Number(isWanted)) return;
+    this.#write(() => {
+      this.#bytes[first + door] = Number(isWanted);
+      this.#words[interestsWord + interest] = this.#bytes.subarray(first, first + doorsMax).reduce((doors, wants, each) => doors | (wants << each), 0);
+    });
+  }
+
+  /** Whether there is room for these names, which are Latin-1 texts. */
+  hasRoom(topic: Topic, names: readonly string[]): boolean {
     const words = this.#words;
+    const bytes = isListed(topic) ? names.reduce((sum, name) => sum + sizeOf(name.length), 0) : 0;
+    return words[entriesWord]! + names.length * 2 <= placesMax * 0.75 && words[listBytesWord]! - words[unusedBytesWord]! + bytes <= listBytesMax;
+  }
+
+  /** Sets how many clients of a door have a name. Throws if another door has taken the last room since `hasRoom`. */
+  set(topic: Topic, name: string, door: number, clientCount: number): void {
+    const text = Buffer.from(name, 'latin1');
+    this.#hash.hash(text, 0, text.length);
+    const [hi, lo] = [this.#hash.hi ^ topic, this.#hash.lo];
+    this.#write(() => {
+      const wasKnown = this.#sum(hi, lo) > 0;
+      if (!wasKnown && clientCount > 0 && isListed(topic)) this.#list(topic, text, hi, lo);
+      if (clientCount > 0) this.#put(hi, lo, door + 1, clientCount);
+      else this.#remove(this.#find(hi, lo, door + 1));
+      const isKnown = this.#sum(hi, lo) > 0;
+      if (wasKnown && !isKnown && isListed(topic)) this.#unlist(hi, lo);
+      this.#words[namesWord + topic]! += Number(isKnown) - Number(wasKnown);
+    });
+  }
+
+  #write(change: () => void): void {
     this.#lock.beginWrite();
-    const at = this.#placeOf(channel, isSharded);
-    if (subscriberCount === 0) this.#remove(at);
-    else {
-      if (words[at] === 0) words[channelsWord]! += 1;
-      const { hi, lo } = this.#hashes[isSharded ? 1 : 0];
-      words[at] = subscriberCount;
-      words[at + 1] = hi;
-      words[at + 2] = lo;
+    try {
+      change();
+    } finally {
+      this.#lock.endWrite();
     }
-    this.#lock.endWrite();
   }
 
-  /** Sets how many subscribers a pattern, a Latin-1 text, has now. Returns false if there is no room for it. */
-  setPattern(pattern: string, subscriberCount: number): boolean {
-    const words = this.#words;
-    if (!this.#patterns.has(pattern) && !this.#hasPatternRoom(pattern)) return false;
-    this.#lock.beginWrite();
-    const at = this.#patterns.get(pattern) ?? this.#addPattern(pattern);
-    words[at / 4] = subscriberCount;
-    if (subscriberCount === 0) {
-      this.#patterns.delete(pattern);
-      this.#unusedBytes += sizeOf(pattern.length);
-    }
-    this.#lock.endWrite();
-    return true;
-  }
-
-  /** Whether there is room for a pattern. Patterns are moved together if that helps. */
-  #hasPatternRoom(pattern: string): boolean {
-    const words = this.#words;
-    const bytes = sizeOf(pattern.length);
-    if (words[patternBytesWord]! + bytes <= patternBytesMax && this.#unusedBytes <= Math.max(words[patternBytesWord]! / 2, 4096)) return true;
-    this.#lock.beginWrite();
-    const counts = [...this.#patterns].map(([text, at]) => [text, words[at / 4]!] as const);
-    words[patternBytesWord] = this.#unusedBytes = 0;
-    for (const [text, count] of counts) words[this.#addPattern(text) / 4] = count;
-    this.#lock.endWrite();
-    return words[patternBytesWord]! + bytes <= patternBytesMax;
-  }
-
-  #addPattern(pattern: string): number {
-    const at = patternsAt + this.#words[patternBytesWord]!;
-    this.#words[at / 4 + 1] = pattern.length;
-    this.#bytes.write(pattern, at + 8, 'latin1');
-    this.#words[patternBytesWord]! += sizeOf(pattern.length);
-    this.#patterns.set(pattern, at);
-    return at;
-  }
-
-  #count(channel: Uint8Array, isSharded: boolean, matches: Matches): number {
-    return this.#countChannel(channel, isSharded) + (isSharded ? 0 : this.#countPatterns(channel, matches));
-  }
-
-  #countChannel(channel: Uint8Array, isSharded: boolean): number {
-    return this.#words[channelsWord] === 0 ? 0 : this.#words[this.#placeOf(channel, isSharded)]!;
-  }
-
-  #countPatterns(channel: Uint8Array, matches: Matches): number {
-    const words = this.#words;
+  #count(topic: Topic, bytes: Uint8Array, offset: number, length: number, matches: Matches | undefined): number {
+    this.doors = 0;
     let count = 0;
-    for (let at = patternsAt, end = patternsAt + Math.min(words[patternBytesWord]!, patternBytesMax); at < end;) {
-      const length = words[at / 4 + 1]! & (patternBytesMax - 1);
-      if (words[at / 4] !== 0 && matches(this.#bytes, at + 8, length, channel)) count += words[at / 4]!;
-      at += sizeOf(length);
+    if (topic !== Topic.prefix && this.nameCount(topic) > 0) {
+      this.#hash.hash(bytes, offset, length);
+      count = this.#sum(this.#hash.hi ^ topic, this.#hash.lo);
+    }
+    const listed = topic === Topic.prefix ? Topic.prefix : Topic.pattern;
+    if (this.nameCount(listed) === 0 || (listed === Topic.pattern && matches === undefined)) return count;
+    const words = this.#words;
+    const channel = matches === undefined ? bytes : bytes.subarray(offset, offset + length);
+    for (let at = listAt, end = listAt + Math.min(words[listBytesWord]!, listBytesMax); at < end;) {
+      const textLength = words[at / 4 + 1]! & (listBytesMax - 1);
+      const text = at + listHeadBytes;
+      const fits = words[at / 4] === listed &&
+        (matches?.(this.#bytes, text, textLength, channel) ?? (textLength <= length && this.#isAt(text, bytes, offset, textLength)));
+      if (fits) count += this.#sum(words[at / 4 + 2]!, words[at / 4 + 3]!);
+      at += sizeOf(textLength);
     }
     return count;
   }
 
-  /** Returns the word of the channel's place, or of the empty one where it would be. Its hash stays in `#hashes`. */
-  #placeOf(channel: Uint8Array, isSharded: boolean): number {
+  #isAt(at: number, bytes: Uint8Array, offset: number, length: number): boolean {
+    for (let i = 0; i < length; i++) if (this.#bytes[at + i] !== bytes[offset + i]) return false;
+    return true;
+  }
+
+  // The table.
+
+  #mask(): number {
+    return (placesMin << this.#words[growthWord]!) - 1;
+  }
+
+  /** Returns the number of a name's clients in all doors, and adds those to `doors`. */
+  #sum(hi: number, lo: number): number {
     const words = this.#words;
-    const hash = this.#hashes[isSharded ? 1 : 0];
-    hash.hash(channel, 0, channel.length);
-    for (let place = hash.lo & (places - 1); ; place = (place + 1) & (places - 1)) {
-      const at = firstPlaceWord + place * placeWords;
-      if (words[at] === 0 || (words[at + 1] === hash.hi && words[at + 2] === hash.lo)) return at;
+    const mask = this.#mask();
+    let sum = 0;
+    for (let i = 0; i <= mask; i++) {
+      const at = tableWord + ((lo + i) & mask) * entryWords;
+      const owner = words[at + 1]!;
+      if (owner === 0) break;
+      if (owner === listOwner || words[at + 2] !== hi || words[at + 3] !== lo) continue;
+      sum += words[at]!;
+      this.doors |= 1 << (owner - 1);
+    }
+    return sum;
+  }
+
+  /** Returns the word of an entry, or of the empty place where it would be. */
+  #find(hi: number, lo: number, owner: number): number {
+    const words = this.#words;
+    const mask = this.#mask();
+    for (let place = lo & mask; ; place = (place + 1) & mask) {
+      const at = tableWord + place * entryWords;
+      if (words[at + 1] === 0 || (words[at + 1] === owner && words[at + 2] === hi && words[at + 3] === lo)) return at;
+    }
+  }
+
+  #put(hi: number, lo: number, owner: number, value: number): void {
+    const words = this.#words;
+    if (words[entriesWord]! > this.#mask() / 2 && this.#mask() < placesMax - 1) this.#grow();
+    const at = this.#find(hi, lo, owner);
+    if (words[at + 1] === 0) {
+      if (words[entriesWord] === this.#mask()) throw new Error('there is no room for another channel');
+      words[entriesWord]! += 1;
+    }
+    words.set([value, owner, hi, lo], at);
+  }
+
+  #grow(): void {
+    const words = this.#words;
+    const entries = words.slice(tableWord, tableWord + (this.#mask() + 1) * entryWords);
+    words.fill(0, tableWord, tableWord + entries.length);
+    words[growthWord]! += 1;
+    for (let at = 0; at < entries.length; at += entryWords) {
+      if (entries[at + 1] !== 0) words.set(entries.subarray(at, at + entryWords), this.#find(entries[at + 2]!, entries[at + 3]!, entries[at + 1]!));
     }
   }
 
   /** Empties a place, and moves up those behind it that would not be found any more. */
   #remove(from: number): void {
     const words = this.#words;
-    if (words[from] === 0) return;
-    words[channelsWord]! -= 1;
-    let gap = (from - firstPlaceWord) / placeWords;
-    for (let place = (gap + 1) & (places - 1); ; place = (place + 1) & (places - 1)) {
-      const at = firstPlaceWord + place * placeWords;
-      if (words[at] === 0) break;
-      const home = words[at + 2]! & (places - 1);
-      if (((place - home) & (places - 1)) < ((place - gap) & (places - 1))) continue;
-      words.copyWithin(firstPlaceWord + gap * placeWords, at, at + placeWords);
+    const mask = this.#mask();
+    if (words[from + 1] === 0) return;
+    words[entriesWord]! -= 1;
+    let gap = (from - tableWord) / entryWords;
+    for (let place = (gap + 1) & mask; ; place = (place + 1) & mask) {
+      const at = tableWord + place * entryWords;
+      if (words[at + 1] === 0) break;
+      if (((place - words[at + 3]!) & mask) < ((place - gap) & mask)) continue;
+      words.copyWithin(tableWord + gap * entryWords, at, at + entryWords);
       gap = place;
     }
-    words.fill(0, firstPlaceWord + gap * placeWords, firstPlaceWord + (gap + 1) * placeWords);
+    words.fill(0, tableWord + gap * entryWords, tableWord + (gap + 1) * entryWords);
+  }
+
+  // The list.
+
+  #list(topic: Topic, text: Uint8Array, hi: number, lo: number): void {
+    const words = this.#words;
+    const bytes = sizeOf(text.length);
+    if (words[listBytesWord]! + bytes > listBytesMax) this.#compact();
+    if (words[listBytesWord]! + bytes > listBytesMax) throw new Error('there is no room for another pattern');
+    const at = listAt + words[listBytesWord]!;
+    this.#put(hi, lo, listOwner, at);
+    words.set([topic, text.length, hi, lo], at / 4);
+    this.#bytes.set(text, at + listHeadBytes);
+    words[listBytesWord]! += bytes;
+  }
+
+  #unlist(hi: number, lo: number): void {
+    const words = this.#words;
+    const entry = this.#find(hi, lo, listOwner);
+    const at = words[entry]! / 4;
+    this.#remove(entry);
+    words[at] = 0;
+    words[unusedBytesWord]! += sizeOf(words[at + 1]!);
+    if (words[unusedBytesWord]! > words[listBytesWord]! / 2) this.#compact();
+  }
+
+  #compact(): void {
+    const words = this.#words;
+    let to = listAt;
+    for (let at = listAt, end = listAt + words[listBytesWord]!, bytes = 0; at < end; at += bytes) {
+      bytes = sizeOf(words[at / 4 + 1]!);
+      if (words[at / 4] === 0) continue;
+      words[this.#find(words[at / 4 + 2]!, words[at / 4 + 3]!, listOwner)] = to;
+      this.#bytes.copyWithin(to, at, at + bytes);
+      to += bytes;
+    }
+    words[listBytesWord] = to - listAt;
+    words[unusedBytesWord] = 0;
   }
 }
 
-/** Returns the bytes that a pattern takes with its head. */
+function isListed(topic: Topic): boolean {
+  return topic === Topic.pattern || topic === Topic.prefix;
+}
+
+/** Returns the bytes that a text takes in the list. */
 function sizeOf(length: number): number {
-  return 8 + ((length + 3) & ~3);
+  return listHeadBytes + ((length + 3) & ~3);
 }

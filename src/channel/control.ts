@@ -6,8 +6,8 @@
  *     line 1 + d        door d: [0] signal, [1] DoorState, [2] the bell that wakes it instead of the signal, or 0, [3] 1 while it waits
  *                       for a horizon or for the AOF
  *   then the shards' locks, the sequence, the rounds, float64 settings (see `Setting`), two bytes for each slot (see `SlotMark` and `SlotAccess`), three for
- *   each client, the scripts, who is subscribed, five words for each client (see `claims`, `pendingReads`, `remoteWaits` and `userRules`), the rules of users,
- *   and each shard's hot keys
+ *   each client, the scripts, who is subscribed, three words for each client (see `claims`, `pendingReads` and `userRules`), the rules of users,
+ *   the tracked keys, the doors' figures, the rate limits, and each shard's hot keys
  *
  * Sleeping is announced before the last look at the work, and work is published before the look at
  * the announcement, so no wake-up is lost and an awake thread is never notified.
@@ -17,14 +17,15 @@ import { shareMovedTime } from '../base/clock.ts';
 import { SLOT_COUNT } from '../base/crc16.ts';
 import { Audience } from './audience.ts';
 import { DefinitionStore } from './definition-store.ts';
+import { DoorFigures } from './door-figures.ts';
 import { HotKeys, hotKeyUsers } from './hot-keys.ts';
 import { KeyAccesses } from './key-accesses.ts';
-import { RemoteWaits } from './remote-waits.ts';
 import { Rounds } from './rounds.ts';
 import { ScriptStore } from './script-store.ts';
 import { Sequence } from './sequence.ts';
 import { ShardLocks } from './shard-locks.ts';
 import { SharedTexts } from './shared-texts.ts';
+import { TrackedKeys } from './tracked-keys.ts';
 import { UserRules } from './user-rules.ts';
 
 export const Setting = {
@@ -80,8 +81,8 @@ export const Setting = {
   clientWriteRefusal: 36,
   /** 1 while clients are not to be given data, since it may be old. */
   isStale: 44,
-  /** 1 while somebody is shown what clients execute (MONITOR). */
-  isMonitored: 45,
+  /** 1 while the node is a replica. */
+  isReplica: 45,
   /** Clients are paused until then, in milliseconds since 1970, and nothing is removed meanwhile because its time is over. */
   pausedUntilMs: 28,
   /** 1 while the node follows a primary, whose keys go when the primary says so. */
@@ -159,7 +160,7 @@ const DoorState = {
 export const settingCount = 96;
 /** The most clients. A process may have so many files open where nobody has changed Linux's limit. */
 export const clientCount = 1 << 20;
-
+const allowanceBytes = 1024 * 1024;
 export class Control {
   readonly buffer: SharedArrayBuffer;
   readonly shardCount: number;
@@ -191,7 +192,10 @@ export class Control {
   readonly claims: Int32Array;
   /** Holds at a client's position the number of values that are being read from disk for it (door/prefetch.ts). */
   readonly pendingReads: Int32Array;
-  readonly remoteWaits: RemoteWaits;
+  readonly trackedKeys: TrackedKeys;
+  readonly figures: DoorFigures;
+  /** The memory of door/allowances.ts. */
+  readonly allowances: Int32Array;
   readonly userRules: UserRules;
 
   static create(shardCount: number, doorCount = 1): Control {
@@ -226,7 +230,9 @@ export class Control {
     this.audience = new Audience(buffer, places.audience);
     this.claims = new Int32Array(buffer, places.claims, clientCount);
     this.pendingReads = new Int32Array(buffer, places.pendingReads, clientCount);
-    this.remoteWaits = new RemoteWaits(buffer, places.remoteWaits, clientCount);
+    this.trackedKeys = new TrackedKeys(buffer, places.trackedKeys, doorCount, clientCount);
+    this.figures = new DoorFigures(buffer, places.figures, doorCount);
+    this.allowances = new Int32Array(buffer, places.allowances, allowanceBytes / 4);
     this.userRules = new UserRules(buffer, places.userRules, new Uint32Array(buffer, places.restrictedUsers, clientCount));
   }
 
@@ -337,14 +343,16 @@ function placesOf(shardCount: number, doorCount: number) {
   const audience = texts + SharedTexts.byteLength;
   const claims = audience + Audience.byteLength;
   const pendingReads = claims + clientCount * 4;
-  const remoteWaits = pendingReads + clientCount * 4;
-  const restrictedUsers = remoteWaits + clientCount * RemoteWaits.bytesPerClient;
+  const restrictedUsers = pendingReads + clientCount * 4;
   const userRules = restrictedUsers + clientCount * 4;
-  const hotKeys = userRules + UserRules.byteLength;
+  const trackedKeys = userRules + UserRules.byteLength;
+  const figures = trackedKeys + TrackedKeys.byteLength(doorCount, clientCount);
+  const allowances = figures + DoorFigures.byteLength(doorCount);
+  const hotKeys = allowances + allowanceBytes;
   const keyAccesses = hotKeys + shardCount * hotKeyUsers.length * HotKeys.byteLength;
   return {
     locks, sequence, rounds, settings, slotMarks, slotAccess, brokenWatches, goneClients, doorOfClient, scripts, definitions, texts, audience, claims,
-    pendingReads, remoteWaits, restrictedUsers, userRules, hotKeys, keyAccesses, end: keyAccesses + shardCount * KeyAccesses.byteLength,
+    pendingReads, restrictedUsers, userRules, trackedKeys, figures, allowances, hotKeys, keyAccesses, end: keyAccesses + shardCount * KeyAccesses.byteLength,
   };
 }
 

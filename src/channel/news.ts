@@ -5,7 +5,7 @@
  * News are entries, one behind the other, each from a multiple of four bytes on:
  *
  *   int32   kind | made by a script << 7 | event << 8 | database << 16
- *   int32   bytes of the first text          int32   bytes of the second
+ *   int32   bytes of the first text          int32   bytes of the second          int32   the doors that it is for (audience.ts)
  *   the texts
  */
 import { copyBytes } from '../base/copy-bytes.ts';
@@ -22,18 +22,27 @@ export const NewsKind = {
   /** The second text is published to the channel that is the first one. */
   message: 3,
   shardMessage: 4,
-  /** The client has read the key that is the first text, and wants to be told when it changes. */
+  /** The first text is what MONITOR shows of some commands. */
+  commands: 5,
+  /** The client has read the key that is the first text, and wants to be told when it changes. In the database's place is the door that notes it. */
   read: 6,
   /** A script has called a command, which is the first text as MONITOR shows it. */
   scriptCall: 7,
 } as const;
 
 const byScript = 1 << 7;
-const headBytes = 12;
+const headBytes = 16;
 const colon = 0x3a;
 const comma = 0x2c;
 const firstBytes = 4096;
 const retainedBytes = 64 * 1024;
+
+interface Arguments {
+  readonly argc: number;
+  readonly bytes: Uint8Array;
+  offset(i: number): number;
+  length(i: number): number;
+}
 
 /** News in the making. */
 export class NewsWriter {
@@ -44,11 +53,21 @@ export class NewsWriter {
   takesFields = false;
   /** Whether what happens to keys is the work of a script. */
   isByScript = false;
+  /** The doors that some entry is for, and those that all are for. */
+  someDoors = 0;
+  commonDoors = -1;
   /** The offset of the last entry. */
   #last = 0;
+  #doors = 0;
 
   get bytes(): Uint8Array {
     return this.#bytes;
+  }
+
+  /** Names the doors that the next entries are for. */
+  to(doors: number): this {
+    this.#doors = doors;
+    return this;
   }
 
   keyEvent(event: number, db: number, key: Uint8Array, offset: number, length: number): void {
@@ -72,28 +91,45 @@ export class NewsWriter {
     this.length = end;
   }
 
-  read(key: Uint8Array, offset: number, length: number): void {
-    const at = this.#open(NewsKind.read, length, 0);
+  read(door: number, key: Uint8Array, offset: number, length: number): void {
+    const at = this.to(1 << door).#open(NewsKind.read | (door << 16), length, 0);
     copyBytes(this.#bytes, at, key, offset, length);
   }
 
   scriptCall(db: number, command: string): void {
     const bytes = Buffer.from(command, 'latin1');
-    copyBytes(this.#bytes, this.#open(NewsKind.scriptCall | (db << 16), bytes.length, 0), bytes, 0, bytes.length);
+    const at = this.#open(NewsKind.scriptCall | (db << 16), bytes.length, 0);
+    copyBytes(this.#bytes, at, bytes, 0, bytes.length);
   }
 
   databases(): void {
     this.#open(NewsKind.databases, 0, 0);
   }
 
-  message(channel: Uint8Array, message: Uint8Array, isSharded: boolean): void {
-    const at = this.#open(isSharded ? NewsKind.shardMessage : NewsKind.message, channel.length, message.length);
-    copyBytes(this.#bytes, at, channel, 0, channel.length);
-    copyBytes(this.#bytes, at + channel.length, message, 0, message.length);
+  /** Adds an entry of this kind whose texts are the arguments of a command from the first on. */
+  arguments(kind: number, command: Arguments): void {
+    const first = command.length(1);
+    const second = command.argc > 2 ? command.length(2) : 0;
+    const at = this.#open(kind, first, second);
+    copyBytes(this.#bytes, at, command.bytes, command.offset(1), first);
+    if (second > 0) copyBytes(this.#bytes, at + first, command.bytes, command.offset(2), second);
+  }
+
+  /** Adds those entries in `news.bytes[start, end)` that are for a door. */
+  select(news: NewsWriter, start: number, end: number, door: number): void {
+    const words = news.#words;
+    for (let at = start, bytes = 0; at < end; at += bytes) {
+      bytes = sizeOf(words[(at >> 2) + 1]! + words[(at >> 2) + 2]!);
+      if ((words[(at >> 2) + 3]! & (1 << door)) === 0) continue;
+      if (this.length + bytes > this.#bytes.length) this.#grow(this.length + bytes);
+      copyBytes(this.#bytes, this.length, news.#bytes, at, bytes);
+      this.length += bytes;
+    }
   }
 
   clear(): void {
-    this.length = 0;
+    this.length = this.someDoors = 0;
+    this.commonDoors = -1;
     this.takesFields = false;
     if (this.#bytes.length <= retainedBytes) return;
     this.#bytes = new Uint8Array(firstBytes);
@@ -103,12 +139,15 @@ export class NewsWriter {
   /** Makes room for an entry and writes its head. Returns where the first text goes. */
   #open(head: number, first: number, second: number): number {
     const at = this.length;
-    const end = at + headBytes + ((first + second + 3) & ~3);
+    const end = at + sizeOf(first + second);
     if (end > this.#bytes.length) this.#grow(end);
     const words = this.#words;
     words[at >> 2] = head;
     words[(at >> 2) + 1] = first;
     words[(at >> 2) + 2] = second;
+    words[(at >> 2) + 3] = this.#doors;
+    this.someDoors |= this.#doors;
+    this.commonDoors &= this.#doors;
     this.takesFields = false;
     this.#last = at;
     this.length = end;
@@ -164,7 +203,7 @@ export class NewsReader {
     this.firstLength = this.#words[(at >> 2) + 1]!;
     this.secondLength = this.#words[(at >> 2) + 2]!;
     this.offset = at + headBytes;
-    this.#next = this.offset + ((this.firstLength + this.secondLength + 3) & ~3);
+    this.#next = at + sizeOf(this.firstLength + this.secondLength);
     return true;
   }
 
@@ -177,4 +216,9 @@ export class NewsReader {
     const at = this.offset + this.firstLength;
     return this.#bytes.subarray(at, at + this.secondLength);
   }
+}
+
+/** Returns the bytes of an entry whose texts have so many. */
+function sizeOf(textBytes: number): number {
+  return headBytes + ((textBytes + 3) & ~3);
 }

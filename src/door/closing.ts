@@ -20,10 +20,9 @@ export function endCommands(door: Door): void {
   for (const session of door.sessions) door.resume(session);
 }
 
-/** Resolves once every command that was taken up has been executed and answered, also by the `others`, which have threads of their own. */
-export async function answerAll(door: Door, others?: { readonly isAnswering: boolean }): Promise<void> {
-  const isOver = (): boolean => !isAnswering(door) && others?.isAnswering !== true;
-  while (!isOver()) await delay(1);
+/** Resolves once every command that any door has taken up has been executed and answered. */
+export async function answerAll(isSomeAnswering: () => boolean): Promise<void> {
+  while (isSomeAnswering()) await delay(1);
 }
 
 export function isAnswering(door: Door): boolean {

@@ -1,6 +1,9 @@
 /**
  * Hands what shards answer, and what they have others told, to the clients that it is for. Batches are gone through in the order of their
  * places. Within one, each client gets its replies as far as they have come, whatever the others still wait for.
+ *
+ * A client that gets push messages gets them and its replies in the order of the sequence. So a cache never sees a write before it has been told of
+ * an earlier one.
  */
 import type { Control } from '../channel/control.ts';
 import { NewsReader } from '../channel/news.ts';
@@ -37,7 +40,13 @@ export class Deliveries {
   readonly #parts: DeliveryParts;
   readonly #news = new NewsReader();
   readonly #gather = new ReplyGather();
-
+  /** Messages from `#horizon` on have to wait for shards or replicas, and all from `#stop` on for the files. */
+  #horizon = Infinity;
+  #stop = Infinity;
+  /** The place of the first batch that waits for replicas. */
+  #uncommitted = Infinity;
+  /** The number of messages at the head of the list that have been delivered. */
+  #deliveredCount = 0;
   constructor(parts: DeliveryParts) {
     this.#parts = parts;
   }
@@ -46,22 +55,14 @@ export class Deliveries {
   get hasMore(): boolean {
     const { links: { replies, batches: { queued }, gate }, control } = this.#parts;
     if (replies.hasMore) return true;
-    let horizon = control.sequence.horizon(Horizon.executed);
-    let stop = Infinity;
-    let uncommitted = Infinity;
+    this.#begin(control.sequence.horizon(Horizon.executed));
+    const { messages } = replies;
+    if (control.rounds.isOn && messages.some(isUnstamped)) return true;
     for (let i = 0; i < queued.length; i++) {
       const batch = queued[i]!;
-      if (gate.isNewlySaved(batch)) return true;
-      if (!batch.isDirty || stop !== Infinity) continue;
-      const verdict = this.#ofBatch(batch, horizon, uncommitted);
-      if (verdict === Verdict.waits) stop = batch.place;
-      else if (verdict === Verdict.later) horizon = Math.min(horizon, batch.place);
-      else if (verdict === Verdict.uncommitted) uncommitted = Math.min(uncommitted, batch.place);
-      else return true;
+      if (gate.isNewlySaved(batch) || (batch.isDirty && mayLeave(this.#judge(batch)))) return true;
     }
-    if (replies.messages.length === 0) return false;
-    const first = replies.messages[0]!;
-    return (control.rounds.isOn && first.round === 0) || this.#verdictOf(first, Math.min(horizon, uncommitted), stop) !== undefined;
+    return messages.length > 0 && mayLeave(this.#ofMessage(messages[0]!));
   }
 
   /** Delivers everything that may leave. */
@@ -69,38 +70,88 @@ export class Deliveries {
     const { links, control, stats } = this.#parts;
     const { replies, batches, gate } = links;
     const { queued } = batches;
+    const { messages } = replies;
     // Other doors' batches before their horizons have all their messages in the rings by now.
-    let horizon = control.sequence.horizonOfOthers(links.door, Horizon.executed);
-    horizon = Math.min(horizon, replies.take());
+    const horizon = Math.min(control.sequence.horizonOfOthers(links.door, Horizon.executed), replies.take());
     if (control.scripts.hasHeldUp) rejectQueuedRuns(links, control.scripts, stats);
     gate.moveHorizons(queued);
-    horizon = Math.min(horizon, control.sequence.horizon(Horizon.executed));
-    let stop = Infinity;
-    let uncommitted = Infinity;
+    this.#begin(Math.min(horizon, control.sequence.horizon(Horizon.executed)));
+    if (control.rounds.isOn) gate.stampMessages(messages);
+    let isGated = false;
     for (let i = 0; i < queued.length; i++) {
       const batch = queued[i]!;
+      isGated ||= batch.writesAcross && !batch.isSaved;
       if (!batch.isDirty) continue;
-      const verdict = stop === Infinity ? this.#ofBatch(batch, horizon, uncommitted) : Verdict.later;
-      if (verdict === Verdict.waits) stop = batch.place;
-      // No message overtakes replies that have come: it may serve a client whom they block, or be about a value that they tell.
-      else if (verdict === Verdict.later) horizon = Math.min(horizon, batch.place);
-      else if (verdict === Verdict.uncommitted) uncommitted = Math.min(uncommitted, batch.place);
-      else this.#deliverBatch(batch, verdict);
+      const verdict = this.#judge(batch);
+      if (mayLeave(verdict)) this.#deliverBatch(batch, verdict);
+      else isGated = true;
       batch.hasWaited = true;
     }
     replies.release();
     batches.retire();
-    if (replies.messages.length > 0) this.#deliverMessages(Math.min(horizon, uncommitted), stop);
-    control.setGated(links.door, queued.length > 0 || replies.messages.length > 0);
+    if (messages.length > 0) {
+      this.#deliverMessages(Infinity, 0);
+      messages.splice(0, this.#deliveredCount);
+      this.#deliveredCount = 0;
+    }
+    control.setGated(links.door, isGated || messages.length > 0);
   }
 
-  /** Judges what has come of a batch, and stamps it if it has to wait for replicas. The first batch that does has the place `uncommitted`. */
-  #ofBatch(batch: Batch, horizon: number, uncommitted: number): Verdict {
+  /**
+   * Returns the place of the newest message that has come and that others may know of; -1 if there is none. A command that the door executes
+   * for a listening client has to wait for it.
+   */
+  lastKnownPlace(): number {
+    const { links: { replies }, control } = this.#parts;
+    if (replies.hasMore) {
+      replies.take();
+      replies.release();
+    }
+    if (replies.messages.length === 0) return -1;
+    const horizon = control.sequence.horizon(Horizon.executed);
+    return replies.messages.findLast(({ place }) => place < horizon)?.place ?? -1;
+  }
+
+  hasDelivered(place: number): boolean {
+    const { messages } = this.#parts.links.replies;
+    return messages.length === 0 || messages[0]!.place > place;
+  }
+
+  #begin(horizon: number): void {
+    this.#horizon = horizon;
+    this.#stop = this.#uncommitted = Infinity;
+  }
+
+  /** Judges what has come of the next batch, and notes what has to wait behind it. */
+  #judge(batch: Batch): Verdict {
+    let verdict = this.#stop === Infinity ? this.#ofBatch(batch) : Verdict.later;
+    if (batch.hasNews && mayLeave(verdict) && !this.#isNodesOwn(batch) && this.#waitsForMessages(batch)) verdict = Verdict.later;
+    if (verdict === Verdict.waits) this.#stop = batch.place;
+    // No message overtakes replies that have come: it may serve a client whom they block, or be about a value that they tell.
+    else if (verdict === Verdict.later) this.#horizon = Math.min(this.#horizon, batch.place);
+    else if (verdict === Verdict.uncommitted) this.#uncommitted = Math.min(this.#uncommitted, batch.place);
+    return verdict;
+  }
+
+  /** Judges a batch by itself, and stamps it if it has to wait for replicas. */
+  #ofBatch(batch: Batch): Verdict {
     const { links: { gate }, control } = this.#parts;
-    if (!control.rounds.isOn || this.#isNodesOwn(batch)) return gate.ofBatch(batch, horizon);
+    if (!control.rounds.isOn || this.#isNodesOwn(batch)) return gate.ofBatch(batch, this.#horizon);
     gate.stampBatch(batch);
-    const verdict = gate.ofRound(batch, gate.ofBatch(batch, horizon));
-    return verdict === Verdict.leaves && batch.hasNews && batch.place > uncommitted ? Verdict.uncommitted : verdict;
+    const verdict = gate.ofRound(batch, gate.ofBatch(batch, this.#horizon));
+    return verdict === Verdict.leaves && batch.hasNews && batch.place > this.#uncommitted ? Verdict.uncommitted : verdict;
+  }
+
+  /** Whether some message up to the batch's place may not leave yet, or is still to come of the batch itself. */
+  #waitsForMessages(batch: Batch): boolean {
+    const { messages } = this.#parts.links.replies;
+    for (let i = this.#deliveredCount; i < messages.length && messages[i]!.place <= batch.place; i++) if (!mayLeave(this.#ofMessage(messages[i]!))) return true;
+    return isMidway(batch) && this.#hasListener(batch);
+  }
+
+  #hasListener(batch: Batch): boolean {
+    for (let client = 0; client < batch.clientCount; client++) if (this.#parts.sessions.at(batch.positionOf(client))?.listens === true) return true;
+    return false;
   }
 
   /** Whether no client learns of the replies. Such a batch never waits for replicas, which may be waiting for it. */
@@ -129,6 +180,7 @@ export class Deliveries {
       const known = session ?? sessions.departures.at(position);
       const isAsked = batch.unaskedFor < 0;
       if (isAsked && known !== undefined && known.replies.heldBack > 0) continue;
+      if (batch.hasNews && isAsked && session !== undefined) this.#deliverMessages(batch.place, session.replies.firstRun);
       let progress = this.#deliverTo(batch, client, isAsked ? session : undefined, isUnsaved);
       for (; progress === Progress.cut; progress = this.#deliver(batch, client, nobody, false)) {
         if (session !== undefined && isAsked) this.#cutOff(session);
@@ -178,22 +230,23 @@ export class Deliveries {
     }
   }
 
-  #deliverMessages(horizon: number, stop: number): void {
-    const { links: { replies: { messages }, gate }, control } = this.#parts;
-    if (control.rounds.isOn) gate.stampMessages(messages);
-    let count = 0;
-    for (let verdict; count < messages.length && (verdict = this.#verdictOf(messages[count]!, horizon, stop)) !== undefined; count++) {
-      this.#deliverMessage(messages[count]!, verdict);
+  /** Delivers the messages before a run of the batch at a place, as far as they may leave. */
+  #deliverMessages(place: number, run: number): void {
+    const { messages } = this.#parts.links.replies;
+    while (this.#deliveredCount < messages.length) {
+      const message = messages[this.#deliveredCount]!;
+      if (message.place > place || (message.place === place && ((message.run - run) | 0) >= 0)) return;
+      const verdict = this.#ofMessage(message);
+      if (!mayLeave(verdict)) return;
+      this.#deliveredCount++;
+      this.#deliverMessage(message, verdict);
     }
-    messages.splice(0, count);
   }
 
-  /** Returns undefined if the message has to wait. Batches from place `stop` on do. */
-  #verdictOf(message: ShardMessage, horizon: number, stop: number): Verdict | undefined {
+  #ofMessage(message: ShardMessage): Verdict {
     const { links: { gate }, control } = this.#parts;
-    let verdict = message.place < stop ? gate.ofMessage(message, horizon) : Verdict.later;
-    if (control.rounds.isOn) verdict = gate.ofRound(message, verdict);
-    return verdict === Verdict.waits || verdict === Verdict.later || verdict === Verdict.uncommitted ? undefined : verdict;
+    const verdict = message.place < this.#stop ? gate.ofMessage(message, Math.min(this.#horizon, this.#uncommitted)) : Verdict.later;
+    return control.rounds.isOn ? gate.ofRound(message, verdict) : verdict;
   }
 
   #deliverMessage({ kind, connection, bytes, words, offset, length }: ShardMessage, verdict: Verdict): void {
@@ -222,4 +275,18 @@ export class Deliveries {
   #cutOff(session: Session): void {
     this.#parts.defects.attempt(session, this.#parts.close);
   }
+}
+
+function mayLeave(verdict: Verdict): boolean {
+  return verdict !== Verdict.waits && verdict !== Verdict.later && verdict !== Verdict.uncommitted;
+}
+
+/** Whether a shard is in the middle of its part. */
+function isMidway({ shards, replies }: Batch): boolean {
+  for (let i = 0; i < shards.length; i++) if (replies[shards[i]!]!.hasBegun && !replies[shards[i]!]!.isAnswered) return true;
+  return false;
+}
+
+function isUnstamped({ round }: ShardMessage): boolean {
+  return round === 0;
 }

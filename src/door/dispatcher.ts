@@ -10,7 +10,8 @@ import { assert } from '../base/assert.ts';
 import { RequestFlag } from '../channel/records.ts';
 import type { ScriptStore } from '../channel/script-store.ts';
 import { type DoorCommand, type ShardCommand } from '../commands/table/command.ts';
-import { execId, rows } from '../commands/table/table.ts';
+import { CommandFlag } from '../commands/table/row-facts.ts';
+import { execId, flagsOf, rows } from '../commands/table/table.ts';
 import * as errors from '../protocol/errors.ts';
 import type { Request } from '../protocol/request.ts';
 import { ParseStatus } from '../protocol/request-parser.ts';
@@ -19,10 +20,13 @@ import type { KeyWaits } from './clients/key-waits.ts';
 import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
 import type { Waiting } from './clients/waiting.ts';
+import type { Deliveries } from './deliveries.ts';
 import type { DoorServices } from './door-services.ts';
 import type { Judge } from './judge/judge.ts';
+import { goesToShard, needsMainThread } from './judge/main-commands.ts';
 import { Outcome } from './judge/outcome.ts';
 import type { LocalCommands } from './local-commands.ts';
+import type { Monitors } from './monitors.ts';
 import type { Prefetch } from './prefetch.ts';
 import { copyKeys, flagsOfCall, noteWatches } from './requests.ts';
 import type { Send } from './send.ts';
@@ -43,6 +47,8 @@ export interface DispatcherParts {
   readonly prefetch: Prefetch;
   readonly alone: LoneTransaction;
   readonly upkeep: Upkeep;
+  readonly monitors: Monitors;
+  readonly deliveries: Pick<Deliveries, 'lastKnownPlace'>;
   readonly agenda: Agenda;
   readonly services: DoorServices;
   readonly scripts: ScriptStore;
@@ -73,7 +79,7 @@ export class Dispatcher {
     const { request } = parser;
     const inputBytes = input.bytes;
     let at = start;
-    this.#send.begin(session);
+    this.#begin(session);
     if (!session.isOrdinary) session.judgeOrdinary();
     if (!session.isOrdinary && !session.who.authenticated) parser.authenticated = !this.#parts.services.authenticationRequired();
     const throttle = this.#parts.throttle.concerns(session) ? this.#parts.throttle : undefined;
@@ -105,29 +111,42 @@ export class Dispatcher {
   retry(session: Session): void {
     const held = session.wait.held!;
     this.#parts.waiting.end(session);
-    this.#send.begin(session);
+    this.#begin(session);
     this.#execute(session, held);
     this.#send.closeRun();
   }
 
   /** Executes a step of a transaction that has the door to itself. */
   perform(session: Session, { exec, command, context }: Step): void {
-    this.#send.begin(session, context);
+    this.#begin(session, context);
     if (exec !== undefined) this.#sendExec(session, exec, exec.request, this.#judge.ofPart(session, exec));
     if (command !== undefined) this.#execute(session, command);
     this.#send.closeRun();
   }
 
+  #begin(session: Session, context?: number): void {
+    session.modes.isMonitored = this.#parts.monitors.areSome;
+    this.#send.begin(session, context);
+  }
+
   #execute(session: Session, request: Request): void {
     const outcome = this.#judge.judge(session, request);
     if (outcome !== Outcome.shard) return this.#carryOut(session, request, outcome);
-    const wait = this.#send.toShard(request, this.#judge.verdict.shard);
-    return wait === Wait.nothing ? this.#endOneCommand(session, request) : this.#hold(session, request, wait);
+    const { shard } = this.#judge.verdict;
+    const wait = this.#show(session, request, shard) || this.#send.toShard(request, shard);
+    if (wait !== Wait.nothing) return this.#hold(session, request, wait);
+    // What a subscriber publishes to itself comes before the reply to its next command.
+    if (!session.isOrdinary && session.subscriptions !== undefined && goesToShard[request.id] === 1) this.#send.endPipeline();
+    return this.#endOneCommand(session);
+  }
+
+  /** Shows monitors a command that is about to be sent. Returns what its client has to wait for first, or `Wait.nothing`. */
+  #show(session: Session, request: Request, shard: number): Wait {
+    return session.modes.isMonitored ? this.#parts.monitors.note(session, request, shard) : Wait.nothing;
   }
 
   /** Does what the judge says, if that is more than to hand the command to a shard. */
   #carryOut(session: Session, request: Request, outcome: Outcome): void {
-    if (this.#isForMain(outcome)) return this.#hold(session, request, Wait.main);
     switch (outcome) {
       case Outcome.shards:
       case Outcome.shardsDecide:
@@ -153,12 +172,6 @@ export class Dispatcher {
     }
   }
 
-  /** Whether this door leaves a command to the main thread. So it does with all that is to be rejected or may be redirected. */
-  #isForMain(outcome: Outcome): boolean {
-    return this.#parts.services.lend !== undefined &&
-      (outcome === Outcome.main || outcome === Outcome.refusal || outcome === Outcome.shardsDecide || outcome === Outcome.queueIfHere || outcome === Outcome.foreign);
-  }
-
   #forward(session: Session, request: Request): void {
     this.#send.closeRun();
     const wait = this.#judge.forwarding!.forward(session, request);
@@ -169,6 +182,7 @@ export class Dispatcher {
   #sendByKeys(session: Session, request: Request, outcome: Outcome): void {
     const { shards, keys } = this.#judge.verdict.homes;
     const { sessionArgument, mayWait, mayTakeLong, leavesWatches, awaitsFreeing } = rows[request.id] as ShardCommand;
+    if (awaitsFreeing !== undefined && this.#parts.services.main !== undefined) return this.#executeHere(session, request);
     const { isSilent } = session.modes;
     const waits = mayWait !== undefined && mayWait(request);
     if (waits && session.wait.isAbandoned) {
@@ -181,11 +195,11 @@ export class Dispatcher {
     const isLong = mayTakeLong === true && session.mayPutOff;
     const flags = (waits ? RequestFlag.mayWait : 0) | (isLong ? RequestFlag.long : 0);
     const isApart = flags !== 0 || sent !== request || shards.length > 1;
-    const wait = isApart ? this.#send.apart(sent, shards, flags) : this.#send.toShard(sent, shards[0]!);
+    const wait = this.#show(session, request, shards[0]!) || (isApart ? this.#send.apart(sent, shards, flags) : this.#send.toShard(sent, shards[0]!));
     if (wait !== Wait.nothing) return this.#hold(session, request, wait);
     if (awaitsFreeing !== undefined && !session.who.isInternal) this.#answerWhenFreed(session, request);
     if (leavesWatches === true) noteWatches(session, shards, keys, request);
-    this.#endOneCommand(session, request);
+    this.#endOneCommand(session);
     if (waits) this.#parts.keyWaits.begin(session, request, shards, this.#send.lastRun, isSilent);
   }
 
@@ -212,40 +226,57 @@ export class Dispatcher {
     return longer;
   }
 
-  /** Executes a command of the door, mostly behind the replies to the client's earlier commands. */
+  /** Executes a command of the door, or has the main thread do so, mostly behind the replies to the client's earlier commands. */
   #executeHere(session: Session, request: Request): void {
+    const { services: { main }, local } = this.#parts;
+    const { isImmediate, needsOnlySession } = rows[request.id] as DoorCommand;
     this.#send.closeRun();
-    if (!session.replies.isSettled && (rows[request.id] as DoorCommand).isImmediate !== true) return this.#hold(session, request, Wait.replies);
-    this.#parts.local.execute(session, request);
+    // Monitors would see MULTI before earlier commands.
+    const mayOvertake = isImmediate === true && !(needsOnlySession === true && session.modes.isMonitored);
+    if (!session.replies.isSettled && !mayOvertake) return this.#hold(session, request, Wait.replies);
+    if (!mayOvertake && this.#waitsForMessages(session, request)) return this.#hold(session, request, Wait.messages);
+    if (main === undefined || needsMainThread[request.id] === 0) local.execute(session, request);
+    else main.execute(session, request);
     return this.#send.begin(session);
   }
 
+  /** Whether push messages have to be delivered first, since the client listens or may begin to. It waits only for those that have come by now. */
+  #waitsForMessages(session: Session, { id }: Request): boolean {
+    const { wait } = session;
+    const hasWaited = wait.messagePlace >= 0;
+    const listens = session.listens || (needsMainThread[id] === 0 && (flagsOf[id]! & (CommandFlag.pubsub | CommandFlag.admin)) !== 0);
+    wait.messagePlace = listens && !hasWaited && !wait.isAlone ? this.#parts.deliveries.lastKnownPlace() : -1;
+    return wait.messagePlace >= 0;
+  }
+
   #executeTransaction(session: Session, request: Request): void {
+    const { services: { main }, alone } = this.#parts;
     const transaction = session.transaction!;
     const exec = transaction.whole();
-    if (transaction.needsDoor && this.#isForMain(Outcome.main)) return this.#hold(session, request, Wait.main);
+    if (transaction.needsDoor && main !== undefined && alone.granted !== session) {
+      this.#send.closeRun();
+      this.#hold(session, request, session.replies.isSettled ? Wait.grant : Wait.replies);
+      return session.replies.isSettled ? main.askToBeAlone(session) : undefined;
+    }
     // No command that was taken up before may come between its steps.
     if (transaction.needsDoor) this.#send.barrier();
     if (!this.#sendExec(session, exec, request, this.#judge.ofTransaction(session, transaction, exec))) return;
     session.endTransaction();
     this.#send.begin(session);
     session.forgetWatches();
-    if (transaction.needsDoor) this.#parts.alone.begin(session, transaction);
+    if (transaction.needsDoor) alone.begin(session, transaction);
     else transaction.end();
   }
 
   /** Sends an EXEC with what it carries. Returns false if it is refused or has to wait, for which `held` is kept. */
   #sendExec(session: Session, exec: ExecRequest, held: Request, outcome: Outcome): boolean {
-    if (this.#isForMain(outcome)) {
-      this.#hold(session, held, Wait.main);
-      return false;
-    }
     if (outcome === Outcome.refusal) this.#refuse(session, exec.count);
     else if (outcome === Outcome.wait) this.#hold(session, held, this.#judge.verdict.reason);
     if (outcome > Outcome.shardsDecide) return false;
     const sent = outcome === Outcome.shardsDecide ? this.#withRedirect(session, exec.request) : exec.request;
-    const wait = this.#send.apart(sent, this.#judge.verdict.homes.shards, 0, exec.isQuick);
-    if (wait === Wait.nothing) this.#endOneCommand(session, exec.request);
+    const { shards } = this.#judge.verdict.homes;
+    const wait = this.#show(session, exec.request, shards[0]!) || this.#send.apart(sent, shards, 0, exec.isQuick);
+    if (wait === Wait.nothing) this.#endOneCommand(session);
     else this.#hold(session, held, wait);
     return wait === Wait.nothing;
   }
@@ -286,10 +317,10 @@ export class Dispatcher {
   /** Answers with the judge's error in the order of the commands, of which `count` are refused together. */
   #refuse(session: Session, count = 1): void {
     const { id, text, isCalled } = this.#judge.verdict;
-    const { local, services, upkeep } = this.#parts;
+    const { local, monitors, upkeep } = this.#parts;
     assert(text !== '', 'an error has a text');
     this.#send.closeRun();
-    if (isCalled && session.modes.isMonitored) services.node.monitors.noteExec(session);
+    if (isCalled) monitors.noteExec(session);
     if (session.transaction === undefined) {
       for (let left = count; left > 0; left--) local.refuse(session, id, text, isCalled);
       return this.#endOneCommand(session);
@@ -301,10 +332,9 @@ export class Dispatcher {
   }
 
   /** Ends what holds for one command only: ASKING, CLIENT REPLY SKIP and CLIENT CACHING. */
-  #endOneCommand(session: Session, sent?: Request): void {
-    session.modes.asking = false;
+  #endOneCommand(session: Session): void {
+    session.modes.asking = session.wait.isShown = false;
     if (!session.modes.hasPassingMode) return;
-    if (session.modes.isMonitored && sent !== undefined) this.#parts.services.node.monitors.note(session, sent);
     this.#send.closeRun();
     session.endCommand();
     this.#send.begin(session);

@@ -6,9 +6,22 @@ import type { Node } from '../commands/call/node.ts';
 import type { Request } from '../protocol/request.ts';
 import type { Session } from './clients/session.ts';
 
+/** The main thread, as a door in a thread of its own needs it. */
+export interface MainThread {
+  /** Has it execute a client's command. The client waits (`Wait.command`) until the reply has come. */
+  execute(session: Session, request: Request): void;
+  /** Asks it for the node, for a client's transaction. `Door.grant` is called in the end. */
+  askToBeAlone(session: Session): void;
+  endAlone(session: Session): void;
+  /** Gives back a position that the door has done with. */
+  free(position: number): void;
+}
+
 export interface DoorServices {
   /** The node on which door commands work. */
   readonly node: Node;
+  /** Undefined in the main thread's own door. */
+  readonly main?: MainThread | undefined;
   authenticationRequired(): boolean;
   onConnect(session: Session): void;
   onDisconnect(session: Session): void;
@@ -35,8 +48,10 @@ export interface DoorServices {
   beforeTurn(): void;
   /** Called in each turn when the door has taken what shards have answered, so it has to be quick. */
   afterReplies(): void;
-  /** Gives the main thread a client that waits for it (`Wait.main`). The main thread's own door lacks this. */
-  lend?(session: Session): void;
+  /** Called when the situations of slots have changed. */
+  onSlots(): void;
+  /** Has the monitors of all doors shown these lines without a place in the sequence. */
+  showAtOnce(lines: string): void;
   /** Called when a client speaks HTTP: a browser was made to send to us. */
   onForeignProtocol(session: Session): void;
 }

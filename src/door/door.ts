@@ -6,16 +6,18 @@ import type { Socket } from 'node:net';
 import type { Clock } from '../base/clock.ts';
 import type { Control } from '../channel/control.ts';
 import type { ScriptStore } from '../channel/script-store.ts';
-import { Counter, type ShardStats } from '../channel/shard-stats.ts';
+import type { ShardStats } from '../channel/shard-stats.ts';
 import type { RequestLimits } from '../protocol/request-limits.ts';
+import type { Request } from '../protocol/request.ts';
 import type { Connection, ConnectionKind } from '../socket/connection.ts';
 import { DirectConnection } from '../socket/direct-connection.ts';
 import type { Reader } from '../socket/stream-reader.ts';
 import { Agenda } from './agenda.ts';
+import { Allowances } from './allowances.ts';
 import { ClientDefects } from './client-defects.ts';
 import { ClientPause } from './client-pause.ts';
 import { KeyWaits } from './clients/key-waits.ts';
-import type { Session } from './clients/session.ts';
+import type { Session, StandInLink } from './clients/session.ts';
 import { type ConnectionEvents, SessionOwner } from './clients/session-owner.ts';
 import { Sessions } from './clients/sessions.ts';
 import { Wait } from './clients/wait.ts';
@@ -26,9 +28,9 @@ import type { DoorServices } from './door-services.ts';
 import type { Forwarding } from './forwarding.ts';
 import { Intake } from './intake.ts';
 import { Judge } from './judge/judge.ts';
-import type { ThreadRules } from './judge/main-commands.ts';
 import { KeyLocks } from './key-locks.ts';
 import { LocalCommands } from './local-commands.ts';
+import { Monitors } from './monitors.ts';
 import { Prefetch } from './prefetch.ts';
 import { Refusals } from './refusals.ts';
 import { Send } from './send.ts';
@@ -51,8 +53,6 @@ export interface DoorParts {
   readonly services: DoorServices;
   /** Calls a function once the sockets that are readable now have been read. */
   readonly soon: (callback: () => void) => void;
-  /** Absent in the main thread's door. `onFree` is told of each position that the door has done with. */
-  readonly thread?: { readonly rules: ThreadRules; readonly onFree: (position: number) => void };
 }
 
 export class Door {
@@ -71,29 +71,28 @@ export class Door {
   readonly alone: LoneTransaction;
   readonly local: LocalCommands;
   readonly deliveries: Deliveries;
+  readonly monitors: Monitors;
+  readonly judge: Judge;
+  /** Whether the node is the primary of a group. */
+  leadsGroup = false;
   /** Called when `view` or the slots have changed. `isStricter`: some command may have to wait or be refused that need not before. */
   onChange: (isStricter: boolean) => void = () => {};
   readonly #defects: ClientDefects;
-  readonly #judge: Judge;
+  readonly #dispatcher: Dispatcher;
   readonly #upkeep: Upkeep;
   readonly #agenda: Agenda;
   readonly #resume: (session: Session) => void;
   readonly #turn: Turn;
   readonly #events: ConnectionEvents;
-  readonly #stats: ShardStats;
-  readonly #rules: ThreadRules | undefined;
-  #passesCommandsOn = false;
-
   constructor(given: DoorParts) {
-    const { links, control, stats, clock, limits, readBuffer, services, thread } = given;
+    const { links, control, stats, clock, limits, readBuffer, services } = given;
+    const { main } = services;
     const { scripts, shardCount } = control;
     this.links = links;
     this.clock = clock;
     this.services = services;
     this.scripts = scripts;
     this.shardCount = shardCount;
-    this.#stats = stats;
-    this.#rules = thread?.rules;
     const whenOver = (reason: Wait) => () => {
       this.waiting.over(reason);
       if (this.keyWaits.hasErrands) this.planTurn();
@@ -101,7 +100,7 @@ export class Door {
     };
     const onStricter = (): void => this.onChange(true);
     // Only the main thread tells shards of pauses and locks.
-    const told = thread === undefined ? control : { settings: new Float64Array(control.settings.length) };
+    const told = main === undefined ? control : { settings: new Float64Array(control.settings.length) };
     const agenda = new Agenda(() => this.planTurn());
     const attempt = (session: Session, action: (session: Session) => void): void => defects.attempt(session, action);
     const goOn = (session: Session): void => agenda.resume(session);
@@ -109,7 +108,7 @@ export class Door {
     const close = (session: Session): void => this.closeNow(session);
     const send = new Send(links, scripts);
     const upkeep = new Upkeep(send);
-    const sessions = new Sessions(limits, control, thread?.onFree);
+    const sessions = new Sessions(limits, control, main && ((position) => main.free(position)));
     const pause = new ClientPause(clock, told, whenOver(Wait.pause), () => {
       // Whoever reads during the pause sees all writes that were taken up before it.
       send.barrier();
@@ -121,34 +120,36 @@ export class Door {
     }, onStricter);
     const waiting = new Waiting({
       admits: (shards) => links.batches.admits(shards), isReadingFor: (position) => Atomics.load(control.pendingReads, position) > 0,
+      hasDelivered: (place) => deliveries.hasDelivered(place),
     }, attempt, goOn);
-    const throttle = new Throttle(clock, waiting, resume);
+    const throttle = new Throttle(clock, new Allowances(control.allowances), waiting, resume);
+    const monitors = new Monitors({ send, audience: control.audience, clock, refusals: this.refusals, services, push: (session, bytes) => this.push(session, bytes) });
     const local = new LocalCommands({
       services, stats, clock, control, waiting, onEnd: resume, onUnanswered: (session, error) => defects.ofReply(session, error),
     });
     const alone = new LoneTransaction({
-      waiting, services, clock, control, shardCount,
+      waiting, services, clock, control, shardCount, monitors, resume,
       perform: (session, step) => dispatcher.perform(session, step),
       onBegin: onStricter,
       onEnd: (session, isLeft) => this.#endTransaction(session, isLeft),
     });
     const defects = new ClientDefects({ clock, send, waiting, alone, agenda, services, close });
-    const judge = new Judge({ shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone, rules: thread?.rules });
+    const judge = new Judge({ shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone, doorCount: control.doorCount });
     const keyWaits = new KeyWaits({
       door: links.door, waiting, agenda, upkeep, judge, patience: local.patience, clock, control, stats, attempt,
     });
+    const deliveries = new Deliveries({ links, sessions, keyWaits, agenda, defects, services, control, stats, close });
     const dispatcher = new Dispatcher({
-      judge, send, local, waiting, keyWaits, throttle, alone, upkeep, agenda, services, scripts, shardCount,
+      judge, send, local, waiting, keyWaits, throttle, alone, upkeep, monitors, deliveries, agenda, services, scripts, shardCount,
       prefetch: new Prefetch(send, waiting, limits, this.refusals),
       onDefect: (session, error) => defects.ofReply(session, error),
     });
     const intake = new Intake(dispatcher, services);
-    const deliveries = new Deliveries({ links, sessions, keyWaits, agenda, defects, services, control, stats, close });
     const turn = new Turn({
       agenda, intake, dispatcher, links, deliveries, defects, departures: sessions.departures, waiting, keyWaits, alone, local, upkeep, services, control, stats,
       soon: given.soon, close,
     });
-    sessions.onChange = throttle.onChange = this.refusals.onChange = onStricter;
+    sessions.onChange = this.refusals.onChange = onStricter;
     this.sessions = sessions;
     this.pause = pause;
     this.locks = locks;
@@ -159,7 +160,9 @@ export class Door {
     this.local = local;
     this.deliveries = deliveries;
     this.#defects = defects;
-    this.#judge = judge;
+    this.judge = judge;
+    this.monitors = monitors;
+    this.#dispatcher = dispatcher;
     this.#upkeep = upkeep;
     this.#agenda = agenda;
     this.#resume = resume;
@@ -169,7 +172,7 @@ export class Door {
       bytes: (session, bytes, start, end) => turn.read(session, bytes, start, end),
       writable: (session) => { if (!session.connection.isClosed) resume(session); },
       end: (session) => defects.attempt(session, (ended) => turn.end(ended)),
-      close: (session) => this.#forget(session),
+      close: (session) => this.#onClose(session),
     };
     void turn.listen();
   }
@@ -178,44 +181,34 @@ export class Door {
 
   /** The situation of each slot in a cluster (slot-table.ts); undefined without cluster mode. */
   get situations(): Uint8Array | undefined {
-    return this.#judge.keys.situations;
+    return this.judge.keys.situations;
   }
 
   set situations(situations: Uint8Array | undefined) {
-    this.#judge.keys.situations = situations;
+    this.judge.keys.situations = situations;
     this.onChange(true);
+    this.services.onSlots();
   }
 
   /** Has commands for other nodes passed on from now on. */
   forwardBy(forwarding: Forwarding): void {
-    this.#judge.forwarding = forwarding;
-  }
-
-  /** Whether the node is a member of a group and not its primary. */
-  set passesCommandsOn(passesOn: boolean) {
-    if (passesOn === this.#passesCommandsOn) return;
-    this.#passesCommandsOn = passesOn;
-    this.onChange(passesOn);
-  }
-
-  /** Whether the main thread has to see the commands of all clients. */
-  get wantsAllCommands(): boolean {
-    return this.sessions.areMonitored || this.throttle.limitsCommands || this.#passesCommandsOn;
+    this.judge.forwarding = forwarding;
   }
 
   /** Returns what other doors have to know of this one. */
-  view(): Omit<NodeView, 'values' | 'slots'> {
+  view(): Omit<NodeView, 'values' | 'slots' | 'isChanging'> {
     return {
       ...this.pause.ends, locks: this.locks.locked, refusals: this.refusals.save(), isExclusive: this.alone.session !== undefined,
-      wantsAll: this.wantsAllCommands, isClosed: this.sessions.isClosed,
+      isClosed: this.sessions.isClosed,
     };
   }
 
   /** Takes over the view of the main thread's door. Clients that wait are judged anew. */
   follow(view: NodeView): void {
-    const rules = this.#rules!;
-    const wasExclusive = rules.isExclusive;
-    rules.isExclusive = view.isExclusive;
+    const { judge } = this;
+    const wasExclusive = judge.isExclusive;
+    judge.isExclusive = view.isExclusive;
+    judge.verdict.isNodeChanging = view.isChanging;
     this.pause.follow(view);
     this.locks.follow(view.locks);
     this.refusals.follow(view.refusals);
@@ -253,30 +246,19 @@ export class Door {
     return connection.start(this.welcome(connection));
   }
 
-  /** Opens the session of a client. What is returned has to be told what the client's connection does. */
-  welcome(connection: Connection): SessionOwner {
-    const session = this.sessions.open(connection, !this.services.authenticationRequired(), Math.floor(this.clock.now()));
+  /**
+   * Opens the session of a client, with the position and id that the main thread has given it if this is another door. What is returned has to be
+   * told what the client's connection does.
+   */
+  welcome(connection: Connection, given?: Pick<Session, 'index' | 'id'>): SessionOwner {
+    const session = this.sessions.open({ ...given, connection, authenticated: !this.services.authenticationRequired(), nowMs: Math.floor(this.clock.now()) });
     this.#defects.attempt(session, () => this.services.onConnect(session));
     return new SessionOwner(session, this.#events);
   }
 
-  /** Opens this door's session of a client that the main thread has welcomed. */
-  adopt(connection: Connection, index: number, id: number, createdMs: number): SessionOwner {
-    return new SessionOwner(this.sessions.openAt({ index, id, connection, authenticated: true, nowMs: createdMs }), this.#events);
-  }
-
-  /** Takes bytes that a client has sent earlier. */
-  receive(session: Session, bytes: Uint8Array): void {
-    this.#turn.receive(session, bytes, 0, bytes.length);
-  }
-
-  /** Counts a read from, or a write to, the socket of a client that is lent. */
-  countRead(): void {
-    this.#stats.add(Counter.socketReads, 1);
-  }
-
-  countWrite(): void {
-    this.#stats.add(Counter.socketWrites, 1);
+  /** Opens the session that stands in for a client of another door. */
+  welcomeStandIn(connection: Connection & StandInLink, id: number): SessionOwner {
+    return new SessionOwner(this.sessions.openStandIn(connection, id, Math.floor(this.clock.now())), this.#events);
   }
 
   /** Opens the session of a client within this process, which is served while the data is loaded. */
@@ -287,14 +269,30 @@ export class Door {
     return { session, receive: (bytes) => this.#turn.receive(session, bytes, 0, bytes.length) };
   }
 
-  /** Has files read for shards that have values on disk. */
-  readFor(reads: ColdReads): void {
+  /** Has files read for shards that have values on disk. `resumeElsewhere` is told of the clients of other doors that may go on. */
+  readFor(reads: ColdReads, resumeElsewhere: (position: number) => void = () => {}): void {
     this.#turn.coldReads = reads;
     reads.onReady = (position) => {
       const session = this.sessions.at(position);
-      if (session?.home?.isAway === true) session.home.resume();
-      else if (session !== undefined) this.resume(session);
+      if (session === undefined) resumeElsewhere(position);
+      else this.resume(session);
     };
+  }
+
+  /** Takes up a command that another door has parsed, for the client's stand-in. */
+  execute(session: Session, request: Request): void {
+    this.services.noteArrival();
+    this.waiting.begin(session, Wait.turn, request);
+    this.resume(session);
+  }
+
+  /** Begins the transaction of a client for whom the main thread has reserved the node, or gives the node back. */
+  grant(session: Session): void {
+    this.alone.granted = session;
+    if (session.wait.reason === Wait.grant && !session.closing) this.#defects.attempt(session, () => this.#dispatcher.retry(session));
+    this.alone.granted = undefined;
+    if (this.alone.session !== session) this.services.main!.endAlone(session);
+    this.resume(session);
   }
 
   /** Ends a client for which something could not be done because of a defect of ours. */
@@ -307,7 +305,8 @@ export class Door {
     try {
       this.keyWaits.leave(session);
     } finally {
-      session.connection.closeNow();
+      if (session.isOrphan) this.#forget(session);
+      else session.connection.closeNow();
     }
   }
 
@@ -327,14 +326,17 @@ export class Door {
    * on its way to the shards nobody knows, and the answer comes once they have told.
    */
   unblock(session: Session, error: string | undefined): boolean | Promise<boolean> {
-    if (session.home?.isAway === true) return session.home.unblock(error);
     if (session.replies.forwarded !== undefined) return session.replies.forwarded.unblock(error);
     const end = (): boolean => this.keyWaits.stop(session, error) || this.local.patience.end(session, error === undefined ? 'late' : 'unblocked');
     return this.keyWaits.decision(session)?.then(end) ?? end();
   }
 
   slotInput(session: Session, flags: number, slot: number): number {
-    return this.#judge.keys.slotInput(session, flags, slot);
+    return this.judge.keys.slotInput(session, flags, slot);
+  }
+
+  refusalOfChannels(session: Session, slot: number, isCrossed: boolean): string | undefined {
+    return this.judge.keys.refusalOfChannels(session, slot, isCrossed);
   }
 
   /** Sends a client the first `length` of these bytes, which are no reply to a command. */
@@ -371,6 +373,7 @@ export class Door {
 
   #endTransaction(session: Session, isLeft: boolean): void {
     try {
+      this.services.main?.endAlone(session);
       if (isLeft) this.#forget(session);
       else this.resume(session);
     } finally {
@@ -380,7 +383,18 @@ export class Door {
     }
   }
 
+  /** What has been read of a client that has gone by itself is executed all the same, as in Redis. */
+  #onClose(session: Session): void {
+    const hasCommands = session.connection.input.length > 0 || session.wait.held !== undefined;
+    if (!hasCommands || session.closing || session.who.isInternal || session.standIn !== undefined) return this.#forget(session);
+    session.isOrphan = true;
+    session.replies.discard();
+    this.sessions.noteGone(session);
+    return this.#defects.attempt(session, () => this.#turn.end(session));
+  }
+
   #forget(session: Session): void {
+    session.isOrphan = false;
     if (session.wait.isAlone) {
       this.alone.isLeft = true;
       this.#defects.takeAll(session, () => this.sessions.noteGone(session));

@@ -9,6 +9,8 @@ import type { Wait } from './clients/wait.ts';
 export interface Forwarding {
   /** Whether another node has all the data, so that this one's reasons to refuse commands do not hold for what a transaction queues. */
   readonly takesAllData: boolean;
+  /** Resolves when the blocking commands of closed clients can take nothing from other nodes any more. */
+  awaitClosed(): Promise<unknown>;
   /** Whether a command is to be forwarded. The client's rights have been checked. */
   takes(session: Session, request: Request): boolean;
   /** Whether a command is queued without further checks, since another node has its keys. Sets the request's slot. */

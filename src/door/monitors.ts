@@ -1,96 +1,134 @@
 /**
- * Clients that see what all others have executed (MONITOR), each client's commands in their order. Commands of operators are not
- * shown, and neither are secrets. While nobody watches, this costs nothing: sessions are told when somebody does.
+ * Clients that see what all others execute (MONITOR). Commands of operators are not shown, and neither are secrets.
+ *
+ * A client's door writes the lines, and has a shard publish them, right before the command if that is the shard's. So they have their place in
+ * the sequence, and reach the monitors of all doors in the order of execution.
  */
 import type { Clock } from '../base/clock.ts';
+import { type Audience, Interest } from '../channel/audience.ts';
 import type { DoorCall } from '../commands/call/door-call.ts';
-import { CommandFlag } from '../commands/table/command.ts';
-import { execId, flagsOf } from '../commands/table/table.ts';
+import { CommandFlag } from '../commands/table/row-facts.ts';
+import { execId, flagsOf, fullNames } from '../commands/table/table.ts';
 import { nextPart, partWord, PlanMode, planWord, replyId } from '../commands/transactions/plan.ts';
 import { latin1 } from '../protocol/ascii.ts';
 import { quotedText } from '../protocol/quoted-text.ts';
-import type { Request } from '../protocol/request.ts';
+import { Request } from '../protocol/request.ts';
 import type { Session } from './clients/session.ts';
-import type { Sessions } from './clients/sessions.ts';
+import { Wait } from './clients/wait.ts';
+import type { DoorServices } from './door-services.ts';
+import type { Refusals } from './refusals.ts';
+import type { Send } from './send.ts';
 
+export interface MonitorParts {
+  readonly send: Send;
+  readonly audience: Audience;
+  readonly clock: Clock;
+  readonly refusals: Refusals;
+  readonly services: Pick<DoorServices, 'showAtOnce'>;
+  readonly push: (session: Session, bytes: Uint8Array) => void;
+}
+
+const publishId = fullNames.indexOf('publish');
+const publishWord = Buffer.from('PUBLISH');
 
 export class Monitors {
   readonly #clients = new Set<Session>();
-  readonly #sessions: Sessions;
-  readonly #clock: Clock;
-  readonly #tell: (session: Session, bytes: Uint8Array) => void;
+  readonly #parts: MonitorParts;
 
-  constructor(sessions: Sessions, clock: Clock, tell: (session: Session, bytes: Uint8Array) => void) {
-    this.#sessions = sessions;
-    this.#clock = clock;
-    this.#tell = tell;
+  constructor(parts: MonitorParts) {
+    this.#parts = parts;
+  }
+
+  /** Whether any door has a monitor. */
+  get areSome(): boolean {
+    return this.#parts.audience.doorsWith(Interest.commands) !== 0;
   }
 
   add(session: Session): void {
     session.modes.isMonitor = true;
     this.#clients.add(session);
-    this.#sessions.setMonitored(true);
+    this.#noteInterest();
   }
 
   remove(session: Session): void {
     if (!this.#clients.delete(session)) return;
     session.modes.isMonitor = false;
-    if (this.#clients.size === 0) this.#sessions.setMonitored(false);
+    this.#noteInterest();
   }
 
-  /** Shows a command that is on its way to a shard. EXEC stands for those that it carries. */
-  note(session: Session, request: Request): void {
+  /** Shows a command that is about to be sent to a shard. Returns what its client has to wait for first, or `Wait.nothing`. */
+  note(session: Session, request: Request, shard: number): Wait {
+    if (session.wait.isShown) return Wait.nothing;
     const { id, argc } = request;
-    if (id === execId) return this.#noteTransaction(session, request);
-    this.#show(session, session.modes.db, id, Array.from({ length: argc }, (_, i) => request.text(i)));
+    const lines = id === execId ? this.#linesOfTransaction(session, request) : this.#line(session, session.modes.db, id, Array.from({ length: argc }, (_, i) => request.text(i)));
+    const wait = lines === '' ? Wait.nothing : this.#parts.send.beside(publishing(lines), shard);
+    session.wait.isShown = wait === Wait.nothing;
+    return wait;
   }
 
   /** Shows a command that the door has executed. */
   noteDoorCommand(session: Session, call: DoorCall): void {
-    if (this.#clients.size === 0) return;
-    this.#show(session, session.modes.db, call.id, Array.from({ length: call.argc }, (_, i) => {
+    if (!this.areSome) return;
+    this.#showApart(session, this.#line(session, session.modes.db, call.id, Array.from({ length: call.argc }, (_, i) => {
       const shown = call.shownBytes(i);
       return latin1(shown, 0, shown.length);
-    }));
+    })));
   }
 
-  /** Shows the end of a transaction in which the door has taken part. */
+  /** Shows the end of a transaction that no shard has executed as a whole. */
   noteExec(session: Session): void {
-    if (this.#clients.size > 0) this.#send(session, session.modes.db, ['exec']);
+    if (this.areSome) this.#showApart(session, this.#line(session, session.modes.db, execId, ['exec']));
   }
 
-  #noteTransaction(session: Session, { bytes, at, args, argc }: Request): void {
+  /** Hands this door's monitors a command that a script has called, whose words are quoted already. */
+  deliverScriptCall(db: number, command: string): void {
+    this.deliver(Buffer.from(this.#format(db, 'lua', command), 'latin1'));
+  }
+
+  deliver(lines: Uint8Array): void {
+    for (const client of this.#clients) this.#parts.push(client, lines);
+  }
+
+  #noteInterest(): void {
+    this.#parts.audience.setInterest(Interest.commands, this.#parts.send.links.door, this.#clients.size > 0);
+  }
+
+  /** Commands of the door never wait for a shard. If none is free, their lines do without a place. */
+  #showApart(session: Session, line: string): void {
+    const { send, refusals, services } = this.#parts;
+    if (line === '') return;
+    const isSent = !refusals.isLoading && !session.connection.isClosed && send.notice(session, publishing(line));
+    if (!isSent) services.showAtOnce(line);
+  }
+
+  #linesOfTransaction(session: Session, { bytes, at, args, argc }: Request): string {
     const mode = args[planWord.mode]!;
-    if (mode !== PlanMode.whole && mode !== PlanMode.part) return;
+    if (mode !== PlanMode.whole && mode !== PlanMode.part) return '';
+    let lines = '';
     for (let word: number = planWord.firstCommand; word < argc * 2; word = nextPart(args, word)) {
       const id = args[word + partWord.id]!;
       if (id === replyId) continue;
       const first = word + partWord.args;
       const texts = Array.from({ length: args[word + partWord.argc]! }, (_, i) => latin1(bytes, at + args[first + i * 2]!, args[first + i * 2 + 1]!));
-      this.#show(session, args[word + partWord.db]!, id, texts);
+      lines += this.#line(session, args[word + partWord.db]!, id, texts);
     }
-    if (mode === PlanMode.whole) this.noteExec(session);
+    return mode === PlanMode.whole ? lines + this.#line(session, session.modes.db, execId, ['exec']) : lines;
   }
 
-  #show(session: Session, db: number, id: number, args: readonly string[]): void {
-    if ((flagsOf[id]! & CommandFlag.admin) === 0) this.#send(session, db, args);
-  }
-
-  /** Shows a command that a script has called, whose words are quoted already. */
-  noteScriptCall(db: number, command: string): void {
-    this.#push(db, 'lua', command);
-  }
-
-  #send({ connection, who: { isInternal, isPrimary } }: Session, db: number, args: readonly string[]): void {
-    if (isInternal && !isPrimary) return;
+  /** Returns '' for what is not shown. */
+  #line({ connection, who: { isInternal, isPrimary } }: Session, db: number, id: number, args: readonly string[]): string {
+    if ((flagsOf[id]! & CommandFlag.admin) !== 0 || (isInternal && !isPrimary)) return '';
     const address = connection.kind === 'unix' ? `unix:${connection.peerAddress.replace(/:0$/, '')}` : connection.peerAddress;
-    this.#push(db, address, args.map(quotedText).join(' '));
+    return this.#format(db, address, args.map(quotedText).join(' '));
   }
 
-  #push(db: number, caller: string, command: string): void {
-    const us = Math.floor(this.#clock.now() * 1000);
-    const time = `${Math.floor(us / 1_000_000)}.${String(us % 1_000_000).padStart(6, '0')}`;
-    const line = Buffer.from(`+${time} [${db} ${caller}] ${command}\r\n`, 'latin1');
-    for (const client of this.#clients) this.#tell(client, line);
+  #format(db: number, caller: string, command: string): string {
+    const us = Math.floor(this.#parts.clock.now() * 1000);
+    return `+${Math.floor(us / 1_000_000)}.${String(us % 1_000_000).padStart(6, '0')} [${db} ${caller}] ${command}\r\n`;
   }
+}
+
+/** Returns a PUBLISH without a channel, which no client can send. Shards hand its text to monitors (commands/call/call.ts). */
+function publishing(lines: string): Request {
+  return Request.of(publishId, [publishWord, Buffer.from(lines, 'latin1')]);
 }

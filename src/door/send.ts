@@ -10,7 +10,7 @@
  *
  * A defect stops nobody else: a run counts only once it is closed.
  */
-import { maxBatchRuns, maxRingArguments, maxRingCommandBytes, RequestFlag, Trait } from '../channel/records.ts';
+import { maxBatchRuns, maxRingArguments, maxRingCommandBytes, packContext, RequestFlag, Trait } from '../channel/records.ts';
 import { type ScriptStore, ScriptTrait } from '../channel/script-store.ts';
 import { traitsOfScript } from '../commands/call/extent.ts';
 import { Extent } from '../commands/call/extent-kinds.ts';
@@ -27,6 +27,9 @@ import type { ShardLinks } from './shards/shard-links.ts';
 
 /** Holds Trait.writes for each command that is not known to only read. */
 const writesOf = Uint8Array.from(flagsOf, (flags) => ((flags & CommandFlag.readonly) === 0 ? Trait.writes : 0));
+
+/** The door's own commands are neither answered nor counted. */
+const ownContext = packContext(0, 2, RequestFlag.silent | RequestFlag.internal);
 
 export class Send {
   readonly links: ShardLinks;
@@ -46,8 +49,6 @@ export class Send {
     this.links = links;
     this.#batches = links.batches;
     this.#scripts = scripts;
-    // A run's number also names its client's wait for keys, and a client that is lent has runs of two doors.
-    this.#sender.number = links.door === 0 ? 0 : 1 << 29;
   }
 
   /** The number of the newest run. */
@@ -98,6 +99,24 @@ export class Send {
     }
   }
 
+  /** Sends a command of the door's own among those of the client, who gets no reply to it. */
+  beside(request: Request, shard: number): Wait {
+    const context = this.#context;
+    this.closeRun();
+    this.#context = ownContext;
+    const wait = this.apart(request, [shard], 0);
+    this.#context = context;
+    if (wait === Wait.nothing) this.#session!.commandCount--;
+    return wait;
+  }
+
+  /** Sends such a command in a batch of its own, for which only later messages wait. Returns false if no shard can take it now. */
+  notice(session: Session, request: Request): boolean {
+    const shard = isLarge(request) ? -1 : this.links.freeShard(session.index);
+    if (shard >= 0) this.unasked(session, request, [shard], true);
+    return shard >= 0;
+  }
+
   /** Has a shard read the values of a command from disk, without executing it. */
   fetch(request: Request, shard: number): Wait {
     const context = this.#context;
@@ -117,10 +136,12 @@ export class Send {
    * Has shards do something for a client that it has not asked for and gets no reply to, behind its commands so far. It is a few words, for
    * which there is room.
    */
-  unasked(session: Session, request: Request, shards: readonly number[]): void {
+  unasked(session: Session, request: Request, shards: readonly number[], isNotice = false): void {
     this.barrier();
     const batch = this.links.privateBatch();
-    const part = this.#openIn(batch, request, shards[0]!, shards.length > 1 ? shards : undefined, this.#senderOf(session, session.context | (RequestFlag.silent << 20)));
+    const context = isNotice ? ownContext : session.context | (RequestFlag.silent << 20);
+    const part = this.#openIn(batch, request, shards[0]!, shards.length > 1 ? shards : undefined, this.#senderOf(session, context));
+    if (isNotice) batch.holdMessages();
     part.add(request);
     batch.join(session.index);
     this.#closeIn(batch, shards[0]!, this.#traitsOf(request));
@@ -133,6 +154,12 @@ export class Send {
   barrier(): void {
     this.closeRun();
     this.links.enqueue();
+  }
+
+  /** Has the client's next command wait until those so far are answered. */
+  endPipeline(): void {
+    this.closeRun();
+    this.#session!.replies.batch!.current = -1;
   }
 
   /** Ends the open run, if there is one. */
@@ -199,13 +226,20 @@ export class Send {
       session.wait.room = shards === undefined ? [shard] : [...shards];
       return Wait.room;
     }
-    if (replies.batch === undefined) replies.join(this.#choose(shard, shards, traits), session.index);
+    if (replies.batch === undefined) this.#join(session, this.#choose(shard, shards, traits));
     this.#batch = replies.batch;
     this.#part = this.#openIn(replies.batch!, request, shard, shards, this.#senderOf(session, this.#context));
     // The node's own commands rely on it that all before them have been executed. The stream of a primary only has to come behind writes.
     this.#traits = traits | (!who.isInternal ? 0 : who.isPrimary ? Trait.behindLongWrites : Trait.behindLong);
     this.#shard = shard;
     return Wait.nothing;
+  }
+
+  #join({ replies, index, listens }: Session, batch: Batch): void {
+    replies.join(batch, index);
+    replies.firstRun = (this.#sender.number + 1) | 0;
+    // Replies that have to fit in with push messages wait as long as those do.
+    if (listens) batch.hasNews = true;
   }
 
   /** Whether the batch in which the client has commands takes a further one. */
@@ -229,7 +263,7 @@ export class Send {
     if (who.isInternal) links.enqueue();
     links.lookForBusy();
     const isBusy = this.#isBusy(shard, shards);
-    // Private batches keep the order in which they were begun, which is what MONITOR shows.
+    // What MONITOR shows is sent before each command, so the batch has to take slow commands behind it.
     if ((traits & Trait.slow) === 0 && !isBusy && !who.isInternal && !modes.isMonitored) return links.sharedBatch(shards !== undefined);
     const batch = links.privateBatch();
     if (isBusy) batch.onlyShard = shards === undefined ? shard : noShard;

@@ -1,9 +1,12 @@
 /**
  * Keeps addresses and users to their rates: so many new connections, and so many commands, a second. What comes faster waits for its
  * turn, or is refused. Replicas and clients within this process have no limits, and those of a unix socket no address.
+ *
+ * The main thread sees all connections. For commands the doors share allowances (allowances.ts).
  */
 import { callAt, type Clock } from '../base/clock.ts';
 import { Allowance } from './allowance.ts';
+import type { Allowances } from './allowances.ts';
 import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
 import type { Waiting } from './clients/waiting.ts';
@@ -30,13 +33,16 @@ export class Party {
   /** The address, or the user's name with one character a byte. */
   readonly name: string;
   readonly connections = new Allowance();
-  readonly commands = new Allowance();
+  /** The name of the shared allowance for commands, and the uses that this door has taken from it and not spent. */
+  readonly key: Uint8Array;
+  credit = 0;
   connectionCount = 0;
   commandCount = 0;
 
   constructor(kind: Kind, name: string) {
     this.kind = kind;
     this.name = name;
+    this.key = Buffer.from(`${kind} ${name}`, 'latin1');
   }
 
   get count(): number {
@@ -44,10 +50,13 @@ export class Party {
   }
 }
 
-export class Throttle {
-  /** Called when commands get a limit, or lose it. */
-  onChange: () => void = () => {};
+interface ClientParties {
+  readonly session: Session;
+  readonly address: Party | undefined;
+  readonly user: Party;
+}
 
+export class Throttle {
   /** Whether commands have a limit. */
   #isOn = false;
   /** The numbers of connections and of commands that had to wait or were refused. */
@@ -55,6 +64,7 @@ export class Throttle {
   commandCount = 0;
   readonly #clock: Clock;
   readonly #startedMs: number;
+  readonly #allowances: Allowances;
   readonly #waiting: Waiting;
   readonly #resume: (session: Session) => void;
   readonly #parties = { address: new Map<string, Party>(), user: new Map<string, Party>() };
@@ -62,11 +72,14 @@ export class Throttle {
   /** The clients whose next command is paid for, so that each who waits comes to its turn. */
   readonly #called = new WeakSet<Session>();
   #isStepPlanned = false;
+  /** The client that was looked at last, with its address and user. */
+  #last: ClientParties | undefined;
 
   /** `resume` lets a client go on that has waited. */
-  constructor(clock: Clock, waiting: Waiting, resume: (session: Session) => void) {
+  constructor(clock: Clock, allowances: Allowances, waiting: Waiting, resume: (session: Session) => void) {
     this.#clock = clock;
     this.#startedMs = clock.now();
+    this.#allowances = allowances;
     this.#waiting = waiting;
     this.#resume = resume;
   }
@@ -74,12 +87,8 @@ export class Throttle {
   set rates(rates: Rates) {
     this.#rates = rates;
     this.#isOn = rates.commandsPerAddress > 0 || rates.commandsPerUser > 0;
+    for (const party of this.#all()) party.credit = 0;
     this.#step();
-    this.onChange();
-  }
-
-  get limitsCommands(): boolean {
-    return this.#isOn;
   }
 
   /** Whether there is a limit for the client's commands. */
@@ -137,30 +146,38 @@ export class Throttle {
   tidy(): void {
     const nowMs = this.#now();
     const remembered = new Set(this.throttled().slice(0, rememberedCount));
+    this.#last = undefined;
     for (const party of this.#all()) {
-      if (!remembered.has(party) && party.connections.isFull(nowMs) && party.commands.isFull(nowMs)) this.#parties[party.kind].delete(party.name);
+      if (!remembered.has(party) && party.connections.isFull(nowMs) && party.credit === 0) this.#parties[party.kind].delete(party.name);
+      party.credit = 0;
     }
   }
 
   #use(session: Session): void {
-    const { commandsPerAddress, commandsPerUser } = this.#rates;
-    const nowMs = this.#now();
-    if (hasAddress(session)) this.#party('address', addressOf(session)).commands.use(commandsPerAddress, nowMs);
-    this.#party('user', session.who.user).commands.use(commandsPerUser, nowMs);
+    const { address, user } = this.#partiesOf(session);
+    if (address !== undefined && address.credit > 0) address.credit--;
+    if (user.credit > 0) user.credit--;
   }
 
   #isTooFast(session: Session, isNoted: boolean): boolean {
     const { commandsPerAddress, commandsPerUser } = this.#rates;
-    const isAddress = hasAddress(session) && this.#hasToWait(this.#party('address', addressOf(session)), commandsPerAddress, isNoted);
-    const isTooFast = this.#hasToWait(this.#party('user', session.who.user), commandsPerUser, isNoted) || isAddress;
+    const { address, user } = this.#partiesOf(session);
+    const isAddress = address !== undefined && this.#hasToWait(address, commandsPerAddress, isNoted);
+    const isTooFast = this.#hasToWait(user, commandsPerUser, isNoted) || isAddress;
     if (isTooFast && isNoted) this.commandCount++;
     return isTooFast;
   }
 
   #hasToWait(party: Party, perSecond: number, isNoted: boolean): boolean {
-    const hasToWait = party.commands.waitMs(perSecond, this.#now()) > 0;
-    if (hasToWait && isNoted) party.commandCount++;
-    return hasToWait;
+    if (perSecond === 0 || party.credit > 0) return false;
+    party.credit = this.#allowances.take(party.key, perSecond, this.#clock.now());
+    if (party.credit === 0 && isNoted) party.commandCount++;
+    return party.credit === 0;
+  }
+
+  #partiesOf(session: Session): ClientParties {
+    if (this.#last?.session === session && this.#last.user.name === session.who.user) return this.#last;
+    return (this.#last = { session, address: hasAddress(session) ? this.#party('address', addressOf(session)) : undefined, user: this.#party('user', session.who.user) });
   }
 
   #party(kind: Kind, name: string): Party {

@@ -7,6 +7,7 @@
  * A wake-up from a worker or the log thread starts a turn of its own.
  */
 import type { Control } from '../channel/control.ts';
+import { Figure } from '../channel/door-figures.ts';
 import { Counter, type ShardStats } from '../channel/shard-stats.ts';
 import type { Agenda } from './agenda.ts';
 import type { ClientDefects } from './client-defects.ts';
@@ -27,7 +28,6 @@ import type { Upkeep } from './upkeep.ts';
 
 /** The most bytes that are read of a client whose shards have work enough. */
 const maxWaitingInputBytes = 64 * 1024;
-
 
 export interface TurnParts {
   readonly agenda: Agenda;
@@ -59,6 +59,7 @@ export class Turn {
   readonly #intake: Intake;
   readonly #dispatcher: Dispatcher;
   readonly #stats: ShardStats;
+  readonly #figures: Float64Array;
   #isPlanned = false;
   #isRunning = false;
   #putsRepliesFirst = false;
@@ -69,6 +70,7 @@ export class Turn {
     this.#intake = parts.intake;
     this.#dispatcher = parts.dispatcher;
     this.#stats = parts.stats;
+    this.#figures = parts.control.figures.ofDoors[parts.links.door]!;
   }
 
   /** Makes a turn run once the sockets that are readable now have been read. */
@@ -100,7 +102,10 @@ export class Turn {
 
   /** Takes what was read from a client's socket. */
   read(session: Session, bytes: Uint8Array, start: number, end: number): void {
-    if (session.home === undefined) this.#stats.f64[Counter.socketReads]! += 1;
+    if (session.standIn === undefined) {
+      this.#stats.f64[Counter.socketReads]! += 1;
+      this.#figures[Figure.receivedBytes]! += end - start;
+    }
     if (session.reader !== undefined) return session.reader(bytes.subarray(start, end));
     this.receive(session, bytes, start, end);
     return this.#publishSoon();
@@ -124,7 +129,7 @@ export class Turn {
     const { wait, replies } = session;
     session.ended = true;
     replies.forwarded?.onEnd();
-    wait.isAbandoned = wait.reason === Wait.room || wait.reason > Wait.answer || (!replies.isSettled && this.#links.hasBusyShard);
+    wait.isAbandoned = session.isOrphan || wait.reason === Wait.room || wait.reason > Wait.answer || (!replies.isSettled && this.#links.hasBusyShard);
     this.#goOn(session);
     this.plan();
   }
@@ -178,13 +183,13 @@ export class Turn {
 
   #takeReplies(): void {
     this.#parts.deliveries.deliverAll();
-    if (this.#parts.waiting.for(Wait.room).size > 0) this.#goOnWaiting();
+    if (this.#parts.waiting.for(Wait.room).size > 0) this.#goOnWaiting(Wait.room);
+    if (this.#parts.waiting.for(Wait.messages).size > 0) this.#goOnWaiting(Wait.messages);
   }
 
-  /** Lets clients go on that have waited for room in a lane. When there is some, the longest waiting go first, before all others. */
-  #goOnWaiting(): void {
-    const { waiting } = this.#parts;
-    const clients = waiting.for(Wait.room);
+  /** Lets clients go on that have waited for room in a lane, or for messages. The longest waiting go first, before all others. */
+  #goOnWaiting(reason: Wait): void {
+    const clients = this.#parts.waiting.for(reason);
     let left = clients.size;
     for (const session of clients) {
       if (left-- <= 0) return;
@@ -207,7 +212,7 @@ export class Turn {
   /** Writes what a client is owed, goes on with its commands and closes if it is to: after replies, writability or the end of a wait. */
   #serve(session: Session): void {
     if (session.wait.isAlone) this.#parts.alone.goOn();
-    if (session.connection.isClosed) return;
+    if (isGone(session)) return session.standIn?.look();
     // A command that has waited for the replies before it is answered together with them.
     if (session.wait.reason === Wait.replies) this.#retry(session);
     else if (session.wait.reason === Wait.disk && this.#parts.waiting.isOver(session)) this.#parts.waiting.end(session);
@@ -215,9 +220,8 @@ export class Turn {
     this.#write(session);
     session.replies.beginTurn();
     this.#retry(session);
-    session.home?.offer();
     this.#intake.goOn(session);
-    this.#settle(session);
+    return this.#settle(session);
   }
 
   /** Executes the command with which the client waits, if it may. */
@@ -228,25 +232,22 @@ export class Turn {
   /** Decides how a session that was worked on goes on. */
   #settle(session: Session): void {
     const { connection, replies } = session;
-    if (session.wait.reason === Wait.lent || session.home?.isAway === true) return this.#write(session);
-    if (session.wait.reason === Wait.main && replies.isSettled && !session.closing) return this.#parts.services.lend!(session);
     if (session.ended && isWaitGivenUp(session)) return this.#leave(session);
     if (session.wait.isAbandoned && this.#parts.keyWaits.isUnserved(session)) return this.#leave(session);
     if (session.failure !== undefined && replies.isSettled) this.#failProtocol(session, session.failure);
     if (session.ended && replies.isSettled && this.#dispatcher.mayExecute(session)) session.closing = true;
     if (session.closing && replies.isSettled && session.wait.reason !== Wait.command && !session.wait.isAlone) {
       this.#write(session);
-      connection.closeAfterFlush();
-      return;
+      return session.isOrphan ? this.#parts.close(session) : connection.closeAfterFlush();
     }
     if (replies.hasHadItsTurn) setImmediate(this.#resume, session);
-    connection.reading = this.#dispatcher.mayExecute(session) || waitsForOthers(session) || connection.input.length < maxWaitingInputBytes;
+    if (session.reader === undefined) connection.reading = this.#dispatcher.mayExecute(session) || waitsForOthers(session) || connection.input.length < maxWaitingInputBytes;
     if (this.#parts.services.outputLimitReached(session)) this.#parts.close(session);
     // What shards answer in this turn leaves with it.
     else if (replies.batch !== undefined && connection.output.hasNews) this.#parts.agenda.resume(session);
     else this.#write(session);
     session.relay?.followFlow();
-    return session.home?.offer();
+    return session.standIn?.look();
   }
 
   #leave(session: Session): void {
@@ -255,13 +256,17 @@ export class Turn {
   }
 
   readonly #resume = (session: Session): void => {
-    if (!session.connection.isClosed) this.#parts.agenda.resume(session);
+    if (!isGone(session)) this.#parts.agenda.resume(session);
   };
 
   /** Gives the socket what was collected. */
-  #write({ connection: { output }, who: { isInternal }, home, replies }: Session): void {
+  #write({ connection: { output }, who: { isInternal }, standIn, replies }: Session): void {
     if (!output.hasNews || replies.forwarded?.defersOutput === true) return;
-    if (!isInternal && home === undefined) this.#stats.f64[Counter.socketWrites]! += 1;
+    if (!isInternal && standIn === undefined) {
+      this.#stats.f64[Counter.socketWrites]! += 1;
+      this.#figures[Figure.writtenBytes]! += output.uncountedBytes;
+    }
+    output.uncountedBytes = 0;
     output.flush();
   }
 
@@ -270,6 +275,10 @@ export class Turn {
     session.closing = true;
     this.#parts.local.refuse(session, -1, text);
   }
+}
+
+function isGone({ connection, isOrphan }: Session): boolean {
+  return connection.isClosed && !isOrphan;
 }
 
 /**

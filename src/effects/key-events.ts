@@ -18,10 +18,8 @@ export interface KeyEvent {
 
 /** Letters of classes, in the order of their bits. */
 const letters = 'g$lshzxetdapmnoc';
-/** Stands beside the classes for every change, whatever it is called. */
-export const changeClass: number = 1 << letters.length;
 /** Stands beside the class of hashes if subscribers want to know which fields an event is about. */
-export const fieldsClass: number = changeClass << 1;
+export const fieldsClass: number = 1 << letters.length;
 
 /** The classes that letters of `notify-keyspace-events` name, as bits. */
 export function classesOf(text: string): number {

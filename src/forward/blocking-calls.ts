@@ -3,15 +3,13 @@
  *
  * When its client leaves, such a command has to end before anything that comes later can serve it, or it would take an element that nobody
  * gets. So its link is shut for sending, and the other node confirms by closing the link or by a reply. Until then the door's other links to
- * that node send nothing, and CLIENT KILL does not answer (channel/remote-waits.ts).
+ * that node send nothing, and CLIENT KILL does not answer.
  */
-import type { RemoteWaits } from '../channel/remote-waits.ts';
 import type { Session } from '../door/clients/session.ts';
 import type { Door } from '../door/door.ts';
 
 export interface BlockingCallsParts {
   readonly sessions: Pick<Door['sessions'], 'answered'>;
-  readonly waits: Pick<RemoteWaits, 'begin' | 'end'>;
   /** Calls a function later. Returns a function that cancels this. */
   readonly after: (ms: number, callback: () => void) => () => void;
 }
@@ -38,6 +36,8 @@ const confirmMsMax = 1000;
 
 export class BlockingCalls {
   readonly #parts: BlockingCallsParts;
+  /** What resolves when each client's command is over. */
+  readonly #ends = new Map<Session, Promise<void>>();
   /** For each node that has yet to confirm: how many commands, and the flushes that wait. */
   readonly #unconfirmed = new Map<string, { count: number; readonly flushes: Set<() => void>; readonly stopTimer: () => void }>();
 
@@ -47,8 +47,10 @@ export class BlockingCalls {
 
   /** Returns undefined if the client is being closed, so that its command must not be sent. */
   begin(session: Session, link: BlockingLink): BlockingCall | undefined {
-    const { sessions, waits, after } = this.#parts;
-    if (!waits.begin(session)) return undefined;
+    const { sessions, after } = this.#parts;
+    if (session.closing) return undefined;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#ends.set(session, promise);
     session.replies.owed++;
     let isOver = false;
     let isAbandoned = false;
@@ -57,7 +59,8 @@ export class BlockingCalls {
       if (isOver) return;
       isOver = true;
       stopWaiting?.();
-      waits.end(session);
+      this.#ends.delete(session);
+      resolve();
       sessions.answered(session);
       if (isAbandoned) link.close();
     };
@@ -78,6 +81,11 @@ export class BlockingCalls {
       else cancel();
     };
     return { cancel, abandon, end };
+  }
+
+  /** Resolves when the commands of all clients that have been closed are over. */
+  awaitClosed(): Promise<unknown> {
+    return Promise.all([...this.#ends].filter(([{ connection }]) => connection.isClosed).map(([, ended]) => ended));
   }
 
   /** Whether a link to this node must not send now. If so, `flush` is called when it may. */

@@ -46,6 +46,10 @@ export class Forwarder implements Forwarding {
     this.#parts = { ...parts, orphans: { bytes: 0 } };
   }
 
+  awaitClosed(): Promise<unknown> {
+    return this.#parts.blockingCalls.awaitClosed();
+  }
+
   takes(session: Session, request: Request): boolean {
     if (request.id === execId) return this.#takesTransaction(session);
     if (!wantsForwarding(session)) return false;
@@ -89,8 +93,6 @@ export class Forwarder implements Forwarding {
   #exchange(session: Session, asked: Request): Wait {
     const { door } = this.#parts;
     if (!session.replies.isSettled) return Wait.replies;
-    // A watch's link belongs to one thread, and the main thread can keep a client for as long as it needs to.
-    if ('leavesWatches' in rows[asked.id]! && door.services.lend !== undefined) return Wait.main;
     const request = asked.copy();
     const blocks = mayBlock(request);
     if (blocks && session.wait.isAbandoned) {

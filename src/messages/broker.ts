@@ -1,9 +1,10 @@
 /**
- * Who is subscribed to which channel, and the way of a message to them. Subscribing and publishing happen in one thread, so
- * a message reaches exactly those who are subscribed at that moment, in the order of their subscriptions.
+ * Which clients of one door are subscribed to which channel, and the way of a message to them. All threads learn from the audience
+ * (channel/audience.ts) which doors a message has to go to.
  */
-import type { Audience } from '../channel/audience.ts';
+import { type Audience, Interest } from '../channel/audience.ts';
 import { Glob } from '../structures/glob.ts';
+import { countReceivers } from './count-receivers.ts';
 import type { Message } from './message.ts';
 import { MessageEncoder } from './message-encoder.ts';
 import { SubscriptionKind, Subscriptions } from './subscriptions.ts';
@@ -20,6 +21,15 @@ export type Deliver<Client> = (client: Client, bytes: Uint8Array, length: number
 /** Takes each message that a client of this node publishes. */
 export type PublishListener = (message: Message) => void;
 
+export interface BrokerParts<Client> {
+  /** The number of the door. */
+  readonly door: number;
+  readonly audience: Audience;
+  readonly deliver: Deliver<Client>;
+  /** Takes a message that has not come through a shard to this set of other doors. */
+  readonly passOn: (message: Message, doors: number) => void;
+}
+
 interface Pattern<Client> {
   readonly bytes: Uint8Array;
   readonly glob: Glob;
@@ -28,7 +38,7 @@ interface Pattern<Client> {
 
 export class Broker<Client extends Subscriber = Subscriber> {
   readonly #deliver: Deliver<Client>;
-  readonly #audience: () => Audience | undefined;
+  readonly #parts: BrokerParts<Client>;
   readonly #channels = new Map<string, Set<Client>>();
   readonly #shardChannels = new Map<string, Set<Client>>();
   readonly #patterns = new Map<string, Pattern<Client>>();
@@ -37,51 +47,66 @@ export class Broker<Client extends Subscriber = Subscriber> {
   /** Clients with subscriptions. */
   clientCount = 0;
 
-  /** `audience`: where shards look up how many clients a message reaches. */
-  constructor(deliver: Deliver<Client>, audience: () => Audience | undefined = () => undefined) {
-    this.#deliver = deliver;
-    this.#audience = audience;
+  /** The number of subscriptions by which clients may hear of keys. */
+  #eventNameCount = 0;
+
+  constructor(parts: BrokerParts<Client>) {
+    this.#parts = parts;
+    this.#deliver = parts.deliver;
   }
 
-  /** Whether a client can subscribe to one more name. */
-  hasRoomFor(kind: SubscriptionKind, name: string): boolean {
-    const audience = this.#audience();
-    if (audience === undefined || this.#tableOf(kind).has(name)) return true;
-    if (kind !== SubscriptionKind.pattern) return audience.hasRoom;
-    const fits = audience.setPattern(name, 1);
-    if (fits) audience.setPattern(name, 0);
-    return fits;
+  /** Whether a client can subscribe to these names. */
+  hasRoomFor(kind: SubscriptionKind, names: readonly string[]): boolean {
+    return this.#parts.audience.hasRoom(kind, names.filter((name) => !this.#tableOf(kind).has(name)));
   }
 
+  /** Adds a listener. It is sure to get all messages only while `hasListeners` is set. */
   onPublish(listener: PublishListener): void {
     this.#listeners.push(listener);
   }
 
-  /** Publishes what a client of this node has sent. Returns how many clients of this node get it. */
+  set hasListeners(hasSome: boolean) {
+    this.#parts.audience.setInterest(Interest.messages, this.#parts.door, hasSome);
+  }
+
+  /** Publishes what a client of this node has sent, without a shard. Returns how many clients of this node get it. */
   publish(message: Message): number {
     const receivers = this.deliver(message);
-    for (const listener of this.#listeners) listener(message);
+    this.tellListeners(message);
     return receivers;
   }
 
-  /** Hands a message to the clients of this node. Returns how many get it. */
+  tellListeners(message: Message): void {
+    for (const listener of this.#listeners) listener(message);
+  }
+
+  /** Hands a message to the clients of all doors, without a shard. Returns how many get it. */
   deliver(message: Message): number {
-    if (this.clientCount === 0) return 0;
+    const { audience, passOn } = this.#parts;
+    const { isSharded, channelBytes, channelAt, channelLength } = message;
+    const receivers = countReceivers(audience, isSharded, channelBytes, channelAt, channelLength);
+    if (receivers === 0) return 0;
+    passOn(message, audience.doors);
+    this.deliverHere(message);
+    return receivers;
+  }
+
+  /** Hands a message to the clients of this door. */
+  deliverHere(message: Message): void {
+    if (this.clientCount === 0) return;
     const { isSharded, channelBytes, channelAt, channelLength } = message;
     const channels = isSharded ? this.#shardChannels : this.#channels;
     const subscribers = channels.size === 0 ? undefined : channels.get(message.channelName);
-    let receivers = 0;
     if (subscribers !== undefined) {
       this.#encoder.message(isSharded ? 'smessage' : 'message', undefined, message);
-      receivers += this.#tell(subscribers);
+      this.#tell(subscribers);
     }
-    if (isSharded || this.#patterns.size === 0) return receivers;
+    if (isSharded || this.#patterns.size === 0) return;
     for (const { bytes, glob, subscribers: some } of this.#patterns.values()) {
       if (!glob.matches(channelBytes, channelAt, channelLength)) continue;
       this.#encoder.message('pmessage', bytes, message);
-      receivers += this.#tell(some);
+      this.#tell(some);
     }
-    return receivers;
   }
 
   /** False if the client was subscribed already. */
@@ -93,7 +118,7 @@ export class Broker<Client extends Subscriber = Subscriber> {
     if (!client.subscriptions.add(kind, name)) return false;
     const subscribers = this.#subscribersOf(kind, name);
     subscribers.add(client);
-    this.#noteCount(kind, name, subscribers.size);
+    this.#noteCount(kind, name, subscribers.size, 1);
     return true;
   }
 
@@ -104,7 +129,7 @@ export class Broker<Client extends Subscriber = Subscriber> {
     const subscribers = this.#subscribersOf(kind, name);
     subscribers.delete(client);
     if (subscribers.size === 0) this.#tableOf(kind).delete(name);
-    this.#noteCount(kind, name, subscribers.size);
+    this.#noteCount(kind, name, subscribers.size, -1);
     if (!subscriptions.isEmpty) return true;
     client.subscriptions = undefined;
     this.clientCount--;
@@ -133,29 +158,32 @@ export class Broker<Client extends Subscriber = Subscriber> {
 
   // What PUBSUB and INFO tell.
 
-  /** Channels or patterns with subscribers. */
+  /** Channels or patterns with subscribers in this door. */
   names(kind: SubscriptionKind): Iterable<string> {
     return this.#tableOf(kind).keys();
   }
 
+  /** The number of those in all doors. */
   nameCount(kind: SubscriptionKind): number {
-    return this.#tableOf(kind).size;
+    return this.#parts.audience.nameCount(kind);
   }
 
-  subscriberCount(kind: typeof SubscriptionKind.channel | typeof SubscriptionKind.shardChannel, name: string): number {
-    return (kind === SubscriptionKind.channel ? this.#channels : this.#shardChannels).get(name)?.size ?? 0;
+  subscriberCount(kind: typeof SubscriptionKind.channel | typeof SubscriptionKind.shardChannel, name: Uint8Array): number {
+    return this.#parts.audience.count(kind, name, 0, name.length);
   }
 
-  #tell(subscribers: ReadonlySet<Client>): number {
+  #tell(subscribers: ReadonlySet<Client>): void {
     const { length } = this.#encoder;
     for (const client of subscribers) this.#deliver(client, this.#encoder.bytesFor(client.modes), length);
     this.#encoder.clear();
-    return subscribers.size;
   }
 
-  #noteCount(kind: SubscriptionKind, name: string, count: number): void {
-    if (kind === SubscriptionKind.pattern) this.#audience()?.setPattern(name, count);
-    else this.#audience()?.setChannel(Buffer.from(name, 'latin1'), kind === SubscriptionKind.shardChannel, count);
+  /** Tells all threads that a name has `count` subscribers here, after this change. */
+  #noteCount(kind: SubscriptionKind, name: string, count: number, change: 1 | -1): void {
+    const { audience, door } = this.#parts;
+    if (mayNameEvents(kind, name)) this.#eventNameCount += change;
+    audience.setInterest(Interest.keyEvents, door, this.#eventNameCount > 0);
+    audience.set(kind, name, door, count);
   }
 
   #tableOf(kind: SubscriptionKind): Map<string, unknown> {
@@ -167,6 +195,11 @@ export class Broker<Client extends Subscriber = Subscriber> {
     if (kind === SubscriptionKind.pattern) return found(this.#patterns, name, () => newPattern<Client>(name)).subscribers;
     return found(kind === SubscriptionKind.channel ? this.#channels : this.#shardChannels, name, () => new Set<Client>());
   }
+}
+
+/** The channels of keyspace events begin with two underscores. */
+function mayNameEvents(kind: SubscriptionKind, name: string): boolean {
+  return kind === SubscriptionKind.pattern ? /^(?:__|_?[*?[\\])/.test(name) : kind === SubscriptionKind.channel && name.startsWith('__');
 }
 
 function found<Value>(table: Map<string, Value>, name: string, make: () => Value): Value {

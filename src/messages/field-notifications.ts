@@ -17,13 +17,13 @@ const colon = 0x3a;
 const lineFeed = 0x0a;
 
 export class FieldNotifications {
-  readonly #broker: Pick<Broker, 'clientCount' | 'deliver'>;
+  readonly #broker: Pick<Broker, 'clientCount' | 'deliverHere'>;
   readonly #message = new Message();
   readonly #channel = new JoinedText();
   readonly #content = new JoinedText();
   #letters = '';
 
-  constructor(broker: Pick<Broker, 'clientCount' | 'deliver'>) {
+  constructor(broker: Pick<Broker, 'clientCount' | 'deliverHere'>) {
     this.#broker = broker;
   }
 
@@ -79,6 +79,6 @@ export class FieldNotifications {
   #send(): void {
     const { bytes: channel, length: channelLength } = this.#channel;
     const { bytes, length } = this.#content;
-    this.#broker.deliver(this.#message.to(channel, 0, channelLength).of(bytes, 0, length));
+    this.#broker.deliverHere(this.#message.to(channel, 0, channelLength).of(bytes, 0, length));
   }
 }

@@ -13,7 +13,7 @@ import { Message } from './message.ts';
 const keptBytes = 64 * 1024;
 
 export class KeyNotifications {
-  readonly #broker: Pick<Broker, 'clientCount' | 'deliver'>;
+  readonly #broker: Pick<Broker, 'clientCount' | 'deliverHere'>;
   readonly #fields: FieldNotifications;
   #classes = 0;
   #toKeyspace = false;
@@ -28,7 +28,7 @@ export class KeyNotifications {
   #keyAt = 0;
   #db = -1;
 
-  constructor(broker: Pick<Broker, 'clientCount' | 'deliver'>) {
+  constructor(broker: Pick<Broker, 'clientCount' | 'deliverHere'>) {
     this.#broker = broker;
     this.#fields = new FieldNotifications(broker);
   }
@@ -49,11 +49,11 @@ export class KeyNotifications {
     if (this.#toKeyspace) {
       this.#makeRoom(db, firstLength);
       copyBytes(this.#keyChannel, this.#keyAt, bytes, offset, firstLength);
-      this.#broker.deliver(message.to(this.#keyChannel, 0, this.#keyAt + firstLength).of(this.#names[event]!));
+      this.#broker.deliverHere(message.to(this.#keyChannel, 0, this.#keyAt + firstLength).of(this.#names[event]!));
     }
     if (this.#toKeyevent) {
       const channel = (this.#eventChannels[db] ??= [])[event] ??= Buffer.from(`__keyevent@${db}__:${keyEvents[event]!.name}`);
-      this.#broker.deliver(message.to(channel).of(bytes, offset, firstLength));
+      this.#broker.deliverHere(message.to(channel).of(bytes, offset, firstLength));
     }
     if (news.secondLength > 0) this.#fields.tell(news);
   }

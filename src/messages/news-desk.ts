@@ -1,19 +1,16 @@
-/** Takes in what shards have to tell (channel/news.ts) and hands it to whom it concerns. */
+/** Takes in what shards have to tell one door (channel/news.ts), and hands it to the clients that it concerns. */
 import { takeAllSteps } from '../base/guarded.ts';
 import { NewsKind, type NewsReader } from '../channel/news.ts';
-import { changeClass, KeyEvent, keyEvents } from '../effects/key-events.ts';
-import type { Broker, Subscriber } from './broker.ts';
-import { Message } from './message.ts';
+import { KeyEvent, keyEvents } from '../effects/key-events.ts';
+import { latin1 } from '../protocol/ascii.ts';
+import { Broker, type BrokerParts, type Subscriber } from './broker.ts';
 import { KeyNotifications } from './key-notifications.ts';
-import { type TrackedClient, Tracking } from './tracking.ts';
+import { Message } from './message.ts';
+import { type TrackedClient, Tracking, type TrackingParts } from './tracking.ts';
 
-export interface NewsDeskParts<Client extends Subscriber> {
-  readonly broker: Broker<Client>;
-  readonly push: (client: Client, bytes: Uint8Array) => void;
-  /** The client at a position, if it is still there. */
-  readonly clientAt: (connection: number) => Client | undefined;
-  /** Takes the classes of events that shards have to tell, whenever they change (effects/key-events.ts). */
-  readonly onWanted: (classes: number) => void;
+export interface NewsDeskParts<Client extends Subscriber & TrackedClient> extends BrokerParts<Client>, TrackingParts<Client> {
+  /** Takes lines for monitors. */
+  readonly onCommands: (lines: Uint8Array) => void;
   /** Takes a command that a script has called, as MONITOR shows it. */
   readonly onScriptCall: (db: number, command: string) => void;
   /** Takes a defect of ours that has kept news from somebody. */
@@ -21,22 +18,17 @@ export interface NewsDeskParts<Client extends Subscriber> {
 }
 
 export class NewsDesk<Client extends Subscriber & TrackedClient> {
+  readonly broker: Broker<Client>;
   readonly tracking: Tracking<Client>;
+  readonly notifications: KeyNotifications;
   readonly #parts: NewsDeskParts<Client>;
-  readonly #notifications: KeyNotifications;
   readonly #message = new Message();
-  #notified = 0;
 
   constructor(parts: NewsDeskParts<Client>) {
     this.#parts = parts;
-    this.#notifications = new KeyNotifications(parts.broker);
-    this.tracking = new Tracking(parts.push, () => this.#tellWanted());
-  }
-
-  /** Takes over `notify-keyspace-events`. */
-  notifyOf(letters: string): void {
-    this.#notified = this.#notifications.configure(letters);
-    this.#tellWanted();
+    this.broker = new Broker(parts);
+    this.tracking = new Tracking(parts);
+    this.notifications = new KeyNotifications(this.broker);
   }
 
   /** Hands on all that shards tell. Whatever fails with one piece of news, the others reach those who wait for them. */
@@ -64,45 +56,36 @@ export class NewsDesk<Client extends Subscriber & TrackedClient> {
   #handOn(news: NewsReader): void {
     switch (news.kind) {
       case NewsKind.keyEvent:
-        this.#notifications.tell(news);
-        if (this.tracking.isInUse) this.#noteChange(news);
-        break;
+        if (this.broker.clientCount > 0) this.notifications.tell(news);
+        return this.#noteChange(news);
       case NewsKind.databases:
-        this.tracking.noteFlush();
-        break;
+        return this.tracking.noteFlush();
       case NewsKind.read:
-        this.#noteRead(news);
-        break;
-      case NewsKind.message:
-      case NewsKind.shardMessage:
-        this.#publish(news);
-        break;
+        return news.db === this.#parts.door ? this.tracking.noteRead(news.connection, firstText(news)) : undefined;
+      case NewsKind.commands:
+        return this.#parts.onCommands(news.first());
       case NewsKind.scriptCall:
-        this.#parts.onScriptCall(news.db, Buffer.from(news.first()).toString('latin1'));
-        break;
+        return this.#parts.onScriptCall(news.db, firstText(news));
       default:
+        return this.#publish(news);
     }
   }
 
   #publish({ kind, bytes, offset, firstLength, secondLength }: NewsReader): void {
     const message = this.#message.to(bytes, offset, firstLength).of(bytes, offset + firstLength, secondLength);
     message.isSharded = kind === NewsKind.shardMessage;
-    this.#parts.broker.publish(message);
-  }
-
-  #tellWanted(): void {
-    this.#parts.onWanted(this.#notified | (this.tracking.isInUse ? changeClass : 0));
+    this.broker.deliverHere(message);
+    this.broker.tellListeners(message);
   }
 
   #noteChange(news: NewsReader): void {
     const event = keyEvents[news.event]!;
-    if (!event.isChange) return;
+    if (!event.isChange || !this.tracking.isInUse) return;
     const isCommanded = !news.isByScript && event !== KeyEvent.expired && event !== KeyEvent.evicted;
-    this.tracking.noteChange(news.first(), this.#parts.clientAt(news.connection), isCommanded);
+    this.tracking.noteChange(firstText(news), news.connection, isCommanded);
   }
+}
 
-  #noteRead(news: NewsReader): void {
-    const client = this.#parts.clientAt(news.connection);
-    if (client !== undefined) this.tracking.noteRead(client, news.first());
-  }
+function firstText({ bytes, offset, firstLength }: NewsReader): string {
+  return latin1(bytes, offset, firstLength);
 }

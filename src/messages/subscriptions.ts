@@ -1,6 +1,7 @@
 /** What one client is subscribed to. Names and patterns are Latin-1 texts, one character a byte. */
+import { Topic } from '../channel/audience.ts';
 
-export const SubscriptionKind = { channel: 0, pattern: 1, shardChannel: 2 } as const;
+export const SubscriptionKind = { channel: Topic.channel, pattern: Topic.pattern, shardChannel: Topic.shardChannel } as const;
 export type SubscriptionKind = (typeof SubscriptionKind)[keyof typeof SubscriptionKind];
 
 export class Subscriptions {

@@ -4,13 +4,18 @@
  * Shards say what a client has read and what has changed, both in the order of execution and with the replies (channel/news.ts).
  * So a client is noted as a reader when its reply leaves, and a change is told behind every reply that it makes outdated. Databases
  * do not matter, as in Redis.
+ *
+ * A reader's keys are kept by the door of the client who is told. If that is another door, the reader is a guest there.
  */
-import { latin1 } from '../protocol/ascii.ts';
+import { type Audience, Interest, Topic } from '../channel/audience.ts';
+import type { TrackedKeys } from '../channel/tracked-keys.ts';
 import { InvalidationWriter } from './invalidation-writer.ts';
 
 /** How a client wants its keys tracked. */
 export interface TrackingMode<Client> {
-  /** Who is told instead of the client itself. */
+  /** The door that keeps the client's keys. */
+  readonly door: number;
+  /** Who is told instead of the client itself; undefined also if that is a client of another door. */
   readonly redirect: Client | undefined;
   readonly redirectId: number;
   readonly isBroadcast: boolean;
@@ -24,6 +29,7 @@ export interface TrackingMode<Client> {
 
 export interface TrackedClient {
   readonly id: number;
+  readonly index: number;
   readonly subscriptions: object | undefined;
   readonly connection: { readonly isClosed: boolean };
   readonly modes: {
@@ -31,16 +37,40 @@ export interface TrackedClient {
     tracking: TrackingMode<TrackedClient> | undefined;
     /** Whether CLIENT CACHING makes an exception for what the client reads next. */
     isCachingSwitched: boolean;
+    /** Whether the client has been named as the one who is told for others. */
+    isRedirectTarget?: boolean;
   };
+}
+
+/** A client of another door that redirects to one of this door. */
+export interface Guest {
+  readonly id: number;
+  readonly index: number;
+  readonly mode: TrackingMode<never>;
+}
+
+export interface TrackingParts<Client> {
+  /** The number of the door. */
+  readonly door: number;
+  readonly audience: Audience;
+  readonly trackedKeys: TrackedKeys;
+  readonly deliver: (client: Client, bytes: Uint8Array, length: number) => void;
+  /** Has a guest's own door call `noteBroken`. */
+  readonly onBroken: (id: number) => void;
+  /** Has the door in which a client of this one is a guest call `dropGuest`. */
+  readonly onLeft: (id: number) => void;
 }
 
 const noClients: readonly never[] = [];
 
 export class Tracking<Client extends TrackedClient> {
-  readonly #push: (client: Client, bytes: Uint8Array) => void;
-  readonly #onCount: () => void;
-  /** The clients whose keys are tracked, by their ids. */
+  readonly #parts: TrackingParts<Client>;
+  /** The readers whose keys this door keeps, by their ids and by their positions. */
   readonly #clients = new Map<number, Client>();
+  readonly #byPosition = new Map<number, Client>();
+  /** The ids of those among them that are guests, and of this door's clients that are guests elsewhere. */
+  readonly #guests = new Set<number>();
+  readonly #away = new Set<number>();
   /** The ids of connected clients whose keys were tracked. If they want it again, they are told of what they have read before. */
   readonly #former = new Set<number>();
   /** Maps each key to the id of its one reader, or to the set of several. Readers that have gone stay until the key changes. */
@@ -52,14 +82,17 @@ export class Tracking<Client extends TrackedClient> {
   /** Pairs of key and reader. */
   itemCount = 0;
 
-  /** `onCount` is called when `isInUse` may have changed. */
-  constructor(push: (client: Client, bytes: Uint8Array) => void, onCount: () => void) {
-    this.#push = push;
-    this.#onCount = onCount;
+  constructor(parts: TrackingParts<Client>) {
+    this.#parts = parts;
   }
 
+  get door(): number {
+    return this.#parts.door;
+  }
+
+  /** The number of this door's clients whose keys are tracked. */
   get clientCount(): number {
-    return this.#clients.size;
+    return this.#clients.size - this.#guests.size + this.#away.size;
   }
 
   /** Whether changes of keys matter to anybody. */
@@ -71,11 +104,16 @@ export class Tracking<Client extends TrackedClient> {
     return this.#readers.size;
   }
 
+  /** The number of prefixes in all doors. */
   get prefixCount(): number {
-    return this.#prefixes.size;
+    return this.#parts.audience.nameCount(Topic.prefix);
   }
 
-  /** Takes over `tracking-table-max-keys`; 0 stands for no limit. Readers of keys beyond it are told to forget them. */
+  hasRoomFor(prefixes: readonly string[]): boolean {
+    return this.#parts.audience.hasRoom(Topic.prefix, prefixes);
+  }
+
+  /** Takes over this door's share of `tracking-table-max-keys`; 0 stands for no limit. Readers of keys beyond it are told to forget them. */
   limit(maxKeys: number): void {
     this.#maxKeys = maxKeys;
     if (maxKeys === 0) return;
@@ -91,18 +129,31 @@ export class Tracking<Client extends TrackedClient> {
     for (const [client, names] of told) this.#tell(client, names);
   }
 
-  /** Begins, or changes how it is done: prefixes are added to those before. */
+  /**
+   * Begins, or changes how it is done: prefixes are added to those before. If `mode` names another door, that has to `takeGuest` next. A
+   * client whose keys move to this door is told to forget all, since the former door does not hand them over.
+   */
   begin(client: Client, mode: TrackingMode<TrackedClient>): void {
-    const before = client.modes.tracking?.prefixes ?? [];
-    client.modes.tracking = { ...mode, prefixes: [...new Set([...before, ...mode.prefixes])].toSorted() };
-    for (const prefix of mode.prefixes) {
-      let watched = this.#prefixes.get(prefix);
-      if (watched === undefined) this.#prefixes.set(prefix, (watched = { clients: new Set(), changed: new Map() }));
-      watched.clients.add(client);
-    }
-    this.#clients.set(client.id, client);
-    this.#former.delete(client.id);
-    this.#onCount();
+    const { door, trackedKeys } = this.#parts;
+    const before = client.modes.tracking;
+    const prefixes = [...new Set([...before?.prefixes ?? [], ...mode.prefixes])].toSorted();
+    if (before !== undefined && before.door !== mode.door) this.#stop(client);
+    client.modes.tracking = { ...mode, prefixes };
+    trackedKeys.doorOfReader[client.index] = mode.door;
+    if (mode.door === door) this.#keep(client, before !== undefined && before.door !== door);
+    else this.#away.add(client.id);
+  }
+
+  /** `hasMoved`: another door has kept the guest's keys so far. Without `redirect` the client who was to be told has gone. */
+  takeGuest({ id, index, mode }: Guest, redirect: Client | undefined, hasMoved: boolean): void {
+    const guest = this.#clients.get(id) ?? { id, index, connection: { isClosed: true }, modes: { resp: 3 } } as Client;
+    guest.modes.tracking = { ...mode, redirect };
+    this.#guests.add(id);
+    this.#keep(guest, hasMoved);
+  }
+
+  dropGuest(id: number): void {
+    if (this.#guests.delete(id)) this.#stop(this.#clients.get(id)!);
   }
 
   /** Ends it for a client that stays connected. */
@@ -118,25 +169,60 @@ export class Tracking<Client extends TrackedClient> {
     if (isFormer || client.modes.tracking !== undefined) this.#stop(client);
   }
 
+  /** Tells a client that the one to whom it redirects has gone. */
+  noteBroken(client: Client): void {
+    const mode = client.modes.tracking;
+    if (mode === undefined) return;
+    mode.isBroken = true;
+    if (this.#guests.has(client.id)) this.#parts.onBroken(client.id);
+    else if (client.modes.resp === 3 && mode.redirectId !== 0) this.#push(client, this.#writer.brokenRedirect(mode.redirectId));
+  }
+
+  #keep(client: Client, hasMoved: boolean): void {
+    const { audience, door } = this.#parts;
+    const { prefixes, redirect, isBroadcast } = client.modes.tracking!;
+    for (const prefix of prefixes) {
+      let watched = this.#prefixes.get(prefix);
+      if (watched === undefined) this.#prefixes.set(prefix, (watched = { clients: new Set(), changed: new Map() }));
+      audience.set(Topic.prefix, prefix, door, watched.clients.add(client).size);
+    }
+    if (redirect !== undefined) redirect.modes.isRedirectTarget = true;
+    this.#clients.set(client.id, client);
+    this.#byPosition.set(client.index, client);
+    this.#former.delete(client.id);
+    this.#noteInterest();
+    if (hasMoved && !isBroadcast) this.#tell(client, undefined);
+  }
+
   #stop(client: Client): void {
+    const { audience, door, onLeft } = this.#parts;
     for (const prefix of client.modes.tracking?.prefixes ?? []) {
-      const watched = this.#prefixes.get(prefix)!;
-      watched.clients.delete(client);
+      const watched = this.#prefixes.get(prefix);
+      if (watched?.clients.delete(client) !== true) continue;
+      audience.set(Topic.prefix, prefix, door, watched.clients.size);
       if (watched.clients.size === 0) this.#prefixes.delete(prefix);
     }
     client.modes.tracking = undefined;
     client.modes.isCachingSwitched = false;
     this.#clients.delete(client.id);
+    if (this.#byPosition.get(client.index) === client) this.#byPosition.delete(client.index);
+    if (this.#away.delete(client.id)) onLeft(client.id);
     if (!this.isInUse) this.#forgetReaders();
-    this.#onCount();
+    this.#noteInterest();
   }
 
-  /** A client has been answered with what is under a key. */
-  noteRead(client: Client, key: Uint8Array): void {
-    if (client.modes.tracking === undefined || client.modes.tracking.isBroadcast) return;
-    const { id } = client;
-    const name = latin1(key, 0, key.length);
+  #noteInterest(): void {
+    this.#parts.audience.setInterest(Interest.changes, this.#parts.door, this.isInUse);
+  }
+
+  /** The client at a position has been answered with what is under a key, which a shard has added to the tracked keys. */
+  noteRead(position: number, name: string): void {
+    const client = this.#byPosition.get(position);
     const readers = this.#readers.get(name);
+    const isTracked = client?.modes.tracking?.isBroadcast === false;
+    if (!isTracked || readers !== undefined) this.#parts.trackedKeys.remove(this.#parts.door, name);
+    if (!isTracked) return;
+    const { id } = client;
     if (readers === id || (readers instanceof Set && readers.has(id))) return;
     if (readers === undefined) this.#readers.set(name, id);
     else if (readers instanceof Set) readers.add(id);
@@ -146,12 +232,11 @@ export class Tracking<Client extends TrackedClient> {
   }
 
   /**
-   * A key has changed while a command of `changer` was executed, if a client is known. Clients with NOLOOP are still told by broadcasts
+   * A key has changed while a command of the client at a position was executed. Clients with NOLOOP are still told by broadcasts
    * if that is not what the command itself has done, but a script, or the key's expiry or eviction, as in Redis.
    */
-  noteChange(key: Uint8Array, changer: Client | undefined, isCommanded: boolean): void {
-    if (!this.isInUse) return;
-    const name = latin1(key, 0, key.length);
+  noteChange(name: string, position: number, isCommanded: boolean): void {
+    const changer = this.#byPosition.get(position);
     for (const [prefix, { changed }] of this.#prefixes) if (name.startsWith(prefix)) changed.set(name, isCommanded ? changer : undefined);
     this.#invalidate(name, changer);
   }
@@ -184,6 +269,7 @@ export class Tracking<Client extends TrackedClient> {
     const readers = this.#readers.get(name);
     if (readers === undefined) return noClients;
     this.#readers.delete(name);
+    this.#parts.trackedKeys.remove(this.#parts.door, name);
     const ids = readers instanceof Set ? [...readers] : [readers];
     this.itemCount -= ids.length;
     if (this.#readers.size === 0) this.#forgetFormer();
@@ -191,6 +277,7 @@ export class Tracking<Client extends TrackedClient> {
   }
 
   #forgetReaders(): void {
+    for (const name of this.#readers.keys()) this.#parts.trackedKeys.remove(this.#parts.door, name);
     this.#readers.clear();
     this.itemCount = 0;
     this.#forgetFormer();
@@ -199,20 +286,22 @@ export class Tracking<Client extends TrackedClient> {
   #forgetFormer(): void {
     if (this.#former.size === 0) return;
     this.#former.clear();
-    this.#onCount();
+    this.#noteInterest();
   }
 
   /** `keys` undefined: all. RESP2 can tell those alone who have subscribed to something, of what another client has read. */
   #tell(client: Client, keys: readonly string[] | undefined): void {
-    const mode = client.modes.tracking!;
-    const target = (mode.redirect ?? client) as Client;
+    const target = (client.modes.tracking!.redirect ?? client) as Client;
     if (target.connection.isClosed) {
-      mode.isBroken = true;
-      if (client.modes.resp === 3 && target !== client) this.#push(client, this.#writer.brokenRedirect(mode.redirectId));
+      this.noteBroken(client);
     } else if (target.modes.resp === 3) {
       this.#push(target, this.#writer.push(keys));
     } else if (target !== client && target.subscriptions !== undefined) {
       this.#push(target, this.#writer.message(keys));
     }
+  }
+
+  #push(client: Client, bytes: Uint8Array): void {
+    this.#parts.deliver(client, bytes, bytes.length);
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Collects the node's statistics, samples and latencies for INFO, LATENCY and MEMORY. It asks no shard: everything comes
- * from shared memory and the doors.
+ * Collects the node's statistics, samples and latencies for INFO, LATENCY and MEMORY. It asks no shard: nearly everything comes
+ * from shared memory.
  */
 import { resolve } from 'node:path';
 import { watchGarbageCollection } from '../channel/gc-watch.ts';
@@ -57,7 +57,6 @@ export class Observer {
 
   /** Returns the text of INFO for the wanted sections. */
   info(wanted: readonly string[], nowMs: number): string {
-    this.#source.doorThreads?.refreshFigures();
     this.#sampler.noteMemory(nowMs);
     return infoText(wanted, {
       source: this.#source, sampler: this.#sampler, traffic: this.#traffic, commands: this.commands, logSizes: this.logSizes,
@@ -87,18 +86,11 @@ export class Observer {
     return latencyReport(this.latency.events(), this.#source.config.values['latency-monitor-threshold']);
   }
 
-  /** Notes an event that took `us` microseconds, if the monitor is on and that is long enough. */
-  noteLatency(event: string, us: number, nowMs: number): void {
-    const thresholdMs = this.#source.config.values['latency-monitor-threshold'];
-    if (thresholdMs > 0 && us >= thresholdMs * 1000) this.latency.add(event, us / 1000, nowMs);
-  }
-
   /** Carries out CONFIG RESETSTAT. Shards go on counting meanwhile, so a few of their latest counts may stay. */
   reset(nowMs: number): void {
     for (const stats of allStats(this.#source)) stats.reset();
-    this.#source.doorThreads?.refreshFigures();
     this.#traffic.reset();
     this.#sampler.reset(nowMs);
-    this.#source.door.throttle.resetCounts();
+    this.#source.doors.each('resetThrottled');
   }
 }

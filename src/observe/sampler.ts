@@ -10,10 +10,6 @@ import { Rate } from './rate.ts';
 import { RecentMaximum } from './recent-maximum.ts';
 import type { Traffic } from './traffic.ts';
 
-/** If there are more clients than this, they are looked at less often than at every sample, down to once a second. */
-const clientsPerSample = 1000;
-const samplesPerLookMax = 10;
-
 export class Sampler {
   readonly commands: Rate;
   readonly inputBytes: Rate;
@@ -41,10 +37,6 @@ export class Sampler {
   readonly #traffic: Traffic;
   #peakBytes: number;
   #peakMs: number;
-  /** The number of samples until clients are looked at again. */
-  #samplesToLook = 1;
-  #samplesPerLook = 1;
-
   constructor(source: InfoSource, traffic: Traffic, nowMs: number) {
     this.#source = source;
     this.#traffic = traffic;
@@ -65,7 +57,7 @@ export class Sampler {
   }
 
   sample(nowMs: number): void {
-    if (--this.#samplesToLook === 0) this.#lookAtClients(nowMs);
+    this.#lookAtClients(nowMs);
     const { stats } = this.#source.pool;
     this.commands.sample(this.#traffic.commandCount, nowMs);
     this.replicationBytesIn.sample(this.#source.stats.get(Counter.replicationBytesIn), nowMs);
@@ -80,12 +72,10 @@ export class Sampler {
 
   #lookAtClients(nowMs: number): void {
     const { receivedBytes, writtenBytes, largestInputBytes, largestOutputBytes } = this.#traffic.measure();
-    this.inputBytes.sample(receivedBytes, nowMs, this.#samplesPerLook);
-    this.outputBytes.sample(writtenBytes, nowMs, this.#samplesPerLook);
+    this.inputBytes.sample(receivedBytes, nowMs);
+    this.outputBytes.sample(writtenBytes, nowMs);
     this.inputBuffer.note(largestInputBytes, nowMs);
     this.outputBuffer.note(largestOutputBytes, nowMs);
-    this.#samplesPerLook = Math.min(samplesPerLookMax, Math.max(1, Math.ceil(this.#source.door.sessions.count / clientsPerSample)));
-    this.#samplesToLook = this.#samplesPerLook;
   }
 
   noteMemory(nowMs: number): void {

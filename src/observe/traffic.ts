@@ -1,7 +1,5 @@
-/**
- * Totals of the clients' traffic since the start or the last CONFIG RESETSTAT. Connections count their bytes for their whole
- * life, so the values at the last reset are subtracted.
- */
+/** Totals of the clients' traffic since the start or the last CONFIG RESETSTAT. Doors count for their whole life, so the values at the last reset are subtracted. */
+import { Figure } from '../channel/door-figures.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import { counted, type InfoSource } from './info/info-source.ts';
 
@@ -41,28 +39,14 @@ export class Traffic {
 
   /** Adds up the traffic of all clients. */
   measure(): ClientBytes {
-    let receivedBytes = this.#source.receivedBytesGone - this.#receivedBefore;
-    let writtenBytes = this.#source.writtenBytesGone - this.#writtenBefore;
-    let [largestInputBytes, largestOutputBytes, bufferBytes] = [0, 0, 0];
-    for (const { who: { isInternal }, connection, home } of this.#source.door.sessions) {
-      if (isInternal) continue;
-      const { receivedBytes: received, input, output } = connection;
-      if (home === undefined) {
-        receivedBytes += received;
-        writtenBytes += output.writtenBytes;
-      }
-      largestInputBytes = Math.max(largestInputBytes, input.length);
-      largestOutputBytes = Math.max(largestOutputBytes, output.pendingBytes);
-      bufferBytes += input.length + output.pendingBytes;
-    }
-    for (const door of this.#source.doorThreads?.figures ?? []) {
-      receivedBytes += door.receivedBytes;
-      writtenBytes += door.writtenBytes;
-      largestInputBytes = Math.max(largestInputBytes, door.largestInputBytes);
-      largestOutputBytes = Math.max(largestOutputBytes, door.largestOutputBytes);
-      bufferBytes += door.bufferBytes;
-    }
-    return { receivedBytes, writtenBytes, largestInputBytes, largestOutputBytes, bufferBytes };
+    const { figures } = this.#source.doors;
+    return {
+      receivedBytes: figures.sum(Figure.receivedBytes) - this.#receivedBefore,
+      writtenBytes: figures.sum(Figure.writtenBytes) - this.#writtenBefore,
+      largestInputBytes: figures.largest(Figure.largestInputBytes),
+      largestOutputBytes: figures.largest(Figure.largestOutputBytes),
+      bufferBytes: figures.sum(Figure.bufferBytes),
+    };
   }
 
   reset(): void {

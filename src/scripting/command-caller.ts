@@ -3,6 +3,7 @@
  * execute it, and reads its reply back. All in buffers of its own that serve every call.
  */
 import { assert } from '../base/assert.ts';
+import { Interest } from '../channel/audience.ts';
 import { Setting } from '../channel/control.ts';
 import { type Question, Questioner } from '../channel/question.ts';
 import type { Call } from '../commands/call/call.ts';
@@ -243,7 +244,7 @@ export class CommandCaller {
   /** Shows the command to those who watch what clients execute. */
   #show(): void {
     const request = this.#request;
-    this.#call.news?.scriptCall(this.#call.db, Array.from({ length: request.argc }, (_, i) => quotedText(request.text(i))).join(' '));
+    this.#call.news?.to(this.#call.control.audience.doorsWith(Interest.commands)).scriptCall(this.#call.db, Array.from({ length: request.argc }, (_, i) => quotedText(request.text(i))).join(' '));
   }
 
   /** Returns the id of the command that the arguments name. */

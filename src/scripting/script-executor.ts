@@ -5,6 +5,7 @@
 import type { Clock } from '../base/clock.ts';
 import type { LogLevel } from '../base/logger.ts';
 import { sourceStack } from '../base/source-stack.ts';
+import { Interest } from '../channel/audience.ts';
 import { Setting } from '../channel/control.ts';
 import { ScriptKind, type ScriptStore } from '../channel/script-store.ts';
 import type { Question } from '../channel/question.ts';
@@ -138,7 +139,7 @@ export class ScriptExecutor {
     if (refusal !== '') return call.fail(refusal);
     const run = this.#run;
     run.isStale = isStale;
-    run.isMonitored = call.control.settings[Setting.isMonitored] === 1;
+    run.isMonitored = call.control.audience.doorsWith(Interest.commands) !== 0;
     run.isReadOnly = isReadOnly || flags.noWrites;
     run.allowsOom = flags.allowsOom;
     run.resp = 2;

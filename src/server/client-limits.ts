@@ -1,16 +1,10 @@
 /** Closes clients that owe more than client-output-buffer-limit allows, or have been idle for longer than `timeout`. */
 import { Counter } from '../channel/shard-stats.ts';
-import type { ConfigValues } from '../config/options.ts';
 import type { Session } from '../door/clients/session.ts';
-import { Wait } from '../door/clients/wait.ts';
-import type { Host } from './host.ts';
+import type { DoorNode } from './doors/door-node.ts';
 
 /** What is needed of the node. */
-interface Surroundings extends Pick<Host, 'clock' | 'door' | 'stats' | 'logger'> {
-  readonly config: { readonly values: Pick<ConfigValues, 'client-output-buffer-limit' | 'timeout'> };
-  readonly replication: Pick<Host['replication'], 'isReplicaOf'>;
-}
-
+type Surroundings = Pick<DoorNode, 'clock' | 'config' | 'door' | 'stats' | 'logger'>;
 export class ClientLimits {
   readonly #host: Surroundings;
   /** Since when each client has owed more than its soft limit allows. */
@@ -22,9 +16,9 @@ export class ClientLimits {
 
   /** Whether the client owes more than it may, which is logged then. Replicas have a limit of their own. */
   isOver(session: Session): boolean {
-    const { config, clock, replication } = this.#host;
+    const { config, clock } = this.#host;
     const { hardBytes, softBytes, softSeconds } = config.values['client-output-buffer-limit'][session.subscriptions === undefined ? 'normal' : 'pubsub'];
-    if ((hardBytes === 0 && softBytes === 0) || replication.isReplicaOf(session)) return false;
+    if ((hardBytes === 0 && softBytes === 0) || session.who.isReplica) return false;
     const pendingBytes = session.connection.output.pendingBytes + session.replies.earlyBytes;
     if (hardBytes > 0 && pendingBytes >= hardBytes) return this.#logOver(session);
     if (softBytes === 0 || pendingBytes < softBytes) {
@@ -41,7 +35,7 @@ export class ClientLimits {
     const { door } = this.#host;
     for (const session of door.sessions) {
       // Whoever serves a client sees to it.
-      if (session.home?.isAway === true || session.wait.reason === Wait.lent) continue;
+      if (!session.isListed) continue;
       try {
         this.#look(session, nowMs);
       } catch (error) {
@@ -64,7 +58,7 @@ export class ClientLimits {
 
   /** A request over HTTP that is sending its body or reading its response is timed there, since the door sees nothing of it. */
   #isIdle(session: Session): boolean {
-    return session.isIdle && !this.#host.replication.isReplicaOf(session) && (session.connection.heldBytes ?? 0) === 0;
+    return session.isIdle && (session.connection.heldBytes ?? 0) === 0;
   }
 
   /** Forgets a client that has gone, and frees what it has left unfinished. */

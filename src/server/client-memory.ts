@@ -6,19 +6,19 @@ import type { Door } from '../door/door.ts';
 import { dropUnusedMemory } from '../socket/input-memory.ts';
 
 export class ClientMemory {
-  readonly #door: Pick<Door, 'sessions' | 'links'>;
+  readonly #node: { readonly door: Pick<Door, 'sessions' | 'links'> };
   readonly #garbage = new LargeGarbage();
   /** What all clients took a second ago. */
   #takenBytes = 0;
   #secondsSinceShrink = 0;
 
-  constructor(door: Pick<Door, 'sessions' | 'links'>) {
-    this.#door = door;
+  constructor(node: { readonly door: Pick<Door, 'sessions' | 'links'> }) {
+    this.#node = node;
   }
 
   everySecond(): void {
     let takenBytes = 0;
-    for (const session of this.#door.sessions) takenBytes += clientBytes(session);
+    for (const session of this.#node.door.sessions) takenBytes += clientBytes(session);
     dropUnusedMemory();
     this.#garbage.everySecond(Math.max(0, this.#takenBytes - takenBytes));
     this.#takenBytes = takenBytes;
@@ -26,7 +26,7 @@ export class ClientMemory {
   }
 
   #shrinkRequestRings(): void {
-    const { links } = this.#door;
+    const { links } = this.#node.door;
     // The door may still look at a part that its shard has released, until it has read the replies.
     if (links.batches.queued.length > 0) return;
     this.#secondsSinceShrink = 0;

@@ -1,17 +1,17 @@
 /** Keeps what commands have cost and what went wrong with them: those of the door, and those of which shards report. */
+import type { AccessControl } from '../acl/access-control.ts';
 import type { Question } from '../channel/question.ts';
-import type { DoorCall } from '../commands/call/door-call.ts';
 import { CommandFlag } from '../commands/table/command.ts';
 import { flagsOf } from '../commands/table/table.ts';
-import type { Session } from '../door/clients/session.ts';
 import type { CommandLogName } from '../observe/command-log.ts';
 import type { LargeCommand, SlowCommand } from '../shard/command-reports.ts';
-import { countDoorCall, logDefect } from './door-duties.ts';
+import { logDefect } from './door-duties.ts';
+import type { DenialReport } from './guard.ts';
 import type { Host } from './host.ts';
 import type { ShardReport } from './shard-ports.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'stats' | 'config' | 'observer' | 'logger' | 'commandLogs' | 'takeReports' | 'door'>;
+type Surroundings = Pick<Host, 'config' | 'observer' | 'logger' | 'commandLogs' | 'door' | 'doors'> & { readonly access: Pick<AccessControl, 'denials'> };
 
 export class CommandRecords {
   readonly #host: Surroundings;
@@ -20,20 +20,10 @@ export class CommandRecords {
     this.#host = host;
   }
 
-  /** Counts a command that the door has executed, and logs it if that is wanted. */
-  countDoorCall(session: Session, call: DoorCall, us: number): void {
-    const { stats, config, observer } = this.#host;
-    countDoorCall(stats, call, us, config.values['latency-tracking']);
-    observer.noteLatency(latencyEventOf(call.id), us, call.nowMs);
-    if ((flagsOf[call.id]! & CommandFlag.skip_slowlog) !== 0) return;
-    this.#log('slow', us, call);
-    this.#log('large-request', call.requestBytes, call);
-    this.#log('large-reply', session.modes.isSilent ? 0 : call.reply.pos, call);
-  }
-
-  note(report: Exclude<ShardReport, Question>): void {
-    const { observer, logger } = this.#host;
-    if (report.kind === 'slow') this.#noteSlow(report);
+  note(report: Exclude<ShardReport, Question> | DenialReport): void {
+    const { observer, logger, access, config } = this.#host;
+    if (report.kind === 'denial') access.denials.add(report.denial, config.values['acllog-max-len']);
+    else if (report.kind === 'slow') this.#noteSlow(report);
     else if (report.kind === 'large') this.#logReported(report.log, report.bytes, report);
     else if (report.kind === 'cycle') observer.latency.add('expire-cycle', report.us / 1000, report.atMs);
     else if (report.kind === 'script-line') logger[report.level](report.text);
@@ -45,16 +35,6 @@ export class CommandRecords {
     logDefect(this.#host.logger, command, error, details);
   }
 
-  /** Logs a command of the door if its figure has reached the log's threshold. */
-  #log(name: CommandLogName, figure: number, call: DoorCall): void {
-    const log = this.#host.commandLogs[name];
-    if (figure < log.threshold) return;
-    this.#host.takeReports();
-    const args = Array.from({ length: call.argc }, (_, i) => call.shownBytes(i));
-    const { connection, who } = call.session;
-    log.add(call.nowMs, figure, { args, lengths: args.map(({ length }) => length), argc: call.argc }, connection.peerAddress, who.name);
-  }
-
   #noteSlow(command: SlowCommand): void {
     const { id, isForSlowLog, isForMonitor, atMs, us } = command;
     if (isForMonitor) this.#host.observer.latency.add(latencyEventOf(id), us / 1000, atMs);
@@ -63,8 +43,10 @@ export class CommandRecords {
   }
 
   #logReported(log: CommandLogName, figure: number, command: SlowCommand | LargeCommand): void {
-    const session = this.#host.door.sessions.at(command.connection);
-    this.#host.commandLogs[log].add(command.atMs, figure, command, session?.connection.peerAddress ?? '', session?.who.name ?? '');
+    const { door, doors, commandLogs } = this.#host;
+    const session = door.sessions.at(command.connection);
+    const { address = '', name = '' } = session === undefined ? doors.labelAt(command.connection) ?? {} : { address: session.connection.peerAddress, name: session.who.name };
+    commandLogs[log].add(command.atMs, figure, command, address, name);
   }
 }
 

@@ -1,77 +1,98 @@
-/** Puts `cluster-forward yes` together: a forwarder for each front door, and what the main thread tells them of the cluster and the settings. */
+/** Gives each front door a forwarder, for `cluster-forward yes` or a group, and tells them of the cluster and the settings. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Logger } from '../base/logger.ts';
 import { Random } from '../base/random.ts';
 import { systemRandom } from '../base/system-random.ts';
 import type { ClusterNode } from '../cluster/cluster-node.ts';
+import type { Config } from '../config/config.ts';
 import type { ConfigValues } from '../config/options.ts';
-import type { Door } from '../door/door.ts';
-import { type ForwardingView, socketOptions } from '../door/threads/forwarding-view.ts';
-import { BlockingCalls, type BlockingCallsParts } from '../forward/blocking-calls.ts';
+import { Wait } from '../door/clients/wait.ts';
+import { type ForwardingView, type GroupRoute, socketOptions } from '../door/threads/forwarding-view.ts';
+import { BlockingCalls } from '../forward/blocking-calls.ts';
 import { ClusterRouter } from '../forward/cluster-router.ts';
 import { clusterRoutes } from '../forward/cluster-routes.ts';
 import { Forwarder } from '../forward/forwarder.ts';
+import { GroupForwarder } from '../forward/group/group-forwarder.ts';
+import { PrimaryLinks } from '../forward/group/primary-links.ts';
 import { Links } from '../forward/links.ts';
 import { parseBindAddress } from '../socket/bind-address.ts';
 import { connectToNode, loginWords } from '../socket/node-connection.ts';
-import type { Host } from './host.ts';
+import type { DoorNode } from './doors/door-node.ts';
 
 const otherOptions = ['masterauth', 'masteruser', 'requirepass', 'timeout', 'cluster-node-timeout', 'bind', 'port', 'tls-port'] as const;
 const idleSecondsMax = 30;
 const loopbackOf = new Map([['0.0.0.0', '127.0.0.1'], ['::', '::1']]);
 
+/** Commands wait for a group's primary for so many times group-timeout, and at least so long. */
+const waitedTimeouts = 5;
+const waitMsMin = 5000;
+
 /** The forwarding of one front door. It does nothing before its first view. */
 export class DoorForwarding {
-  readonly #door: Door;
-  readonly #links: Links;
-  readonly #blockingCalls: BlockingCalls;
-  #router: ClusterRouter | undefined;
+  group: GroupForwarder | undefined;
+  readonly #node: DoorNode;
+  readonly #soon: (callback: () => void) => void;
+  #cluster: { readonly links: Links; readonly router: ClusterRouter } | undefined;
   #view: ForwardingView | undefined;
 
-  constructor(door: Door, soon: (callback: () => void) => void, logger: Logger, waits: BlockingCallsParts['waits'] = { begin: () => true, end() {} }) {
-    this.#door = door;
-    this.#blockingCalls = new BlockingCalls({ sessions: door.sessions, waits, after });
-    this.#links = new Links({
-      soon, logger, holds: this.#blockingCalls.holds,
-      settings: () => this.#view!.settings,
-      connect: ({ host, port }, onConnected) => connectToNode(this.#view!.socket, host, port, onConnected),
-    });
+  constructor(node: DoorNode, soon: (callback: () => void) => void) {
+    this.#node = node;
+    this.#soon = soon;
   }
 
-  follow(view: ForwardingView): void {
-    const door = this.#door;
-    if (this.#router === undefined) {
-      this.#router = new ClusterRouter(door);
-      const random = new Random(systemRandom(4).readUInt32LE());
-      door.forwardBy(new Forwarder({ door, router: this.#router, links: this.#links, blockingCalls: this.#blockingCalls, delay, random }));
-    }
+  followCluster(view: ForwardingView): void {
+    const { links, router } = this.#cluster ??= this.#openCluster();
     this.#view = view;
-    this.#router.follow(view.routes);
-    this.#links.keepOnly(view.routes);
+    router.follow(view.routes);
+    links.keepOnly(view.routes);
+  }
+
+  followGroup(route: GroupRoute): void {
+    this.#node.door.leadsGroup = route.isPrimary;
+    (this.group ??= this.#openGroup(route.memberId)).follow(route.standing, route.reachable);
   }
 
   everySecond(): void {
-    this.#links.everySecond();
+    this.#cluster?.links.everySecond();
   }
 
   stop(): void {
-    this.#links.keepOnly([]);
+    this.#cluster?.links.keepOnly([]);
+  }
+
+  #openCluster(): { readonly links: Links; readonly router: ClusterRouter } {
+    const { door, logger } = this.#node;
+    const blockingCalls = new BlockingCalls({ sessions: door.sessions, after });
+    const router = new ClusterRouter(door);
+    const links = new Links({
+      soon: this.#soon, logger, holds: blockingCalls.holds,
+      settings: () => this.#view!.settings,
+      connect: ({ host, port }, onConnected) => connectToNode(this.#view!.socket, host, port, onConnected),
+    });
+    door.forwardBy(new Forwarder({ door, router, links, blockingCalls, delay, random: new Random(systemRandom(4).readUInt32LE()) }));
+    return { links, router };
+  }
+
+  #openGroup(memberId: string): GroupForwarder {
+    const { config: { values }, door, doors, clock, logger } = this.#node;
+    const links = new PrimaryLinks({
+      logger, after, soon: this.#soon,
+      blockingCalls: new BlockingCalls({ sessions: door.sessions, after }),
+      connect: (peer, onConnected) => connectToNode({ ...values, 'tls-cluster': values['tls-replication'] }, peer.host, peer.port, onConnected),
+      login: () => loginWords(values),
+      uptimeMs: () => clock.uptimeMs(),
+      waitMsMax: Math.max(waitMsMin, waitedTimeouts * values['group-timeout']),
+      retiringMs: values['group-timeout'],
+      retry: () => door.waiting.over(Wait.primary),
+    });
+    const bindElsewhere = doors.count === 1 ? undefined : async (id: number) => !(await doors.ask('bindTarget', id)).includes(false);
+    const forwarder = new GroupForwarder({ door, links, memberId, hasData: !values.witness, bindElsewhere });
+    door.forwardBy(forwarder);
+    return forwarder;
   }
 }
 
-/** Has all doors forward commands from now on. Returns the forwarding of the main thread's door. */
-export function startForwarding(host: Pick<Host, 'config' | 'door' | 'doorThreads' | 'logger' | 'pool'>, cluster: ClusterNode, soon: (callback: () => void) => void): DoorForwarding {
-  const { config, door, doorThreads, logger } = host;
-  const own = new DoorForwarding(door, soon, logger, host.pool.control.remoteWaits);
-  followView(cluster, config, (view) => {
-    own.follow(view);
-    doorThreads?.forwardBy(view);
-  });
-  return own;
-}
-
 /** Calls `follow` with what is needed to reach the other nodes: now, and whenever it changes. */
-export function followView(cluster: ClusterNode, config: Host['config'], follow: (view: ForwardingView) => void): void {
+export function followView(cluster: ClusterNode, config: Config, follow: (view: ForwardingView) => void): void {
   let told = '';
   const tell = (values: ConfigValues): void => {
     const view = viewOf(cluster, values);

@@ -1,26 +1,18 @@
-/** Has a member of a group serve any client: it passes commands on to the primary (src/forward/group), and announces a new one as a Sentinel does. */
+/** Has a member of a group serve any client: its doors pass commands on to the primary (src/forward/group), and announces a new one as a Sentinel does. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { randomHexId } from '../base/random-hex.ts';
 import type { Group, GroupView, MemberView } from '../commands/call/group.ts';
-import { Wait } from '../door/clients/wait.ts';
-import { BlockingCalls } from '../forward/blocking-calls.ts';
-import { GroupForwarder, type Standing } from '../forward/group/group-forwarder.ts';
-import { KnownScripts } from '../forward/group/known-scripts.ts';
-import { PrimaryLinks } from '../forward/group/primary-links.ts';
+import type { Standing } from '../door/threads/forwarding-view.ts';
 import type { Peer } from '../forward/router.ts';
 import { Message } from '../messages/message.ts';
 import { encodeWords } from '../protocol/encode-request.ts';
 import { memberStops, primaryUnreachable } from '../protocol/forward-errors.ts';
-import { connectToNode, loginWords } from '../socket/node-connection.ts';
-import { after } from './forwarding.ts';
+import type { DoorForwarding } from './forwarding.ts';
 import type { Host } from './host.ts';
 import { runInternally } from './internal-client.ts';
 
-type Surroundings = Pick<Host, 'config' | 'door' | 'clock' | 'logger' | 'messages' | 'pool'>;
+type Surroundings = Pick<Host, 'door' | 'doors' | 'clock' | 'messages'>;
 
-/** Commands wait for a primary for so many times group-timeout, and at least so long. */
-const waitedTimeouts = 5;
-const waitMsMin = 5000;
 /** The longest time for which a member that stops goes on passing commands to the new primary. */
 const drainMsMax = 500;
 /** The time without forwarded commands after which the other members are taken to have turned to the new primary. */
@@ -28,50 +20,43 @@ const quietMs = 50;
 
 export class GroupClients {
   readonly #host: Surroundings;
-  readonly #links: PrimaryLinks;
-  readonly #scripts = new KnownScripts();
-  readonly #forwarder: GroupForwarder;
+  /** The forwarding of the main thread's own door. */
+  readonly #own: DoorForwarding;
+  readonly #memberId = randomHexId();
   readonly #stopFollowing: () => void;
   /** The last primary that was announced, and the last that was given the scripts, with its epoch. */
   #announced: MemberView | undefined;
   #prepared = '';
   #changeCount = 0;
 
-  constructor(host: Surroundings, group: Pick<Group, 'view' | 'onChange'>, soon: (callback: () => void) => void = setImmediate) {
-    const { config, door, clock, logger } = host;
-    const links = this.#links = new PrimaryLinks({
-      logger, after, soon,
-      blockingCalls: new BlockingCalls({ sessions: door.sessions, waits: host.pool.control.remoteWaits, after }),
-      connect: (peer, onConnected) => connectToNode({ ...config.values, 'tls-cluster': config.values['tls-replication'] }, peer.host, peer.port, onConnected),
-      login: () => loginWords(config.values),
-      uptimeMs: () => clock.uptimeMs(),
-      waitMsMax: Math.max(waitMsMin, waitedTimeouts * config.values['group-timeout']),
-      retiringMs: config.values['group-timeout'],
-      retry: () => door.waiting.over(Wait.primary),
-    });
+  constructor(host: Surroundings, group: Pick<Group, 'view' | 'onChange'>, own: DoorForwarding) {
     this.#host = host;
-    this.#forwarder = new GroupForwarder({ door, links, scripts: this.#scripts, memberId: randomHexId(), hasData: !config.values.witness });
-    door.forwardBy(this.#forwarder);
+    this.#own = own;
     this.#stopFollowing = group.onChange(() => this.#follow(group));
     this.#follow(group);
   }
 
   /** Resolves when the commands that have come before the member handed over are answered. */
   async drain(): Promise<void> {
-    const { door, clock } = this.#host;
+    const { doors, clock } = this.#host;
+    const sentCount = (): number => doors.each('forwardedCount').reduce((sum, count) => sum + count, 0);
     const endMs = clock.uptimeMs() + drainMsMax;
     let busyMs = clock.uptimeMs();
-    while (this.#forwarder.takesAllData && clock.uptimeMs() < Math.min(endMs, busyMs + quietMs)) {
-      const { sentCount } = this.#forwarder;
+    while (this.#own.group!.takesAllData && clock.uptimeMs() < Math.min(endMs, busyMs + quietMs)) {
+      const before = sentCount();
       await delay(5);
-      if (this.#forwarder.sentCount > sentCount || door.waiting.for(Wait.primary).size > 0) busyMs = clock.uptimeMs();
+      if (sentCount() !== before) busyMs = clock.uptimeMs();
     }
   }
 
   stop(): void {
     this.#stopFollowing();
     this.#changeCount++;
-    this.#forwarder.follow({ kind: 'failing', error: () => memberStops }, new Set());
+    this.#tell({ kind: 'failing', error: memberStops }, new Set());
+  }
+
+  #tell(standing: Standing, reachable: ReadonlySet<string>, isPrimary = false): void {
+    this.#host.doors.each('followGroup', { standing, reachable, isPrimary, memberId: this.#memberId });
   }
 
   #follow(group: Pick<Group, 'view'>): void {
@@ -80,21 +65,21 @@ export class GroupClients {
     const reachable = new Set(view.members.filter(({ isReachable }) => isReachable).map(addressOf));
     const change = ++this.#changeCount;
     if (primary === undefined || (state !== 'leading' && state !== 'following')) {
-      return this.#forwarder.follow({ kind: state === 'no-majority' ? 'failing' : 'waiting', error: () => group.view().trouble || trouble }, reachable);
+      return this.#tell({ kind: state === 'no-majority' ? 'failing' : 'waiting', error: trouble }, reachable);
     }
     this.#announce(view, primary);
     const peer: Peer = { host: primary.host, port: primary.port, address: addressOf(primary), isUp: true };
     const standing: Standing = state === 'leading' ? { kind: 'leading' } : { kind: 'following', primary: peer };
     const term = `${epoch} ${primary.name}`;
     // The member's own scripts are those of the time when it was the primary.
-    const texts = term === this.#prepared ? [] : [...new Set([...(state === 'leading' ? [] : this.#host.door.scripts.texts()), ...this.#scripts.texts])];
+    const texts = term === this.#prepared ? [] : [...new Set([...(state === 'leading' ? [] : this.#host.door.scripts.texts()), ...this.#host.doors.each('forwardedScripts').flat()])];
     const serve = (): void => {
       if (change !== this.#changeCount) return;
       this.#prepared = term;
-      this.#forwarder.follow(standing, reachable);
+      this.#tell(standing, reachable, state === 'leading');
     };
     if (texts.length === 0) return serve();
-    this.#forwarder.follow({ kind: 'waiting', error: () => primaryUnreachable(peer.address) }, reachable);
+    this.#tell({ kind: 'waiting', error: primaryUnreachable(peer.address) }, reachable, state === 'leading');
     return void this.#load(texts, state === 'leading' ? undefined : peer).then(serve);
   }
 
@@ -102,7 +87,7 @@ export class GroupClients {
   async #load(texts: readonly string[], peer: Peer | undefined): Promise<void> {
     const commands = texts.map((text) => ['SCRIPT', 'LOAD', Buffer.from(text, 'latin1')]);
     if (peer === undefined) await Promise.allSettled(commands.map((words) => runInternally(this.#host.door, ...words)));
-    else await this.#links.call(peer, commands.map(encodeWords));
+    else await this.#own.group!.links.call(peer, commands.map(encodeWords));
   }
 
   #announce({ name }: GroupView, primary: MemberView): void {

@@ -1,9 +1,10 @@
 /**
- * Applies the rights of users to the clients at the door: recognises users by their certificates, notes what is refused, and
+ * Applies the rights of users to the clients of one door: recognises users by their certificates, notes what is refused, and
  * closes clients that a change of rules concerns.
  */
 import { resolve } from 'node:path';
-import { AccessControl } from '../acl/access-control.ts';
+import { AccessControl, type AccessParts } from '../acl/access-control.ts';
+import type { NewDenial } from '../acl/denials.ts';
 import type { Role } from '../acl/role.ts';
 import { ordinaryUser, type User } from '../acl/user.ts';
 import { UserLineError } from '../acl/user-lines.ts';
@@ -11,14 +12,31 @@ import { byteText, fromBytes } from '../base/text-file.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import type { Client } from '../commands/call/client.ts';
 import { clientLine } from '../commands/connection/client-line.ts';
+import type { Config } from '../config/config.ts';
 import type { UserLine, WrittenUser } from '../config/user-lines.ts';
 import { quoteReadably } from '../base/words.ts';
 import { StartError } from '../lifecycle/start-error.ts';
 import type { Session } from '../door/clients/session.ts';
-import type { Host } from './host.ts';
+import type { DoorNode } from './doors/door-node.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'config' | 'clock' | 'door' | 'logger' | 'pool' | 'stats'>;
+type Surroundings = Pick<DoorNode, 'config' | 'clock' | 'door' | 'logger' | 'stats'>;
+
+export interface GuardParts {
+  /** The memory from which shards read the rules. */
+  readonly shared: AccessParts['shared'];
+  /** Called when this door's clients go by changed rules. */
+  readonly onChange?: (changed: ReadonlySet<User>, gone: ReadonlySet<User>) => void;
+  /** Whether the main thread has a command of the client, which may be the one that changes the rules. */
+  readonly isCalling?: (session: Session) => boolean;
+  readonly onDenial: (denial: NewDenial) => void;
+}
+
+/** An entry for ACL LOG on its way to the main thread. */
+export interface DenialReport {
+  readonly kind: 'denial';
+  readonly denial: NewDenial;
+}
 
 /** Why something is refused: the name that ACL LOG gives it, and the counter for it. */
 type Reason = readonly [name: string, counter: number];
@@ -33,25 +51,25 @@ const wrongCertificate: Reason = ['tls-cert', Counter.refusedCertificates];
 export class Guard {
   readonly access: AccessControl;
   readonly #host: Surroundings;
+  readonly #parts: GuardParts;
 
-  constructor(host: Surroundings) {
+  constructor(host: Surroundings, parts: GuardParts) {
     this.#host = host;
+    this.#parts = parts;
     const { values } = host.config;
     this.access = new AccessControl({
-      filePath: values.aclfile === '' ? '' : resolve(values.aclfile),
+      filePath: values.aclfile ? resolve(values.aclfile) : '',
       hasAllChannels: () => values['acl-pubsub-default'] === 'allchannels',
       onChange: (changed, gone, by) => this.#onChange(changed, gone, by),
       onRefusal: (client, denial, object, user) => this.#note(client, reasons[denial]!, object, user),
       log: (text) => host.logger.warning(text),
-      shared: host.pool.control.userRules,
+      shared: parts.shared,
     });
   }
 
   /** Reads the users and roles from the configuration or the ACL file. Throws StartError. */
-  open(): void {
+  open(config: Config): void {
     const { access } = this;
-    const { config, door } = this.#host;
-    door.sessions.defaultUser = access.defaultUser;
     access.setDefaultPassword(byteText(config.values.requirepass));
     config.onChange(['requirepass'], ({ requirepass }) => access.setDefaultPassword(byteText(requirepass)));
     config.users = () => (access.hasFile ? [] : [...access.roles().map(writtenRole), ...access.users().map((user) => this.#written(user))]);
@@ -92,7 +110,7 @@ export class Guard {
 
   /** Ends the wait of a client whose blocking command is no longer allowed. */
   #judgeBlocked(session: Session): void {
-    const request = session.home?.isAway === true ? session.home.blockedBy : session.blockedBy;
+    const request = session.blockedBy;
     if (request === undefined || session.connection.isClosed || !session.who.isRestricted) return;
     const refusal = this.access.refusalOf(session, request);
     if (refusal !== '') void this.#host.door.unblock(session, refusal);
@@ -103,20 +121,14 @@ export class Guard {
    * subscribed to. The client `by`, which has made the change, gets its reply first.
    */
   #onChange(changed: ReadonlySet<User>, gone: ReadonlySet<User>, by: Client | undefined): void {
-    const { door, pool } = this.#host;
-    const close = (session: Session): void => {
-      pool.control.remoteWaits.bar(session);
-      door.closeNow(session);
-    };
+    const { door } = this.#host;
     const heed = (session: Session): void => {
       const { subscriptions, who: { account: user } } = session;
       if (!gone.has(user) && (subscriptions === undefined || mayHear(user, subscriptions))) session.heedRules();
-      else if (session === by) session.closing = true;
-      else close(session);
-      session.home?.recall();
+      else if (session === by || this.#parts.isCalling?.(session) === true) session.closing = true;
+      else door.closeNow(session);
       this.#judgeBlocked(session);
     };
-    door.sessions.beforeListing?.();
     for (const session of door.sessions) {
       if (!changed.has(session.who.account) && !gone.has(session.who.account)) continue;
       try {
@@ -130,14 +142,15 @@ export class Guard {
         }
       }
     }
+    this.#parts.onChange?.(changed, gone);
   }
 
   #note(client: Client, [reason, counter]: Reason, object: string, user: string): void {
-    const { stats, clock, config } = this.#host;
+    const { stats, clock } = this.#host;
     stats.add(counter, 1);
     const updatedMs = Math.floor(clock.now());
     const context = client.transaction === undefined ? 'toplevel' : 'multi';
-    this.access.denials.add({ reason, context, object, user, updatedMs, client: clientLine(client, updatedMs) }, config.values['acllog-max-len']);
+    this.#parts.onDenial({ reason, context, object, user, updatedMs, client: clientLine(client, updatedMs) });
   }
 }
 

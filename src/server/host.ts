@@ -7,31 +7,18 @@ import type { ReplicationPort } from '../cluster/replication-port.ts';
 import type { SlotTable } from '../cluster/slot-table.ts';
 import type { LogFiles, Node, SlotStatistics } from '../commands/call/node.ts';
 import type { Door } from '../door/door.ts';
-import type { Monitors } from '../door/monitors.ts';
 import type { ShardPool } from '../door/shards/shard-pool.ts';
-import type { ForwardingView } from '../door/threads/forwarding-view.ts';
-import type { DoorFigures } from '../door/threads/letters.ts';
 import type { LogControl } from '../effects/log-control.ts';
 import type { LoadedDump } from '../persistence/load-dump.ts';
 import type { OrderAnswer, ShardOrder } from '../shard/shard-orders.ts';
-import type { StreamHandle } from '../shard/stream-output.ts';
+import type { AllDoors } from './doors/door-node.ts';
 import type { StreamSource } from './replication/stream-source.ts';
 import type { Snapshots } from './persistence/snapshots.ts';
 
 export interface Host extends Node {
   readonly pool: ShardPool;
   readonly door: Door;
-  /** The front doors that have threads of their own (doors/door-threads.ts); undefined where the main thread is the only door. */
-  readonly doorThreads: {
-    readonly figures: readonly DoorFigures[];
-    /** Whether some command that they have taken up is not answered yet. */
-    readonly isAnswering: boolean;
-    refreshClients(): void;
-    prepareStream(stream: StreamHandle): void;
-    forwardBy(view: ForwardingView): void;
-    confirm(): void;
-  } | undefined;
-  readonly monitors: Monitors;
+  readonly doors: AllDoors;
   readonly logControl: LogControl;
   readonly replication: Node['replication'] & StreamSource & { readonly port: ReplicationPort };
   /** The hidden databases of the shards, in which data is loaded or kept. */
@@ -53,9 +40,6 @@ export interface Host extends Node {
   stopWaits(error: string): void;
   /** Connections accepted since the start or the last CONFIG RESETSTAT. */
   connectionsReceived: number;
-  /** The bytes that closed connections have received and sent. */
-  receivedBytesGone: number;
-  writtenBytesGone: number;
   /** Ends the process after a defect of ours. */
   onFault(error: unknown): void;
 }

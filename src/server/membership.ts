@@ -14,10 +14,7 @@ import { openClusterNode } from '../cluster/open-cluster-node.ts';
 import type { ReplicationPort } from '../cluster/replication-port.ts';
 import type { ClusterSettings } from '../cluster/settings.ts';
 import type { SlotTable } from '../cluster/slot-table.ts';
-import { NO_OWNER } from '../cluster/slot-owners.ts';
-import { myself } from '../cluster/state.ts';
 import { rosterOf } from '../cluster/sync/register.ts';
-import { channelSlot } from '../commands/pubsub/shard-channels.ts';
 import type { ConfigValues, OptionName } from '../config/options.ts';
 import { Wait } from '../door/clients/wait.ts';
 import { StartError } from '../lifecycle/start-error.ts';
@@ -122,15 +119,6 @@ export class Membership {
     this.#lock?.release();
   }
 
-  /** Ends subscriptions to sharded channels whose slots have gone to another shard of the cluster. */
-  #endLostChannels({ state }: SlotTable): void {
-    const { primaryId } = myself(state);
-    this.#host.messages.endShardChannels((channel) => {
-      const owner = state.owners.at(channelSlot(channel));
-      return owner !== state.myId && (owner !== primaryId || owner === NO_OWNER);
-    });
-  }
-
   #take({ situations }: SlotTable): void {
     const { door, config, pool: { control } } = this.#host;
     door.situations = situations;
@@ -146,7 +134,6 @@ export class Membership {
     node.onChange((table) => {
       this.#take(table);
       slotStatistics.follow(table);
-      this.#endLostChannels(table);
       door.waiting.over(Wait.slot);
       door.keyWaits.redirect();
       if (table.health.up !== wasUp) logger.notice(`Cluster state changed: ${table.health.up ? 'ok' : 'fail'}`);

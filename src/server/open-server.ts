@@ -7,24 +7,24 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Clock } from '../base/clock.ts';
 import type { ServerLogger } from '../base/server-logger.ts';
 import { freeStartGarbage } from '../base/thread-start.ts';
+import type { ConfigValues } from '../config/options.ts';
 import { EffectLog } from '../effects/effect-log.ts';
 import { LogControl } from '../effects/log-control.ts';
 import { prepareColdDirectory } from '../cold/cold-disk.ts';
 import type { Config } from '../config/config.ts';
 import type { ShutdownStep } from '../lifecycle/shutdown.ts';
 import { attempt } from '../lifecycle/start-error.ts';
-import { answerAll, closeAll, endCommands } from '../door/closing.ts';
+import { answerAll, endCommands } from '../door/closing.ts';
 import { ShardPool } from '../door/shards/shard-pool.ts';
 import type { ShardThreads } from '../door/shards/shard-threads.ts';
 import { ListenError } from '../socket/listen-error.ts';
 import { arenaBytes } from './address-space.ts';
-import { startForwarding } from './forwarding.ts';
+import { followView } from './forwarding.ts';
 import { GroupClients } from './group-clients.ts';
 import { HttpPort } from './http-port.ts';
 import { limitClients, openFilesMax } from './descriptor-limit.ts';
 import { CertificateWatch } from './certificate-watch.ts';
 import { ClientEviction } from './client-eviction.ts';
-import { ClientMemory } from './client-memory.ts';
 import { checkClusterDirectives } from './cluster-directives.ts';
 import { listenToBell, openWire } from './open-wire.ts';
 import { makeServer, type Server } from './server.ts';
@@ -80,8 +80,7 @@ export async function openServer(
   const logs = Array.from({ length: values.shards }, () => EffectLog.create(effectLogBytes, logControl));
   const coldDirectory = values['cold-directory'] === '' ? undefined : resolve(values.dir, values['cold-directory']);
   if (coldDirectory !== undefined) await attempt(`write to cold-directory ${coldDirectory}`, () => prepareColdDirectory(coldDirectory));
-  // The main thread has a door of its own beside those with threads.
-  const doorCount = values['io-threads'] === 1 ? 1 : values['io-threads'] + 1;
+  const doorCount = doorCountOf(values);
   const pool = new ShardPool(threads, logs, { databaseCount: values.databases, maxArenaBytes: arenaBytes(values), doorCount }, coldDirectory);
   pool.start(config.commandNames, (thread, error) => {
     logger.warning(`${thread} has failed`, { error });
@@ -91,16 +90,16 @@ export async function openServer(
   const wire = openWire(values, logger);
   freeStartGarbage();
   const server = makeServer({ config, logger, clock, pool, logControl, readBuffer, wire, onFault, requestStop });
-  const { node, guard, listeners, membership, groupMembership, persistence, replication } = server;
+  const { node, services, doors, listeners, membership, groupMembership, persistence, replication } = server;
   const { door } = node;
   listenToBell(wire, node);
   followSettings(server, logger);
-  guard.open();
+  services.guard.open(config);
   await limitClients(config, openFilesMax(), logger);
   door.loading = true;
-  await server.doorThreads?.open();
+  await doors.open();
   await listeners.open({ ...values });
-  const http = new HttpPort(node, guard.access);
+  const http = new HttpPort(node, services.guard.access);
   await http.open();
   if (values['cluster-enabled']) {
     await attempt(`open the cluster config file ${resolve(values.dir, values['cluster-config-file'])}`, () => membership.open(replication));
@@ -117,9 +116,9 @@ export async function openServer(
   await loading;
   await replication.begin(groupMembership.name || membership.syncName);
   let groupClients: GroupClients | undefined;
-  await groupMembership.start((group) => { groupClients = new GroupClients(node, group, wire?.soon); });
+  await groupMembership.start((group) => { groupClients = new GroupClients(node, group, services.forwarding); });
   if (values['cluster-enabled']) await membership.join();
-  const forwarding = values['cluster-forward'] ? startForwarding(node, membership.node!, wire?.soon ?? setImmediate) : undefined;
+  if (values['cluster-forward']) followView(membership.node!, config, (view) => doors.each('followCluster', view));
   door.loading = false;
   if (!values.witness) pool.endThreadlessTime();
   config.onChange(['bind'], (changed) => logged(listeners.reconfigure({ ...changed }), logger, 'Failed to bind to specified addresses.'));
@@ -127,20 +126,17 @@ export async function openServer(
   config.onChange([...certificateOptions, 'max-new-tls-connections-per-cycle'], (changed) => logged(listeners.renewTls({ ...changed }), logger));
   config.onChange(['http-port', 'tls-http', 'bind', 'maxclients', ...certificateOptions], () => logged(http.open(), logger));
   const certificates = new CertificateWatch(config, logger);
-  const clientMemory = new ClientMemory(door);
   const everySecond = setInterval(() => {
     const nowMs = clock.now();
     clock.synchronise();
     server.keyMigrations.everySecond(nowMs);
     replication.everySecond(nowMs);
-    door.throttle.tidy();
-    server.clientLimits.everySecond(nowMs);
-    clientMemory.everySecond();
-    forwarding?.everySecond();
+    services.everySecond(nowMs);
     void certificates.everySecond();
   }, 1000);
-  const eviction = new ClientEviction(node, (client) => replication.isReplicaOf(client));
+  const eviction = new ClientEviction(node);
   const sampling = setInterval(() => {
+    services.tick();
     node.observer.sample(clock.now());
     eviction.check();
   }, samplingPeriodMs);
@@ -154,10 +150,10 @@ export async function openServer(
       { name: 'close the listeners', timeoutMs: 5000, run: async () => { await Promise.all([http.close(), listeners.close()]); } },
       { name: 'take up no more commands', timeoutMs: 100, run: () => endCommands(door) },
       { name: 'end what other servers are waited for', timeoutMs: 100, run: () => server.keyMigrations.stop() },
-      { name: 'answer what was asked', timeoutMs: 10_000, run: () => answerAll(door, server.doorThreads) },
+      { name: 'answer what was asked', timeoutMs: 10_000, run: () => answerAll(() => doors.each('isAnswering').includes(true)) },
       { name: 'close the links to the primary', timeoutMs: 100, run: () => groupClients?.stop() },
       { name: 'stop the timers', timeoutMs: 100, run: () => { [everySecond, sampling].forEach(clearInterval); server.keyWindows.end(); } },
-      ...(forwarding === undefined ? [] : [{ name: 'close the links for forwarded commands', timeoutMs: 100, run: () => forwarding.stop() }]),
+      { name: 'close the links for forwarded commands', timeoutMs: 1000, run: () => void doors.each('stopForwarding') },
       ...(values['cluster-enabled'] ? [{ name: 'leave the cluster', timeoutMs: 5000, run: () => membership.leave() }] : []),
       { name: 'leave the group', timeoutMs: 100, run: () => groupMembership.node?.stop() },
       { name: 'leave the primary', timeoutMs: 5000, run: () => replication.stop() },
@@ -166,10 +162,15 @@ export async function openServer(
       { name: 'stop the shards', timeoutMs: 10_000, run: () => pool.stop() },
       { name: 'close the append only files', timeoutMs: 60_000, run: () => persistence.stop() },
       { name: 'keep the place in replication', timeoutMs: 5000, run: () => replication.end.keep() },
-      { name: 'close the connections', timeoutMs: 5000, run: () => closeAll(door) },
-      { name: 'end the front doors', timeoutMs: 5000, run: () => server.doorThreads?.stop() },
+      { name: 'close the connections', timeoutMs: 5000, run: async () => { await doors.ask('closeAll'); } },
+      { name: 'end the front doors', timeoutMs: 5000, run: () => doors.stop() },
     ],
   };
+}
+
+/** The main thread has a door of its own beside those with threads. */
+function doorCountOf(values: ConfigValues): number {
+  return values['io-threads'] === 1 ? 1 : values['io-threads'] + 1;
 }
 
 /** The steps before anything is closed. A member of a cluster sees to its slots, as `safe` and `failover` want it. */

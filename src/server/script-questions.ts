@@ -12,7 +12,6 @@ import { defect } from '../protocol/defect-errors.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
 import { Request } from '../protocol/request.ts';
 import { replyTooLarge } from '../protocol/script-errors.ts';
-import type { CommandRecords } from './command-records.ts';
 import type { Host } from './host.ts';
 import { ReplySink } from './reply-sink.ts';
 
@@ -21,13 +20,13 @@ type Surroundings = Node & Pick<Host, 'door'>;
 
 export class ScriptQuestions {
   readonly #host: Surroundings;
-  readonly #records: CommandRecords;
-  /** The client in whose name scripts ask whose own client has gone. */
+  readonly #count: (call: DoorCall, us: number) => void;
+  /** The client in whose name scripts ask whose own client has gone, or is another door's. */
   #standIn: Session | undefined;
 
-  constructor(host: Surroundings, records: CommandRecords) {
+  constructor(host: Surroundings, count: (call: DoorCall, us: number) => void) {
     this.#host = host;
-    this.#records = records;
+    this.#count = count;
   }
 
   /** Answers in any case, since the script's thread sleeps until then. */
@@ -37,7 +36,7 @@ export class ScriptQuestions {
     try {
       this.#execute(question, reply);
     } catch (error) {
-      this.#records.noteDefect(fullNames[question.id]!, error);
+      this.#host.noteDefect(fullNames[question.id]!, error);
       this.#answerError(question, defect(fullNames[question.id]!));
       return;
     }
@@ -53,7 +52,7 @@ export class ScriptQuestions {
     call.nowMs = Math.floor(fromMs);
     const outcome = (rows[id] as DoorCommand).execute(call);
     assert(outcome === undefined, 'what scripts may ask for is done at once');
-    if (!session.who.isInternal) this.#records.countDoorCall(session, call, Math.max(0, clock.now() - fromMs) * 1000);
+    if (!session.who.isInternal || session === this.#standIn) this.#count(call, Math.max(0, clock.now() - fromMs) * 1000);
   }
 
   #answerError(question: Question, text: string): void {

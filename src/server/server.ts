@@ -1,37 +1,28 @@
 /** Makes the parts of a node. Nothing is opened yet, and no client is served (open-server.ts). */
+import type { AccessControl } from '../acl/access-control.ts';
 import type { Clock } from '../base/clock.ts';
 import { OneAtATime } from '../base/one-at-a-time.ts';
 import { randomHexId } from '../base/random-hex.ts';
 import type { ServerLogger } from '../base/server-logger.ts';
-import { Setting } from '../channel/control.ts';
 import { ShardStats } from '../channel/shard-stats.ts';
-import type { Client } from '../commands/call/client.ts';
 import { CommandIndex } from '../commands/server/command-index.ts';
 import { fullNames, rows } from '../commands/table/table.ts';
 import type { Config } from '../config/config.ts';
 import { redisVersion } from '../config/version.ts';
-import type { Session } from '../door/clients/session.ts';
 import { Door } from '../door/door.ts';
-import { Monitors } from '../door/monitors.ts';
 import { ColdReads } from '../door/shards/cold-reads.ts';
 import { ShardLinks } from '../door/shards/shard-links.ts';
 import type { ShardPool } from '../door/shards/shard-pool.ts';
-import type { RemoteConnection } from '../door/threads/remote-connection.ts';
 import type { LogControl } from '../effects/log-control.ts';
 import { findSupervisor } from '../lifecycle/supervisor.ts';
-import { Broker } from '../messages/broker.ts';
-import { NewsDesk } from '../messages/news-desk.ts';
 import { makeCommandLogs } from '../observe/command-log.ts';
 import { type ObservedNode, Observer } from '../observe/observer.ts';
-import type { RequestLimits } from '../protocol/request-limits.ts';
 import { Listeners } from '../socket/listeners.ts';
 import { cutOff } from '../socket/partition.ts';
 import type { Wire } from '../socket/wire/wire.ts';
-import { ClientLimits } from './client-limits.ts';
 import { CommandRecords } from './command-records.ts';
 import { DoorThreads } from './doors/door-threads.ts';
 import { GroupMembership } from './group/group-membership.ts';
-import { Guard } from './guard.ts';
 import type { Host } from './host.ts';
 import { HotKeySession } from './hot-keys.ts';
 import { KeyMigrations } from './key-migration/key-migrations.ts';
@@ -70,10 +61,7 @@ export interface ServerParts {
 export interface Server {
   /** The node as its parts and its commands know it. */
   readonly node: Host;
-  readonly guard: Guard;
-  readonly clientLimits: ClientLimits;
-  readonly newsDesk: NewsDesk<Client>;
-  readonly requestLimits: RequestLimits;
+  readonly services: Services;
   readonly membership: Membership;
   readonly groupMembership: GroupMembership;
   readonly persistence: Persistence;
@@ -81,15 +69,14 @@ export interface Server {
   readonly keyMigrations: KeyMigrations;
   readonly slotStatistics: SlotStatistics;
   readonly keyWindows: KeyWindows;
-  readonly listeners: Listeners<RemoteConnection>;
-  /** The front doors that have threads of their own; undefined where the main thread is the only door. */
-  readonly doorThreads: DoorThreads | undefined;
+  readonly listeners: Listeners;
+  readonly doors: DoorThreads;
 }
 
-type KnownNode = Host & ObservedNode;
+type KnownNode = Host & ObservedNode & { readonly access: AccessControl; readonly membership: Membership; readonly replication: Replication };
 type LateParts = Pick<KnownNode,
-  'door' | 'monitors' | 'listeners' | 'observer' | 'access' | 'cluster' | 'migrations' | 'persistence' | 'replication' | 'keyMigrations' | 'slotStatistics' | 'indexes' | 'hotKeys' |
-  'keyWindows' | 'lostSlots' | 'doorThreads' | 'group'
+  'door' | 'doors' | 'listeners' | 'observer' | 'access' | 'cluster' | 'migrations' | 'persistence' | 'replication' | 'keyMigrations' | 'slotStatistics' | 'indexes' | 'hotKeys' |
+  'keyWindows' | 'lostSlots' | 'group' | 'membership' | 'messages' | 'tracking'
 >;
 
 export function makeServer({ config, logger, clock, pool, logControl, readBuffer, wire, onFault, requestStop }: ServerParts): Server {
@@ -97,25 +84,17 @@ export function makeServer({ config, logger, clock, pool, logControl, readBuffer
   const { control } = pool;
   const startedMs = clock.now();
   const stats = ShardStats.create(rows.length);
-  const requestLimits: RequestLimits = { maxBulkBytes: values['proto-max-bulk-len'], maxArguments: 2 ** 31 - 1, maxInlineBytes: 64 * 1024 };
-  const push = (client: Client, bytes: Uint8Array, length?: number): void => door.push(client as Session, bytes, length);
-  const messages = new Broker<Client>(push, () => control.audience);
-  const newsDesk = new NewsDesk<Client>({
-    broker: messages,
-    push,
-    clientAt: (connection) => door.sessions.at(connection),
-    onWanted: (classes) => wantEvents(classes),
-    onScriptCall: (db, command) => monitors.noteScriptCall(db, command),
-    onDefect: (error) => records.noteDefect('push messages of the shards', error),
-  });
-
+  const soon = wire?.soon ?? setImmediate;
   // The parts below know each other, so none can be the first. They find each other here, and not before they are made.
   const late: LateParts = {
     get door() { return door; },
-    get monitors() { return monitors; },
+    get doors() { return doors; },
+    get messages() { return services.news.broker; },
+    get tracking() { return services.news.tracking; },
+    get membership() { return membership; },
     get listeners() { return listeners; },
     get observer() { return observer; },
-    get access() { return guard.access; },
+    get access() { return services.guard.access; },
     get cluster() { return membership.node; },
     get group() { return groupMembership.node; },
     get migrations() { return membership.migrations; },
@@ -126,7 +105,6 @@ export function makeServer({ config, logger, clock, pool, logControl, readBuffer
     get indexes() { return indexes; },
     get hotKeys() { return hotKeys; },
     get keyWindows() { return keyWindows; },
-    get doorThreads() { return doorThreads; },
     get lostSlots() { return lostSlots; },
   };
   const ready: Omit<KnownNode, keyof LateParts> = {
@@ -134,33 +112,37 @@ export function makeServer({ config, logger, clock, pool, logControl, readBuffer
     runId: randomHexId(),
     startedMs,
     supervisedBy: findSupervisor(values.supervised, process.env),
-    config, logger, clock, pool, logControl, stats, messages, wire, cutOff, onFault, requestStop,
-    tracking: newsDesk.tracking,
+    config, logger, clock, pool, logControl, stats, wire, cutOff, onFault, requestStop,
     commandIndex: new CommandIndex(config.commandNames),
     commandLogs: makeCommandLogs(values),
     due: { atMs: Infinity, act: () => undefined },
     hiddenDatabases: new OneAtATime(),
     connectionsReceived: 0,
-    receivedBytesGone: 0,
-    writtenBytesGone: 0,
     setting: (setting, value) => { control.settings[setting] = value; },
-    tell: (news) => newsDesk.take(news),
+    tell: (news) => services.news.take(news),
     order: (make) => ports.order(make),
     takeReports: () => {
       ports.takeReports();
-      doorThreads?.takeReports();
+      doors.takeReports();
     },
-    stopWaits: (error) => {
-      door.keyWaits.stopAll(error);
-      doorThreads?.stopWaits(error);
-    },
+    stopWaits: (error) => void doors.each('stopWaits', error),
     noteDefect: (command, error, details) => records.noteDefect(command, error, details),
     rejections: () => rejectionsOf(door, pool, clock),
     settleWrites: (slots) => settleWrites(door, slots),
   };
   // V8 looks everything up by name in an object that has getters of its own, and each request asks for the clock.
   const node = Object.setPrototypeOf(ready, late) as KnownNode;
-  const guard = new Guard(node);
+  // What shards have reported before comes first, so that logs keep the order.
+  const report = (next: Parameters<CommandRecords['note']>[0]): void => {
+    ports.takeReports();
+    records.note(next);
+  };
+  const services = new Services(node, {
+    door: 0, soon, report,
+    passOn: (message, others) => doors.passOn(message, others),
+    guard: { shared: control.userRules, onChange: (changed, gone) => doors.tellUsers(changed, gone) },
+    disconnectPrimary: () => replication.disconnectPrimary(),
+  });
   const membership = new Membership(node);
   const persistence = new Persistence(node, logger);
   const replication = new Replication(node);
@@ -170,49 +152,32 @@ export function makeServer({ config, logger, clock, pool, logControl, readBuffer
   const hotKeys = new HotKeySession(node);
   const keyWindows = new KeyWindows(node);
   const lostSlots = new LostSlots(node);
-  const clientLimits = new ClientLimits(node);
   const records = new CommandRecords(node);
-  const questions = new ScriptQuestions(node, records);
-
-  const { make: makeShard } = pool.forDoor(clock, (report) => {
-    // What shards have reported before comes first, so that logs keep the order.
-    node.takeReports();
-    records.note(report);
-  });
+  const questions = new ScriptQuestions(node, (call, us) => services.countCall(call, us));
+  const { make: makeShard } = pool.forDoor(clock, report);
   const links = new ShardLinks({ links: pool.links, control, clock, logControl, makeShard });
   const ports = new ShardPorts({
-    pool, links, onReport: (report) => { if (report.kind === 'question') questions.answer(report); else records.note(report); },
+    pool, links, onReport: (next) => { if (next.kind === 'question') questions.answer(next); else records.note(next); },
   });
   const indexes = new NodeIndexes(node, ports);
-  const services = new Services({ node, guard, clientLimits, records, membership, replication });
-  const door = new Door({ links, control, stats, clock, limits: requestLimits, readBuffer, services, soon: wire?.soon ?? setImmediate });
-  if (values['cold-directory'] !== '') door.readFor(new ColdReads({ shards: pool.links, control, clock, kernel: wire }));
-  const monitors = new Monitors(door.sessions, clock, push);
-  const doorThreads = control.doorCount === 1 ? undefined : new DoorThreads({ host: node, access: () => guard.access, logger, wire, onReport: (report) => records.note(report) });
+  const door = new Door({ links, control, stats, clock, limits: services.requestLimits, readBuffer, services, soon });
+  door.sessions.defaultUser = node.access.defaultUser;
+  if (values['cold-directory'] !== '') door.readFor(new ColdReads({ shards: pool.links, control, clock, kernel: wire }), (position) => doors.resume(position));
+  const doors = new DoorThreads({ host: node, own: services, logger, wire, onReport: report });
   const observer = new Observer(node, fullNames, startedMs);
-  const listeners = new Listeners<RemoteConnection>({
+  const listeners = new Listeners({
     readBuffer,
     logger,
-    threads: doorThreads,
+    threads: doors.count === 1 ? undefined : doors,
     onWireConnection: wire === undefined ? undefined : (socket, kind) => {
       const connection = wire.adopt(socket, kind, values.unixsocket);
       connection?.start(door.welcome(connection));
     },
-    onThreadedConnection: (connection) => connection.start(door.welcome(connection)),
     onSocket: (socket, kind, names) => door.accept(socket, kind, values.unixsocket, names),
     admit: (handshakingCount) => door.sessions.count + handshakingCount < values.maxclients,
     throttle: door.throttle,
-    isProtected: () => values['protected-mode'] && guard.access.defaultUser.needsNoPassword,
+    isProtected: () => values['protected-mode'] && node.access.defaultUser.needsNoPassword,
   });
 
-  /** Tells the shards which classes of events are wanted. They look at that when an order comes, before the next command. */
-  function wantEvents(classes: number): void {
-    const before = control.settings[Setting.eventClasses];
-    control.settings[Setting.eventClasses] = classes;
-    if (before !== classes) void ports.order(() => ({ order: 'hello' }));
-  }
-
-  return {
-    node, guard, clientLimits, newsDesk, requestLimits, membership, groupMembership, persistence, replication, keyMigrations, slotStatistics, keyWindows, listeners, doorThreads,
-  };
+  return { node, services, membership, groupMembership, persistence, replication, keyMigrations, slotStatistics, keyWindows, listeners, doors };
 }

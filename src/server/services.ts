@@ -1,104 +1,35 @@
-/** What the door asks of the rest of the node, and tells it. */
-import type { DoorCall } from '../commands/call/door-call.ts';
+/** What the main thread's door asks of the rest of the node, and tells it. */
 import type { ShardCommand } from '../commands/table/command.ts';
 import { rows } from '../commands/table/table.ts';
 import type { Session } from '../door/clients/session.ts';
 import type { DoorServices } from '../door/door-services.ts';
-import { SlotAnswer, slotInputOf } from '../door/slot-decision.ts';
+import { SlotAnswer } from '../door/slot-decision.ts';
 import type { Request } from '../protocol/request.ts';
-import type { ClientLimits } from './client-limits.ts';
-import type { CommandRecords } from './command-records.ts';
-import { closeForQueryLimit, isOutOfMemory } from './door-duties.ts';
+import { DoorDuties, type DutyParts } from './door-duties.ts';
 import { whenFreed } from './freed-memory.ts';
-import type { Guard } from './guard.ts';
 import type { Host } from './host.ts';
-import { runInternally } from './internal-client.ts';
 import type { Membership } from './membership.ts';
 import { unsavedError } from './persistence/unsaved-error.ts';
 import type { Replication } from './replication/replication.ts';
 
-interface ServicesParts {
-  readonly node: Host;
-  readonly guard: Guard;
-  readonly clientLimits: ClientLimits;
-  readonly records: CommandRecords;
+interface ServicesNode extends Host {
   readonly membership: Membership;
-  readonly replication: Replication;
+  readonly replication: Host['replication'] & Replication;
 }
 
-export class Services implements DoorServices {
-  readonly node: Host;
-  readonly #parts: ServicesParts;
-  readonly #forgetters: readonly ((session: Session) => void)[];
+export class Services extends DoorDuties implements DoorServices {
+  readonly node: ServicesNode;
   #logErrno = 0;
 
-  constructor(parts: ServicesParts) {
-    const { node, membership, replication, clientLimits } = parts;
+  constructor(node: ServicesNode, parts: DutyParts) {
+    super(node, parts);
     this.node = node;
-    this.#parts = parts;
-    this.#forgetters = [
-      (session) => membership.migrations?.onDisconnect(session),
-      (session) => node.messages.leave(session),
-      (session) => replication.onDisconnect(session),
-      (session) => node.tracking.leave(session),
-      (session) => clientLimits.forget(session),
-      (session) => node.monitors.remove(session),
-    ];
+    this.forgetters.unshift((session) => node.membership.migrations?.onDisconnect(session), (session) => node.replication.onDisconnect(session));
   }
 
-  authenticationRequired(): boolean {
-    return this.#parts.guard.access.needsPassword;
-  }
-
-  onConnect(session: Session): void {
+  override onConnect(session: Session): void {
     this.node.connectionsReceived++;
-    this.#parts.guard.recognise(session);
-  }
-
-  /** Has each part of the node forget a client, also if one of them meets a defect: nobody may go on with a client that is gone. */
-  onDisconnect(session: Session): void {
-    const { connection } = session;
-    for (const forget of this.#forgetters) {
-      try {
-        forget(session);
-      } catch (error) {
-        this.node.noteDefect('the end of a client', error);
-      }
-    }
-    // A door counts the traffic of its own sockets.
-    if (session.home !== undefined) return;
-    this.node.receivedBytesGone += connection.receivedBytes;
-    this.node.writtenBytesGone += connection.output.writtenBytes;
-  }
-
-  onDoorCommand(session: Session, call: DoorCall, us: number): void {
-    this.node.doorThreads?.confirm();
-    if (session.who.isInternal && !session.who.isPrimary) return;
-    this.node.monitors.noteDoorCommand(session, call);
-    this.#parts.records.countDoorCall(session, call, us);
-  }
-
-  queryBufferLimitBytes(): number {
-    return this.node.config.values['client-query-buffer-limit'];
-  }
-
-  onQueryBufferLimit(session: Session): void {
-    closeForQueryLimit(this.node, session);
-  }
-
-  onForeignProtocol(session: Session): void {
-    this.node.logger.warning('Possible SECURITY ATTACK: a client sends POST or Host:, as a browser does in an attack (cross protocol scripting). Closing it', {
-      address: session.connection.peerAddress,
-    });
-    this.node.door.closeNow(session);
-  }
-
-  outputLimitReached(session: Session): boolean {
-    return this.#parts.clientLimits.isOver(session);
-  }
-
-  slotInput(session: Session, flags: number, situation: number): number {
-    return slotInputOf(session.modes, flags, this.node.config.values['cluster-allow-reads-when-down'], situation);
+    super.onConnect(session);
   }
 
   endpointOf(session: Session, slot: number, answer: number): string {
@@ -106,17 +37,9 @@ export class Services implements DoorServices {
     return this.node.cluster!.redirectEndpoint(answer === SlotAnswer.ask ? 'ask' : 'moved', slot, kind === 'tls', isIpv6);
   }
 
-  async countPresent(keys: readonly Uint8Array[]): Promise<number> {
-    return Number(await runInternally(this.node.door, 'EXISTS', ...keys));
-  }
-
   whenFreed(request: Request): Promise<void> | undefined {
     const isLazyByDefault = this.node.config.values['lazyfree-lazy-user-flush'];
     return (rows[request.id] as ShardCommand).awaitsFreeing!(request, isLazyByDefault) ? whenFreed(this.node) : undefined;
-  }
-
-  isOutOfMemory(): boolean {
-    return isOutOfMemory(this.node.pool, this.node.clock);
   }
 
   noteArrival(): number {
@@ -142,7 +65,9 @@ export class Services implements DoorServices {
    * that the door itself has executed in this turn.
    */
   afterReplies(): void {
-    this.#parts.membership.migrations?.pump();
-    this.#parts.replication.pump();
+    const { messages, config, pool } = this.node;
+    messages.hasListeners = config.values['cluster-enabled'] || pool.effectLogs[0]!.streamNumber !== 0;
+    this.node.membership.migrations?.pump();
+    this.node.replication.pump();
   }
 }

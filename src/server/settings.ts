@@ -10,8 +10,8 @@ import type { Host } from './host.ts';
 import type { Server } from './server.ts';
 
 /** The parts in which the configuration takes effect. */
-interface ConfiguredParts extends Pick<Server, 'newsDesk' | 'requestLimits' | 'slotStatistics' | 'keyWindows'> {
-  readonly node: Pick<Host, 'config' | 'door' | 'pool' | 'tracking' | 'commandLogs' | 'setting'>;
+interface ConfiguredParts extends Pick<Server, 'services' | 'slotStatistics' | 'keyWindows'> {
+  readonly node: Pick<Host, 'config' | 'pool' | 'commandLogs' | 'setting'>;
 }
 
 /** The numbers that shards read as they are. The limits of compact values are such numbers too. */
@@ -24,7 +24,7 @@ const shardNumbers = [
 ] as const;
 
 /** Applies every value once and again whenever CONFIG SET changes it. */
-export function followSettings({ node, newsDesk, requestLimits, slotStatistics, keyWindows }: ConfiguredParts, logger: ServerLogger): void {
+export function followSettings({ node, services, slotStatistics, keyWindows }: ConfiguredParts, logger: ServerLogger): void {
   renameForClients(node.config.commandNames);
   node.config.onIgnored = (text) => logger.warning(text);
   node.setting(Setting.activeExpire, 1);
@@ -58,8 +58,6 @@ export function followSettings({ node, newsDesk, requestLimits, slotStatistics, 
     });
   }
   follow(['lazyfree-lazy-user-flush'], (values) => node.setting(Setting.lazyUserFlush, values['lazyfree-lazy-user-flush'] ? 1 : 0));
-  follow(['notify-keyspace-events'], (values) => newsDesk.notifyOf(values['notify-keyspace-events']));
-  follow(['tracking-table-max-keys'], (values) => { node.tracking.limit(values['tracking-table-max-keys']); });
   follow([
     'slowlog-log-slower-than', 'commandlog-request-larger-than', 'commandlog-reply-larger-than',
     'slowlog-max-len', 'commandlog-large-request-max-len', 'commandlog-large-reply-max-len',
@@ -78,18 +76,11 @@ export function followSettings({ node, newsDesk, requestLimits, slotStatistics, 
   follow(['hotkeys-top-k', 'hotkeys-sampling-percentage', 'hotkeys-window-seconds'], (values) => keyWindows.count({
     keysMax: values['hotkeys-top-k'], percentage: values['hotkeys-sampling-percentage'], seconds: values['hotkeys-window-seconds'],
   }));
-  follow(['proto-max-bulk-len'], (values) => {
-    requestLimits.maxBulkBytes = values['proto-max-bulk-len'];
-    node.setting(Setting.maxBulkBytes, values['proto-max-bulk-len']);
-  });
-  follow(['connections-per-second-per-address', 'commands-per-second-per-address', 'commands-per-second-per-user', 'beyond-rates'], (values) => {
-    node.door.throttle.rates = {
-      connectionsPerAddress: values['connections-per-second-per-address'],
-      commandsPerAddress: values['commands-per-second-per-address'],
-      commandsPerUser: values['commands-per-second-per-user'],
-      refuses: values['beyond-rates'] === 'refuse',
-    };
-  });
+  follow(['proto-max-bulk-len'], (values) => node.setting(Setting.maxBulkBytes, values['proto-max-bulk-len']));
+  follow([
+    'notify-keyspace-events', 'tracking-table-max-keys', 'proto-max-bulk-len',
+    'connections-per-second-per-address', 'commands-per-second-per-address', 'commands-per-second-per-user', 'beyond-rates',
+  ], () => node.setting(Setting.eventClasses, services.heedConfig()));
   follow(['loglevel'], (values) => logger.setLevel(values.loglevel));
 }
 

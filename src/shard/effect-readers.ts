@@ -1,5 +1,5 @@
 /** Who reads along what commands do to keys, at the moment: nobody, mostly, and then effects go straight to their log. */
-import { type Control, Setting } from '../channel/control.ts';
+import type { Control } from '../channel/control.ts';
 import type { NewsWriter } from '../channel/news.ts';
 import type { Effects } from '../effects/effects.ts';
 import { SharedEffects } from '../effects/shared-effects.ts';
@@ -50,7 +50,7 @@ export class EffectReaders {
     }
     this.hasWaiters = waits > 0;
     this.keepsKeys = taps?.areOpen === true;
-    const tellsEvents = control.settings[Setting.eventClasses] !== 0;
+    const tellsEvents = this.#keyNews.isWanted;
     const hasIndexes = !control.definitions.isEmpty;
     if (watches === 0 && waits === 0 && !tellsEvents && !hasIndexes && taps?.areOpen !== true) return log;
     const shared = this.#shared;

@@ -1,9 +1,11 @@
 /** Notes what has happened to keys for clients who want to be told (channel/news.ts). */
 import { compareBytes } from '../base/compare-bytes.ts';
+import { type Audience, Interest, Topic } from '../channel/audience.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import type { NewsWriter } from '../channel/news.ts';
+import type { TrackedKeys } from '../channel/tracked-keys.ts';
 import type { ChangedKey } from '../effects/changed-key.ts';
-import { changeClass, fieldsClass, KeyEvent } from '../effects/key-events.ts';
+import { fieldsClass, KeyEvent } from '../effects/key-events.ts';
 import type { EffectReader } from '../effects/shared-effects.ts';
 import { Replaced, replacement } from '../keyspace/change-mark.ts';
 import type { NewKey } from '../keyspace/keyspace.ts';
@@ -11,17 +13,26 @@ import type { NewKey } from '../keyspace/keyspace.ts';
 export class KeyNews implements EffectReader {
   readonly #news: NewsWriter;
   readonly #settings: Float64Array;
+  readonly #audience: Audience;
+  readonly #trackedKeys: TrackedKeys;
   /** New keys that nobody has been told of. */
   readonly #newKeys: NewKey[] = [];
 
-  constructor(news: NewsWriter, { settings }: Control) {
+  constructor(news: NewsWriter, { settings, audience, trackedKeys }: Control) {
     this.#news = news;
     this.#settings = settings;
+    this.#audience = audience;
+    this.#trackedKeys = trackedKeys;
+  }
+
+  /** Whether anybody may want to be told of anything. */
+  get isWanted(): boolean {
+    return this.#doorsOf(-1) !== 0 || this.#audience.doorsWith(Interest.changes) !== 0;
   }
 
   /** The list in which these keyspaces note new keys; undefined if nobody wants to know. */
   get newKeys(): NewKey[] | undefined {
-    return this.#isWanted(KeyEvent.new.classes) ? this.#newKeys : undefined;
+    return this.#doorsOf(KeyEvent.new.classes) === 0 ? undefined : this.#newKeys;
   }
 
   change(event: KeyEvent, changed: ChangedKey): undefined {
@@ -29,15 +40,17 @@ export class KeyNews implements EffectReader {
     if (this.#newKeys.length > 0 && this.#isAboutNew(event, changed)) this.#tellNew();
     const hasOverwritten = event.overwritten !== 'never' && replacement.replaced !== Replaced.nothing;
     if (hasOverwritten && event.overwritten === 'before') this.#tellOverwritten(db, bytes, offset, length);
-    const isWanted = this.#isWanted(event.classes | (event.isChange ? changeClass : 0));
-    if (isWanted) this.#news.keyEvent(event.index, db, bytes, offset, length);
-    this.#news.takesFields = isWanted && event.letter === 'h' && this.#isWanted(fieldsClass);
+    const subscribed = this.#doorsOf(event.classes);
+    const doors = subscribed | (event.isChange ? this.#cachingDoorsOf(bytes, offset, length) : 0);
+    if (doors !== 0) this.#news.to(doors).keyEvent(event.index, db, bytes, offset, length);
+    this.#news.takesFields = subscribed !== 0 && event.letter === 'h' && this.#doorsOf(fieldsClass) !== 0;
     if (hasOverwritten && event.overwritten === 'behind') this.#tellOverwritten(db, bytes, offset, length);
   }
 
   /** Clients that cache keys are told of no exchange, as in Redis: their caches do not know of databases. */
   changeDatabases(areEmptied: boolean): void {
-    if (areEmptied && this.#isWanted(changeClass)) this.#news.databases();
+    const doors = this.#audience.doorsWith(Interest.changes);
+    if (areEmptied && doors !== 0) this.#news.to(doors).databases();
   }
 
   /** A new key is told of before the first event about it; that of RENAME and MOVE is there before the old one has gone. */
@@ -47,17 +60,28 @@ export class KeyNews implements EffectReader {
   }
 
   #tellNew(): void {
-    for (const { db, key } of this.#newKeys.splice(0)) this.#news.keyEvent(KeyEvent.new.index, db, key, 0, key.length);
+    for (const { db, key } of this.#newKeys.splice(0)) this.#tell(KeyEvent.new, db, key, 0, key.length);
   }
 
   #tellOverwritten(db: number, key: Uint8Array, offset: number, length: number): void {
-    const { overwritten, typeChanged } = KeyEvent;
-    if (this.#isWanted(overwritten.classes)) this.#news.keyEvent(overwritten.index, db, key, offset, length);
-    if (replacement.replaced !== Replaced.otherType || !this.#isWanted(typeChanged.classes)) return;
-    this.#news.keyEvent(typeChanged.index, db, key, offset, length);
+    this.#tell(KeyEvent.overwritten, db, key, offset, length);
+    if (replacement.replaced === Replaced.otherType) this.#tell(KeyEvent.typeChanged, db, key, offset, length);
   }
 
-  #isWanted(classes: number): boolean {
-    return (this.#settings[Setting.eventClasses]! & classes) !== 0;
+  #tell(event: KeyEvent, db: number, key: Uint8Array, offset: number, length: number): void {
+    const doors = this.#doorsOf(event.classes);
+    if (doors !== 0) this.#news.to(doors).keyEvent(event.index, db, key, offset, length);
+  }
+
+  /** Returns the doors that may have subscribers to events of these classes. */
+  #doorsOf(classes: number): number {
+    return (this.#settings[Setting.eventClasses]! & classes) === 0 ? 0 : this.#audience.doorsWith(Interest.keyEvents);
+  }
+
+  #cachingDoorsOf(key: Uint8Array, offset: number, length: number): number {
+    const audience = this.#audience;
+    if (audience.doorsWith(Interest.changes) === 0) return 0;
+    const hasPrefix = audience.nameCount(Topic.prefix) > 0 && audience.count(Topic.prefix, key, offset, length) > 0;
+    return this.#trackedKeys.doorsOf(key, offset, length) | (hasPrefix ? audience.doors : 0);
   }
 }

@@ -21,9 +21,12 @@ export class ReadKeys {
     if ((flagsOf[call.id]! & (CommandFlag.readonly | CommandFlag.noscript)) !== CommandFlag.readonly || hasSlotOnly[call.id] === 1) return;
     call.showRequest(this.#request);
     findKeys(this.#request, this.#keys);
+    const { trackedKeys } = call.control;
+    const door = trackedKeys.doorOfReader[call.connection]!;
     for (let i = 0; i < this.#keys.length; i++) {
       const at = this.#keys.at(i);
-      this.#news.read(call.bytes, call.offset(at), call.length(at));
+      trackedKeys.add(door, call.bytes, call.offset(at), call.length(at));
+      this.#news.read(door, call.bytes, call.offset(at), call.length(at));
     }
     this.#request.release();
   }

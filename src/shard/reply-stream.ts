@@ -8,7 +8,7 @@
 import { copyBytes } from '../base/copy-bytes.ts';
 import { empty } from '../base/empty.ts';
 import type { Control } from '../channel/control.ts';
-import type { NewsWriter } from '../channel/news.ts';
+import { NewsWriter } from '../channel/news.ts';
 import { maxBatchRuns, ReplyFlag, ReplyKind, replyWord, requestWord, RunEnd, runEndBits, Trait } from '../channel/records.ts';
 import type { Ring } from '../channel/ring.ts';
 import type { EffectWriter } from '../effects/effect-writer.ts';
@@ -21,6 +21,9 @@ const maxRecordBytes = 256 * 1024;
 const headBytes = replyWord.body * 4;
 /** How long a worker, and a door, wait for room before they look again. */
 const [workerWaitMs, doorWaitMs] = [100, 1];
+
+/** One door's share of a run's news. */
+const selected = new NewsWriter();
 
 /** Thrown out of a command whose reply nobody will read. */
 export const replyAbandoned = new Error('the client has gone');
@@ -156,19 +159,11 @@ export class ReplyStream implements ReplySink {
     this.#parts.control.wakeDoor(door);
   }
 
-  /** Writes news (channel/news.ts) for the main thread, which has the subscribers, and forgets them. No record may be open. */
+  /** Writes news (channel/news.ts) for the doors that they concern, and forgets them. No record may be open. */
   tellNews(news: NewsWriter): void {
     const runs = this.#newsRuns;
-    const message = this.#message;
     if (news.length > this.#newsBytes) runs.push(-1, 0, news.length);
-    message.kind = ReplyKind.news;
-    message.start = 0;
-    for (let i = 0; i < runs.length; i += 3, message.start += message.length) {
-      message.connection = runs[i]!;
-      message.run = runs[i + 1]!;
-      message.length = runs[i + 2]! - message.start;
-      this.tell(0, message, news.bytes);
-    }
+    for (let door = 0; door < this.#parts.lanes.length; door++) if ((news.someDoors & (1 << door)) !== 0) this.#tellNewsTo(door, news);
     empty(runs);
     this.#newsBytes = 0;
     news.clear();
@@ -205,6 +200,22 @@ export class ReplyStream implements ReplySink {
     this.#close(writer, 0);
     control.wakeDoor(this.#door);
     this.#open(writer, Math.max(minRecordBytes, Math.min(neededBytes, maxRecordBytes)));
+  }
+
+  #tellNewsTo(door: number, news: NewsWriter): void {
+    const runs = this.#newsRuns;
+    const message = this.#message;
+    const source = (news.commonDoors & (1 << door)) === 0 ? selected : news;
+    message.kind = ReplyKind.news;
+    for (let i = 0, start = 0; i < runs.length; start = runs[i + 2]!, i += 3) {
+      if (source === selected) selected.select(news, start, runs[i + 2]!, door);
+      message.connection = runs[i]!;
+      message.run = runs[i + 1]!;
+      message.start = source === selected ? 0 : start;
+      message.length = source === selected ? selected.length : runs[i + 2]! - start;
+      if (message.length > 0) this.tell(door, message, source.bytes);
+      selected.clear();
+    }
   }
 
   #turnTo(door: number): void {

@@ -9,6 +9,7 @@ import { once } from 'node:events';
 import { createServer, Socket } from 'node:net';
 import type { ListenOptions, OnReadOpts, Server, SocketConstructorOpts } from 'node:net';
 import { assert } from '../base/assert.ts';
+import { linuxFfi, openSocketCalls, type SocketCalls } from '../base/ffi.ts';
 
 /** A connection of Node's system layer, from which one socket can be made with `socketOver`. */
 export interface ConnectionHandle {
@@ -75,6 +76,25 @@ export function takeHandle(socket: Socket): ConnectionHandle {
   assert(handle !== null, 'a socket that was handed over has a handle');
   internals._handle = null;
   return handle;
+}
+
+let socketCalls: SocketCalls | undefined;
+
+/** Node hands only TCP sockets to other threads. Others go by their descriptors, where the system can be asked for a copy. */
+export function canTakeDescriptors(): boolean {
+  return linuxFfi() !== undefined;
+}
+
+/** Closes an idle socket, and returns a descriptor of its connection. Throws if there are none left. */
+export function takeDescriptor(socket: Socket): number {
+  const descriptor = (socketCalls ??= openSocketCalls(linuxFfi()!)).dup((socket as unknown as { readonly _handle: { readonly fd: number } })._handle.fd);
+  if (descriptor < 0) throw new Error('too many open files');
+  takeHandle(socket).close();
+  return descriptor;
+}
+
+export function idleSocketOf(descriptor: number): Socket {
+  return new Socket({ fd: descriptor, pauseOnCreate: true } as SocketConstructorOpts);
 }
 
 /** Returns the address of the other end, or undefined if the client has gone. */

@@ -1,7 +1,6 @@
 /**
  * A client's connection as sessions and commands see it: bytes in, bytes out, and back-pressure in both directions. It knows
- * nothing about commands. Its socket belongs to the door's thread (direct-connection.ts) or to another one
- * (threads/threaded-connection.ts).
+ * nothing about commands. Its socket is Node's (direct-connection.ts) or the wire's (wire/wire-connection.ts).
  */
 import type { InputBuffer } from './input-buffer.ts';
 
@@ -14,8 +13,6 @@ export interface ConnectionOwner {
   onBytes(bytes: Uint8Array, start: number, end: number): void;
   /** Called when a client that is slow to read has taken what was written. */
   onWritable(): void;
-  /** Called when a client of the wire has not taken everything at once. */
-  onBehind?(): void;
   /** Called when the client will send no more. It may still read. */
   onEnd(): void;
   onClose(): void;
@@ -71,4 +68,6 @@ export interface Output {
   agePeak(): void;
   /** The number of bytes sent since the connection began. */
   readonly writtenBytes: number;
+  /** The number of bytes that were appended since the door last counted them. */
+  uncountedBytes: number;
 }

@@ -2,7 +2,7 @@
  * The sockets that clients connect to: TCP and TLS on every address of `bind`, and a unix socket.
  *
  * A connection is admitted, gets its socket options, and is passed to `onSocket`. That returns a reader, which says where bytes
- * are read into, and takes them. TLS connections are reported after their handshake. With several front doors, TCP and TLS connections
+ * are read into, and takes them. TLS connections are reported after their handshake. With several front doors, connections
  * go to one of those as soon as they are admitted, and handshakes take place there. If there are no file descriptors left,
  * waiting connections are closed, and accepting never stops.
  */
@@ -11,7 +11,7 @@ import type { TLSSocket } from 'node:tls';
 import { getSystemErrorMessage } from 'node:util';
 import type { Logger } from '../base/logger.ts';
 import type { ConfigValues } from '../config/options.ts';
-import { acceptOn, idleSocketOver, peerAddressOf, socketOver, stopAccepting } from './accept.ts';
+import { acceptOn, canTakeDescriptors, idleSocketOver, peerAddressOf, socketOver, stopAccepting } from './accept.ts';
 import type { Acceptor, ConnectionHandle } from './accept.ts';
 import { refuseForOrigin, refuseForRoom, turnAway } from './admission.ts';
 import type { Admission, Refusal } from './admission.ts';
@@ -33,31 +33,21 @@ import { acceptOnUnixSocket } from './unix-socket.ts';
 
 export type ListenValues = PlanValues & TlsValues & Pick<ConfigValues, 'tcp-backlog' | 'tcp-keepalive' | 'unixsocketperm' | 'max-new-connections-per-cycle' | 'tcp-fast-open'>;
 
-/** A connection whose socket another thread has. */
-export interface HandedConnection {
-  readonly peerHost: string | undefined;
-  turnAway(reason: Refusal): void;
-}
-
 /** The threads that sockets are handed to. */
-export interface SocketTakers<Handed> {
-  readonly handshakingCount: number;
-  /** Called with each connection after its TLS handshake. */
-  onSecured: (connection: Handed) => void;
+export interface SocketTakers {
   useTls(settings: TlsSettings | undefined): void;
-  /** Returns undefined if the socket cannot be handed over. */
-  take(socket: Socket, kind: ConnectionKind): Handed | undefined;
+  /** A TLS client is told `refusal` after its handshake. Returns false if the socket cannot be handed over. */
+  take(socket: Socket, kind: ConnectionKind, refusal: Refusal | undefined): boolean;
 }
 
-export interface ListenerHooks<Handed extends HandedConnection = HandedConnection> extends Admission {
+export interface ListenerHooks extends Admission {
   /** The memory into which bytes are read for a connection that has no reader yet. */
   readonly readBuffer: Uint8Array;
   /** Called with each connection of this thread. `names` are those in the client's certificate. */
   readonly onSocket: (socket: Socket | TLSSocket, kind: ConnectionKind, names?: readonly string[]) => Reader;
   readonly logger: Logger;
   /** The threads that serve sockets; undefined if this thread serves all of them. */
-  readonly threads?: SocketTakers<Handed> | undefined;
-  readonly onThreadedConnection?: (connection: Handed) => void;
+  readonly threads?: SocketTakers | undefined;
   /** Takes the plain connections of this thread where Node's sockets do not serve them. */
   readonly onWireConnection?: ((socket: Socket, kind: ConnectionKind) => void) | undefined;
 }
@@ -79,8 +69,8 @@ interface Newcomer {
   readonly kind: ConnectionKind;
 }
 
-export class Listeners<Handed extends HandedConnection = HandedConnection> {
-  readonly #hooks: ListenerHooks<Handed>;
+export class Listeners {
+  readonly #hooks: ListenerHooks;
   readonly #tlsGate: TlsGate;
   readonly #open = new Map<string, OpenSocket>();
   readonly #turnstile = new Turnstile<Newcomer>(1, ({ handle, kind }) => this.#admit(handle, kind));
@@ -91,10 +81,9 @@ export class Listeners<Handed extends HandedConnection = HandedConnection> {
   #fastOpen: FastOpenState = 'off';
   #settled: Promise<void> = Promise.resolve();
 
-  constructor(hooks: ListenerHooks<Handed>) {
+  constructor(hooks: ListenerHooks) {
     this.#hooks = hooks;
     this.#tlsGate = new TlsGate(hooks.logger, { welcome: (socket, _, names) => this.#welcomeTls(socket, names) });
-    if (hooks.threads !== undefined) hooks.threads.onSecured = (connection) => this.#welcomeThreaded(connection);
   }
 
   /** The number of connections that were turned away, for whatever reason. */
@@ -236,13 +225,13 @@ export class Listeners<Handed extends HandedConnection = HandedConnection> {
   }
 
   #admit(handle: ConnectionHandle, kind: ConnectionKind): void {
-    const unreportedCount = this.#tlsGate.handshakingCount + (this.#hooks.threads?.handshakingCount ?? 0) + this.#delayed.size + this.#turnstile.length;
+    const unreportedCount = this.#tlsGate.handshakingCount + this.#delayed.size + this.#turnstile.length;
     this.#begin(handle, kind, refuseForRoom(this.#hooks, unreportedCount));
   }
 
   #begin(handle: ConnectionHandle, kind: ConnectionKind, refusal: Refusal | undefined): void {
     const { threads } = this.#hooks;
-    if (threads !== undefined && kind !== 'unix') this.#handOver(threads, handle, kind, refusal);
+    if (threads !== undefined && (kind !== 'unix' || canTakeDescriptors())) this.#handOver(threads, handle, kind, refusal);
     else if (kind === 'tls') this.#acceptTls(handle, refusal);
     else this.#acceptPlain(handle, kind, refusal);
   }
@@ -274,21 +263,15 @@ export class Listeners<Handed extends HandedConnection = HandedConnection> {
     this.#hooks.onWireConnection!(socket, kind);
   }
 
-  /** Hands a connection to another thread. A TLS client that is turned away cannot be told why, so its connection is only closed. */
-  #handOver(threads: SocketTakers<Handed>, handle: ConnectionHandle, kind: ConnectionKind, early: Refusal | undefined): void {
+  /** Hands a connection to another thread. A TLS client for whom there is no room cannot be told so, and is only closed. */
+  #handOver(threads: SocketTakers, handle: ConnectionHandle, kind: ConnectionKind, early: Refusal | undefined): void {
     const socket = idleSocketOver(handle);
-    const refusal = early ?? (kind === 'tcp' ? refuseForOrigin(this.#hooks, kind, socket.remoteAddress) : undefined);
-    if (refusal !== undefined && kind === 'tcp') {
-      this.#turnAway(socket, refusal);
-    } else if (refusal !== undefined) {
-      this.#rejectedCount++;
-      socket.destroy();
-    } else {
-      this.#tune(socket);
-      const connection = threads.take(socket, kind);
-      if (connection === undefined) handle.close();
-      else if (kind === 'tcp') this.#hooks.onThreadedConnection!(connection);
-    }
+    const refusal = early ?? refuseForOrigin(this.#hooks, kind, socket.remoteAddress);
+    if (refusal !== undefined && kind !== 'tls') return this.#turnAway(socket, refusal);
+    if (refusal !== undefined) this.#rejectedCount++;
+    if (early !== undefined) return void socket.destroy();
+    if (kind !== 'unix') this.#tune(socket);
+    return threads.take(socket, kind, refusal) ? undefined : handle.close();
   }
 
   #acceptTls(handle: ConnectionHandle, refusal: Refusal | undefined): void {
@@ -305,16 +288,6 @@ export class Listeners<Handed extends HandedConnection = HandedConnection> {
     const refusal = refuseForOrigin(this.#hooks, 'tls', socket.remoteAddress);
     if (refusal === undefined) feedReader(socket, this.#hooks.onSocket(socket, 'tls', names));
     else this.#turnAway(socket, refusal);
-  }
-
-  #welcomeThreaded(connection: Handed): void {
-    const refusal = refuseForOrigin(this.#hooks, 'tls', connection.peerHost);
-    if (refusal === undefined) {
-      this.#hooks.onThreadedConnection!(connection);
-      return;
-    }
-    this.#rejectedCount++;
-    connection.turnAway(refusal);
   }
 
   #turnAway(socket: Socket, refusal: Refusal): void {

@@ -43,6 +43,7 @@ export class OutputBuffer implements Output {
   owner: { onWritable(): void } | undefined;
   /** The number of bytes given to the socket since the connection began. */
   writtenBytes = 0;
+  uncountedBytes = 0;
   /** The most bytes that were written at once since the last `agePeak`, and between that and the one before. */
   #peakBytes = 0;
   #earlierPeakBytes = 0;
@@ -109,6 +110,7 @@ export class OutputBuffer implements Output {
   }
 
   append(source: Uint8Array, offset: number, length: number): void {
+    this.uncountedBytes += length;
     let at = offset;
     let left = length;
     if (this.#chunk?.bytes.length === smallPool.chunkBytes && this.#used + length > smallPool.chunkBytes) this.#widen(this.#chunk);

@@ -151,7 +151,7 @@ describe.each([['one door', 0, 'b'], ['several doors', 1, 'c']])('a node with %s
     expect(await increment()).toBe('*-1');
   });
 
-  test.runIf(index === 0)('answers CLIENT KILL when the owner has ended the blocked command', async () => {
+  test('answers CLIENT KILL when the owner has ended the blocked command', async () => {
     for (let round = 0; round < 10; round++) {
       const worker = await plainClient(entry);
       const id = Number(await worker.call('CLIENT', 'ID'));

@@ -147,10 +147,10 @@ export const acl = containerRow('acl', {
 });
 
 /** Has the reply to a change wait until the clients that it has closed can take nothing from other nodes any more. */
-function closingClients(change: (call: DoorCall) => void): (call: DoorCall) => Promise<void> | undefined {
-  return (call) => {
+function closingClients(change: (call: DoorCall) => void): (call: DoorCall) => Promise<void> {
+  return async (call) => {
     change(call);
-    return call.server.pool.control.remoteWaits.ended();
+    await call.server.doors.ask('awaitClosed');
   };
 }
 

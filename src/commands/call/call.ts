@@ -11,13 +11,15 @@ import { assert } from '../../base/assert.ts';
 import { keySlot } from '../../base/crc16.ts';
 import { empty } from '../../base/empty.ts';
 import { Random } from '../../base/random.ts';
+import { Interest } from '../../channel/audience.ts';
 import { ChangedKey } from '../../effects/changed-key.ts';
 import type { Effects } from '../../effects/effect-writer.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
 import { Counter, type ShardStats } from '../../channel/shard-stats.ts';
-import type { NewsWriter } from '../../channel/news.ts';
+import { NewsKind, type NewsWriter } from '../../channel/news.ts';
 import { type Control, Setting } from '../../channel/control.ts';
 import { commandArgc, commandId } from '../../channel/records.ts';
+import { countReceivers } from '../../messages/count-receivers.ts';
 import { clockAfterUse } from './clock-after-use.ts';
 import { expireFields, noteAllExpired } from './expire-fields.ts';
 import type { CommandHost } from './command-host.ts';
@@ -30,7 +32,6 @@ import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { comeBack } from '../../persistence/cold-values.ts';
 import { equalsIgnoreCase, latin1, parseInteger, parseInteger64, utf8 } from '../../protocol/ascii.ts';
 import * as errors from '../../protocol/errors.ts';
-import { matchesChannel } from './matches-channel.ts';
 import type { ReplyWriter } from '../../protocol/reply-writer.ts';
 import type { Request } from '../../protocol/request.ts';
 import { nextPart, partWord, planWord, replyId } from '../transactions/plan.ts';
@@ -256,11 +257,17 @@ export class Call {
     return result;
   }
 
-  /** Publishes the message in argument 2 to the channel in argument 1. Returns how many clients get it. */
+  /**
+   * Publishes the message in argument 2 to the channel in argument 1. Returns how many clients get it. Without a message the command is a door's
+   * own, and argument 1 is for monitors (door/monitors.ts).
+   */
   publish(isSharded: boolean): number {
-    const channel = this.bytes.subarray(this.offset(1), this.offset(1) + this.length(1));
-    this.news?.message(channel, this.bytes.subarray(this.offset(2), this.offset(2) + this.length(2)), isSharded);
-    return this.control.audience.count(channel, isSharded, matchesChannel);
+    const { audience } = this.control;
+    const isForMonitors = this.argc === 2;
+    const count = isForMonitors ? 0 : countReceivers(audience, isSharded, this.bytes, this.offset(1), this.length(1));
+    const doors = isForMonitors ? audience.doorsWith(Interest.commands) : audience.doors | audience.doorsWith(Interest.messages);
+    if (doors !== 0) this.news?.to(doors).arguments(isForMonitors ? NewsKind.commands : isSharded ? NewsKind.shardMessage : NewsKind.message, this);
+    return count;
   }
 
   // Arguments. 0 is the command's name.
@@ -369,7 +376,7 @@ export class Call {
     if (entry === 0) {
       this.stats.f64[Counter.keyspaceMisses]! += 1;
       if (isTold && (this.control.settings[Setting.eventClasses]! & KeyEvent.keyMiss.classes) !== 0) {
-        this.news?.keyEvent(KeyEvent.keyMiss.index, this.db, this.bytes, this.offset(i), this.length(i));
+        this.news?.to(this.control.audience.doorsWith(Interest.keyEvents)).keyEvent(KeyEvent.keyMiss.index, this.db, this.bytes, this.offset(i), this.length(i));
       }
       return 0;
     }

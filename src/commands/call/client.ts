@@ -7,26 +7,7 @@ import type { Subscriptions } from '../../messages/subscriptions.ts';
 import type { TrackedClient, TrackingMode } from '../../messages/tracking.ts';
 import type { Fieldsets } from '../hash/fieldsets.ts';
 
-/** What CLIENT LIST and its filters need of a client that another thread serves. */
-export interface ClientReport {
-  readonly line: string;
-  readonly flags: string;
-  readonly db: number;
-  readonly lastInteractionMs: number;
-  /** The memory that it takes. */
-  readonly bytes: number;
-}
-
-export interface ClientHome {
-  /** Whether the client's own door serves it at the moment, and not the main thread. */
-  readonly isAway: boolean;
-  /** What that door has told of it when clients were last listed. */
-  readonly report: ClientReport | undefined;
-}
-
 export interface Client {
-  /** Undefined if this thread has the client's socket. */
-  readonly home?: ClientHome | undefined;
   readonly id: number;
   /** The client's position in the tables that threads share. */
   readonly index: number;

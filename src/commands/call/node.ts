@@ -5,7 +5,6 @@
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { NewsReader } from '../../channel/news.ts';
-import type { RemoteWaits } from '../../channel/remote-waits.ts';
 import type { ScriptStore } from '../../channel/script-store.ts';
 import type { ShardStats, SlotCounts } from '../../channel/shard-stats.ts';
 import type { ClusterNode } from '../../cluster/cluster-node.ts';
@@ -18,9 +17,9 @@ import type { Access } from '../acl/access.ts';
 import type { ListedCommands } from '../server/listed-command.ts';
 import type { Broker } from '../../messages/broker.ts';
 import type { Tracking } from '../../messages/tracking.ts';
-import type { Request } from '../../protocol/request.ts';
 import type { Backups } from './backups.ts';
 import type { Client } from './client.ts';
+import type { ClientName, Doors } from './doors.ts';
 import type { Group } from './group.ts';
 import type { HotKeySession, KeyWindows } from './hot-keys.ts';
 import type { Indexes } from './indexes.ts';
@@ -34,7 +33,9 @@ export interface Node {
   readonly config: Config;
   readonly logger: Logger;
   readonly clock: Clock;
+  /** The door of the client, and all doors. */
   readonly door: Clients;
+  readonly doors: Doors;
   readonly commandIndex: ListedCommands;
   /** Users, and what they may do. */
   readonly access: Access;
@@ -43,11 +44,8 @@ export interface Node {
   readonly stats: ShardStats;
   readonly observer: Observer;
   readonly commandLogs: Readonly<Record<CommandLogName, CommandLog>>;
-  readonly pool: {
-    /** The shards' keyspaces, whose counts may be read at any time. */
-    readonly keyspaces: readonly Keyspace[];
-    readonly control: { readonly remoteWaits: Pick<RemoteWaits, 'bar' | 'ended'> };
-  };
+  /** The shards' keyspaces, whose counts may be read at any time. */
+  readonly pool: { readonly keyspaces: readonly Keyspace[] };
   /** Takes in what shards have reported so far. */
   takeReports(): void;
 
@@ -58,7 +56,6 @@ export interface Node {
   tell(news: NewsReader): void;
   /** Channels and their subscribers. */
   readonly messages: Broker<Client>;
-  readonly monitors: Monitors;
   /** Keys that clients have in caches of their own. */
   readonly tracking: Tracking<Client>;
   readonly persistence: LogFiles;
@@ -83,22 +80,17 @@ export interface Node {
   settleWrites(slots: readonly number[]): Promise<() => void>;
 }
 
-/** Clients that see what all others execute. */
-export interface Monitors {
-  add(client: Client): void;
-  remove(client: Client): void;
-  /** Shows a command that is on its way to a shard. An EXEC is shown as the commands that it carries. */
-  note(client: Client, request: Request): void;
-  /** Shows the end of a transaction in which the door has taken part. */
-  noteExec(client: Client): void;
-}
-
-/** The door: all clients, and what they have to wait for. */
+/** A door: its clients, and what they have to wait for. */
 export interface Clients {
   /** Whether data is being loaded. Only commands that allow it are served then. */
   loading: boolean;
-  /** The clients that CLIENT LIST shows, the oldest first. */
-  readonly sessions: { clients(): readonly Client[]; byId(id: number): Client | undefined };
+  readonly sessions: { byName(name: ClientName): Client | undefined };
+  /** The clients that see what all others execute. */
+  readonly monitors: { add(client: Client): void; remove(client: Client): void };
+  /** Whether the node is the primary of a group. */
+  readonly leadsGroup: boolean;
+  /** Returns why the sharded channels of a slot, or of several of which that is the first, are not served here; undefined if they are. */
+  refusalOfChannels(client: Client, slot: number, isCrossed: boolean): string | undefined;
   readonly pause: { begin(reason: 'client', untilMs: number, holdsAll: boolean): void; end(reason: 'client'): void };
   /** Locks keys. The promise resolves with a function that releases them. */
   readonly locks: { lockKeys(keys: readonly Uint8Array[]): Promise<() => void> };
@@ -110,8 +102,6 @@ export interface Clients {
       wait(client: Client, timeoutMs: number, goal: Goal): Promise<Outcome>;
     };
   };
-  /** Ends a client's wait for keys or for replicas, as if its time were over or with an error; false if it does not wait. */
-  unblock(client: Client, error: string | undefined): boolean | Promise<boolean>;
   readonly shardCount: number;
   closeNow(client: Client): void;
   /** Sends a client something that is no reply to a command. */

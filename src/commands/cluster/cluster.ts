@@ -199,12 +199,13 @@ const subcommands: readonly (DoorCommand | ShardCommand)[] = [
   }),
 ];
 
-export const asking = clusterRow('asking', {
-  arity: 1, flags: ['fast'], acl: ['connection'],
+export const asking = doorRow('asking', {
+  arity: 1, flags: ['fast'], acl: ['connection'], inAnyDoor: true,
   since: '3.0.0', summary: 'Lets the next command use a slot that is being imported.', syntax: 'ASKING',
   execute(call) {
+    if (!call.server.config.values['cluster-enabled']) return call.fail(clusterErrors.clusterDisabled);
     call.session.modes.asking = true;
-    call.reply.ok();
+    return call.reply.ok();
   },
   executeInScript: agree,
 });
@@ -217,6 +218,7 @@ export const container = containerRow('cluster', {
 export const readonly = doorRow('readonly', {
   arity: 1, flags: session, acl: ['connection'],
   since: '3.0.0', summary: 'Allows reads of a replica\'s slots.', syntax: 'READONLY',
+  inAnyDoor: true,
   execute: readonlyMode(true),
   executeInScript: agree,
 });
@@ -224,6 +226,7 @@ export const readonly = doorRow('readonly', {
 export const readwrite = doorRow('readwrite', {
   arity: 1, flags: session, acl: ['connection'],
   since: '3.0.0', summary: 'Ends READONLY.', syntax: 'READWRITE',
+  inAnyDoor: true,
   execute: readonlyMode(false),
   executeInScript: agree,
 });
@@ -405,7 +408,8 @@ function help(call: DoorCall): void {
 /** The members of a group have replicas' reads too. */
 function readonlyMode(wanted: boolean): DoorCommand['execute'] {
   return (call) => {
-    if (call.server.cluster === undefined && call.server.group === undefined) return call.fail(clusterErrors.clusterDisabled);
+    const { values } = call.server.config;
+    if (!values['cluster-enabled'] && values.group.length === 0) return call.fail(clusterErrors.clusterDisabled);
     call.session.modes.readonlyMode = wanted;
     return call.reply.ok();
   };

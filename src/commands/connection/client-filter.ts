@@ -6,9 +6,8 @@
 import * as errors from '../../protocol/errors.ts';
 import type { Client } from '../call/client.ts';
 import type { DoorCall } from '../call/door-call.ts';
+import type { ClientFilter } from '../call/doors.ts';
 import { ageSeconds, clientCapabilities, clientFlags, flagLetters, idleSeconds } from './client-line.ts';
-
-type Test = (session: Client) => boolean;
 
 /** What LIST and KILL take for an id, and what they answer to anything else. */
 export interface IdRule {
@@ -18,20 +17,13 @@ export interface IdRule {
   readonly endsAtAnyWord: boolean;
 }
 
-/** The conditions that a command's filters make. `ids` are in the order in which they were named. */
-export class ClientFilter {
-  ids: number[] | undefined;
-  skipsMe: boolean | undefined;
-  readonly tests: Test[] = [];
-
-  matches(session: Client): boolean {
-    return (this.ids === undefined || this.ids.includes(session.id)) && this.tests.every((test) => test(session));
-  }
+export function matchesFilter({ ids, tests }: ClientFilter, session: Client, nowMs: number): boolean {
+  return (ids === undefined || ids.includes(session.id)) && tests.every(({ name, value, excludes }) => conditions.get(name)!.holds(session, value, nowMs) !== excludes);
 }
 
 /** Reads the arguments from the third on. Returns undefined after an error reply. */
 export function readClientFilter(call: DoorCall, idRule: IdRule): ClientFilter | undefined {
-  const filter = new ClientFilter();
+  const filter: ClientFilter = { ids: undefined, skipsMe: undefined, tests: [] };
   let at = 2;
   while (at < call.argc) {
     const outcome = readOne(call, at, filter, idRule);
@@ -53,31 +45,38 @@ interface Asked {
   readonly excludes: boolean;
 }
 
-/** Makes a test for clients of a filter's value, or returns the text of an error. */
-type Reader = (asked: Asked) => Test | string;
-
+interface Condition {
+  /** Returns the text of an error if the filter's value is wrong. */
+  readonly refusal?: (asked: Asked) => string | undefined;
+  readonly holds: (session: Client, value: string, nowMs: number) => boolean;
+  readonly hasNoOpposite?: true;
+}
 const clientTypes: Readonly<Record<string, string>> = {
   normal: 'normal', pubsub: 'pubsub', master: 'master', primary: 'master', slave: 'replica', replica: 'replica',
 };
 
-const readers = new Map<string, Reader>([
-  ['type', readType],
-  ['user', ({ call, value }) => call.server.access.find(value) === undefined ? errors.noSuchUser(value) : (session) => session.who.user === value],
-  ['addr', ({ value }) => ({ connection }) => connection.peerAddress === value],
-  ['laddr', ({ value }) => ({ connection }) => connection.localAddress === value],
-  ['ip', ({ value }) => ({ connection }) => hostOf(connection.peerAddress) === value],
-  ['name', ({ value }) => ({ who: { name } }) => name === value && name !== ''],
-  ['lib-name', ({ value }) => ({ who: { libName } }) => libName === value && libName !== ''],
-  ['lib-ver', ({ value }) => ({ who: { libVersion } }) => libVersion === value && libVersion !== ''],
-  ['db', readDb],
-  ['flags', (asked) => readLetters(asked, 'flags', flagLetters, clientFlags)],
-  ['capa', (asked) => readLetters(asked, 'capa', 'r', clientCapabilities)],
-]);
-
-const inclusiveReaders = new Map<string, Reader>([
-  ['maxage', (asked) => readLeastSeconds(asked, 'maxage', ageSeconds)],
-  ['idle', (asked) => readLeastSeconds(asked, 'idle', idleSeconds)],
-]);
+const conditions = new Map<string, Condition>(Object.entries({
+  id: { holds: ({ id }, value) => id === Number(value) },
+  type: {
+    refusal: ({ value }) => (Object.hasOwn(clientTypes, value.toLowerCase()) ? undefined : errors.unknownClientType(value)),
+    holds: (session, value) => clientTypes[value.toLowerCase()] === typeOf(session),
+  },
+  user: {
+    refusal: ({ call, value }) => (call.server.access.find(value) === undefined ? errors.noSuchUser(value) : undefined),
+    holds: ({ who }, value) => who.user === value,
+  },
+  addr: { holds: ({ connection }, value) => connection.peerAddress === value },
+  laddr: { holds: ({ connection }, value) => connection.localAddress === value },
+  ip: { holds: ({ connection }, value) => hostOf(connection.peerAddress) === value },
+  name: { holds: ({ who: { name } }, value) => name === value && name !== '' },
+  'lib-name': { holds: ({ who: { libName } }, value) => libName === value && libName !== '' },
+  'lib-ver': { holds: ({ who: { libVersion } }, value) => libVersion === value && libVersion !== '' },
+  db: { refusal: refusalOfDb, holds: ({ modes: { db } }, value) => db === Number(value) },
+  flags: hasLetters('flags', flagLetters, clientFlags),
+  capa: hasLetters('capa', 'r', clientCapabilities),
+  maxage: hasLeastSeconds('maxage', ageSeconds),
+  idle: hasLeastSeconds('idle', idleSeconds),
+} satisfies Record<string, Condition>));
 
 /** The index behind the filter at `at`, or the text of an error. */
 function readOne(call: DoorCall, at: number, filter: ClientFilter, idRule: IdRule): number | string {
@@ -90,11 +89,11 @@ function readOne(call: DoorCall, at: number, filter: ClientFilter, idRule: IdRul
     filter.skipsMe = value.toLowerCase() === 'yes';
     return at + 2;
   }
-  const reader = readers.get(name) ?? (excludes ? undefined : inclusiveReaders.get(name));
-  if (reader === undefined) return errors.syntax;
-  const test = reader({ call, at: at + 1, value, excludes });
-  if (typeof test === 'string') return test;
-  filter.tests.push(excludes ? (session) => !test(session) : test);
+  const condition = conditions.get(name);
+  if (condition === undefined || (excludes && condition.hasNoOpposite)) return errors.syntax;
+  const refusal = condition.refusal?.({ call, at: at + 1, value, excludes });
+  if (refusal !== undefined) return refusal;
+  filter.tests.push({ name, value, excludes });
   return at + 2;
 }
 
@@ -114,14 +113,14 @@ function readIds(call: DoorCall, first: number, filter: ClientFilter, { least, e
     if (Number.isNaN(id) || id < least) return error;
     ids.push(id);
   }
-  if (excludes) filter.tests.push(({ id }) => !ids.includes(id));
+  if (excludes) for (const id of ids) filter.tests.push({ name: 'id', value: String(id), excludes });
   else filter.ids = [...(filter.ids ?? []), ...ids];
   return at;
 }
 
 function isFilter(call: DoorCall, at: number): boolean {
   const { name } = wordAt(call, at);
-  return at + 1 < call.argc && (name === 'id' || name === 'skipme' || readers.has(name) || inclusiveReaders.has(name));
+  return at + 1 < call.argc && (name === 'skipme' || conditions.has(name));
 }
 
 function typeOf({ who: { isPrimary, isReplica }, subscriptions }: Client): string {
@@ -130,33 +129,31 @@ function typeOf({ who: { isPrimary, isReplica }, subscriptions }: Client): strin
   return subscriptions === undefined ? 'normal' : 'pubsub';
 }
 
-function readType({ value }: Asked): Test | string {
-  const type = clientTypes[value.toLowerCase()];
-  return type === undefined ? errors.unknownClientType(value) : (session) => type === typeOf(session);
-}
-
-function readDb({ call, at, excludes }: Asked): Test | string {
+function refusalOfDb({ call, at, excludes }: Asked): string | undefined {
   const name = excludes ? 'NOT-DB' : 'DB';
   const wanted = call.int(at);
   if (Number.isNaN(wanted)) return errors.namedNotInteger(name);
   const { databases } = call.server.config.values;
-  if (wanted < 0 || wanted >= databases) return errors.filterDbOutOfRange(name, databases - 1);
-  return ({ modes: { db } }) => db === wanted;
+  return wanted < 0 || wanted >= databases ? errors.filterDbOutOfRange(name, databases - 1) : undefined;
 }
 
-function readLetters(asked: Asked, what: string, known: string, lettersOf: (session: Client) => string): Test | string {
-  const wanted = [...asked.value];
-  if (wanted.some((letter) => !known.includes(letter))) {
-    return errors.filterUnknownLetters(what, asked.excludes ? `NOT-${what.toUpperCase()}` : 'provided', asked.value);
-  }
-  return (session) => wanted.every((letter) => lettersOf(session).includes(letter));
+function hasLetters(what: string, known: string, lettersOf: (session: Client) => string): Condition {
+  return {
+    refusal: ({ value, excludes }) =>
+      ([...value].every((letter) => known.includes(letter)) ? undefined : errors.filterUnknownLetters(what, excludes ? `NOT-${what.toUpperCase()}` : 'provided', value)),
+    holds: (session, value) => [...value].every((letter) => lettersOf(session).includes(letter)),
+  };
 }
 
-function readLeastSeconds({ call, at }: Asked, name: string, secondsOf: (session: Client, nowMs: number) => number): Test | string {
-  const least = call.int(at);
-  if (Number.isNaN(least)) return errors.namedNotInteger(name);
-  if (least <= 0) return errors.filterNotPositive(name);
-  return (session) => secondsOf(session, call.nowMs) >= least;
+function hasLeastSeconds(name: string, secondsOf: (session: Client, nowMs: number) => number): Condition {
+  return {
+    refusal({ call, at }) {
+      if (Number.isNaN(call.int(at))) return errors.namedNotInteger(name);
+      return call.int(at) <= 0 ? errors.filterNotPositive(name) : undefined;
+    },
+    holds: (session, value, nowMs) => secondsOf(session, nowMs) >= Number(value),
+    hasNoOpposite: true,
+  };
 }
 
 /** Returns the host of an address: `::1` of `[::1]:6379`. */

@@ -4,34 +4,21 @@
  * redirects.
  */
 import { encodeRequest } from '../../protocol/encode-request.ts';
-import type { Client, ClientReport } from '../call/client.ts';
+import type { Client } from '../call/client.ts';
 import type { DoorCall } from '../call/door-call.ts';
 
 /** Every letter that CLIENT LIST may show under `flags`, and that a filter may ask for. */
 export const flagLetters = 'OSMPxbtRBdcuAUreTN';
 
-/** The lines of several clients, for one that asks with `call`. */
-export function clientLines(sessions: readonly Client[], call: DoorCall): string {
-  return sessions.map((session) => `${clientLine(session, call.nowMs, session === call.session ? requestInHand(call) : undefined)}\n`).join('');
+/** The line of the client that asks with `call`. */
+export function ownLine(call: DoorCall): string {
+  return clientLine(call.session, call.nowMs, requestInHand(call));
 }
 
 /** The line of a client that has not asked for it. */
 export function clientLine(session: Client, nowMs: number, request = waitingRequest(session)): string {
-  const report = reportOf(session);
-  if (report !== undefined) return report.line;
   const shown = fieldsOf(session, request, nowMs);
   return shown.filter(([, value]) => value !== undefined).map(([name, value]) => `${name}=${value}`).join(' ');
-}
-
-/** Returns what the main thread needs to list a client that this thread serves. */
-export function clientReport(session: Client, nowMs: number): ClientReport {
-  const { modes: { db }, lastInteractionMs } = session;
-  return { line: clientLine(session, nowMs), flags: clientFlags(session), db, lastInteractionMs, bytes: clientBytes(session) };
-}
-
-/** Returns what another thread has told of a client that it serves. */
-export function reportOf({ home }: Client): ClientReport | undefined {
-  return home?.isAway === true ? home.report : undefined;
 }
 
 /** What a client has sent that is not answered, in bytes: all of it, and the arguments of the command whose turn it is. */
@@ -57,8 +44,6 @@ function bytesOf(held: Client['wait']['held']): number {
 
 /** Returns the letters that CLIENT LIST shows under `flags`, or `N` if there are none. */
 export function clientFlags(session: Client): string {
-  const report = reportOf(session);
-  if (report !== undefined) return report.flags;
   const flags = [
     session.who.isReplica ? 'S' : '',
     session.who.isPrimary ? 'M' : '',

@@ -1,60 +1,48 @@
 /** CLIENT LIST, INFO, KILL: looking at clients and closing them. */
 import * as errors from '../../protocol/errors.ts';
-import type { Client } from '../call/client.ts';
 import type { DoorCall } from '../call/door-call.ts';
-import { type ClientFilter, type IdRule, readClientFilter } from './client-filter.ts';
-import { clientLines } from './client-line.ts';
+import type { ClientFilter } from '../call/doors.ts';
+import { type IdRule, readClientFilter } from './client-filter.ts';
+import { ownLine } from './client-line.ts';
 
 const listIds: IdRule = { least: -Infinity, error: errors.invalidClientId, endsAtAnyWord: false };
 const killIds: IdRule = { least: 1, error: errors.clientIdNotPositive, endsAtAnyWord: true };
 
-export function list(call: DoorCall): void {
+export function list(call: DoorCall): Promise<void> | undefined {
   const filter = readClientFilter(call, listIds);
-  if (filter === undefined) return;
-  const chosen = candidates(call.server.door.sessions.clients(), filter).filter((session) => filter.matches(session));
-  const shown = filter.skipsMe === true ? chosen.filter((session) => session !== call.session) : chosen;
-  call.reply.verbatim('txt', clientLines(shown, call));
+  if (filter === undefined) return undefined;
+  const own = ownLine(call);
+  return matching(call, filter).then((lines) => {
+    if (filter.skipsMe === true) lines.delete(call.session.id);
+    else if (lines.has(call.session.id)) lines.set(call.session.id, own);
+    // Clients that are named by id come in the order, and as often, as they were named.
+    const ids = filter.ids?.filter((id) => lines.has(id)) ?? [...lines.keys()];
+    return call.reply.verbatim('txt', ids.map((id) => `${lines.get(id)}\n`).join(''));
+  });
 }
 
 export function info(call: DoorCall): void {
-  call.reply.verbatim('txt', clientLines([call.session], call));
+  call.reply.verbatim('txt', `${ownLine(call)}\n`);
 }
 
-/** The reply leaves when the closed clients can take nothing from other nodes any more. */
 export function kill(call: DoorCall): Promise<void> | undefined {
-  if (call.argc === 3) killByAddress(call);
-  else killByFilter(call);
-  return call.server.pool.control.remoteWaits.ended();
-}
-
-function killByFilter(call: DoorCall): void {
+  if (call.argc === 3) return killByAddress(call, call.latin1(2));
   const filter = readClientFilter(call, killIds);
-  if (filter === undefined) return;
-  const skipsMe = filter.skipsMe ?? true;
-  const victims = call.server.door.sessions.clients().filter((session) => !(skipsMe && session === call.session) && filter.matches(session));
-  for (const victim of victims) close(call, victim);
-  call.reply.integer(victims.length);
+  return filter === undefined ? undefined : close(call, filter).then((count) => call.reply.integer(count));
 }
 
-/** Returns the clients that filters choose from. Those named by id come in the order, and as often, as they were named. */
-function candidates(all: readonly Client[], { ids }: ClientFilter): readonly Client[] {
-  if (ids === undefined) return all;
-  const byId = new Map(all.map((session) => [session.id, session]));
-  return ids.map((id) => byId.get(id)).filter((session) => session !== undefined);
+/** Returns the lines of the clients that match, by their ids, the oldest first. */
+async function matching({ server }: DoorCall, filter: ClientFilter): Promise<Map<number, string>> {
+  return new Map((await server.doors.ask('listClients', filter)).flat().toSorted(([a], [b]) => a - b));
 }
 
-function killByAddress(call: DoorCall): void {
-  const address = call.latin1(2);
-  const victim = call.server.door.sessions.clients().find(({ connection }) => connection.peerAddress === address);
-  if (victim === undefined) return call.fail(errors.noSuchClient);
-  close(call, victim);
-  call.reply.ok();
+async function killByAddress(call: DoorCall, address: string): Promise<void> {
+  const [id] = (await matching(call, { ids: undefined, skipsMe: false, tests: [{ name: 'addr', value: address, excludes: false }] })).keys();
+  if (id === undefined) return call.fail(errors.noSuchClient);
+  await close(call, { ids: [id], skipsMe: false, tests: [] });
+  return call.reply.ok();
 }
 
-/** Closes a client. The one that asks goes after its reply; others go at once, with what they are still owed. */
-function close(call: DoorCall, victim: Client): void {
-  if (victim !== call.session) call.server.pool.control.remoteWaits.bar(victim);
-  if (victim === call.session) victim.closing = true;
-  else if (victim.who.isPrimary) call.server.replication.disconnectPrimary();
-  else call.server.door.closeNow(victim);
+async function close({ server, session }: DoorCall, filter: ClientFilter): Promise<number> {
+  return (await server.doors.ask('killClients', filter, session.id)).reduce((sum, count) => sum + count, 0);
 }

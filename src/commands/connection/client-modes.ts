@@ -82,11 +82,7 @@ export function unblock(call: DoorCall): Promise<void> | void {
   if (reason !== 'timeout' && reason !== 'error') return call.fail(errors.clientUnblockReason);
   const id = call.int(2);
   if (Number.isNaN(id)) return call.fail(errors.notInteger);
-  const { door } = call.server;
-  const client = door.sessions.byId(id);
-  const hasWaited = client !== undefined && door.unblock(client, reason === 'error' ? errors.unblocked : undefined);
-  const reply = (isEnded: boolean): void => call.reply.integer(isEnded ? 1 : 0);
-  return typeof hasWaited === 'boolean' ? reply(hasWaited) : hasWaited.then(reply);
+  return call.server.doors.ask('unblock', id, reason === 'error' ? errors.unblocked : undefined).then((waited) => call.reply.integer(Number(waited.includes(true))));
 }
 
 /** Reads the argument of NO-EVICT and NO-TOUCH. Returns undefined after an error reply. */

@@ -11,12 +11,12 @@ const at = { member: 2, id: 3, user: 4, name: 5, db: 6, resp: 7, noTouch: 8, kee
 
 /** Replies with the connection's id. The user of the connection may have any rights by then, so ACL rules do not apply to the command. */
 export function relay(call: DoorCall): void {
-  const { session, server: { access, config, door, group } } = call;
+  const { session, server: { access, config, door } } = call;
   const { who, modes } = session;
   if (who.relayed === undefined) {
     if (!who.authenticated) return call.fail(errors.noAuth);
     if (who.account.isRestricted) return call.fail(forwardErrors.actAsRestricted);
-    if (group?.view().state !== 'leading') return call.fail(forwardErrors.notPrimary);
+    if (!door.leadsGroup) return call.fail(forwardErrors.notPrimary);
   }
   const user = access.find(call.latin1(at.user));
   const db = call.int(at.db);

@@ -4,11 +4,13 @@ import * as messageErrors from '../../protocol/message-errors.ts';
 import type { TrackingMode } from '../../messages/tracking.ts';
 import type { Client } from '../call/client.ts';
 import type { DoorCall } from '../call/door-call.ts';
+import type { ClientName } from '../call/doors.ts';
 import { CommandOptions } from '../call/options.ts';
 
 interface Asked {
+  /** Who is to be told instead, and that client if this door has it. */
+  target: ClientName | undefined;
   redirect: Client | undefined;
-  redirectId: number;
   isBroadcast: boolean;
   isOptIn: boolean;
   isOptOut: boolean;
@@ -24,40 +26,58 @@ const options = new CommandOptions<Asked, DoorCall>()
   .on('optout', 0, (asked) => { asked.isOptOut = true; })
   .on('noloop', 0, (asked) => { asked.isNoLoop = true; });
 
-export function track(call: DoorCall): void {
-  const asked: Asked = { redirect: undefined, redirectId: 0, isBroadcast: false, isOptIn: false, isOptOut: false, isNoLoop: false, prefixes: [] };
+export function track(call: DoorCall): Promise<void> | void {
+  const asked: Asked = { target: undefined, redirect: undefined, isBroadcast: false, isOptIn: false, isOptOut: false, isNoLoop: false, prefixes: [] };
   if (!options.read(call, 3, asked)) return undefined;
+  if (asked.target !== undefined && asked.redirect === undefined) return trackInOtherDoor(call, asked, asked.target);
+  return void switchTracking(call, asked, call.server.tracking.door);
+}
+
+async function trackInOtherDoor(call: DoorCall, asked: Asked, target: ClientName): Promise<void> {
+  const { session, server: { doors } } = call;
+  const door = (await doors.ask('hasClient', target)).indexOf(true);
+  if (door < 0 || session.connection.isClosed) return call.fail(messageErrors.noRedirectTarget);
+  const hasMoved = (session.modes.tracking?.door ?? door) !== door;
+  if (!switchTracking(call, asked, door)) return undefined;
+  await doors.ask('takeGuest', { id: session.id, index: session.index, mode: { ...session.modes.tracking!, redirect: undefined } }, target, hasMoved);
+  return undefined;
+}
+
+/** Answers the command. Returns whether it has turned tracking on, for which `door` keeps the keys. */
+function switchTracking(call: DoorCall, asked: Asked, door: number): boolean {
+  const { session, server: { tracking } } = call;
   const word = call.latin1(2).toLowerCase();
-  if (word !== 'on' && word !== 'off') return call.fail(errors.syntax);
-  const { session, server } = call;
-  if (word === 'off') {
-    server.tracking.end(session);
-    return call.reply.ok();
+  const refusal = word === 'off' ? undefined : word === 'on' ? refusalOf(asked, session.modes.tracking) : errors.syntax;
+  if (refusal !== undefined || !tracking.hasRoomFor(asked.prefixes)) {
+    call.fail(refusal ?? messageErrors.tooManyChannels);
+    return false;
   }
-  const refusal = refusalOf(asked, session.modes.tracking);
-  if (refusal !== undefined) return call.fail(refusal);
-  server.tracking.begin(session, {
-    redirect: asked.redirect,
-    redirectId: asked.redirectId,
-    isBroadcast: asked.isBroadcast,
-    prefixes: asked.isBroadcast && asked.prefixes.length === 0 ? [''] : asked.prefixes,
-    option: asked.isOptIn ? 'optin' : asked.isOptOut ? 'optout' : 'none',
-    isNoLoop: asked.isNoLoop,
-    isBroken: false,
-  });
+  if (word === 'off') tracking.end(session);
+  else {
+    tracking.begin(session, {
+      door,
+      redirect: asked.redirect,
+      redirectId: asked.target?.id ?? 0,
+      isBroadcast: asked.isBroadcast,
+      prefixes: asked.isBroadcast && asked.prefixes.length === 0 ? [''] : asked.prefixes,
+      option: asked.isOptIn ? 'optin' : asked.isOptOut ? 'optout' : 'none',
+      isNoLoop: asked.isNoLoop,
+      isBroken: false,
+    });
+  }
   call.reply.ok();
+  return word === 'on';
 }
 
 function takeRedirect(asked: Asked, call: DoorCall, i: number): void {
-  if (asked.redirect !== undefined) return call.fail(messageErrors.oneRedirect);
+  if (asked.target !== undefined) return call.fail(messageErrors.oneRedirect);
   const id = call.int(i);
   if (Number.isNaN(id)) return call.fail(errors.notInteger);
-  const { sessions } = call.server.door;
+  const { door, doors } = call.server;
   // A client of another member of the group names clients by their ids there.
-  const member = call.session.who.relayed?.member;
-  asked.redirect = member === undefined ? sessions.byId(id) : sessions.clients().findLast(({ who: { relayed } }) => relayed?.member === member && relayed.id === id);
-  asked.redirectId = id;
-  if (asked.redirect === undefined) call.fail(messageErrors.noRedirectTarget);
+  asked.target = { id, member: call.session.who.relayed?.member };
+  asked.redirect = door.sessions.byName(asked.target);
+  if (asked.redirect === undefined && doors.count === 1) call.fail(messageErrors.noRedirectTarget);
 }
 
 function refusalOf({ isBroadcast, isOptIn, isOptOut, prefixes }: Asked, before: TrackingMode<unknown> | undefined): string | undefined {

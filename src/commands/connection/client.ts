@@ -20,7 +20,7 @@ export const client = containerRow('client', {
     doorRow('act-as', {
       arity: 4, flags: [...admin, 'no_multi'],
       since: '9.0.0', summary: 'Has a node that forwards scripts take on the rights of its client.', syntax: 'CLIENT ACT-AS username rules',
-      isInternal: true,
+      isInternal: true, inAnyDoor: true,
       execute: actAs,
     }),
     clientRow('caching', {
@@ -93,7 +93,7 @@ export const client = containerRow('client', {
       arity: 10, flags: [...admin, 'no_multi', 'no_auth', 'allow_busy'],
       since: '9.0.0', summary: 'Has a connection between members of a group stand for a client.',
       syntax: 'CLIENT RELAY member client-id username connection-name index protover no-touch keeps-watch',
-      isInternal: true, inSubscription: true,
+      isInternal: true, inSubscription: true, inAnyDoor: true,
       execute: relay,
     }),
     clientRow('reply', {
@@ -119,6 +119,7 @@ export const client = containerRow('client', {
       since: '6.0.0', summary: 'Has the client told when keys change that it keeps in a cache.',
       syntax: 'CLIENT TRACKING <ON | OFF> [REDIRECT client-id] [PREFIX prefix [PREFIX prefix ...]] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]',
       complexity: 'O(1). Some options may introduce additional complexity.',
+      inAnyDoor: true,
       execute: track,
     }),
     clientRow('trackinginfo', {
@@ -130,9 +131,10 @@ export const client = containerRow('client', {
       arity: -3, flags: admin,
       since: '5.0.0', summary: 'Ends the waiting of a blocked connection.', syntax: 'CLIENT UNBLOCK client-id [TIMEOUT | ERROR]',
       complexity: 'O(log N) with N connections',
+      inAnyDoor: true,
       execute: unblock,
     }),
-    clientRow('unpause', {
+    doorRow('unpause', {
       arity: 2, flags: admin,
       since: '6.2.0', summary: 'Ends a pause.', syntax: 'CLIENT UNPAUSE', complexity: 'O(N) with N connections that wait',
       execute: unpause,

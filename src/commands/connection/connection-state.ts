@@ -40,7 +40,7 @@ export const reset = clientRow('reset', {
     const { defaultUser, needsPassword } = server.access;
     if (session.subscriptions !== undefined) server.messages.leave(session);
     if (session.modes.tracking !== undefined) server.tracking.end(session);
-    if (session.modes.isMonitor) server.monitors.remove(session);
+    if (session.modes.isMonitor) server.door.monitors.remove(session);
     session.reset(defaultUser, !needsPassword);
     reply.resp = session.modes.resp;
     reply.simple('RESET');

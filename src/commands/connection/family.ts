@@ -13,5 +13,5 @@ export const alwaysAllowed: readonly FlagName[] = ['noscript', 'loading', 'stale
  * type of `execute` excludes promises.
  */
 export function clientRow<Outcome extends void>(name: string, facts: DoorFacts & { readonly execute: (call: DoorCall) => Outcome }): DoorCommand {
-  return doorRow(name, { ...facts, isAboutClients: true });
+  return doorRow(name, { ...facts, isAboutClients: true, inAnyDoor: true });
 }

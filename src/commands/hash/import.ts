@@ -25,7 +25,7 @@ export const himport = containerRow('himport', {
     doorRow('discard', {
       arity: 3, flags: [],
       since, summary: 'Forgets a fieldset.', syntax: 'HIMPORT DISCARD fieldset-name',
-      isNotForScripts: true,
+      isNotForScripts: true, inAnyDoor: true,
       execute(call) {
         call.reply.integer(call.session.modes.fieldsets?.discard(call.latin1(2)) === true ? 1 : 0);
       },
@@ -33,7 +33,7 @@ export const himport = containerRow('himport', {
     doorRow('discardall', {
       arity: 2, flags: [],
       since, summary: 'Forgets all fieldsets of the connection.', syntax: 'HIMPORT DISCARDALL', complexity: 'O(N) with N fieldsets',
-      isNotForScripts: true,
+      isNotForScripts: true, inAnyDoor: true,
       execute({ session, reply }) {
         reply.integer(session.modes.fieldsets?.size ?? 0);
         session.modes.fieldsets?.clear();
@@ -43,7 +43,7 @@ export const himport = containerRow('himport', {
       arity: -4, flags: ['denyoom'],
       since, summary: 'Keeps the names of fields for the connection.', syntax: 'HIMPORT PREPARE fieldset-name field [field ...]',
       complexity: 'O(N) with N fields',
-      isNotForScripts: true,
+      isNotForScripts: true, inAnyDoor: true,
       execute: prepare,
     }),
     shardRow('set', {

@@ -1,4 +1,7 @@
-/** PUBLISH and SPUBLISH. The main thread executes them. A shard does so in a transaction or a script, and for the PUBLISH of another door. */
+/**
+ * PUBLISH and SPUBLISH. A shard executes them, which gives the message its place in the sequence. The main thread does so itself if it is the only
+ * door, and while the shards load data.
+ */
 import { refusalOfShardChannels } from './shard-channels.ts';
 import { channelKeys, doorRow } from './family.ts';
 

@@ -1,7 +1,7 @@
 /** PUBSUB: which channels have subscribers, and how many. */
 import { SubscriptionKind } from '../../messages/subscriptions.ts';
 import * as errors from '../../protocol/errors.ts';
-import { Glob } from '../../structures/glob.ts';
+import { Glob, isSimpleGlob } from '../../structures/glob.ts';
 import type { DoorCall } from '../call/door-call.ts';
 import { containerRow, doorRow, helpRow } from './family.ts';
 
@@ -59,7 +59,8 @@ export const pubsub = containerRow('pubsub', {
 
 function listChannels(call: DoorCall, kind: ChannelKind): void {
   if (call.argc > 3) return call.fail(errors.subcommandSyntax(call.latin1(1), 'PUBSUB'));
-  const names = [...call.server.messages.names(kind)];
+  if (call.argc === 3 && !isSimpleGlob(call.bytes(2), 0, call.length(2))) return call.fail(errors.patternTooComplex);
+  const names = [...new Set(call.server.doors.each('channels', kind).flat())];
   const shown = call.argc === 3 ? names.filter(matcher(call.bytes(2))) : names;
   call.reply.array(shown.length);
   for (const name of shown) call.reply.bulkLatin1(name);
@@ -74,6 +75,6 @@ function countSubscribers(call: DoorCall, kind: ChannelKind): void {
   call.reply.array((call.argc - 2) * 2);
   for (let i = 2; i < call.argc; i++) {
     call.replyArgument(i);
-    call.reply.integer(call.server.messages.subscriberCount(kind, call.latin1(i)));
+    call.reply.integer(call.server.messages.subscriberCount(kind, call.bytes(i)));
   }
 }

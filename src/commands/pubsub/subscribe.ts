@@ -3,9 +3,11 @@
  * own. A client that wants no replies gets these all the same, as it gets what is published.
  */
 import { BufferSink } from '../../protocol/buffer-sink.ts';
+import { patternTooComplex } from '../../protocol/errors.ts';
 import { tooManyChannels } from '../../protocol/message-errors.ts';
 import { ReplyWriter } from '../../protocol/reply-writer.ts';
 import { SubscriptionKind } from '../../messages/subscriptions.ts';
+import { isSimpleGlob } from '../../structures/glob.ts';
 import type { DoorCall } from '../call/door-call.ts';
 import { refusalOfShardChannels } from './shard-channels.ts';
 import { channelKeys, doorRow } from './family.ts';
@@ -16,7 +18,7 @@ export const subscribe = doorRow('subscribe', {
   arity: -2, flags: ['denyoom', 'pubsub', 'noscript', 'loading', 'stale'],
   since: '2.0.0', summary: 'Has the client told what is published to channels.', syntax: 'SUBSCRIBE channel [channel ...]',
   complexity: perName,
-  inSubscription: true, channels: 'all',
+  inSubscription: true, inAnyDoor: true, channels: 'all',
   execute: (call) => subscribeTo(call, SubscriptionKind.channel),
 });
 
@@ -24,7 +26,7 @@ export const psubscribe = doorRow('psubscribe', {
   arity: -2, flags: ['denyoom', 'pubsub', 'noscript', 'loading', 'stale'],
   since: '2.0.0', summary: 'Has the client told what is published to channels that match patterns.',
   syntax: 'PSUBSCRIBE pattern [pattern ...]', complexity: perName,
-  inSubscription: true, channels: 'patterns',
+  inSubscription: true, inAnyDoor: true, channels: 'patterns',
   execute: (call) => subscribeTo(call, SubscriptionKind.pattern),
 });
 
@@ -32,7 +34,7 @@ export const ssubscribe = doorRow('ssubscribe', {
   arity: -2, flags: ['denyoom', 'pubsub', 'noscript', 'loading', 'stale'], keys: channelKeys(-1),
   since: '7.0.0', summary: 'Has the client told what is published to sharded channels.',
   syntax: 'SSUBSCRIBE shardchannel [shardchannel ...]', complexity: perName,
-  inSubscription: true,
+  inSubscription: true, inAnyDoor: true,
   refusal: refusalOfShardChannels,
   channels: 'all',
   execute: (call) => subscribeTo(call, SubscriptionKind.shardChannel),
@@ -41,14 +43,14 @@ export const ssubscribe = doorRow('ssubscribe', {
 export const unsubscribe = doorRow('unsubscribe', {
   arity: -1, flags: ['pubsub', 'noscript', 'loading', 'stale'],
   since: '2.0.0', summary: 'Ends subscriptions to channels.', syntax: 'UNSUBSCRIBE [channel [channel ...]]', complexity: perName,
-  inSubscription: true,
+  inSubscription: true, inAnyDoor: true,
   execute: (call) => unsubscribeFrom(call, SubscriptionKind.channel),
 });
 
 export const punsubscribe = doorRow('punsubscribe', {
   arity: -1, flags: ['pubsub', 'noscript', 'loading', 'stale'],
   since: '2.0.0', summary: 'Ends subscriptions to patterns.', syntax: 'PUNSUBSCRIBE [pattern [pattern ...]]', complexity: perName,
-  inSubscription: true,
+  inSubscription: true, inAnyDoor: true,
   execute: (call) => unsubscribeFrom(call, SubscriptionKind.pattern),
 });
 
@@ -56,7 +58,7 @@ export const sunsubscribe = doorRow('sunsubscribe', {
   arity: -1, flags: ['pubsub', 'noscript', 'loading', 'stale'], keys: channelKeys(-1),
   since: '7.0.0', summary: 'Ends subscriptions to sharded channels.', syntax: 'SUNSUBSCRIBE [shardchannel [shardchannel ...]]',
   complexity: perName,
-  inSubscription: true,
+  inSubscription: true, inAnyDoor: true,
   refusal: refusalOfShardChannels,
   execute: (call) => unsubscribeFrom(call, SubscriptionKind.shardChannel),
 });
@@ -70,10 +72,11 @@ const words = [
 
 function subscribeTo(call: DoorCall, kind: SubscriptionKind): void {
   const { session, server } = call;
-  for (let i = 1; i < call.argc; i++) if (!server.messages.hasRoomFor(kind, call.latin1(i))) return call.fail(tooManyChannels);
+  const names = namesOf(call);
+  if (kind === SubscriptionKind.pattern && !names.every((name) => isSimpleGlob(Buffer.from(name, 'latin1'), 0, name.length))) return call.fail(patternTooComplex);
+  if (!server.messages.hasRoomFor(kind, names)) return call.fail(tooManyChannels);
   answer(call, (reply) => {
-    for (let i = 1; i < call.argc; i++) {
-      const name = call.latin1(i);
+    for (const name of names) {
       server.messages.subscribe(session, kind, name);
       confirm(call, reply, kind, words[kind][0], name);
     }
@@ -82,7 +85,7 @@ function subscribeTo(call: DoorCall, kind: SubscriptionKind): void {
 
 function unsubscribeFrom(call: DoorCall, kind: SubscriptionKind): void {
   const { session, server } = call;
-  const named = Array.from({ length: call.argc - 1 }, (_, i) => call.latin1(i + 1));
+  const named = namesOf(call);
   const names = named.length > 0 ? named : [...session.subscriptions?.of(kind) ?? []];
   answer(call, (reply) => {
     for (const name of names) {
@@ -91,6 +94,10 @@ function unsubscribeFrom(call: DoorCall, kind: SubscriptionKind): void {
     }
     if (names.length === 0) confirm(call, reply, kind, words[kind][1], undefined);
   });
+}
+
+function namesOf(call: DoorCall): string[] {
+  return Array.from({ length: call.argc - 1 }, (_, i) => call.latin1(i + 1));
 }
 
 function confirm({ session }: DoorCall, reply: ReplyWriter, kind: SubscriptionKind, word: string, name: string | undefined): void {

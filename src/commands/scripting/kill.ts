@@ -9,7 +9,7 @@ export function killRow(kind: number, since: string, summary: string, syntax: st
   return doorRow('kill', {
     arity: 2, flags: ['noscript', 'allow_busy'],
     since, summary, syntax,
-    tips: ['request_policy:all_shards', 'response_policy:one_succeeded'], isImmediate: true,
+    tips: ['request_policy:all_shards', 'response_policy:one_succeeded'], isImmediate: true, inAnyDoor: true,
     execute(call) {
       const { scripts, shardCount } = call.server.door;
       const { killed, writing, others } = scripts.kill(shardCount, kind);

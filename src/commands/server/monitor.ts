@@ -3,9 +3,9 @@ import { doorRow } from './family.ts';
 
 export const monitor = doorRow('monitor', {
   arity: 1, flags: ['admin', 'noscript', 'loading', 'stale'],
-  since: '1.0.0', summary: 'Shows all commands that are executed.', syntax: 'MONITOR', complexity: '',
+  since: '1.0.0', summary: 'Shows all commands that are executed.', syntax: 'MONITOR', complexity: '', inAnyDoor: true,
   execute({ session, server, reply }) {
-    server.monitors.add(session);
+    server.door.monitors.add(session);
     reply.ok();
   },
 });

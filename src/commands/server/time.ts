@@ -7,6 +7,7 @@ export const time = doorRow('time', {
   arity: 1, flags: ['loading', 'stale', 'fast'],
   since: '2.6.0', summary: 'Tells the time.', syntax: 'TIME',
   tips: ['nondeterministic_output'],
+  inAnyDoor: true,
   execute({ server, reply }) {
     const us = Math.floor(server.clock.now() * 1000);
     reply.array(2);

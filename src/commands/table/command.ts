@@ -85,8 +85,10 @@ export interface DoorCommand extends RowBase {
   readonly isInternal?: true;
   /** Whether the command concerns nothing that shards answer, and so does not wait for the client's earlier commands. */
   readonly isImmediate?: true;
-  /** Whether the command needs nothing of the node but its session, so that any front door executes it, and not only the main thread. */
+  /** Whether the command needs nothing of the node but its session, so that any node may execute it for the client. */
   readonly needsOnlySession?: true;
+  /** Whether any front door executes the command, as it does those. The main thread executes all others, for which the client waits. */
+  readonly inAnyDoor?: true;
   /** Whether the shard of a transaction or a script executes the command where it is one of theirs. */
   readonly isCarried?: true;
   /**

@@ -24,8 +24,6 @@ export interface RemoteWatch {
 
 /** A client's own link to the primary of a group (src/forward/group/relay.ts). */
 export interface SessionRelay {
-  /** Whether the link is open, which ties the client to the main thread. */
-  readonly isLinked: boolean;
   /** Called whenever the door has looked at the client, whose replies may have left. */
   followFlow(): void;
   /** Called when the client has changed its protocol. */

@@ -47,9 +47,14 @@ export class KeyWaits {
   readonly #parts: KeyWaitParts;
   readonly #reply = new ReplyWriter(new BufferSink());
   #errands: Errand[] = [];
-
+  /** The waits that have a timeout. */
+  readonly #timed = new Set<KeyWait>();
   constructor(parts: KeyWaitParts) {
     this.#parts = parts;
+  }
+
+  get timedCount(): number {
+    return this.#timed.size;
   }
 
   /** Notes that the command is on its way to `shards`, in run `run`. */
@@ -72,7 +77,12 @@ export class KeyWaits {
     wait.decision?.resolve();
     if (timeoutMs === 0) return;
     wait.untilMs = this.#parts.clock.now() + timeoutMs;
-    wait.stopTimer = callAt(this.#parts.clock, wait.untilMs, () => this.#parts.attempt(session, () => { this.stop(session); }));
+    const stopTimer = callAt(this.#parts.clock, wait.untilMs, () => this.#parts.attempt(session, () => { this.stop(session); }));
+    this.#timed.add(wait);
+    wait.stopTimer = () => {
+      this.#timed.delete(wait);
+      stopTimer();
+    };
   }
 
   /** Lets the client go on if it has been answered. */

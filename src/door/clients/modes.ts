@@ -4,9 +4,6 @@ import type { TrackedClient, TrackingMode } from '../../messages/tracking.ts';
 
 const ReplyMode = { on: 0, off: 1, skipNext: 2, skip: 3 } as const;
 
-/** The modes that a front door goes by, as plain data. */
-export type SavedModes = Pick<Modes, 'db' | 'resp' | 'noEvict' | 'noTouch' | 'readonlyMode' | 'asking' | 'redirects' | 'isRelayed'> & { readonly replyMode: number };
-
 export class Modes {
   db = 0;
   resp: 2 | 3 = 2;
@@ -20,6 +17,8 @@ export class Modes {
   /** Whether the connection stands for a client of another member (CLIENT RELAY), to which that member applies `timeout`. */
   isRelayed = false;
   tracking: TrackingMode<TrackedClient> | undefined;
+  /** Whether the client has been named as the one who is told of others' keys. */
+  isRedirectTarget = false;
   /** Whether the client has sent CLIENT CACHING, which holds for the next command or transaction. */
   isCachingSwitched = false;
   /** The fieldsets that HIMPORT PREPARE has left; undefined before the first. */
@@ -27,7 +26,7 @@ export class Modes {
   /** Whether the client sees what others do (MONITOR), and whether somebody sees what the client does. */
   isMonitor = false;
   isMonitored = false;
-  /** Whether something is to be done behind each command: CLIENT REPLY SKIP or CLIENT CACHING ends, or somebody is shown it. */
+  /** Whether something is to be done behind each command: CLIENT REPLY SKIP or CLIENT CACHING ends. */
   hasPassingMode = false;
   #replyMode: number = ReplyMode.on;
 
@@ -54,18 +53,7 @@ export class Modes {
     if (this.#replyMode === ReplyMode.skipNext) this.#replyMode = ReplyMode.skip;
     else if (this.#replyMode === ReplyMode.skip) this.#replyMode = ReplyMode.on;
     if (!keepsCaching) this.isCachingSwitched = false;
-    this.hasPassingMode = this.#replyMode === ReplyMode.skip || this.isCachingSwitched || this.isMonitored;
-  }
-
-  save(): SavedModes {
-    const { db, resp, noEvict, noTouch, readonlyMode, asking, redirects, isRelayed } = this;
-    return { db, resp, noEvict, noTouch, readonlyMode, asking, redirects, isRelayed, replyMode: this.#replyMode };
-  }
-
-  restore({ replyMode, ...modes }: SavedModes): void {
-    Object.assign(this, modes);
-    this.#replyMode = replyMode;
-    this.hasPassingMode = replyMode === ReplyMode.skip || this.isMonitored;
+    this.hasPassingMode = this.#replyMode === ReplyMode.skip || this.isCachingSwitched;
   }
 
   /** Does what RESET asks for. What the client has told that it can do stays. */

@@ -14,6 +14,10 @@ export class Patience {
     this.#clock = clock;
   }
 
+  get count(): number {
+    return this.#ends.size;
+  }
+
   /** Resolves when the goal is met or `timeoutMs` are over. With 0 the time never ends. */
   async wait(session: Session, timeoutMs: number, { isMet, whenChanged }: Goal): Promise<Outcome> {
     if (isMet()) return 'met';

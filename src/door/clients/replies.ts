@@ -4,7 +4,7 @@
  */
 import { copyOf } from '../../base/copy-bytes.ts';
 import type { Batch } from '../shards/batch.ts';
-import type { Receiver } from '../shards/reply-gather.ts';
+import { nobody, type Receiver } from '../shards/reply-gather.ts';
 import type { Forwarded } from './forwarded.ts';
 
 /** The most bytes with which the door itself may answer in one turn, before the client's further commands are put off. */
@@ -23,6 +23,8 @@ export class Replies implements Receiver {
   batch: Batch | undefined;
   commands = 0;
   window = initialWindow;
+  /** The number of the client's first run in that batch. */
+  firstRun = 0;
   /** Whether a shard has blocked the client's last command. */
   isBlocked = false;
   /** The number of commands in the batch whose replies wait for more than their shards. All its replies to the client wait with them. */
@@ -32,7 +34,7 @@ export class Replies implements Receiver {
   /** The commands that other nodes have yet to answer. */
   forwarded: Forwarded | undefined;
 
-  readonly #output: Receiver;
+  #output: Receiver;
   /** The client's position, and its index in the batch. */
   #position = 0;
   #client = 0;
@@ -71,6 +73,11 @@ export class Replies implements Receiver {
   /** Whether the door has answered so much in this turn that the rest is for the next one. */
   get hasHadItsTurn(): boolean {
     return this.#localBytes >= maxLocalBytes;
+  }
+
+  /** Drops all further replies, since the client has gone. */
+  discard(): void {
+    this.#output = nobody;
   }
 
   /** Begins the client's part of a turn of the door. */

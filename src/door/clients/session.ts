@@ -1,7 +1,7 @@
 /** What the door knows of one client: who it is, its modes, what it waits for, and how far its connection and its transaction are. */
 import type { User } from '../../acl/user.ts';
 import { packContext, RequestFlag } from '../../channel/records.ts';
-import type { Client, ClientHome } from '../../commands/call/client.ts';
+import type { Client } from '../../commands/call/client.ts';
 import { fullNames } from '../../commands/table/table.ts';
 import type { Subscriptions } from '../../messages/subscriptions.ts';
 import type { RequestLimits } from '../../protocol/request-limits.ts';
@@ -19,18 +19,10 @@ import { WaitState } from './wait-state.ts';
 const noKeys: ReadonlySet<string> = new Set();
 const noShards: ReadonlySet<number> = new Set();
 
-/** The front door that has a client's socket, as the main thread knows it (door/threads/remote-connection.ts). */
-export interface HomeDoor extends ClientHome {
-  /** The command that blocked the client when clients were last listed. */
-  readonly blockedBy: Request | undefined;
-  /** Hands the client back to its door, if nothing ties it to the main thread. */
-  offer(): void;
-  /** Has the door leave the client's next command to the main thread. */
-  recall(): void;
-  /** Has the door look whether the client may go on. */
-  resume(): void;
-  /** Has the door end the client's wait for keys, as `Door.unblock` does. */
-  unblock(error: string | undefined): Promise<boolean>;
+/** What stands in the main thread for a client of another door (door/threads/stand-in.ts). */
+export interface StandInLink {
+  /** Called whenever the main thread has looked at the session, whose command may have ended. */
+  look(): void;
 }
 
 export interface SessionParts {
@@ -47,6 +39,8 @@ export interface SessionParts {
   readonly brokenWatches: Uint8Array;
   /** The number of each session's user if there is something that they may not do, else 0. Shards ask for it when they run scripts. */
   readonly restrictedUsers: Uint32Array;
+  /** The door's sessions that watch keys. */
+  readonly watchers: Set<Session>;
 }
 
 export class Session implements Client {
@@ -76,10 +70,10 @@ export class Session implements Client {
 
   /** A protocol error to be answered before closing, once everything before it is. */
   failure: string | undefined;
-  /** In the main thread: the door that has the client's socket, unless this thread does. */
-  home: HomeDoor | undefined;
-  /** In another door: whether the client's rights have changed, so that the main thread has to see its next command. */
-  isRecalled = false;
+  /** Defined if the session only stands in for a client whose socket another door has. */
+  standIn: StandInLink | undefined;
+  /** Whether this session is the one that serves the client, where there are two. */
+  isListed = true;
   /** Whether the door has the session on its list of those to look at. */
   isTouched = false;
   /** Takes what the client sends, if that is not for the door any more. */
@@ -88,6 +82,8 @@ export class Session implements Client {
   closing = false;
   /** Whether the client sends no more. The connection closes once what it has sent is answered. */
   ended = false;
+  /** Whether the connection is lost, and the door still executes what it has read. */
+  isOrphan = false;
   /** What the client watches on another node. */
   remoteWatch: RemoteWatch | undefined;
   /** Undefined until the client has a command for the primary of a group. */
@@ -97,10 +93,11 @@ export class Session implements Client {
   #watchedKeys: Set<string> | undefined;
   readonly #brokenWatches: Uint8Array;
   readonly #restrictedUsers: Uint32Array;
+  readonly #watchers: Set<Session>;
   #takenBytes = 0;
   #subscriptions: Subscriptions | undefined;
 
-  constructor({ id, index, connection, limits, account, authenticated, nowMs, brokenWatches, restrictedUsers }: SessionParts) {
+  constructor({ id, index, connection, limits, account, authenticated, nowMs, brokenWatches, restrictedUsers, watchers }: SessionParts) {
     this.id = id;
     this.index = index;
     this.connection = connection;
@@ -113,6 +110,7 @@ export class Session implements Client {
     this.heedRules();
     this.lastInteractionMs = nowMs;
     this.#brokenWatches = brokenWatches;
+    this.#watchers = watchers;
   }
 
   /** How shards execute and answer the client's commands: its database, protocol and flags, as records have them. */
@@ -122,6 +120,12 @@ export class Session implements Client {
       (modes.isSilent ? RequestFlag.silent : 0) | (modes.noTouch ? RequestFlag.noTouch : 0) | (modes.tracksReads ? RequestFlag.tracked : 0) |
       (who.isReplaying ? RequestFlag.replay : 0) | (who.isInternal ? RequestFlag.internal : 0) | (who.isPrimary ? RequestFlag.stream : 0) |
       (this.wait.isPrefetched ? RequestFlag.prefetched : 0));
+  }
+
+  /** Whether the client gets push messages, which have to fit in with its replies. */
+  get listens(): boolean {
+    const { modes } = this;
+    return this.#subscriptions !== undefined || modes.tracking !== undefined || modes.isRedirectTarget || modes.isMonitor;
   }
 
   /** Whether the client waits for nothing, so that `timeout` counts. */
@@ -217,9 +221,11 @@ export class Session implements Client {
   watch(key: string): void {
     this.#watchedKeys ??= new Set();
     this.#watchedKeys.add(key);
+    this.#watchers.add(this);
   }
 
   forgetWatches(): void {
+    if (this.#watchedKeys !== undefined) this.#watchers.delete(this);
     this.#watchedKeys = undefined;
     this.#watchedShards = undefined;
     this.remoteWatch?.release();

@@ -1,46 +1,43 @@
-/** All clients, by the position that names them in the rings. A position is another's once nothing is under way for it. */
+/**
+ * A door's clients, by the position that names them in the rings. A position is another's once nothing is under way for it. The main thread
+ * gives out the positions and ids of all doors.
+ */
 import { ordinaryUser, type User } from '../../acl/user.ts';
 import { assert } from '../../base/assert.ts';
-import { type Control, Setting } from '../../channel/control.ts';
+import type { Control } from '../../channel/control.ts';
+import type { ClientName } from '../../commands/call/doors.ts';
 import { internalRequestLimits, type RequestLimits } from '../../protocol/request-limits.ts';
 import type { Connection } from '../../socket/connection.ts';
 import { Departures } from './departures.ts';
-import { Session, type SessionParts } from './session.ts';
+import { Session, type SessionParts, type StandInLink } from './session.ts';
 
 /** The user of clients within this process. */
-const nodeItself = ordinaryUser('default');
+export const nodeItself = ordinaryUser('default');
 
 export class Sessions {
   /** The user that clients are before they say otherwise. */
   defaultUser: User = ordinaryUser('default');
   readonly departures: Departures;
-  /** Called before clients are listed. */
-  beforeListing: (() => void) | undefined;
-  /** Called when `areMonitored` or `isClosed` has changed. */
+  readonly watchers = new Set<Session>();
+  /** Called when `isClosed` has changed. */
   onChange: () => void = () => {};
   readonly #limits: RequestLimits;
   readonly #control: Control;
-  readonly #restrictedUsers: Uint32Array;
   readonly #sessions: (Session | undefined)[] = [];
   readonly #freeIndexes: number[] = [];
+  #nextIndex = 0;
   #nextId = 1;
   #count = 0;
-  #areMonitored = false;
   #isClosed = false;
 
   /** `onFree` is given by a door that has its positions from the main thread. It is told of each that the door has done with. */
   constructor(limits: RequestLimits, control: Control, onFree?: (index: number) => void) {
-    this.departures = new Departures(onFree ?? ((index) => {
-      control.goneClients[index] = 0;
-      this.#freeIndexes.push(index);
-    }));
-    // Only the main thread tells shards who the clients are.
-    this.#restrictedUsers = onFree === undefined ? control.userRules.userOfClient : new Uint32Array(0);
+    this.departures = new Departures(onFree ?? ((index) => this.free(index)));
     this.#limits = limits;
     this.#control = control;
   }
 
-  /** The number of clients from outside of this process. */
+  /** The number of clients from outside of this process. The main thread counts those of all doors. */
   get count(): number {
     return this.#count;
   }
@@ -49,32 +46,48 @@ export class Sessions {
     for (const session of this.#sessions) if (session !== undefined) yield session;
   }
 
-  /** Returns the clients that CLIENT LIST shows, the oldest first. */
+  /** Returns the clients that CLIENT LIST shows. */
   clients(): Session[] {
-    this.beforeListing?.();
-    return [...this].filter(isShown).toSorted((a, b) => a.id - b.id);
+    return [...this].filter(isShown);
   }
 
   byId(id: number): Session | undefined {
-    return this.#sessions.find((session) => session?.id === id && isShown(session));
+    return this.#sessions.find((session) => session?.id === id && !session.connection.isClosed);
+  }
+
+  byName({ id, member }: ClientName): Session | undefined {
+    const named = this.clients().filter(({ id: own, who: { relayed } }) => (member === undefined ? own === id : relayed?.member === member && relayed.id === id));
+    return named.toSorted((a, b) => b.id - a.id)[0];
   }
 
   at(index: number): Session | undefined {
     return this.#sessions[index];
   }
 
-  open(connection: Connection, authenticated: boolean, nowMs: number, limits = this.#limits): Session {
-    return this.openAt({ index: this.#freeIndexes.pop() ?? this.#sessions.length, id: this.#nextId++, connection, authenticated, nowMs, limits });
+  /** Counts a client of another door until `noteLeft`, and returns its id and its position, which is its own until `free`. */
+  reserve(): Pick<SessionParts, 'index' | 'id'> {
+    this.#count++;
+    return { index: this.#takeIndex(), id: this.#nextId++ };
   }
 
-  openAt(parts: Pick<SessionParts, 'index' | 'id' | 'connection' | 'authenticated' | 'nowMs'> & { readonly limits?: RequestLimits }): Session {
-    const { index } = parts;
+  noteLeft(): void {
+    this.#count--;
+  }
+
+  free(index: number): void {
+    this.#control.goneClients[index] = 0;
+    this.#freeIndexes.push(index);
+  }
+
+  /** Opens the session of a client. Its position and id are new unless they are given. */
+  open(parts: Pick<SessionParts, 'connection' | 'authenticated' | 'nowMs'> & Partial<Pick<SessionParts, 'index' | 'id' | 'limits'>>): Session {
+    const { index = this.#takeIndex(), id = this.#nextId++ } = parts;
+    const { brokenWatches, userRules } = this.#control;
     const session = new Session({
-      limits: this.#limits, ...parts, account: this.defaultUser, brokenWatches: this.#control.brokenWatches, restrictedUsers: this.#restrictedUsers,
+      limits: this.#limits, ...parts, index, id, account: this.defaultUser, brokenWatches, restrictedUsers: userRules.userOfClient, watchers: this.watchers,
     });
     while (this.#sessions.length < index) this.#sessions.push(undefined);
     this.#count++;
-    session.modes.isMonitored = session.modes.hasPassingMode = this.#areMonitored;
     session.closing = this.#isClosed;
     this.#sessions[index] = session;
     return session;
@@ -82,10 +95,19 @@ export class Sessions {
 
   /** Opens the session of a client within this process. */
   openInternal(connection: Connection, nowMs: number): Session {
-    const session = this.open(connection, true, nowMs, internalRequestLimits);
+    const session = this.open({ connection, authenticated: true, nowMs, limits: internalRequestLimits });
     session.authenticate(nodeItself);
     session.who.isInternal = true;
     session.closing = false;
+    this.#count--;
+    return session;
+  }
+
+  /** Opens a session that stands in for a client of another door, at a position of its own. */
+  openStandIn(connection: Connection & StandInLink, id: number, nowMs: number): Session {
+    const session = this.open({ connection, id, authenticated: true, nowMs });
+    session.standIn = connection;
+    session.isListed = false;
     this.#count--;
     return session;
   }
@@ -107,35 +129,25 @@ export class Sessions {
     Atomics.store(this.#control.goneClients, index, 1);
   }
 
-  get areMonitored(): boolean {
-    return this.#areMonitored;
-  }
-
   get isClosed(): boolean {
     return this.#isClosed;
   }
 
-  /** Notes whether somebody is shown what clients execute. */
-  setMonitored(isMonitored: boolean): void {
-    this.#areMonitored = isMonitored;
-    this.#control.settings[Setting.isMonitored] = Number(isMonitored);
-    for (const session of this) {
-      session.modes.isMonitored = isMonitored;
-      session.modes.hasPassingMode ||= isMonitored;
-    }
-    this.onChange();
-  }
-
   forget(session: Session): void {
     assert(this.#sessions[session.index] === session, 'a session is forgotten once');
-    if (!session.who.isInternal) this.#count--;
+    if (!session.who.isInternal && session.standIn === undefined) this.#count--;
+    this.watchers.delete(session);
     this.#sessions[session.index] = undefined;
     this.noteGone(session);
     session.closing = true;
     this.departures.add(session);
   }
+
+  #takeIndex(): number {
+    return this.#freeIndexes.pop() ?? this.#nextIndex++;
+  }
 }
 
-function isShown({ who: { isInternal, isPrimary }, connection }: Session): boolean {
-  return (!isInternal || isPrimary) && !connection.isClosed;
+function isShown({ who: { isInternal, isPrimary }, connection, isListed }: Session): boolean {
+  return isListed && (!isInternal || isPrimary) && !connection.isClosed;
 }

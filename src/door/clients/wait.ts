@@ -10,15 +10,15 @@ export const Wait = {
   room: 3,
   /** The client waits until values have been read from disk (prefetch.ts). */
   disk: 4,
-  /** The client's command is for the main thread. The client is lent to that once its earlier commands are answered. */
-  main: 5,
-  /** The main thread serves the client. */
-  lent: 6,
+  /** The client waits for push messages that have come before its command, which the door executes (deliveries.ts). */
+  messages: 5,
+  /** The client waits until the main thread lets its transaction have the node to itself. */
+  grant: 6,
   /** The client waits for the answer to its own command, which may have it wait for keys. */
   answer: 7,
   /** The client waits for its turn, since its address or its user sends commands too fast (throttle.ts). */
   rate: 8,
-  /** The client waits for the end of its own command, which the door executes and which takes its time. */
+  /** The client waits for the end of its own command, which the door or the main thread executes and which takes its time. */
   command: 9,
   /** The client waits until keys, or the writes to a slot, are unlocked. */
   locks: 10,
@@ -26,7 +26,7 @@ export const Wait = {
   slot: 11,
   /** The client waits for the end of CLIENT PAUSE. */
   pause: 12,
-  /** The client waits for the end of another's transaction, which has the door to itself. */
+  /** The client waits for the end of another's transaction, which has the node to itself, or for the main thread's next view of the node. */
   door: 13,
   /** The client waits for keys that hold something for its command (key-waits.ts). */
   keys: 14,

@@ -12,6 +12,8 @@ interface Shards {
   admits(shards: readonly number[]): boolean;
   /** Whether values are being read from disk for the client at a position. */
   isReadingFor(position: number): boolean;
+  /** Whether all push messages up to a place have been delivered. */
+  hasDelivered(place: number): boolean;
 }
 
 export class Waiting {
@@ -32,6 +34,13 @@ export class Waiting {
     return this.#clients[reason]!;
   }
 
+  /** The number of clients whose commands wait for others. */
+  get blockedCount(): number {
+    let count = 0;
+    for (let reason = Wait.command + 1; reason < this.#clients.length; reason++) count += this.#clients[reason]!.size;
+    return count;
+  }
+
   /** Makes a client wait, with the command that it cannot execute yet, if there is one. */
   begin(session: Session, reason: Wait, held?: Request): void {
     const { wait } = session;
@@ -50,7 +59,8 @@ export class Waiting {
   }
 
   /** Whether the client may go on. */
-  isOver({ index, replies, wait: { reason, room } }: Session): boolean {
+  isOver({ index, replies, wait: { reason, room, messagePlace } }: Session): boolean {
+    if (reason === Wait.messages) return this.#shards.hasDelivered(messagePlace);
     if (reason === Wait.replies) return replies.isSettled;
     if (reason === Wait.room) return this.#shards.admits(room!);
     if (reason === Wait.disk) return replies.isSettled && !this.#shards.isReadingFor(index);

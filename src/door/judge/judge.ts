@@ -23,7 +23,7 @@ import { decideSlot, SlotAnswer, SlotInput, slotErrorText } from '../slot-decisi
 import type { ExecRequest } from '../transactions/exec-request.ts';
 import { Home, type Transaction } from '../transactions/transaction.ts';
 import { KeyJudge, type KeyJudgeParts } from './key-judge.ts';
-import { doorCommandBytesMax, goesToShard, needsMainThread, type ThreadRules } from './main-commands.ts';
+import { goesToShard } from './main-commands.ts';
 import { Outcome, Verdict } from './outcome.ts';
 
 /** Holds 1 for each command that a client of RESP2 may send while it is subscribed to something. */
@@ -34,10 +34,9 @@ const isAboutData = Uint8Array.from(rows, (_, id) =>
   placeOf[id] === Place.shard || placeOf[id] === Place.everyShard || (flagsOf[id]! & (CommandFlag.write | CommandFlag.admin)) !== 0 ? 1 : 0);
 
 export interface JudgeParts extends KeyJudgeParts {
-  /** Has the client whose transaction has the door to itself, while there is one. */
-  readonly alone: { readonly session: Session | undefined };
-  /** Absent in the main thread's door. */
-  readonly rules?: ThreadRules | undefined;
+  /** Has the client whose transaction has the node to itself, or may begin to. */
+  readonly alone: { readonly session: Session | undefined; readonly granted: Session | undefined };
+  readonly doorCount: number;
 }
 
 export interface KeyPresence {
@@ -51,11 +50,15 @@ export class Judge {
   readonly keys: KeyJudge;
   /** Undefined unless commands for other nodes are passed on. */
   forwarding: Forwarding | undefined;
+  /** In a door's own thread: whether a transaction of any door has the node to itself. */
+  isExclusive = false;
+  /** In a door's own thread: whether the main thread's tick is overdue. After a stop of the process, another node may own the slots. */
+  isOverdue = false;
   readonly #services: DoorServices;
   readonly #scripts: ScriptStore;
   readonly #refusals: Refusals;
   readonly #alone: JudgeParts['alone'];
-  readonly #rules: ThreadRules | undefined;
+  readonly #hasOtherDoors: boolean;
 
   constructor(parts: JudgeParts) {
     this.keys = new KeyJudge(this.verdict, parts);
@@ -63,16 +66,16 @@ export class Judge {
     this.#scripts = parts.scripts;
     this.#refusals = parts.refusals;
     this.#alone = parts.alone;
-    this.#rules = parts.rules;
+    this.#hasOtherDoors = parts.doorCount > 1;
   }
 
   judge(session: Session, request: Request): Outcome {
     return this.#ofName(session, request) ||
-      (this.#rules === undefined ? Outcome.none : this.#ofThread(session, request, this.#rules)) ||
+      (this.isOverdue && !session.wait.isAlone ? this.verdict.wait(Wait.door) : Outcome.none) ||
       this.#ofArity(request) ||
       // Most clients may do everything, and have neither subscriptions nor a transaction.
       (session.isOrdinary ? Outcome.none : this.#ofRights(session, request) || this.#ofSubscriptions(session, request) || this.#ofOpenTransaction(session, request)) ||
-      (this.#alone.session === undefined && this.#rules?.isExclusive !== true ? Outcome.none : this.#ofLoneTransaction(session, request)) ||
+      (this.#alone.session === undefined && !this.isExclusive ? Outcome.none : this.#ofLoneTransaction(session, request)) ||
       (this.forwarding === undefined ? Outcome.none : this.#ofForwarding(session, request, this.forwarding)) ||
       (this.#refusals.areSome ? this.#ofRefusals(session, request) : Outcome.none) ||
       this.#ofPlace(session, request);
@@ -86,7 +89,7 @@ export class Judge {
   /** Judges a transaction as a whole, as `exec` carries it. */
   ofTransaction(session: Session, transaction: Transaction, exec: ExecRequest): Outcome {
     const refusal = this.#refusals.now(session.who, exec.flags) || this.#refusalByNewRules(session, transaction);
-    return refusal === '' ? this.keys.ofTransaction(session, transaction, exec) : this.verdict.reject(execId, refusal);
+    return refusal === '' ? this.keys.ofTransaction(session, transaction, exec) : this.verdict.refuseForNow(execId, errors.execRejected(refusal));
   }
 
   /** Judges a command that is to be queued if its keys are here. */
@@ -115,7 +118,6 @@ export class Judge {
     if (id < 0) return isForeign(request) ? Outcome.foreign : this.verdict.refuse(-1, unknownCommandText(request));
     if (placeOf[id] === Place.container && argc > 1) {
       const container = rows[id] as ContainerCommand;
-      if (this.#rules !== undefined && container.gate !== undefined) return Outcome.main;
       if (!passesGate(session, container, this.#services.node)) return this.verdict.refuse(id, errors.debugDisabled);
       id = lookupSubcommand(id, bytes, request.offset(1), request.length(1));
       session.lastCommand = id;
@@ -123,15 +125,6 @@ export class Judge {
     }
     request.id = id;
     return Outcome.none;
-  }
-
-  /** Leaves to the main thread what a door in a thread of its own cannot do. A PUBLISH goes there while shards are not open to all. */
-  #ofThread(session: Session, { id, at, next }: Request, rules: ThreadRules): Outcome {
-    if (rules.wantsAll || rules.isOverdue || session.isRecalled) return Outcome.main;
-    if (needsMainThread[id] === 1) return Outcome.main;
-    if (placeOf[id] !== Place.door) return Outcome.none;
-    const isForMain = goesToShard[id] === 1 ? this.#refusals.isLoading || rules.isExclusive : rules.logsDoorCommands || next - at > doorCommandBytesMax;
-    return isForMain ? Outcome.main : Outcome.none;
   }
 
   #ofArity({ id, argc }: Request): Outcome {
@@ -174,7 +167,7 @@ export class Judge {
     const flags = flagsOfCall(request, this.#scripts);
     const isTooMuch = (flags & CommandFlag.denyoom) !== 0 && this.#services.isOutOfMemory();
     const refusal = isTooMuch ? errors.oom : this.#refusals.now(session.who, flags);
-    if (refusal !== '') return this.verdict.refuse(request.id, refusal);
+    if (refusal !== '') return this.verdict.refuseForNow(request.id, refusal);
     return this.keys.ofPause(session, request) || Outcome.queue;
   }
 
@@ -184,7 +177,7 @@ export class Judge {
    */
   #ofLoneTransaction(session: Session, { id }: Request): Outcome {
     if (session.wait.isAlone || session.who.isInternal || isAboutData[id] === 0 || (session.who.isReplica && placeOf[id] === Place.door)) return Outcome.none;
-    return this.verdict.wait(Wait.door);
+    return session === this.#alone.granted ? Outcome.none : this.verdict.wait(Wait.door);
   }
 
   /** Has another node execute the command. One that stays here waits until the client's forwarded commands are answered. */
@@ -205,18 +198,23 @@ export class Judge {
     // A member that passes commands on serves whatever the state of its own data, and says so to PING.
     if (text === '' || (this.forwarding?.takesAllData === true && 'needsOnlySession' in rows[request.id]!)) return Outcome.none;
     const outcome = this.keys.situations === undefined ? Outcome.none : this.keys.locate(session, request);
-    return outcome === Outcome.none || outcome === Outcome.shardsDecide ? this.verdict.refuse(request.id, text) : outcome;
+    return outcome === Outcome.none || outcome === Outcome.shardsDecide ? this.verdict.refuseForNow(request.id, text) : outcome;
   }
 
   #ofPlace(session: Session, request: Request): Outcome {
     const { id } = request;
     if (placeOf[id] === Place.door || placeOf[id] === Place.container) {
-      if (this.#rules !== undefined && goesToShard[id] === 1) return this.keys.ofChannel(session, request);
+      if (this.#hasOtherDoors && goesToShard[id] === 1 && !this.#refusals.isLoading) return this.#ofMessage(session, request);
       return this.keys.ofPause(session, request) || Outcome.door;
     }
     const key = singleKeyOf[id]!;
     if (key !== 0 && !this.keys.followsLinks(flagsOf[id]!)) return this.keys.ofOneKey(session, request, key);
     return id === execId ? this.#ofExec(session) : this.keys.ofKeys(session, request);
+  }
+
+  #ofMessage(session: Session, request: Request): Outcome {
+    const refusal = session.who.isInternal ? undefined : (rows[request.id] as DoorCommand).refusal?.(session, this.#services.node, request);
+    return refusal === undefined ? this.keys.ofChannel(session, request) : this.verdict.refuseForNow(request.id, refusal);
   }
 
   #ofExec({ transaction }: Session): Outcome {

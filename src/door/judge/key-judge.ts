@@ -5,7 +5,7 @@
 import { hasHashTag, keySlot } from '../../base/crc16.ts';
 import { type Control, Setting } from '../../channel/control.ts';
 import type { ScriptStore } from '../../channel/script-store.ts';
-import { HOLDS, SlotHold } from '../../cluster/slot-table.ts';
+import { CLUSTER_DOWN, HOLDS, SlotHold, SlotOwner } from '../../cluster/slot-table.ts';
 import { Extent } from '../../commands/call/extent-kinds.ts';
 import { CommandFlag, followsLinks, mayWrite, type ShardCommand } from '../../commands/table/command.ts';
 import { extentOf, flagsOf, rows, singleKeyOf } from '../../commands/table/table.ts';
@@ -75,9 +75,23 @@ export class KeyJudge {
 
   /** Judges a PUBLISH. Any shard would do, and that of the channel's name keeps the messages of a pipeline in one run. */
   ofChannel(session: Session, request: Request): Outcome {
-    request.slot = 0;
-    this.#verdict.shard = keySlot(request.bytes, request.offset(1), request.length(1)) % this.#shardCount;
+    request.slot = keySlot(request.bytes, request.offset(1), request.length(1));
+    this.#verdict.shard = request.slot % this.#shardCount;
     return this.#ofMoment(session, request, Outcome.shard);
+  }
+
+  /** Returns why the sharded channels of a slot are not served here; undefined if they are. Replicas serve those of their primary. */
+  refusalOfChannels(session: Session, slot: number, isCrossed: boolean): string | undefined {
+    const situation = this.situations?.[slot] ?? 0;
+    if (ownerIn(situation) === SlotOwner.nobody) return clusterErrors.clusterSlotUnserved;
+    if (isCrossed) return clusterErrors.crossSlot;
+    if ((situation & CLUSTER_DOWN) !== 0 && !this.#services.node.config.values['cluster-allow-pubsubshard-when-down']) return clusterErrors.clusterDown;
+    return this.servesChannels(slot) ? undefined : slotErrorText(SlotAnswer.moved, slot, this.#services.endpointOf(session, slot, SlotAnswer.moved));
+  }
+
+  servesChannels(slot: number): boolean {
+    const owner = ownerIn(this.situations?.[slot] ?? 0);
+    return owner === SlotOwner.me || owner === SlotOwner.myPrimary;
   }
 
   /** Judges a command with any keys, or an EXEC with what it carries. */
@@ -263,7 +277,7 @@ export class KeyJudge {
     if (answer === SlotAnswer.serve) return Outcome.none;
     // While data is loaded, shards cannot tell yet which keys are here.
     if (answer === SlotAnswer.askShard) return this.#refusals.isLoading ? Outcome.none : Outcome.shardsDecide;
-    return this.#verdict.refuse(id, slotErrorText(answer, slot, this.#services.endpointOf(session, slot, answer)));
+    return this.#verdict.refuseForNow(id, slotErrorText(answer, slot, this.#services.endpointOf(session, slot, answer)));
   }
 
   /** Judges what is about to be sent by what holds it up at this moment. */
@@ -303,4 +317,8 @@ export class KeyJudge {
   #flagsOf(request: Request): number {
     return flagsOfCall(request, this.#scripts);
   }
+}
+
+function ownerIn(situation: number): number {
+  return situation & 3;
 }

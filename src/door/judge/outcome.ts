@@ -1,5 +1,5 @@
 /** What becomes of a client's request. */
-import type { Wait } from '../clients/wait.ts';
+import { Wait } from '../clients/wait.ts';
 import { execId } from '../../commands/table/table.ts';
 import * as errors from '../../protocol/errors.ts';
 import { KeyHomes } from './key-homes.ts';
@@ -27,10 +27,8 @@ export const Outcome = {
   wait: 9,
   /** The client speaks another protocol. */
   foreign: 10,
-  /** The command is for the main thread, which judges it anew. */
-  main: 11,
   /** Another node executes the command (door/forwarding.ts). */
-  forward: 12,
+  forward: 11,
 } as const;
 export type Outcome = (typeof Outcome)[keyof typeof Outcome];
 
@@ -48,7 +46,8 @@ export class Verdict {
   /** Whether the command counts as executed, and failed. */
   isCalled = false;
   reason: Wait = 0;
-
+  /** Whether the main thread is in the middle of a change of the node, so that this door's view may show only a part of it. */
+  isNodeChanging = false;
   wait(reason: Wait): Outcome {
     this.reason = reason;
     return Outcome.wait;
@@ -59,6 +58,11 @@ export class Verdict {
     this.text = text;
     this.isCalled = isCalled;
     return Outcome.refusal;
+  }
+
+  /** Refuses a command because of the node's state, once that is whole: the rest of a change may have the command served or forwarded. */
+  refuseForNow(id: number, text: string): Outcome {
+    return this.isNodeChanging ? this.wait(Wait.door) : this.refuse(id, text);
   }
 
   /** Refuses a command to which Redis does not come. EXEC says so in its own words, and ends the transaction. */

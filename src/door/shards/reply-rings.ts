@@ -43,6 +43,8 @@ export class ReplyRings {
   #slab = new Uint8Array(0);
   #slabWords = new Int32Array(0);
   #slabUsed = 0;
+  /** The lowest place of the messages that the last look has found, and of the replies that have to fit in with messages. */
+  #foundPlace = Infinity;
 
   constructor(rings: readonly Ring[], batches: Batches) {
     this.#rings = rings;
@@ -60,19 +62,14 @@ export class ReplyRings {
    * Reads all records. `release` has to follow. Returns the place from which on messages have to wait for the next call.
    *
    * The rings cannot be read in one instant, so a message may be seen while an earlier one of another shard is not. That one is there at the
-   * next look, and so a message counts only when all rings have been read once more.
+   * next look, and so a message counts only when all rings have been read once more. The same holds for a reply that must not overtake one.
    */
   take(): number {
-    const { messages } = this;
-    const before = messages.length;
     this.#takeRound();
-    const ripe = messages.length;
-    if (ripe === before) return Infinity;
+    if (this.#foundPlace === Infinity) return Infinity;
     this.#takeRound();
-    let unripe = Infinity;
-    for (let i = ripe; i < messages.length; i++) unripe = Math.min(unripe, messages[i]!.place);
-    if (this.#rings.length > 1) messages.sort(inSequence);
-    return unripe;
+    if (this.#rings.length > 1 && this.messages.length > 1) this.messages.sort(inSequence);
+    return this.#foundPlace;
   }
 
   /** Gives the shards the room of all records back. Replies that have not been delivered are copied. */
@@ -85,6 +82,7 @@ export class ReplyRings {
   }
 
   #takeRound(): void {
+    this.#foundPlace = Infinity;
     for (let shard = 0; shard < this.#rings.length; shard++) {
       const ring = this.#rings[shard]!;
       if (!ring.hasMore) continue;
@@ -112,6 +110,7 @@ export class ReplyRings {
       if (part.awaitsNews) batch.awaitedNews--;
       this.#batches.answered(batch, shard);
     }
+    if (batch.hasNews) this.#foundPlace = Math.min(this.#foundPlace, batch.place);
   }
 
   #takeMessage(shard: number, { i32, u8, f64 }: Ring, index: number): void {
@@ -132,6 +131,7 @@ export class ReplyRings {
       kind, connection: i32[index + replyWord.connection]!, run: i32[index + replyWord.run]!, place: f64[(index + replyWord.place) >> 1]!,
       shard, effectPosition: i32[index + replyWord.effectPosition]!, round: 0, bytes: this.#slab, words: this.#slabWords, offset, length,
     });
+    this.#foundPlace = Math.min(this.#foundPlace, this.messages.at(-1)!.place);
     // A large message has its memory to itself.
     if (this.#slab.length > slabBytes) this.#begin(0);
     return undefined;

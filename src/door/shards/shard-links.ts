@@ -115,6 +115,15 @@ export class ShardLinks {
     return this.#links.some((_, shard) => this.#isBusyNow(shard));
   }
 
+  /** Returns a shard that is not busy and has room, looking from shard `from` on; -1 if there is none. */
+  freeShard(from: number): number {
+    for (let i = 0; i < this.count; i++) {
+      const shard = (from + i) % this.count;
+      if (!this.#isBusyNow(shard) && this.batches.hasRoom(shard)) return shard;
+    }
+    return -1;
+  }
+
   /** Returns the shared batch for a client that has none. */
   sharedBatch(isJoint: boolean): Batch {
     const kind = isJoint ? 1 : 0;

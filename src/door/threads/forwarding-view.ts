@@ -2,6 +2,23 @@
 import type { ConfigValues } from '../../config/options.ts';
 import type { ClusterRoutes } from '../../forward/cluster-routes.ts';
 import type { LinkSettings } from '../../forward/links.ts';
+import type { Peer } from '../../forward/router.ts';
+
+/** What a member is to its group at the moment. `error` is what commands get, at once or when they have waited long enough. */
+export type Standing =
+  | { readonly kind: 'leading' }
+  | { readonly kind: 'following'; readonly primary: Peer }
+  | { readonly kind: 'waiting' | 'failing'; readonly error: string };
+
+export interface GroupRoute {
+  readonly standing: Standing;
+  /** Whether the member is the primary, which it is also while it still loads scripts. */
+  readonly isPrimary: boolean;
+  /** The addresses of the members that answer. */
+  readonly reachable: ReadonlySet<string>;
+  /** What tells this member's clients from those of others. */
+  readonly memberId: string;
+}
 
 /** The directives that decide how links are opened. */
 export const socketOptions = [

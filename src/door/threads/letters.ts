@@ -1,96 +1,80 @@
 /**
- * All that the main thread and a front door say to each other. docs/execution.md tells how a client moves between them.
+ * All that the main thread and a front door say to each other. A client is named by its position.
  *
- * A client is named by its serial number. Bytes from a door are what a lent client has sent, and bytes from the main thread are for a client's
- * socket.
+ * Bytes from the main thread are for a client's socket. Bytes from a door come from another node, whose link the main thread has taken over.
  */
 import type { Socket } from 'node:net';
-import type { ClientReport } from '../../commands/call/client.ts';
+import type { UserChanges } from '../../acl/access-control.ts';
+import type { Request } from '../../protocol/request.ts';
 import type { StreamHandle } from '../../shard/stream-output.ts';
-import type { ConnectionKind } from '../../socket/connection.ts';
+import type { Connection, ConnectionKind } from '../../socket/connection.ts';
 import type { TlsSettings } from '../../socket/tls-settings.ts';
-import type { ClientState, KnownClient, RequestData } from './client-state.ts';
-import type { ForwardingView } from './forwarding-view.ts';
+import type { Modes } from '../clients/modes.ts';
 import type { NodeView } from './node-view.ts';
 
-export type ClientLetter = { readonly client: number } & (
-  /** The main thread has opened a session at this position. The door begins to read. */
-  | { readonly kind: 'open'; readonly position: number }
-  /** The door serves the client from here on. `input` has not been executed, and `seenBytes` is all that has come from the door so far. */
-  | { readonly kind: 'hand-back'; readonly who: KnownClient; readonly state: ClientState; readonly input: Uint8Array; readonly seenBytes: number }
-  /** These bytes have crossed with `hand-back`, and follow its input. */
-  | { readonly kind: 'bounce'; readonly input: Uint8Array }
-  /** The main thread has taken so many bytes of a lent client in all, and wants more or not. */
-  | { readonly kind: 'flow'; readonly seenBytes: number; readonly isReading: boolean }
-  /** The client's rights have changed, so its next command is the main thread's. */
-  | { readonly kind: 'recall' }
+/** A new client. Its socket is an object of Node's or a descriptor, and nobody has read or written it yet. */
+export interface Newcomer {
+  readonly kind: 'socket';
+  readonly client: number;
+  readonly id: number;
+  readonly via: ConnectionKind;
+  readonly socket: Socket | number;
+  /** The error with which the client is turned away after its TLS handshake. */
+  readonly refusal: string | undefined;
+}
+
+/** A command for the main thread, with all that it may have to know of the client. */
+export interface MainCall {
+  readonly request: Pick<Request, 'argc' | 'args' | 'bytes' | 'next'>;
+  readonly user: string;
+  readonly name: string;
+  readonly isSilent: boolean;
+  readonly modes: Pick<Modes, 'db' | 'resp' | 'noTouch' | 'readonlyMode' | 'redirects' | 'asking'>;
+}
+
+export type SocketFacts = Pick<Connection, 'kind' | 'peerAddress' | 'localAddress' | 'isIpv6' | 'descriptor'>;
+
+export type ToClient = { readonly client: number } & (
+  /**
+   * The reply is whole. With `progress` the client is another node, and the main thread takes over its link. The door then keeps two numbers
+   * there: the bytes that have come since, less the output's `pendingBytes`, and less its `backlogBytes`.
+   */
+  | { readonly kind: 'done'; readonly progress?: Float64Array }
+  /** The command waits for replicas, which CLIENT LIST calls blocked. */
+  | { readonly kind: 'blocked' }
+  /** The client's transaction has the node to itself. */
+  | { readonly kind: 'granted' }
   /** What the client has waited for is over. */
   | { readonly kind: 'resume' }
-  | { readonly kind: 'unblock'; readonly error: string | undefined }
+  | { readonly kind: 'flow'; readonly isReading: boolean }
   | { readonly kind: 'close'; readonly isAfterFlush: boolean });
 
-/** What the main thread waits for in place. A door has queued all commands that it has taken up before it answers. */
-export type Question = 'nothing' | 'clients' | 'figures' | 'is-answering';
+export type FromClient = { readonly client: number } & (
+  | { readonly kind: 'call'; readonly call: MainCall; readonly socket: SocketFacts }
+  | { readonly kind: 'ask-alone'; readonly socket: SocketFacts }
+  | { readonly kind: 'end-alone' }
+  | { readonly kind: 'closed' }
+  /** Shards have done with the client's position. This is the last letter about it. */
+  | { readonly kind: 'free' });
+
+/** A task for all doors (commands/call/doors.ts), and its result. */
+export type TaskLetter =
+  | { readonly kind: 'task'; readonly number: number; readonly name: string; readonly args: readonly unknown[] }
+  | { readonly kind: 'result'; readonly number: number; readonly value?: unknown; readonly error?: unknown };
 
 export type ToDoor =
-  | ClientLetter
-  | { readonly kind: 'socket'; readonly client: number; readonly via: ConnectionKind; readonly socket: Socket }
-  /** A client is turned away after its TLS handshake. */
-  | { readonly kind: 'turn-away'; readonly client: number; readonly reason: string }
+  | Newcomer
+  | ToClient
+  | TaskLetter
+  /** A task for which the main thread waits in place. */
+  | { readonly kind: 'task-now'; readonly name: string; readonly args: readonly unknown[] }
+  | { readonly kind: 'message'; readonly channel: string; readonly content: string; readonly isSharded: boolean }
   | { readonly kind: 'tls'; readonly settings: TlsSettings | undefined }
   | { readonly kind: 'view'; readonly view: NodeView }
-  | { readonly kind: 'forwarding'; readonly view: ForwardingView }
+  /** The change that the last views have told of is whole. */
+  | { readonly kind: 'settled' }
+  | { readonly kind: 'users'; readonly users: UserChanges }
   | { readonly kind: 'stream'; readonly stream: StreamHandle }
-  /** All clients that wait for keys get this error. */
-  | { readonly kind: 'stop-waits'; readonly error: string }
-  | { readonly kind: 'ask'; readonly question: Question }
   | { readonly kind: 'stop' };
 
-interface SocketFigures {
-  readonly descriptor: number | undefined;
-  readonly receivedBytes: number;
-  readonly writtenBytes: number;
-}
-
-export type FromClient = { readonly client: number } & (
-  /** The TLS handshake is over, and the client's certificate has these names. */
-  | { readonly kind: 'secured'; readonly names: readonly string[] }
-  /** The main thread serves the client from here on, beginning with `input`. */
-  | { readonly kind: 'lend'; readonly state: ClientState; readonly input: Uint8Array } & SocketFigures
-  /** A lent client will send no more. */
-  | { readonly kind: 'ended' }
-  /** The client has taken most of what the main thread has sent it. */
-  | { readonly kind: 'writable' }
-  | { readonly kind: 'unblocked'; readonly hasWaited: boolean }
-  | { readonly kind: 'closed' }
-  /** Shards have done with the client's position for this door. This is the last letter with its serial number. */
-  | { readonly kind: 'released' });
-
-export type ToMain = FromClient | { readonly kind: 'ready' } | { readonly kind: 'figures'; readonly figures: DoorFigures };
-
-/** What INFO tells of a door. Bytes of traffic are those of all its sockets ever; the other sums are of the clients that it serves now. */
-export interface DoorFigures {
-  readonly busyPercent: number;
-  readonly receivedBytes: number;
-  readonly writtenBytes: number;
-  readonly largestInputBytes: number;
-  readonly largestOutputBytes: number;
-  readonly bufferBytes: number;
-  /** What counts for maxmemory-clients. */
-  readonly clientBytes: number;
-  readonly blockedCount: number;
-  readonly timeoutCount: number;
-  /** For each client that watches keys, those. */
-  readonly watchedKeys: readonly ReadonlySet<string>[];
-}
-
-/** The answer to `clients`: a serial number, what CLIENT LIST tells of that client, and the command that blocks it. */
-export type ClientReports = readonly (readonly [client: number, report: ClientReport, blockedBy: RequestData | undefined])[];
-
-/**
- * A door tells in shared memory how far lent clients have read, with two numbers at each position: the bytes from the main thread that the
- * kernel has taken, and how many of them are still there.
- */
-export const progressWords = 2;
-/** The most bytes of a lent client that may be on their way to the main thread. */
-export const lentBytesMax = 1024 * 1024;
+export type ToMain = FromClient | TaskLetter | { readonly kind: 'ready' } | { readonly kind: 'overdue' };

@@ -6,21 +6,20 @@ import type { ConfigValues } from '../../config/options.ts';
 import type { LockedKeys } from '../key-locks.ts';
 import type { SavedRefusals } from '../refusals.ts';
 
-/** The directives that doors go by. */
-export const viewedOptions = [
-  'databases', 'cluster-enabled', 'cluster-allow-reads-when-down', 'timeout', 'client-output-buffer-limit', 'client-query-buffer-limit',
-  'proto-max-bulk-len', 'latency-tracking', 'slowlog-log-slower-than', 'commandlog-request-larger-than', 'commandlog-reply-larger-than',
-] as const;
-
 export interface SlotView {
   /** The situation of each slot (cluster/slot-table.ts). */
   readonly situations: Uint8Array;
   /** For each range of slots that has an owner, where MOVED sends clients: over TCP, TCP and IPv6, TLS, TLS and IPv6. */
   readonly owners: readonly { readonly start: number; readonly end: number; readonly endpoints: readonly string[] }[];
+  /** The same for ASK, by the slots that are migrating. */
+  readonly importers: ReadonlyMap<number, readonly string[]>;
 }
 
 export interface NodeView {
-  readonly values: Pick<ConfigValues, (typeof viewedOptions)[number]>;
+  /** The configuration; absent if it is as before. */
+  readonly values?: ConfigValues | undefined;
+  /** Whether more of the same change may follow, until the letter `settled`. */
+  readonly isChanging: boolean;
   /** Writes wait until then, and all commands until `allUntilMs`. */
   readonly writesUntilMs: number;
   readonly allUntilMs: number;
@@ -28,8 +27,6 @@ export interface NodeView {
   readonly refusals: SavedRefusals;
   /** Whether a transaction has the node to itself. */
   readonly isExclusive: boolean;
-  /** Whether the main thread has to see every command: somebody monitors them, they have a rate limit, or they go to a group's primary. */
-  readonly wantsAll: boolean;
   /** Whether the node stops, and takes up no more commands. */
   readonly isClosed: boolean;
   /** Absent outside a cluster, and if the slots are as before. */

@@ -6,6 +6,9 @@
  * not begun.
  *
  *   EXEC -> judged as a whole, watches looked at and reply begun by the shards -> each step -> the others go on
+ *
+ * A door in a thread of its own first asks the main thread. That reserves the node for the client's stand-in, which executes the steps that are for
+ * the main thread.
  */
 import { assert } from '../../base/assert.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -21,6 +24,7 @@ import { failAfterDefect } from '../local-commands.ts';
 import { Wait } from '../clients/wait.ts';
 import type { Waiting } from '../clients/waiting.ts';
 import type { DoorServices } from '../door-services.ts';
+import type { Monitors } from '../monitors.ts';
 import type { Step, Transaction } from './transaction.ts';
 
 export interface LoneTransactionParts {
@@ -29,6 +33,9 @@ export interface LoneTransactionParts {
   readonly clock: Clock;
   readonly control: Control;
   readonly shardCount: number;
+  readonly monitors: Monitors;
+  /** Lets a client go on whose command has taken its time. */
+  readonly resume: (session: Session) => void;
   /** Executes a step. If it has to wait, the client is left with a held command. */
   readonly perform: (session: Session, step: Step) => void;
   /** Called before the first step of each transaction is queued. */
@@ -40,6 +47,8 @@ export interface LoneTransactionParts {
 export class LoneTransaction {
   /** The client whose transaction it is; undefined while there is none. */
   session: Session | undefined;
+  /** The client for whom the main thread has just reserved the node. */
+  granted: Session | undefined;
   /** Whether the client has gone. It is forgotten at the end. */
   isLeft = false;
   /** Whether it has met a defect. */
@@ -50,6 +59,9 @@ export class LoneTransaction {
   #isBegun = false;
   /** The step that had to wait. */
   #step: Step | undefined;
+  /** The step in the making, and the reply that it waits for. */
+  #making: ReturnType<Transaction['stepFrom']> | undefined;
+  #reply: Uint8Array | undefined;
   readonly #waiters: (() => void)[] = [];
 
   constructor(parts: LoneTransactionParts) {
@@ -61,8 +73,8 @@ export class LoneTransaction {
     if (this.session !== undefined) await new Promise<void>((resolve) => { this.#waiters.push(resolve); });
   }
 
-  /** Takes a transaction whose EXEC, which judges it, is on its way. */
-  begin(session: Session, transaction: Transaction): void {
+  /** Takes a transaction whose EXEC, which judges it, is on its way. Without one, the node is a stand-in's until `release`. */
+  begin(session: Session, transaction?: Transaction): void {
     assert(this.session === undefined, 'one transaction at a time has the door to itself');
     this.session = session;
     session.wait.isAlone = true;
@@ -74,6 +86,10 @@ export class LoneTransaction {
     this.#parts.onBegin();
   }
 
+  release(session: Session): void {
+    if (this.session === session) this.#end(session);
+  }
+
   /** Begins no further step, since a defect has ended the client. The others go on once what has begun is over. */
   giveUp(): void {
     this.#isGivenUp = true;
@@ -81,22 +97,25 @@ export class LoneTransaction {
 
   /** Goes on when a reply has come, a command of the door has ended, or what was waited for may be over. */
   goOn(): void {
-    const [session, transaction] = [this.session!, this.#transaction!];
-    const { waiting, shardCount, perform } = this.#parts;
+    const [session, transaction] = [this.session!, this.#transaction];
+    const { waiting, perform } = this.#parts;
     if (this.#isGivenUp) {
       // The client's replies may be in disorder, so it counts only whether the shards have answered.
       if (session.replies.batch === undefined && session.wait.reason !== Wait.command) this.#end(session);
       return;
     }
     if (!waiting.isOver(session)) return;
+    const { held } = session.wait;
     waiting.end(session);
+    if (transaction === undefined) return held === undefined ? undefined : perform(session, { command: held, commands: 1 });
     if (!this.#isBegun) {
       if (!session.replies.isSettled) return;
       this.#isBegun = true;
       if (this.#parts.control.settings[Setting.transactionGoesOn] !== 1) this.#next = transaction.count;
     }
     while (this.#next < transaction.count && session.wait.reason === Wait.nothing) {
-      this.#step ??= transaction.stepFrom(this.#next, session, shardCount, (command) => this.#answer(session, command));
+      this.#step ??= this.#makeStep(session, transaction);
+      if (this.#step === undefined) return;
       perform(session, this.#step);
       if (session.wait.held !== undefined) return;
       this.#next += this.#step.commands;
@@ -105,23 +124,44 @@ export class LoneTransaction {
     if (this.#next === transaction.count && session.wait.reason === Wait.nothing && session.replies.isSettled) this.#end(session);
   }
 
-  /** Returns the reply of a command about clients. */
-  #answer(session: Session, request: Request): Uint8Array {
-    const { services, clock } = this.#parts;
+  /** Returns the next step; undefined if a command about clients takes its time. */
+  #makeStep(session: Session, transaction: Transaction): Step | undefined {
+    const making = this.#making ??= transaction.stepFrom(this.#next, session, this.#parts.shardCount);
+    for (let next = making.next(this.#reply); ; next = making.next(this.#reply)) {
+      if (next.done === true) {
+        this.#making = undefined;
+        return next.value;
+      }
+      this.#answer(session, next.value);
+      if (session.wait.reason === Wait.command) return undefined;
+    }
+  }
+
+  /** Executes a command about clients, and keeps its reply. */
+  #answer(session: Session, request: Request): void {
+    const { services, clock, waiting, resume } = this.#parts;
     const sink = new BufferSink();
     const reply = new ReplyWriter(sink);
     reply.resp = session.modes.resp;
     const fromMs = clock.now();
     const call = new DoorCall(session, services.node, reply, request);
     call.nowMs = Math.floor(fromMs);
+    const finish = (): void => {
+      services.onDoorCommand(session, call, Math.max(0, clock.now() - fromMs) * 1000);
+      this.#reply = sink.take();
+    };
+    let outcome;
     try {
-      const outcome = (rows[request.id] as DoorCommand).execute(call);
-      assert(outcome === undefined, 'commands about clients are over at once');
+      outcome = (rows[request.id] as DoorCommand).execute(call);
     } catch (error) {
       failAfterDefect(call, error);
     }
-    services.onDoorCommand(session, call, Math.max(0, clock.now() - fromMs) * 1000);
-    return sink.take();
+    if (outcome === undefined) return finish();
+    waiting.begin(session, Wait.command);
+    return void outcome.catch((error: unknown) => failAfterDefect(call, error)).then(finish).catch(() => this.giveUp()).finally(() => {
+      waiting.end(session);
+      resume(session);
+    });
   }
 
   #end(session: Session): void {
@@ -129,14 +169,14 @@ export class LoneTransaction {
     this.session = undefined;
     this.#parts.control.settings[Setting.loneTransaction] = 0;
     this.#transaction = undefined;
-    this.#step = undefined;
+    this.#step = this.#making = this.#reply = undefined;
     this.isLeft = false;
     this.#isGivenUp = false;
     session.wait.isAlone = false;
     try {
       session.endCommand();
       session.replies.releasePushes();
-      if (session.modes.isMonitored) this.#parts.services.node.monitors.noteExec(session);
+      if (session.standIn === undefined) this.#parts.monitors.noteExec(session);
     } finally {
       this.#parts.onEnd(session, isLeft);
       for (const resolve of this.#waiters.splice(0)) resolve();

@@ -101,10 +101,10 @@ export class Transaction {
 
   /**
    * Returns what can be executed at once from command `from` on: one for the door, or an EXEC of all until the next of those.
-   * Commands about the client in between are executed now, by `answer`, so that writes around a SELECT are one transaction in the
-   * logs.
+   * Commands about the client in between are executed now, by the caller, who is yielded each and gives its reply. So writes around a SELECT are one
+   * transaction in the logs.
    */
-  stepFrom(from: number, client: ModalClient, shardCount: number, answer: (command: Request) => Uint8Array): Step {
+  *stepFrom(from: number, client: ModalClient, shardCount: number): Generator<Request, Step, Uint8Array | undefined> {
     const { commands } = this;
     const first = commands[from]!;
     if (isForDoor[first.id] === 1 && !isAboutClients(first)) return { command: first, commands: 1 };
@@ -113,7 +113,7 @@ export class Transaction {
     const modes = context - client.modes.db;
     for (let i = from; i < commands.length; i++) {
       const command = commands[i]!;
-      if (isAboutClients(command)) exec.addReply(answer(command));
+      if (isAboutClients(command)) exec.addReply((yield command)!);
       else if (isForDoor[command.id] === 1) break;
       else exec.add(command, client.modes.db, shardCount);
       // HELLO and CLIENT REPLY change the replies to what follows.

@@ -1,6 +1,6 @@
 /**
- * Has the primary of a group execute the commands of another member's clients. Only the main thread's door does so: the other doors lend it
- * their clients while the member is not the primary, so a change of role is one step for all of them.
+ * Has the primary of a group execute the commands of another member's clients. Each door has a forwarder of its own, and the main thread
+ * waits until all have taken a change of role.
  *
  * Commands cannot circle between members that disagree. A link is accepted only by a member that is the primary at that moment, so a command
  * takes a further hop only if the primary has changed once more.
@@ -12,27 +12,22 @@ import type { Session } from '../../door/clients/session.ts';
 import { Wait } from '../../door/clients/wait.ts';
 import type { Door } from '../../door/door.ts';
 import type { Forwarding } from '../../door/forwarding.ts';
+import type { Standing } from '../../door/threads/forwarding-view.ts';
 import { localCommandInTransaction, mixedSubscriptions, notPrimary, redirect } from '../../protocol/forward-errors.ts';
 import type { Request } from '../../protocol/request.ts';
 import { written } from '../replies.ts';
-import type { Peer } from '../router.ts';
-import type { KnownScripts } from './known-scripts.ts';
+import { KnownScripts } from './known-scripts.ts';
 import { isForPrimary, isRedirected, isReplicaRead, isSentinelChannel, namesSentinelChannels, redirectIdOf, trackingId, travelsInTransaction } from './places.ts';
+import type { PrimaryLinks } from './primary-links.ts';
 import { closeBehindReplies, Relay, type RelayParts } from './relay.ts';
 
 export interface GroupForwarderParts extends RelayParts {
-  readonly door: RelayParts['door'] & Pick<Door, 'sessions' | 'local' | 'discardTransaction' | 'refusals' | 'passesCommandsOn'>;
-  readonly scripts: KnownScripts;
+  readonly door: RelayParts['door'] & Pick<Door, 'sessions' | 'local' | 'discardTransaction' | 'refusals'>;
+  /** Has all doors call `bindTarget`, and resolves with whether all have returned true. Undefined if this is the only door. */
+  readonly bindElsewhere: ((id: number) => Promise<boolean>) | undefined;
   /** Whether the member keeps a copy of the data, as all but a witness do. */
   readonly hasData: boolean;
 }
-
-/** What the member is to its group at the moment. */
-export type Standing =
-  | { readonly kind: 'leading' }
-  | { readonly kind: 'following'; readonly primary: Peer }
-  /** `error` returns what commands get, at once or when they have waited long enough. */
-  | { readonly kind: 'waiting' | 'failing'; readonly error: () => string };
 
 const leavesWatches = Uint8Array.from(rows, (row) => Number((row as ShardCommand).leavesWatches === true));
 
@@ -41,11 +36,22 @@ export class GroupForwarder implements Forwarding {
   takesAllData = false;
   /** The number of commands that have been passed on. */
   sentCount = 0;
+  readonly scripts = new KnownScripts();
   readonly #parts: GroupForwarderParts;
-  #standing: Standing = { kind: 'waiting', error: () => notPrimary };
+  #standing: Standing = { kind: 'waiting', error: notPrimary };
+  /** For clients that redirect invalidations to one of another door: its id, and whether the primary knows it; undefined while that is asked. */
+  readonly #targets = new WeakMap<Session, { readonly id: number; isBound: boolean | undefined }>();
 
   constructor(parts: GroupForwarderParts) {
     this.#parts = parts;
+  }
+
+  get links(): PrimaryLinks {
+    return this.#parts.links;
+  }
+
+  awaitClosed(): Promise<unknown> {
+    return this.links.parts.blockingCalls.awaitClosed();
   }
 
   /** `reachable` has the addresses of the members that answer. */
@@ -53,7 +59,7 @@ export class GroupForwarder implements Forwarding {
     const { door, links } = this.#parts;
     const stepsDown = standing.kind === 'following' || (this.#standing.kind === 'leading' && standing.kind !== 'leading');
     this.#standing = standing;
-    door.passesCommandsOn = this.takesAllData = standing.kind !== 'leading';
+    this.takesAllData = standing.kind !== 'leading';
     links.follow(standing.kind === 'following' ? standing.primary : undefined);
     for (const session of door.sessions) {
       if (stepsDown && hasStateHere(session)) closeBehindReplies(door, session);
@@ -92,13 +98,14 @@ export class GroupForwarder implements Forwarding {
     const { failure } = relay;
     relay.failure = undefined;
     if (failure !== undefined) return this.#refuse(session, request, failure);
-    if (!relay.isReady || !(commands?.every(this.#hasTarget) ?? this.#hasTarget(request))) return Wait.primary;
+    if (!relay.isReady || !(commands?.every((command) => this.#hasTarget(session, command)) ?? this.#hasTarget(session, request))) return Wait.primary;
     this.#send(session, relay, request, commands);
     return Wait.nothing;
   }
 
   #send(session: Session, relay: Relay, request: Request, commands: readonly Request[] | undefined): void {
-    const { door, scripts } = this.#parts;
+    const { scripts } = this;
+    const { door } = this.#parts;
     session.commandCount++;
     this.sentCount++;
     if (commands !== undefined) {
@@ -130,7 +137,7 @@ export class GroupForwarder implements Forwarding {
     if (commands?.some((command) => travelsInTransaction[command.id] === 0) === true) return localCommandInTransaction;
     if (subscriptionChangeOf[id] !== undefined && session.subscriptions !== undefined && !this.#relayOf(session).isSubscribed) return mixedSubscriptions;
     if (standing.kind === 'following') return session.modes.redirects && isRedirected[id] === 1 ? redirect(standing.primary.address) : undefined;
-    return standing.kind === 'leading' || (standing.kind === 'waiting' && this.#parts.links.mayWait()) ? undefined : standing.error();
+    return standing.kind === 'leading' || (standing.kind === 'waiting' && this.#parts.links.mayWait()) ? undefined : standing.error;
   }
 
   #refuse(session: Session, { id }: Request, error: string): Wait {
@@ -149,15 +156,33 @@ export class GroupForwarder implements Forwarding {
   }
 
   /** Whether the primary knows the client to which a command redirects invalidations, if it is such a command. If not, it is told. */
-  readonly #hasTarget = (request: Request): boolean => {
-    const target = request.id === trackingId ? this.#parts.door.sessions.byId(redirectIdOf(request)) : undefined;
-    if (target === undefined) return true;
+  #hasTarget(session: Session, request: Request): boolean {
+    if (request.id !== trackingId) return true;
+    const { door, links, bindElsewhere } = this.#parts;
+    const id = redirectIdOf(request);
+    if (bindElsewhere === undefined || Number.isNaN(id)) return this.bindTarget(id);
+    const known = this.#targets.get(session);
+    if (known?.id === id && known.isBound !== undefined) return this.#targets.delete(session) && (known.isBound || !links.mayWait());
+    if (known?.id === id) return false;
+    const asked = { id, isBound: undefined as boolean | undefined };
+    this.#targets.set(session, asked);
+    void bindElsewhere(id).catch(() => true).then((isBound) => {
+      asked.isBound = isBound;
+      return door.waiting.over(Wait.primary);
+    });
+    return false;
+  }
+
+  /** Whether the primary knows this door's client with an id, if there is one. If not, it is told. */
+  bindTarget(id: number): boolean {
+    const target = this.#parts.door.sessions.byName({ id, member: undefined });
+    if (target === undefined || this.#standing.kind !== 'following') return true;
     const relay = this.#relayOf(target);
     if (relay.isReady) return (relay.isBound = true);
     if (target.replies.forwarded === undefined) relay.prepare();
     // In the end the primary answers that there is no such client.
     return !this.#parts.links.mayWait();
-  };
+  }
 }
 
 /** Whether keys were watched on a former primary, which may be this member. */

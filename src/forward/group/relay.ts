@@ -79,10 +79,6 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
     this.#session = session;
   }
 
-  get isLinked(): boolean {
-    return this.#link !== undefined;
-  }
-
   get isSubscribed(): boolean {
     return this.#isSubscribed;
   }
@@ -355,7 +351,6 @@ function abandon(link: PrimaryLink, call: BlockingCall): void {
 
 /** Closes a client once it has the replies that have come. */
 export function closeBehindReplies(door: RelayParts['door'], session: Session): void {
-  if (session.home?.isAway === true) return door.closeNow(session);
   session.closing = true;
-  return door.resume(session);
+  door.resume(session);
 }

@@ -2,6 +2,8 @@
  * The parts of the node that INFO and similar commands read, as plain shapes, so that the sections can be tested without a node.
  * Everything here is answered from shared memory or the door's own state, so a busy shard delays nothing.
  */
+import type { DoorFigures } from '../../channel/door-figures.ts';
+import type { Doors } from '../../commands/call/doors.ts';
 import type { LogControl } from '../../effects/log-control.ts';
 import type { ShardStats } from '../../channel/shard-stats.ts';
 import type { Group } from '../../commands/call/group.ts';
@@ -63,25 +65,6 @@ export interface ShardRings {
   readonly effects: { readonly written: number; readonly consumed: number } | undefined;
 }
 
-export interface ObservedClient {
-  /** Defined if another thread has the client's socket. */
-  readonly home?: object | undefined;
-  readonly who: { readonly isInternal: boolean };
-  /** The keys that the client watches, with their databases. */
-  readonly watchedKeys: ReadonlySet<string>;
-  readonly wait: {
-    /** Whether the client's command waits, for the end of a pause or for keys. */
-    readonly isBlocked: boolean;
-    /** Set while the client waits for keys. `untilMs` is the end of the wait, or 0 if it has none. */
-    readonly keys: { readonly untilMs: number } | undefined;
-  };
-  readonly connection: {
-    readonly receivedBytes: number;
-    readonly input: { readonly length: number };
-    readonly output: { readonly writtenBytes: number; readonly pendingBytes: number };
-  };
-}
-
 interface ScriptFigures {
   readonly count: number;
   readonly usedBytes: number;
@@ -97,27 +80,13 @@ interface DiskWork {
   readonly count: number;
 }
 
-/** How often connections and commands came faster than allowed, in total and by their source. */
-interface ThrottleFigures {
-  readonly connectionCount: number;
-  readonly commandCount: number;
-  /** Returns the sources, the worst first. */
-  throttled(): readonly { readonly kind: string; readonly name: string; readonly connectionCount: number; readonly commandCount: number }[];
-  resetCounts(): void;
-}
-
-/** A front door in a thread of its own. Its traffic is that of all its sockets; the rest is of the clients that it serves at the moment. */
-export interface ObservedDoor {
-  readonly connectionCount: number;
-  readonly busyPercent: number;
-  readonly receivedBytes: number;
-  readonly writtenBytes: number;
-  readonly largestInputBytes: number;
-  readonly largestOutputBytes: number;
-  readonly bufferBytes: number;
-  readonly blockedCount: number;
-  readonly timeoutCount: number;
-  readonly watchedKeys: readonly ReadonlySet<string>[];
+/** What doors are asked only if their figures say that there is something. */
+interface ObservedTasks {
+  /** Returns for each client that watches keys, those with their databases. */
+  watchedKeys(): ReadonlySet<string>[];
+  /** Returns the addresses and users that were too fast. */
+  throttled(): { readonly kind: string; readonly name: string; readonly connectionCount: number; readonly commandCount: number }[];
+  resetThrottled(): void;
 }
 
 export interface InfoSource {
@@ -138,14 +107,18 @@ export interface InfoSource {
   readonly stats: ShardStats;
   readonly door: {
     readonly loading: boolean;
-    readonly sessions: Iterable<ObservedClient> & { readonly count: number };
-    readonly throttle: ThrottleFigures;
+    readonly sessions: { readonly count: number };
+    readonly throttle: { readonly connectionCount: number };
     readonly pause: { view(): { readonly reason: string; readonly holds: string; readonly leftMs: number } };
   };
-  readonly tracking: Pick<Tracking<TrackedClient>, 'clientCount' | 'keyCount' | 'itemCount' | 'prefixCount'>;
-  readonly messages: Pick<Broker, 'clientCount' | 'nameCount'>;
-  /** The front doors that have threads of their own; undefined where the main thread is the only door. */
-  readonly doorThreads?: { readonly figures: readonly ObservedDoor[]; readonly stats: readonly ShardStats[]; refreshFigures(): void } | undefined;
+  readonly tracking: Pick<Tracking<TrackedClient>, 'prefixCount'>;
+  readonly messages: Pick<Broker, 'nameCount'>;
+  /** All front doors. `links` and `stats` are of those that have threads of their own. */
+  readonly doors: Pick<Doors<ObservedTasks>, 'each'> & {
+    readonly figures: DoorFigures;
+    readonly links: readonly { readonly connectionCount: number }[];
+    readonly stats: readonly ShardStats[];
+  };
   /** What serves sockets without Node; undefined where Node's own sockets are used. */
   readonly wire?: { readonly turnCount: number; readonly driverName: string } | undefined;
   readonly cluster: { links(): readonly { readonly waitingBytes: number }[] } | undefined;
@@ -172,8 +145,6 @@ export interface InfoSource {
   /** Returns the errors with which clients' commands are rejected now, by their first words. */
   rejections?(): readonly string[];
   connectionsReceived: number;
-  receivedBytesGone: number;
-  writtenBytesGone: number;
 }
 
 /** Returns the number of bytes of keys, values and their indexes in all shards, which `maxmemory` limits. */
@@ -187,6 +158,6 @@ export function counted(source: InfoSource, counter: number): number {
 }
 
 /** Returns the counters of every door and shard. */
-export function allStats({ pool, stats, doorThreads }: InfoSource): readonly ShardStats[] {
-  return [stats, ...doorThreads?.stats ?? [], ...pool.stats];
+export function allStats({ pool, stats, doors }: InfoSource): readonly ShardStats[] {
+  return [stats, ...doors.stats, ...pool.stats];
 }

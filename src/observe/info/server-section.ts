@@ -34,7 +34,7 @@ export function serverFields({ source, replication: { stopsAtMs }, nowMs }: Info
     ['lru_clock', Math.floor(nowMs / 1000) & 0xffffff],
     ['executable', process.execPath],
     ['config_file', filePath ?? ''],
-    ['io_threads_active', source.doorThreads === undefined ? 0 : 1],
+    ['io_threads_active', Number(source.doors.links.length > 0)],
     ...(stopsAtMs === undefined ? [] : [['shutdown_in_milliseconds', Math.max(0, Math.floor(stopsAtMs - nowMs))] as const]),
     ['availability_zone', values['availability-zone']],
     ...listenerFields(values),

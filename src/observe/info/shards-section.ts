@@ -2,6 +2,7 @@
  * Writes the section `shards` of INFO, which only this server has: a line for each thread that serves commands or sockets. The
  * heap figures of a busy shard date from its last turn, and those of a door from its last garbage collection; everything else is current.
  */
+import { Figure } from '../../channel/door-figures.ts';
 import { publishHeap } from '../../channel/gc-watch.ts';
 import { Counter, type ShardStats } from '../../channel/shard-stats.ts';
 import type { ShardKeys, ShardRings } from './info-source.ts';
@@ -16,8 +17,8 @@ export function shardFields({ source, sampler }: InfoContext): readonly Field[] 
     `shard${shard}`,
     pairs({ ...storage(keyspaces[shard]!), ...work(one, sampler.shardCommands[shard]!.perSecond), ...rings(links[shard]!), ...heap(one) }),
   ]);
-  const sockets = (source.doorThreads?.figures ?? []).map(({ connectionCount, busyPercent }, index): Field => [
-    `sockets${index}`, pairs({ clients: connectionCount, busy_percent: busyPercent, ...heap(source.doorThreads!.stats[index]!) }),
+  const sockets = source.doors.links.map(({ connectionCount }, index): Field => [
+    `sockets${index}`, pairs({ clients: connectionCount, busy_percent: source.doors.figures.ofDoors[index + 1]![Figure.busyPercent]!, ...heap(source.doors.stats[index]!) }),
   ]);
   publishHeap(source.stats);
   const door = {

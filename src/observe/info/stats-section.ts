@@ -2,6 +2,7 @@
  * Writes the sections `stats` and `keyspace` of INFO: what has happened since the start or the last CONFIG RESETSTAT, and the
  * number of keys.
  */
+import { Figure } from '../../channel/door-figures.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import { SubscriptionKind } from '../../messages/subscriptions.ts';
 import { databaseKeys } from '../memory-figures.ts';
@@ -69,8 +70,8 @@ function otherFields(context: InfoContext): readonly Field[] {
     ...nothingOf(
       'active_defrag_hits', 'active_defrag_misses', 'active_defrag_key_hits', 'active_defrag_key_misses',
       'total_active_defrag_time', 'current_active_defrag_time'),
-    ['tracking_total_keys', source.tracking.keyCount],
-    ['tracking_total_items', source.tracking.itemCount],
+    ['tracking_total_keys', source.doors.figures.sum(Figure.trackedKeyCount)],
+    ['tracking_total_items', source.doors.figures.sum(Figure.trackedItemCount)],
     ['tracking_total_prefixes', source.tracking.prefixCount],
     ...nothingOf('unexpected_error_replies'),
     ['total_error_replies', errorCounts(context).reduce((sum, { count }) => sum + count, 0)],

@@ -2,9 +2,9 @@
 import { Counter } from '../../channel/shard-stats.ts';
 import type { Field, InfoContext } from './section.ts';
 
-export function threadFields({ source: { doorThreads, door, stats } }: InfoContext): readonly Field[] {
-  const counts = (doorThreads?.figures ?? []).map(({ connectionCount }) => connectionCount);
+export function threadFields({ source: { doors, door, stats } }: InfoContext): readonly Field[] {
+  const counts = doors.links.map(({ connectionCount }) => connectionCount);
   const ownCount = Math.max(0, counts.reduce((left, count) => left - count, door.sessions.count));
-  return [stats, ...doorThreads?.stats ?? []].map((one, i): Field =>
+  return [stats, ...doors.stats].map((one, i): Field =>
     [`io_thread_${i}`, `clients=${i === 0 ? ownCount : counts[i - 1]},reads=${one.get(Counter.socketReads)},writes=${one.get(Counter.socketWrites)}`]);
 }

@@ -2,17 +2,20 @@
  * Writes the section `throttling` of INFO, which only this server has: how often connections and commands came faster than
  * allowed, and their sources, the worst first.
  */
+import { Figure } from '../../channel/door-figures.ts';
 import type { Field, InfoContext } from './section.ts';
 
 const shownCount = 10;
 
-export function throttlingFields({ source: { door: { throttle } } }: InfoContext): readonly Field[] {
-  const worst = throttle.throttled().slice(0, shownCount);
+export function throttlingFields({ source: { door: { throttle }, doors } }: InfoContext): readonly Field[] {
+  const commandCount = doors.figures.sum(Figure.throttledCount);
+  const parts = commandCount + throttle.connectionCount === 0 ? [] : doors.each('throttled').flat();
+  const worst = Array.from(Map.groupBy(parts, ({ kind, name }) => `${kind}=${name}`), ([party, ofDoors]) => ({
+    party, connections: ofDoors.reduce((sum, part) => sum + part.connectionCount, 0), commands: ofDoors.reduce((sum, part) => sum + part.commandCount, 0),
+  })).toSorted((a, b) => b.connections + b.commands - a.connections - a.commands).slice(0, shownCount);
   return [
     ['throttled_connections', throttle.connectionCount],
-    ['throttled_commands', throttle.commandCount],
-    ...worst.map(({ kind, name, connectionCount, commandCount }, index): Field => [
-      `throttled${index}`, `connections=${connectionCount},commands=${commandCount},${kind}=${name}`,
-    ]),
+    ['throttled_commands', commandCount],
+    ...worst.map(({ party, connections, commands }, index): Field => [`throttled${index}`, `connections=${connections},commands=${commands},${party}`]),
   ];
 }

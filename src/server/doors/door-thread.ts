@@ -7,23 +7,28 @@ import { BusyShare } from '../../base/busy-share.ts';
 import { Clock, lookAtAlarms } from '../../base/clock.ts';
 import { threadLogger } from '../../base/logger.ts';
 import { freeStartGarbage } from '../../base/thread-start.ts';
+import { Figure } from '../../channel/door-figures.ts';
 import { watchGarbageCollection } from '../../channel/gc-watch.ts';
 import { Ring } from '../../channel/ring.ts';
 import { ShardStats } from '../../channel/shard-stats.ts';
 import { rows } from '../../commands/table/table.ts';
-import { isAnswering } from '../../door/closing.ts';
+import type { Session } from '../../door/clients/session.ts';
+import { Wait } from '../../door/clients/wait.ts';
 import { Door } from '../../door/door.ts';
 import { DoorShards } from '../../door/shards/door-shards.ts';
 import { ShardLinks } from '../../door/shards/shard-links.ts';
-import type { Question, ToDoor, ToMain } from '../../door/threads/letters.ts';
+import type { ToDoor, ToMain } from '../../door/threads/letters.ts';
 import { Mailbox } from '../../door/threads/mailbox.ts';
+import { TaskCalls } from '../../door/threads/task-calls.ts';
+import { Message } from '../../messages/message.ts';
 import { attachShards, type ShardMemory } from '../../shard/shard-memory.ts';
 import type { SocketDriver } from '../../socket/wire/socket-driver.ts';
 import { Wire } from '../../socket/wire/wire.ts';
-import { ClientLimits } from '../client-limits.ts';
-import { ClientMemory } from '../client-memory.ts';
-import { DoorForwarding } from '../forwarding.ts';
+import { logDefect } from '../door-duties.ts';
+import type { DoorNode } from './door-node.ts';
 import { DoorSockets } from './door-sockets.ts';
+import { perform } from './door-tasks.ts';
+import { MainCalls } from './main-calls.ts';
 import { ThreadServices } from './thread-services.ts';
 
 /** Everything a front door's thread needs; plain data and shared memory. */
@@ -33,14 +38,14 @@ export interface DoorTask {
   readonly shards: ShardMemory;
   /** For each shard, the port to its worker for large commands. */
   readonly bigPorts: readonly MessagePort[];
-  /** The mailbox, the port for answers to questions, and that for reports of commands. */
+  /** The mailbox, and the ports for results that the main thread waits for, for reports of commands, and for the names of clients. */
   readonly mail: MessagePort;
   readonly answers: MessagePort;
   readonly reports: MessagePort;
+  readonly names: MessagePort;
   readonly loggerPort: MessagePort;
   /** One word, which counts the answers; -1 once the thread has ended. */
   readonly answered: SharedArrayBuffer;
-  readonly progress: SharedArrayBuffer;
   readonly stats: SharedArrayBuffer;
   /** What serves plain sockets; undefined for Node's own. */
   readonly driver: SocketDriver['name'] | undefined;
@@ -57,15 +62,11 @@ export class DoorThread {
   readonly #services: ThreadServices;
   readonly #sockets: DoorSockets;
   readonly #mailbox: Mailbox<ToMain, ToDoor>;
-  readonly #forwarding: DoorForwarding;
-  readonly #limits: ClientLimits;
-  readonly #memory: ClientMemory;
+  readonly #calls: TaskCalls;
   readonly #answered: Int32Array;
   readonly #busyShare = new BusyShare(this.#clock.uptimeMs());
+  readonly #message = new Message();
   readonly #stopped = Promise.withResolvers<void>();
-  #busyPercent = 0;
-  #toldFigures = '';
-
   constructor(task: DoorTask) {
     const clock = this.#clock;
     const { control, keyspaces, effectLogs } = attachShards(task.shards, clock);
@@ -89,25 +90,32 @@ export class DoorThread {
         port: task.bigPorts[shard]!, effects: effectLogs[shard], cold: keyspaces[shard]!.cold,
       })),
     });
-    const services = new ThreadServices({
-      control, keyspaces, clock, stats, logger, door: () => door, isOverLimit: (session) => this.#limits.isOver(session), lend: (session) => this.#sockets.lend(session),
-    });
-    const door = new Door({
-      links, control, stats, clock, readBuffer, services, soon, limits: services.requestLimits,
-      thread: { rules: services.rules, onFree: (position) => this.#sockets.release(position) },
-    });
-    this.#door = door;
-    this.#services = services;
-    this.#limits = new ClientLimits({ config: services.config, clock, door, stats, logger, replication: { isReplicaOf: () => false } });
-    this.#forwarding = new DoorForwarding(door, soon, logger);
-    this.#memory = new ClientMemory(door);
-    this.#mailbox = new Mailbox(task.mail, soon, {
+    const mailbox = this.#mailbox = new Mailbox<ToMain, ToDoor>(task.mail, soon, {
       read: (letter) => this.#read(letter),
-      readBytes: (client, bytes, start, end) => this.#sockets.append(client, bytes, start, end),
-      end: () => this.#sockets.flush(),
+      readBytes: (client, bytes, start, end) => this.#forClient(client, (session) => main.append(session, bytes, start, end)),
     });
-    this.#sockets = new DoorSockets(wire, logger, {
-      door, readBuffer, mailbox: this.#mailbox, progress: new Float64Array(task.progress), userOf: (position, name) => services.userOf(position, name),
+    const main = new MainCalls(() => door, mailbox);
+    const calls = this.#calls = new TaskCalls((letter) => mailbox.post(letter), (name, args) => this.#perform(name, args));
+    const node = {
+      config: { values: {} }, clock, logger, stats, pool: { control, keyspaces },
+      doors: { count: control.doorCount, ask: (name: string, ...args: unknown[]) => calls.call(name, args) },
+      noteDefect: (command: string, error: unknown, details?: object) => logDefect(logger, command, error, details),
+    } as unknown as DoorNode;
+    const services = this.#services = new ThreadServices(node, {
+      door: task.door, soon, main,
+      report: (report) => task.reports.postMessage(report),
+      onName: (position, name) => task.names.postMessage([position, door.sessions.at(position)?.id, name]),
+      onOverdue: () => mailbox.post({ kind: 'overdue' }),
+    });
+    const door = this.#door = new Door({ links, control, stats, clock, readBuffer, services, soon, limits: services.requestLimits });
+    Object.assign(node, { door });
+    door.sessions.defaultUser = services.guard.access.defaultUser;
+    this.#sockets = new DoorSockets({
+      node, wire, readBuffer,
+      onLost: (client) => {
+        mailbox.post({ kind: 'closed', client });
+        main.free(client);
+      },
     });
     if (wire !== undefined) {
       wire.onBell = () => door.planTurn();
@@ -133,58 +141,72 @@ export class DoorThread {
   }
 
   #read(letter: ToDoor): void {
+    const door = this.#door;
+    const services = this.#services;
     switch (letter.kind) {
       case 'socket':
-        return this.#sockets.take(letter.client, letter.socket, letter.via);
-      case 'turn-away':
-        return this.#sockets.turnAway(letter.client, letter.reason);
+        return this.#sockets.take(letter);
       case 'tls':
         return this.#sockets.useTls(letter.settings);
       case 'view':
-        return this.#services.follow(letter.view);
-      case 'forwarding':
-        return this.#forwarding.follow(letter.view);
+        return services.follow(letter.view);
+      case 'settled':
+        door.judge.verdict.isNodeChanging = false;
+        return door.waiting.over(Wait.door);
+      case 'users':
+        return services.guard.access.follow(letter.users);
       case 'stream':
         return this.#shards.prepareStream(letter.stream);
-      case 'stop-waits':
-        return this.#door.keyWaits.stopAll(letter.error);
-      case 'ask':
-        return this.#answer(letter.question);
+      case 'message':
+        this.#message.to(Buffer.from(letter.channel, 'latin1')).of(Buffer.from(letter.content, 'latin1')).isSharded = letter.isSharded;
+        return services.news.broker.deliverHere(this.#message);
+      case 'task':
+      case 'result':
+        return void this.#calls.read(letter);
+      case 'task-now':
+        return this.#answer(this.#perform(letter.name, letter.args));
       case 'stop':
         this.#sockets.closeAll();
-        this.#forwarding.stop();
         return this.#stopped.resolve();
       default:
-        return this.#sockets.read(letter);
+        return this.#forClient(letter.client, (session) => services.main.read(session, letter));
     }
   }
 
-  #answer(question: Question): void {
-    const door = this.#door;
-    door.links.enqueue();
-    door.planTurn();
-    if (question === 'clients') this.#task.answers.postMessage(this.#sockets.reports(Math.floor(this.#clock.now())));
-    else if (question === 'figures') this.#task.answers.postMessage(this.#sockets.figures(this.#busyPercent));
-    else if (question === 'is-answering') this.#task.answers.postMessage(isAnswering(door));
+  /** Does what the main thread has sent for a client, unless that has gone. */
+  #forClient(position: number, action: (session: Session) => void): void {
+    const session = this.#door.sessions.at(position);
+    try {
+      if (session !== undefined) action(session);
+    } catch (error) {
+      this.#door.endAfterDefect(session!, error);
+    }
+  }
+
+  #perform(name: string, args: readonly unknown[]): unknown {
+    const result = perform(this.#services.tasks, name, args);
+    this.#services.figures.noteCounts();
+    return result;
+  }
+
+  #answer(result: unknown): void {
+    this.#door.links.enqueue();
+    this.#door.planTurn();
+    if (result !== undefined) this.#task.answers.postMessage(result);
     Atomics.add(this.#answered, 0, 1);
     Atomics.notify(this.#answered, 0);
   }
 
   #tick(isSecond: boolean): void {
     const clock = this.#clock;
-    if (isSecond) {
-      clock.synchronise();
-      this.#busyPercent = this.#busyShare.measure(clock.uptimeMs());
-      if (this.#services.hasView) this.#limits.everySecond(clock.now());
-      this.#memory.everySecond();
-      this.#forwarding.everySecond();
-    }
+    const services = this.#services;
     lookAtAlarms();
-    this.#sockets.noteProgress();
-    // The main thread samples these ten times a second, and is not woken while they stay the same.
-    const figures = { ...this.#sockets.figures(this.#busyPercent), watchedKeys: [] };
-    const text = JSON.stringify(figures);
-    if (text !== this.#toldFigures) this.#mailbox.post({ kind: 'figures', figures });
-    this.#toldFigures = text;
+    if (!services.hasView) return;
+    services.tick();
+    services.main.noteProgress();
+    if (!isSecond) return;
+    clock.synchronise();
+    services.figures.figures[Figure.busyPercent] = this.#busyShare.measure(clock.uptimeMs());
+    services.everySecond(clock.now());
   }
 }

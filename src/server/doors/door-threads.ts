@@ -1,69 +1,79 @@
 /**
- * The front doors that have threads of their own, as the main thread sees them. A new connection goes to the door with the fewest. A door that
- * fails takes the node down, since it may hold the locks of shards.
+ * All front doors, as the main thread sees them: its own, and those with threads, of which the one with the fewest gets a new connection. A door
+ * that fails takes the node down, since it may hold the locks of shards.
  *
- * The main thread waits for doors in place, and they never wait for it. So to the rest of the node a change of its state is done when the call
+ * The main thread waits for doors in place, and only single clients ever wait for it. So to the rest of the node a change of its state is done when the call
  * returns: every command that a door has taken up by the old state has its place in the sequence, and no further one will.
  */
 import type { Socket } from 'node:net';
+import type { User } from '../../acl/user.ts';
 import type { ServerLogger } from '../../base/server-logger.ts';
-import { clientCount } from '../../channel/control.ts';
+import type { DoorFigures } from '../../channel/door-figures.ts';
 import type { ShardStats } from '../../channel/shard-stats.ts';
-import type { AccessControl } from '../../acl/access-control.ts';
-import type { Session } from '../../door/clients/session.ts';
-import type { DoorReport } from '../../door/shards/door-shards.ts';
-import type { ForwardingView } from '../../door/threads/forwarding-view.ts';
-import { type ClientReports, type DoorFigures, progressWords, type Question, type ToDoor } from '../../door/threads/letters.ts';
-import { type NodeView, type SlotView, viewedOptions } from '../../door/threads/node-view.ts';
-import type { RemoteConnection } from '../../door/threads/remote-connection.ts';
+import { type AccessControl, userChanges } from '../../acl/access-control.ts';
+import type { ConfigValues, OptionName } from '../../config/options.ts';
+import type { ToDoor } from '../../door/threads/letters.ts';
+import type { SlotView } from '../../door/threads/node-view.ts';
+import type { Message } from '../../messages/message.ts';
+import { latin1 } from '../../protocol/ascii.ts';
 import type { StreamHandle } from '../../shard/stream-output.ts';
+import type { Refusal } from '../../socket/admission.ts';
 import type { ConnectionKind } from '../../socket/connection.ts';
+import type { SocketTakers } from '../../socket/listeners.ts';
 import type { TlsSettings } from '../../socket/tls-settings.ts';
 import type { Wire } from '../../socket/wire/wire.ts';
 import type { Host } from '../host.ts';
-import { DoorLink } from './door-link.ts';
+import type { Services } from '../services.ts';
+import { DoorLink, type DoorLinkParts } from './door-link.ts';
+import type { AllDoors } from './door-node.ts';
+import { perform } from './door-tasks.ts';
+import { RemoteClients } from './remote-clients.ts';
 
 export interface DoorThreadsParts {
-  readonly host: Pick<Host, 'config' | 'pool' | 'door' | 'cluster' | 'onFault'>;
-  readonly access: () => AccessControl;
+  readonly host: Pick<Host, 'config' | 'pool' | 'door' | 'cluster' | 'onFault' | 'noteDefect' | 'takeReports' | 'connectionsReceived'> & { readonly access: AccessControl };
+  /** The main thread's own door. */
+  readonly own: Pick<Services, 'tasks' | 'figures' | 'noteArrival'>;
   readonly logger: ServerLogger;
   readonly wire: Wire | undefined;
-  readonly onReport: (report: DoorReport) => void;
+  readonly onReport: DoorLinkParts['onReport'];
 }
 
-export class DoorThreads {
+export class DoorThreads implements AllDoors, SocketTakers {
   readonly links: readonly DoorLink[];
-  /** Called with each connection after its TLS handshake. */
-  onSecured: (connection: RemoteConnection) => void = () => {};
-
   readonly #parts: DoorThreadsParts;
+  readonly #clients: RemoteClients;
+  readonly #soon: (callback: () => void) => void;
   #isRunning = false;
-  #mustConfirm = false;
+  /** Whether doors have yet to hear that the last change is whole. */
+  #isChanging = false;
   /** The slots that the doors know. */
   #situations: Uint8Array | undefined;
 
   constructor(parts: DoorThreadsParts) {
     const { host, logger, wire, onReport } = parts;
     const { pool, config } = host;
-    const progress = new Float64Array(new SharedArrayBuffer(clientCount * progressWords * 8));
+    const clients = this.#clients = new RemoteClients({ node: host, beforeCall: () => host.takeReports(), beforeGrant: this.#settle });
     this.#parts = parts;
+    this.#soon = wire?.soon ?? setImmediate;
     this.links = Array.from({ length: pool.control.doorCount - 1 }, (_, i) => new DoorLink({
       task: { door: i + 1, shards: pool.memory(config.commandNames), bigPorts: pool.bigPortsOf(i + 1), loggerPort: logger.portFor(`door ${i}`), driver: wire?.driverName },
-      progress, onReport,
-      shardCount: pool.control.shardCount,
-      soon: wire?.soon ?? setImmediate,
-      // What a client was told of before it sent these letters, others have been told too.
-      beforeLetters: () => host.door.catchUp(),
-      mayHandBack: (session) => this.#mayHandBack(session),
-      confirmSoon: () => { this.#mustConfirm = true; },
-      onSecured: (connection) => this.onSecured(connection),
-      onReleased: (session) => host.door.sessions.answered(session),
+      soon: this.#soon,
+      reader: {
+        // What a client was told of before it sent these letters, replicas have been sent too.
+        begin: () => host.door.catchUp(),
+        read: (letter) => (letter.kind === 'overdue' ? this.#tick() : clients.read(letter)),
+        readBytes: (position, bytes, start, end) => clients.at(position)!.standIn!.receive(bytes, start, end),
+      },
+      onReport,
+      onTask: (name, args) => this.#ask(name, args),
+      onName: (named) => clients.noteName(...named),
     }));
   }
 
   /** Resolves when all doors can take clients. From then on they are told of every change. */
   async open(): Promise<void> {
     const { host, logger } = this.#parts;
+    if (this.links.length === 0) return;
     await Promise.all(this.links.map(({ ready }) => ready));
     this.#isRunning = true;
     for (const [i, { ended }] of this.links.entries()) {
@@ -73,9 +83,9 @@ export class DoorThreads {
       });
     }
     host.door.onChange = (isStricter) => this.#tellView(isStricter);
-    host.door.sessions.beforeListing = () => this.refreshClients();
-    host.config.onChange([...viewedOptions], () => this.#tellView(true));
-    this.#tellView(true);
+    host.config.onChange(Object.keys(host.config.values) as OptionName[], (values) => this.#tellView(true, values));
+    this.#tellView(true, host.config.values);
+    this.tellUsers(host.access.users());
   }
 
   async stop(): Promise<void> {
@@ -85,108 +95,116 @@ export class DoorThreads {
 
   // Connections.
 
-  get handshakingCount(): number {
-    return this.links.reduce((sum, link) => sum + link.handshakingCount, 0);
-  }
-
   useTls(settings: TlsSettings | undefined): void {
     this.#post({ kind: 'tls', settings });
   }
 
-  /** Hands a socket, which nobody has read or written yet, to a door. Returns undefined if the system cannot do that. */
-  take(socket: Socket, kind: ConnectionKind): RemoteConnection | undefined {
-    const link = this.links.reduce((least, other) => (other.connectionCount < least.connectionCount ? other : least));
+  take(socket: Socket, kind: ConnectionKind, refusal: Refusal | undefined): boolean {
     try {
-      return link.take(socket, kind);
+      this.#clients.add(this.links.reduce((least, other) => (other.connectionCount < least.connectionCount ? other : least)), socket, kind, refusal);
     } catch (error) {
       this.#parts.logger.verbose(`Accepting client connection: ${(error as Error).message}`);
-      return undefined;
+      return false;
     }
+    if (refusal === undefined) this.#parts.host.connectionsReceived++;
+    return true;
   }
 
-  // What the node tells the doors.
+  resume(position: number): void {
+    this.#clients.at(position)?.link.mailbox.post({ kind: 'resume', client: position });
+  }
 
-  /** A command that has caused the change, such as CONFIG SET, ends only when the doors have the view. */
-  forwardBy(view: ForwardingView): void {
-    this.#post({ kind: 'forwarding', view });
-    this.#mustConfirm = true;
+  labelAt(position: number): { readonly address: string; readonly name: string } | undefined {
+    this.#clients.at(position)?.link.takeNames();
+    return this.#clients.at(position);
+  }
+
+  // What the node tells the doors, and asks them.
+
+  get count(): number {
+    return this.links.length + 1;
+  }
+
+  ask: AllDoors['ask'] = (name, ...args) => this.#ask(name, args) as never;
+
+  each: AllDoors['each'] = (name, ...args) => [perform(this.#parts.own.tasks, name, args), ...this.#askInPlace(name, args)] as never;
+
+  tellUsers(changed: Iterable<User>, gone?: Iterable<User>): void {
+    if (!this.#isRunning) return;
+    this.#parts.host.access.shareRules();
+    this.#post({ kind: 'users', users: userChanges(changed, gone) });
+    this.each('confirm');
+  }
+
+  /** Takes a message to those of a set of doors that have threads. */
+  passOn(message: Message, doors: number): void {
+    for (const [i, { mailbox }] of this.links.entries()) {
+      if ((doors & (1 << (i + 1))) === 0) continue;
+      mailbox.post({ kind: 'message', channel: message.channelName, content: latin1(message.bytes, message.at, message.length), isSharded: message.isSharded });
+    }
   }
 
   prepareStream(stream: StreamHandle): void {
     this.#post({ kind: 'stream', stream });
   }
 
-  /** Ends the waits of all blocked clients with an error. */
-  stopWaits(error: string): void {
-    this.#post({ kind: 'stop-waits', error });
-    this.#ask('nothing');
-  }
-
-  /** Waits until the doors have closed and recalled the clients that they were told to. */
-  confirm(): void {
-    if (this.#mustConfirm) this.#ask('nothing');
-  }
-
-  // What the node asks the doors.
-
   get stats(): readonly ShardStats[] {
     return this.links.map(({ stats }) => stats);
   }
 
-  /** The figures are at most a tenth of a second old, and lack the watched keys, unless `refreshFigures` has just been called. */
-  get figures(): readonly (DoorFigures & { readonly connectionCount: number })[] {
-    return this.links.map(({ figures, connectionCount }) => ({ ...figures, connectionCount }));
-  }
-
-  refreshFigures(): void {
-    this.#ask('figures').forEach((figures, i) => this.links[i]!.noteFigures(figures as DoorFigures));
-  }
-
-  refreshClients(): void {
-    this.#ask('clients').forEach((reports, i) => this.links[i]!.putReports(reports as ClientReports));
-  }
-
-  /** Whether some door has taken up a command that is not answered. */
-  get isAnswering(): boolean {
-    return this.#ask('is-answering').includes(true);
+  get figures(): DoorFigures {
+    this.#parts.own.figures.noteCounts();
+    return this.#parts.host.pool.control.figures;
   }
 
   takeReports(): void {
     for (const link of this.links) link.takeReports();
   }
 
-  #mayHandBack({ who }: Session): boolean {
-    if (this.#parts.host.door.wantsAllCommands) return false;
-    if (who.isRestricted) this.#parts.access().shareRules();
-    return true;
+  #tick(): void {
+    this.#parts.own.noteArrival();
+    this.#tellView(false);
   }
 
-  /** A door that goes by an older view which is stricter only has its clients wait a moment longer, or lends them. */
-  #tellView(isStricter: boolean): void {
-    const { door, config } = this.#parts.host;
-    const values = Object.fromEntries(viewedOptions.map((name) => [name, config.values[name]])) as NodeView['values'];
-    const slots = door.situations === this.#situations ? undefined : this.#slotView();
+  /** A door that goes by an older view which is stricter only has its clients wait a moment longer. */
+  #tellView(isStricter: boolean, values?: ConfigValues): void {
+    const { door } = this.#parts.host;
+    const slots = door.situations === this.#situations && values === undefined ? undefined : this.#slotView();
     this.#situations = door.situations;
-    this.#post({ kind: 'view', view: { ...door.view(), values, slots } });
-    if (isStricter) this.#ask('nothing');
+    if (isStricter && !this.#isChanging) this.#soon(this.#settle);
+    this.#isChanging ||= isStricter;
+    this.#post({ kind: 'view', view: { ...door.view(), values, slots, isChanging: this.#isChanging } });
+    if (isStricter) this.each('confirm');
   }
 
-  #slotView(): SlotView {
-    const { door, cluster } = this.#parts.host;
-    const endpointsOf = (slot: number): string[] =>
-      [false, true].flatMap((overTls) => [false, true].map((overIpv6) => cluster!.redirectEndpoint('moved', slot, overTls, overIpv6)));
-    return { situations: door.situations!, owners: cluster?.state.owners.ranges.map(({ start, end }) => ({ start, end, endpoints: endpointsOf(start) })) ?? [] };
+  readonly #settle = (): void => {
+    if (this.#isChanging) this.#post({ kind: 'settled' });
+    this.#isChanging = false;
+  };
+
+  #slotView(): SlotView | undefined {
+    const { door: { situations }, cluster } = this.#parts.host;
+    const endpointsOf = (redirect: 'moved' | 'ask', slot: number): string[] =>
+      [false, true].flatMap((overTls) => [false, true].map((overIpv6) => cluster!.redirectEndpoint(redirect, slot, overTls, overIpv6)));
+    return situations && {
+      situations,
+      owners: cluster?.state.owners.ranges.map(({ start, end }) => ({ start, end, endpoints: endpointsOf('moved', start) })) ?? [],
+      importers: new Map(Array.from(cluster?.state.migratingTo.keys() ?? [], (slot) => [slot, endpointsOf('ask', slot)])),
+    };
   }
 
   #post(letter: ToDoor): void {
     for (const { mailbox } of this.links) mailbox.post(letter);
   }
 
-  #ask(question: Question): unknown[] {
-    this.#mustConfirm = false;
+  async #ask(name: string, args: readonly unknown[]): Promise<unknown[]> {
+    return await Promise.all([perform(this.#parts.own.tasks, name, args), ...(this.#isRunning ? this.links.map(({ calls }) => calls.call(name, args)) : [])]);
+  }
+
+  #askInPlace(name: string, args: readonly unknown[]): unknown[] {
     if (!this.#isRunning) return [];
     this.#parts.host.pool.control.sequence.letGo();
-    for (const link of this.links) link.ask(question);
+    for (const link of this.links) link.ask(name, args);
     return this.links.map((link) => link.awaitAnswer(this.#relieve));
   }
 

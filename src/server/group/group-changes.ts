@@ -5,7 +5,6 @@ import type { Group, MemberView } from '../../commands/call/group.ts';
 import { OptionError } from '../../config/option.ts';
 import { parseSeed } from '../../config/seeds.ts';
 import { memberCountMax } from '../../config/table/group.ts';
-import { isAnswering } from '../../door/closing.ts';
 import type { Member } from '../../group/member.ts';
 import { areStrangers, majorityOf } from '../../group/status.ts';
 import * as errors from '../../protocol/group-errors.ts';
@@ -15,7 +14,7 @@ import { surveyMember } from './member-link.ts';
 import { memberName } from './member-names.ts';
 
 /** What is needed of the node. */
-export type ChangesHost = Pick<Host, 'clock' | 'config' | 'door' | 'doorThreads' | 'logger' | 'onFault'>;
+export type ChangesHost = Pick<Host, 'clock' | 'config' | 'door' | 'doors' | 'logger' | 'onFault'>;
 
 export interface ChangesParts {
   readonly member: Member;
@@ -150,13 +149,12 @@ export class GroupChanges {
 
   /** Holds all commands back, and resigns once those under way are answered, so that no client has to be closed. */
   async #handTo(successor: string): Promise<string | undefined> {
-    const { door, doorThreads, logger } = this.#host;
+    const { door, doors, logger } = this.#host;
     const { member, replication: { sync }, group } = this.#parts;
     logger.notice(`Handing the role of primary to ${successor}`);
     door.pause.begin('failover', Infinity, true);
     try {
-      doorThreads?.confirm();
-      await this.#until(() => !isAnswering(door) && doorThreads?.isAnswering !== true && (sync.primary?.lags()[successor] ?? 0) === 0, 1);
+      await this.#until(() => !doors.each('isAnswering').includes(true) && (sync.primary?.lags()[successor] ?? 0) === 0, 1);
       if (member.role !== 'leading') return errors.primaryChanged;
       member.resign(successor);
     } finally {

@@ -18,7 +18,7 @@ import { loadInPlace } from './load-in-place.ts';
 import { tellLeftOut, watchValues } from './odd-values.ts';
 
 /** What is needed of the node to load data through the door. */
-export interface LoadingHost extends Pick<Host, 'config' | 'door' | 'hiddenDatabases' | 'logger' | 'noteDefect' | 'order' | 'pool' | 'setting' | 'tracking'> {}
+export interface LoadingHost extends Pick<Host, 'config' | 'door' | 'doors' | 'hiddenDatabases' | 'logger' | 'noteDefect' | 'order' | 'pool' | 'setting'> {}
 
 const chunkBytes = 32 * 1024;
 /** Failed commands beyond this number are only counted. */

@@ -6,7 +6,7 @@ import type { Host } from '../host.ts';
 import { insist } from '../insist.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'hiddenDatabases' | 'noteDefect' | 'order' | 'pool' | 'tracking'>;
+type Surroundings = Pick<Host, 'hiddenDatabases' | 'noteDefect' | 'order' | 'pool' | 'doors'>;
 
 /** Has `load` bring all data, functions and indexes. It finds none, and nobody else may write meanwhile. */
 export async function loadInPlace<Result>(host: Surroundings, load: () => Promise<Result>): Promise<Result> {
@@ -28,7 +28,7 @@ export async function loadInPlace<Result>(host: Surroundings, load: () => Promis
         if (!isLoaded) definitions.replace(indexes, version);
         await host.order(() => ({ order: 'end-aside', isWanted: !isLoaded }));
       });
-      host.tracking.noteFlush();
+      host.doors.each('flushCaches');
     }
   });
 }

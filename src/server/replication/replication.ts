@@ -31,7 +31,7 @@ import { tellDoor } from './tell-door.ts';
 import { WholeSlots } from './whole-slots.ts';
 
 /** What is needed of the node: for following a primary, and for having replicas. */
-type Surroundings = FollowingHost & IntakeHost & SyncHost & Pick<Host, 'messages' | 'replication' | 'settleWrites' | 'stopWaits' | 'doorThreads'>;
+type Surroundings = FollowingHost & IntakeHost & SyncHost & Pick<Host, 'messages' | 'replication' | 'settleWrites' | 'stopWaits' | 'doors'>;
 
 /** A change of place that is being carried out. */
 interface Change {
@@ -483,6 +483,7 @@ export class Replication implements Commands, StreamSource {
     const { clock, config } = this.#host;
     const follower = this.#follower;
     tellDoor(this.#host, {
+      isReplica: follower !== undefined,
       isFollowing: follower !== undefined || !this.#isSettled,
       isCutOff: follower?.isConnected === false,
       goodCount: goodReplicaCount(config.values, this.#feed.figures(), clock.now()),

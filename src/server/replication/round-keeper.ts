@@ -3,7 +3,7 @@ import type { Rounds } from '../../channel/rounds.ts';
 import type { Host } from '../host.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'pool' | 'door' | 'doorThreads' | 'order'>;
+type Surroundings = Pick<Host, 'pool' | 'door' | 'order'>;
 
 /** Calls back, at once or later, with an offset behind all that has been executed. */
 export type FindEnd = (found: (offset: number) => void) => void;
@@ -63,7 +63,6 @@ export class RoundKeeper {
    * further commands of that kind by now. Shards may still be at those taken up, so all replies are void until an order behind them is answered.
    */
   voidAll(): void {
-    this.#host.doorThreads?.confirm();
     this.#rounds.voidBefore(Infinity);
     const last = this.#closed.splice(0).at(-1);
     if (last !== undefined) this.#publish(last.round);

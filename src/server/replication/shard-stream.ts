@@ -6,7 +6,7 @@ import { StreamMerger, type StreamSink } from '../../replication/stream-merger.t
 import type { Host } from '../host.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'pool' | 'logControl' | 'order' | 'doorThreads' | 'door' | 'clock'>;
+type Surroundings = Pick<Host, 'pool' | 'logControl' | 'order' | 'doors' | 'door' | 'clock'>;
 
 /** The size of each shard's log of what the door has not taken yet. The shard waits while it is full. */
 const logBytes = 16 * 1024 * 1024;
@@ -45,7 +45,7 @@ export class ShardStream {
     const stream = new ShardStream(host, logs, target);
     const handle = { number: ++openedCount, logs: logs.map((log) => log.handle) };
     pool.prepareStream(handle, (shard) => stream.#merger.makeRoom(shard));
-    host.doorThreads?.prepareStream(handle);
+    host.doors.prepareStream(handle);
     await host.order(() => ({ order: 'open-stream', stream: handle }));
     return stream;
   }

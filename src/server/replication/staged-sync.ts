@@ -57,7 +57,7 @@ async function takeStaged(host: TakeOverHost, file: ComingFile, beforeChange: ()
   } finally {
     await endStaging(host, isWanted);
     endLoading();
-    if (isWanted) host.tracking.noteFlush();
+    if (isWanted) host.doors.each('flushCaches');
   }
 }
 

@@ -19,7 +19,7 @@ import { SyncPrimary, type Term } from './sync-primary.ts';
 import { SyncReplica } from './sync-replica.ts';
 
 /** What is needed of the node. */
-export type SyncHost = ReachHost & Pick<Host, 'clock' | 'config' | 'door' | 'doorThreads' | 'logControl' | 'logger' | 'onFault' | 'order' | 'persistence' | 'pool'>;
+export type SyncHost = ReachHost & Pick<Host, 'clock' | 'config' | 'door' | 'logControl' | 'logger' | 'onFault' | 'order' | 'persistence' | 'pool'>;
 
 export interface SyncParts {
   readonly feed: Feed;

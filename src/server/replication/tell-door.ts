@@ -13,6 +13,7 @@ interface Told {
 }
 
 export interface ReplicationPlace {
+  readonly isReplica: boolean;
   /** Whether the node follows a primary, or is changing its place. */
   readonly isFollowing: boolean;
   /** Whether the link to the primary is down. */
@@ -27,6 +28,7 @@ export function tellDoor({ config: { values }, door, setting }: Told, place: Rep
   const isFollowing = place.isFollowing || sync.refusal !== '';
   const refusal = refusalOfWrites(values, { ...place, isFollowing });
   door.pause.isFollowing = isFollowing;
+  setting(Setting.isReplica, Number(place.isReplica));
   setting(Setting.followsPrimary, Number(isFollowing));
   // In a cluster the door redirects clients to the primary, so only scripts can get as far as a write. The setting below is for
   // them.

@@ -57,7 +57,7 @@ export class ReplayClient {
 
   /** Whether `feedRouted` may be used now. Monitors have to be shown each command by the door. */
   get takesRoutings(): boolean {
-    return !this.#session.modes.isMonitored && this.#door.links.batches.takesWordsEverywhere;
+    return !this.#door.monitors.areSome && this.#door.links.batches.takesWordsEverywhere;
   }
 
   /** Does as `feed` does with commands that are sorted by shard already. */

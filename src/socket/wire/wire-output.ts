@@ -38,6 +38,7 @@ export class WireOutput implements Output {
   #isPatient = false;
   #isQueued = false;
   writtenBytes = 0;
+  uncountedBytes = 0;
   #peakBytes = 0;
   #earlierPeakBytes = 0;
 
@@ -47,6 +48,7 @@ export class WireOutput implements Output {
   }
 
   append(source: Uint8Array, offset: number, length: number): void {
+    this.uncountedBytes += length;
     let at = offset;
     let left = length;
     if (this.#chunk?.bytes.length === smallBytes && this.#used + length > smallBytes) this.#widen(this.#chunk);

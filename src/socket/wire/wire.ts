@@ -280,7 +280,6 @@ export class Wire implements ConnectionWire {
       if (connection.isClosed) continue;
       if (connection.output.settle()) {
         connection.isBehind = true;
-        connection.owner!.onBehind?.();
         connection.output.sendOn();
         continue;
       }

@@ -6,7 +6,6 @@
  *   --topology NAME                           single, pair, cluster, sync-cluster or group, instead of the one that each seed draws
  *   --faults 'kill -9,BGSAVE'                 these alone (faults.ts)
  *   --with doors,caches                       only seeds that have all these: doors, subscribers, caches, monitors, forwarding
- *   --cache-order                             also checks that a caching client is told of a write before it sees any later one
  *   --jobs 2                                  plays in so many processes at a time, of up to 5 GB each
  *   --minutes 30                              stops after that time
  *   --keep-going                              goes on after a failure
@@ -59,7 +58,6 @@ const { values } = toolOptions(import.meta.filename, {
     topology: { type: 'string' },
     faults: { type: 'string' },
     with: { type: 'string' },
-    'cache-order': { type: 'boolean', default: false },
     jobs: { type: 'string', default: '1' },
     minutes: { type: 'string' },
     trace: { type: 'boolean', default: false },
@@ -96,7 +94,7 @@ async function run(): Promise<void> {
   for (const seed of seedsFor(bug).take(runCount)) {
     if (performance.now() > endMs) break;
     playedCount++;
-    const options = { topology: topology ?? bug?.topology ?? topologyForFaults(seed), faults: wantedFaults ?? bug?.faults, restMs, checksCacheOrder: values['cache-order'] };
+    const options = { topology: topology ?? bug?.topology ?? topologyForFaults(seed), faults: wantedFaults ?? bug?.faults, restMs };
     const outcome = await simulator.play(seed, options);
     const differs = values.twice && (await simulator.play(seed, options)).digest !== outcome.digest;
     const failure = differs ? new Error('the same seed gives another trace') : outcome.failure;

@@ -17,7 +17,7 @@ const pipelined = (...operations: Operation[]): Operation[] => operations.map((o
 function check(operations: Operation[], observe: (observations: Observations) => void): () => void {
   const appends = operations.flatMap(({ steps }) => steps).filter(({ kind }) => kind === 'append');
   const ends = new Map(appends.map(({ key, token }) => [key, [token!]]));
-  const observations = new Observations(true);
+  const observations = new Observations();
   observe(observations);
   return () => checkHistory(operations, [], ends, { observe: (order) => observations.check(operations, ends, order) });
 }

@@ -57,13 +57,6 @@ export class Observations {
   readonly counts = { 'messages to subscribers': 0, 'cached values': 0, 'commands shown to monitors': 0 };
   /** The step that has written each token. A request that is redirected comes twice, and only its last try can have an effect. */
   #writers = new Map<string, Use>();
-  readonly #checksCacheOrder: boolean;
-
-  /** Without `checksCacheOrder` an invalidation has to come only before the replies to what is sent after its write was answered. */
-  constructor(checksCacheOrder: boolean) {
-    this.#checksCacheOrder = checksCacheOrder;
-  }
-
   /** `ends` are the tokens that each growing key has in the end. */
   check(operations: readonly Operation[], ends: ReadonlyMap<string, readonly string[]>, order: Order): void {
     this.#writers = new Map(operations.flatMap((operation) => operation.steps.flatMap((step) => (step.token === undefined ? [] : [[step.token, [operation, step]] as const]))));
@@ -126,7 +119,6 @@ export class Observations {
     if (witness === undefined || writer === undefined || read.server === undefined || witness.server !== read.server || writer.server !== read.server) return;
     if (!order.isTrusted(read) || !order.isTrusted(witness)) return;
     this.counts['cached values']++;
-    if (!this.#checksCacheOrder && writer.answeredMs >= witness.sentMs) return;
     // A client knows of the writes in its own pipeline.
     if (writer.connection === witness.connection && writer.sentMs === witness.sentMs) return;
     order.add(witness, writer, `changes ${key}, which ${read.connection} has read by ${read.name} and was not told to forget by then`);

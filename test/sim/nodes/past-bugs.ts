@@ -55,13 +55,6 @@ export const pastBugs: Record<string, PastBug> = {
     fix: 'b492147e', topology: 'cluster', faults: ['CLUSTER FAILOVER', 'CLIENT PAUSE'],
     patches: [['src/door/pauses.ts', 'this.#pauses.delete(reason);\n    this.update(nowMs);', 'this.#pauses.clear();\n    this.update(nowMs);']],
   },
-  'lent-client-with-cold-keys-is-never-answered': {
-    fix: 'cc482545', topology: 'single', faults: ['CONFIG SET min-replicas-to-write'], needs: (plan) => plan.doorChance > 0 && plan.isCold && plan.ballastCount > 0,
-    patches: [
-      ['src/door/threads/remote-connection.ts', ' && wait.prefetched === 0', ''],
-      ['src/door/threads/remote-connection.ts', 'session.parser.reset();', 'session.parser.reset();\n    session.wait.prefetched = 0;'],
-    ],
-  },
   'pings-during-a-manual-failover': {
     topology: 'cluster', faults: ['CLUSTER FAILOVER'],
     patches: [['src/server/replication/feed.ts', " && !this.#host.door.pause.has('clusterFailover')", '']],

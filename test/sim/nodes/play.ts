@@ -36,19 +36,17 @@ export interface PlayOptions {
   readonly faults?: readonly string[] | undefined;
   /** How long the clients go on at their ease in the end. */
   readonly restMs?: number;
-  /** Whether a caching client has to be told of a write before it sees any later one. */
-  readonly checksCacheOrder?: boolean;
 }
 
 const seedMsMax = 20 * patienceMs;
 
-export function play(seed: number, realms: Realms, { topology, faults: wanted, restMs = 0, checksCacheOrder = false }: PlayOptions = {}): Outcome {
+export function play(seed: number, realms: Realms, { topology, faults: wanted, restMs = 0 }: PlayOptions = {}): Outcome {
   const world = new World(seed, realms, topology);
   const { scheduler, plan, trace } = world;
   let checkedCount = 0;
   world.note('--', JSON.stringify(plan));
   world.spawn((function* () {
-    checkedCount = yield* story(world, drawLots(world, wanted), restMs, new Observations(checksCacheOrder));
+    checkedCount = yield* story(world, drawLots(world, wanted), restMs, new Observations());
     scheduler.end();
   })());
   scheduler.after(seedMsMax + restMs, () => fail('answered', 'the seed does not come to its end'));

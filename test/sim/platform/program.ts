@@ -29,8 +29,10 @@ export type Sizes = Partial<Record<keyof typeof sizes, number>>;
 /** The constants that are smaller in all seeds. A real node reserves this memory and hardly touches it, but V8 collects its whole heap for each 64 MB of it. */
 const reserves: Readonly<Record<string, number>> = {
   'src/channel/control.ts#clientCount': 1024,
-  'src/channel/audience.ts#places': 1024,
-  'src/channel/audience.ts#patternBytesMax': 16_384,
+  'src/channel/audience.ts#placesMax': 1024,
+  'src/channel/audience.ts#listBytesMax': 16_384,
+  'src/channel/tracked-keys.ts#hashBits': 6,
+  'src/channel/control.ts#allowanceBytes': 4096,
   'src/channel/script-store.ts#byteLength': 2 ** 20,
   'src/channel/function-store.ts#byteLength': 65_536,
   'src/channel/definition-store.ts#byteLength': 65_536,

@@ -6,6 +6,7 @@ import { readSources } from '../source-tree.ts';
 /** The plain floats in what threads share, and why the order in which they are seen does not matter. */
 const plainFloats: Record<string, string> = {
   'src/channel/control.ts': 'settings reach a thread by the ring or message that follows their change',
+  'src/channel/door-figures.ts': 'figures',
   'src/channel/heaviest-keys.ts': 'figures',
   'src/channel/hot-keys.ts': 'figures',
   'src/channel/key-accesses.ts': 'figures',

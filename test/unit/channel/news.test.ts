@@ -1,3 +1,4 @@
+import { Request } from '../../../src/protocol/request.ts';
 import { describe, expect, it } from 'vitest';
 import { NewsKind, NewsReader, NewsWriter } from '../../../src/channel/news.ts';
 
@@ -9,13 +10,35 @@ function read(writer: NewsWriter): string[] {
   return found;
 }
 
+function publishing(...texts: string[]): Request {
+  return Request.of(0, ['PUBLISH', ...texts].map((text) => Buffer.from(text)));
+}
+
 describe('news', () => {
+  it('keep a long command of a script whole', () => {
+    const writer = new NewsWriter();
+    writer.scriptCall(1, 'x'.repeat(10_000));
+    expect(read(writer)).toEqual([`${NewsKind.scriptCall} 0 1 ${'x'.repeat(10_000)} `]);
+  });
+
+  it('are selected by the doors that they are for', () => {
+    const writer = new NewsWriter();
+    for (const [doors, channel] of [[0b011, 'a'], [0b110, 'bb'], [0b010, 'ccccc']] as const) writer.to(doors).arguments(NewsKind.message, publishing(channel, ''));
+    const channelsOf = (door: number): string[] => {
+      const selected = new NewsWriter();
+      selected.select(writer, 0, writer.length, door);
+      return read(selected).map((entry) => entry.split(' ')[3]!);
+    };
+    expect([0, 1, 2, 3].map(channelsOf)).toEqual([['a'], ['a', 'bb', 'ccccc'], ['bb'], []]);
+    expect([writer.someDoors, writer.commonDoors]).toEqual([0b111, 0b010]);
+  });
+
   it('are read as they were written, whatever their lengths', () => {
     const writer = new NewsWriter();
     for (let length = 0; length < 9; length++) writer.keyEvent(length, 65_535 - length, Buffer.from(`--${'k'.repeat(length)}--`), 2, length);
     writer.databases();
-    writer.message(Buffer.from('channel'), Buffer.from('x'.repeat(10_000)), false);
-    writer.message(Buffer.from('c'), Buffer.alloc(0), true);
+    writer.arguments(NewsKind.message, publishing('channel', 'x'.repeat(10_000)));
+    writer.arguments(NewsKind.shardMessage, publishing('c', ''));
     expect(read(writer)).toEqual([
       ...Array.from({ length: 9 }, (_, i) => `${NewsKind.keyEvent} ${i} ${65_535 - i} ${'k'.repeat(i)} `),
       `${NewsKind.databases} 0 0  `, `${NewsKind.message} 0 0 channel ${'x'.repeat(10_000)}`, `${NewsKind.shardMessage} 0 0 c `,

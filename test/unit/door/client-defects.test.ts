@@ -150,10 +150,7 @@ describe('a defect', () => {
       vi.spyOn(services, 'onDoorCommand').mockImplementation(fail);
     }],
     ['the last step of', '$1 1 $-1', () => { failFrom(3, Transaction.prototype, 'stepFrom'); }],
-    ['the end of', '$1 1 $1 1', ({ session: { modes } }, { door: { services } }) => {
-      modes.isMonitored = true;
-      Object.assign(services.node, { monitors: { note: () => undefined, noteExec: fail } });
-    }],
+    ['the end of', '$1 1 $1 1', (_, { door: { monitors } }) => { vi.spyOn(monitors, 'noteExec').mockImplementation(fail); }],
   ])('in %s a transaction that has the door to itself ends the client alone, and what was executed stays', async (_, values, spoil) => {
     const rig = new DoorRig(1);
     const [client, other] = [rig.connect(), rig.connect()];

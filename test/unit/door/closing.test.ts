@@ -1,6 +1,6 @@
 /** The end of the door: whatever clients send, and whatever has waited, nothing is executed any more. */
 import { describe, expect, it } from 'vitest';
-import { answerAll, endCommands } from '../../../src/door/closing.ts';
+import { answerAll, endCommands, isAnswering } from '../../../src/door/closing.ts';
 import { DoorRig } from './door-rig.ts';
 
 describe('once the door takes up no more commands', () => {
@@ -9,7 +9,7 @@ describe('once the door takes up no more commands', () => {
     const [client, idle] = [rig.connect(), rig.connect()];
     client.send('SET k 1');
     endCommands(rig.door);
-    const answered = answerAll(rig.door);
+    const answered = answerAll(() => isAnswering(rig.door));
     client.send('SET k 2', 'PING');
     await rig.drain();
     await answered;

@@ -1,5 +1,6 @@
 /** The way of replies from the parts of a batch to their clients: large ones, parts that are late, BUSY, and clients that leave. */
 import { describe, expect, it } from 'vitest';
+import { Interest } from '../../../src/channel/audience.ts';
 import { Setting } from '../../../src/channel/control.ts';
 import { ScriptKind } from '../../../src/channel/script-store.ts';
 import { KeyEvent } from '../../../src/effects/key-events.ts';
@@ -100,6 +101,7 @@ it('commands behind a script that takes long are answered with BUSY and never ex
 it('a client that blocks and is served in one part gets its replies in order, whenever the door looks', async () => {
   const { rig, a } = open();
   rig.control.settings[Setting.eventClasses] = KeyEvent.lpop.classes;
+  rig.control.audience.setInterest(Interest.keyEvents, 0, true);
   const client = send(rig, `LLEN ${a}`, `BLPOP ${a} 0`, `LLEN ${a}`);
   send(rig, `RPUSH ${a} x`);
   await rig.settle();

@@ -18,6 +18,8 @@ import type { DoorServices } from '../../../src/door/door-services.ts';
 import { Door } from '../../../src/door/door.ts';
 import type { Session } from '../../../src/door/clients/session.ts';
 import type { ShardLinks } from '../../../src/door/shards/shard-links.ts';
+import type { DoorNode } from '../../../src/server/doors/door-node.ts';
+import { makeTasks, perform, type TaskParts } from '../../../src/server/doors/door-tasks.ts';
 import type { ConnectionKind } from '../../../src/socket/connection.ts';
 import { RigNode, type RigNodeOptions } from '../shard/rig-node.ts';
 import { DoorAccess } from './door-access.ts';
@@ -103,7 +105,9 @@ export class DoorRig {
     };
     const services = this.#services(node as unknown as Node, links.door);
     const door = new Door({ links, control, stats, clock, limits: defaultRequestLimits(), readBuffer: Buffer.alloc(64 * 1024), services, soon });
-    Object.assign(node, { door });
+    const news = { broker: undefined, tracking: undefined } as unknown as TaskParts['news'];
+    const tasks = makeTasks(node as unknown as DoorNode, { news } as TaskParts);
+    Object.assign(node, { door, doors: { count: 1, ask: async (name: string, ...args: unknown[]) => [await perform(tasks, name, args)] } });
     return door;
   }
 
@@ -129,6 +133,8 @@ export class DoorRig {
       noteArrival: () => this.nowMs,
       beforeTurn: () => undefined,
       afterReplies: () => undefined,
+      onSlots: () => undefined,
+      showAtOnce: () => undefined,
     };
   }
 }

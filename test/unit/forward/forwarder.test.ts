@@ -45,7 +45,7 @@ function forwardingDoor() {
     timers.add(callback);
     return () => timers.delete(callback);
   };
-  const blockingCalls = new BlockingCalls({ sessions: door.sessions, waits: rig.control.remoteWaits, after });
+  const blockingCalls = new BlockingCalls({ sessions: door.sessions, after });
   const links = new Links({
     soon: setImmediate, holds: blockingCalls.holds, logger: { warning() {} } as unknown as Logger,
     settings: () => ({ login: [], handshakeSecondsMax: 2, idleSecondsMax: 3 }),

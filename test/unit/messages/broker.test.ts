@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
+import { Control } from '../../../src/channel/control.ts';
 import { Broker, type Subscriber } from '../../../src/messages/broker.ts';
 import { Message } from '../../../src/messages/message.ts';
 import { SubscriptionKind, type Subscriptions } from '../../../src/messages/subscriptions.ts';
@@ -25,7 +26,9 @@ function messageTo(name: string, isSharded = false): Message {
 }
 
 beforeEach(() => {
-  broker = new Broker<Client>((client, bytes, length) => client.told.push(Buffer.from(bytes).toString('latin1', 0, length)));
+  broker = new Broker<Client>({
+    door: 0, audience: Control.create(1).audience, passOn() {}, deliver: (client, bytes, length) => client.told.push(Buffer.from(bytes).toString('latin1', 0, length)),
+  });
 });
 
 describe('a broker', () => {

@@ -1,6 +1,8 @@
+import { Control } from '../../../src/channel/control.ts';
+import { Request } from '../../../src/protocol/request.ts';
 import { expect, it } from 'vitest';
-import { NewsReader, NewsWriter } from '../../../src/channel/news.ts';
-import { Broker, type Subscriber } from '../../../src/messages/broker.ts';
+import { NewsKind, NewsReader, NewsWriter } from '../../../src/channel/news.ts';
+import type { Subscriber } from '../../../src/messages/broker.ts';
 import { NewsDesk } from '../../../src/messages/news-desk.ts';
 import { SubscriptionKind } from '../../../src/messages/subscriptions.ts';
 import type { TrackedClient } from '../../../src/messages/tracking.ts';
@@ -8,25 +10,25 @@ import type { TrackedClient } from '../../../src/messages/tracking.ts';
 type Client = Subscriber & TrackedClient;
 
 function clientOf(id: number): Client {
-  return { id, subscriptions: undefined, connection: { isClosed: false }, modes: { resp: 3, tracking: undefined, isCachingSwitched: false } };
+  return { id, index: id, subscriptions: undefined, connection: { isClosed: false }, modes: { resp: 3, tracking: undefined, isCachingSwitched: false } };
 }
 
 it('hands on the rest after a defect, and has caches forget what they may not have heard of', () => {
   const [told, defects]: string[][] = [[], []];
   const note = (client: Client, bytes: Uint8Array): void => { told!.push(`${client.id} ${Buffer.from(bytes).toString().split('\r\n').filter((word) => /^[a-z_]/.test(word)).join(' ')}`); };
-  const broker = new Broker<Client>((client, bytes, length) => note(client, bytes.subarray(0, length)));
+  const { audience, trackedKeys } = Control.create(1);
   const desk = new NewsDesk<Client>({
-    broker, push: note, clientAt: () => undefined, onWanted: () => undefined,
+    door: 0, audience, trackedKeys, deliver: (client, bytes, length) => note(client, bytes.subarray(0, length)), passOn() {}, onBroken() {}, onLeft() {}, onCommands() {},
     onScriptCall: () => { throw new Error('broken'); },
     onDefect: (error) => defects!.push((error as Error).message),
   });
   const [subscriber, cache] = [clientOf(1), clientOf(2)];
-  broker.subscribe(subscriber, SubscriptionKind.channel, 'news');
-  desk.tracking.begin(cache, { redirect: undefined, redirectId: 0, isBroadcast: false, prefixes: [], option: 'none', isNoLoop: false, isBroken: false });
+  desk.broker.subscribe(subscriber, SubscriptionKind.channel, 'news');
+  desk.tracking.begin(cache, { door: 0, redirect: undefined, redirectId: 0, isBroadcast: false, prefixes: [], option: 'none', isNoLoop: false, isBroken: false });
 
   const writer = new NewsWriter();
   writer.scriptCall(0, 'get a');
-  writer.message(Buffer.from('news'), Buffer.from('hello'), false);
+  writer.arguments(NewsKind.message, Request.of(0, ['PUBLISH', 'news', 'hello'].map((word) => Buffer.from(word))));
   const reader = new NewsReader();
   const bytes = writer.bytes.slice();
   reader.start(new Int32Array(bytes.buffer), bytes, 0, writer.length);

@@ -1,22 +1,31 @@
 import { expect, it } from 'vitest';
+import { Control } from '../../../src/channel/control.ts';
 import { Tracking, type TrackedClient, type TrackingMode } from '../../../src/messages/tracking.ts';
 
 const plain: TrackingMode<TrackedClient> = {
-  redirect: undefined, redirectId: 0, isBroadcast: false, prefixes: [], option: 'none', isNoLoop: false, isBroken: false,
+  door: 0, redirect: undefined, redirectId: 0, isBroadcast: false, prefixes: [], option: 'none', isNoLoop: false, isBroken: false,
 };
 
-function rig(): { tracking: Tracking<TrackedClient>; told: string[]; track: (id: number, mode?: Partial<typeof plain>) => TrackedClient; read: (client: TrackedClient, ...names: string[]) => void } {
+function rig() {
   const told: string[] = [];
-  const tracking = new Tracking<TrackedClient>((client, bytes) => {
-    const words = Buffer.from(bytes).toString().split('\r\n').filter((word) => /^[a-z_]/.test(word));
-    told.push(`${client.id} ${words.join(' ')}`);
-  }, () => undefined);
+  const { audience, trackedKeys } = Control.create(1);
+  const tracking = new Tracking<TrackedClient>({
+    door: 0, audience, trackedKeys, onLeft() {},
+    onBroken: (id) => told.push(`${id} is broken`),
+    deliver: (client, bytes) => told.push(`${client.id} ${Buffer.from(bytes).toString().split('\r\n').filter((word) => /^[a-z_]/.test(word)).join(' ')}`),
+  });
   const track = (id: number, mode: Partial<typeof plain> = {}): TrackedClient => {
-    const client: TrackedClient = { id, subscriptions: undefined, connection: { isClosed: false }, modes: { resp: 3, tracking: undefined, isCachingSwitched: false } };
+    const client: TrackedClient = { id, index: id, subscriptions: undefined, connection: { isClosed: false }, modes: { resp: 3, tracking: undefined, isCachingSwitched: false } };
     tracking.begin(client, { ...plain, ...mode });
     return client;
   };
-  return { tracking, told, track, read: (client, ...names) => { for (const name of names) tracking.noteRead(client, Buffer.from(name)); } };
+  const read = ({ index }: { readonly index: number }, ...names: string[]): void => {
+    for (const name of names) {
+      trackedKeys.add(0, Buffer.from(name), 0, name.length);
+      tracking.noteRead(index, name);
+    }
+  };
+  return { tracking, told, track, read, isTracked: (name: string) => trackedKeys.doorsOf(Buffer.from(name), 0, name.length) === 1 };
 }
 
 it('has clients forget keys as soon as fewer may be tracked, each with one message', () => {
@@ -40,8 +49,8 @@ it('ends CLIENT CACHING with the tracking', () => {
 it('tells clients with NOLOOP by broadcasts what their commands have not done themselves', () => {
   const { tracking, told, track } = rig();
   const client = track(1, { isBroadcast: true, prefixes: [''], isNoLoop: true });
-  tracking.noteChange(Buffer.from('own'), client, true);
-  tracking.noteChange(Buffer.from('expired'), client, false);
+  tracking.noteChange('own', client.index, true);
+  tracking.noteChange('expired', client.index, false);
   tracking.broadcast();
   expect(told).toEqual(['1 invalidate expired']);
 });
@@ -53,7 +62,7 @@ it('tells nobody who has gone, nor a client that has switched to broadcasts', ()
   tracking.end(gone);
   tracking.end(switched);
   tracking.begin(switched, { ...plain, isBroadcast: true, prefixes: ['b'] });
-  tracking.noteChange(Buffer.from('a'), undefined, true);
+  tracking.noteChange('a', -1, true);
   expect(told).toEqual(['3 invalidate a']);
 });
 
@@ -64,13 +73,41 @@ it('remembers what was read for clients that may want to be told again, until th
   read(two, 'a');
   tracking.end(one);
   tracking.leave(two);
-  tracking.noteChange(Buffer.from('b'), undefined, true);
+  tracking.noteChange('b', -1, true);
   expect([tracking.clientCount, tracking.keyCount, tracking.isInUse]).toEqual([0, 1, true]);
   tracking.begin(one, plain);
-  for (const key of ['a', 'b']) tracking.noteChange(Buffer.from(key), undefined, true);
+  for (const key of ['a', 'b']) tracking.noteChange(key, -1, true);
   expect(told).toEqual(['1 invalidate a']);
   read(one, 'c');
   tracking.end(one);
   tracking.leave(one);
   expect([tracking.keyCount, tracking.isInUse]).toEqual([0, false]);
+});
+
+it('lets shards know exactly the keys that it may have to hear of', () => {
+  const { tracking, track, read, isTracked } = rig();
+  const [one, two, gone] = [track(1), track(2), track(3)];
+  tracking.leave(gone);
+  read(one, 'a', 'a', 'b', 'c');
+  read(two, 'a');
+  read(gone, 'd');
+  tracking.noteChange('a', -1, true);
+  expect(['a', 'b', 'c', 'd'].map(isTracked)).toEqual([false, true, true, false]);
+  tracking.limit(1);
+  expect(['b', 'c'].map(isTracked)).toEqual([false, true]);
+  tracking.noteFlush();
+  expect(isTracked('c')).toBe(false);
+});
+
+it('keeps the keys of another door\'s client that redirects to one of this door', () => {
+  const { tracking, told, read } = rig();
+  const target = { id: 1, index: 1, subscriptions: {}, connection: { isClosed: false }, modes: { resp: 2 as const, tracking: undefined, isCachingSwitched: false } };
+  tracking.takeGuest({ id: 7, index: 7, mode: { ...plain, redirect: undefined, redirectId: 1 } }, target, false);
+  read({ index: 7 }, 'a', 'b');
+  tracking.noteChange('a', -1, true);
+  target.connection.isClosed = true;
+  tracking.noteChange('b', -1, true);
+  expect([told, tracking.clientCount]).toEqual([['1 message __redis__:invalidate a', '7 is broken'], 0]);
+  tracking.dropGuest(7);
+  expect(tracking.isInUse).toBe(false);
 });

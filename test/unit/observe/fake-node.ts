@@ -1,11 +1,10 @@
 /** A node as the observer sees one: counters to be set by tests, two shards, clients with traffic. */
+import { DoorFigures, Figure } from '../../../src/channel/door-figures.ts';
 import { LogControl } from '../../../src/effects/log-control.ts';
 import { ShardStats } from '../../../src/channel/shard-stats.ts';
 import { defaultValues } from '../../../src/config/options.ts';
 import type { ConfigValues } from '../../../src/config/options.ts';
-import { Broker } from '../../../src/messages/broker.ts';
-import { Tracking } from '../../../src/messages/tracking.ts';
-import type { InfoSource, ObservedClient, ShardKeys } from '../../../src/observe/info/info-source.ts';
+import type { InfoSource, ShardKeys } from '../../../src/observe/info/info-source.ts';
 import type { ReplicationFigures } from '../../../src/observe/replication-figures.ts';
 
 export const commandNames = ['get', 'set', 'config', 'debug', 'config|get', 'debug', 'debug'];
@@ -38,15 +37,16 @@ export class FakeNode implements InfoSource {
       effects: { written: 2 ** 31 - 10, consumed: 2 ** 31 - 30 },
     })),
   };
-  readonly clients: ObservedClient[] = [];
+  /** The main thread's door, and one more. */
+  readonly doors = { figures: new DoorFigures(new SharedArrayBuffer(DoorFigures.byteLength(2)), 0, 2), links: [], stats: [], each: () => [] };
   readonly door = {
     loading: false,
-    sessions: { count: 3, [Symbol.iterator]: () => this.clients[Symbol.iterator]() },
+    sessions: { count: 3 },
     pause: { view: () => ({ reason: 'none', holds: 'none', leftMs: 0 }) },
-    throttle: { connectionCount: 0, commandCount: 0, throttled: () => [], resetCounts: () => undefined },
+    throttle: { connectionCount: 0 },
   };
-  readonly messages = new Broker(() => {});
-  readonly tracking = new Tracking(() => {}, () => {});
+  readonly messages = { nameCount: () => 0 };
+  readonly tracking = { prefixCount: 0 };
   readonly cluster = { links: () => [{ waitingBytes: 70 }, { waitingBytes: 7 }] };
   readonly listeners = { rejectedCount: 5, fastOpen: 'off' };
   readonly keyMigrations = { cachedCount: 4 };
@@ -60,12 +60,15 @@ export class FakeNode implements InfoSource {
     }),
   };
   connectionsReceived = 7;
-  receivedBytesGone = 1000;
-  writtenBytesGone = 2000;
-}
 
-export function client(receivedBytes: number, writtenBytes: number, inputBytes = 0, outputBytes = 0, isInternal = false): ObservedClient {
-  return { who: { isInternal }, watchedKeys: new Set(), wait: { isBlocked: false, keys: undefined }, connection: { receivedBytes, input: { length: inputBytes }, output: { writtenBytes, pendingBytes: outputBytes } } };
+  setTraffic(door: number, receivedBytes: number, writtenBytes: number, inputBytes = 0, outputBytes = 0): void {
+    const figures = this.doors.figures.ofDoors[door]!;
+    figures[Figure.receivedBytes] = receivedBytes;
+    figures[Figure.writtenBytes] = writtenBytes;
+    figures[Figure.largestInputBytes] = inputBytes;
+    figures[Figure.largestOutputBytes] = outputBytes;
+    figures[Figure.bufferBytes] = inputBytes + outputBytes;
+  }
 }
 
 function keysOf(shard: FakeShard): ShardKeys {

@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { Counter } from '../../../src/channel/shard-stats.ts';
 import { Observer } from '../../../src/observe/observer.ts';
-import { client, commandNames, FakeNode } from './fake-node.ts';
+import { commandNames, FakeNode } from './fake-node.ts';
 
 const nowMs = 1_700_000_100_000.25;
 let node: FakeNode;
@@ -109,8 +109,9 @@ describe('figures', () => {
     expect(fields('keyspace')).toEqual({ db0: 'keys=4,expires=3,avg_ttl=4000,subexpiry=0', db1: 'keys=1,expires=0,avg_ttl=0,subexpiry=0' });
   });
 
-  it('of traffic are those of clients here and gone', () => {
-    node.clients.push(client(10, 20), client(1, 2, 300, 400), client(9999, 9999, 0, 0, true));
+  it('of traffic are those of all doors', () => {
+    node.setTraffic(0, 1010, 2020);
+    node.setTraffic(1, 1, 2, 300, 400);
     node.pool.stats[0]!.set(Counter.commandsProcessed, 5);
     node.pool.stats[1]!.set(Counter.commandsProcessed, 6);
     node.stats.set(Counter.commandsProcessed, 1);
@@ -123,24 +124,14 @@ describe('figures', () => {
   it('of the last moments come from the samples', () => {
     for (let i = 1; i <= 16; i++) {
       node.pool.stats[1]!.set(Counter.commandsProcessed, i * 50);
-      node.clients[0] = client(i * 1024, i * 2048, 100 * i, 7);
+      node.setTraffic(1, i * 1024, i * 2048, 100 * i, 7);
       observer.sample(node.startedMs + i * 100);
     }
     expect(fields('stats')).toMatchObject({ instantaneous_ops_per_sec: '500' });
     const { instantaneous_input_kbps: input, instantaneous_output_kbps: output } = fields('stats');
-    expect([Number(input), Number(output)].map(Math.round)).toEqual([11, 21]);
+    expect([Number(input), Number(output)].map(Math.round)).toEqual([10, 20]);
     expect(fields('clients', node.startedMs + 1600)).toMatchObject({ client_recent_max_input_buffer: '1600', client_recent_max_output_buffer: '7' });
     expect(fields('clients', node.startedMs + 60_000)).toMatchObject({ client_recent_max_input_buffer: '0' });
-  });
-
-  it('are the same with many clients, who are looked at more rarely', () => {
-    node.door.sessions.count = 5000;
-    for (let i = 1; i <= 32; i++) {
-      node.clients[0] = client(i * 1024, i * 2048);
-      observer.sample(node.startedMs + i * 100);
-    }
-    const { instantaneous_input_kbps: input, instantaneous_output_kbps: output } = fields('stats');
-    expect([Number(input), Number(output)].map(Math.round)).toEqual([10, 20]);
   });
 
   it('of commands add up over threads and over the hidden parts of a command', () => {
@@ -221,13 +212,13 @@ describe('figures', () => {
 
 describe('CONFIG RESETSTAT', () => {
   it('begins all counts anew, of clients that stay as well', () => {
-    node.clients.push(client(10, 20));
+    node.setTraffic(0, 10, 20);
     node.pool.stats[0]!.countCalls(0, 3, 30);
     node.stats.countError('ERR x');
     node.pool.stats[0]!.set(Counter.commandsProcessed, 3);
     observer.sample(nowMs);
     observer.reset(nowMs + 100);
-    node.clients[0] = client(15, 20);
+    node.setTraffic(0, 15, 20);
     expect(fields('stats')).toMatchObject({
       total_connections_received: '0', total_commands_processed: '0', total_net_input_bytes: '5', total_net_output_bytes: '0',
       rejected_connections: '0', total_error_replies: '0', instantaneous_ops_per_sec: '0',

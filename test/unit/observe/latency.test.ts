@@ -4,8 +4,6 @@ import { ShardStats } from '../../../src/channel/shard-stats.ts';
 import { CommandStatistics, percentileUs } from '../../../src/observe/command-statistics.ts';
 import { LatencyMonitor } from '../../../src/observe/latency-monitor.ts';
 import { latencyGraph, latencyReport } from '../../../src/observe/latency-report.ts';
-import { Observer } from '../../../src/observe/observer.ts';
-import { commandNames, FakeNode } from './fake-node.ts';
 
 describe('histograms', () => {
   const stats = ShardStats.create(2);
@@ -57,15 +55,6 @@ describe('the monitor', () => {
     expect([monitor.reset([]), monitor.events().length]).toEqual([2, 0]);
   });
 
-  it('notes what reaches the threshold, and nothing while that is 0', () => {
-    const node = new FakeNode();
-    const observer = new Observer(node, commandNames, 0);
-    observer.noteLatency('command', 1e9, 0);
-    node.values['latency-monitor-threshold'] = 100;
-    observer.noteLatency('command', 99_999, 1000);
-    observer.noteLatency('command', 100_000, 2000);
-    expect(observer.latency.events()).toEqual([{ name: 'command', samples: [{ atSeconds: 2, ms: 100 }], maxMs: 100 }]);
-  });
 });
 
 describe('reports', () => {

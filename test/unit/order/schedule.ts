@@ -69,7 +69,7 @@ export class Schedule {
   /** Has the first door merge the stream for replicas in each turn, as the server's does. */
   async openStream(): Promise<void> {
     const { node, control, logControl, door } = this.rig;
-    const host = { logControl, order: () => undefined, pool: { control, links: node.logs, prepareStream: (handle: StreamHandle) => node.openStream(handle) } };
+    const host = { logControl, order: () => undefined, doors: { prepareStream() {} }, pool: { control, links: node.logs, prepareStream: (handle: StreamHandle) => node.openStream(handle) } };
     const append = (bytes: Uint8Array, offset: number, length: number): void => { this.stream += Buffer.from(bytes.subarray(offset, offset + length)).toString('latin1'); };
     const stream = await ShardStream.open(host as unknown as Parameters<typeof ShardStream.open>[0], { append, position: 0 });
     door.services.afterReplies = () => stream.pump();

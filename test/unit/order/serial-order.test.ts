@@ -8,6 +8,7 @@
 import { expect, test } from 'vitest';
 import { keySlot } from '../../../src/base/crc16.ts';
 import { Random } from '../../../src/base/random.ts';
+import { Interest } from '../../../src/channel/audience.ts';
 import { Setting } from '../../../src/channel/control.ts';
 import { Horizon } from '../../../src/channel/sequence.ts';
 import { KeyEvent } from '../../../src/effects/key-events.ts';
@@ -58,6 +59,7 @@ class Play {
     this.#clients = Array.from({ length: clientCount }, (_, i) => ({ rigged: rig.connect('tcp', i % doorCount), door: i % doorCount, open: [], replies: [], parsed: 0 }));
     this.schedule.onStep = () => { for (const client of this.#clients) this.#takeReplies(client); };
     if (this.hasSubscribers) rig.control.settings[Setting.eventClasses] = KeyEvent.set.classes | KeyEvent.lpop.classes;
+    if (this.hasSubscribers) rig.control.audience.setInterest(Interest.keyEvents, 0, true);
     rig.onNews = (news) => {
       while (news.next()) this.messages.push({ key: Buffer.from(news.first()).toString(), name: undefined, isPop: news.event === KeyEvent.lpop.index });
     };

@@ -1,5 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
 import { Clock } from '../../../src/base/clock.ts';
+import { Interest } from '../../../src/channel/audience.ts';
 import { Setting } from '../../../src/channel/control.ts';
 import { Counter } from '../../../src/channel/shard-stats.ts';
 import { fieldsClass, KeyEvent } from '../../../src/effects/key-events.ts';
@@ -201,6 +202,7 @@ describe('ExpiryCycle', () => {
     const { rig, cycle, clock } = open();
     fillHash(rig, 'large', 2500, 2500);
     rig.control.settings[Setting.eventClasses] = KeyEvent.hexpired.classes | fieldsClass;
+    rig.control.audience.setInterest(Interest.keyEvents, 0, true);
     clock.ms = far;
     const { now } = clock;
     clock.now = () => (clock.ms += 3);

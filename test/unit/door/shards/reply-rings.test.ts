@@ -1,5 +1,6 @@
 /** The order in which a door hands on the messages of several shards. */
 import { describe, expect, it } from 'vitest';
+import { Interest } from '../../../../src/channel/audience.ts';
 import { Setting } from '../../../../src/channel/control.ts';
 import { KeyEvent } from '../../../../src/effects/key-events.ts';
 import { DoorRig } from '../door-rig.ts';
@@ -9,6 +10,7 @@ function open(doorCount = 1) {
   const rig = new DoorRig(2, { doorCount });
   const told: string[] = [];
   rig.control.settings[Setting.eventClasses] = KeyEvent.set.classes;
+  rig.control.audience.setInterest(Interest.keyEvents, 0, true);
   rig.onNews = (news) => { while (news.next()) told.push(Buffer.from(news.first()).toString()); };
   return { rig, told, a: rig.keyOf(0), b: rig.keyOf(1) };
 }
@@ -33,6 +35,45 @@ describe('messages', () => {
     await rig.drain(1);
     await rig.drain(0);
     expect(reader.received).toBe('$-1\r\n$-1\r\n>changed');
+  });
+
+  it('come before a listener\'s reply that shows a later write, though its shard is first', async () => {
+    const { rig, a, b } = open(2);
+    const listener = rig.connect();
+    listener.session.modes.isRedirectTarget = true;
+    rig.onNews = (news) => { while (news.next()) rig.door.push(listener.session, Buffer.from(`>${Buffer.from(news.first())} `)); };
+    rig.connect('tcp', 1).send(`SET ${a} 1`, `SET ${b} 1`);
+    await rig.settle();
+    listener.send(`GET ${b}`);
+    await rig.drain(1);
+    expect(listener.received).toBe('');
+    await rig.drain(0);
+    expect(listener.received).toBe(`>${a} >${b} $1\r\n1\r\n`);
+  });
+
+  it('fit in with a listener\'s replies in a batch that it shares with writers', async () => {
+    const { rig, a } = open();
+    const [first, listener, last] = [rig.connect(), rig.connect(), rig.connect()];
+    listener.session.modes.isRedirectTarget = true;
+    rig.onNews = () => rig.door.push(listener.session, Buffer.from('>changed '));
+    first.send(`SET ${a} 1`);
+    listener.send(`GET ${a}`);
+    last.send(`SET ${a} 2`);
+    await rig.drain();
+    expect(listener.received).toBe('>changed $1\r\n1\r\n>changed ');
+  });
+
+  it('come before the reply to a listener\'s PING, if they are in the rings by then', async () => {
+    const { rig, a } = open(2);
+    const listener = rig.connect();
+    listener.session.modes.isRedirectTarget = true;
+    rig.onNews = () => rig.door.push(listener.session, Buffer.from('>changed '));
+    rig.connect('tcp', 1).send(`SET ${a} 1`);
+    await rig.settle();
+    rig.node.work(0);
+    listener.send('PING');
+    await rig.settle();
+    expect(listener.received).toBe('>changed +PONG\r\n');
   });
 
   it('do not wait for a batch of one shard, of which nobody knows yet', async () => {

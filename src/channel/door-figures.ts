@@ -1,0 +1,47 @@
+/** What INFO tells of each door's clients. Doors keep it in shared memory, so that nobody has to ask them. */
+
+export const Figure = {
+  /** The traffic of all sockets since the start. */
+  receivedBytes: 0,
+  writtenBytes: 1,
+  /** These counts are brought up to date before replies leave. */
+  blockedCount: 2,
+  timeoutCount: 3,
+  watchingCount: 4,
+  subscriberCount: 5,
+  trackingCount: 6,
+  trackedKeyCount: 7,
+  trackedItemCount: 8,
+  throttledCount: 9,
+  /** The rest is sampled ten times a second, or less often with thousands of clients. */
+  largestInputBytes: 10,
+  largestOutputBytes: 11,
+  bufferBytes: 12,
+  /** What counts for maxmemory-clients. */
+  clientBytes: 13,
+  busyPercent: 14,
+} as const;
+export type Figure = (typeof Figure)[keyof typeof Figure];
+
+const figuresMax = 16;
+
+export class DoorFigures {
+  /** The figures of each door. Only that door writes them. */
+  readonly ofDoors: readonly Float64Array[];
+
+  static byteLength(doorCount: number): number {
+    return doorCount * figuresMax * 8;
+  }
+
+  constructor(buffer: SharedArrayBuffer, byteOffset: number, doorCount: number) {
+    this.ofDoors = Array.from({ length: doorCount }, (_, door) => new Float64Array(buffer, byteOffset + DoorFigures.byteLength(door), figuresMax));
+  }
+
+  sum(figure: Figure): number {
+    return this.ofDoors.reduce((sum, figures) => sum + figures[figure]!, 0);
+  }
+
+  largest(figure: Figure): number {
+    return Math.max(...this.ofDoors.map((figures) => figures[figure]!));
+  }
+}

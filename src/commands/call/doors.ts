@@ -1,0 +1,42 @@
+/** What commands have done in every door, since each keeps its own clients. Arguments and results are plain data. */
+import type { SubscriptionKind } from '../../messages/subscriptions.ts';
+import type { Guest } from '../../messages/tracking.ts';
+
+/** The conditions of CLIENT LIST or CLIENT KILL, all of which have to hold. `ids` are in the order in which they were named. */
+export interface ClientFilter {
+  ids: number[] | undefined;
+  skipsMe: boolean | undefined;
+  readonly tests: { readonly name: string; readonly value: string; readonly excludes: boolean }[];
+}
+
+/** A client by its id here, or by the id that it has at a member of the group. */
+export interface ClientName {
+  readonly id: number;
+  readonly member: string | undefined;
+}
+
+export interface DoorTasks {
+  /** Returns the id and the line of each client that matches. */
+  listClients(filter: ClientFilter): (readonly [id: number, line: string])[];
+  /** Closes the clients that match, and resolves with their number. The one that asks gets its reply first. */
+  killClients(filter: ClientFilter, askingId: number): Promise<number>;
+  /** Resolves when the clients that were closed can take nothing from other nodes any more. */
+  awaitClosed(): Promise<void>;
+  /** Ends a client's wait for keys or for replicas, as if its time were over or with an error. Returns whether it has waited. */
+  unblock(id: number, error: string | undefined): boolean | Promise<boolean>;
+  channels(kind: SubscriptionKind): string[];
+  hasClient(name: ClientName): boolean;
+  /** Has the door that `guest.mode` names keep the keys of another door's client (messages/tracking.ts). */
+  takeGuest(guest: Guest, target: ClientName, hasMoved: boolean): void;
+}
+
+type Task = (...args: never[]) => unknown;
+
+/** Results come in the order of the doors' numbers. */
+export interface Doors<Tasks extends Record<keyof Tasks, Task> = DoorTasks> {
+  readonly count: number;
+  /** Has all doors do a task. Nobody waits but the caller. */
+  ask<Name extends keyof Tasks>(name: Name, ...args: Parameters<Tasks[Name]>): Promise<Awaited<ReturnType<Tasks[Name]>>[]>;
+  /** Does the same and blocks until all have, which only the main thread may. A door has then queued all commands that it had taken up. */
+  each<Name extends keyof Tasks>(name: Name, ...args: Parameters<Tasks[Name]>): ReturnType<Tasks[Name]>[];
+}

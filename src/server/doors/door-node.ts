@@ -1,0 +1,69 @@
+/** What every front door has of the node, be it the main thread's or not, and what doors do for each other. */
+import type { Clock } from '../../base/clock.ts';
+import type { Logger } from '../../base/logger.ts';
+import type { Control } from '../../channel/control.ts';
+import type { ShardStats } from '../../channel/shard-stats.ts';
+import type { Doors, DoorTasks } from '../../commands/call/doors.ts';
+import type { ConfigValues } from '../../config/options.ts';
+import type { Door } from '../../door/door.ts';
+import type { ForwardingView, GroupRoute } from '../../door/threads/forwarding-view.ts';
+import type { Party } from '../../door/throttle.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
+import type { StreamHandle } from '../../shard/stream-output.ts';
+
+/** The tasks of commands, and those of the node itself (door-tasks.ts). */
+export interface NodeTasks extends DoorTasks {
+  confirm(): void;
+  /** Whether some command that the door has taken up is not answered yet. */
+  isAnswering(): boolean;
+  /** Closes all connections once their replies are out. */
+  closeAll(): Promise<void>;
+  /** Ends the waits of all blocked clients with an error. */
+  stopWaits(error: string): void;
+  /** Returns how many of the keys are in database 0. Only the main thread's door looks. */
+  countPresent(keys: readonly Uint8Array[]): Promise<number> | number;
+  showLines(lines: string): void;
+  /** Tells all caching clients to forget everything. */
+  flushCaches(): void;
+  dropGuest(id: number): void;
+  breakRedirect(id: number): void;
+  /** Returns for each client that watches keys, those. */
+  watchedKeys(): ReadonlySet<string>[];
+  /** Returns the addresses and users that were too fast. */
+  throttled(): Pick<Party, 'kind' | 'name' | 'connectionCount' | 'commandCount'>[];
+  resetThrottled(): void;
+  /** Returns the clients that count for maxmemory-clients. */
+  clientSizes(): { readonly id: number; readonly bytes: number; readonly noEvict: boolean }[];
+  followCluster(view: ForwardingView): void;
+  followGroup(route: GroupRoute): void;
+  /** Returns the texts of the scripts that the door has passed on to the group's primary. */
+  forwardedScripts(): string[];
+  /** Returns a number that changes with each command for the group's primary; NaN while some wait for one. */
+  forwardedCount(): number;
+  /** Makes a client known to the group's primary, as the target of invalidations. Returns false while that is under way. */
+  bindTarget(id: number): boolean;
+  stopForwarding(): void;
+}
+
+/** All front doors, as the main thread has them (door-threads.ts). */
+export interface AllDoors extends Doors<NodeTasks> {
+  prepareStream(stream: StreamHandle): void;
+  /** Returns the address and the name of another door's client at a position. */
+  labelAt(position: number): { readonly address: string; readonly name: string } | undefined;
+}
+
+export interface DoorNode {
+  readonly config: { readonly values: ConfigValues };
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly stats: ShardStats;
+  readonly pool: { readonly control: Control; readonly keyspaces: readonly Keyspace[] };
+  readonly door: Door;
+  readonly doors: Doors<NodeTasks>;
+  noteDefect(command: string, error: unknown, details?: object): void;
+}
+
+/** Has all doors do a task whose result nobody needs. */
+export function tellDoors<Name extends keyof NodeTasks>(node: Pick<DoorNode, 'doors' | 'noteDefect'>, name: Name, ...args: Parameters<NodeTasks[Name]>): void {
+  node.doors.ask(name, ...args).catch((error: unknown) => node.noteDefect(`the task ${name}`, error));
+}

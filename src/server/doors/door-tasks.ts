@@ -1,0 +1,84 @@
+/** Does for one door what the node asks of all. door-node.ts and commands/call/doors.ts say what each task does. */
+import type { Client } from '../../commands/call/client.ts';
+import type { ClientFilter } from '../../commands/call/doors.ts';
+import { matchesFilter } from '../../commands/connection/client-filter.ts';
+import { clientBytes, clientLine } from '../../commands/connection/client-line.ts';
+import type { Session } from '../../door/clients/session.ts';
+import { Wait } from '../../door/clients/wait.ts';
+import { closeAll, isAnswering } from '../../door/closing.ts';
+import type { NewsDesk } from '../../messages/news-desk.ts';
+import type { DoorForwarding } from '../forwarding.ts';
+import { runInternally } from '../internal-client.ts';
+import { countsForLimit } from './client-figures.ts';
+import type { DoorNode, NodeTasks } from './door-node.ts';
+
+export interface TaskParts {
+  readonly news: NewsDesk<Client>;
+  readonly forwarding: DoorForwarding;
+  /** Absent but in the main thread. */
+  readonly disconnectPrimary?: () => void;
+}
+
+export function makeTasks(node: DoorNode, { news: { broker, tracking }, forwarding, disconnectPrimary }: TaskParts): NodeTasks {
+  const matching = (filter: ClientFilter): Session[] => {
+    const nowMs = Math.floor(node.clock.now());
+    return node.door.sessions.clients().filter((session) => matchesFilter(filter, session, nowMs));
+  };
+  const awaitClosed = async (): Promise<void> => { await node.door.judge.forwarding?.awaitClosed(); };
+  return {
+    listClients(filter) {
+      const nowMs = Math.floor(node.clock.now());
+      return matching(filter).map((session) => [session.id, clientLine(session, nowMs)]);
+    },
+    async killClients(filter, askingId) {
+      const victims = matching(filter).filter(({ id }) => id !== askingId || filter.skipsMe === false);
+      for (const victim of victims) {
+        if (victim.id === askingId) victim.closing = true;
+        else if (victim.who.isPrimary) disconnectPrimary!();
+        else node.door.closeNow(victim);
+      }
+      await awaitClosed();
+      return victims.length;
+    },
+    awaitClosed,
+    unblock(id, error) {
+      const session = node.door.sessions.byId(id);
+      return session !== undefined && !session.who.isInternal && node.door.unblock(session, error);
+    },
+    channels: (kind) => [...broker.names(kind)],
+    hasClient: (name) => node.door.sessions.byName(name) !== undefined,
+    takeGuest(guest, target, hasMoved) {
+      if (guest.mode.door === tracking.door) tracking.takeGuest(guest, node.door.sessions.byName(target), hasMoved);
+    },
+    dropGuest: (id) => tracking.dropGuest(id),
+    breakRedirect(id) {
+      const session = node.door.sessions.byId(id);
+      if (session !== undefined) tracking.noteBroken(session);
+    },
+    flushCaches() {
+      node.door.catchUp();
+      tracking.noteFlush();
+    },
+    confirm() {},
+    isAnswering: () => isAnswering(node.door),
+    closeAll: () => closeAll(node.door),
+    stopWaits: (error) => node.door.keyWaits.stopAll(error),
+    countPresent: (keys) => (node.door.links.door === 0 ? runInternally(node.door, 'EXISTS', ...keys).then(Number) : 0),
+    showLines: (lines) => node.door.monitors.deliver(Buffer.from(lines, 'latin1')),
+    watchedKeys: () => Array.from(node.door.sessions.watchers, ({ watchedKeys }) => watchedKeys).filter(({ size }) => size > 0),
+    throttled: () => node.door.throttle.throttled().map(({ kind, name, connectionCount, commandCount }) => ({ kind, name, connectionCount, commandCount })),
+    resetThrottled: () => node.door.throttle.resetCounts(),
+    clientSizes: () => [...node.door.sessions].filter(countsForLimit).map((session) => ({ id: session.id, bytes: clientBytes(session), noEvict: session.modes.noEvict })),
+    followCluster: (view) => forwarding.followCluster(view),
+    followGroup: (route) => forwarding.followGroup(route),
+    forwardedScripts: () => [...forwarding.group?.scripts.texts ?? []],
+    forwardedCount: () => (node.door.waiting.for(Wait.primary).size > 0 ? Number.NaN : forwarding.group?.sentCount ?? 0),
+    bindTarget: (id) => forwarding.group?.bindTarget(id) ?? true,
+    stopForwarding: () => forwarding.stop(),
+  };
+}
+
+/** Performs a task whose name and arguments have come from another thread. */
+export function perform(tasks: NodeTasks, name: string, args: readonly unknown[]): unknown {
+  return (tasks[name as keyof NodeTasks] as (...given: readonly unknown[]) => unknown)(...args);
+}

@@ -1,0 +1,128 @@
+/**
+ * A door's side of the commands that the main thread executes, such as INFO and CONFIG. The client stays in its door and waits, and the reply comes
+ * back as bytes. If the command shows that the client is another node, such as a replica, the door only passes its bytes both ways from then on.
+ */
+import { topLevelCount } from '../../commands/table/table.ts';
+import type { Session } from '../../door/clients/session.ts';
+import { Wait } from '../../door/clients/wait.ts';
+import type { MainThread } from '../../door/door-services.ts';
+import type { Door } from '../../door/door.ts';
+import type { SocketFacts, ToClient, ToDoor, ToMain } from '../../door/threads/letters.ts';
+import type { Mailbox } from '../../door/threads/mailbox.ts';
+import type { Request } from '../../protocol/request.ts';
+import { WireConnection } from '../../socket/wire/wire-connection.ts';
+
+/** The link of another node: the bytes that have come for it, and the memory in which the main thread reads how many of them have left. */
+interface Tunnel {
+  sentBytes: number;
+  readonly progress: Float64Array;
+}
+
+export class MainCalls implements MainThread {
+  readonly #door: () => Door;
+  readonly #mailbox: Mailbox<ToMain, ToDoor>;
+  /** The clients whose commands the main thread has. */
+  readonly #calling = new Set<Session>();
+  readonly #tunnels = new Map<Session, Tunnel>();
+  #looksAgain = false;
+
+  constructor(door: () => Door, mailbox: Mailbox<ToMain, ToDoor>) {
+    this.#door = door;
+    this.#mailbox = mailbox;
+  }
+
+  execute(session: Session, request: Request): void {
+    const { who: { user, name }, modes } = session;
+    const { db, resp, noTouch, readonlyMode, redirects, asking, isSilent } = modes;
+    const call = { request: request.copy(), user, name, isSilent, modes: { db, resp, noTouch, readonlyMode, redirects, asking } };
+    this.#mailbox.post({ kind: 'call', client: session.index, call, socket: factsOf(session) });
+    this.#calling.add(session);
+    this.#door().waiting.begin(session, Wait.command);
+    modes.asking = false;
+    session.commandCount++;
+  }
+
+  askToBeAlone(session: Session): void {
+    this.#mailbox.post({ kind: 'ask-alone', client: session.index, socket: factsOf(session) });
+  }
+
+  endAlone({ index }: Session): void {
+    this.#mailbox.post({ kind: 'end-alone', client: index });
+  }
+
+  free(position: number): void {
+    this.#mailbox.post({ kind: 'free', client: position });
+  }
+
+  isCalling(session: Session): boolean {
+    return this.#calling.has(session);
+  }
+
+  forget(session: Session): void {
+    this.#calling.delete(session);
+    this.#tunnels.delete(session);
+    this.#mailbox.post({ kind: 'closed', client: session.index });
+  }
+
+  /** Takes bytes from the main thread for a client. */
+  append(session: Session, bytes: Uint8Array, start: number, end: number): void {
+    if (session.connection.isClosed) return;
+    const tunnel = this.#tunnels.get(session);
+    if (tunnel === undefined) session.replies.setMidway(true);
+    else tunnel.sentBytes += end - start;
+    session.connection.output.append(bytes, start, end - start);
+    this.#door().resume(session);
+  }
+
+  read(session: Session, letter: ToClient): void {
+    const door = this.#door();
+    if (letter.kind === 'granted') return door.grant(session);
+    if (letter.kind === 'flow') session.connection.reading = letter.isReading;
+    else if (letter.kind === 'blocked') session.wait.isPatient = true;
+    else if (letter.kind === 'done' && letter.progress !== undefined) this.#tunnel(session, letter.progress);
+    if (letter.kind === 'done' || letter.kind === 'close') this.#end(session);
+    if (letter.kind === 'close') session.closing = true;
+    return letter.kind === 'close' && !letter.isAfterFlush ? door.closeNow(session) : door.resume(session);
+  }
+
+  /** Lets the main thread know how far other nodes have read. */
+  readonly noteProgress = (): void => {
+    let isBehind = false;
+    for (const [{ connection }, { sentBytes, progress }] of this.#tunnels) {
+      // The wire sends at the end of the turn, and then knows whether that was everything.
+      const isSent = connection instanceof WireConnection && !connection.isBehind;
+      progress[0] = sentBytes - (isSent ? 0 : connection.output.pendingBytes);
+      progress[1] = sentBytes - (isSent ? 0 : connection.output.backlogBytes);
+      isBehind ||= progress[0] < sentBytes;
+    }
+    if (!isBehind || this.#looksAgain) return;
+    this.#looksAgain = true;
+    setTimeout(() => {
+      this.#looksAgain = false;
+      this.noteProgress();
+    }, 1);
+  };
+
+  #end(session: Session): void {
+    if (!this.#calling.delete(session)) return;
+    this.#door().waiting.end(session);
+    session.wait.isPatient = false;
+    session.replies.setMidway(false);
+    session.endCommand(session.lastCommand >= topLevelCount);
+  }
+
+  #tunnel(session: Session, progress: Float64Array): void {
+    const { input } = session.connection;
+    this.#tunnels.set(session, { sentBytes: 0, progress });
+    session.isListed = false;
+    session.who.isReplica = true;
+    session.connection.reading = true;
+    session.reader = (bytes) => this.#mailbox.postBytes(session.index, bytes, 0, bytes.length);
+    session.reader(input.bytes.subarray(input.start, input.end));
+    input.clear();
+  }
+}
+
+function factsOf({ connection: { kind, peerAddress, localAddress, isIpv6, descriptor } }: Session): SocketFacts {
+  return { kind, peerAddress, localAddress, isIpv6, descriptor };
+}

@@ -1,0 +1,88 @@
+/** The clients of the doors that have threads, as the main thread knows them: by a few words, and by a stand-in once they have sent it a command. */
+import type { Socket } from 'node:net';
+import type { AccessControl } from '../../acl/access-control.ts';
+import type { FromClient, SocketFacts } from '../../door/threads/letters.ts';
+import { takeDescriptor } from '../../socket/accept.ts';
+import type { ConnectionKind } from '../../socket/connection.ts';
+import { printableAddress } from '../../socket/peer-address.ts';
+import type { DoorLink } from './door-link.ts';
+import type { DoorNode } from './door-node.ts';
+import { StandIn } from './stand-in.ts';
+
+interface RemoteClient {
+  readonly id: number;
+  readonly link: DoorLink;
+  readonly address: string;
+  name: string;
+  standIn: StandIn | undefined;
+}
+
+export interface RemoteClientParts {
+  readonly node: Pick<DoorNode, 'door' | 'config' | 'noteDefect'> & { readonly access: Pick<AccessControl, 'find'> };
+  /** Called before a command is taken up. */
+  readonly beforeCall: () => void;
+  /** Called before a door is told that its client has the node to itself. */
+  readonly beforeGrant: () => void;
+}
+
+export class RemoteClients {
+  readonly #parts: RemoteClientParts;
+  /** A client stays until its position is another's, since shards may still report its slow commands. */
+  readonly #byPosition = new Map<number, RemoteClient>();
+
+  constructor(parts: RemoteClientParts) {
+    this.#parts = parts;
+  }
+
+  at(position: number): Readonly<RemoteClient> | undefined {
+    return this.#byPosition.get(position);
+  }
+
+  /** Hands a door a socket that nobody has read or written yet. Throws if the system cannot do that, since there are no file descriptors left. */
+  add(link: DoorLink, socket: Socket, via: ConnectionKind, refusal: string | undefined): void {
+    const { door: { sessions }, config } = this.#parts.node;
+    const address = via === 'unix' ? `${config.values.unixsocket}:0` : printableAddress(socket.remoteAddress, socket.remotePort);
+    const { index, id } = sessions.reserve();
+    try {
+      if (via === 'unix') link.mailbox.post({ kind: 'socket', client: index, id, via, refusal, socket: takeDescriptor(socket) });
+      else link.mailbox.postWith({ kind: 'socket', client: index, id, via, refusal, socket }, socket);
+    } catch (error) {
+      sessions.noteLeft();
+      sessions.free(index);
+      throw error;
+    }
+    this.#byPosition.set(index, { id, link, address, name: '', standIn: undefined });
+    link.connectionCount++;
+  }
+
+  noteName(position: number, id: number, name: string): void {
+    const client = this.#byPosition.get(position)!;
+    if (client.id === id) client.name = name;
+  }
+
+  read(letter: FromClient): void {
+    const { node, beforeCall, beforeGrant } = this.#parts;
+    const client = this.#byPosition.get(letter.client)!;
+    switch (letter.kind) {
+      case 'call':
+        beforeCall();
+        return this.#standInOf(client, letter).execute(letter.call);
+      case 'ask-alone':
+        return void this.#standInOf(client, letter).reserveNode(beforeGrant);
+      case 'end-alone':
+        return client.standIn!.releaseNode();
+      case 'closed':
+        client.standIn?.onClose();
+        client.standIn = undefined;
+        client.link.connectionCount--;
+        return node.door.sessions.noteLeft();
+      default:
+        return node.door.sessions.free(letter.client);
+    }
+  }
+
+  #standInOf(client: RemoteClient, letter: { readonly client: number; readonly socket: SocketFacts }): StandIn {
+    const { door, access } = this.#parts.node;
+    return client.standIn ??= new StandIn(letter.client, client.id, letter.socket, { door, mailbox: client.link.mailbox, userNamed: (name) => access.find(name) });
+  }
+}
