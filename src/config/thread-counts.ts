@@ -12,7 +12,7 @@ const coresForDoors = 4;
 const usualShardsMax = 32;
 /** The bytes of memory for which there is a shard. A shard holds 16 GiB, so data as large as the memory fits with room to spare. */
 const shardBytes = 12 * 2 ** 30;
-/** The memory that it takes to use one more core. A door and a worker have 50 MB of their own, 70 MB under load, and leave the rest to the data. */
+/** The memory that it takes to use one more core. A door and a worker have 50 MB of their own, 90 MB under load, and leave the rest to the data. */
 const memoryBytesPerCore = 256 * 2 ** 20;
 /** The same for address space, of which a thread reserves about 500 MB. */
 const addressSpaceBytesPerCore = 2 * 2 ** 30;
