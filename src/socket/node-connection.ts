@@ -3,7 +3,7 @@
  * lasting links come from bind-source-addr, if the host has that address, and those of MIGRATE from any address.
  */
 import { connect as connectTcp, isIP } from 'node:net';
-import type { Socket } from 'node:net';
+import type { OnReadOpts, Socket } from 'node:net';
 import { tls } from '../base/lazy-modules.ts';
 import { lookup } from '../base/name-lookup.ts';
 import type { ConfigValues } from '../config/options.ts';
@@ -27,11 +27,13 @@ export function loginWords({ masterauth, masteruser, requirepass }: Pick<ConfigV
   return masteruser === '' ? ['AUTH', masterauth] : ['AUTH', masteruser, masterauth];
 }
 
-/** Opens a socket. The caller has to handle its errors. */
-export function openNodeSocket(values: SocketValues, host: string, port: number, onConnected: () => void, localAddress = ''): Socket {
-  const overTls = values['tls-cluster'];
+/** Opens a socket. The caller has to handle its errors. Without TLS it reads into the memory of `onread`, if that is given. */
+export function openNodeSocket(
+  values: SocketValues & { readonly onread?: OnReadOpts }, host: string, port: number, onConnected: () => void, localAddress = '',
+): Socket {
+  const { 'tls-cluster': overTls, onread } = values;
   const to = { host, port, lookup, ...(localAddress === '' ? {} : { localAddress, family: isIP(localAddress) }) };
-  const socket = cuttable(overTls ? tls().connect({ ...tlsClientOptions(values), ...to }) : connectTcp(to), to);
+  const socket = cuttable(overTls ? tls().connect({ ...tlsClientOptions(values), ...to }) : connectTcp(onread === undefined ? to : { ...to, onread }), to);
   socket.once(overTls ? 'secureConnect' : 'connect', onConnected);
   return socket;
 }

@@ -356,8 +356,7 @@ export class Follower {
     this.#client = client;
     client.db = history.db;
     for (;;) {
-      do stream.push(await connection.chunk());
-      while (connection.hasMore);
+      await connection.drain((chunk) => stream.push(chunk));
       for (let piece = stream.next(); piece !== undefined;) {
         if (!piece.isQuestion) await this.#awaitDisk(connection);
         if (this.#isStopped) return;

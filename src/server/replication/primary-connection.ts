@@ -2,7 +2,7 @@
  * The connection to a primary. It is read line by line while both sides agree on what follows, then as chunks of bytes. Reading
  * from the socket stops while much is waiting.
  */
-import { isIP, type Socket } from 'node:net';
+import { isIP, type OnReadOpts, type Socket } from 'node:net';
 import type { ConfigValues } from '../../config/options.ts';
 import { encodeRequest } from '../../protocol/encode-request.ts';
 import { openNodeSocket } from '../../socket/node-connection.ts';
@@ -20,6 +20,8 @@ export interface PrimaryAddress {
 
 const lineBytesMax = 64 * 1024;
 const waitingBytesMax = 4 * 1024 * 1024;
+/** The size of the memory for one read. Less than an eighth of that is copied out of it. */
+const readBytes = 256 * 1024;
 const keepAliveMs = 15_000;
 
 export class PrimaryConnection {
@@ -29,11 +31,23 @@ export class PrimaryConnection {
   readonly #now: () => number;
   readonly #onBytes: (byteCount: number) => void;
   readonly #chunks: Buffer[] = [];
+  /** Memory for reads that can be used again. V8 would collect its whole heap for each 64 MB of new memory. */
+  readonly #spare: Buffer[] = [];
   #waitingBytes = 0;
   #failure: Error | undefined;
   #wake: (() => void) | undefined;
 
   #isConnected = false;
+
+  readonly #onread: OnReadOpts = {
+    buffer: () => this.#spare.pop() ?? Buffer.allocUnsafeSlow(readBytes),
+    callback: (byteCount, memory) => {
+      const chunk = (memory as Buffer).subarray(0, byteCount);
+      if (byteCount < readBytes / 8) this.#spare.push(memory as Buffer);
+      this.#take(byteCount < readBytes / 8 ? Buffer.from(chunk) : chunk);
+      return true;
+    },
+  };
 
   /** Connects. Throws what is wrong with the certificates. `onBytes` is told how many bytes have come. */
   constructor(
@@ -43,7 +57,7 @@ export class PrimaryConnection {
     this.#now = now;
     this.#onBytes = onBytes;
     this.heardMs = now();
-    const open = (source: string): Socket => openNodeSocket({ ...values, 'tls-cluster': overTls }, host, port, () => {
+    const open = (source: string): Socket => openNodeSocket({ ...values, 'tls-cluster': overTls, onread: this.#onread }, host, port, () => {
       this.heardMs = now();
       this.#isConnected = true;
       this.#wake?.();
@@ -136,6 +150,15 @@ export class PrimaryConnection {
     this.#waitingBytes -= chunk.length;
     if (this.#waitingBytes < waitingBytesMax / 2 && this.#socket.isPaused()) this.#socket.resume();
     return chunk;
+  }
+
+  /** Waits for bytes, and hands `take` all that have come. They are valid only within that call. Rejects when the connection ends. */
+  async drain(take: (chunk: Buffer) => void): Promise<void> {
+    do {
+      const chunk = await this.chunk();
+      take(chunk);
+      if (chunk.buffer.byteLength === readBytes && this.#spare.length < waitingBytesMax / readBytes) this.#spare.push(Buffer.from(chunk.buffer));
+    } while (this.hasMore);
   }
 
   /** Whether bytes have come that are not taken yet. */

@@ -243,7 +243,7 @@ class Server extends EventEmitter {
   }
 }
 
-function connect({ host, port }: { host: string; port: number }): Socket {
+function connect({ host, port, ...options }: { host: string; port: number; onread?: OnReadOpts }): Socket {
   const thread = running();
   thread.assertAlive();
   const { machine, sockets } = thread.process;
@@ -254,7 +254,7 @@ function connect({ host, port }: { host: string; port: number }): Socket {
     });
     endpoint.onChange();
   });
-  const socket = new Socket({ handle: new Handle(endpoint, sockets) });
+  const socket = new Socket({ ...options, handle: new Handle(endpoint, sockets) });
   return socket;
 }
 
