@@ -5,7 +5,7 @@
  *     line 0            node: [0] 1 = workers must stop, [1] the number of doors
  *     line 1 + d        door d: [0] signal, [1] DoorState, [2] the bell that wakes it instead of the signal, or 0, [3] 1 while it waits
  *                       for a horizon or for the AOF
- *   then the shards' locks, the sequence, the rounds, float64 settings (see `Setting`), two bytes for each slot (see `SlotMark` and `SlotAccess`), three for
+ *   then the shards' locks, the sequence, the rounds, the memory ceilings, float64 settings (see `Setting`), two bytes for each slot (see `SlotMark` and `SlotAccess`), three for
  *   each client, the scripts, who is subscribed, three words for each client (see `claims`, `pendingReads` and `userRules`), the rules of users,
  *   the tracked keys, the doors' figures, the rate limits, and each shard's hot keys
  *
@@ -20,6 +20,7 @@ import { DefinitionStore } from './definition-store.ts';
 import { DoorFigures } from './door-figures.ts';
 import { HotKeys, hotKeyUsers } from './hot-keys.ts';
 import { KeyAccesses } from './key-accesses.ts';
+import { MemoryCeilings } from './memory-ceilings.ts';
 import { Rounds } from './rounds.ts';
 import { ScriptStore } from './script-store.ts';
 import { Sequence } from './sequence.ts';
@@ -168,6 +169,7 @@ export class Control {
   readonly locks: ShardLocks;
   readonly sequence: Sequence;
   readonly rounds: Rounds;
+  readonly ceilings: MemoryCeilings;
   readonly i32: Int32Array;
   readonly settings: Float64Array;
   readonly texts: SharedTexts;
@@ -216,7 +218,8 @@ export class Control {
     this.i32 = new Int32Array(buffer, 0, places.locks / 4);
     this.locks = new ShardLocks(buffer, places.locks, shardCount);
     this.sequence = new Sequence(buffer, places.sequence, shardCount, doorCount);
-    this.rounds = new Rounds(buffer, places.rounds);
+    this.rounds = new Rounds(buffer, places.rounds, shardCount);
+    this.ceilings = new MemoryCeilings(buffer, places.ceilings, shardCount);
     this.settings = new Float64Array(buffer, places.settings, settingCount);
     shareMovedTime(this.settings.subarray(Setting.timeAheadMs, Setting.timeHeldAtMs + 1));
     this.slotMarks = new Uint8Array(buffer, places.slotMarks, SLOT_COUNT);
@@ -331,7 +334,8 @@ function placesOf(shardCount: number, doorCount: number) {
   const locks = doorLine(doorCount) * 4;
   const sequence = locks + ShardLocks.byteLength(shardCount);
   const rounds = sequence + Sequence.byteLength(shardCount, doorCount);
-  const settings = rounds + Rounds.byteLength;
+  const ceilings = rounds + Rounds.byteLength(shardCount);
+  const settings = ceilings + MemoryCeilings.byteLength(shardCount);
   const slotMarks = settings + settingCount * 8;
   const slotAccess = slotMarks + SLOT_COUNT;
   const brokenWatches = slotAccess + SLOT_COUNT;
@@ -351,7 +355,7 @@ function placesOf(shardCount: number, doorCount: number) {
   const hotKeys = allowances + allowanceBytes;
   const keyAccesses = hotKeys + shardCount * hotKeyUsers.length * HotKeys.byteLength;
   return {
-    locks, sequence, rounds, settings, slotMarks, slotAccess, brokenWatches, goneClients, doorOfClient, scripts, definitions, texts, audience, claims,
+    locks, sequence, rounds, ceilings, settings, slotMarks, slotAccess, brokenWatches, goneClients, doorOfClient, scripts, definitions, texts, audience, claims,
     pendingReads, restrictedUsers, userRules, trackedKeys, figures, allowances, hotKeys, keyAccesses, end: keyAccesses + shardCount * KeyAccesses.byteLength,
   };
 }

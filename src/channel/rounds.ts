@@ -2,31 +2,55 @@
  * The rounds in which replies leave under synchronous replication. A door stamps what shards have answered with the open round. The main thread
  * closes that round, and releases it once replicas have all that was executed until then (server/replication/round-keeper.ts).
  *
- *   int32 [0] 1 = in use   [1] the open round   [2] 1 = something has its stamp   [3] the last one released   float64 [2] see `isVoid`
+ * Reads need no round if their shards have changed nothing since a round that is committed, and the lease holds.
+ *
+ *   line 0          int32 [0] 1 = in use   [1] the open round   [2] 1 = something has its stamp   [3] the last one released
+ *   line 1          float64 [0] see `isVoid`   [1] the uptime at which the lease ends
+ *   a line a shard  int32 [0] counts its changes   [1] that count in the last round that was committed
  *
  * Rounds are odd numbers that wrap around, so 0 stands for no stamp.
  */
+import type { Clock } from '../base/clock.ts';
 import { OrderedFloats } from './memory-order.ts';
 
 const [onWord, openWord, wantedWord, releasedWord] = [0, 1, 2, 3];
-const voidPlace = 2;
+const lineWords = 16;
+const [voidPlace, leaseEnd] = [0, 1];
 
 export class Rounds {
-  static readonly byteLength = 64;
   readonly #i32: Int32Array;
-  readonly #voidPlace: OrderedFloats;
+  readonly #floats: OrderedFloats;
+  readonly #shardCount: number = 0;
 
-  constructor(buffer: SharedArrayBuffer, byteOffset: number) {
-    this.#i32 = new Int32Array(buffer, byteOffset, Rounds.byteLength / 4);
-    this.#voidPlace = new OrderedFloats(buffer, byteOffset + voidPlace * 8);
+  static byteLength(shardCount: number): number {
+    return changesWord(shardCount) * 4;
+  }
+
+  constructor(buffer: SharedArrayBuffer, byteOffset: number, shardCount: number) {
+    this.#i32 = new Int32Array(buffer, byteOffset, changesWord(shardCount));
+    this.#floats = new OrderedFloats(buffer, byteOffset + lineWords * 4, 2);
+    this.#shardCount = shardCount;
   }
 
   get isOn(): boolean {
     return this.#i32[onWord] === 1;
   }
 
+  /** Called with a shard's lock when it may have changed data, and its effects are in the stream. */
+  noteChange(shard: number): void {
+    if (this.isOn) Atomics.add(this.#i32, changesWord(shard), 1);
+  }
+
   // Doors.
 
+  /** Returns a round that is released, if all that these shards have is committed and nobody else can have been elected; else 0. */
+  roundOfRead(shards: readonly number[], clock: Pick<Clock, 'uptimeMs'>): number {
+    for (let i = 0; i < shards.length; i++) {
+      const word = changesWord(shards[i]!);
+      if (Atomics.load(this.#i32, word) !== Atomics.load(this.#i32, word + 1)) return 0;
+    }
+    return clock.uptimeMs() < this.#floats.get(leaseEnd) ? Atomics.load(this.#i32, releasedWord) : 0;
+  }
   /** Returns the open round. The caller has to wake the main thread. */
   stamp(): number {
     const round = Atomics.load(this.#i32, openWord);
@@ -40,7 +64,7 @@ export class Rounds {
 
   /** Whether what was executed at a place in the sequence may be lost, so that nobody must learn of it. To be asked after `isReleased`. */
   isVoid(place: number): boolean {
-    return place < this.#voidPlace.get(0);
+    return place < this.#floats.get(voidPlace);
   }
 
   // The main thread.
@@ -61,6 +85,30 @@ export class Rounds {
   }
 
   voidBefore(place: number): void {
-    this.#voidPlace.set(0, place);
+    this.#floats.set(voidPlace, place);
   }
+
+  /** Returns how often each shard has changed so far, for `commit`. */
+  changeCounts(): number[] {
+    return Array.from({ length: this.#shardCount }, (_, shard) => Atomics.load(this.#i32, changesWord(shard)));
+  }
+
+  commit(changeCounts: readonly number[]): void {
+    for (const [shard, count] of changeCounts.entries()) Atomics.store(this.#i32, changesWord(shard) + 1, count);
+  }
+
+  /** Sets until when this node may give clients data. With 0 it may not, and afterwards nothing counts as committed before the next round. */
+  setLease(untilMs: number): void {
+    if (untilMs === this.#floats.getOwn(leaseEnd)) return;
+    if (this.#floats.getOwn(leaseEnd) === 0) this.commit(this.changeCounts().map((count) => count - 1));
+    this.#floats.set(leaseEnd, untilMs);
+  }
+
+  get hasLease(): boolean {
+    return this.#floats.getOwn(leaseEnd) !== 0;
+  }
+}
+
+function changesWord(shard: number): number {
+  return (2 + shard) * lineWords;
 }

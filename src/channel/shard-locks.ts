@@ -14,7 +14,6 @@
  * Sleep is announced before the last look at the work, and work is published before the look at the announcement. So no wake-up is lost, and
  * a thread that is awake is never notified.
  */
-import { MemoryCeilings } from './memory-ceilings.ts';
 
 const Lock = {
   free: 0,
@@ -29,20 +28,18 @@ const lineWords = 16;
 const Word = { lock: 0, wanted: 1, signal: 2, sleeping: 3, long: 4, longWrites: 5 } as const;
 
 export class ShardLocks {
-  readonly ceilings: MemoryCeilings;
   readonly #i32: Int32Array;
   readonly #busySince: Float64Array;
   readonly #shardCount: number = 0;
   readonly #parkedWord: number = 0;
 
   static byteLength(shardCount: number): number {
-    return (2 * shardCount + 1) * lineWords * 4 + MemoryCeilings.byteLength(shardCount);
+    return (2 * shardCount + 1) * lineWords * 4;
   }
 
   constructor(buffer: SharedArrayBuffer, byteOffset: number, shardCount: number) {
     this.#i32 = new Int32Array(buffer, byteOffset, (shardCount + 1) * lineWords);
     this.#busySince = new Float64Array(buffer, byteOffset + this.#i32.byteLength, (shardCount * lineWords) / 2);
-    this.ceilings = new MemoryCeilings(buffer, this.#busySince.byteOffset + this.#busySince.byteLength, shardCount);
     this.#shardCount = shardCount;
     this.#parkedWord = shardCount * lineWords;
   }

@@ -19,7 +19,7 @@ import type { Session } from './clients/session.ts';
 import type { Sessions } from './clients/sessions.ts';
 import type { DoorServices } from './door-services.ts';
 import { type Batch, Progress } from './shards/batch.ts';
-import { Verdict } from './shards/reply-gate.ts';
+import { isMidway, Verdict } from './shards/reply-gate.ts';
 import { nobody, type Receiver, ReplyGather } from './shards/reply-gather.ts';
 import type { ShardMessage } from './shards/reply-rings.ts';
 import type { ShardLinks } from './shards/shard-links.ts';
@@ -279,12 +279,6 @@ export class Deliveries {
 
 function mayLeave(verdict: Verdict): boolean {
   return verdict !== Verdict.waits && verdict !== Verdict.later && verdict !== Verdict.uncommitted;
-}
-
-/** Whether a shard is in the middle of its part. */
-function isMidway({ shards, replies }: Batch): boolean {
-  for (let i = 0; i < shards.length; i++) if (replies[shards[i]!]!.hasBegun && !replies[shards[i]!]!.isAnswered) return true;
-  return false;
 }
 
 function isUnstamped({ round }: ShardMessage): boolean {

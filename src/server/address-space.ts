@@ -4,8 +4,9 @@
  */
 import { hostLimits } from '../base/host-limits.ts';
 import type { ConfigValues } from '../config/options.ts';
+import { type DoorSettings, doorThreadCount } from './doors/door-count.ts';
 
-type ThreadCounts = Pick<ConfigValues, 'shards' | 'io-threads'>;
+type ThreadCounts = Pick<ConfigValues, 'shards'> & DoorSettings;
 
 const megabyte = 2 ** 20;
 /** What Node and the main thread reserve. */
@@ -44,7 +45,8 @@ export function addressSpaceWarnings(counts: ThreadCounts, limitBytes = hostLimi
   return bytes === arenaBytesMax ? [] : [`Your current 'ulimit -v' of ${limitBytes / 1024} leaves room for ${bytes / megabyte} MB of data in each shard.`];
 }
 
-function ownBytes({ shards, 'io-threads': doors }: ThreadCounts): number {
-  const doorThreads = doors === 1 ? 0 : doors;
+function ownBytes(counts: ThreadCounts): number {
+  const { shards } = counts;
+  const doorThreads = doorThreadCount(counts);
   return processBytes + shards * (logBytes + doorThreads * laneBytes) + threadBytes * (shards + doorThreads + laterThreadCount);
 }

@@ -7,7 +7,6 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Clock } from '../base/clock.ts';
 import type { ServerLogger } from '../base/server-logger.ts';
 import { freeStartGarbage } from '../base/thread-start.ts';
-import type { ConfigValues } from '../config/options.ts';
 import { EffectLog } from '../effects/effect-log.ts';
 import { LogControl } from '../effects/log-control.ts';
 import { prepareColdDirectory } from '../cold/cold-disk.ts';
@@ -19,6 +18,7 @@ import { ShardPool } from '../door/shards/shard-pool.ts';
 import type { ShardThreads } from '../door/shards/shard-threads.ts';
 import { ListenError } from '../socket/listen-error.ts';
 import { arenaBytes } from './address-space.ts';
+import { doorThreadCount } from './doors/door-count.ts';
 import { followView } from './forwarding.ts';
 import { GroupClients } from './group-clients.ts';
 import { HttpPort } from './http-port.ts';
@@ -80,7 +80,7 @@ export async function openServer(
   const logs = Array.from({ length: values.shards }, () => EffectLog.create(effectLogBytes, logControl));
   const coldDirectory = values['cold-directory'] === '' ? undefined : resolve(values.dir, values['cold-directory']);
   if (coldDirectory !== undefined) await attempt(`write to cold-directory ${coldDirectory}`, () => prepareColdDirectory(coldDirectory));
-  const doorCount = doorCountOf(values);
+  const doorCount = doorThreadCount(values) + 1;
   const pool = new ShardPool(threads, logs, { databaseCount: values.databases, maxArenaBytes: arenaBytes(values), doorCount }, coldDirectory);
   pool.start(config.commandNames, (thread, error) => {
     logger.warning(`${thread} has failed`, { error });
@@ -166,11 +166,6 @@ export async function openServer(
       { name: 'end the front doors', timeoutMs: 5000, run: () => doors.stop() },
     ],
   };
-}
-
-/** The main thread has a door of its own beside those with threads. */
-function doorCountOf(values: ConfigValues): number {
-  return values['io-threads'] === 1 ? 1 : values['io-threads'] + 1;
 }
 
 /** The steps before anything is closed. A member of a cluster sees to its slots, as `safe` and `failover` want it. */

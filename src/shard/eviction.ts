@@ -85,7 +85,7 @@ export class Eviction {
     this.#followPolicy();
     this.#nowMs = this.#clock.now();
     const limitBytes = this.#control.settings[Setting.maxmemory]!;
-    const shareBytes = this.#shareOf(limitBytes - (this.#keyspaces.length === 1 ? 0 : this.#control.locks.ceilings.excessBytes(limitBytes)));
+    const shareBytes = this.#shareOf(limitBytes - (this.#keyspaces.length === 1 ? 0 : this.#control.ceilings.excessBytes(limitBytes)));
     const endMs = this.#nowMs + stepMs(this.#control.settings[Setting.evictionTenacity]!);
     let hasFreed = false;
     const slackBytes = shareBytes * slack;
@@ -114,7 +114,7 @@ export class Eviction {
     const limitBytes = this.#control.settings[Setting.maxmemory]!;
     if (limitBytes === 0) return false;
     if (this.#keyspaces.length === 1) return this.#own.arena.usedBytes > limitBytes;
-    const { ceilings } = this.#control.locks;
+    const { ceilings } = this.#control;
     this.noteUse();
     if (ceilings.areWithin(limitBytes)) return false;
     // The ceiling of another shard may be outdated for a moment, for which no key is to go.
@@ -123,12 +123,12 @@ export class Eviction {
 
   /** Tells other shards how much this one uses. It has to be called before anybody learns of a change. Returns whether that is news. */
   noteUse(): boolean {
-    return this.#control.locks.ceilings.note(this.#own.shard, this.#own.arena.usedBytes, this.#control.settings[Setting.maxmemory]!);
+    return this.#control.ceilings.note(this.#own.shard, this.#own.arena.usedBytes, this.#control.settings[Setting.maxmemory]!);
   }
 
   /** Answers as `isNeeded` does after this shard has freed something, and adds up only when its ceiling has come down. */
   #isStillNeeded(limitBytes: number): boolean {
-    const { ceilings } = this.#control.locks;
+    const { ceilings } = this.#control;
     return this.#keyspaces.length === 1 || this.noteUse() || !ceilings.areKnown ? this.isNeeded() : !ceilings.areWithin(limitBytes);
   }
 

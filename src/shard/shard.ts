@@ -249,7 +249,9 @@ export class Shard {
     if ((part.traits & Trait.marked) !== 0) this.#effects.endBatch();
     this.#saveEffects();
     // The main thread reads the stream. Of a crossed batch its door tells it, once that is whole.
-    const hasMarked = stream?.mark(part.place, 0) === true || ((part.traits & Trait.joint) !== 0 && stream?.isOpen === true);
+    const hasWritten = stream?.mark(part.place, 0) === true;
+    if (hasWritten || (part.traits & (Trait.writes | Trait.order)) !== 0) control.rounds.noteChange(this.index);
+    const hasMarked = hasWritten || ((part.traits & Trait.joint) !== 0 && stream?.isOpen === true);
     if (hasMarked && (part.traits & Trait.crossed) === 0) control.wakeDoor();
     stats.f64[Counter.batches]! += 1;
     this.#setBusySince(0);
@@ -295,7 +297,10 @@ export class Shard {
     const { control, stream } = this.#parts;
     const place = control.sequence.placeBetween(this.index);
     this.#saveEffects();
-    if (stream?.mark(place, 0) === true) control.wakeDoor();
+    if (stream?.mark(place, 0) === true) {
+      control.rounds.noteChange(this.index);
+      control.wakeDoor();
+    }
     this.#stream.place = place;
     this.#tellOthers();
   }
@@ -331,7 +336,8 @@ export class Shard {
   #endRun(): void {
     const loop = this.#loop;
     const part = this.#part;
-    if ((part.traits & (Trait.crossed | Trait.joint)) !== 0) this.#parts.stream?.mark(part.place, part.i32[loop.run + runWord.number]!);
+    const isMarked = (part.traits & (Trait.crossed | Trait.joint)) !== 0 && this.#parts.stream?.mark(part.place, part.i32[loop.run + runWord.number]!) === true;
+    if (isMarked && (part.traits & Trait.writes) === 0) this.#parts.control.rounds.noteChange(this.index);
     loop.endRun();
   }
 

@@ -5,8 +5,9 @@
  *
  * What cannot be saved has been executed all the same. Its reply never leaves; replies to reads do, once a restart would no longer count on the files.
  *
- * Under synchronous replication everything also waits for its round (channel/rounds.ts).
+ * Under synchronous replication all that may depend on uncommitted writes also waits for its round (channel/rounds.ts).
  */
+import type { Clock } from '../../base/clock.ts';
 import type { Control } from '../../channel/control.ts';
 import { Trait } from '../../channel/records.ts';
 import { Horizon } from '../../channel/sequence.ts';
@@ -36,8 +37,10 @@ export class ReplyGate {
   readonly #links: readonly ShardLink[];
   readonly #control: Control;
   readonly #logControl: LogControl | undefined;
+  readonly #clock: Pick<Clock, 'uptimeMs'>;
 
-  constructor(door: number, links: readonly ShardLink[], control: Control, logControl: LogControl | undefined) {
+  constructor(door: number, links: readonly ShardLink[], control: Control, logControl: LogControl | undefined, clock: Pick<Clock, 'uptimeMs'>) {
+    this.#clock = clock;
     this.#door = door;
     this.#links = links;
     this.#control = control;
@@ -63,7 +66,8 @@ export class ReplyGate {
 
   /** Stamps what has come of a batch, unless a shard is in the middle of it: what that has written is not in the stream yet. */
   stampBatch(batch: Batch): void {
-    if (batch.round === 0 && !isMidway(batch)) batch.round = this.#stamp();
+    if (batch.round !== 0 || isMidway(batch)) return;
+    batch.round = ((batch.traits & Trait.writes) === 0 ? this.#control.rounds.roundOfRead(batch.shards, this.#clock) : 0) || this.#stamp();
   }
 
   stampMessages(messages: readonly ShardMessage[]): void {
@@ -141,7 +145,8 @@ export class ReplyGate {
   }
 }
 
-function isMidway({ shards, replies }: Batch): boolean {
+/** Whether a shard is in the middle of its part. */
+export function isMidway({ shards, replies }: Batch): boolean {
   for (let i = 0; i < shards.length; i++) {
     const { hasBegun, isAnswered } = replies[shards[i]!]!;
     if (hasBegun && !isAnswered) return true;

@@ -32,7 +32,7 @@ export interface ShardLinksParts {
   readonly door?: number;
   readonly links: readonly ShardLink[];
   readonly control: Control;
-  readonly clock: Pick<Clock, 'now'>;
+  readonly clock: Pick<Clock, 'now' | 'uptimeMs'>;
   readonly logControl: LogControl | undefined;
   /** Makes a shard as this thread executes on it, which calls back when a reply ring is full. Without it workers execute everything. */
   readonly makeShard?: ((index: number, onFullReplies: () => void) => Shard) | undefined;
@@ -66,7 +66,7 @@ export class ShardLinks {
     this.#clock = clock;
     this.batches = new Batches(door, control, links.map(({ requests }) => requests));
     this.replies = new ReplyRings(links.map(({ replies }) => replies), this.batches);
-    this.gate = new ReplyGate(door, links, control, logControl);
+    this.gate = new ReplyGate(door, links, control, logControl, clock);
     this.shortWork = new ShortWork(links.length);
     this.isBusy = new Uint8Array(links.length);
     if (makeShard === undefined) return;

@@ -13,7 +13,7 @@ export class RoundKeeper {
   voidCount = 0;
   readonly #host: Surroundings;
   readonly #rounds: Rounds;
-  readonly #closed: { readonly round: number; offset: number }[] = [];
+  readonly #closed: { readonly round: number; readonly changeCounts: readonly number[]; offset: number }[] = [];
   /** Commands of the main thread that wait for a round. */
   readonly #waiting: { readonly round: number; readonly resolve: () => void }[] = [];
   #voiding: Promise<void> = Promise.resolve();
@@ -37,7 +37,7 @@ export class RoundKeeper {
   close(findEnd: FindEnd): void {
     const round = this.#rounds.close();
     if (round === 0) return;
-    const closed = { round, offset: Infinity };
+    const closed = { round, changeCounts: this.#rounds.hasLease ? this.#rounds.changeCounts() : [], offset: Infinity };
     this.#closed.push(closed);
     findEnd((offset) => { closed.offset = offset; });
   }
@@ -45,9 +45,11 @@ export class RoundKeeper {
   /** Releases the rounds that need the stream up to `commitOffset` at most. */
   release(commitOffset: number): void {
     const closed = this.#closed;
-    let round = 0;
-    while (closed.length > 0 && closed[0]!.offset <= commitOffset && closed[0]!.offset !== Infinity) round = closed.shift()!.round;
-    if (round !== 0) this.#publish(round);
+    let last;
+    while (closed.length > 0 && closed[0]!.offset <= commitOffset && closed[0]!.offset !== Infinity) last = closed.shift();
+    if (last === undefined) return;
+    this.#rounds.commit(last.changeCounts);
+    this.#publish(last.round);
   }
 
   /** Resolves when all that has been executed so far is committed or void. */
@@ -63,6 +65,7 @@ export class RoundKeeper {
    * further commands of that kind by now. Shards may still be at those taken up, so all replies are void until an order behind them is answered.
    */
   voidAll(): void {
+    this.#rounds.setLease(0);
     this.#rounds.voidBefore(Infinity);
     const last = this.#closed.splice(0).at(-1);
     if (last !== undefined) this.#publish(last.round);

@@ -81,6 +81,11 @@ export class SyncPrimary {
     return this.#inSync.commitOffset;
   }
 
+  /** The uptime until which nobody else can be elected. */
+  get leaseUntilMs(): number {
+    return this.#inSync.leaseUntilMs;
+  }
+
   /** Replies that depend on the stream up to this offset may leave now; -1 while another primary could have been elected. */
   get releasedOffset(): number {
     if (this.#host.clock.uptimeMs() >= this.#inSync.leaseUntilMs) return -1;

@@ -137,6 +137,7 @@ export class SyncReplication {
     }
     const { primary, replica } = this;
     const rounds = this.#rounds;
+    this.#host.pool.control.rounds.setLease(primary?.leaseUntilMs ?? (replica.isLinked ? Infinity : 0));
     rounds.close(primary === undefined ? this.#findReplicaEnd : this.#parts.findEnd);
     if (primary !== undefined) this.reach.advance();
     if (rounds.awaitedOffset === undefined) return;

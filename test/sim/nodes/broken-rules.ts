@@ -14,6 +14,10 @@ export const brokenRules: Record<string, PastBug> = {
     topology: 'group', faults: ['stalled and cut off'],
     patches: [[inSync, 'untilMs = Math.min(untilMs, leaseUntilMs);', ';']],
   },
+  'read-shows-what-is-not-committed': {
+    topology: 'group', faults: ['partition', 'power loss'],
+    patches: [['src/channel/rounds.ts', 'if (this.isOn) Atomics.add(this.#i32, changesWord(shard), 1);', '']],
+  },
   'deposed-primary-answers': {
     topology: 'group', faults: ['partition'],
     patches: [['src/server/replication/round-keeper.ts', 'this.#rounds.voidBefore(Infinity);', 'if (this.#closed.length > 0) return this.release(Number.MAX_VALUE);']],
