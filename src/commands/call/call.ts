@@ -225,7 +225,8 @@ export class Call {
     const index = this.#index;
     const first = this.#first;
     let sum = 0;
-    for (let part = first + planWord.firstCommand; part < first + argc * 2; part = nextPart(index, part)) {
+    // Behind the parts there may be one more argument, with the error for a slot that moves.
+    for (let part = first + planWord.firstCommand; part + partWord.args <= first + argc * 2; part = nextPart(index, part)) {
       if (index[part] === replyId) continue;
       this.db = index[part + partWord.db]!;
       this.#point(index[part]!, index[part + partWord.argc]!, index[part + partWord.slot]!, part + partWord.args);
