@@ -160,7 +160,7 @@ export class Dispatcher {
       case Outcome.queueIfHere:
         return void this.#queueIfHere(session, request.copy()).catch((error: unknown) => this.#parts.onDefect(session, error));
       case Outcome.refusal:
-        return this.#refuse(session);
+        return request.id < 0 && this.#waitsForMessages(session, request) ? this.#hold(session, request, Wait.messages) : this.#refuse(session);
       case Outcome.wait:
         return this.#hold(session, request, this.#judge.verdict.reason);
       case Outcome.forward:

@@ -172,7 +172,7 @@ export class Door {
       bytes: (session, bytes, start, end) => turn.read(session, bytes, start, end),
       writable: (session) => { if (!session.connection.isClosed) resume(session); },
       end: (session) => defects.attempt(session, (ended) => turn.end(ended)),
-      close: (session) => this.#onClose(session),
+      close: (session) => this.#forget(session, true),
     };
     void turn.listen();
   }
@@ -383,17 +383,18 @@ export class Door {
     }
   }
 
-  /** What has been read of a client that has gone by itself is executed all the same, as in Redis. */
-  #onClose(session: Session): void {
+  /** What has been read of a client whose connection has just closed is executed first, as in Redis. */
+  #forget(session: Session, hasJustClosed = false): void {
     const hasCommands = session.connection.input.length > 0 || session.wait.held !== undefined;
-    if (!hasCommands || session.closing || session.who.isInternal || session.standIn !== undefined) return this.#forget(session);
-    session.isOrphan = true;
-    session.replies.discard();
-    this.sessions.noteGone(session);
-    return this.#defects.attempt(session, () => this.#turn.end(session));
-  }
-
-  #forget(session: Session): void {
+    if (hasJustClosed && hasCommands && !session.closing && !session.who.isInternal && session.standIn === undefined) {
+      session.isOrphan = true;
+      this.#defects.attempt(session, () => {
+        session.replies.discard();
+        this.sessions.noteGone(session);
+        this.#turn.end(session);
+      });
+      return;
+    }
     session.isOrphan = false;
     if (session.wait.isAlone) {
       this.alone.isLeft = true;

@@ -93,7 +93,7 @@ describe('the process', () => {
     const server = await start().finally(() => vi.unstubAllEnvs());
     const client = await RespClient.connect(server.address);
     expect(await client.call('SAVE')).toBe('OK');
-    expect(server.log).toContain('forbidden');
+    await expect.poll(() => server.log, { timeout: 10_000 }).toContain('forbidden');
     client.close();
     await server.stop();
   });

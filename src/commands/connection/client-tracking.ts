@@ -29,6 +29,7 @@ const options = new CommandOptions<Asked, DoorCall>()
 export function track(call: DoorCall): Promise<void> | void {
   const asked: Asked = { target: undefined, redirect: undefined, isBroadcast: false, isOptIn: false, isOptOut: false, isNoLoop: false, prefixes: [] };
   if (!options.read(call, 3, asked)) return undefined;
+  if (!/^(on|off)$/i.test(call.latin1(2))) return call.fail(errors.syntax);
   if (asked.target !== undefined && asked.redirect === undefined) return trackInOtherDoor(call, asked, asked.target);
   return void switchTracking(call, asked, call.server.tracking.door);
 }
@@ -47,7 +48,7 @@ async function trackInOtherDoor(call: DoorCall, asked: Asked, target: ClientName
 function switchTracking(call: DoorCall, asked: Asked, door: number): boolean {
   const { session, server: { tracking } } = call;
   const word = call.latin1(2).toLowerCase();
-  const refusal = word === 'off' ? undefined : word === 'on' ? refusalOf(asked, session.modes.tracking) : errors.syntax;
+  const refusal = word === 'off' ? undefined : refusalOf(asked, session.modes.tracking);
   if (refusal !== undefined || !tracking.hasRoomFor(asked.prefixes)) {
     call.fail(refusal ?? messageErrors.tooManyChannels);
     return false;

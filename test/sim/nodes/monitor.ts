@@ -41,7 +41,8 @@ export class Monitor {
     const log: MonitorLog = { name, server: node.server, fromMs: world.nowMs, toMs: 0, tokens: [], scriptTokens: [] };
     const end = world.spawn(read(connection, log));
     while (!this.isStopping && !connection.isOver && !world.scheduler.chance(0.1)) yield* pause(world);
-    if (world.isCalm) {
+    // A connection to a node that has lost power since seems to be open.
+    if (world.isCalm && world.settledMs === settledMs) {
       const toMs = world.nowMs;
       yield* world.sleep(lateMs);
       if (!connection.isOver) log.toMs = toMs;

@@ -162,7 +162,8 @@ export class ClusterClient {
   }
 
   #doorCall(reply: ReplyWriter, words: readonly string[]): DoorCall {
-    const server = { cluster: this.node, stats: { countError: () => undefined }, settleWrites: async () => () => undefined };
+    const config = { values: { 'cluster-enabled': this.node !== undefined, group: [] } };
+    const server = { cluster: this.node, config, stats: { countError: () => undefined }, settleWrites: async () => () => undefined };
     return new DoorCall(this.session as unknown as Session, server as unknown as Node, reply, Request.of(0, words.map((word) => Buffer.from(word, 'latin1'))));
   }
 }
