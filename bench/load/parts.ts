@@ -26,6 +26,7 @@ import { measureReplication } from './replication.ts';
 import { measureRights } from './rights.ts';
 import { measureScripts } from './scripts.ts';
 import { measureNearest, measureSearch } from './search.ts';
+import { measureSetups } from './setups.ts';
 import { measureSnapshots } from './snapshots.ts';
 import { measureStorm } from './storm.ts';
 import { measureLogged, measureThroughput } from './throughput.ts';
@@ -61,6 +62,7 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
     memory: (report) => measureMemory(withPeers(subject(1)), size(1_000_000, values.keys), effort(3), report),
     snapshots: (report) => measureSnapshots(withPeers(subject(2)), size(3_000_000, values.keys), effort(3), report),
     cores: (report) => measureCores(effort(5), report),
+    setups: (report) => measureSetups(withRedis(tessera(4, 2)), effort(3), report),
     group: (report) => measureGroup(effort(5), report),
     queues: (report) => measureQueues(withPeers(tessera(1), subject(2)), values['queues-from'] ?? '.', effort(7), report),
     logged: (report) => measureLogged(withPeers(tessera(1), subject(16)), effort(5), report),

@@ -17,6 +17,7 @@ export function processorSeconds(pid: number): number {
 }
 
 export interface ThreadTime {
+  readonly id: string;
   readonly name: string;
   readonly seconds: number;
 }
@@ -25,6 +26,7 @@ export interface ThreadTime {
 export function threadTimes(pid: number): ThreadTime[] {
   const folder = `/proc/${pid}/task`;
   return readdirSync(folder).toSorted((a, b) => Number(a) - Number(b)).map((thread) => ({
+    id: thread,
     name: readFileSync(`${folder}/${thread}/comm`, 'utf8').trim(),
     seconds: Number(readFileSync(`${folder}/${thread}/schedstat`, 'utf8').split(' ')[0]) / 1e9,
   }));

@@ -17,6 +17,8 @@ export interface Load {
   readonly overTls?: boolean;
   /** The user as whom the clients log in. */
   readonly user?: { readonly name: string; readonly password: string };
+  /** Further options of redis-benchmark. */
+  readonly options?: readonly string[];
 }
 
 export interface Measured {
@@ -33,7 +35,7 @@ const sampleMs = 20;
 export async function redisBenchmark(port: number, load: Load): Promise<Measured> {
   const args = [
     '-h', '127.0.0.1', '-p', port, '-n', load.requestCount, '-c', load.clientCount,
-    '-P', load.pipeline, '-d', load.valueBytes, '-r', load.keyCount, '--csv',
+    '-P', load.pipeline, '-d', load.valueBytes, '-r', load.keyCount, '--csv', ...(load.options ?? []),
     ...(load.overTls === true ? tlsArguments() : []),
     ...(load.user === undefined ? [] : ['--user', load.user.name, '-a', load.user.password]),
     ...(typeof load.test === 'string' ? ['-t', load.test] : load.test),
