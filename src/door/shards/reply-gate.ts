@@ -111,7 +111,7 @@ export class ReplyGate {
 
   #stamp(): number {
     const round = this.#control.rounds.stamp();
-    if (this.#logControl?.isStreamPolled !== true) this.#control.wakeDoor();
+    this.#control.wakeDoor();
     return round;
   }
 

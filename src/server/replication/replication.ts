@@ -156,11 +156,9 @@ export class Replication implements Commands, StreamSource {
   /** Called in each turn of the door. */
   pump(): void {
     this.#wholeSlots.pump();
-    this.#stream?.allowDelay(!this.sync.isOn);
     this.#stream?.pump();
     this.sync.pump();
     this.#feed.pump();
-    if (this.sync.expectsAnswer) this.#stream?.allowDelay(true);
   }
 
   everySecond(nowMs: number): void {

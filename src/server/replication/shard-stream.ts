@@ -82,14 +82,10 @@ export class ShardStream {
     if (!this.#isPolled && this.#isFast()) void this.#poll();
   }
 
-  /** Says whether writers of a fast stream may leave this thread asleep. After `false` it has to look at the stream once more. */
-  allowDelay(isAllowed: boolean): void {
-    this.#host.logControl.setStreamPolled(isAllowed && this.#isPolled);
-  }
-
+  /** Under synchronous replication clients wait for the stream, which is then never put off. */
   #isFast(): boolean {
     const [sample, { position }] = [this.#sample, this.#target];
-    if (Math.abs(position - sample.position) < fastBytes) return false;
+    if (Math.abs(position - sample.position) < fastBytes || this.#host.pool.control.rounds.isOn) return false;
     const { atMs } = sample;
     sample.atMs = this.#host.clock.uptimeMs();
     sample.position = position;
@@ -97,15 +93,15 @@ export class ShardStream {
   }
 
   async #poll(): Promise<void> {
-    this.#isPolled = true;
+    const { logControl, door } = this.#host;
+    logControl.setStreamPolled(this.#isPolled = true);
     for (let from = -Infinity; this.#target.position - from >= fastBytes;) {
       from = this.#target.position;
       await sleep(pollMs);
       this.pump();
-      this.#host.door.planTurn();
+      door.planTurn();
     }
-    this.#isPolled = false;
-    this.allowDelay(false);
+    logControl.setStreamPolled(this.#isPolled = false);
   }
 
   /** Calls back with a position that lies behind everything executed so far. That is within the call, unless an earlier batch is not whole yet. */

@@ -102,11 +102,6 @@ export class SyncReplication {
     return this.primary !== undefined && this.primary.inSyncCount < this.#host.config.values['min-sync-replicas'];
   }
 
-  /** Whether replicas have been sent a round that they have not confirmed. Their answer wakes this thread, so later writes can wait for it. */
-  get expectsAnswer(): boolean {
-    return this.primary !== undefined && Number.isFinite(this.#rounds.awaitedOffset);
-  }
-
   /** Begins to serve as the primary. Resolves with false if the role has changed meanwhile. */
   async beginTerm(term: Term): Promise<boolean> {
     const count = this.#changeCount;
