@@ -1,7 +1,7 @@
 /** The server as a process: its pid, title, pid file, background start and signals, as supervisors see them. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { claimPort } from '../support/free-port.ts';
@@ -85,11 +85,10 @@ describe('the process', () => {
   });
 
   it('writes snapshots where the system forbids to set priorities', async () => {
-    const forbid = `import os from 'node:os';
-      import { syncBuiltinESMExports } from 'node:module';
-      os.setPriority = () => { console.error('forbidden'); throw new Error('EPERM'); };
-      syncBuiltinESMExports();`;
-    vi.stubEnv('NODE_OPTIONS', `--import=data:text/javascript,${encodeURIComponent(forbid)}`);
+    const forbid = join(makeTempDir('forbid'), 'forbid.cjs');
+    writeFileSync(forbid, `require('node:os').setPriority = () => { require('node:fs').writeSync(2, 'forbidden\\n'); throw new Error('EPERM'); };
+      require('node:module').syncBuiltinESMExports();`);
+    vi.stubEnv('NODE_OPTIONS', `--require=${forbid}`);
     const server = await start().finally(() => vi.unstubAllEnvs());
     const client = await RespClient.connect(server.address);
     expect(await client.call('SAVE')).toBe('OK');
