@@ -99,7 +99,7 @@ export class Dispatcher {
       if (session.wait.prefetched > 0) session.wait.prefetched--;
       if (status === ParseStatus.Empty) this.#endOneCommand(session);
       if (status !== ParseStatus.Complete) continue;
-      if (throttle?.refuses(session) === true) this.#carryOut(session, request, this.#judge.verdict.refuse(-1, errors.maxCommands));
+      if (throttle?.refuses(session) === true) this.#refuseForRate(session);
       else this.#execute(session, request);
     }
     this.#send.closeRun();
@@ -160,7 +160,7 @@ export class Dispatcher {
       case Outcome.queueIfHere:
         return void this.#queueIfHere(session, request.copy()).catch((error: unknown) => this.#parts.onDefect(session, error));
       case Outcome.refusal:
-        return request.id < 0 && this.#waitsForMessages(session, request) ? this.#hold(session, request, Wait.messages) : this.#refuse(session);
+        return this.#judge.verdict.id < 0 && this.#waitsForMessages(session, request) ? this.#hold(session, request, Wait.messages) : this.#refuse(session);
       case Outcome.wait:
         return this.#hold(session, request, this.#judge.verdict.reason);
       case Outcome.forward:
@@ -312,6 +312,11 @@ export class Dispatcher {
   #hold(session: Session, request: Request, reason: Wait): void {
     this.#send.closeRun();
     this.#parts.waiting.begin(session, reason, request.copy());
+  }
+
+  #refuseForRate(session: Session): void {
+    this.#judge.verdict.refuse(-1, errors.maxCommands);
+    this.#refuse(session);
   }
 
   /** Answers with the judge's error in the order of the commands, of which `count` are refused together. */

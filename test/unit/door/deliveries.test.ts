@@ -113,6 +113,21 @@ it('a client that blocks and is served in one part gets its replies in order, wh
   expect(client.received.replaceAll('\r\n', ' ')).toBe(`:0 *2 $${a.length} ${a} $1 x :0 `);
 });
 
+it.each(['PING', 'NOSUCH', 'CLIENT NOSUCH'])('the answer to %s comes behind a message that is on its way to a listening client', async (line) => {
+  const { rig, a } = open();
+  rig.control.settings[Setting.eventClasses] = KeyEvent.set.classes;
+  rig.control.audience.setInterest(Interest.keyEvents, 0, true);
+  const listener = send(rig, 'CLIENT REPLY ON');
+  listener.session.modes.isRedirectTarget = true;
+  rig.onNews = () => rig.door.push(listener.session, Buffer.from('+told\r\n'));
+  send(rig, `SET ${a} 1`);
+  await rig.settle();
+  rig.node.work();
+  listener.send(line);
+  await finish(rig);
+  expect(listener.received).toMatch(/^\+OK\r\n\+told\r\n(\+PONG|-ERR unknown)/);
+});
+
 describe.each([
   ['a pipeline over two shards', (a: string, b: string) => [`GET ${a}`, `GET ${b}`, 'PING', `GET ${a}`]],
   ['a command over two shards', (a: string, b: string) => [`MGET ${a} ${b}`]],
