@@ -441,6 +441,10 @@ export class Keyspace {
     return this.#hash.hash(key, offset, length);
   }
 
+  hashOfEntry(entry: number): number {
+    return this.hashOf(this.arena.u8, keyOffset(this.arena, entry), keyLength(this.arena, entry));
+  }
+
   /** Calls `visit` once for each entry of a slot. */
   #eachOf(db: number, slot: number, visit: (entry: number) => void): void {
     for (let position = 0; position < scanEnd;) {

@@ -1,7 +1,7 @@
 /**
  * The keys that clients watch (WATCH), in the shard's memory, so that whoever holds the shard marks the ones it changes.
  * A watch is one client's for one key and lies in two chains, by its key's hash and by its client. While nobody
- * watches there is no table, and a writer asks for nothing (shard/watch-reader.ts).
+ * watches there is no table, and a writer asks for nothing (shard/key-readers.ts).
  *
  *   root word 5  the table: as many chains by key, then as many by client     6  how many watches     7  chains of a kind
  *   watch        next by key, next by client, hash, client, database and mark, key length, then the key

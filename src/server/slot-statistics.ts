@@ -1,6 +1,6 @@
 /**
  * The figures of CLUSTER SLOT-STATS. Keys are counted by the keyspaces, time and traffic by whoever executes the commands
- * (shard/slot-use.ts), and memory is measured when it is asked for (shard/slot-memory.ts).
+ * (shard/command-use.ts), and memory is measured when it is asked for (shard/slot-memory.ts).
  */
 import { Setting } from '../channel/control.ts';
 import type { SlotTable } from '../cluster/slot-table.ts';

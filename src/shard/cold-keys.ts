@@ -9,11 +9,10 @@ import type { ColdPlace } from '../cold/cold-record.ts';
 import type { ReadRequest } from '../cold/read-queue.ts';
 import type { Call } from '../commands/call/call.ts';
 import { leavesValues } from '../commands/table/command.ts';
-import { findKeys, KeyList } from '../commands/table/keys.ts';
 import { flagsOf, singleKeyOf } from '../commands/table/table.ts';
 import { isCold, readColdPlace } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { Request } from '../protocol/request.ts';
+import { keysOf } from './call-keys.ts';
 import type { Part } from './shard-queue.ts';
 
 /** It takes as long to bring so many bytes back as to read an element (commands/call/extent.ts). */
@@ -24,8 +23,6 @@ export class ColdKeys {
   readonly #keyspace: Keyspace;
   readonly #files: ColdFiles;
   readonly #control: Control;
-  readonly #request = new Request();
-  readonly #keys = new KeyList();
   readonly #place: ColdPlace = { segment: 0, offset: 0, length: 0 };
   readonly #read: ReadRequest = { file: 0, offset: 0, length: 0, number: 0 };
 
@@ -58,17 +55,10 @@ export class ColdKeys {
   /** Has the values read that the commands of a run name and that only the disk has. The run's client waits for them (door/prefetch.ts). */
   fetch({ i32, u8, bytesOffset }: Part, run: number): void {
     const call = this.#call;
-    const keys = this.#keys;
     call.db = contextDb(i32[run + runWord.context]!);
     for (let left = i32[run + runWord.commands]!, at = firstCommandOf(i32, run); left > 0; left--) {
       at = call.load(i32, at, u8, bytesOffset + i32[run + runWord.base]!);
-      if (singleKeyOf[call.id] !== 0) {
-        this.#fetchKey(singleKeyOf[call.id]!);
-        continue;
-      }
-      call.showRequest(this.#request);
-      findKeys(this.#request, keys);
-      this.#request.release();
+      const keys = keysOf(call);
       for (let i = 0; i < keys.length; i++) this.#fetchKey(keys.at(i));
     }
   }

@@ -1,15 +1,26 @@
-/** Counts what the commands of clients use: of their slots (slot-use.ts), and of their keys (key-use.ts), as far as somebody wants to know. */
+/**
+ * Counts what the commands of clients use of their keys (key-use.ts) and of their slots, as far as somebody wants to know. For CLUSTER SLOT-STATS
+ * it counts as Redis does:
+ *
+ *   - commands with keys that the shard answers, with an error or not; what the door refuses is not counted
+ *   - requests with all their framing, as they came
+ *   - the time of commandstats: a stretch of equal commands counts for each of its slots by its share of the commands
+ */
 import { type Control, Setting, SlotMetric } from '../channel/control.ts';
+import { commandArgc, commandId } from '../channel/records.ts';
 import type { Call } from '../commands/call/call.ts';
+import { rows } from '../commands/table/table.ts';
 import { KeyUse } from './key-use.ts';
 import { requestBytes } from './request-bytes.ts';
 import type { ShardParts } from './shard-parts.ts';
-import { SlotUse } from './slot-use.ts';
 
 /** This bit, beside those of SlotMetric, says that keys are counted. Each command's time is then read by itself. */
 export const countsKeys = 1 << 2;
 export const countsTime = SlotMetric.cpu | countsKeys;
 export const countsTraffic = SlotMetric.net | countsKeys;
+
+/** Holds 1 for each command that names keys, which then have one slot. */
+const hasKeys = Uint8Array.from(rows, ({ keys }) => (keys.length > 0 ? 1 : 0));
 
 export class CommandUse {
   /**
@@ -19,17 +30,15 @@ export class CommandUse {
   readonly passedUs = new Float64Array(1);
   readonly #control: Control;
   readonly #call: Call;
-  readonly #slots: SlotUse;
   readonly #keys: KeyUse;
   /** What is counted of the run in hand. */
   #counted = 0;
   /** What was received and sent for the command in hand. */
   #bytes = 0;
 
-  constructor({ index, clock, control, stats, keyspaces, hotKeys = [] }: ShardParts, call: Call) {
+  constructor({ index, clock, control, keyspaces, hotKeys = [] }: ShardParts, call: Call) {
     this.#control = control;
     this.#call = call;
-    this.#slots = new SlotUse(stats, keyspaces.length);
     this.#keys = new KeyUse(hotKeys, control.keyAccessesOf(index), keyspaces[index]!, clock);
   }
 
@@ -49,13 +58,15 @@ export class CommandUse {
 
   /** The command in hand has been answered with `bytesOut` bytes. */
   countTraffic(bytesOut: number): void {
-    if ((this.#counted & SlotMetric.net) !== 0) this.#slots.countTraffic(this.#call, bytesOut);
+    const { id, slot, stats } = this.#call;
+    if ((this.#counted & SlotMetric.net) !== 0 && hasKeys[id] === 1) stats.countSlotTraffic(this.#placeOf(slot), requestBytes(this.#call), bytesOut);
     if ((this.#counted & countsKeys) !== 0) this.#bytes = requestBytes(this.#call) + bytesOut;
   }
 
   /** The command in hand took the time that has passed. What was sent for it has been counted. */
   countTime(): void {
-    if ((this.#counted & SlotMetric.cpu) !== 0) this.#slots.countTime(this.#call, this.passedUs[0]!);
+    const { id, slot, stats } = this.#call;
+    if ((this.#counted & SlotMetric.cpu) !== 0 && hasKeys[id] === 1) stats.countSlotCpu(this.#placeOf(slot), this.passedUs[0]!);
     if ((this.#counted & countsKeys) !== 0) this.#keys.count(this.#call, this.passedUs, this.#bytes);
   }
 
@@ -64,7 +75,15 @@ export class CommandUse {
    * the command in hand alone where keys are counted.
    */
   countTimes(index: Int32Array, first: number, count: number): void {
-    if ((this.#counted & SlotMetric.cpu) !== 0) this.#slots.countTimes(index, first, count, this.passedUs[0]!);
     if ((this.#counted & countsKeys) !== 0) this.#keys.count(this.#call, this.passedUs, this.#bytes);
+    if ((this.#counted & SlotMetric.cpu) === 0 || hasKeys[commandId(index[first]!)] === 0) return;
+    for (let i = 0, at = first; i < count; i++, at += 2 + commandArgc(index[at]!) * 2) {
+      this.#call.stats.countSlotCpu(this.#placeOf(index[at + 1]! & 0xffff), this.passedUs[0]! / count);
+    }
+  }
+
+  /** Returns the place of a slot among those of its shard. */
+  #placeOf(slot: number): number {
+    return (slot / this.#control.shardCount) | 0;
   }
 }

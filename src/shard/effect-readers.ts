@@ -1,20 +1,13 @@
 /** Who reads along what commands do to keys, at the moment: nobody, mostly, and then effects go straight to their log. */
-import type { Control } from '../channel/control.ts';
 import type { NewsWriter } from '../channel/news.ts';
 import type { Effects } from '../effects/effects.ts';
-import { SharedEffects } from '../effects/shared-effects.ts';
+import { type EffectReader, SharedEffects } from '../effects/shared-effects.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { ChangedKeyReader } from './changed-key-reader.ts';
 import { KeyNews } from './key-news.ts';
-import type { Taps } from './taps.ts';
-import { WaitReader } from './wait-reader.ts';
-import { WatchReader } from './watch-reader.ts';
+import { indexReader, waitReader, watchReader } from './key-readers.ts';
+import type { ShardParts } from './shard-parts.ts';
 
-export interface ReaderParts {
-  readonly control: Control;
-  readonly keyspaces: readonly Keyspace[];
-  readonly taps?: Taps;
-}
+type ReaderParts = Pick<ShardParts, 'control' | 'keyspaces' | 'taps'>;
 
 export class EffectReaders {
   /** Clients wait for keys of the shards asked for last. */
@@ -23,18 +16,18 @@ export class EffectReaders {
   keepsKeys = false;
   readonly #parts: ReaderParts;
   readonly #shared = new SharedEffects();
-  readonly #watchReader: WatchReader;
-  readonly #waitReader: WaitReader;
+  readonly #watchReader: EffectReader;
+  readonly #waitReader: EffectReader;
   readonly #keyNews: KeyNews;
-  readonly #changedKeyReader: ChangedKeyReader;
+  readonly #indexReader: EffectReader;
 
   /** `held`: the keyspaces in which whole databases may change. */
   constructor(parts: ReaderParts, news: NewsWriter, held: () => readonly Keyspace[]) {
     this.#parts = parts;
-    this.#watchReader = new WatchReader(parts.keyspaces);
-    this.#waitReader = new WaitReader(parts.keyspaces, held);
+    this.#watchReader = watchReader(parts.keyspaces);
+    this.#waitReader = waitReader(parts.keyspaces, held);
     this.#keyNews = new KeyNews(news, parts.control);
-    this.#changedKeyReader = new ChangedKeyReader(parts.keyspaces, parts.control.definitions);
+    this.#indexReader = indexReader(parts.keyspaces, parts.control.definitions);
   }
 
   /** The effects into which commands over these shards write: they lead to `log`, past everybody who wants to read them. */
@@ -58,7 +51,7 @@ export class EffectReaders {
     if (watches > 0) shared.add(this.#watchReader);
     if (waits > 0) shared.add(this.#waitReader);
     if (tellsEvents) shared.add(this.#keyNews);
-    if (hasIndexes) shared.add(this.#changedKeyReader);
+    if (hasIndexes) shared.add(this.#indexReader);
     taps?.readAlong(shared);
     return shared;
   }

@@ -10,22 +10,20 @@
  * blessed keys.
  */
 import type { Random } from '../base/random.ts';
+import { withRoom } from '../base/with-room.ts';
 import { type Control, SlotMark } from '../channel/control.ts';
 import { expiryFlag, isBlessed } from '../keyspace/entry.ts';
 import { type Keyspace, slotCount } from '../keyspace/keyspace.ts';
 import { SlotRoots } from '../keyspace/slot-roots.ts';
 import { AddressList } from '../structures/address-list.ts';
-import { touched, touchRecords } from '../structures/touch-records.ts';
+import { touchRecords } from '../structures/touch-records.ts';
 
 /** Draws among all keys of a slot before one that may go is searched for. */
 const searchTries = 16;
 /** A search ends after so many buckets, and the next one goes on there. */
 const bucketsPerSearch = 64;
 const leastDraws = 16;
-/** A third of the places in a table are empty, or more. */
-const placesPerKey = 3;
 const positionEnd = 2 ** 32;
-const firstStep = 8;
 /** Draws take whole buckets of neighbours where there are so many keys. */
 const manyKeys = 10_000;
 /** Buckets may be empty. */
@@ -52,9 +50,6 @@ export class EvictionDraw {
   /** The hash position at which the last search ended. */
   #position = 0;
   readonly #found = new AddressList();
-  /** The sample in hand: databases and slots, the places drawn in their tables, and entries there, 0 for none. */
-  readonly #chosen = new AddressList();
-  readonly #drawn = new AddressList();
   readonly #entries = new AddressList();
 
   /** `databaseCount` tells how many databases are drawn from; hidden ones come last. */
@@ -74,28 +69,16 @@ export class EvictionDraw {
     if (this.#takesNeighbours) return this.#sampleNeighbours(count, take);
     const keyCount = this.#sums[this.#length - 1]!;
     const step = keyCount / count;
-    const places = this.#chosen;
-    const entries = this.#entries;
-    places.clear();
-    this.#drawn.clear();
-    entries.clear();
-    for (let rank = this.#random.float() * step; rank < keyCount; rank += Math.max(1, step)) {
-      places.push(this.#places[this.#slotOfRank(Math.floor(rank))]!);
-    }
-    this.#touchRoots();
     let isOutdated = true;
-    for (let i = 0; i < places.length; i++) {
-      const place = places.at(i);
-      const [db, slot] = [Math.floor(place / slotCount), place % slotCount];
-      const isWanted = this.#countOf(db, slot) > 0 && (this.#marks[slot]! & SlotMark.hidden) === 0;
-      if (isWanted) isOutdated = false;
-      if (this.#searches) entries.push(isWanted ? this.#drawFew(this.#roots.of(db, slot)) : 0);
-      else this.#drawPlaces(isWanted ? this.#roots.of(db, slot) : 0);
-    }
-    if (!this.#searches) this.#readPlaces();
-    touchRecords(this.#keyspace.arena.i32, entries);
-    for (let i = 0; i < places.length; i++) {
-      if (entries.at(i) !== 0) take(Math.floor(places.at(i) / slotCount), places.at(i) % slotCount, entries.at(i));
+    for (let rank = this.#random.float() * step; rank < keyCount; rank += Math.max(1, step)) {
+      const place = this.#places[this.#slotOfRank(Math.floor(rank))]!;
+      const db = Math.floor(place / slotCount);
+      const slot = place % slotCount;
+      if (this.#countOf(db, slot) === 0 || (this.#marks[slot]! & SlotMark.hidden) !== 0) continue;
+      isOutdated = false;
+      const root = this.#roots.of(db, slot);
+      const entry = this.#searches ? this.#drawFew(root) : this.#keyspace.table.random(root, this.#random);
+      if (entry !== 0) take(db, slot, entry);
     }
     if (isOutdated) this.#drawsLeft = 0;
     return true;
@@ -121,38 +104,6 @@ export class EvictionDraw {
     return true;
   }
 
-  /** Reads the roots of the slots chosen, which are then in the processor's cache: a loop that only reads waits once for all. */
-  #touchRoots(): void {
-    const { i32 } = this.#keyspace.arena;
-    let words = 0;
-    for (let i = 0; i < this.#chosen.length; i++) words ^= i32[this.#rootOf(this.#chosen.at(i))]!;
-    touched.words = words;
-  }
-
-  /** Draws places of a slot's table, of which one has an entry in most cases. */
-  #drawPlaces(root: number): void {
-    for (let i = 0; i < placesPerKey; i++) this.#drawn.push(root === 0 ? 0 : this.#keyspace.table.drawPlace(root, this.#random));
-  }
-
-  /** Finds an entry in the places drawn for each slot, after all of them were touched. */
-  #readPlaces(): void {
-    const { arena: { i32 }, table } = this.#keyspace;
-    const drawn = this.#drawn;
-    let words = 0;
-    for (let i = 0; i < drawn.length; i++) words ^= i32[drawn.at(i) >>> 0]!;
-    touched.words = words;
-    for (let i = 0; i < drawn.length; i += placesPerKey) {
-      let entry = 0;
-      for (let next = i; next < i + placesPerKey && entry === 0; next++) entry = table.recordIn(drawn.at(next) >>> 0);
-      if (entry === 0 && drawn.at(i) !== 0) entry = table.random(this.#rootOf(this.#chosen.at(i / placesPerKey)), this.#random);
-      this.#entries.push(entry);
-    }
-  }
-
-  #rootOf(place: number): number {
-    return this.#roots.of(Math.floor(place / slotCount), place % slotCount);
-  }
-
   #survey(onlyVolatile: boolean): void {
     this.#onlyVolatile = onlyVolatile;
     this.#length = 0;
@@ -173,10 +124,8 @@ export class EvictionDraw {
       for (let slot = keyspace.nextUsedSlot(db, 0); slot >= 0; slot = keyspace.nextUsedSlot(db, slot + 1)) {
         const keyCount = this.#countOf(db, slot);
         if (keyCount === 0 || this.#marks[slot] !== mark) continue;
-        if (this.#length === this.#sums.length) {
-          this.#places = widened(this.#places);
-          this.#sums = widened(this.#sums);
-        }
+        this.#places = withRoom(this.#places, this.#length + 1);
+        this.#sums = withRoom(this.#sums, this.#length + 1);
         this.#places[this.#length] = db * slotCount + slot;
         this.#sums[this.#length] = sum += this.#takesNeighbours ? keyspace.table.drawnBuckets(this.#roots.of(db, slot)) : keyCount;
         this.#length++;
@@ -201,29 +150,12 @@ export class EvictionDraw {
     return this.#onlyVolatile ? this.#keyspace.slotVolatileCount(db, slot) : this.#keyspace.slotKeyCount(db, slot);
   }
 
-  /**
-   * The place of the slot that has the key of this rank. It is looked for from where it would be if all slots had as many keys, in
-   * steps that grow: mostly it is near, and what was just read is still in the processor's cache.
-   */
+  /** Returns the place of the slot that has the key of this rank. */
   #slotOfRank(rank: number): number {
-    const sums = this.#sums;
-    const last = this.#length - 1;
-    let low = Math.floor((rank * this.#length) / sums[last]!);
-    let high = low;
-    let step = firstStep;
-    while (low > 0 && sums[low - 1]! > rank) {
-      high = low - 1;
-      low = Math.max(0, low - step);
-      step *= 2;
-    }
-    while (sums[high]! <= rank) {
-      low = high + 1;
-      high = Math.min(last, high + step);
-      step *= 2;
-    }
-    while (low < high) {
+    let low = 0;
+    for (let high = this.#length - 1; low < high;) {
       const middle = (low + high) >>> 1;
-      if (sums[middle]! > rank) high = middle;
+      if (this.#sums[middle]! > rank) high = middle;
       else low = middle + 1;
     }
     return low;
@@ -255,10 +187,4 @@ export class EvictionDraw {
     const { arena } = this.#keyspace;
     return !isBlessed(arena, entry) && (!this.#onlyVolatile || (arena.i32[entry * 2]! & expiryFlag) !== 0);
   }
-}
-
-function widened(words: Int32Array<ArrayBuffer>): Int32Array<ArrayBuffer> {
-  const wider = new Int32Array(words.length * 2);
-  wider.set(words);
-  return wider;
 }

@@ -2,7 +2,6 @@
  * The keys that should go first among all that were sampled lately, as in Redis: what one sample has too much of serves the
  * next evictions. They may have gone or been used meanwhile, which shows when one is taken.
  */
-import { keyLength, keyOffset } from '../keyspace/entry.ts';
 import { type Keyspace, slotCount } from '../keyspace/keyspace.ts';
 import { SlotRoots } from '../keyspace/slot-roots.ts';
 
@@ -46,8 +45,7 @@ export class EvictionPool {
     }
     this.#places[at] = db * slotCount + slot;
     this.#entries[at] = entry;
-    const { arena } = this.#keyspace;
-    this.#hashes[at] = this.#keyspace.hashOf(arena.u8, keyOffset(arena, entry), keyLength(arena, entry));
+    this.#hashes[at] = this.#keyspace.hashOfEntry(entry);
     this.#ranks[at] = rank;
   }
 

@@ -11,6 +11,7 @@ import { CommandFlag, mayWrite, type ShardCommand } from '../commands/table/comm
 import { flagsOf, fullNames, rows } from '../commands/table/table.ts';
 import { changeMark } from '../keyspace/change-mark.ts';
 import { ArenaFullError } from '../memory/arena.ts';
+import { errnoText } from '../persistence/errno-text.ts';
 import { defect } from '../protocol/defect-errors.ts';
 import * as errors from '../protocol/errors.ts';
 import type { ReplyWriter } from '../protocol/reply-writer.ts';
@@ -19,14 +20,13 @@ import { type CommandUse, countsTime, countsTraffic } from './command-use.ts';
 import { defectOf, isDataWhole } from './defects.ts';
 import type { EffectReaders } from './effect-readers.ts';
 import type { Eviction } from './eviction.ts';
-import { LargeCommands } from './large-commands.ts';
+import { logsOrdinarySizes, reportIfLarge } from './large-commands.ts';
 import { freeAllUnlinked } from './memory-limit.ts';
 import { redirectMoving } from './moving-slot.ts';
-import type { ReadKeys } from './read-keys.ts';
+import { noteReadKeys } from './read-keys.ts';
 import { replyAbandoned, type ReplyStream } from './reply-stream.ts';
 import type { ShardParts } from './shard-parts.ts';
 import type { Waiters } from './waiters.ts';
-import type { WriteRefusal } from './write-refusal.ts';
 
 /** These bits, beside those of CommandUse, say what else is done for the commands of a run: `Accounting.extras`. */
 export const Extra = {
@@ -43,10 +43,8 @@ export interface ExecutorParts {
   readonly accounting: Accounting;
   readonly use: CommandUse;
   readonly readers: EffectReaders;
-  readonly readKeys: ReadKeys;
   readonly waiters: Waiters;
   readonly eviction: Eviction;
-  readonly writeRefusal: WriteRefusal;
 }
 
 export class Executor {
@@ -64,7 +62,6 @@ export class Executor {
   readonly #reply: ReplyWriter;
   readonly #stream: ReplyStream;
   readonly #accounting: Accounting;
-  readonly #largeCommands: LargeCommands;
   readonly #hasCold: boolean;
 
   constructor(shard: ShardParts, parts: ExecutorParts) {
@@ -75,14 +72,13 @@ export class Executor {
     this.#stream = parts.stream;
     this.#accounting = parts.accounting;
     this.#hasCold = shard.keyspaces[shard.index]!.cold !== undefined;
-    this.#largeCommands = new LargeCommands(shard.control.settings, shard.onLarge ?? (() => undefined));
   }
 
   /** Begins a run of commands. `isBig`: they are not in the ring, and may be large. */
   begin(isBig: boolean, mayRefuse: boolean): void {
     this.#mayRefuse = mayRefuse;
-    this.#looksAtSizes = !this.#accounting.isInternal && (isBig || this.#largeCommands.areOrdinary);
-    this.#isLimited = this.#shard.control.settings[Setting.maxmemory] !== 0 || this.#parts.writeRefusal.saveError !== 0;
+    this.#looksAtSizes = !this.#accounting.isInternal && (isBig || logsOrdinarySizes(this.#shard.control.settings));
+    this.#isLimited = this.#shard.control.settings[Setting.maxmemory] !== 0 || this.#saveError() !== 0;
   }
 
   /** Executes a command, unless it has to be refused or redirected. */
@@ -99,7 +95,7 @@ export class Executor {
     this.execute();
     const { extras } = this.#accounting;
     if ((extras & countsTraffic) !== 0) this.#parts.use.countTraffic(this.#stream.written(this.#reply) - before);
-    if ((extras & Extra.reads) !== 0) this.#parts.readKeys.note(this.#call);
+    if ((extras & Extra.reads) !== 0) noteReadKeys(this.#call);
     if ((extras & Extra.waits) !== 0) this.#parts.waiters.serve();
   }
 
@@ -117,7 +113,7 @@ export class Executor {
     accounting.endSlowPart();
     if ((extras & countsTraffic) !== 0) this.#parts.use.countTraffic(this.#stream.written(this.#reply) - before);
     if ((extras & countsTime) !== 0) this.#parts.use.countTime();
-    if ((extras & Extra.reads) !== 0) this.#parts.readKeys.note(this.#call);
+    if ((extras & Extra.reads) !== 0) noteReadKeys(this.#call);
     return undefined;
   }
 
@@ -137,15 +133,32 @@ export class Executor {
     if (call.failed) stats.countFailed(call.id);
     if (changeMark.isSet && !this.#hasParts) stats.f64[Counter.changes]! += call.changes || 1;
     if (this.#looksAtSizes || (this.#stream.opened !== opened && !this.#accounting.isInternal)) {
-      this.#largeCommands.look(call, this.#stream.isPostponed ? -1 : this.#stream.written(this.#reply) - written);
+      reportIfLarge(call, this.#stream.isPostponed ? -1 : this.#stream.written(this.#reply) - written, this.#shard.onLarge);
     }
+  }
+
+  /**
+   * Returns the error for a command with these flags; '' if it may be executed. The door refuses most writes before. Those that were under way
+   * when the disk filled up end here.
+   */
+  refusalOf(flags: number): string {
+    if ((flags & CommandFlag.write) === 0) return '';
+    const saveError = this.#saveError();
+    if (saveError !== 0) return errors.misconfAof(errnoText(saveError));
+    return (flags & CommandFlag.denyoom) !== 0 && !this.#parts.eviction.hasRoom ? errors.oom : '';
+  }
+
+  /** Returns why effects cannot be saved, as an errno; 0 if they can be, or need not be. */
+  #saveError(): number {
+    const { enabled, log: { control } } = this.#shard.effectWriters[this.#shard.index]!;
+    return enabled ? control.refusal : control.staleError;
   }
 
   /** Frees memory if that is due, and answers with an error what must not be executed. */
   #isAllowed(flags: number): boolean {
     // Reads need memory where values come back from disk.
     if ((flags & CommandFlag.readonly) === 0 || this.#hasCold) this.#parts.eviction.free();
-    const refusal = this.#mayRefuse ? this.#parts.writeRefusal.of(flags) : '';
+    const refusal = this.#mayRefuse ? this.refusalOf(flags) : '';
     if (refusal !== '') this.#call.fail(refusal);
     return refusal === '';
   }

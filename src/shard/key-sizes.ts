@@ -7,7 +7,6 @@ import { typeName } from '../keyspace/family-types.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { scanEnd } from '../structures/scan-end.ts';
-import { hashOf } from './slot-memory.ts';
 
 export interface SizeCursor {
   readonly db: number;
@@ -51,7 +50,7 @@ export function scanKeySizes(keyspace: Keyspace, cursor: SizeCursor, largestCoun
     for (let i = 0; i < found.length; i++) {
       const entry = found.at(i);
       // The table may have shrunk since the step before: then some come again.
-      if (position > 0 && hashOf(keyspace, entry) < position) continue;
+      if (position > 0 && keyspace.hashOfEntry(entry) >>> 0 < position) continue;
       const [typeNumber, bytes] = [typeOfKey(keyspace.arena, entry), keyspace.entryBytes(entry)];
       let sum = types.get(typeNumber);
       if (sum === undefined) types.set(typeNumber, sum = { type: typeName(typeNumber), keyCount: 0, bytes: 0 });

@@ -10,16 +10,11 @@ import type { HotKeys } from '../channel/hot-keys.ts';
 import { hotKeyUsers, HotKeyTotal, HotKeyUser } from '../channel/hot-keys.ts';
 import type { KeyAccesses } from '../channel/key-accesses.ts';
 import type { Call } from '../commands/call/call.ts';
-import type { CommandRow } from '../commands/table/command.ts';
-import { findKeys, KeyList } from '../commands/table/keys.ts';
-import { execId, firstKeyOf, rows } from '../commands/table/table.ts';
+import { KeyList } from '../commands/table/keys.ts';
+import { execId } from '../commands/table/table.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { Request } from '../protocol/request.ts';
+import { keysOf } from './call-keys.ts';
 
-/** The distance between the keys of each command whose keys follow from their places alone; 0 for others. */
-const stepOf = Uint8Array.from(rows, (row) => rangeOf(row)?.step ?? 0);
-/** The last key of such a command, counted from the first, or below zero from the end. */
-const lastKeyOf = Int8Array.from(rows, (row) => rangeOf(row)?.lastKey ?? 0);
 /** To read the clock takes as long as to count, so one count in so many is timed, and stands for all of them. */
 const countsPerTiming = 64;
 
@@ -30,8 +25,8 @@ export class KeyUse {
   readonly #keyspace: Keyspace;
   readonly #clock: Clock;
   #untimedCount = 0;
-  readonly #keys = new KeyList();
-  readonly #request = new Request();
+  /** The keys of the command in hand. */
+  #keys = new KeyList();
   /** Who wants the run in hand counted, as bits of HotKeyUser. */
   #users = 0;
   /** What each key of the command in hand has used. */
@@ -59,7 +54,7 @@ export class KeyUse {
   /** The command in hand took `us[0]` microseconds, and `bytes` were received and sent for it. */
   count(call: Call, us: Float64Array, bytes: number): void {
     if (call.id === execId || call.isMade) return;
-    this.#findKeys(call);
+    this.#keys = keysOf(call);
     if (this.#keys.length === 0) return;
     if ((this.#users & HotKeyUser.windows) !== 0) this.#countAccesses(call);
     this.#usPerKey[0] = us[0]! / this.#keys.length;
@@ -111,26 +106,4 @@ export class KeyUse {
       this.#accesses.add(call.bytes, offset, length, this.#keyspace.hashOf(call.bytes, offset, length), call.db);
     }
   }
-
-  #findKeys(call: Call): void {
-    const step = stepOf[call.id]!;
-    if (step === 0) {
-      call.showRequest(this.#request);
-      findKeys(this.#request, this.#keys);
-      this.#request.release();
-      return;
-    }
-    this.#keys.length = 0;
-    const first = firstKeyOf[call.id]!;
-    const lastKey = lastKeyOf[call.id]!;
-    const last = lastKey < 0 ? call.argc + lastKey : first + lastKey;
-    for (let i = first; i <= last && i < call.argc; i += step) this.#keys.push(i, 0);
-  }
-}
-
-function rangeOf(row: CommandRow): { readonly step: number; readonly lastKey: number } | undefined {
-  const [spec] = row.keys;
-  const isRange = row.keys.length === 1 && spec !== undefined && 'index' in spec.begin && 'lastKey' in spec.find && spec.find.limit === 0 &&
-    !spec.flags.includes('not_key') && row.locateKeys === undefined && !('carriesCommands' in row);
-  return isRange && 'lastKey' in spec.find ? spec.find : undefined;
 }

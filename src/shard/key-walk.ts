@@ -5,21 +5,23 @@
  * Where the walk is stands in the log (effects/tap.ts): under a lease another thread goes on with it.
  */
 import type { EffectLog } from '../effects/effect-log.ts';
-import { endWalk, PartWord, readWalk, setWalk, type WalkPlace } from '../effects/tap.ts';
-import { fieldExpiryFlag, keyLength, keyOffset, typeOf, valueLength, ValueType } from '../keyspace/entry.ts';
+import { endWalk, PartWord, readWalk, setWalk, type TapOptions, type WalkPlace } from '../effects/tap.ts';
+import { fieldExpiryFlag, typeOf, valueLength, ValueType } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { partsEnd } from '../keyspace/value-parts.ts';
 import { mayGoCold } from '../persistence/cold-values.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { scanEnd } from '../structures/scan-end.ts';
 import { touchRecords } from '../structures/touch-records.ts';
-import type { WalkPath } from './walk-path.ts';
 
 /** A step ends after so many keys or so, or with the bucket in which it has come to so many bytes. */
 const stepKeys = 64;
 const stepBytes = 64 * 1024;
 /** A value of more bytes or blocks is written in parts. */
 const [wholeBytesMax, wholeBlocksMax] = [512 * 1024, 16_384];
+
+/** The slots and databases whose keys are wanted. */
+export type WalkPath = Pick<TapOptions, 'slots' | 'databases'>;
 
 /** What a walk does with its keys. */
 export interface KeyOutput {
@@ -72,7 +74,7 @@ export class KeyWalk {
     readWalk(this.#log, place);
     this.#startPosition = this.#output.position;
     for (let keys = 0; keys < stepKeys && !this.#isStepOver; keys += this.#found.length + 1) {
-      if (!this.#path.findKeys(place)) {
+      if (!this.#findKeys(place)) {
         this.#output.end();
         return endWalk(this.#log);
       }
@@ -151,9 +153,24 @@ export class KeyWalk {
     return hash >= position && !this.#output.isEarly(database, slot, hash | 0);
   }
 
+  /** Returns the hash of a key as a position of the walk. */
   #hashOf(entry: number): number {
-    const { arena } = this.#keyspace;
-    return this.#keyspace.hashOf(arena.u8, keyOffset(arena, entry), keyLength(arena, entry)) >>> 0;
+    return this.#keyspace.hashOfEntry(entry) >>> 0;
+  }
+
+  /** Goes on to the next wanted slot that has keys, unless the place is in one; false if there is none. */
+  #findKeys(place: WalkPlace): boolean {
+    const { slots, databases } = this.#path;
+    for (; place.database < this.#keyspace.databaseCount; place.database++, place.slot = 0, place.position = 0) {
+      if (databases[place.database] !== 1) continue;
+      let slot = this.#keyspace.nextUsedSlot(place.database, place.slot);
+      while (slot >= 0 && slots[slot] !== 1) slot = this.#keyspace.nextUsedSlot(place.database, slot + 1);
+      if (slot < 0) continue;
+      if (slot !== place.slot) place.position = 0;
+      place.slot = slot;
+      return true;
+    }
+    return false;
   }
 }
 

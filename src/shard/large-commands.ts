@@ -10,34 +10,18 @@ import { framingBytesMax, requestBytes } from './request-bytes.ts';
 const CR = 13;
 const LF = 10;
 
-export class LargeCommands {
-  readonly #settings: Float64Array;
-  readonly #report: (command: LargeCommand) => void;
+/** Whether commands are logged that fit into one record of the rings, with their replies. */
+export function logsOrdinarySizes(settings: Float64Array): boolean {
+  return settings[Setting.largeReplyBytes]! <= maxRingCommandBytes || settings[Setting.largeRequestBytes]! <= maxRingCommandBytes;
+}
 
-  constructor(settings: Float64Array, report: (command: LargeCommand) => void) {
-    this.#settings = settings;
-    this.#report = report;
-  }
-
-  /** Whether commands are logged that fit into one record of the rings, with their replies. */
-  get areOrdinary(): boolean {
-    return this.#settings[Setting.largeReplyBytes]! <= maxRingCommandBytes || this.#settings[Setting.largeRequestBytes]! <= maxRingCommandBytes;
-  }
-
-  /** The command in hand has been answered with `replyBytes` bytes; -1 if its client waits. */
-  look(call: Call, replyBytes: number): void {
-    const settings = this.#settings;
-    if (replyBytes >= settings[Setting.largeReplyBytes]! || call.spanBytes + framingBytesMax >= settings[Setting.largeRequestBytes]!) {
-      this.#note(call, replyBytes);
-    }
-  }
-
-  #note(call: Call, replyBytes: number): void {
-    if ((flagsOf[call.id]! & CommandFlag.skip_slowlog) !== 0) return;
-    const sentBytes = isAsSent(call) ? requestBytes(call) : -1;
-    if (sentBytes >= this.#settings[Setting.largeRequestBytes]!) this.#report(largeCommand(call, 'large-request', sentBytes));
-    if (replyBytes >= this.#settings[Setting.largeReplyBytes]!) this.#report(largeCommand(call, 'large-reply', replyBytes));
-  }
+/** The command in hand has been answered with `replyBytes` bytes; -1 if its client waits. */
+export function reportIfLarge(call: Call, replyBytes: number, report: ((command: LargeCommand) => void) | undefined): void {
+  const { settings } = call.control;
+  if ((flagsOf[call.id]! & CommandFlag.skip_slowlog) !== 0) return;
+  const sentBytes = call.spanBytes + framingBytesMax >= settings[Setting.largeRequestBytes]! && isAsSent(call) ? requestBytes(call) : -1;
+  if (sentBytes >= settings[Setting.largeRequestBytes]!) report?.(largeCommand(call, 'large-request', sentBytes));
+  if (replyBytes >= settings[Setting.largeReplyBytes]!) report?.(largeCommand(call, 'large-reply', replyBytes));
 }
 
 /** Whether the command lies before us as a client has sent it. Those of scripts, and of clients that have waited, do not. */

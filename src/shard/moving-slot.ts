@@ -5,22 +5,17 @@
  */
 import type { Call } from '../commands/call/call.ts';
 import type { ShardCommand } from '../commands/table/command.ts';
-import { findKeys, KeyList } from '../commands/table/keys.ts';
 import { hasSlotOnly, rows } from '../commands/table/table.ts';
 import * as clusterErrors from '../protocol/cluster-errors.ts';
-import { Request } from '../protocol/request.ts';
+import { keysOf } from './call-keys.ts';
 
 const tryAgainAnswer = 3;
-const keys = new KeyList();
-const request = new Request();
 
 /** True if the client has been answered with a redirect. */
 export function redirectMoving(call: Call): boolean {
   const askText = call.takeLast();
   if (hasSlotOnly[call.id] === 1) return false;
-  call.showRequest(request);
-  findKeys(request, keys);
-  request.release();
+  const keys = keysOf(call);
   let present = 0;
   for (let i = 0; i < keys.length; i++) if (call.peek(keys.at(i)) !== 0) present++;
   if (present === keys.length) return false;

@@ -28,7 +28,8 @@ import { PersistenceError } from '../persistence/persistence-error.ts';
 import type { OwnPlan } from '../persistence/recovery-plan.ts';
 import { loadShard, type LogReport, repairLog, type ReplayTarget } from '../persistence/recovery.ts';
 import { latin1 } from '../protocol/ascii.ts';
-import { type ReplySink, ReplyWriter } from '../protocol/reply-writer.ts';
+import { BufferSink } from '../protocol/buffer-sink.ts';
+import { ReplyWriter } from '../protocol/reply-writer.ts';
 import { emitKeyspace, emitNodeWide } from './base-emitter.ts';
 import { reliefWhileLoading } from './cold-shift.ts';
 import { measureSlots, type SlotMeasurement, type SlotMeasures } from './slot-memory.ts';
@@ -111,7 +112,8 @@ export class ShardOrders {
   readonly #log: EffectLog;
   readonly #taps: Taps;
   readonly #call: Call;
-  readonly #discard = new DiscardSink();
+  /** Takes the replies of replayed commands, of which only errors are read. */
+  readonly #replies = new BufferSink();
   readonly #clock: Clock;
   readonly #relieve: () => void;
   #staging: DumpLoad | undefined;
@@ -124,7 +126,7 @@ export class ShardOrders {
     this.#keyspace = keyspace;
     this.#log = log;
     this.#taps = taps;
-    this.#call = new Call({ ...context, reply: new ReplyWriter(this.#discard) }, noEffects);
+    this.#call = new Call({ ...context, reply: new ReplyWriter(this.#replies) }, noEffects);
   }
 
   execute(order: NumberedOrder): OrderAnswer {
@@ -298,9 +300,9 @@ export class ShardOrders {
     const key = firstKeyOf[id]! * 2;
     call.point(id, argc, keySlot(bytes, index[key]!, index[key + 1]!), index, bytes);
     call.db = db;
-    this.#discard.reset(call.reply);
+    this.#replies.clear();
     (rows[id] as ShardCommand).execute(call);
-    if (call.failed) throw new PersistenceError(`the log's command ${latin1(bytes, index[0]!, index[1]!)} ${latin1(bytes, index[key]!, index[key + 1]!)} fails: ${this.#discard.text(call.reply)}`);
+    if (call.failed) throw new PersistenceError(`the log's command ${latin1(bytes, index[0]!, index[1]!)} ${latin1(bytes, index[key]!, index[key + 1]!)} fails: ${this.#replies.peek().toString('latin1', 1).trimEnd()}`);
   }
 
   #expectDatabase(db: number): void {
@@ -330,22 +332,3 @@ const replayHost: Omit<CommandHost, 'scripts'> = {
   waits: noKeyWaits,
   tasks: tasksAtOnce,
 };
-
-/** Drops the replies of replayed commands. */
-class DiscardSink implements ReplySink {
-  readonly #bytes = Buffer.alloc(8192);
-
-  makeRoom(writer: ReplyWriter): void {
-    this.reset(writer);
-  }
-
-  reset(writer: ReplyWriter): void {
-    writer.bytes = this.#bytes;
-    writer.pos = 0;
-    writer.end = this.#bytes.length;
-  }
-
-  text(writer: ReplyWriter): string {
-    return this.#bytes.toString('latin1', 1, writer.pos).trimEnd();
-  }
-}

@@ -12,8 +12,10 @@ import { Clock } from '../base/clock.ts';
 import { LargeGarbage, noteGarbage, trimAllocator } from '../base/large-garbage.ts';
 import { type Loop, loopEnd, runLoop } from '../base/loop.ts';
 import { Random } from '../base/random.ts';
+import { residentBytesOf, ringShrinkSeconds } from '../base/system-memory.ts';
 import { freeStartGarbage } from '../base/thread-start.ts';
 import { type Control, Setting } from '../channel/control.ts';
+import type { EffectLog } from '../effects/effect-log.ts';
 import { EffectWriter } from '../effects/effect-writer.ts';
 import { publishHeap, watchGarbageCollection } from '../channel/gc-watch.ts';
 import type { BigRequest } from '../channel/records.ts';
@@ -23,7 +25,6 @@ import type { Keyspace } from '../keyspace/keyspace.ts';
 import { PageReturn } from '../memory/page-return.ts';
 import { ExpiryCycle, nextTickMs, periodMs } from './expiry-cycle.ts';
 import { IndexUpkeep } from './index-upkeep.ts';
-import { RingMemory } from './ring-memory.ts';
 import { Runner } from './runner.ts';
 import { attachShards, type ShardMemory } from './shard-memory.ts';
 import { type NumberedOrder, ShardOrders } from './shard-orders.ts';
@@ -79,11 +80,12 @@ export class ShardThread implements Loop {
   readonly #taps: Taps;
   readonly #indexes: IndexUpkeep;
   readonly #pageReturn: PageReturn;
-  readonly #rings: RingMemory;
+  readonly #effectLog: EffectLog;
   readonly #runner: Runner;
   #statisticsDueMs = Infinity;
   /** Whether work is left from the last step, or the second is over after which the worker looks at everything. */
   #mustTend = true;
+  #secondsSinceShrink = 0;
   /** The shard's place in the sequence at the last pause, and when commands were last seen to have come behind it. */
   #seenPlace = 0;
   #commandsMs = 0;
@@ -122,7 +124,7 @@ export class ShardThread implements Loop {
       onDefect: post,
     });
     this.shard = shardAt(task.index);
-    this.#rings = new RingMemory(this.shard.queue.lanes, logs[task.index]!, this.#taps.stream);
+    this.#effectLog = logs[task.index]!;
     this.#runner = new Runner({ control: this.#control, shardAt, own: task.index });
     this.#expiry = new ExpiryCycle(this.shard.call, this.keyspace, this.#control, this.#stats, this.#clock);
   }
@@ -172,7 +174,7 @@ export class ShardThread implements Loop {
 
   /** Does a step of all that is the worker's beside commands, after those that began at `fromMs`. Returns whether there is more. */
   #tend(fromMs: number): boolean {
-    this.#rings.shrinkIfDue();
+    if (this.#secondsSinceShrink >= ringShrinkSeconds) this.#shrinkRings();
     if (this.#expiry.isDue) this.#expire();
     const indexed = this.#indexes.step();
     const evicted = this.shard.evict();
@@ -226,12 +228,29 @@ export class ShardThread implements Loop {
     this.#statisticsDueMs = nextTickMs(this.#clock, statisticsPeriodMs);
     this.#mustTend = true;
     this.#garbage.everySecond();
-    this.#rings.everySecond();
+    this.#secondsSinceShrink++;
     publishHeap(this.#stats);
-    this.#stats.set(Counter.ringBytes, this.#rings.residentBytes());
+    const lanes = this.shard.queue.lanes.flatMap(({ requests, replies }) => [requests.buffer, replies.buffer]);
+    this.#stats.set(Counter.ringBytes, residentBytesOf([...lanes, ...this.#logs().map(({ handle }) => handle.ring)]));
     this.#stats.set(Counter.busyPercent, this.#busyShare.measure(this.#clock.uptimeMs()));
     // Node notes in one turn what the garbage collector did, and tells in the next.
     for (let turns = 0; turns < 2; turns++) await new Promise((resolve) => { setImmediate(resolve); });
+  }
+
+  /**
+   * A ring takes as many pages as were ever in flight at once, which after a large value or a stalled disk is all of them. So whoever writes a ring
+   * gives them back now and then. Doors do that for their requests (server/client-memory.ts).
+   */
+  #shrinkRings(): void {
+    this.#secondsSinceShrink = 0;
+    for (const { replies } of this.shard.queue.lanes) replies.shrink();
+    for (const log of this.#logs()) log.shrink();
+  }
+
+  /** Returns the shard's effect log, and its log for replicas if it has one. */
+  #logs(): EffectLog[] {
+    const { log } = this.#taps.stream;
+    return log === undefined ? [this.#effectLog] : [this.#effectLog, log];
   }
 
   /** Shared memory is freed only when each thread that has seen it has collected its garbage. */

@@ -25,7 +25,6 @@ import { EffectReaders } from './effect-readers.ts';
 import { Eviction } from './eviction.ts';
 import { Executor } from './executor.ts';
 import { LongRuns } from './long-runs.ts';
-import { ReadKeys } from './read-keys.ts';
 import { ReplyStream } from './reply-stream.ts';
 import { RunLoop } from './run-loop.ts';
 import type { ShardParts } from './shard-parts.ts';
@@ -33,7 +32,6 @@ import { Part, ShardQueue } from './shard-queue.ts';
 import { scriptsOf } from './shard-scripts.ts';
 import { WaitOrder } from './wait-order.ts';
 import { Waiters } from './waiters.ts';
-import { WriteRefusal } from './write-refusal.ts';
 
 export class Shard {
   readonly index: number = 0;
@@ -85,8 +83,7 @@ export class Shard {
     const waiters = new Waiters(call, control, stream, parts.clock);
     const use = new CommandUse(parts, call);
     const accounting = new Accounting(parts, call, use);
-    const writeRefusal = new WriteRefusal(effects, eviction);
-    const executor = new Executor(parts, { call, reply, stream, accounting, use, readers, readKeys: new ReadKeys(news), waiters, eviction, writeRefusal });
+    const executor = new Executor(parts, { call, reply, stream, accounting, use, readers, waiters, eviction });
     const cold = this.#keyspace.cold === undefined ? undefined : new ColdKeys(call, this.#keyspace, control);
     const scripts = parts.scripts ?? scriptsOf(parts);
     for (const { watches } of keyspaces) watches.broken = control.brokenWatches;
@@ -101,7 +98,7 @@ export class Shard {
     this.#long = new LongRuns(parts, accounting, (part) => this.#executeLong(part));
     this.#loop = new RunLoop(parts, { call, stream, news, accounting, use, executor, readers, waiters, cold });
     call.host = {
-      refusalOfWrite: (flags) => writeRefusal.of(flags),
+      refusalOfWrite: (flags) => executor.refusalOf(flags),
       executePart: () => (waiters.isServing ? executor.executeAllowed() : executor.executePart()),
       waits: waiters,
       tasks: this.#long,

@@ -3,7 +3,7 @@
  * that writing costs nothing for it; whoever asks pays. One step looks at a bounded number of blocks, so that commands are
  * served in between; a key that comes or goes between two steps may count or not. A single value is measured at once.
  */
-import { isCold, keyLength, keyOffset, typeOf, ValueType } from '../keyspace/entry.ts';
+import { isCold, typeOf, ValueType } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { scanEnd } from '../structures/scan-end.ts';
@@ -39,7 +39,7 @@ export function measureSlots(keyspace: Keyspace, { slots, position, bytes }: Slo
     for (let i = 0; i < found.length; i++) {
       const entry = found.at(i);
       // The table may have shrunk since the step before: then some come again.
-      if (hashOf(keyspace, entry) < at) continue;
+      if (keyspace.hashOfEntry(entry) >>> 0 < at) continue;
       sum += keyspace.entryBytes(entry);
       budget -= blocksOf(keyspace, entry);
     }
@@ -50,11 +50,6 @@ export function measureSlots(keyspace: Keyspace, { slots, position, bytes }: Slo
     sum = 0;
   }
   return { bytes: done, rest: { slots: slots.slice(done.length), position: at, bytes: sum } };
-}
-
-export function hashOf(keyspace: Keyspace, entry: number): number {
-  const { arena } = keyspace;
-  return keyspace.hashOf(arena.u8, keyOffset(arena, entry), keyLength(arena, entry)) >>> 0;
 }
 
 function blocksOf(keyspace: Keyspace, entry: number): number {

@@ -6,19 +6,18 @@ import { ColdReadError } from '../cold/cold-files.ts';
 import { emitEntry } from '../commands/emit-entry.ts';
 import { PartEmitter } from '../commands/part-emitter.ts';
 import type { EffectWriter } from '../effects/effect-writer.ts';
-import { isWalkOver, setWritingKeys, type TapOptions } from '../effects/tap.ts';
+import { isWalkOver, setWritingKeys } from '../effects/tap.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { KeyWalk } from './key-walk.ts';
-import { WalkPath } from './walk-path.ts';
+import { KeyWalk, type WalkPath } from './key-walk.ts';
 
 export class SlotWalk {
   readonly writer: EffectWriter;
   readonly keys: KeyWalk;
 
-  constructor(keyspace: Keyspace, writer: EffectWriter, { slots, databases }: Pick<TapOptions, 'slots' | 'databases'>) {
+  constructor(keyspace: Keyspace, writer: EffectWriter, path: WalkPath) {
     this.writer = writer;
     const parts = new PartEmitter(keyspace, writer);
-    this.keys = new KeyWalk(keyspace, writer.log, new WalkPath(keyspace, slots, databases), {
+    this.keys = new KeyWalk(keyspace, writer.log, path, {
       get position() { return writer.position; },
       hasEarly: false,
       isEarly: () => false,

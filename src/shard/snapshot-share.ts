@@ -11,7 +11,6 @@ import type { EffectLog } from '../effects/effect-log.ts';
 import { EffectWriter } from '../effects/effect-writer.ts';
 import { loseSnapshot, type SnapshotHandle, SnapshotLoss, type SnapshotReader, SnapshotWord } from '../effects/snapshot-logs.ts';
 import { hasPassed, isWalkOver, readWalk, type WalkPlace } from '../effects/tap.ts';
-import { keyLength, keyOffset } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { ArenaFullError } from '../memory/arena.ts';
 import { PieceWriter } from '../persistence/rdb/piece-writer.ts';
@@ -22,7 +21,6 @@ import { CommandPieces } from './command-pieces.ts';
 import { KeyWalk } from './key-walk.ts';
 import { PartEmitter } from '../commands/part-emitter.ts';
 import { SavedKeys } from './saved-keys.ts';
-import { WalkPath } from './walk-path.ts';
 
 export class SnapshotShare {
   readonly log: EffectLog;
@@ -49,7 +47,7 @@ export class SnapshotShare {
     this.#commandParts = new PartEmitter(keyspace, this.#commands);
     const saved = new SavedKeys(keyspace.arena, log);
     this.#saved = saved;
-    this.#walk = new KeyWalk(keyspace, log, new WalkPath(keyspace, handle.slots, handle.databases), {
+    this.#walk = new KeyWalk(keyspace, log, handle, {
       get position() { return writer.position; },
       get hasEarly() { return saved.count > 0; },
       isEarly: (db, slot, hash) => saved.has(db, slot, hash),
@@ -122,7 +120,7 @@ export class SnapshotShare {
     const found = this.#found;
     found.clear();
     this.#keyspace.scanSlot(db, slot, hash >>> 0, found);
-    for (let i = 0; i < found.length; i++) if (this.#hashOf(found.at(i)) === hash) this.#save(db, found.at(i));
+    for (let i = 0; i < found.length; i++) if (this.#keyspace.hashOfEntry(found.at(i)) === hash) this.#save(db, found.at(i));
   }
 
   /** Whether what happens to the key now is of no concern to the snapshot. */
@@ -161,10 +159,5 @@ export class SnapshotShare {
     const next = this.#commandParts.emit(db, entry, position);
     this.#pieces.flush();
     return next;
-  }
-
-  #hashOf(entry: number): number {
-    const { arena } = this.#keyspace;
-    return this.#keyspace.hashOf(arena.u8, keyOffset(arena, entry), keyLength(arena, entry));
   }
 }

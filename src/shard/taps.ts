@@ -9,11 +9,10 @@ import { bytesOfLogs, type EffectLog } from '../effects/effect-log.ts';
 import type { SharedEffects } from '../effects/shared-effects.ts';
 import { doorAsReader, type TapHandle } from '../effects/tap.ts';
 import type { Call } from '../commands/call/call.ts';
-import { findKeys, KeyList } from '../commands/table/keys.ts';
 import type { ShardCommand } from '../commands/table/command.ts';
-import { Place, placeOf, rows, singleKeyOf } from '../commands/table/table.ts';
+import { Place, placeOf, rows } from '../commands/table/table.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { Request } from '../protocol/request.ts';
+import { keysOf } from './call-keys.ts';
 import { OpenSnapshot } from './open-snapshot.ts';
 import { OpenTap } from './open-tap.ts';
 import { StreamOutput } from './stream-output.ts';
@@ -31,8 +30,6 @@ export class Taps {
   readonly #own: number;
   readonly #log: EffectLog;
   readonly #control: Control;
-  readonly #request = new Request();
-  readonly #keys = new KeyList();
   /** What replicas are sent. */
   readonly stream: StreamOutput;
   #taps: readonly OpenTap[] = [];
@@ -89,15 +86,8 @@ export class Taps {
       for (const snapshot of this.#snapshots) snapshot.keepAll();
       return;
     }
-    const only = singleKeyOf[call.id]!;
-    if (only > 0) {
-      this.#keepKey(call, only);
-      return;
-    }
-    call.showRequest(this.#request);
-    findKeys(this.#request, this.#keys);
-    this.#request.release();
-    for (let i = 0; i < this.#keys.length; i++) this.#keepKey(call, this.#keys.at(i));
+    const keys = keysOf(call);
+    for (let i = 0; i < keys.length; i++) this.#keepKey(call, keys.at(i));
   }
 
   /** Tells readers that all databases have changed, of which no command has told. */
