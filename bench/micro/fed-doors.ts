@@ -94,7 +94,7 @@ function openShards(shardCount: number, doorCount: number): ShardMemory {
 function serve({ door: number, memory, pipeline }: DoorTask): void {
   const readBuffer = Buffer.alloc(64 * 1024);
   const planned: (() => void)[] = [];
-  const door = openDoor(number, memory, readBuffer, (callback) => planned.push(callback));
+  const door = openDoor(number, memory, (callback) => planned.push(callback));
   const sockets = Array.from({ length: clientCount }, () => door.accept(new SwiftSocket() as unknown as Socket, 'tcp', ''));
   const sessions = sockets.map((_, client) => door.sessions.at(client)!);
   const random = new Random(number + 1);
@@ -113,8 +113,7 @@ function serve({ door: number, memory, pipeline }: DoorTask): void {
     for (; performance.now() - startMs < roundMs; turn()) {
       for (let client = 0; client < clientCount; client++) {
         if (!sessions[client]!.replies.isSettled) continue;
-        sockets[client]!.target();
-        sockets[client]!.take(pipelines[sent++ % pipelines.length]!.copy(readBuffer));
+        sockets[client]!.take(readBuffer, pipelines[sent++ % pipelines.length]!.copy(readBuffer));
       }
     }
     while (sessions.some(({ replies }) => !replies.isSettled)) turn();
@@ -123,7 +122,7 @@ function serve({ door: number, memory, pipeline }: DoorTask): void {
   parentPort!.postMessage('ready');
 }
 
-function openDoor(door: number, memory: ShardMemory, readBuffer: Buffer, soon: (callback: () => void) => void): Door {
+function openDoor(door: number, memory: ShardMemory, soon: (callback: () => void) => void): Door {
   const clock = new Clock();
   const { control, keyspaces, effectLogs } = attachShards(memory, clock);
   const stats = memory.stats.map((buffer) => new ShardStats(buffer, rows.length, memory.databaseCount));
@@ -132,6 +131,6 @@ function openDoor(door: number, memory: ShardMemory, readBuffer: Buffer, soon: (
     ({ requests: new Ring(lanes[door]!.requests, 'producer'), replies: new Ring(lanes[door]!.replies, 'consumer'), effects: effectLogs[shard] }) as ShardLink);
   return new Door({
     links: new ShardLinks({ door, links, control, clock, logControl: effectLogs[0]!.control, makeShard: shards.make }),
-    control, stats: ShardStats.create(rows.length), clock, limits: defaultRequestLimits(), readBuffer, services: services([]), soon,
+    control, stats: ShardStats.create(rows.length), clock, limits: defaultRequestLimits(), services: services([]), soon,
   });
 }

@@ -138,12 +138,11 @@ process.exit();
 
 async function measure({ request, before }: Load): Promise<{ ns: number; bytes: number }> {
   const readBuffer = Buffer.alloc(64 * 1024);
-  const { door, work } = openDoor(readBuffer);
+  const { door, work } = openDoor();
   const clients = Array.from({ length: clientCount }, () => door.accept(new SwiftSocket() as unknown as Socket, 'tcp', ''));
   const send = (client: number, bytes: Buffer): void => {
     bytes.copy(readBuffer);
-    clients[client]!.target();
-    clients[client]!.take(bytes.length);
+    clients[client]!.take(readBuffer, bytes.length);
     if (client === clientCount - 1) endTurn(door, work);
   };
   let turn = 0;
@@ -191,7 +190,7 @@ function endTurn({ links, deliveries }: Door, work: () => boolean): void {
 }
 
 /** `work` gives each worker a step whose turn it is, and returns false if there is none. */
-function openDoor(readBuffer: Buffer): { door: Door; work: () => boolean } {
+function openDoor(): { door: Door; work: () => boolean } {
   const control = Control.create(shardCount);
   control.settings[Setting.slowerThanUs] = 10_000;
   control.settings[Setting.latencyTracking] = 1;
@@ -216,7 +215,7 @@ function openDoor(readBuffer: Buffer): { door: Door; work: () => boolean } {
   });
   const door = new Door({
     links: new ShardLinks({ links, control, clock, logControl: undefined, makeShard: (index, onFullReplies) => shardAt(index, { onFullReplies }) }),
-    control, stats: ShardStats.create(rows.length), clock, limits: defaultRequestLimits(), readBuffer, services: services(rules), soon: setImmediate,
+    control, stats: ShardStats.create(rows.length), clock, limits: defaultRequestLimits(), services: services(rules), soon: setImmediate,
   });
   const shards = indexes.map((index) => shardAt(index, { worker: { takeBig: unasked, executeOrder: unasked }, onFullReplies: () => door.deliveries.deliverAll() }));
   const runner = new Runner({ control, shardAt: (index) => shards[index]! });

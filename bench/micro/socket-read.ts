@@ -120,11 +120,11 @@ async function serveByListeners(port: number, tls: Certificates | undefined, rep
     readBuffer,
     onSocket: (socket) => {
       socket.on('error', () => socket.destroy());
-      const take = (byteCount: number): true => {
+      const take = (_: Uint8Array, byteCount: number): true => {
         reply(socket, byteCount);
         return true;
       };
-      return { target: () => readBuffer, take };
+      return { take };
     },
     logger: makeLogger(() => undefined),
     admit: () => true,

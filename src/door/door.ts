@@ -48,8 +48,6 @@ export interface DoorParts {
   readonly stats: ShardStats;
   readonly clock: Clock;
   readonly limits: RequestLimits;
-  /** The memory for what is read from sockets, which lies here until the next read. */
-  readonly readBuffer: Buffer;
   readonly services: DoorServices;
   /** Calls a function once the sockets that are readable now have been read. */
   readonly soon: (callback: () => void) => void;
@@ -85,7 +83,7 @@ export class Door {
   readonly #turn: Turn;
   readonly #events: ConnectionEvents;
   constructor(given: DoorParts) {
-    const { links, control, stats, clock, limits, readBuffer, services } = given;
+    const { links, control, stats, clock, limits, services } = given;
     const { main } = services;
     const { scripts, shardCount } = control;
     this.links = links;
@@ -168,7 +166,6 @@ export class Door {
     this.#resume = resume;
     this.#turn = turn;
     this.#events = {
-      readTarget: (session) => intake.readTarget(session) ?? readBuffer,
       bytes: (session, bytes, start, end) => turn.read(session, bytes, start, end),
       writable: (session) => { if (!session.connection.isClosed) resume(session); },
       end: (session) => defects.attempt(session, (ended) => turn.end(ended)),

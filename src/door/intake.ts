@@ -10,9 +10,6 @@ import type { Session } from './clients/session.ts';
 /** The least number of bytes by which half a command is completed at a time: more are copied in vain, fewer cost more steps. */
 const completedBytes = 4 * 1024;
 
-/** The number of missing bytes from which on the rest of a command is read right behind its beginning. */
-const directBytes = 64 * 1024;
-
 export class Intake {
   readonly #dispatcher: Dispatcher;
   readonly #services: DoorServices;
@@ -22,26 +19,12 @@ export class Intake {
     this.#services = services;
   }
 
-  /** Executes what it may of the input and of `bytes[start, end)`, which follow it and may lie behind it already; keeps the rest. */
+  /** Executes what it may of the input and of `bytes[start, end)`, which follow it; keeps the rest. */
   take(session: Session, bytes: Uint8Array, start: number, end: number): void {
     const { input } = session.connection;
-    if (input.length > 0 && bytes.buffer === input.bytes.buffer) {
-      input.extend(end - start);
-      this.#limit(session);
-      this.goOn(session);
-      return;
-    }
     let at = input.length === 0 ? start : this.#complete(session, bytes, start, end);
     if (input.length === 0) at = this.#dispatcher.dispatch(session, bytes, at, end);
     if (at < end) this.#store(session, bytes, at, end);
-  }
-
-  /** The memory into which the client's next bytes are best read: what completes a long command need not be copied there. */
-  readTarget(session: Session): Uint8Array | undefined {
-    const { input } = session.connection;
-    if (input.length === 0) return undefined;
-    const { neededBytes } = session.parser;
-    return neededBytes - input.length < directBytes || session.closing ? undefined : input.room(directBytes, neededBytes, maxRingCommandBytes);
   }
 
   /** Executes what it may of the input. */
@@ -81,10 +64,6 @@ export class Intake {
     const { input } = session.connection;
     if (session.closing) return;
     input.append(bytes, start, end, session.parser.neededBytes, maxRingCommandBytes);
-    this.#limit(session);
-  }
-
-  #limit(session: Session): void {
-    if (!session.who.isInternal && session.connection.input.length > this.#services.queryBufferLimitBytes()) this.#services.onQueryBufferLimit(session);
+    if (!session.who.isInternal && input.length > this.#services.queryBufferLimitBytes()) this.#services.onQueryBufferLimit(session);
   }
 }

@@ -64,7 +64,7 @@ export class ClientLimits {
   /** Forgets a client that has gone, and frees what it has left unfinished. */
   forget(session: Session): void {
     this.#softLimitSinceMs.delete(session);
-    session.connection.input.release();
+    session.connection.input.clear();
   }
 
   #logOver(session: Session): true {

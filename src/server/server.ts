@@ -160,7 +160,7 @@ export function makeServer({ config, logger, clock, pool, logControl, readBuffer
     pool, links, onReport: (next) => { if (next.kind === 'question') questions.answer(next); else records.note(next); },
   });
   const indexes = new NodeIndexes(node, ports);
-  const door = new Door({ links, control, stats, clock, limits: services.requestLimits, readBuffer, services, soon });
+  const door = new Door({ links, control, stats, clock, limits: services.requestLimits, services, soon });
   door.sessions.defaultUser = node.access.defaultUser;
   if (values['cold-directory'] !== '') door.readFor(new ColdReads({ shards: pool.links, control, clock, kernel: wire }), (position) => doors.resume(position));
   const doors = new DoorThreads({ host: node, own: services, logger, wire, onReport: report });

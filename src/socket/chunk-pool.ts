@@ -4,62 +4,84 @@
  */
 import type { Socket } from 'node:net';
 
-/** A piece of memory with the views of it that have been written to sockets. */
 export interface Chunk {
   readonly bytes: Buffer;
+  /** The number of bytes in use, once nothing more is added. */
+  used: number;
+  /** For the wire: the address in two halves. Memory of this size is outside V8's heap, so that stays. */
+  readonly addressLow: number;
+  readonly addressHigh: number;
+  /** For Node's sockets: the views of short replies that have been written, by their lengths. */
   readonly views: (Buffer | undefined)[];
   /** The last view of a longer reply. It is kept because all subscribers of a channel are sent the same. */
   lastView: Buffer | undefined;
-  /** The number of bytes in use, for a full chunk. */
-  used: number;
 }
 
-/** A chunk that its socket may still need. */
-interface Loan {
-  readonly chunk: Chunk;
-  readonly socket: Socket;
+/** The chunks of one size. */
+interface Shelf {
+  readonly chunkBytes: number;
+  /** The most chunks in each list. */
+  readonly capacity: number;
+  readonly free: Chunk[];
+  /** The chunks that Node's sockets may still need, the oldest first. */
+  readonly loans: { readonly chunk: Chunk; readonly socket: Socket }[];
 }
 
+/** Most clients' replies of a turn fit into a small chunk. Many are kept, since a message may go to a thousand subscribers at once. */
+export const smallBytes = 4096;
+/** The replies move to a chunk of this size when a small one is full, since a second small one would need a write of its own. */
+export const mediumBytes = 64 * 1024;
+/** Long replies come in parts of up to this size. Many clients may wait for such replies at once. */
+const largeBytes = 256 * 1024;
 /** The number of loans that are looked at before fresh memory is taken. */
 const loansTried = 4;
 
 export class ChunkPool {
-  readonly chunkBytes: number;
-  readonly #capacity: number;
-  readonly #free: Chunk[] = [];
-  /** The chunks that sockets may still need, the oldest first. */
-  readonly #loans: Loan[] = [];
+  readonly #shelves = [newShelf(smallBytes, 2048), newShelf(mediumBytes, 256), newShelf(largeBytes, 64)];
+  readonly #addressOf: ((bytes: Buffer) => bigint) | undefined;
 
-  /** Keeps up to `capacity` chunks that nobody needs, and remembers as many that sockets still need. */
-  constructor(chunkBytes: number, capacity: number) {
-    this.chunkBytes = chunkBytes;
-    this.#capacity = capacity;
+  constructor(addressOf?: (bytes: Buffer) => bigint) {
+    this.#addressOf = addressOf;
   }
 
-  take(): Chunk {
-    return this.#free.pop() ?? this.#takeReturned() ?? newChunk(this.chunkBytes);
+  /** Returns a chunk for at least so many bytes. */
+  take(byteCount: number): Chunk {
+    const shelf = this.#shelfFor(byteCount);
+    return shelf === undefined ? this.#make(byteCount) : shelf.free.pop() ?? takeReturned(shelf) ?? this.#make(shelf.chunkBytes);
   }
 
   /** Takes a chunk back. If it was written to `socket`, that may still need it for a while. */
   giveBack(chunk: Chunk, socket?: Socket): void {
-    if (socket === undefined || socket.writableLength === 0) {
-      if (this.#free.length < this.#capacity) this.#free.push(chunk);
-      return;
+    const shelf = this.#shelfFor(chunk.bytes.length);
+    if (shelf === undefined) return;
+    if (socket !== undefined && socket.writableLength > 0) {
+      if (shelf.loans.length === shelf.capacity) shelf.loans.shift();
+      shelf.loans.push({ chunk, socket });
+    } else if (shelf.free.length < shelf.capacity) {
+      shelf.free.push(chunk);
     }
-    if (this.#loans.length === this.#capacity) this.#loans.shift();
-    this.#loans.push({ chunk, socket });
   }
 
-  #takeReturned(): Chunk | undefined {
-    for (let tries = Math.min(loansTried, this.#loans.length); tries > 0; tries--) {
-      const loan = this.#loans.shift()!;
-      if (loan.socket.writableLength === 0) return loan.chunk;
-      if (!loan.socket.destroyed) this.#loans.push(loan);
-    }
-    return undefined;
+  #shelfFor(byteCount: number): Shelf | undefined {
+    return byteCount > largeBytes ? undefined : this.#shelves[byteCount <= smallBytes ? 0 : byteCount <= mediumBytes ? 1 : 2];
+  }
+
+  #make(byteCount: number): Chunk {
+    const bytes = Buffer.allocUnsafeSlow(byteCount);
+    const address = this.#addressOf?.(bytes) ?? 0n;
+    return { bytes, used: 0, addressLow: Number(BigInt.asIntN(32, address)), addressHigh: Number(address >> 32n), views: [], lastView: undefined };
   }
 }
 
-export function newChunk(bytes: number): Chunk {
-  return { bytes: Buffer.allocUnsafeSlow(bytes), views: [], lastView: undefined, used: 0 };
+function newShelf(chunkBytes: number, capacity: number): Shelf {
+  return { chunkBytes, capacity, free: [], loans: [] };
+}
+
+function takeReturned({ loans }: Shelf): Chunk | undefined {
+  for (let tries = Math.min(loansTried, loans.length); tries > 0; tries--) {
+    const loan = loans.shift()!;
+    if (loan.socket.writableLength === 0) return loan.chunk;
+    if (!loan.socket.destroyed) loans.push(loan);
+  }
+  return undefined;
 }

@@ -7,8 +7,6 @@ import type { InputBuffer } from './input-buffer.ts';
 export type ConnectionKind = 'tcp' | 'tls' | 'unix';
 
 export interface ConnectionOwner {
-  /** Returns the memory into which the next bytes are to be read. */
-  readTarget(): Uint8Array;
   /** Called when bytes have arrived, which are only valid during the call. */
   onBytes(bytes: Uint8Array, start: number, end: number): void;
   /** Called when a client that is slow to read has taken what was written. */

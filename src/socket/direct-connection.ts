@@ -22,8 +22,6 @@ export class DirectConnection implements Connection, Reader {
   readonly certifiedNames: readonly string[];
   receivedBytes = 0;
   #owner: ConnectionOwner | undefined;
-  /** The memory into which the next bytes are read. */
-  #target: Uint8Array | undefined;
   #reading = true;
   #closed = false;
 
@@ -48,17 +46,12 @@ export class DirectConnection implements Connection, Reader {
       this.#closed = true;
       owner.onClose();
     });
-    this.#target = owner.readTarget();
     return this;
   }
 
-  target(): Uint8Array {
-    return (this.#target = this.#owner!.readTarget());
-  }
-
-  take(byteCount: number): boolean {
-    this.receivedBytes += byteCount;
-    this.#owner!.onBytes(this.#target!, 0, byteCount);
+  take(bytes: Uint8Array, length: number): boolean {
+    this.receivedBytes += length;
+    this.#owner!.onBytes(bytes, 0, length);
     return this.#reading;
   }
 

@@ -5,7 +5,6 @@
  * large gets a growable SharedArrayBuffer of its size, which takes real memory only for the bytes that have arrived. The shard is
  * given that same memory.
  */
-import { assert } from '../base/assert.ts';
 import { copyBytes } from '../base/copy-bytes.ts';
 import { giveMemoryBack, giveSharedMemoryBack, ownBytes, takeMemory, takeSharedMemory } from './input-memory.ts';
 
@@ -17,8 +16,6 @@ export class InputBuffer {
   start = 0;
   end = 0;
   #shared: SharedArrayBuffer | undefined;
-  /** Whether the system may write behind the end at any time. */
-  #isReadInto = false;
 
   get length(): number {
     return this.end - this.start;
@@ -42,24 +39,6 @@ export class InputBuffer {
     this.end += to - from;
   }
 
-  /**
-   * Returns memory behind the bytes that are there, into which at least `leastBytes` more of a command of `expectedBytes` can be
-   * read. `extend` has to be called before the buffer is changed in any other way.
-   */
-  room(leastBytes: number, expectedBytes: number, sharedFromBytes: number): Uint8Array {
-    const total = this.length + leastBytes;
-    if (expectedBytes > sharedFromBytes) this.#ensureShared(total, expectedBytes);
-    else this.#ensureSmall(total, expectedBytes);
-    this.#isReadInto = true;
-    return this.bytes.subarray(this.end, Math.min(this.start + expectedBytes, this.bytes.length));
-  }
-
-  /** Notes that this many bytes have been read into the room. */
-  extend(byteCount: number): void {
-    this.end += byteCount;
-    this.#isReadInto = false;
-  }
-
   /** Drops everything before `position`. The memory is given back when nothing is left. */
   consume(position: number): void {
     this.start = position;
@@ -72,19 +51,12 @@ export class InputBuffer {
     if (this.#shared !== undefined || this.bytes.length > ownBytes) this.#replace(nothing);
   }
 
-  /** Drops everything once the connection has closed, when the system reads into the memory no more. */
-  release(): void {
-    this.#isReadInto = false;
-    this.clear();
-  }
-
   /**
    * Hands over the shared memory if the bytes are in it, or returns undefined. The new owner has to call `giveSharedMemoryBack`.
    * The buffer keeps the bytes behind `position`.
    */
   takeShared(position: number): Uint8Array | undefined {
     if (this.#shared === undefined) return undefined;
-    this.#assertAtRest();
     const taken = this.bytes;
     const rest = taken.slice(position, this.end);
     this.#shared = undefined;
@@ -95,13 +67,7 @@ export class InputBuffer {
     return taken;
   }
 
-  /** Asserts that the memory is not being read into. Otherwise the bytes could overwrite what another client sends in the same memory. */
-  #assertAtRest(): void {
-    assert(!this.#isReadInto, 'memory that is being read into stays where it is');
-  }
-
   #replace(memory: Uint8Array): void {
-    this.#assertAtRest();
     if (this.#shared !== undefined) giveSharedMemoryBack(this.#shared);
     else if (this.bytes !== nothing) giveMemoryBack(this.bytes);
     this.#shared = undefined;
@@ -129,7 +95,6 @@ export class InputBuffer {
 
   #moveTo(target: Uint8Array): void {
     if (target === this.bytes) {
-      this.#assertAtRest();
       target.copyWithin(0, this.start, this.end);
     } else {
       target.set(this.bytes.subarray(this.start, this.end));

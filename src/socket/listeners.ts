@@ -1,8 +1,8 @@
 /**
  * The sockets that clients connect to: TCP and TLS on every address of `bind`, and a unix socket.
  *
- * A connection is admitted, gets its socket options, and is passed to `onSocket`. That returns a reader, which says where bytes
- * are read into, and takes them. TLS connections are reported after their handshake. With several front doors, connections
+ * A connection is admitted, gets its socket options, and is passed to `onSocket`. That returns a reader, which takes its
+ * bytes. TLS connections are reported after their handshake. With several front doors, connections
  * go to one of those as soon as they are admitted, and handshakes take place there. If there are no file descriptors left,
  * waiting connections are closed, and accepting never stops.
  */
@@ -10,6 +10,7 @@ import type { Server, Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { getSystemErrorMessage } from 'node:util';
 import type { Logger } from '../base/logger.ts';
+import { OneAtATime } from '../base/one-at-a-time.ts';
 import type { ConfigValues } from '../config/options.ts';
 import { acceptOn, canTakeDescriptors, idleSocketOver, peerAddressOf, socketOver, stopAccepting } from './accept.ts';
 import type { Acceptor, ConnectionHandle } from './accept.ts';
@@ -41,7 +42,7 @@ export interface SocketTakers {
 }
 
 export interface ListenerHooks extends Admission {
-  /** The memory into which bytes are read for a connection that has no reader yet. */
+  /** The memory into which plain sockets read. */
   readonly readBuffer: Uint8Array;
   /** Called with each connection of this thread. `names` are those in the client's certificate. */
   readonly onSocket: (socket: Socket | TLSSocket, kind: ConnectionKind, names?: readonly string[]) => Reader;
@@ -79,7 +80,7 @@ export class Listeners {
   #keepAliveMs = 0;
   #rejectedCount = 0;
   #fastOpen: FastOpenState = 'off';
-  #settled: Promise<void> = Promise.resolve();
+  readonly #changes = new OneAtATime();
 
   constructor(hooks: ListenerHooks) {
     this.#hooks = hooks;
@@ -110,7 +111,7 @@ export class Listeners {
    * the former values hold then.
    */
   async reconfigure(values: ListenValues): Promise<void> {
-    await this.#inTurn(async () => {
+    await this.#changes.use(async () => {
       const formerTls = this.#tlsGate.settings;
       const formerKeepAliveMs = this.#keepAliveMs;
       if (values['tls-port'] === 0) this.#useTls(undefined);
@@ -132,14 +133,14 @@ export class Listeners {
    * then.
    */
   async renewTls(values: ListenValues): Promise<void> {
-    await this.#inTurn(async () => {
+    await this.#changes.use(async () => {
       if (this.#tlsGate.settings !== undefined) this.#useTls(tlsSettings(values));
     });
   }
 
   /** Stops accepting, and closes connections that have not been reported yet. */
   async close(): Promise<void> {
-    await this.#inTurn(async () => {
+    await this.#changes.use(async () => {
       await this.#shut([...this.#open.values()]);
       for (const { handle } of [...this.#delayed, ...this.#turnstile.sendAway()]) handle.close();
       this.#delayed.clear();
@@ -151,12 +152,6 @@ export class Listeners {
     if (settings === this.#tlsGate.settings) return;
     this.#tlsGate.use(settings);
     this.#hooks.threads?.useTls(settings);
-  }
-
-  async #inTurn(step: () => Promise<void>): Promise<void> {
-    const turn = this.#settled.then(step);
-    this.#settled = turn.catch(() => undefined);
-    await turn;
   }
 
   async #changeTo(plan: readonly PlannedSocket[], values: ListenValues): Promise<void> {

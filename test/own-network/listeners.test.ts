@@ -76,19 +76,16 @@ describe('TCP', () => {
   });
 
   test('a reader that returns false stops the reading until resume, and no byte is lost', async () => {
-    const readBuffer = Buffer.alloc(64 * 1024);
-    const copy = (byteCount: number): Buffer => Buffer.from(readBuffer.subarray(0, byteCount));
     const received: Buffer[] = [];
     const served: Socket[] = [];
     let isWilling = false;
-    const collect = (byteCount: number): boolean => received.push(copy(byteCount)) > 0 && isWilling;
+    const collect = (bytes: Uint8Array, length: number): boolean => received.push(Buffer.from(bytes.subarray(0, length))) > 0 && isWilling;
     const { listeners } = makeListening({
-      readBuffer,
       onSocket: (socket) => {
         served.push(socket);
         onTestFinished(() => void socket.destroy());
-        const echo = (byteCount: number): boolean => socket.write(copy(byteCount));
-        return { target: () => readBuffer, take: served.length > 1 ? echo : collect };
+        const echo = (bytes: Uint8Array, length: number): boolean => socket.write(Buffer.from(bytes.subarray(0, length)));
+        return { take: served.length > 1 ? echo : collect };
       },
     });
     const port = await claimPort();

@@ -4,7 +4,6 @@ import type { Session } from './session.ts';
 
 /** What the door does about a connection. The functions are those of ConnectionOwner, but serve all clients. */
 export interface ConnectionEvents {
-  readonly readTarget: (session: Session) => Uint8Array;
   readonly bytes: (session: Session, bytes: Uint8Array, start: number, end: number) => void;
   readonly writable: (session: Session) => void;
   readonly end: (session: Session) => void;
@@ -18,10 +17,6 @@ export class SessionOwner implements ConnectionOwner {
   constructor(session: Session, events: ConnectionEvents) {
     this.session = session;
     this.#events = events;
-  }
-
-  readTarget(): Uint8Array {
-    return this.#events.readTarget(this.session);
   }
 
   onBytes(bytes: Uint8Array, start: number, end: number): void {

@@ -107,7 +107,7 @@ export class DoorThread {
       onName: (position, name) => task.names.postMessage([position, door.sessions.at(position)?.id, name]),
       onOverdue: () => mailbox.post({ kind: 'overdue' }),
     });
-    const door = this.#door = new Door({ links, control, stats, clock, readBuffer, services, soon, limits: services.requestLimits });
+    const door = this.#door = new Door({ links, control, stats, clock, services, soon, limits: services.requestLimits });
     Object.assign(node, { door });
     door.sessions.defaultUser = services.guard.access.defaultUser;
     this.#sockets = new DoorSockets({

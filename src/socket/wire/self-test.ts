@@ -3,7 +3,7 @@
  * not tells how much it took, and what arrives comes in a buffer of the driver.
  */
 import { type Ffi, openSocketCalls } from '../../base/ffi.ts';
-import { SendMemory } from './send-memory.ts';
+import { ChunkPool } from '../chunk-pool.ts';
 import { cancelled, type Completion, Purpose, type SocketDriver } from './socket-driver.ts';
 
 const unixFamily = 1;
@@ -22,7 +22,7 @@ export function testSockets(ffi: Ffi, driver: SocketDriver): void {
   const pair = Buffer.alloc(8);
   if (calls.socketpair(unixFamily, streamThatDoesNotBlock, 0, pair) !== 0) throw new Error('the system gives no sockets');
   const [here, there] = [pair.readInt32LE(0), pair.readInt32LE(4)];
-  const chunk = new SendMemory(ffi).take(longBytes);
+  const chunk = new ChunkPool((bytes) => ffi.getRawPointer(bytes)).take(longBytes);
   chunk.bytes.set(text);
   const { addressLow, addressHigh } = chunk;
   const { buffers } = driver;

@@ -25,7 +25,6 @@ export const Purpose = {
 
 /** Errors by their numbers in Linux. */
 export const tryAgain = -11;
-export const connectionReset = -104;
 export const noBuffers = -105;
 export const cancelled = -125;
 

@@ -11,11 +11,11 @@ import { assert } from '../../base/assert.ts';
 import { makeBell } from '../../base/bell.ts';
 import { type Ffi, linuxFfi, openSocketCalls, type SocketCalls } from '../../base/ffi.ts';
 import { takeHandle } from '../accept.ts';
+import { ChunkPool } from '../chunk-pool.ts';
 import type { ConnectionKind } from '../connection.ts';
 import { Epoll } from './epoll.ts';
 import { NodeLoop } from './node-loop.ts';
 import { testSockets } from './self-test.ts';
-import { SendMemory } from './send-memory.ts';
 import { cancelled, type Completion, fileBytesMax, noBuffers, type Piece, Purpose, type SocketDriver, tryAgain } from './socket-driver.ts';
 import { Uring } from './uring.ts';
 import { type ConnectionWire, WireConnection } from './wire-connection.ts';
@@ -23,7 +23,7 @@ import { type ConnectionWire, WireConnection } from './wire-connection.ts';
 const bothDirections = 2;
 
 export class Wire implements ConnectionWire {
-  readonly sendMemory: SendMemory;
+  readonly chunks: ChunkPool;
   readonly #driver: SocketDriver;
   readonly #calls: SocketCalls;
   readonly #loop: NodeLoop;
@@ -68,7 +68,7 @@ export class Wire implements ConnectionWire {
     this.#loop = new NodeLoop(ffi);
     this.#driver = driver;
     this.#calls = openSocketCalls(ffi);
-    this.sendMemory = new SendMemory(ffi);
+    this.chunks = new ChunkPool((bytes) => ffi.getRawPointer(bytes));
     this.bell = makeBell(ffi);
     driver.watch(Purpose.bell, this.bell, true);
     setImmediate(this.#drive);

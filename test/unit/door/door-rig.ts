@@ -25,6 +25,7 @@ import { RigNode, type RigNodeOptions } from '../shard/rig-node.ts';
 import { DoorAccess } from './door-access.ts';
 
 /** Turns of the event loop that cover what the door and a client's streams put off. */
+const readBuffer = Buffer.alloc(64 * 1024);
 const settlingTurns = 8;
 
 export interface DoorRigOptions extends Omit<RigNodeOptions, 'clock'> {
@@ -68,13 +69,7 @@ export class DoorRig {
     // No two clients may have the same position, and here each door numbers its own.
     if (session.index % this.doors.length !== doorNumber) return this.connect(kind, doorNumber);
     return new RigClient(socket, session, (bytes) => {
-      for (let at = 0; at < bytes.length;) {
-        const target = reader.target();
-        const piece = bytes.subarray(at, at + target.length);
-        target.set(piece);
-        reader.take(piece.length);
-        at += piece.length;
-      }
+      for (let at = 0; at < bytes.length; at += readBuffer.length) reader.take(readBuffer, Buffer.from(bytes.subarray(at, at + readBuffer.length)).copy(readBuffer));
     });
   }
 
@@ -104,7 +99,7 @@ export class DoorRig {
       tell: (news: NewsReader) => this.onNews(news),
     };
     const services = this.#services(node as unknown as Node, links.door);
-    const door = new Door({ links, control, stats, clock, limits: defaultRequestLimits(), readBuffer: Buffer.alloc(64 * 1024), services, soon });
+    const door = new Door({ links, control, stats, clock, limits: defaultRequestLimits(), services, soon });
     const news = { broker: undefined, tracking: undefined } as unknown as TaskParts['news'];
     const tasks = makeTasks(node as unknown as DoorNode, { news } as TaskParts);
     Object.assign(node, { door, doors: { count: 1, ask: async (name: string, ...args: unknown[]) => [await perform(tasks, name, args)] } });

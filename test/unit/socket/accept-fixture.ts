@@ -8,7 +8,7 @@ const listeners = new Listeners({
   readBuffer,
   onSocket: (socket) => {
     socket.on('error', () => socket.destroy());
-    return { target: () => readBuffer, take: (byteCount) => socket.write(Buffer.from(readBuffer.subarray(0, byteCount))) };
+    return { take: (bytes, length) => socket.write(Buffer.from(bytes.subarray(0, length))) };
   },
   logger: makeLogger((level, message) => console.log(`${level}: ${message}`)),
   admit: () => true,

@@ -6,45 +6,46 @@ const socket = (writableLength = 0): { writableLength: number; destroyed: boolea
 const giveBack = (pool: ChunkPool, chunk: Chunk, to: object): void => pool.giveBack(chunk, to as Socket);
 
 test('a chunk that was written whole is used again', () => {
-  const pool = new ChunkPool(64, 2);
-  const chunk = pool.take();
+  const pool = new ChunkPool();
+  const chunk = pool.take(64);
   giveBack(pool, chunk, socket());
-  expect(pool.take()).toBe(chunk);
-  expect(pool.take()).not.toBe(chunk);
+  expect(pool.take(64)).toBe(chunk);
+  expect(pool.take(64)).not.toBe(chunk);
 });
 
 test('a chunk that its socket still needs is used again when it is written', () => {
-  const pool = new ChunkPool(64, 2);
+  const pool = new ChunkPool();
   const [slow, slower] = [socket(10), socket(10)];
-  const [first, second] = [pool.take(), pool.take()];
+  const [first, second] = [pool.take(64), pool.take(64)];
   giveBack(pool, first, slow);
   giveBack(pool, second, slower);
-  expect([first, second]).not.toContain(pool.take());
+  expect([first, second]).not.toContain(pool.take(64));
   slower.writableLength = 0;
-  expect(pool.take()).toBe(second);
-  expect(pool.take()).not.toBe(first);
+  expect(pool.take(64)).toBe(second);
+  expect(pool.take(64)).not.toBe(first);
   slow.writableLength = 0;
-  expect(pool.take()).toBe(first);
+  expect(pool.take(64)).toBe(first);
 });
 
 test('what a closed connection had not written is forgotten', () => {
-  const pool = new ChunkPool(64, 2);
+  const pool = new ChunkPool();
   const closed = socket(10);
-  const chunk = pool.take();
+  const chunk = pool.take(64);
   giveBack(pool, chunk, closed);
   closed.destroyed = true;
-  expect(pool.take()).not.toBe(chunk);
+  expect(pool.take(64)).not.toBe(chunk);
   closed.writableLength = 0;
-  expect(pool.take()).not.toBe(chunk);
+  expect(pool.take(64)).not.toBe(chunk);
 });
 
-test('a pool keeps no more than its capacity, of free chunks and of others', () => {
-  const pool = new ChunkPool(64, 2);
-  const chunks = [pool.take(), pool.take(), pool.take()];
+test('a pool keeps a limited number of chunks, of free ones and of others', () => {
+  const pool = new ChunkPool();
+  const takeMany = (): Chunk[] => Array.from({ length: 65 }, () => pool.take(100_000));
+  const chunks = takeMany();
   for (const chunk of chunks) giveBack(pool, chunk, socket());
-  expect([pool.take(), pool.take(), pool.take()].filter((chunk) => chunks.includes(chunk))).toHaveLength(2);
+  expect(takeMany().filter((chunk) => chunks.includes(chunk))).toHaveLength(64);
   const slow = socket(10);
   for (const chunk of chunks) giveBack(pool, chunk, slow);
   slow.writableLength = 0;
-  expect([pool.take(), pool.take(), pool.take()]).not.toContain(chunks[0]);
+  expect(takeMany().includes(chunks[0]!)).toBe(false);
 });

@@ -65,7 +65,7 @@ describe('InputBuffer', () => {
       memories.add(buffer.bytes.buffer);
     }
     expect(memories.size).toBeLessThan(8);
-    buffer.release();
+    buffer.clear();
     expect(buffer.capacityBytes).toBe(0);
   });
 
@@ -78,20 +78,15 @@ describe('InputBuffer', () => {
   it('keeps the bytes of every connection in order through any appends and consumptions', () => {
     const step = fc.record({
       connection: fc.nat(2), length: fc.integer({ min: 1, max: 40_000 }), fill: fc.nat(255),
-      gonePercent: fc.oneof(fc.nat(100), fc.constant(100)), expectedBytes: fc.nat(90_000), isLarge: fc.boolean(), isReadInPlace: fc.boolean(),
+      gonePercent: fc.oneof(fc.nat(100), fc.constant(100)), expectedBytes: fc.nat(90_000), isLarge: fc.boolean(),
     });
     fc.assert(fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const buffers = Array.from({ length: 3 }, () => new InputBuffer());
       const models = buffers.map(() => Buffer.alloc(0));
-      for (const { connection, length, fill, gonePercent, expectedBytes, isLarge, isReadInPlace } of steps) {
+      for (const { connection, length, fill, gonePercent, expectedBytes, isLarge } of steps) {
         const buffer = buffers[connection]!;
         const sharedFromBytes = isLarge ? 50_000 : Infinity;
-        if (isReadInPlace) {
-          buffer.room(length, buffer.length + length, sharedFromBytes).fill(fill, 0, length);
-          buffer.extend(length);
-        } else {
-          buffer.append(Buffer.alloc(length, fill), 0, length, isLarge ? expectedBytes : 0, sharedFromBytes);
-        }
+        buffer.append(Buffer.alloc(length, fill), 0, length, isLarge ? expectedBytes : 0, sharedFromBytes);
         const model = Buffer.concat([models[connection]!, Buffer.alloc(length, fill)]);
         const gone = Math.floor((model.length * gonePercent) / 100);
         buffer.consume(buffer.start + gone);

@@ -23,7 +23,7 @@ export function makeListening(hooks: Partial<ListenerHooks> = {}): Listening {
     onSocket: (socket, kind) => {
       sockets.push({ socket, kind });
       socket.on('error', () => socket.destroy());
-      return { target: () => readBuffer, take: (byteCount) => socket.write(Buffer.from(readBuffer.subarray(0, byteCount))) };
+      return { take: (bytes, length) => socket.write(Buffer.from(bytes.subarray(0, length))) };
     },
     logger: makeLogger((level, message) => logLines.push(`${level}: ${message}`)),
     admit: () => true,

@@ -29,10 +29,6 @@ class Owner implements ConnectionOwner {
     this.connection = connection;
   }
 
-  readTarget(): Uint8Array {
-    throw new Error('the wire has memory of its own');
-  }
-
   onBytes(bytes: Uint8Array, start: number, end: number): void {
     const copy = Buffer.from(bytes.subarray(start, end));
     this.received.push(copy);
