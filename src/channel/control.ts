@@ -25,7 +25,7 @@ import { Rounds } from './rounds.ts';
 import { ScriptStore } from './script-store.ts';
 import { Sequence } from './sequence.ts';
 import { ShardLocks } from './shard-locks.ts';
-import { SharedTexts } from './shared-texts.ts';
+import { SharedValue } from './shared-value.ts';
 import { TrackedKeys } from './tracked-keys.ts';
 import { UserRules } from './user-rules.ts';
 
@@ -162,6 +162,7 @@ export const settingCount = 96;
 /** The most clients. A process may have so many files open where nobody has changed Linux's limit. */
 export const clientCount = 1 << 20;
 const allowanceBytes = 1024 * 1024;
+const textsBytes = 128 * 1024;
 export class Control {
   readonly buffer: SharedArrayBuffer;
   readonly shardCount: number;
@@ -172,7 +173,8 @@ export class Control {
   readonly ceilings: MemoryCeilings;
   readonly i32: Int32Array;
   readonly settings: Float64Array;
-  readonly texts: SharedTexts;
+  /** The settings that are texts, by name. The main thread alone writes them. */
+  readonly texts: SharedValue<Readonly<Record<string, string>>>;
   /** Holds SlotMark bits for each slot. */
   readonly slotMarks: Uint8Array;
   /** Holds a SlotAccess for each slot. */
@@ -229,7 +231,7 @@ export class Control {
     this.doorOfClient = new Uint8Array(buffer, places.doorOfClient, clientCount);
     this.scripts = new ScriptStore(buffer, places.scripts);
     this.definitions = new DefinitionStore(buffer, places.definitions);
-    this.texts = new SharedTexts(buffer, places.texts);
+    this.texts = new SharedValue(buffer, places.texts, textsBytes, {});
     this.audience = new Audience(buffer, places.audience);
     this.claims = new Int32Array(buffer, places.claims, clientCount);
     this.pendingReads = new Int32Array(buffer, places.pendingReads, clientCount);
@@ -344,7 +346,7 @@ function placesOf(shardCount: number, doorCount: number) {
   const scripts = doorOfClient + clientCount;
   const definitions = scripts + ScriptStore.byteLength;
   const texts = definitions + DefinitionStore.byteLength;
-  const audience = texts + SharedTexts.byteLength;
+  const audience = texts + textsBytes;
   const claims = audience + Audience.byteLength;
   const pendingReads = claims + clientCount * 4;
   const restrictedUsers = pendingReads + clientCount * 4;

@@ -2,13 +2,12 @@
  * The libraries of functions, as all threads see them. Whoever finds that they have changed reads them anew, and compiles
  * those that it calls. They are changed with the locks of all shards, so two changes never meet.
  *
- *   int32 words: [0] lock   [1] generation   [2] bytes of the libraries   [3] functions that have become called often, ever
- *                [4 .. 15] a bit for each of the first functions that is called often   [16 + s] bytes of what runs on shard s
- *   then 8192 bytes a shard: the function that it runs, as JSON; then the libraries as JSON
+ *   int32 words: [0] functions that have become called often, ever   [1 .. 15] a bit for each of the first functions that is called often
+ *   then for each shard the function that it runs, and then the libraries
  */
 import { assert } from '../base/assert.ts';
 import { ArgumentCache } from './argument-cache.ts';
-import { locked } from './shared-lock.ts';
+import { SharedValue } from './shared-value.ts';
 
 export interface StoredFunction {
   readonly name: string;
@@ -41,25 +40,20 @@ export interface RunningFunction {
   readonly fromMs: number;
 }
 
-const lockWord = 0;
-const generationWord = 1;
-const lengthWord = 2;
-const oftenCountWord = 3;
-const firstOftenWord = 4;
-const firstShardWord = 16;
+const oftenCountWord = 0;
+const firstOftenWord = 1;
+const wordCount = 16;
 const shardsMax = 128;
-const wordBytes = (firstShardWord + shardsMax) * 4;
 const runningBytes = 8192;
-const headBytes = wordBytes + shardsMax * runningBytes;
+const headBytes = wordCount * 4 + shardsMax * runningBytes;
 
 export class FunctionStore {
   /** The address space that is reserved. Memory is taken as libraries come. */
   static readonly byteLength = 16 * 1024 * 1024;
 
   readonly #words: Int32Array;
-  readonly #running: Buffer;
-  readonly #text: Buffer;
-  #generation = 0;
+  readonly #shared: SharedValue<readonly StoredLibrary[]>;
+  /** The libraries from which the next fields follow. */
   #libraries: readonly StoredLibrary[] = [];
   /** Maps the names of functions, in lower case, to their libraries. */
   #owners = new Map<string, StoredLibrary>();
@@ -72,20 +66,18 @@ export class FunctionStore {
   #traitsOftenCount = 0;
 
   constructor(buffer: SharedArrayBuffer, byteOffset: number) {
-    this.#words = new Int32Array(buffer, byteOffset, wordBytes / 4);
-    this.#running = Buffer.from(buffer, byteOffset + wordBytes, shardsMax * runningBytes);
-    this.#text = Buffer.from(buffer, byteOffset + headBytes, FunctionStore.byteLength - headBytes);
+    this.#words = new Int32Array(buffer, byteOffset, wordCount);
+    this.#shared = new SharedValue(buffer, byteOffset + headBytes, FunctionStore.byteLength - headBytes, this.#libraries);
   }
 
   /** A number that changes with the libraries. */
   get generation(): number {
-    return Atomics.load(this.#words, generationWord);
+    return this.#shared.generation;
   }
 
   /** All libraries, in the order in which they came. */
   get libraries(): readonly StoredLibrary[] {
-    this.#refresh();
-    return this.#libraries;
+    return this.#shared.value;
   }
 
   /** Returns the texts of all libraries, which make them again in this order. */
@@ -99,7 +91,7 @@ export class FunctionStore {
 
   /** Bytes of all texts, with what there is to know of them. */
   get usedBytes(): number {
-    return Atomics.load(this.#words, lengthWord);
+    return this.libraries.length === 0 ? 0 : this.#shared.usedBytes;
   }
 
   /** Returns the library that has a function of this name, in any case. */
@@ -153,47 +145,32 @@ export class FunctionStore {
   #placeOf(functionName: string): number {
     const name = functionName.toLowerCase();
     const place = this.libraries.flatMap(({ functions }) => functions).findIndex((each) => each.name.toLowerCase() === name);
-    return place < (firstShardWord - firstOftenWord) * 32 ? place : -1;
+    return place < (wordCount - firstOftenWord) * 32 ? place : -1;
   }
 
   /** Sets all libraries. Returns false if there is no room for them. */
   replace(libraries: readonly StoredLibrary[]): boolean {
-    const text = libraries.length === 0 ? '' : JSON.stringify(libraries);
-    const length = Buffer.byteLength(text);
-    if (length > this.#text.length) return false;
-    locked(this.#words, lockWord, () => {
-      this.#text.write(text);
-      Atomics.store(this.#words, lengthWord, length);
-      this.#words.fill(0, firstOftenWord, firstShardWord);
-      Atomics.add(this.#words, generationWord, 1);
-    });
-    return true;
+    this.#words.fill(0, firstOftenWord);
+    return this.#shared.set(libraries);
   }
 
   /** The shard tells here which function it runs, and undefined once that has ended. */
   setRunning(shard: number, running: RunningFunction | undefined): void {
-    const text = running === undefined ? '' : JSON.stringify(running);
-    assert(Buffer.byteLength(text) <= runningBytes, 'what is told of a running function has room');
-    locked(this.#words, lockWord, () => { this.#words[firstShardWord + shard] = this.#running.write(text, shard * runningBytes); });
+    assert(this.#runningOn(shard).set(running ?? null), 'what is told of a running function has room');
   }
 
   /** The function that some shard runs, if it takes long. */
   get running(): RunningFunction | undefined {
-    return locked(this.#words, lockWord, () => {
-      const shard = this.#words.subarray(firstShardWord).findIndex((bytes) => bytes > 0);
-      if (shard < 0) return undefined;
-      const from = shard * runningBytes;
-      return JSON.parse(this.#running.toString('utf8', from, from + this.#words[firstShardWord + shard]!)) as RunningFunction;
-    });
+    return Array.from({ length: shardsMax }, (_, shard) => this.#runningOn(shard).value).find((running) => running !== null);
+  }
+
+  #runningOn(shard: number): SharedValue<RunningFunction | null> {
+    return new SharedValue(this.#words.buffer as SharedArrayBuffer, this.#words.byteOffset + wordCount * 4 + shard * runningBytes, runningBytes, null);
   }
 
   #refresh(): void {
-    if (this.#generation === this.generation) return;
-    const text = locked(this.#words, lockWord, () => {
-      this.#generation = this.generation;
-      return this.#text.toString('utf8', 0, this.usedBytes);
-    });
-    this.#libraries = text === '' ? [] : JSON.parse(text) as StoredLibrary[];
+    if (this.#libraries === this.libraries) return;
+    this.#libraries = this.libraries;
     this.#hasState = this.#libraries.some(({ keepsState }) => keepsState);
     this.#keepsState.clear();
     this.#owners = new Map(this.#libraries.flatMap((library) => library.functions.map(({ name }) => [name.toLowerCase(), library] as const)));

@@ -1,4 +1,5 @@
 /** Carries the configuration to where it takes effect: the shards' settings, the door's limits, the logs. */
+import { assert } from '../base/assert.ts';
 import { evictionPolicies } from '../base/eviction-policy.ts';
 import type { ServerLogger } from '../base/server-logger.ts';
 import { Setting, SlotMetric } from '../channel/control.ts';
@@ -54,7 +55,8 @@ export function followSettings({ node, services, slotStatistics, keyWindows }: C
       }
       // Doors have to lock all shards before any shard acts on the text.
       if (directive.linksKeys === true && value !== '') node.setting(Setting.linksCrossSlots, 1);
-      node.pool.control.texts.set(name, value as string);
+      const { texts } = node.pool.control;
+      assert(texts.set({ ...texts.value, [name]: value as string }), 'directives limit the length of their texts');
     });
   }
   follow(['lazyfree-lazy-user-flush'], (values) => node.setting(Setting.lazyUserFlush, values['lazyfree-lazy-user-flush'] ? 1 : 0));

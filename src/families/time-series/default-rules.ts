@@ -26,7 +26,7 @@ export interface DefaultRule extends RuleTerms, NewSeries {
  * they can be made and leave `spareBytes` for the series itself. In a cluster, a destination in another slot is left out.
  */
 export function planDefaultRules(call: Call, { labels }: NewSeries, spareBytes: number): DefaultRule[] {
-  const policy = call.control.texts.get(compactionPolicy);
+  const policy = call.control.texts.value[compactionPolicy] ?? '';
   if (policy === '') return [];
   const isCluster = call.control.settings[Setting.clusterEnabled] === 1;
   const rules: DefaultRule[] = [];

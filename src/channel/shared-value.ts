@@ -1,0 +1,52 @@
+/**
+ * Plain data that all threads see, and that seldom changes. Whoever finds that it has changed reads it anew.
+ *
+ *   int32 [0] the lock   [1] the generation   [2] the bytes of the JSON   then the JSON
+ */
+import { locked } from './shared-lock.ts';
+
+const Word = { lock: 0, generation: 1, length: 2 } as const;
+const headBytes = 16;
+
+export class SharedValue<Value> {
+  readonly #words: Int32Array;
+  readonly #json: Buffer;
+  #generation = 0;
+  #value: Value;
+
+  constructor(buffer: SharedArrayBuffer, byteOffset: number, byteLength: number, initial: Value) {
+    this.#words = new Int32Array(buffer, byteOffset, headBytes / 4);
+    this.#json = Buffer.from(buffer, byteOffset + headBytes, byteLength - headBytes);
+    this.#value = initial;
+  }
+
+  /** Counts the changes. */
+  get generation(): number {
+    return Atomics.load(this.#words, Word.generation);
+  }
+
+  get usedBytes(): number {
+    return Atomics.load(this.#words, Word.length);
+  }
+
+  /** The object is the same until the next change. */
+  get value(): Value {
+    if (this.#generation === this.generation) return this.#value;
+    const json = locked(this.#words, Word.lock, () => {
+      this.#generation = this.generation;
+      return this.#json.toString('utf8', 0, this.usedBytes);
+    });
+    return (this.#value = JSON.parse(json) as Value);
+  }
+
+  /** Returns false if there is no room for the value. */
+  set(value: Value): boolean {
+    const json = JSON.stringify(value);
+    if (Buffer.byteLength(json) > this.#json.length) return false;
+    locked(this.#words, Word.lock, () => {
+      Atomics.store(this.#words, Word.length, this.#json.write(json));
+      Atomics.add(this.#words, Word.generation, 1);
+    });
+    return true;
+  }
+}
