@@ -14,12 +14,11 @@ import { isMainThread, parentPort, Worker, workerData } from 'node:worker_thread
 import { Clock } from '../../src/base/clock.ts';
 import { Random } from '../../src/base/random.ts';
 import { Setting } from '../../src/channel/control.ts';
-import { Ring } from '../../src/channel/ring.ts';
 import { ShardStats } from '../../src/channel/shard-stats.ts';
 import { rows } from '../../src/commands/table/table.ts';
 import { Door } from '../../src/door/door.ts';
 import { DoorShards } from '../../src/door/shards/door-shards.ts';
-import type { ShardLink } from '../../src/door/shards/shard-link.ts';
+import { linksOf } from '../../src/door/shards/shard-link.ts';
 import { ShardLinks } from '../../src/door/shards/shard-links.ts';
 import { ShardPool } from '../../src/door/shards/shard-pool.ts';
 import { startShardThreads } from '../../src/door/shards/shard-threads.ts';
@@ -81,13 +80,13 @@ async function compare(): Promise<void> {
 function openShards(shardCount: number, doorCount: number): ShardMemory {
   const logControl = LogControl.create('everysec');
   const logs = Array.from({ length: shardCount }, () => EffectLog.create(1 << 23, logControl));
-  const pool = new ShardPool(startShardThreads(shardCount), logs, { databaseCount: 16, maxArenaBytes: 1 << 30, doorCount });
+  const pool = new ShardPool(startShardThreads(shardCount), logs, { databaseCount: 16, maxArenaBytes: 1 << 30, doorCount, commandNames: new Map() });
   const { settings } = pool.control;
   settings[Setting.slowerThanUs] = 10_000;
   settings[Setting.latencyTracking] = settings[Setting.activeExpire] = 1;
   settings[Setting.maxBulkBytes] = defaultRequestLimits().maxBulkBytes;
-  pool.start(new Map(), (_, error) => { throw error; });
-  return pool.memory(new Map());
+  pool.start((_, error) => { throw error; });
+  return pool.memory;
 }
 
 /** For each command that the main thread names, has the clients send it for a round, and reports the requests a second. */
@@ -124,11 +123,10 @@ function serve({ door: number, memory, pipeline }: DoorTask): void {
 
 function openDoor(door: number, memory: ShardMemory, soon: (callback: () => void) => void): Door {
   const clock = new Clock();
-  const { control, keyspaces, effectLogs } = attachShards(memory, clock);
-  const stats = memory.stats.map((buffer) => new ShardStats(buffer, rows.length, memory.databaseCount));
-  const shards = new DoorShards({ control, keyspaces, effectLogs, lanes: memory.lanes, stats }, clock, () => undefined);
-  const links = memory.lanes.map((lanes, shard) =>
-    ({ requests: new Ring(lanes[door]!.requests, 'producer'), replies: new Ring(lanes[door]!.replies, 'consumer'), effects: effectLogs[shard] }) as ShardLink);
+  const attached = attachShards(memory, clock);
+  const { control, effectLogs } = attached;
+  const shards = new DoorShards(attached, clock, () => undefined);
+  const links = linksOf(attached, door, []);
   return new Door({
     links: new ShardLinks({ door, links, control, clock, logControl: effectLogs[0]!.control, makeShard: shards.make }),
     control, stats: ShardStats.create(rows.length), clock, limits: defaultRequestLimits(), services: services([]), soon,

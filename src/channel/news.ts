@@ -10,6 +10,7 @@
  */
 import { copyBytes } from '../base/copy-bytes.ts';
 import { integerLength, writeInteger } from '../base/decimal.ts';
+import { withRoom } from '../base/with-room.ts';
 
 export const NewsKind = {
   /**
@@ -155,10 +156,8 @@ export class NewsWriter {
   }
 
   #grow(least: number): void {
-    const wider = new Uint8Array((Math.max(least, this.#bytes.length * 2) + 3) & ~3);
-    wider.set(this.#bytes.subarray(0, this.length));
-    this.#bytes = wider;
-    this.#words = new Int32Array(wider.buffer);
+    this.#bytes = withRoom(this.#bytes, least);
+    this.#words = new Int32Array(this.#bytes.buffer);
   }
 }
 

@@ -71,11 +71,6 @@ export class Ring {
     return Atomics.load(this.i32, headWord) === Atomics.load(this.i32, tailWord);
   }
 
-  /** The largest record that always fits once the ring is empty. */
-  get maxRecordBytes(): number {
-    return this.capacityBytes >> 1;
-  }
-
   // Producer side.
 
   /** Writes at the beginning again if the ring is empty. So only as much of it takes memory as was ever in flight, and that stays in the caches. */
@@ -126,11 +121,6 @@ export class Ring {
   /** The position of the record in hand, or of the next one. */
   get position(): number {
     return this.#position;
-  }
-
-  /** Bytes written and not yet released by the consumer, an upper bound. */
-  get inFlightBytes(): number {
-    return ((this.#position - Atomics.load(this.i32, headWord)) | 0) * 8;
   }
 
   /** Bytes published and not yet released, as any thread sees them. */

@@ -79,7 +79,6 @@ export class Door {
   readonly #dispatcher: Dispatcher;
   readonly #upkeep: Upkeep;
   readonly #agenda: Agenda;
-  readonly #resume: (session: Session) => void;
   readonly #turn: Turn;
   readonly #events: ConnectionEvents;
   constructor(given: DoorParts) {
@@ -101,8 +100,7 @@ export class Door {
     const told = main === undefined ? control : { settings: new Float64Array(control.settings.length) };
     const agenda = new Agenda(() => this.planTurn());
     const attempt = (session: Session, action: (session: Session) => void): void => defects.attempt(session, action);
-    const goOn = (session: Session): void => agenda.resume(session);
-    const resume = (session: Session): void => attempt(session, goOn);
+    const resume = (session: Session): void => this.resume(session);
     const close = (session: Session): void => this.closeNow(session);
     const send = new Send(links, scripts);
     const upkeep = new Upkeep(send);
@@ -119,7 +117,7 @@ export class Door {
     const waiting = new Waiting({
       admits: (shards) => links.batches.admits(shards), isReadingFor: (position) => Atomics.load(control.pendingReads, position) > 0,
       hasDelivered: (place) => deliveries.hasDelivered(place),
-    }, attempt, goOn);
+    }, attempt, this.#goOn);
     const throttle = new Throttle(clock, new Allowances(control.allowances), waiting, resume);
     const monitors = new Monitors({ send, audience: control.audience, clock, refusals: this.refusals, services, push: (session, bytes) => this.push(session, bytes) });
     const local = new LocalCommands({
@@ -163,7 +161,6 @@ export class Door {
     this.#dispatcher = dispatcher;
     this.#upkeep = upkeep;
     this.#agenda = agenda;
-    this.#resume = resume;
     this.#turn = turn;
     this.#events = {
       bytes: (session, bytes, start, end) => turn.read(session, bytes, start, end),
@@ -195,7 +192,7 @@ export class Door {
   /** Returns what other doors have to know of this one. */
   view(): Omit<NodeView, 'values' | 'slots' | 'isChanging'> {
     return {
-      ...this.pause.ends, locks: this.locks.locked, refusals: this.refusals.save(), isExclusive: this.alone.session !== undefined,
+      ...this.pause.ends, locks: this.locks.locked, refusals: this.refusals.reasons, isExclusive: this.alone.session !== undefined,
       isClosed: this.sessions.isClosed,
     };
   }
@@ -208,7 +205,7 @@ export class Door {
     judge.verdict.isNodeChanging = view.isChanging;
     this.pause.follow(view);
     this.locks.follow(view.locks);
-    this.refusals.follow(view.refusals);
+    this.refusals.set(view.refusals);
     if (view.slots !== undefined) {
       this.situations = view.slots.situations;
       this.keyWaits.redirect();
@@ -224,16 +221,16 @@ export class Door {
   }
 
   set loading(isLoading: boolean) {
-    this.refusals.isLoading = isLoading;
+    this.refusals.set({ isLoading });
   }
 
   /** The error with which every write is refused because it could not be saved; '' while it can be. */
   get writeRefusal(): string {
-    return this.refusals.unsaved;
+    return this.refusals.reasons.unsaved;
   }
 
   set writeRefusal(text: string) {
-    this.refusals.unsaved = text;
+    this.refusals.set({ unsaved: text });
   }
 
   // Connections.
@@ -346,15 +343,12 @@ export class Door {
     }
   }
 
-  /** Makes this turn look at the session: its output is written, and its commands are gone on with. */
-  touch(session: Session): void {
-    this.#agenda.touch(session);
-  }
-
   /** Lets a session go on with what it has been sent, if it may. */
   resume(session: Session): void {
-    this.#resume(session);
+    this.#defects.attempt(session, this.#goOn);
   }
+
+  readonly #goOn = (session: Session): void => this.#agenda.resume(session);
 
   /** Delivers the replies and messages that have come, ahead of the next turn. */
   catchUp(): void {

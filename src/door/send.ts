@@ -71,9 +71,9 @@ export class Send {
   /** Sends a command to a shard. Returns what its client has to wait for instead, or `Wait.nothing`. */
   toShard(request: Request, shard: number): Wait {
     const traits = this.#traitsOf(request);
-    if (isLarge(request)) return this.#large(request, [shard]);
+    if (isLarge(request)) return this.#large(request, [shard], this.#context);
     const isTaken = shard === this.#shard && this.#part!.continues(request) && ((traits & Trait.slow) === 0 || this.#batch!.isPrivate);
-    const wait = isTaken ? Wait.nothing : this.#openRun(request, shard, undefined, traits);
+    const wait = isTaken ? Wait.nothing : this.#openRun(request, shard, undefined, traits, this.#context);
     if (wait !== Wait.nothing) return wait;
     this.#part!.add(request);
     this.#traits |= traits;
@@ -85,29 +85,16 @@ export class Send {
    * hold for it alone. Without `isQuick` it is slow whatever its row says.
    */
   apart(request: Request, shards: readonly number[], flags: number, isQuick = true): Wait {
-    const context = this.#context;
     let traits = this.#traitsOf(request) | (isQuick ? 0 : Trait.slow);
     // Only a script, or a move of a list's element, is weighed by all its keys.
     if (shards.length > 1 && (traits & Trait.weighed) !== 0 && extentOf[request.id] !== Extent.end && extentOf[request.id]! < Extent.script) traits |= Trait.slow;
     if ((flags & RequestFlag.long) !== 0 && shards.length === 1) traits |= Trait.long | Trait.slow;
-    this.closeRun();
-    this.#context |= flags << 20;
-    try {
-      return isLarge(request) ? this.#large(request, shards) : this.#alone(request, shards, traits);
-    } finally {
-      this.#context = context;
-    }
+    return this.#alone(request, shards, traits, this.#context | (flags << 20));
   }
 
   /** Sends a command of the door's own among those of the client, who gets no reply to it. */
   beside(request: Request, shard: number): Wait {
-    const context = this.#context;
-    this.closeRun();
-    this.#context = ownContext;
-    const wait = this.apart(request, [shard], 0);
-    this.#context = context;
-    if (wait === Wait.nothing) this.#session!.commandCount--;
-    return wait;
+    return this.#uncounted(this.#alone(request, [shard], this.#traitsOf(request), ownContext));
   }
 
   /** Sends such a command in a batch of its own, for which only later messages wait. Returns false if no shard can take it now. */
@@ -119,17 +106,7 @@ export class Send {
 
   /** Has a shard read the values of a command from disk, without executing it. */
   fetch(request: Request, shard: number): Wait {
-    const context = this.#context;
-    this.closeRun();
-    this.#context |= (RequestFlag.fetch | RequestFlag.silent) << 20;
-    const wait = this.#openRun(request, shard, undefined, 0);
-    this.#context = context;
-    if (wait !== Wait.nothing) return wait;
-    this.#part!.add(request);
-    this.closeRun();
-    // The command has yet to be executed.
-    this.#session!.commandCount--;
-    return wait;
+    return this.#uncounted(this.#alone(request, [shard], 0, this.#context | ((RequestFlag.fetch | RequestFlag.silent) << 20)));
   }
 
   /**
@@ -188,8 +165,15 @@ export class Send {
     return writesOf[id]! | (isWeighed ? Trait.weighed : Trait.slow);
   }
 
-  #alone(request: Request, shards: readonly number[], traits: number): Wait {
-    const wait = this.#openRun(request, shards[0]!, shards.length > 1 ? shards : undefined, traits);
+  /** Has a run that was just sent not count as a command of the client. */
+  #uncounted(wait: Wait): Wait {
+    if (wait === Wait.nothing) this.#session!.commandCount--;
+    return wait;
+  }
+
+  #alone(request: Request, shards: readonly number[], traits: number, context: number): Wait {
+    if (isLarge(request)) return this.#large(request, shards, context);
+    const wait = this.#openRun(request, shards[0]!, shards.length > 1 ? shards : undefined, traits, context);
     if (wait !== Wait.nothing) return wait;
     this.#part!.add(request);
     this.closeRun();
@@ -197,14 +181,11 @@ export class Send {
   }
 
   /** Sends a command that is too large for a ring. Its memory is the batch's until that is answered. */
-  #large(request: Request, shards: readonly number[]): Wait {
+  #large(request: Request, shards: readonly number[], context: number): Wait {
     const session = this.#session!;
-    const context = this.#context;
     this.closeRun();
     if (session.replies.batch !== undefined) return Wait.replies;
-    this.#context |= RequestFlag.big << 20;
-    const wait = this.#openRun(request, shards[0]!, shards.length > 1 ? shards : undefined, writesOf[request.id]! | Trait.slow);
-    this.#context = context;
+    const wait = this.#openRun(request, shards[0]!, shards.length > 1 ? shards : undefined, writesOf[request.id]! | Trait.slow, context | (RequestFlag.big << 20));
     if (wait !== Wait.nothing) return wait;
     const big = toBigRequest(request, session.connection.input);
     this.#batch!.onlyShard = noShard;
@@ -217,7 +198,7 @@ export class Send {
   }
 
   /** Opens a run for a command with these Trait bits. `shards` are all of its shards if it has several. */
-  #openRun(request: Request, shard: number, shards: readonly number[] | undefined, traits: number): Wait {
+  #openRun(request: Request, shard: number, shards: readonly number[] | undefined, traits: number, context: number): Wait {
     this.closeRun();
     const session = this.#session!;
     const { replies, who } = session;
@@ -228,7 +209,7 @@ export class Send {
     }
     if (replies.batch === undefined) this.#join(session, this.#choose(shard, shards, traits));
     this.#batch = replies.batch;
-    this.#part = this.#openIn(replies.batch!, request, shard, shards, this.#senderOf(session, this.#context));
+    this.#part = this.#openIn(replies.batch!, request, shard, shards, this.#senderOf(session, context));
     // The node's own commands rely on it that all before them have been executed. The stream of a primary only has to come behind writes.
     this.#traits = traits | (!who.isInternal ? 0 : who.isPrimary ? Trait.behindLongWrites : Trait.behindLong);
     this.#shard = shard;

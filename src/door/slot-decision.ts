@@ -13,9 +13,7 @@
  * decides by `presencePolicy` in the same step as it executes.
  *
  * CLIENT CAPA redirect changes nothing in a cluster, where MOVED and ASK say it all, also while slots
- * move or a replica takes over. In Valkey it has a replica without cluster mode answer `-REDIRECT host:port`
- * to each write, and to each read unless the client is READONLY; that row belongs before the first one,
- * and has no node to apply to as long as no node replicates outside a cluster.
+ * move or a replica takes over. Outside a cluster it concerns replicas alone.
  */
 import { assert } from '../base/assert.ts';
 import { CLUSTER_DOWN, HOLDS, SlotHold, SlotOpen, SlotOwner } from '../cluster/slot-table.ts';
@@ -54,7 +52,6 @@ export const SlotInput = {
   /** The command writes, or is EXEC of a transaction that does. */
   write: 1 << 9,
   readsWhenDown: 1 << 10,
-  presenceUnknown: 0,
   allPresent: 1 << 11,
   somePresent: 2 << 11,
   nonePresent: 3 << 11,

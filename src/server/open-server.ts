@@ -81,8 +81,8 @@ export async function openServer(
   const coldDirectory = values['cold-directory'] === '' ? undefined : resolve(values.dir, values['cold-directory']);
   if (coldDirectory !== undefined) await attempt(`write to cold-directory ${coldDirectory}`, () => prepareColdDirectory(coldDirectory));
   const doorCount = doorThreadCount(values) + 1;
-  const pool = new ShardPool(threads, logs, { databaseCount: values.databases, maxArenaBytes: arenaBytes(values), doorCount }, coldDirectory);
-  pool.start(config.commandNames, (thread, error) => {
+  const pool = new ShardPool(threads, logs, { databaseCount: values.databases, maxArenaBytes: arenaBytes(values), doorCount, commandNames: config.commandNames, coldDirectory });
+  pool.start((thread, error) => {
     logger.warning(`${thread} has failed`, { error });
     onFault(error);
   });

@@ -1,8 +1,9 @@
 /** The memory of all shards as another thread is given it, and how that attaches to it. */
 import type { Clock } from '../base/clock.ts';
 import { Control, Setting } from '../channel/control.ts';
+import { ShardStats } from '../channel/shard-stats.ts';
 import { EffectLog, type EffectLogHandle } from '../effects/effect-log.ts';
-import { renameForClients } from '../commands/table/table.ts';
+import { renameForClients, rows } from '../commands/table/table.ts';
 import { Keyspace } from '../keyspace/keyspace.ts';
 import { Arena } from '../memory/arena.ts';
 import type { WasmMemory } from '../memory/wasm-memory.ts';
@@ -28,8 +29,16 @@ export interface ShardMemory {
   readonly cold: ColdPlaces | undefined;
 }
 
-export function attachShards(memory: ShardMemory, clock: Clock): { control: Control; keyspaces: Keyspace[]; effectLogs: EffectLog[] } {
-  const { shardCount, databaseCount, cold } = memory;
+/** All shards, as one thread has attached to them. */
+export interface AttachedShards extends Pick<ShardMemory, 'lanes'> {
+  readonly control: Control;
+  readonly keyspaces: readonly Keyspace[];
+  readonly effectLogs: readonly EffectLog[];
+  readonly stats: readonly ShardStats[];
+}
+
+export function attachShards(memory: ShardMemory, clock: Clock): AttachedShards {
+  const { shardCount, databaseCount, cold, lanes } = memory;
   renameForClients(memory.commandNames);
   const control = new Control(memory.control, shardCount);
   const hash = new KeyHash(...memory.hashSeeds);
@@ -37,5 +46,6 @@ export function attachShards(memory: ShardMemory, clock: Clock): { control: Cont
   const keyspaces = memory.arenas.map((arena, shard) =>
     new Keyspace(Arena.attach(arena), hash, { shard, shardCount, databaseCount }, limits, sharedCold(cold, shard, control, clock)));
   for (const keyspace of keyspaces) keyspace.onLinkAcrossSlots = () => { control.settings[Setting.linksCrossSlots] = 1; };
-  return { control, keyspaces, effectLogs: memory.effectLogs.map((handle) => EffectLog.attach(handle)) };
+  const stats = memory.stats.map((buffer) => new ShardStats(buffer, rows.length, databaseCount));
+  return { control, keyspaces, lanes, stats, effectLogs: memory.effectLogs.map((handle) => EffectLog.attach(handle)) };
 }

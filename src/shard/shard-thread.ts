@@ -20,7 +20,7 @@ import { EffectWriter } from '../effects/effect-writer.ts';
 import { publishHeap, watchGarbageCollection } from '../channel/gc-watch.ts';
 import type { BigRequest } from '../channel/records.ts';
 import { Counter, ShardStats } from '../channel/shard-stats.ts';
-import { flagsOf, rows } from '../commands/table/table.ts';
+import { flagsOf } from '../commands/table/table.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { PageReturn } from '../memory/page-return.ts';
 import { ExpiryCycle, nextTickMs, periodMs } from './expiry-cycle.ts';
@@ -92,9 +92,9 @@ export class ShardThread implements Loop {
 
   constructor(task: ShardTask) {
     this.#task = task;
-    const { control, keyspaces, effectLogs: logs } = attachShards(task, this.#clock);
+    const { control, keyspaces, stats, effectLogs: logs } = attachShards(task, this.#clock);
     this.#control = control;
-    this.#stats = new ShardStats(task.stats[task.index]!, rows.length, task.databaseCount);
+    this.#stats = stats[task.index]!;
     tellOfUnreadable(keyspaces, (line) => task.ports[0]!.postMessage(line));
     this.keyspace = keyspaces[task.index]!;
     this.#pageReturn = new PageReturn(this.keyspace.arena);
@@ -116,7 +116,7 @@ export class ShardThread implements Loop {
       lanes: attachLanes(task.lanes[index]!),
       taps: this.#taps,
       stream: index === task.index ? this.#taps.stream : this.#taps.stream.forShard(index, logs[index]!),
-      stats: index === task.index ? this.#stats : new ShardStats(task.stats[index]!, rows.length, task.databaseCount),
+      stats: stats[index]!,
       hotKeys: this.#control.hotKeysOf(index),
       clock: this.#clock,
       onSlow: (call, us) => post(slowCommand(call, us)),

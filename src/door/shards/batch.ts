@@ -6,6 +6,7 @@
  */
 import { copyBytes } from '../../base/copy-bytes.ts';
 import { empty } from '../../base/empty.ts';
+import { withRoom } from '../../base/with-room.ts';
 import { RunEnd, Trait } from '../../channel/records.ts';
 import type { PartBuilder } from './part-builder.ts';
 import type { PartReplies } from './part-replies.ts';
@@ -120,7 +121,7 @@ export class Batch {
   /** Makes a client the one who adds commands. Returns its index in the batch. */
   join(position: number): number {
     const at = this.clientCount * clientWords;
-    if (at === this.#clients.length) this.#clients = doubled(this.#clients);
+    if (at + clientWords > this.#clients.length) this.#clients = withRoom(this.#clients, at + clientWords);
     this.#clients[at] = this.current = position;
     this.#clients[at + 1] = this.#clients[at + 2] = this.#segmentEnd;
     this.#delivered[this.clientCount] = 0;
@@ -251,7 +252,7 @@ export class Batch {
 
   #addSegment(shard: number, first: number, second: number): void {
     const at = this.#segmentEnd;
-    if (at === this.#segments.length) this.#segments = doubled(this.#segments);
+    if (at + segmentWords > this.#segments.length) this.#segments = withRoom(this.#segments, at + segmentWords);
     this.#segments[at] = shard;
     this.#segments[at + 1] = first;
     this.#segments[at + 2] = second;
@@ -261,19 +262,9 @@ export class Batch {
   /** Returns the offset of the copy. */
   #keepLocal(bytes: Uint8Array, length: number): number {
     const offset = this.#localBytes;
-    if (offset + length > this.#local.length) {
-      const longer = new Uint8Array((offset + length) * 2);
-      longer.set(this.#local);
-      this.#local = longer;
-    }
+    if (offset + length > this.#local.length) this.#local = withRoom(this.#local, offset + length);
     copyBytes(this.#local, offset, bytes, 0, length);
     this.#localBytes += length;
     return offset;
   }
-}
-
-function doubled(words: Int32Array): Int32Array {
-  const longer = new Int32Array(words.length * 2);
-  longer.set(words);
-  return longer;
 }

@@ -2,30 +2,17 @@
 import type { Clock } from '../../base/clock.ts';
 import { Random } from '../../base/random.ts';
 import { systemRandom } from '../../base/system-random.ts';
-import type { Control } from '../../channel/control.ts';
-import type { ShardStats } from '../../channel/shard-stats.ts';
-import type { EffectLog } from '../../effects/effect-log.ts';
 import { EffectWriter } from '../../effects/effect-writer.ts';
-import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { type LargeCommand, slowCommand, type SlowCommand } from '../../shard/command-reports.ts';
 import type { Defect } from '../../shard/defects.ts';
-import { attachLanes, type LaneMemory } from '../../shard/shard-queue.ts';
+import type { AttachedShards } from '../../shard/shard-memory.ts';
+import { attachLanes } from '../../shard/shard-queue.ts';
 import { type ScriptLine, scriptsOf, type ThreadScripts } from '../../shard/shard-scripts.ts';
 import { Shard } from '../../shard/shard.ts';
 import { tellOfUnreadable } from '../../shard/shared-cold.ts';
 import { type StreamHandle, StreamOutput } from '../../shard/stream-output.ts';
 
 export type DoorReport = SlowCommand | LargeCommand | Defect | ScriptLine;
-
-/** All shards, attached by one thread. */
-export interface AttachedShards {
-  readonly control: Control;
-  readonly keyspaces: readonly Keyspace[];
-  readonly effectLogs: readonly EffectLog[];
-  readonly stats: readonly ShardStats[];
-  /** For each shard, the lane of each door. */
-  readonly lanes: readonly (readonly LaneMemory[])[];
-}
 
 export class DoorShards {
   readonly #shards: AttachedShards;

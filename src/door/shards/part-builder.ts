@@ -3,6 +3,7 @@
  * The bytes of a run are copied as a whole, and each command adds a few words that say where its arguments lie.
  */
 import { copyAligned } from '../../base/copy-bytes.ts';
+import { withRoom } from '../../base/with-room.ts';
 import { WordCopier } from '../../base/word-copier.ts';
 import { runWord } from '../../channel/records.ts';
 import type { Ring } from '../../channel/ring.ts';
@@ -94,7 +95,7 @@ export class PartBuilder {
   closeRun(): number {
     const run = this.#wordCount;
     const length = this.#end - this.#start;
-    if (this.#byteCount + length > this.#bytes.length) this.#growBytes(this.#byteCount + length);
+    if (this.#byteCount + length > this.#bytes.length) this.#bytes = withRoom(this.#bytes, this.#byteCount + length);
     this.#copier.copy(this.#bytes, this.#byteCount, this.#source, this.#start, length);
     this.#source = noBytes;
     this.#words[run + runWord.commands] = this.commands;
@@ -128,15 +129,7 @@ export class PartBuilder {
   }
 
   #growWords(needed: number): void {
-    const words = new Int32Array(2 ** Math.ceil(Math.log2(needed)));
-    words.set(this.#words);
-    this.#words = words;
-    this.#wordBytes = new Uint8Array(words.buffer);
-  }
-
-  #growBytes(needed: number): void {
-    const bytes = new Uint8Array(2 ** Math.ceil(Math.log2(needed)));
-    bytes.set(this.#bytes);
-    this.#bytes = bytes;
+    this.#words = withRoom(this.#words, needed);
+    this.#wordBytes = new Uint8Array(this.#words.buffer);
   }
 }

@@ -4,6 +4,7 @@
  */
 import { copyOf } from '../../base/copy-bytes.ts';
 import { empty } from '../../base/empty.ts';
+import { withRoom } from '../../base/with-room.ts';
 import { replyWord, runEndBits } from '../../channel/records.ts';
 import type { Ring } from '../../channel/ring.ts';
 import type { ReplyGather } from './reply-gather.ts';
@@ -130,10 +131,7 @@ export class PartReplies {
   }
 
   #grow(needed: number): void {
-    const [ends, flags] = [new Float64Array(needed * 2), new Uint8Array(needed * 2)];
-    ends.set(this.#ends);
-    flags.set(this.#flags);
-    this.#ends = ends;
-    this.#flags = flags;
+    this.#ends = withRoom(this.#ends, needed);
+    this.#flags = withRoom(this.#flags, needed);
   }
 }

@@ -10,15 +10,12 @@ import { ShardStats } from '../../channel/shard-stats.ts';
 import { rows } from '../../commands/table/table.ts';
 import { Keyspace, slotsOfShard } from '../../keyspace/keyspace.ts';
 import { Arena } from '../../memory/arena.ts';
-import type { ShardMemory } from '../../shard/shard-memory.ts';
-import type { LaneMemory } from '../../shard/shard-queue.ts';
-import { type ColdPlaces, makeColdPlaces, sharedCold } from '../../shard/shared-cold.ts';
-import { sharedLimits } from '../../shard/shared-limits.ts';
+import { attachShards, type ShardMemory } from '../../shard/shard-memory.ts';
+import { makeColdPlaces } from '../../shard/shared-cold.ts';
 import type { ShardTask } from '../../shard/shard-thread.ts';
 import type { StreamHandle } from '../../shard/stream-output.ts';
-import { KeyHash } from '../../structures/key-hash.ts';
 import { type DoorReport, DoorShards } from './door-shards.ts';
-import type { ShardLink } from './shard-link.ts';
+import { linksOf, type ShardLink } from './shard-link.ts';
 import { startShardThreads, type ShardThreads } from './shard-threads.ts';
 
 const requestRingBytes = 4 * 1024 * 1024;
@@ -28,76 +25,63 @@ const initialArenaBytes = 16 * 1024 * 1024;
 /** A shard gets its thread at the latest when clients have been served for this time. */
 const threadlessMsMax = 1000;
 
-export interface PoolSize {
+export interface PoolOptions {
   readonly databaseCount: number;
   readonly maxArenaBytes: number;
   /** The number of front doors, with that of the main thread. */
   readonly doorCount: number;
+  /** The names that commands have for clients. */
+  readonly commandNames: ReadonlyMap<string, string>;
+  /** The directory for values that are not in memory; without it all are. */
+  readonly coldDirectory?: string | undefined;
 }
 
 type OnFailure = (thread: string, error: unknown) => void;
 
 export class ShardPool {
+  /** What other threads attach to. */
+  readonly memory: ShardMemory;
   readonly control: Control;
   readonly links: readonly ShardLink[];
   readonly stats: readonly ShardStats[];
   /** The door's own view of each keyspace, for counts; it must not read anything else. */
   readonly keyspaces: readonly Keyspace[];
-  /** For each shard, the lane of each door and the channel beside it. */
-  readonly lanes: readonly (readonly LaneMemory[])[];
-  readonly #channels: readonly (readonly MessageChannel[])[];
-  readonly #hashSeeds: readonly [number, number];
   readonly effectLogs: readonly EffectLog[];
-  readonly #databaseCount: number;
-  readonly #cold: ColdPlaces | undefined;
+  /** For each shard, the channel beside the lane of each door. */
+  readonly #channels: readonly (readonly MessageChannel[])[];
   #threads: ShardThreads | undefined;
   #tasks: Promise<unknown>[] = [];
   #mainShards: DoorShards | undefined;
   #makeRoom: ((shard: number) => void) | undefined;
 
-  /**
-   * A thread for each log. Without threads there is one shard, which gets its thread once the door does not get along alone.
-   * `coldDirectory` is for values that are not in memory; without it all are.
-   */
-  constructor(threads: ShardThreads | undefined, effectLogs: readonly EffectLog[], { databaseCount, maxArenaBytes, doorCount }: PoolSize, coldDirectory?: string) {
+  /** A thread for each log. Without threads there is one shard, which gets its thread once the door does not get along alone. */
+  constructor(threads: ShardThreads | undefined, effectLogs: readonly EffectLog[], { databaseCount, maxArenaBytes, doorCount, commandNames, coldDirectory }: PoolOptions) {
     assert((threads?.length ?? 1) === effectLogs.length, 'a shard has a thread and a log');
-    this.#threads = threads;
-    const count = effectLogs.length;
-    this.control = Control.create(count, doorCount);
-    this.effectLogs = effectLogs;
-    this.#databaseCount = databaseCount;
-    this.#hashSeeds = [randomSeed(), randomSeed()];
-    const hash = new KeyHash(...this.#hashSeeds);
-    const limits = sharedLimits(this.control);
-    const cold = coldDirectory === undefined ? undefined : makeColdPlaces(coldDirectory, count);
-    const clock = new Clock();
-    this.#cold = cold;
-    this.keyspaces = effectLogs.map((_, shard) => {
-      const arena = Arena.create({ initialBytes: initialArenaBytes, maxBytes: maxArenaBytes });
-      const keyspace = new Keyspace(arena, hash, { shard, shardCount: count, databaseCount }, limits, sharedCold(cold, shard, this.control, clock));
-      keyspace.format();
-      return keyspace;
-    });
-    this.stats = effectLogs.map((_, shard) => ShardStats.create(rows.length, databaseCount, slotsOfShard(shard, count)));
+    const shardCount = effectLogs.length;
     const forEachDoor = <Made>(make: () => Made): Made[][] => effectLogs.map(() => Array.from({ length: doorCount }, make));
+    this.#threads = threads;
     this.#channels = forEachDoor(() => new MessageChannel());
-    this.lanes = forEachDoor(() => ({ requests: Ring.create(requestRingBytes).buffer, replies: Ring.create(replyRingBytes).buffer }));
-    this.links = effectLogs.map((effects, shard) => ({
-      requests: new Ring(this.lanes[shard]![0]!.requests, 'producer'),
-      replies: new Ring(this.lanes[shard]![0]!.replies, 'consumer'),
-      port: this.#channels[shard]![0]!.port1,
-      effects,
-      cold: this.keyspaces[shard]!.cold,
-    }));
+    this.effectLogs = effectLogs;
+    this.memory = {
+      shardCount, databaseCount, commandNames,
+      hashSeeds: [randomSeed(), randomSeed()],
+      control: Control.create(shardCount, doorCount).buffer,
+      lanes: forEachDoor(() => ({ requests: Ring.create(requestRingBytes).buffer, replies: Ring.create(replyRingBytes).buffer })),
+      arenas: effectLogs.map(() => Arena.create({ initialBytes: initialArenaBytes, maxBytes: maxArenaBytes }).memory),
+      effectLogs: effectLogs.map((log) => log.handle),
+      stats: effectLogs.map((_, shard) => ShardStats.create(rows.length, databaseCount, slotsOfShard(shard, shardCount)).buffer),
+      cold: coldDirectory === undefined ? undefined : makeColdPlaces(coldDirectory, shardCount),
+    };
+    const shards = { ...attachShards(this.memory, new Clock()), effectLogs };
+    ({ control: this.control, keyspaces: this.keyspaces, stats: this.stats } = shards);
+    for (const keyspace of this.keyspaces) keyspace.format();
+    this.links = linksOf(shards, 0, this.bigPortsOf(0));
   }
 
-  /**
-   * Starts all threads. `commandNames` are the names that commands have for clients; `onFailure` is told which thread ends before
-   * `stop`.
-   */
-  start(commandNames: ReadonlyMap<string, string>, onFailure: OnFailure): void {
-    if (this.#threads === undefined) void this.#startLate(commandNames, onFailure);
-    else this.#run(this.#threads, commandNames, onFailure);
+  /** Starts all threads. `onFailure` is told which thread ends before `stop`. */
+  start(onFailure: OnFailure): void {
+    if (this.#threads === undefined) void this.#startLate(onFailure);
+    else this.#run(this.#threads, onFailure);
   }
 
   /** Has a shard that has no thread yet get one soon, since keys expire there, and memory is freed. Called once clients are served. */
@@ -117,16 +101,16 @@ export class ShardPool {
     this.control.wakeShard(0);
   }
 
-  async #startLate(commandNames: ReadonlyMap<string, string>, onFailure: OnFailure): Promise<void> {
+  async #startLate(onFailure: OnFailure): Promise<void> {
     await this.control.locks.untilWorkerNeeded(0);
     if (this.control.stopping) return;
     this.#threads ??= startShardThreads(1);
-    this.#run(this.#threads, commandNames, onFailure);
+    this.#run(this.#threads, onFailure);
   }
 
-  #run(threads: ShardThreads, commandNames: ReadonlyMap<string, string>, onFailure: OnFailure): void {
+  #run(threads: ShardThreads, onFailure: OnFailure): void {
     for (const [shard, thread] of threads.entries()) {
-      const task: ShardTask = { ...this.memory(commandNames), index: shard, randomSeed: randomSeed(), ports: this.#channels[shard]!.map(({ port2 }) => port2) };
+      const task: ShardTask = { ...this.memory, index: shard, randomSeed: randomSeed(), ports: this.#channels[shard]!.map(({ port2 }) => port2) };
       // Piscina's types take the transfer list for the web's, which it is not.
       const transferList: object = task.ports;
       this.#tasks.push(this.#watch(shard, thread.run(task, { transferList }), onFailure));
@@ -179,28 +163,13 @@ export class ShardPool {
 
   /** Returns the shards as the main thread executes on them. */
   forDoor(clock: Clock, onReport: (report: DoorReport) => void): DoorShards {
-    return (this.#mainShards = new DoorShards(this, clock, onReport));
+    const { control, keyspaces, effectLogs, stats, memory: { lanes } } = this;
+    return (this.#mainShards = new DoorShards({ control, keyspaces, effectLogs, stats, lanes }, clock, onReport));
   }
 
   /** Returns a door's port to each worker, which it takes along into its thread. */
   bigPortsOf(door: number): MessagePort[] {
     return this.#channels.map((ofShard) => ofShard[door]!.port1);
-  }
-
-  /** Returns what other threads attach to. `commandNames` are the names that commands have for clients. */
-  memory(commandNames: ReadonlyMap<string, string>): ShardMemory {
-    return {
-      shardCount: this.links.length,
-      databaseCount: this.#databaseCount,
-      commandNames,
-      hashSeeds: this.#hashSeeds,
-      control: this.control.buffer,
-      lanes: this.lanes,
-      arenas: this.keyspaces.map(({ arena }) => arena.memory),
-      effectLogs: this.effectLogs.map((log) => log.handle),
-      stats: this.stats.map(({ buffer }) => buffer),
-      cold: this.#cold,
-    };
   }
 }
 

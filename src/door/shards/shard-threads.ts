@@ -9,14 +9,13 @@ import { threadLimits } from '../../base/thread-limits.ts';
 export type ShardThreads = readonly Piscina[];
 
 export function startShardThreads(count: number): ShardThreads {
-  return Array.from({ length: count }, () => new Piscina({
-    filename: threadEntry('shard'),
-    minThreads: 1,
-    maxThreads: 1,
-    atomics: 'disabled',
+  return Array.from({ length: count }, () => startThread('shard'));
+}
+
+export function startThread(kind: 'shard' | 'door'): Piscina {
+  return new Piscina({
+    filename: threadEntry(kind), minThreads: 1, maxThreads: 1, atomics: 'disabled', name: 'default', resourceLimits: threadLimits(kind),
     // Files of cold values are opened by one thread and closed by another.
     trackUnmanagedFds: false,
-    name: 'default',
-    resourceLimits: threadLimits(),
-  }));
+  });
 }

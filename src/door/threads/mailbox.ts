@@ -15,9 +15,8 @@ interface Envelope<Letter> {
 }
 
 export interface Reader<Letter> {
-  /** Called before the items of an envelope are read, and after. */
+  /** Called before the items of an envelope are read. */
   begin?(): void;
-  end?(): void;
   read(letter: Letter): void;
   /** The bytes are valid during the call. */
   readBytes(client: number, bytes: Uint8Array, start: number, end: number): void;
@@ -98,5 +97,4 @@ function open<Letter extends object>({ items, bytes }: Envelope<Letter>, reader:
     if (typeof item === 'number') reader.readBytes(item, bytes!, at, at += items[++i] as number);
     else reader.read(item);
   }
-  reader.end?.();
 }

@@ -4,7 +4,7 @@
  */
 import type { ConfigValues } from '../../config/options.ts';
 import type { LockedKeys } from '../key-locks.ts';
-import type { SavedRefusals } from '../refusals.ts';
+import type { Reasons } from '../refusals.ts';
 
 export interface SlotView {
   /** The situation of each slot (cluster/slot-table.ts). */
@@ -24,7 +24,7 @@ export interface NodeView {
   readonly writesUntilMs: number;
   readonly allUntilMs: number;
   readonly locks: LockedKeys;
-  readonly refusals: SavedRefusals;
+  readonly refusals: Reasons;
   /** Whether a transaction has the node to itself. */
   readonly isExclusive: boolean;
   /** Whether the node stops, and takes up no more commands. */

@@ -4,6 +4,7 @@
  */
 import { copyBytes } from '../../base/copy-bytes.ts';
 import { empty } from '../../base/empty.ts';
+import { withRoom } from '../../base/with-room.ts';
 import { followsLinks, type ShardCommand } from '../../commands/table/command.ts';
 import { execId, flagsOf, quickArgcOf, rows } from '../../commands/table/table.ts';
 import { partWord, type PlanMode, planWord, replyId } from '../../commands/transactions/plan.ts';
@@ -114,10 +115,7 @@ export class ExecRequest {
       copyBytes(bytes, 0, request.bytes, 0, request.next);
       request.bytes = bytes;
     }
-    if (words <= request.args.length) return;
-    const args = new Int32Array(words * 2);
-    args.set(request.args);
-    request.args = args;
+    if (words > request.args.length) request.args = withRoom(request.args, words);
   }
 
   #addShards(added: Request, shardCount: number): void {

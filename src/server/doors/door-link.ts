@@ -2,11 +2,10 @@
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import { Piscina } from 'piscina';
 import { assert } from '../../base/assert.ts';
-import { threadEntry } from '../../base/thread-entry.ts';
-import { threadLimits } from '../../base/thread-limits.ts';
 import { ShardStats } from '../../channel/shard-stats.ts';
 import { rows } from '../../commands/table/table.ts';
 import type { DoorReport } from '../../door/shards/door-shards.ts';
+import { startThread } from '../../door/shards/shard-threads.ts';
 import type { TaskLetter, ToDoor, ToMain } from '../../door/threads/letters.ts';
 import { Mailbox, type Reader } from '../../door/threads/mailbox.ts';
 import { TaskCalls } from '../../door/threads/task-calls.ts';
@@ -53,11 +52,7 @@ export class DoorLink {
     const task: DoorTask = {
       ...parts.task, mail: mail.port2, answers: answers.port2, reports: reports.port2, names: names.port2, answered: this.#answered.buffer, stats: this.stats.buffer,
     };
-    this.#pool = new Piscina({
-      filename: threadEntry('door'), minThreads: 1, maxThreads: 1, atomics: 'disabled', name: 'default', resourceLimits: threadLimits('door'),
-      // Files of cold values are opened by one thread and closed by another.
-      trackUnmanagedFds: false,
-    });
+    this.#pool = startThread('door');
     // Piscina's types take the transfer list for the web's, which it is not.
     const transferList: object = [task.mail, task.answers, task.reports, task.names, task.loggerPort, ...task.bigPorts];
     this.ended = this.#pool.run(task, { transferList });

@@ -9,13 +9,13 @@ import { threadLogger } from '../../base/logger.ts';
 import { freeStartGarbage } from '../../base/thread-start.ts';
 import { Figure } from '../../channel/door-figures.ts';
 import { watchGarbageCollection } from '../../channel/gc-watch.ts';
-import { Ring } from '../../channel/ring.ts';
 import { ShardStats } from '../../channel/shard-stats.ts';
 import { rows } from '../../commands/table/table.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { Wait } from '../../door/clients/wait.ts';
 import { Door } from '../../door/door.ts';
 import { DoorShards } from '../../door/shards/door-shards.ts';
+import { linksOf } from '../../door/shards/shard-link.ts';
 import { ShardLinks } from '../../door/shards/shard-links.ts';
 import type { ToDoor, ToMain } from '../../door/threads/letters.ts';
 import { Mailbox } from '../../door/threads/mailbox.ts';
@@ -69,8 +69,8 @@ export class DoorThread {
   readonly #stopped = Promise.withResolvers<void>();
   constructor(task: DoorTask) {
     const clock = this.#clock;
-    const { control, keyspaces, effectLogs } = attachShards(task.shards, clock);
-    const { lanes, databaseCount } = task.shards;
+    const shards = attachShards(task.shards, clock);
+    const { control, keyspaces, effectLogs } = shards;
     const logger = threadLogger(task.loggerPort);
     const stats = new ShardStats(task.stats, rows.length, 0);
     const opened = task.driver === undefined ? undefined : Wire.open(task.driver);
@@ -79,16 +79,9 @@ export class DoorThread {
     const readBuffer = Buffer.alloc(readBufferBytes);
     this.#task = task;
     this.#answered = new Int32Array(task.answered);
-    this.#shards = new DoorShards(
-      { control, keyspaces, effectLogs, lanes, stats: task.shards.stats.map((buffer) => new ShardStats(buffer, rows.length, databaseCount)) },
-      clock, (report) => task.reports.postMessage(report),
-    );
+    this.#shards = new DoorShards(shards, clock, (report) => task.reports.postMessage(report));
     const links = new ShardLinks({
-      door: task.door, control, clock, logControl: effectLogs[0]!.control, makeShard: this.#shards.make,
-      links: lanes.map((ofShard, shard) => ({
-        requests: new Ring(ofShard[task.door]!.requests, 'producer'), replies: new Ring(ofShard[task.door]!.replies, 'consumer'),
-        port: task.bigPorts[shard]!, effects: effectLogs[shard], cold: keyspaces[shard]!.cold,
-      })),
+      door: task.door, control, clock, logControl: effectLogs[0]!.control, makeShard: this.#shards.make, links: linksOf(shards, task.door, task.bigPorts),
     });
     const mailbox = this.#mailbox = new Mailbox<ToMain, ToDoor>(task.mail, soon, {
       read: (letter) => this.#read(letter),

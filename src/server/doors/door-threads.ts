@@ -51,12 +51,12 @@ export class DoorThreads implements AllDoors, SocketTakers {
 
   constructor(parts: DoorThreadsParts) {
     const { host, logger, wire, onReport } = parts;
-    const { pool, config } = host;
+    const { pool } = host;
     const clients = this.#clients = new RemoteClients({ node: host, beforeCall: () => host.takeReports(), beforeGrant: this.#settle });
     this.#parts = parts;
     this.#soon = wire?.soon ?? setImmediate;
     this.links = Array.from({ length: pool.control.doorCount - 1 }, (_, i) => new DoorLink({
-      task: { door: i + 1, shards: pool.memory(config.commandNames), bigPorts: pool.bigPortsOf(i + 1), loggerPort: logger.portFor(`door ${i}`), driver: wire?.driverName },
+      task: { door: i + 1, shards: pool.memory, bigPorts: pool.bigPortsOf(i + 1), loggerPort: logger.portFor(`door ${i}`), driver: wire?.driverName },
       soon: this.#soon,
       reader: {
         // What a client was told of before it sent these letters, replicas have been sent too.

@@ -162,7 +162,7 @@ export class RdbSaves implements Saves {
   #judgeWrites(): void {
     const { config: { values }, door } = this.#server;
     const refuses = this.hasFailed && values['stop-writes-on-bgsave-error'] && this.#savePoints.length > 0;
-    door.refusals.unsavedSnapshot = refuses ? unsavedSnapshot : '';
+    door.refusals.set({ unsavedSnapshot: refuses ? unsavedSnapshot : '' });
   }
 
   async #write(values: ConfigValues, begin: () => void): Promise<number> {

@@ -8,7 +8,7 @@ import * as errors from '../../protocol/replication-errors.ts';
 /** What is told. */
 interface Told {
   readonly config: { readonly values: ConfigValues };
-  readonly door: { readonly pause: Pick<ClientPause, 'isFollowing'>; readonly refusals: Pick<Refusals, 'unwanted' | 'stale'> };
+  readonly door: { readonly pause: Pick<ClientPause, 'isFollowing'>; readonly refusals: Pick<Refusals, 'set'> };
   readonly setting: (setting: number, value: number) => void;
 }
 
@@ -32,10 +32,10 @@ export function tellDoor({ config: { values }, door, setting }: Told, place: Rep
   setting(Setting.followsPrimary, Number(isFollowing));
   // In a cluster the door redirects clients to the primary, so only scripts can get as far as a write. The setting below is for
   // them.
-  door.refusals.unwanted = refusal === errors.readOnlyReplica && values['cluster-enabled'] ? '' : sync.refusal || refusal;
+  door.refusals.set({ unwanted: refusal === errors.readOnlyReplica && values['cluster-enabled'] ? '' : sync.refusal || refusal });
   setting(Setting.clientWriteRefusal, errors.writeRefusals.indexOf(refusal));
   const stale = sync.refusal || (place.isCutOff && !values['replica-serve-stale-data'] ? errors.primaryDown : '');
-  door.refusals.stale = stale;
+  door.refusals.set({ stale });
   setting(Setting.isStale, Number(stale !== ''));
 }
 

@@ -62,11 +62,11 @@ describe('Ring', () => {
   it('counts what is in flight', () => {
     const { producer, consumer } = pair(4096);
     write(producer, 24, 1);
-    expect(producer.inFlightBytes).toBe(24);
     producer.publish();
+    expect(producer.filledBytes).toBe(24);
     read(consumer);
     consumer.release();
-    expect(producer.inFlightBytes).toBe(0);
+    expect(producer.filledBytes).toBe(0);
   });
 
   it('reports as room only what lies contiguous behind a reservation', () => {

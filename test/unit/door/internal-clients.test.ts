@@ -13,7 +13,7 @@ it('replies stay in order when a command has the node execute much of its own', 
   const own = rig.door.acceptInternal(new ReplySink(() => undefined) as unknown as Socket);
   const echo = rows[lookup(Buffer.from('echo'), 0, 4)] as DoorCommand;
   const execute = vi.spyOn(echo, 'execute').mockImplementation((call: DoorCall) => {
-    rig.door.touch(client.session);
+    rig.door.resume(client.session);
     for (let i = 0; i < 100; i++) own.receive(Buffer.from('GET key\r\n'));
     call.reply.simple('echo');
   });
