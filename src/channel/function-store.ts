@@ -2,7 +2,7 @@
  * The libraries of functions, as all threads see them. Whoever finds that they have changed reads them anew, and compiles
  * those that it calls. They are changed with the locks of all shards, so two changes never meet.
  *
- *   int32 words: [0] functions that have become called often, ever   [1 .. 15] a bit for each of the first functions that is called often
+ *   int32 words: [0] functions that have become called often, ever   [4 .. 15] a bit for each of the first functions that is called often
  *   then for each shard the function that it runs, and then the libraries
  */
 import { assert } from '../base/assert.ts';
@@ -41,7 +41,7 @@ export interface RunningFunction {
 }
 
 const oftenCountWord = 0;
-const firstOftenWord = 1;
+const firstOftenWord = 4;
 const wordCount = 16;
 const shardsMax = 128;
 const runningBytes = 8192;
