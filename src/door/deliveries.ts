@@ -80,7 +80,8 @@ export class Deliveries {
     let isGated = false;
     for (let i = 0; i < queued.length; i++) {
       const batch = queued[i]!;
-      isGated ||= batch.writesAcross && !batch.isSaved;
+      // As long as a shard has to answer, that wakes the door.
+      isGated ||= batch.writesAcross && !batch.isSaved && batch.unanswered === 0;
       if (!batch.isDirty) continue;
       const verdict = this.#judge(batch);
       if (mayLeave(verdict)) this.#deliverBatch(batch, verdict);

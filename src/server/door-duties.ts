@@ -213,9 +213,9 @@ export abstract class DoorDuties {
 }
 
 /** Whether more memory is in use than maxmemory allows, and none can be freed. */
-export function isOutOfMemory({ control: { settings }, keyspaces }: { control: Control; keyspaces: readonly Keyspace[] }, clock: Clock): boolean {
+export function isOutOfMemory({ control: { settings, ceilings }, keyspaces }: { control: Control; keyspaces: readonly Keyspace[] }, clock: Clock): boolean {
   const limitBytes = settings[Setting.maxmemory]!;
-  if (limitBytes === 0 || keyspaces.reduce((sum, { arena }) => sum + arena.usedBytes, 0) <= limitBytes) return false;
+  if (limitBytes === 0 || ceilings.areWithin(limitBytes) || keyspaces.reduce((sum, { arena }) => sum + arena.usedBytes, 0) <= limitBytes) return false;
   const policy = evictionPolicies[settings[Setting.evictionPolicy]!]!;
   return !keyspaces.some((keyspace) => canFree(policy, keyspace) || keyspace.cold?.takesMore(clock.now()));
 }

@@ -1,5 +1,5 @@
 /** Tests which replies leave, by what has become of their effects and of the batches before them. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { Horizon } from '../../../../src/channel/sequence.ts';
 import type { FsyncPolicyName } from '../../../../src/effects/log-control.ts';
 import { respCommand, takePublished } from '../../effects/effect-bytes.ts';
@@ -142,4 +142,16 @@ describe.each([['the same door', 0], ['another door', 1]])("behind a batch with 
     await rig.drain(2);
     expect(later.received).toBe('+OK\r\n');
   });
+});
+
+it('a door that only waits for a shard is not woken when horizons move', async () => {
+  const rig = new DoorRig(2, { doorCount: 2 });
+  const client = rig.connect();
+  client.send(`SET ${rig.keyOf(0)} 1`, `SET ${rig.keyOf(1)} 1`);
+  await rig.drain(0);
+  const wakeDoor = vi.spyOn(rig.control, 'wakeDoor');
+  rig.control.wakeGatedDoors();
+  expect(wakeDoor).not.toHaveBeenCalled();
+  await rig.drain(1);
+  expect(client.received).toBe('+OK\r\n+OK\r\n');
 });
