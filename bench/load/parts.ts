@@ -8,6 +8,7 @@ import { measureBusyShards } from './busy-shards.ts';
 import { measureCold } from './cold.ts';
 import { measureComplexity } from './complexity.ts';
 import { measureCores } from './cores.ts';
+import { measureDisturbances } from './disturbances.ts';
 import { measureFailover } from './failover.ts';
 import { measureFleet } from './fleet.ts';
 import { measureForwarding } from './forwarding.ts';
@@ -85,6 +86,7 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
       // There are two shards, so that COPY and RENAME go from one to the other.
       await measureWholeValues(withRedis(subject(2)), [10_000, 100_000, 1_000_000].map((count) => size(count)), rounds(3), commands, report);
     },
+    disturbances: (report) => measureDisturbances(tessera(4, 2), size(10_000), effort(9), report),
     fleet: (report) => measureFleet(withRedis(tessera(1)).filter(({ kind }) => (values['fleet-of'] ?? 'tessera').split(',').includes(kind)), {
       nodeCount: Math.max(6, size(30, values['fleet-nodes'])), nodeTimeoutsMs: (values['fleet-timeouts'] ?? '5000').split(',').map(Number), restSeconds: size(20),
     }, report),

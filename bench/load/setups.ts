@@ -139,7 +139,7 @@ function watchThreads({ pid }: Server): (count: number) => Cost {
   };
 }
 
-function listen({ address: { host, port } }: Server, commands: readonly string[]): Socket {
+export function listen({ address: { host, port } }: Server, commands: readonly string[]): Socket {
   const socket = createConnection({ host, port }).on('error', () => socket.destroy());
   socket.write(commands.map((command) => `${command}\r\n`).join(''));
   return socket.resume();
@@ -172,7 +172,7 @@ async function deployPair(start: Start): Promise<Server[]> {
   return [primary, replica];
 }
 
-async function deployGroup(start: Start, isTessera: boolean): Promise<Server[]> {
+export async function deployGroup(start: Start, isTessera: boolean): Promise<Server[]> {
   if (!isTessera) return await deployPair(start);
   const ports = [await claimPort(), await claimPort(), await claimPort()];
   const group = ports.map((port) => `127.0.0.1:${port}`).join(' ');

@@ -136,6 +136,18 @@ test.runIf(process.platform === 'linux')('the main thread sleeps while doors ser
   expect(after.main - before.main).toBeLessThan((after.doors - before.doors) / 4);
 });
 
+test.runIf(process.platform === 'linux')('the main thread only accepts new clients, which log in at their doors', async () => {
+  const commands = [['AUTH', 'default', 'any'], ['HELLO', 2], ['CLIENT', 'SETINFO', 'lib-name', 'test'], ['SELECT', 1], ['GET', 'k']];
+  const before = wakeUps();
+  for (let i = 0; i < 50; i++) {
+    const client = await connect(server);
+    for (let round = 0; round < 8; round++) for (const words of commands) await client.callRaw(...words);
+    client.close();
+  }
+  // A connection wakes it when it comes and when it goes. Any of the commands would add eight times.
+  expect((wakeUps().main - before.main) / 50).toBeLessThan(8);
+});
+
 /** Returns how often the main thread and the doors have gone to sleep. */
 function wakeUps() {
   const counts = { main: 0, doors: 0 };
