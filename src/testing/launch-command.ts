@@ -16,7 +16,7 @@ declare const WebAssembly: { validate(code: Uint8Array): boolean };
  * Those of src/node-options.txt that do not change how V8 compiles. With others it would not take the compiled code of Node's own modules, and so
  * compile them at each start, which costs more than a test gains from them. The room for young objects holds all that a start makes.
  */
-const nodeOptions = ['--disable-sigusr1', '--disable-warning=ExperimentalWarning', '--min-semi-space-size=8', '--max-semi-space-size=16', '--v8-pool-size=0'];
+const nodeOptions = ['--disable-sigusr1', '--disable-warning=ExperimentalWarning', '--min-semi-space-size=16', '--max-semi-space-size=16', '--v8-pool-size=0'];
 
 export interface LaunchCommand {
   readonly program: string;
