@@ -138,7 +138,7 @@ describe.runIf(hasRedis())('atomic slot migration', () => {
     }
   });
 
-  test('does not show keys before they are this node\'s, and drops them when it is cancelled', async () => {
+  test.runIf(isLong)('does not show keys before they are this node\'s, and drops them when it is cancelled', async () => {
     const words = Array.from({ length: sized(30_000, 60_000) }, (_, i) => [`{Qi}many:${i}`, 'x'.repeat(200)]).flat();
     for (let i = 0; i < words.length; i += 2000) await first.client.call('MSET', ...words.slice(i, i + 2000));
     const sizes = async (): Promise<number[]> => await Promise.all([first, second].map(async (member) => Number(await member.client.call('DBSIZE'))));
@@ -164,7 +164,7 @@ describe.runIf(hasRedis())('atomic slot migration', () => {
     await migrate(second, first, 1, 1);
   });
 
-  test('does not let keys expire at the destination whose time is prolonged at the source', async () => {
+  test.runIf(isLong)('does not let keys expire at the destination whose time is prolonged at the source', async () => {
     await first.client.call('SET', '{460}prolonged', 'v', 'PX', 5000);
     await first.client.call('SET', '{460}dying', 'v', 'PX', 700);
     const endMs = performance.now() + 5500;

@@ -10,7 +10,7 @@ import { NodeFlag } from '../../src/cluster/node-info.ts';
 import { printNodesConf } from '../../src/cluster/nodes-conf.ts';
 import { writePacket } from '../../src/cluster/bus/packet-writer.ts';
 import { claimPort } from '../support/free-port.ts';
-import { sized } from '../support/long-run.ts';
+import { isLong, sized } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
@@ -123,7 +123,7 @@ describe('cluster-link-sendbuf-limit', () => {
     expect(field(await info(), 'cluster_stats_messages_pong_sent')).toBeGreaterThan(40);
   });
 
-  test('is off by default, and can be set while links are there', async () => {
+  test.runIf(isLong)('is off by default, and can be set while links are there', async () => {
     const { client, busPort } = await startNode(startTessera);
     const pongsSent = async (): Promise<number> => field(await client.callRaw('CLUSTER', 'INFO'), 'cluster_stats_messages_pong_sent');
     const deaf = await openDeafLink(busPort);
@@ -154,7 +154,7 @@ describe('malformed packets', () => {
     expect(String(await client.call('CLUSTER', 'NODES'))).toMatch(/^[0-9a-f]{40} :\d+@\d+ myself,master - 0 0 0 connected\n$/);
   });
 
-  test(`leave a member that goes on and starts again: ${barrageCount} of them (seed ${seed})`, async () => {
+  test.runIf(isLong)(`leave a member that goes on and starts again: ${barrageCount} of them (seed ${seed})`, async () => {
     const dir = makeTempDir('barrage');
     writeFileSync(join(dir, 'nodes.conf'), printNodesConf(startState));
     // Nothing beyond this host can be reached from that address, whatever addresses the packets name.

@@ -1,7 +1,7 @@
 /** Slots that move to a node whose disk has no room for them, and a node that is stopped while it deletes what has moved. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { claimPort } from '../support/free-port.ts';
-import { sized } from '../support/long-run.ts';
+import { isLong, sized } from '../support/long-run.ts';
 import { smallDisk } from '../support/small-disk.ts';
 import { beginMigration, jobs, whenIdle } from './migration-support.ts';
 import { ClusterMember } from './mixed-cluster.ts';
@@ -78,7 +78,7 @@ describe('two nodes', () => {
 });
 
 describe('a node that deletes slots which have moved', () => {
-  test('stops in order, and goes on deleting at the next start', async () => {
+  test.runIf(isLong)('stops in order, and goes on deleting at the next start', async () => {
     const [source, destination] = [await startMember(), await startMember()];
     const count = sized(9000, 30_000);
     try {

@@ -9,6 +9,7 @@ import { connect as connectSocket } from 'node:net';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { keySlot } from '../../src/base/crc16.ts';
 import { claimPort } from '../support/free-port.ts';
+import { isLong } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
@@ -123,7 +124,7 @@ describe('a cluster node that loads', () => {
   });
 });
 
-test('a node claims only the slots of its keys, also if the first value has made its shard grow', async () => {
+test.runIf(isLong)('a node claims only the slots of its keys, also if the first value has made its shard grow', async () => {
   const alone = await startTessera({ shards: 2 });
   const writer = await connect(alone);
   await writer.call('EVAL', "for i = 1, 20 do redis.call('RPUSH', 'a', string.rep('x', 1000000) .. i) end", '0');

@@ -82,7 +82,7 @@ beforeAll(async () => {
 
 afterAll(() => cluster.stop());
 
-test('a primary that restarts without its data leaves the shard to its replica, and does not start without the directive', async () => {
+test.runIf(isLong)('a primary that restarts without its data leaves the shard to its replica, and does not start without the directive', async () => {
   const [primary, replica] = await settled();
   await kill(primary);
   const careless = new ClusterMember('tessera', { ...primary.options, dir: primary.server.dir, config: { ...primary.options.config, 'sync-replication': 'auto' } });

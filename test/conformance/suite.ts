@@ -1,11 +1,12 @@
 /**
  * The conformance suite for one shard count: every script in RESP2 and RESP3, one of them over TCP and the other over TLS. Over
  * TLS, neighbouring commands are sent in bursts, so that pipelines are compared as well. One shard and several have it the other way
- * round, so that the long run tries each pair of shard count, protocol and way to send. With several shards the sockets belong to threads of
- * their own. The answers wanted are the recorded ones; recording.test.ts holds those against redis-server itself.
+ * round, so that the long run tries each pair of shard count, protocol and way to send; the short run has one of the two for each shard
+ * count. With several shards the sockets belong to threads of their own. The answers wanted are the recorded ones; recording.test.ts holds
+ * those against redis-server itself.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { longOnly } from '../support/long-run.ts';
+import { sized } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { redisVersion } from '../support/redis-binary.ts';
 import { startSubject, subjectIsRedis } from '../support/start-server.ts';
@@ -19,7 +20,7 @@ import { readScripts } from './script.ts';
 import type { Script } from './script.ts';
 
 const modesOfOneShard: readonly Mode[] = [
-  ...longOnly<Mode>({ transport: 'tcp', protocol: 3, bursts: false }),
+  { transport: 'tcp', protocol: 3, bursts: false },
   { transport: 'tls', protocol: 2, bursts: true },
 ];
 const modesOfSeveral: readonly Mode[] = [
@@ -48,7 +49,8 @@ export function describeConformance(shardCount: number): void {
 
       for (const script of group) {
         const protocols = new Set(script.cases.flatMap((one) => one.protocols));
-        test.each(modes.filter(({ protocol }) => protocols.has(protocol)))(
+        const fitting = modes.filter(({ protocol }) => protocols.has(protocol));
+        test.each(sized(fitting.slice(-1), fitting))(
           `${script.name} over $transport with RESP$protocol`,
           async (mode) => {
             expect(await findDifferences(server, script, mode, answers, judge)).toEqual('');

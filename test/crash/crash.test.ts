@@ -35,7 +35,7 @@ test.runIf(isLong)(`values on disk are lost neither by kills nor when a replica 
   expect(await runPrimaryEnds({ seed, count: 2, ways: ['kill', 'failover'], start: startColdSubject })).toBeGreaterThan(50);
 }, 120_000);
 
-test('a server without a log is caught', async () => {
+test.runIf(isLong)('a server without a log is caught', async () => {
   const run = runCrashes({ seed: 1, killCount: 3, policy: 'always', start: startSubject, config: { appendonly: 'no' } });
   await expect(run).rejects.toThrow(/always, seed 1, after kill [123] .*\n.*(acknowledged was|must be between)/);
 });

@@ -5,7 +5,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { Random } from '../../src/base/random.ts';
-import { longOnly, sized } from '../support/long-run.ts';
+import { isLong, longOnly, sized } from '../support/long-run.ts';
 import { CLOSED, encodeCommand, type RespClient, type Word } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -85,7 +85,7 @@ test.each([
   replica.close();
 });
 
-test('a write that has reached its file is dropped if the one before it has not', async () => {
+test.runIf(isLong)('a write that has reached its file is dropped if the one before it has not', async () => {
   const options = { shards: 3, config: { appendonly: 'yes', 'repl-diskless-sync-delay': '0' } };
   const primary = await startTessera(options);
   const [client, replica] = [await connect(primary), await connect(await startTessera({ shards: 2 }))];

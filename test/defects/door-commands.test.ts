@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Random } from '../../src/base/random.ts';
 import { fullNames, rows } from '../../src/commands/table/table.ts';
-import { longOnly } from '../support/long-run.ts';
+import { isLong } from '../support/long-run.ts';
 import { breakCommand } from './break-command.ts';
 import { startAlone, startInCluster } from './broken-servers.ts';
 import type { BrokenServer } from './broken-servers.ts';
@@ -11,10 +11,11 @@ import { aloneCommands, clusterCommands, others } from './door-commands.ts';
 const seed = 7;
 const pointsMax = 1;
 
-describe.each([
-  ['a server alone', startAlone, aloneCommands] as const,
-  ...longOnly(['a member of a cluster', startInCluster, clusterCommands]),
-])('%s', (_, start, commands) => {
+// In the short run door.test.ts has defects in the door.
+describe.runIf(isLong).each([
+  ['a server alone', startAlone, aloneCommands],
+  ['a member of a cluster', startInCluster, clusterCommands],
+] as const)('%s', (_, start, commands) => {
   let its: BrokenServer;
   beforeAll(async () => { its = await start(); }, 200_000);
   afterAll(async () => { await Promise.all([its.server.kill(), its.peer.kill()]); });

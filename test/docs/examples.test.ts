@@ -6,14 +6,13 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { splitWords } from '../../src/base/words.ts';
-import { sized } from '../support/long-run.ts';
+import { isLong } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import { ReplyError } from '../support/resp-reply.ts';
 import { connect, startRedis, startTessera } from '../support/start-server.ts';
 import { blocksOf, Reader, rowsOf } from './reader.ts';
 
 const hasCurl = spawnSync('curl', ['--version']).status === 0;
-const isLongRun = sized(false, true);
 
 /** To this model, questions of the same length are equal, and all others unrelated. */
 const embed = (question: string) => Array.from({ length: 768 }, (_, at) => Number(at === question.length));
@@ -88,7 +87,7 @@ test('an example that names a host or takes a port that the test does not own is
   expect(() => reader.here('tessera cluster create --dir /tmp/c')).toThrow('default ports');
 });
 
-test('high-availability.md: a group on three hosts, and a client made for Sentinel', async () => {
+test.runIf(isLong)('high-availability.md: a group on three hosts, and a client made for Sentinel', async () => {
   await using reader = await Reader.withPorts();
   const [member, witness] = blocksOf('docs/high-availability.md')[0]!.text.split('\n');
   for (const [command, host] of [[witness, '10.0.0.3'], [member, '10.0.0.1'], [member, '10.0.0.2']]) await reader.run(command!, host);
@@ -99,7 +98,7 @@ test('high-availability.md: a group on three hosts, and a client made for Sentin
   client.disconnect();
 });
 
-describe.runIf(isLongRun)('in the long run', { timeout: 600_000 }, () => {
+describe.runIf(isLong)('in the long run', { timeout: 600_000 }, () => {
   test('high-availability.md: the tools make a group', async () => {
     await using reader = await Reader.withPorts([7000, 3]);
     await reader.follow(blocksOf('docs/high-availability.md', 'Tools')[0]!);
@@ -171,7 +170,7 @@ describe.runIf(hasRedis())('with redis-cli', () => {
     expect(await reader.run('redis-cli -p 7002 GET a')).toBe('"1"\n');
   });
 
-  test('cluster.md: a cluster on several hosts', { timeout: 600_000 }, async () => {
+  test.runIf(isLong)('cluster.md: a cluster on several hosts', { timeout: 600_000 }, async () => {
     await using reader = await Reader.withPorts([6379, 2]);
     const [config, start, look, grow, shrink, backUp, upgrade] = blocksOf('docs/cluster.md', 'A cluster on several hosts');
     reader.write('/etc/tessera/cluster.conf', config!.text);

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { healthOf } from '../../src/health/health.ts';
 import { claimPort } from '../support/free-port.ts';
+import { isLong } from '../support/long-run.ts';
 import { encodeCommand } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startFromFile, startTessera } from '../support/start-server.ts';
@@ -179,7 +180,7 @@ test('users are kept in the configuration file', async () => {
   await second.stop();
 });
 
-test('passwords may be any bytes', async () => {
+test.runIf(isLong)('passwords may be any bytes', async () => {
   const password = Buffer.from('caf\xe9 \x80\0"', 'latin1');
   const directory = makeTempDir('passwords');
   const path = join(directory, 'redis.conf');

@@ -11,7 +11,7 @@ const flags = readFileSync(`${root}/src/node-options.txt`, 'utf8').match(/--max-
 type Case = [names: string[], condition: string, options: string[]];
 
 test.each<Case>([
-  [['GET', 'SET', 'INCR'], '', []],
+  [['GET', 'SET', ...longOnly('INCR')], '', []],
   ...longOnly<Case>([['GET', 'SET'], ' with 16 shards', ['--shards', '16']], [['GET'], ' while hot keys are counted', ['--hot-keys']]),
 ])('the way of %s allocates nothing on the JavaScript heap%s', (names, _, options) => {
   const args = [...flags, `${root}/bench/micro/request-path.ts`, '--pipeline', '1', '--passes', '0', '--samples', '10', ...options, ...names];

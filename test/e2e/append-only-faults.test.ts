@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { canLimitFiles, limitFiles } from '../support/file-limit.ts';
-import { longOnly } from '../support/long-run.ts';
+import { isLong, longOnly } from '../support/long-run.ts';
 import { CLOSED, encodeCommand, type RespClient } from '../support/resp-client.ts';
 import { ReplyError } from '../support/resp-reply.ts';
 import type { Server } from '../support/server.ts';
@@ -51,7 +51,7 @@ describe.skipIf(!canLimitFiles)('a disk that takes no more', () => {
     expect([await again.client.call('STRLEN', 'log'), await again.client.call('GET', 'other')]).toEqual([length, '2']);
   });
 
-  it('does not keep logging from being switched off, after which writes are accepted', async () => {
+  it.runIf(isLong)('does not keep logging from being switched off, after which writes are accepted', async () => {
     const { server, client } = await start({ appendonly: 'yes' });
     limitFiles(server, 1000);
     client.write(encodeCommand(['SET', 'large', 'x'.repeat(2000)]));
@@ -62,7 +62,7 @@ describe.skipIf(!canLimitFiles)('a disk that takes no more', () => {
     expect(await other.call('INFO', 'persistence')).toContain('aof_enabled:0');
   });
 
-  it('refuses to switch logging on, and keeps nothing of the attempt', async () => {
+  it.runIf(isLong)('refuses to switch logging on, and keeps nothing of the attempt', async () => {
     const { server, client } = await start({ appendonly: 'no' });
     await client.call('SET', 'large', 'x'.repeat(20_000));
     limitFiles(server, 10_000);
@@ -79,7 +79,7 @@ describe.skipIf(!canLimitFiles)('a disk that takes no more', () => {
 });
 
 describe('a directory that another server holds', () => {
-  it('has CONFIG SET appendonly yes refused, alone and in a transaction, and everything else answered', async () => {
+  it.runIf(isLong)('has CONFIG SET appendonly yes refused, alone and in a transaction, and everything else answered', async () => {
     const holder = await start({ appendonly: 'yes' });
     const { client } = await start({ appendonly: 'no' }, { dir: holder.server.dir });
     expect(await client.call('CONFIG', 'SET', 'appendonly', 'yes')).toEqual(refused);
@@ -102,7 +102,7 @@ describe('DEBUG LOADAOF', () => {
     expect([await client.call('LRANGE', 'list', 0, -1), await client.call('GET', 'text')]).toEqual([['a', 'b'], 'abc']);
   });
 
-  it.skipIf(!canLimitFiles)('keeps the data, and has no write accepted before the files can begin anew', async () => {
+  it.runIf(isLong && canLimitFiles)('keeps the data, and has no write accepted before the files can begin anew', async () => {
     const { server, client } = await start({ appendonly: 'yes' });
     const value = 'x'.repeat(200_000);
     await client.pipeline([['SET', 'a', value], ['SET', 'b', value], ['WAITAOF', 1, 0, 0]]);
@@ -132,7 +132,7 @@ describe('BGREWRITEAOF without append-only files', () => {
     expect([await again.client.call('DBSIZE'), await again.client.call('GET', 'later')]).toEqual([100, null]);
   });
 
-  it('leaves CONFIG SET appendonly yes to begin new ones', async () => {
+  it.runIf(isLong)('leaves CONFIG SET appendonly yes to begin new ones', async () => {
     const { server, client } = await start({ appendonly: 'no' });
     const replies = await client.pipeline([['SET', 'a', '1'], ['BGREWRITEAOF'], ['CONFIG', 'SET', 'appendonly', 'yes'], ['SET', 'b', '2']]);
     expect(replies.slice(2)).toEqual(['OK', 'OK']);
@@ -141,7 +141,7 @@ describe('BGREWRITEAOF without append-only files', () => {
     expect(await again.client.call('MGET', 'a', 'b')).toEqual(['1', '2']);
   });
 
-  it('waits for the files that CONFIG SET appendonly yes is just beginning', async () => {
+  it.runIf(isLong)('waits for the files that CONFIG SET appendonly yes is just beginning', async () => {
     const { server, client } = await start({ appendonly: 'no', 'enable-debug-command': 'yes' });
     const other = await connect(server);
     await client.call('DEBUG', 'POPULATE', 100_000);
@@ -176,7 +176,7 @@ describe('WAITAOF while CONFIG SET turns the AOF on or off', () => {
     expect(await keysKept(logging, async () => String(await other.call('WAITAOF', 1, 0, 0)) === '1,0')).toBe(100_000);
   });
 
-  it('has INFO report a rewrite until the files are in force', async () => {
+  it.runIf(isLong)('has INFO report a rewrite until the files are in force', async () => {
     const logging = await start({ appendonly: 'no', 'enable-debug-command': 'yes' });
     const other = await connect(logging.server);
     await other.call('DEBUG', 'POPULATE', 100_000);
@@ -184,7 +184,7 @@ describe('WAITAOF while CONFIG SET turns the AOF on or off', () => {
     expect(await keysKept(logging, isReady)).toBe(100_000);
   });
 
-  it('counts no replica before its files are in force', async () => {
+  it.runIf(isLong)('counts no replica before its files are in force', async () => {
     const primary = await start({ appendonly: 'no', 'enable-debug-command': 'yes', 'repl-diskless-sync-delay': '0' });
     await primary.client.call('DEBUG', 'POPULATE', 100_000);
     const replica = await start({ appendonly: 'no', save: '' });
@@ -195,7 +195,7 @@ describe('WAITAOF while CONFIG SET turns the AOF on or off', () => {
     expect(await keysKept(replica, async () => String(await primary.client.call('WAITAOF', 0, 1, 1)) === '0,1')).toBe(100_001);
   });
 
-  it('gives an error to a client that still waits when the AOF is turned off', async () => {
+  it.runIf(isLong)('gives an error to a client that still waits when the AOF is turned off', async () => {
     const { server, client } = await start({ appendonly: 'yes' });
     const other = await connect(server);
     const waited = other.call('WAITAOF', 1, 1, 0);

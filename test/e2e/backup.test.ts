@@ -67,7 +67,7 @@ test.each<[string, number]>([...longOnly<[string, number]>(['no', 1]), ['yes', 3
   for (const start of servers) expect(await use({ dir: restored(paths), config: { appendonly: 'yes' } }, async (client) => await client.call('DEBUG', 'DIGEST'), start)).toBe(digest);
 });
 
-test('goes from state to state, refuses what does not fit, and leaves files of others alone', async () => {
+test.runIf(isLong)('goes from state to state, refuses what does not fit, and leaves files of others alone', async () => {
   const dir = makeTempDir('backup');
   const directory = join(dir, 'backupdir');
   await use({ dir }, async (client) => {

@@ -7,6 +7,7 @@ import { Cluster } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { isAlive } from '../../src/cli/local-process.ts';
 import { claimPortRow } from '../support/free-port.ts';
+import { isLong } from '../support/long-run.ts';
 import { redisVersion } from '../support/redis-binary.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
@@ -119,7 +120,7 @@ describe('a cluster made by one command', () => {
 });
 
 describe.concurrent('a cluster that cannot be made', () => {
-  test('ends with the log of the node that failed, and without a trace', async () => {
+  test.runIf(isLong)('ends with the log of the node that failed, and without a trace', async () => {
     const root = newRoot();
     const first = await claimPortRow(1);
     const { code, errors } = await tessera(['create', '--dir', root, '-n', '1', '-p', String(first), '--', '--appendonly', 'yes', '--appenddirname', 'node.conf']);
@@ -128,7 +129,7 @@ describe.concurrent('a cluster that cannot be made', () => {
     expect(existsSync(root)).toBe(false);
   });
 
-  test('leaves no process when it is interrupted', async () => {
+  test.runIf(isLong)('leaves no process when it is interrupted', async () => {
     const root = newRoot();
     mkdirSync(root);
     const first = await claimPortRow(2);

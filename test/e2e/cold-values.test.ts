@@ -98,7 +98,7 @@ test.runIf(isLong)('four times the memory goes to a replica and into a snapshot'
   await fromSnapshot.stop();
 }, testMs);
 
-test('when the disk is full as well writes are refused, or keys go that are used least, and deleted keys make room', async () => {
+test.runIf(isLong)('when the disk is full as well writes are refused, or keys go that are used least, and deleted keys make room', async () => {
   const server = await startTessera({ shards: 2, config: { ...config, appendonly: 'no', 'maxmemory-cold': '2mb' } });
   const client = await connect(server);
   const errors = await fill(client);
@@ -144,7 +144,7 @@ function read(consumer: string): string[] {
   return ['XREADGROUP', 'GROUP', 'g', consumer, 'STREAMS', 'a', '>'];
 }
 
-test('consumers of a stream keep the times at which they were active when it is copied, renamed or goes to disk', async () => {
+test.runIf(isLong)('consumers of a stream keep the times at which they were active when it is copied, renamed or goes to disk', async () => {
   const server = await startTessera({ shards: 2, config });
   const client = await connect(server);
   const described = async (key: string): Promise<unknown> => await client.call('XINFO', 'STREAM', key, 'FULL');

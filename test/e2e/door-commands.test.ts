@@ -6,6 +6,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { fullNames, Place, placeOf, rows } from '../../src/commands/table/table.ts';
 import type { DoorCommand } from '../../src/commands/table/command.ts';
+import { longOnly } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { encodeCommand, type RespClient, type Word } from '../support/resp-client.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -66,8 +67,8 @@ test('every command has the arguments that it needs', () => {
 });
 
 test.each([
-  ['without a replica', () => alone!], ['with a replica', () => primary!], ['in a cluster', () => member!],
-])('a server %s survives them on their own, in transactions and in scripts', async (_, serverOf) => {
+  ['without a replica', () => alone!], ...longOnly(['with a replica', () => primary!]), ['in a cluster', () => member!],
+] as const)('a server %s survives them on their own, in transactions and in scripts', async (_, serverOf) => {
   const server = serverOf();
   const watcher = await connect(server, 'tcp', 20_000);
   for (const name of names) {

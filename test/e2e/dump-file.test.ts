@@ -5,7 +5,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { basePart } from '../formats/dataset.ts';
 import { describeData } from '../formats/describe-data.ts';
 import { askRedisFiles } from '../formats/redis-files.ts';
-import { longOnly } from '../support/long-run.ts';
+import { isLong, longOnly } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
@@ -55,6 +55,8 @@ async function infoOf(client: RespClient): Promise<Map<string, string>> {
   return new Map(text.split('\r\n').map((line) => line.split(':') as [string, string]));
 }
 
+type Refusal = [what: string, config: Record<string, string>, dump: Buffer, reason: RegExp];
+
 describe('dump.rdb', () => {
   test.each([...longOnly(1), 3])('is loaded by %i shards with every type, database and expiry, as redis-server loads it', async (shards) => {
     const dir = directoryWith(readFileSync(join(recorded, 'dump.rdb')));
@@ -98,7 +100,7 @@ describe('dump.rdb', () => {
     await use({ dir, config: { ...memoryOnly, dbfilename: 'other name.rdb' } }, async (client) => expect(await askRedisFiles(client)).toBe(answers));
   });
 
-  test('that comes after empty append only files is not loaded, and the log says how to', async () => {
+  test.runIf(isLong)('that comes after empty append only files is not loaded, and the log says how to', async () => {
     const dir = makeTempDir('dump');
     await use({ dir, config: logging }, async (client) => await client.call('PING'));
     copyFileSync(join(recorded, 'dump.rdb'), join(dir, 'dump.rdb'));
@@ -106,7 +108,7 @@ describe('dump.rdb', () => {
     expect(running!.log).toMatch(/The append only files are empty, and .*dump\.rdb is not loaded beside them/);
   });
 
-  test('that is newer than the append only files is warned of, unless the node has written it', async () => {
+  test.runIf(isLong)('that is newer than the append only files is warned of, unless the node has written it', async () => {
     const dir = makeTempDir('dump');
     const path = join(dir, 'dump.rdb');
     await use({ dir, config: logging }, async (client) => await client.pipeline([['SET', 'a', 1], ['SAVE']]));
@@ -120,15 +122,17 @@ describe('dump.rdb', () => {
   });
 
   // The reader is the same whether append only files are to follow or not, so each file is opened in one of the two ways.
-  test.each([
+  test.each<Refusal>([
     ['is cut off', logging, readFileSync(join(recorded, 'dump.rdb')).subarray(0, 20_000), /at byte \d+ it ends too early\. The file is damaged: .* redis-check-rdb/],
     ['is damaged', memoryOnly, Buffer.from(readFileSync(join(recorded, 'dump.rdb'))).fill('?', 9000, 9001), /its checksum is wrong/],
-    ['is another file', logging, Buffer.from('something else that nobody knows'), /does not begin with REDIS or VALKEY/],
-    ['is empty', memoryOnly, Buffer.alloc(0), /at byte 0 it ends too early/],
-    ['holds functions that are none', logging, fileOf('\xf5\x0d#!lua name=f\n'), /holds a library of functions that cannot be loaded: /],
     ['holds a value of a module', memoryOnly, fileOf('\x07\x03doc\x81\x41\xe2\x52\x38\xdf\x91\x2c\x03\0'), /the key .+doc.+ of database 0 has the type QeJSON-RL of a module/],
-    ['holds a key twice', logging, fileOf('\0\x01a\x01b\0\x01a\x01c'), /it holds a key twice, so it is damaged/],
-    ['needs more databases', memoryOnly, fileOf('\xfe\x14\0\x01a\x01b'), /holds keys of database 20, and there are only 16: set databases to 21 or more/],
+    ...longOnly<Refusal>(
+      ['is another file', logging, Buffer.from('something else that nobody knows'), /does not begin with REDIS or VALKEY/],
+      ['is empty', memoryOnly, Buffer.alloc(0), /at byte 0 it ends too early/],
+      ['holds functions that are none', logging, fileOf('\xf5\x0d#!lua name=f\n'), /holds a library of functions that cannot be loaded: /],
+      ['holds a key twice', logging, fileOf('\0\x01a\x01b\0\x01a\x01c'), /it holds a key twice, so it is damaged/],
+      ['needs more databases', memoryOnly, fileOf('\xfe\x14\0\x01a\x01b'), /holds keys of database 20, and there are only 16: set databases to 21 or more/],
+    ),
   ])('that %s stops the start with the reason, and stays as it is', async (_, config, dump, reason) => {
     const dir = directoryWith(dump);
     await expect(startTessera({ dir, shards: 2, config })).rejects.toThrow(reason);
@@ -136,7 +140,7 @@ describe('dump.rdb', () => {
     expect(existsSync(join(dir, 'appendonlydir', 'gen-1'))).toBe(false);
   });
 
-  test('tells how far loading is, and survives a kill in the middle of it', async () => {
+  test.runIf(isLong)('tells how far loading is, and survives a kill in the middle of it', async () => {
     const keyCount = 1000;
     const dir = directoryWith(manyKeys(keyCount));
     running = await startTessera({ dir, shards: 2, config: { ...logging, 'key-load-delay': '1000000' }, awaitReady: false });

@@ -71,7 +71,7 @@ test.runIf(isLong)('memory is never above the limit by more than a hundredth and
   await server.stop();
 });
 
-test('blessed keys outlive any number of others, also on a restart, and nothing can be written once they fill the memory', async () => {
+test.runIf(isLong)('blessed keys outlive any number of others, also on a restart, and nothing can be written once they fill the memory', async () => {
   const config = { appendonly: 'yes', 'aof-use-rdb-preamble': 'no', maxmemory: '3mb', 'maxmemory-policy': 'allkeys-random' };
   const server = await startTessera({ shards: 2, config });
   const client = await connect(server);

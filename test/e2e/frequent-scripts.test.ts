@@ -6,7 +6,7 @@ import { afterEach, expect, test } from 'vitest';
 import { Random } from '../../src/base/random.ts';
 import { callsOfOften } from '../../src/scripting/script-engine.ts';
 import { haveSameData } from '../replication/same-data.ts';
-import { longOnly, roundsOf } from '../support/long-run.ts';
+import { isLong, longOnly, roundsOf } from '../support/long-run.ts';
 import type { RespClient, Word } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -105,7 +105,7 @@ test('a quick script may read whole values on several shards', async () => {
   for (let from = 0; from < calls.length; from += 50) expect(new Set(await client.pipeline(calls.slice(from, from + 50)))).toEqual(new Set([4]));
 }, waitMs);
 
-test.each([
+test.runIf(isLong).each([
   ['quick', callsOfOften, 400, "redis.call('SET', KEYS[1], redis.call('GET', KEYS[2])) return 1"],
   ['longer', callsOfOften, 100, "local value = redis.call('GET', KEYS[2]) for _ = 1, #value / 5000 do redis.call('SET', KEYS[1], value) end return 1"],
 ])('%s scripts may write more for replicas than the way there holds', async (_, callsBefore, count, text) => {

@@ -45,10 +45,12 @@ describe.skipIf(disk === undefined)('a start on a full disk', () => {
   }
 
   test.each([
-    ...longOnly({ what: 'whole logs', shards: 2, damage: () => undefined, needsNewFiles: false }),
     { what: 'a generation of files that was only begun', shards: 2, damage: interruptGeneration, needsNewFiles: false },
-    { what: 'a log that lacks a transaction', shards: 2, damage: loseTransaction, needsNewFiles: false },
-    { what: 'another number of shards', shards: 3, damage: () => undefined, needsNewFiles: true },
+    ...longOnly(
+      { what: 'whole logs', shards: 2, damage: () => undefined, needsNewFiles: false },
+      { what: 'a log that lacks a transaction', shards: 2, damage: loseTransaction, needsNewFiles: false },
+      { what: 'another number of shards', shards: 3, damage: () => undefined, needsNewFiles: true },
+    ),
   ])('with $what', async ({ shards, damage, needsNewFiles }) => {
     const kept = damage === loseTransaction ? [null, null] : [value, value];
     const first = await startTessera({ dir, shards: 2, config });

@@ -1,5 +1,6 @@
 /** Large values that go are freed by their shards in between: everything else goes on, and all memory comes back. */
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { isLong } from '../support/long-run.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -65,7 +66,7 @@ test.each([['FLUSHALL'], ['FLUSHDB', 'SYNC']])('%s of many keys frees them in st
   expect(await info('lazyfreed_objects')).toBe(300_000);
 });
 
-test('a write finds the memory of what was deleted just before, however little is allowed', async () => {
+test.runIf(isLong)('a write finds the memory of what was deleted just before, however little is allowed', async () => {
   await addMembers('large');
   await client.call('CONFIG', 'SET', 'maxmemory', await usedBytes() + 1000);
   for (let round = 0; round < 3; round++) {

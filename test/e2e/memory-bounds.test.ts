@@ -1,7 +1,7 @@
 /** Clients that do not read, or send slowly, or send much: bounded memory, and nobody else notices. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { sized } from '../support/long-run.ts';
+import { isLong, sized } from '../support/long-run.ts';
 import { RespClient, encodeCommand } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startSubject } from '../support/start-server.ts';
@@ -62,7 +62,7 @@ test('a client that never reads its replies costs what client-output-buffer-limi
   reader.close();
 });
 
-test('a client that sends and never reads is not served for ever', async () => {
+test.runIf(isLong)('a client that sends and never reads is not served for ever', async () => {
   const sender = await connect(server);
   sender.socket.pause();
   await other.call('SET', 'k', Buffer.alloc(10_000, 'x'));
@@ -87,7 +87,7 @@ test('a connection goes on after replies of every size', async () => {
 });
 
 describe('values of the largest size', () => {
-  test('announced by many and sent slowly, they cost what was sent', async () => {
+  test.runIf(isLong)('announced by many and sent slowly, they cost what was sent', async () => {
     const senders = await Promise.all(Array.from({ length: 20 }, async () => await connect(server)));
     for (const sender of senders) sender.write(`*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$${512 * MB}\r\n`);
     for (let i = 0; i < 16; i++) {

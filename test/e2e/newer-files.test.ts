@@ -5,6 +5,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { encodeRequest } from '../../src/protocol/encode-request.ts';
+import { isLong } from '../support/long-run.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -108,7 +109,7 @@ test('a dump.rdb with commands between its keys is loaded in order', async () =>
   await server.stop();
 }, timeoutMs);
 
-test('a primary may change the data while it sends them, and the stream goes on where they end', async () => {
+test.runIf(isLong)('a primary may change the data while it sends them, and the stream goes on where they end', async () => {
   let told = '';
   const sockets = new Set<Socket>();
   const primary = createServer((socket) => {

@@ -3,6 +3,7 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import { askRedisFiles } from '../formats/redis-files.ts';
+import { isLong } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import { encodeCommand, type RespClient, type Word } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
@@ -49,14 +50,14 @@ describe('files of redis-server', () => {
     });
   });
 
-  test('may hold relative times, which count from the start', async () => {
+  test.runIf(isLong)('may hold relative times, which count from the start', async () => {
     const dir = directoryWith(['SET', 'a', 1], ['EXPIRE', 'a', 1000], ['SETEX', 'b', 1000, 1], ['SET', 'c', 1, 'EX', 1000]);
     await use({ dir, config: { appendonly } }, async (client) => {
       for (const left of await client.pipeline(['a', 'b', 'c'].map((key) => ['TTL', key]))) expect(left).toBeGreaterThan(900);
     });
   });
 
-  test('load whole with a maxmemory that is too small for them, which holds again afterwards', async () => {
+  test.runIf(isLong)('load whole with a maxmemory that is too small for them, which holds again afterwards', async () => {
     const values = Array.from({ length: 40 }, (_, i): Word[] => ['SET', `key ${i}`, 'x'.repeat(50_000)]);
     await use({ dir: directoryWith(...values), config: { appendonly, maxmemory: '1mb' } }, async (client) => {
       expect(await client.call('DBSIZE')).toBe(40);
@@ -65,7 +66,7 @@ describe('files of redis-server', () => {
     });
   });
 
-  test('may hold commands with more arguments and longer values than clients may send now', async () => {
+  test.runIf(isLong)('may hold commands with more arguments and longer values than clients may send now', async () => {
     const elementCount = 1_100_000;
     const dir = directoryWith(['RPUSH', 'list', ...Array.from({ length: elementCount }, () => 1)], ['SET', 'long', 'x'.repeat(3_000_000)]);
     await use({ dir, config: { appendonly, 'proto-max-bulk-len': '1mb', 'client-query-buffer-limit': '1mb' } }, async (client) => {
@@ -73,7 +74,7 @@ describe('files of redis-server', () => {
     });
   });
 
-  test('may hold commands that failed when they were written', async () => {
+  test.runIf(isLong)('may hold commands that failed when they were written', async () => {
     const dir = directoryWith(['SET', 'text', 'a'], ['LPUSH', 'text', 'b'], ['INCR', 'text'], ['SET', 'after', 'c']);
     await use({ dir, config: { appendonly } }, async (client) => {
       expect(await client.call('MGET', 'text', 'after')).toEqual(['a', 'c']);
@@ -88,7 +89,7 @@ describe('files of redis-server', () => {
     expect(readdirSync(dir)).toContain('appendonly.aof');
   });
 
-  test('are refused if they need more databases', async () => {
+  test.runIf(isLong)('are refused if they need more databases', async () => {
     const dir = directoryWith(['SELECT', 20], ['SET', 'a', 1]);
     await expect(startTessera({ dir, config: { appendonly } })).rejects.toThrow(/holds keys of a database that does not exist, at byte 47: set databases to more/);
     await use({ dir, config: { appendonly, databases: '21' } }, async (client) => {

@@ -1,5 +1,6 @@
 /** The buffers of large requests and replies go back to the system, also while their clients stay connected and do nothing. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { isLong } from '../support/long-run.ts';
 import { encodeCommand } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -20,7 +21,7 @@ afterAll(() => server.stop());
 /** Waits until less is left than a single large request takes. */
 const untilSmall = (): Promise<boolean> => until('the system has the memory back', () => server.residentBytes() < atStartBytes + 60 * MB);
 
-test('after large requests, transactions, waits that timed out, and replies that were read late', async () => {
+test.runIf(isLong)('after large requests, transactions, waits that timed out, and replies that were read late', async () => {
   const [asker, queuer, reader] = [await connect(server), await connect(server), await connect(server)];
   expect(await asker.call('EXISTS', large)).toBe(0);
   expect(await queuer.pipeline([['MULTI'], ['EXISTS', large], ['EXEC']])).toEqual(['OK', 'QUEUED', [0]]);

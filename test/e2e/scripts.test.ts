@@ -1,5 +1,6 @@
 /** Scripts beside other clients: those that take long, are killed, write over several shards, and outlive a restart. */
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { isLong } from '../support/long-run.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import { ReplyError, type Reply } from '../support/resp-reply.ts';
 import type { Server } from '../support/server.ts';
@@ -187,7 +188,7 @@ test('a script that is called often comes to the same, whichever thread executes
   expect(textOf(await client.call('EVALSHA', digest, '1', 'b'))).toBe('1');
 });
 
-test('evaluated scripts make room for newer ones, loaded ones stay', async () => {
+test.runIf(isLong)('evaluated scripts make room for newer ones, loaded ones stay', async () => {
   const loaded = textOf(await client.call('SCRIPT', 'LOAD', "return 'loaded'"));
   const oldest = textOf(await client.call('EVAL', "return redis.sha1hex('return 0')", '0'));
   for (let i = 0; i < 1200; i++) await client.call('EVAL', `return ${i}`, '0');

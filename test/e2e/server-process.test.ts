@@ -25,7 +25,7 @@ describe('SHUTDOWN', () => {
     expect(await server.exited).toBe(0);
   });
 
-  it('keeps what was written to append only files, also without fsync', async () => {
+  it.runIf(isLong)('keeps what was written to append only files, also without fsync', async () => {
     const config = { appendonly: 'yes', appendfsync: 'no' };
     const { server, client } = await start({ shards: 2, config });
     await client.pipeline(Array.from({ length: 200 }, (_, i) => ['SET', `key:${i}`, `value:${i}`]));
@@ -36,7 +36,7 @@ describe('SHUTDOWN', () => {
     expect(await again.client.call('GET', 'key:199')).toBe('value:199');
   });
 
-  it('SAVE writes a snapshot, whatever the save points say', async () => {
+  it.runIf(isLong)('SAVE writes a snapshot, whatever the save points say', async () => {
     const { server, client } = await start({ shards: 1 });
     await client.call('SET', 'a', '1');
     client.write(encodeCommand(['SHUTDOWN', 'SAVE', 'NOW', 'FORCE']));

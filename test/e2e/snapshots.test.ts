@@ -51,7 +51,7 @@ describe('a snapshot', () => {
     }
   });
 
-  test.runIf(hasRedis())('is fetched by redis-cli, with or without keys, and restored by a node with another number of shards', async () => {
+  test.runIf(isLong && hasRedis())('is fetched by redis-cli, with or without keys, and restored by a node with another number of shards', async () => {
     const dir = makeTempDir('backup');
     const functionsDir = makeTempDir('functions');
     const digest = await use({ shards: 2 }, async (client) => {
@@ -146,7 +146,7 @@ describe('append only files', () => {
     expect(await use({ dir, shards, config }, async (client) => await client.pipeline([['DEBUG', 'DIGEST'], ['FCALL', 'answer', 0]]))).toEqual([digest, 42]);
   });
 
-  test('go on as they are when no new ones can be written', async () => {
+  test.runIf(isLong)('go on as they are when no new ones can be written', async () => {
     const dir = makeTempDir('compaction');
     const config = { appendonly: 'yes' };
     await use({ dir, shards: 1, config }, async (client) => {

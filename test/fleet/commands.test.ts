@@ -9,6 +9,7 @@ import { runProgram, tessera } from '../e2e/cluster-command.ts';
 import { commandsOf, samples } from '../families/samples.ts';
 import { library } from '../formats/dataset.ts';
 import { claimPort } from '../support/free-port.ts';
+import { isLong } from '../support/long-run.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
 import { clientOf, fill, form, missing, Node, operate, refusal, succeeds } from './support.ts';
@@ -43,7 +44,7 @@ async function tagsOn(node: Node, count: number): Promise<string[]> {
 }
 
 describe('tessera backup', () => {
-  test('warns of a node that has a part of the keys, also a user who may only fetch snapshots', async () => {
+  test.runIf(isLong)('warns of a node that has a part of the keys, also a user who may only fetch snapshots', async () => {
     const path = join(makeTempDir('backup'), 'dump.rdb');
     await a.call('ACL', 'SETUSER', 'saver', 'on', '>secret', '+sync', '+replconf');
     const asSaver = ['--user', 'saver', '--pass', 'secret'];
@@ -133,7 +134,7 @@ describe('backup and restore', () => {
     await a.call('FT.DROPINDEX', 'blå');
   });
 
-  test('restore goes on after an interruption, and touches other keys only when told how', async () => {
+  test.runIf(isLong)('restore goes on after an interruption, and touches other keys only when told how', async () => {
     const [client, path] = [clientOf(a), makeTempDir('backup')];
     const keys = await fill(a, 'key', 200);
     await succeeds('backup', [a.name, path]);
@@ -165,7 +166,7 @@ describe('backup and restore', () => {
     expect(readdirSync(path)).toHaveLength(4);
   });
 
-  test('a backup during which a slot changes its owner does not count', async () => {
+  test.runIf(isLong)('a backup during which a slot changes its owner does not count', async () => {
     const path = makeTempDir('backup');
     const slot = String((await a.line()).slots[0]!.start);
     await b.call('CONFIG', 'SET', 'repl-diskless-sync-delay', '1000');
@@ -284,7 +285,7 @@ describe('add, remove and restart', () => {
     expect(await succeeds('remove', [a.name, spare.name])).toContain('is in no cluster');
   });
 
-  test('a replica that is down keeps a restart from beginning, and can be removed', async () => {
+  test.runIf(isLong)('a replica that is down keeps a restart from beginning, and can be removed', async () => {
     await succeeds('add', [a.name, '--replica', spare.name, '--of', b.name]);
     const { id, primaryId } = await spare.line();
     expect(primaryId).toBe((await b.line()).id);
@@ -294,7 +295,7 @@ describe('add, remove and restart', () => {
     expect(await b.lines()).toHaveLength(2);
   });
 
-  test('primaries without replicas are restarted only when told, and keep their keys without append-only files', async () => {
+  test.runIf(isLong)('primaries without replicas are restarted only when told, and keep their keys without append-only files', async () => {
     const keys = await fill(a, 'key', 100);
     const environment = { XDG_STATE_HOME: makeTempDir('state') };
     expect(await refusal('restart', [a.name], undefined, environment)).toContain('has no replica');

@@ -3,7 +3,7 @@ import { cpSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import { claimPort } from '../support/free-port.ts';
-import { longOnly } from '../support/long-run.ts';
+import { isLong, longOnly, sized } from '../support/long-run.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
@@ -23,10 +23,10 @@ describe.each(formats)('%s', (format) => {
 
   test.each([
     ['shards-1', 1, 'takes writes'],
-    ['shards-3', 3, 'takes writes and opens again'],
+    ['shards-3', 3, sized('takes writes', 'takes writes and opens again')],
+    ...longOnly<[string, number, string]>(['shards-1', 1, 'takes writes and opens again'], ['shards-1', 3, 'takes writes and opens again']),
     // Where there are fewer shards, this version has written all files anew as well.
-    ['shards-3', 2, 'takes writes'],
-    ...longOnly<[string, number, string]>(['shards-1', 1, 'takes writes and opens again'], ['shards-1', 3, 'takes writes and opens again'], ['shards-3', 1, 'takes writes']),
+    ...longOnly<[string, number, string]>(['shards-3', 2, 'takes writes'], ['shards-3', 1, 'takes writes']),
   ])('%s opens with %i shards, %s', async (name, shards, then) => {
     const dir = makeTempDir('format');
     cpSync(join(folder, name), dir, { recursive: true });
@@ -67,7 +67,7 @@ describe.each(formats)('%s', (format) => {
 
 // They were written with two shards.
 test.each(Object.keys(newerTypes).flatMap((name) => [2, ...longOnly(3)].map((shards) => [name, shards] as const)))(
-  'the files in %s open whole with %i shards, and so do those that this version makes of them', async (name, shards) => {
+  `the files in %s open whole with %i shards${sized('', ', and so do those that this version makes of them')}`, async (name, shards) => {
     const dir = makeTempDir('format');
     const folder = join(import.meta.dirname, name);
     const { questions } = newerTypes[name]!;
@@ -75,10 +75,12 @@ test.each(Object.keys(newerTypes).flatMap((name) => [2, ...longOnly(3)].map((sha
     const answers = readFileSync(join(folder, 'answers.txt'), 'utf8');
     expect(await use(dir, shards, async (client) => {
       const found = await ask(client, questions);
+      if (!isLong) return found;
       await client.call('BGREWRITEAOF');
       await until('the files are written anew', async () => String(await client.call('INFO', 'persistence')).includes('aof_rewrites:1'));
       return found;
     })).toBe(answers);
+    if (!isLong) return;
     expect(await use(dir, shards, (client) => ask(client, questions))).toBe(answers);
   },
 );
@@ -91,7 +93,7 @@ test('the values in pieces open whole', async () => {
   expect(await use(dir, 2, (client) => client.pipeline(questions))).toEqual([['new'], entries, 4_102_444_800_000]);
 });
 
-test.each([3, 2])('the files in batches open with %i shards as they were before the incomplete batch, and take writes', async (shards) => {
+test.each([3, ...longOnly(2)])('the files in batches open with %i shards as they were before the incomplete batch, and take writes', async (shards) => {
   const dir = makeTempDir('format');
   cpSync(join(import.meta.dirname, 'batches'), dir, { recursive: true });
   const keys = [0, 1, 2].map((shard) => keyOf(shard, 3));

@@ -13,7 +13,7 @@ import type { Command } from './grammar.ts';
 import { agree } from './judge.ts';
 import { readRecordedReplies, recordedEpisode } from './recording.ts';
 
-const commandCount = sized(300, 800);
+const commandCount = sized(100, 800);
 const lengthMax = 40;
 /** The error of a command that is refused when it is queued, and that so breaks the transaction. */
 const refusal = /^-ERR (?:wrong number of arguments|unknown)/;

@@ -75,7 +75,7 @@ it.runIf(isLong)('does not elect the only member that was in sync on an older vo
   expect((await viewOf(back)).state).toBe('electing');
 });
 
-it('waits for the only member that was in sync, until an operator gives its writes up', async () => {
+it.runIf(isLong)('waits for the only member that was in sync, until an operator gives its writes up', async () => {
   const [primary, replica, witness] = await startMembers({ appendonly: 'yes' }, { witness: 'yes', shards: '1' });
   await served([primary, replica, witness], 'SET', 'a', 'both');
   const [first, second] = await settled([primary, replica, witness]) as [Server, Server];
@@ -95,7 +95,7 @@ it('waits for the only member that was in sync, until an operator gives its writ
   expect(await served([back, empty, witness], 'GET', 'a')).toBe('both');
 });
 
-it('keeps a key on all members if the primary changes while MIGRATE waits for its target', async () => {
+it.runIf(isLong)('keeps a key on all members if the primary changes while MIGRATE waits for its target', async () => {
   const ports = await claimPorts(2);
   const [target, ...members] = await Promise.all([startTessera({ shards: 1 }), ...ports.map((port) => startMember(port, ports, { 'group-timeout': '2000' }, { shards: 1 }))]);
   await served(members, 'SET', 'a', '1');
@@ -109,7 +109,7 @@ it('keeps a key on all members if the primary changes while MIGRATE waits for it
   for (const member of members) expect(await ask(member, 'INFO', 'keyspace')).toContain('db0:keys=1');
 });
 
-it('waits at SIGTERM for a replica that is catching up, and hands over to it', async () => {
+it.runIf(isLong)('waits at SIGTERM for a replica that is catching up, and hands over to it', async () => {
   const [primary, replica, witness] = await startMembers({ ...never, 'shutdown-timeout': '600' }, { witness: 'yes', shards: '1' });
   await replica.kill();
   // The replica is kept from its data until the primary has begun to stop.

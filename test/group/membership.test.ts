@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { certificates } from '../support/certificates.ts';
+import { isLong } from '../support/long-run.ts';
 import { ReplyError } from '../support/resp-reply.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -41,7 +42,7 @@ it('makes a running server the first primary, and replaces a member, while a cli
   expect(await refusalOf({ port: a, dir: first.dir })).toContain('says that this server is a member of a group');
 });
 
-it('stops the start with one sentence where lists or directives do not fit', async () => {
+it.runIf(isLong)('stops the start with one sentence where lists or directives do not fit', async () => {
   const [a, b, c, d] = await claimPorts(4) as [number, number, number, number];
   await startMember(a, [a, b, c], never, { shards: 1 });
   const refusals = [

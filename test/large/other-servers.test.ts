@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { whenIdle } from '../cluster/migration-support.ts';
 import { type ClusterMember, MixedCluster } from '../cluster/mixed-cluster.ts';
-import { sized } from '../support/long-run.ts';
+import { isLong, sized } from '../support/long-run.ts';
 import { hasRedis, valkeyVersion } from '../support/redis-binary.ts';
 import { connect, startRedis, startTessera } from '../support/start-server.ts';
 import { collections, fill, fingerprint, halfEmptyString, list, mib, strings, together } from './data-sets.ts';
@@ -10,7 +10,7 @@ import { slot } from './paths.ts';
 
 const set = together('all', [strings(1, 2 * mib), halfEmptyString(2 * mib), list(sized(20_000, 50_000)), list(2, mib), collections(sized(5000, 20_000))]);
 
-test.runIf(hasRedis())('redis-server loads them from a snapshot', async () => {
+test.runIf(isLong && hasRedis())('redis-server loads them from a snapshot', async () => {
   const tessera = await startTessera({ shards: 2 });
   onTestFinished(() => tessera.kill());
   const client = await connect(tessera);

@@ -14,7 +14,7 @@ const paths = new Paths(together('all', sized([
 beforeAll(() => paths.prepare());
 afterAll(() => paths.close());
 
-// A snapshot is written and loaded for each of these too, slow-replica.test.ts has a full sync, and the simulator has large values on the other paths.
-test.each(sized(pathNames.filter((name) => name === 'stream' || name === 'payloads'), [...pathNames]))('large values stay whole on the path "%s"', async (name) => {
+// A snapshot is written and loaded for each of these too, and the simulator has large values on the other paths.
+test.each(sized(pathNames.filter((name) => name === 'stream'), [...pathNames]))('large values stay whole on the path "%s"', async (name) => {
   await expect(paths.take(name)).resolves.toBeUndefined();
 });

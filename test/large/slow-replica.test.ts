@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { connect as connectTcp } from 'node:net';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { sized } from '../support/long-run.ts';
+import { isLong, sized } from '../support/long-run.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
@@ -13,7 +13,7 @@ import { fill, fingerprint, mib, strings, tag, together } from './data-sets.ts';
 /** What stands before the data set: `$EOF:`, the 40 bytes that also end it, and a line end. */
 const [markAt, markEnd, headBytes] = [5, 45, 47];
 
-test('the data set is whole although all of it is deleted while the replica reads nothing', async () => {
+test.runIf(isLong)('the data set is whole although all of it is deleted while the replica reads nothing', async () => {
   // Both sizes are more than the sockets and the spool hold in memory.
   const set = together('all', [strings(1, sized(20, 40) * mib), strings(200, mib / sized(16, 4))]);
   const primary = await startTessera({ shards: 2, config: { 'cluster-enabled': 'yes' } });

@@ -2,6 +2,7 @@
 import { afterEach, expect, test } from 'vitest';
 import { onCountdown } from '../../src/lua/countdown.ts';
 import { Interruption } from '../../src/lua/lua-error.ts';
+import { longOnly } from '../support/long-run.ts';
 import { evaluate } from './sandbox.ts';
 
 afterEach(() => onCountdown(() => {}));
@@ -23,10 +24,9 @@ test.each([
 });
 
 test.each([
-  "local s = 'x' while true do s = s .. s end",
   "return string.rep('x', 1e10)",
   "return string.rep(string.rep('x', 1e5), 1e5)",
-  "return string.format('%s%s', string.rep('x', 5e8), string.rep('x', 5e8))",
+  ...longOnly("local s = 'x' while true do s = s .. s end", "return string.format('%s%s', string.rep('x', 5e8), string.rep('x', 5e8))"),
 ])('%s is an error', (source) => {
   expect(evaluate(source)).toMatch(/^error: (test:1: )?not enough memory$/);
 });

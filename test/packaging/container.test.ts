@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { usageText } from '../../src/config/version.ts';
 import { claimPort } from '../support/free-port.ts';
+import { isLong } from '../support/long-run.ts';
 import { RespClient } from '../support/resp-client.ts';
 import { Server } from '../support/server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -68,7 +69,7 @@ test('it has every part that loads late, and a server needs none of its files', 
   await server.stop();
 });
 
-test('a node starts with what the operator writes, and comes back with another address', async () => {
+test.runIf(isLong)('a node starts with what the operator writes, and comes back with another address', async () => {
   const [port, busPort, data] = [await claimPort(), await claimPort(), makeData()];
   const config = join(makeTempDir('config'), 'valkey.conf');
   mkdirSync(join(data, 'users'));
@@ -93,7 +94,7 @@ test('a node starts with what the operator writes, and comes back with another a
   expect(readFileSync(join(data, 'nodes.conf'), 'utf8')).toContain(`127.0.0.2:${port}`);
 });
 
-test('a server starts with what the chart writes, on IPv4 and IPv6', async () => {
+test.runIf(isLong)('a server starts with what the chart writes, on IPv4 and IPv6', async () => {
   const [port, data] = [await claimPort(), makeData()];
   const config = join(data, 'valkey.conf');
   writeFileSync(config, [`port ${port}`, 'protected-mode no', 'bind 127.0.0.1 -::1', `dir ${data}`, 'loglevel notice', 'replica-announce-ip localhost', `replica-announce-port ${port}`, ''].join('\n'));

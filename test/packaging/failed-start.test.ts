@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { certificates } from '../support/certificates.ts';
 import { claimPort } from '../support/free-port.ts';
+import { isLong } from '../support/long-run.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 
 const launcher = new URL('../../src/launch.sh', import.meta.url).pathname;
@@ -72,7 +73,7 @@ describe('a start fails', () => {
     expect(readdirSync(dir)).toEqual([]);
   });
 
-  it.runIf(process.platform === 'linux')('in a directory in which the system makes nothing', async () => {
+  it.runIf(isLong && process.platform === 'linux')('in a directory in which the system makes nothing', async () => {
     expect(await start(['--dir', '/proc', '--appendonly', 'yes'])).toEqual({
       status: 1, lines: [expect.stringMatching(/^Can\S+ .*\/proc\/appendonlydir: No such file or directory$/)],
     });
@@ -81,7 +82,7 @@ describe('a start fails', () => {
     });
   });
 
-  it('where something else has the place of its files', async () => {
+  it.runIf(isLong)('where something else has the place of its files', async () => {
     const dir = directoryWithFile();
     expect(await start(['--dir', dir, '--appendonly', 'yes', '--appenddirname', 'file'])).toEqual({
       status: 1, lines: [expect.stringMatching(`^Can\\S+ .*${dir}/file: File (already )?exists$`)],
@@ -94,7 +95,7 @@ describe('a start fails', () => {
     expect(readFileSync(join(dir, 'file'), 'utf8')).toBe('something else\n');
   });
 
-  it('with a certificate that is none, or not there, or not the key\'s', async () => {
+  it.runIf(isLong)('with a certificate that is none, or not there, or not the key\'s', async () => {
     const file = join(directoryWithFile(), 'file');
     const { certFile, clientKeyFile } = certificates();
     const summary = 'Failed to configure TLS. Check logs for more info.';
@@ -109,7 +110,7 @@ describe('a start fails', () => {
     });
   });
 
-  it.runIf(canBeNobody)('without rights', async () => {
+  it.runIf(isLong && canBeNobody)('without rights', async () => {
     const dir = join(directoryWithFile(), 'closed');
     const outcomes = await Promise.all([
       ['--port', '80'], ['--unixsocket', join(dir, 'socket')], ['--appendonly', 'yes'], ['--dir', dir],

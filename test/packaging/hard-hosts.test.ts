@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { claimPort } from '../support/free-port.ts';
+import { isLong } from '../support/long-run.ts';
 import { Server } from '../support/server.ts';
 import { connect } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -28,7 +29,7 @@ function within(kilobytes: number): string[] {
 describe.runIf(isLinux)('under ulimit -v', () => {
   const threads = ['shards 2', 'io-threads 2', 'appendonly yes'];
 
-  test('a server says how much it needs, and with just that much it refuses data that has no room, saves and stops', async () => {
+  test.runIf(isLong)('a server says how much it needs, and with just that much it refuses data that has no room, saves and stops', async () => {
     const refused = await launch(within(3_000_000), threads);
     expect(await refused.exited).toBe(1);
     const sentence = /^Your current 'ulimit -v' of 3000000 is not enough for the server to start\. Please increase it to at least (\d+), or lower shards and io-threads\. Exiting\.\n$/;
@@ -87,7 +88,7 @@ describe.runIf(isLinux && spawnSync('cc', ['--version']).status === 0)('where di
 describe.runIf(canForbidCalls)("under a filter that ends the process for cachestat, as systemd's @system-service does", () => {
   const filter = [process.execPath, new URL('../support/without-system-calls.ts', import.meta.url).pathname, '--kill', '451'];
 
-  test('cold values are read', async () => {
+  test.runIf(isLong)('cold values are read', async () => {
     const server = await (await launch(filter, ['shards 1', 'maxmemory 4mb', 'maxmemory-cold 100mb', 'cold-directory cold'])).ready();
     const client = await connect(server);
     const keys = Array.from({ length: 1000 }, (_, index) => `key:${index}`);

@@ -98,7 +98,7 @@ describe('the examples of docs/testing.md', () => {
   });
 
   it.each(['node', ...longOnly(process.execPath)])('run in the test runner of %s', (node) => {
-    expect(outcome(node, '--test', 'limits.test.mjs', 'cluster.test.mjs', ...(node === 'node' ? ['group.test.mjs'] : []))).toBe('passed');
+    expect(outcome(node, '--test', 'limits.test.mjs', ...longOnly('cluster.test.mjs', ...(node === 'node' ? ['group.test.mjs'] : [])))).toBe('passed');
   });
 
   it.runIf(isLong)('run in vitest and jest', () => {

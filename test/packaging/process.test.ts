@@ -5,7 +5,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { claimPort } from '../support/free-port.ts';
-import { longOnly } from '../support/long-run.ts';
+import { isLong, longOnly } from '../support/long-run.ts';
 import { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { startTessera, type StartOptions } from '../support/start-server.ts';
@@ -62,7 +62,7 @@ describe('the process', () => {
     expect(await once(child, 'exit')).toEqual([0, null]);
   });
 
-  it('ends with code 1 and the reason when its port is taken', async () => {
+  it.runIf(isLong)('ends with code 1 and the reason when its port is taken', async () => {
     const server = await start();
     const { port } = server.address;
     const { status, stdout } = spawnSync(launcher, ['--port', String(port), '--bind', '127.0.0.1'], { encoding: 'utf8', cwd: makeTempDir('taken') });

@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { isLong } from '../support/long-run.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import type { Server } from '../support/server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -31,7 +32,7 @@ it('SIGTERM, though it comes twice', async () => {
   expect(statSync(join(server.dir, 'appendonlydir/appendonly.aof.1.incr.aof')).size).toBe(logText.length);
 });
 
-it('SHUTDOWN', async () => {
+it.runIf(isLong)('SHUTDOWN', async () => {
   const server = await startLoading();
   const client = await connect(server);
   const [code] = await Promise.all([server.exited, client.call('SHUTDOWN').catch(() => 'the connection ends')]);

@@ -4,7 +4,7 @@ import { once as first } from 'node:events';
 import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
-import { longOnly } from '../support/long-run.ts';
+import { isLong, longOnly } from '../support/long-run.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { patienceMs } from '../support/until.ts';
 import { directives, useServerParts, withoutPackages } from './late-parts.ts';
@@ -44,7 +44,7 @@ it('is small, needs no other package, and runs nothing when it is installed', ()
   expect(Object.keys(manifest).filter((key) => /dependencies|scripts/i.test(key))).toEqual([]);
 });
 
-it('has all that a server does in its two programs, and keeps what V8 has compiled of them', () => {
+it.runIf(isLong)('has all that a server does in its two programs, and keeps what V8 has compiled of them', () => {
   writeFileSync(join(application, 'all.js'), `
     import { deepStrictEqual } from 'node:assert';
     import { startCluster, startServer } from 'tessera-testing';

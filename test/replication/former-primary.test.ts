@@ -1,6 +1,7 @@
 /** A primary that was cut from its replica goes on writing, and then follows it: it tells what is lost by that. */
 import { afterEach, describe, expect, it } from 'vitest';
 import { claimPort } from '../support/free-port.ts';
+import { longOnly } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import { Relay } from '../support/relay.ts';
 import type { RespClient } from '../support/resp-client.ts';
@@ -27,7 +28,7 @@ async function infoOf(client: RespClient): Promise<string> {
 }
 
 describe('a former primary', () => {
-  it.each(['tessera', 'redis-server'] as const)('knows how much of its data its successor, a %s, never had', async (kind) => {
+  it.each(['tessera', ...longOnly('redis-server')] as const)('knows how much of its data its successor, a %s, never had', async (kind) => {
     if (kind === 'redis-server' && !hasRedis()) return;
     const [former, successor] = [await start('tessera'), await start(kind)];
     const relay = await Relay.open('127.0.0.1', await claimPort(), former.server.address.port);

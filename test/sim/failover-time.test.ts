@@ -1,5 +1,6 @@
 /** Tests how long a primary is missed whose process has ended: the node timeout, and what a replica waits before it asks for votes. */
 import { expect, test } from 'vitest';
+import { longOnly } from '../support/long-run.ts';
 import { startFormed } from './formation.ts';
 import { World } from './world.ts';
 
@@ -7,7 +8,7 @@ const seedCount = 20;
 const stepMs = 10;
 const electionMs = 1500;
 
-test.each([1000, 15_000])('with a node timeout of %i ms', (nodeTimeoutMs) => {
+test.each([1000, ...longOnly(15_000)])('with a node timeout of %i ms', (nodeTimeoutMs) => {
   for (let seed = 1; seed <= seedCount; seed++) expect({ seed, isInTime: missedMs(seed, nodeTimeoutMs) <= nodeTimeoutMs + electionMs }).toEqual({ seed, isInTime: true });
 });
 

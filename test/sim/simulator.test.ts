@@ -1,6 +1,6 @@
 /** Many seeds of the simulator, and that it catches nodes which are broken. `npm run sim:core -- --runs 2000` tries more seeds. */
 import { expect, test } from 'vitest';
-import { sized } from '../support/long-run.ts';
+import { isLong, sized } from '../support/long-run.ts';
 import { simulate } from './simulation.ts';
 import { variants } from './variants.ts';
 import type { NodeClass } from './world.ts';
@@ -26,7 +26,7 @@ test('one seed always takes the same course', () => {
   expect(courseOf(5)).toEqual(courseOf(5));
 });
 
-test.each(variants)('a cluster of nodes of which each $name breaks: $invariant', ({ invariant, nodeClass, shownBy = firstSeed }) => {
+test.runIf(isLong).each(variants)('a cluster of nodes of which each $name breaks: $invariant', ({ invariant, nodeClass, shownBy = firstSeed }) => {
   // A broken node may show in several ways, and the seed decides which of them comes first.
   const found: string[] = [];
   for (let seed = shownBy; seed < shownBy + brokenSeedsMax && found.at(-1) !== invariant; seed++) found.push(violationOf(seed, nodeClass));

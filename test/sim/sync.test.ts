@@ -1,7 +1,7 @@
 /** Synchronous replication in simulated clusters, and that each of its safety rules is needed. `npm run sim:core -- --sync --runs 1000` tries more seeds. */
 import { expect, test, vi } from 'vitest';
 import { encode, registerOf } from '../../src/cluster/sync/register.ts';
-import { sized } from '../support/long-run.ts';
+import { isLong, sized } from '../support/long-run.ts';
 import { introduce, startFormed } from './formation.ts';
 import { firstMoved } from './moving-node.ts';
 import { SyncNode, keyedSlot } from './sync-node.ts';
@@ -87,7 +87,7 @@ test('a primary bids anew when a keeper that it needs has promised its epoch to 
   expect(registerOf(primary.state, shardId).roster!.keepers).toEqual([[primary, replica, witness].map(({ node }) => node.myself.id).toSorted()]);
 });
 
-test.each(syncVariants)('a cluster of nodes of which each $name loses an acknowledged write', async ({ invariant, nodeClass, shownBy = 1 }) => {
+test.runIf(isLong).each(syncVariants)('a cluster of nodes of which each $name loses an acknowledged write', async ({ invariant, nodeClass, shownBy = 1 }) => {
   let found: unknown;
   for (let seed = shownBy; seed < shownBy + brokenSeedsMax && found !== invariant; seed++) {
     found = await simulateSync({ seed, nodeClass }).catch((error: unknown) => (error instanceof Violation ? error.invariant : Promise.reject(error)));

@@ -4,6 +4,7 @@ import type { BusMessage } from '../../src/cluster/bus/message.ts';
 import { NodeFlag } from '../../src/cluster/node-info.ts';
 import { votersOf, votingWitness } from '../../src/cluster/voters.ts';
 import * as clusterErrors from '../../src/protocol/cluster-errors.ts';
+import { isLong } from '../support/long-run.ts';
 import { introduce, replicate, startFormed } from './formation.ts';
 import { chance } from './network.ts';
 import { SimNode } from './sim-node.ts';
@@ -121,7 +122,7 @@ test('a witness gets no slots, no primary and no replica', () => {
     .toEqual(Array(3).fill(clusterErrors.targetIsWitness));
 });
 
-test('a partition at any moment of a change of voters leaves one primary to each shard', () => {
+test.runIf(isLong)('a partition at any moment of a change of voters leaves one primary to each shard', () => {
   for (let seed = 1; seed <= 60; seed++) {
     const cluster = start(seed, 1 + (seed % 2));
     const { world: { random, nodes }, witness, second, foreign, join } = cluster;

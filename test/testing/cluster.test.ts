@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { startCluster } from '../../src/testing/library.ts';
 import type { TestServer } from '../../src/testing/library.ts';
+import { isLong } from '../support/long-run.ts';
 import { until } from '../support/until.ts';
 
 const info = async (node: TestServer): Promise<string> => String(await node.command('CLUSTER', 'INFO'));
@@ -69,7 +70,7 @@ test('a replica takes over, slots move with their keys, and a replica that is cu
   await cluster.heal();
 });
 
-test('time stands still for the keys of all nodes, while the nodes go on noticing failures', async () => {
+test.runIf(isLong)('time stands still for the keys of all nodes, while the nodes go on noticing failures', async () => {
   await using cluster = await startCluster({ primaries: 3, replicas: 1 });
   const [first, second, third, copy] = cluster.nodes as [TestServer, TestServer, TestServer, TestServer];
   const times = () => Promise.all([second, third, copy].map((node) => node.command('TIME')));

@@ -6,6 +6,7 @@ import { Redis } from 'ioredis';
 import { expect, test } from 'vitest';
 import { startServer } from '../../src/testing/library.ts';
 import type { Duration, TestServer } from '../../src/testing/library.ts';
+import { isLong, longOnly } from '../support/long-run.ts';
 import { RespClient } from '../support/resp-client.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
@@ -45,8 +46,8 @@ test('what is not a duration is rejected, and fractions of a millisecond are rou
 
 test.each([
   ['the library', (server: TestServer, isFrozen: boolean) => (isFrozen ? server.freezeTime() : server.unfreezeTime())],
-  ['DEBUG FREEZE-TIME', (server: TestServer, isFrozen: boolean) => server.command('DEBUG', 'FREEZE-TIME', isFrozen ? '1' : '0')],
-])('time stands still when %s says so, and moves only as it is told', async (_, freeze) => {
+  ...longOnly(['DEBUG FREEZE-TIME', (server: TestServer, isFrozen: boolean) => server.command('DEBUG', 'FREEZE-TIME', isFrozen ? '1' : '0')]),
+] as const)('time stands still when %s says so, and moves only as it is told', async (_, freeze) => {
   await using server = await startServer({ shards: 2 });
   const time = async () => ((await server.command('TIME')) as string[]).join('.');
   await server.command('SET', 'a', '1', 'PX', '5000');
@@ -67,7 +68,7 @@ test.each([
   await server.command('SET', 'c', '1');
 });
 
-test('what is used seldom is forgotten as time moves', async () => {
+test.runIf(isLong)('what is used seldom is forgotten as time moves', async () => {
   await using server = await startServer({ 'maxmemory-policy': 'allkeys-lfu', 'lfu-decay-time': 1 });
   await server.command('SET', 'a', '1');
   const before = Number(await server.command('OBJECT', 'FREQ', 'a'));
@@ -76,9 +77,9 @@ test('what is used seldom is forgotten as time moves', async () => {
 });
 
 test.each([
-  ['the library', (server: TestServer) => server.advanceTime({ hours: 1 })],
+  ...longOnly(['the library', (server: TestServer) => server.advanceTime({ hours: 1 })]),
   ['DEBUG ADVANCE-TIME', (server: TestServer) => server.command('DEBUG', 'ADVANCE-TIME', '3600000')],
-])('clients stop waiting when %s moves time past the end', async (_, advance) => {
+] as const)('clients stop waiting when %s moves time past the end', async (_, advance) => {
   await using server = await startServer({ shards: 2 });
   const client = new Redis(server.url);
   try {
@@ -136,7 +137,7 @@ test('a killed server comes back where it was, with what it has kept', async () 
   expect(await server.command('GET', 'a')).toBe('1');
 });
 
-test('a server that is paused ends in order', async () => {
+test.runIf(isLong)('a server that is paused ends in order', async () => {
   await using server = await startServer({ 'shutdown-on-sigterm': 'save' });
   await server.command('SET', 'a', '1');
   await server.pause();
@@ -148,7 +149,7 @@ test('what cannot start tells why', async () => {
   await expect(startServer({ maxmemory: 'much' })).rejects.toThrow("argument must be a memory value");
 });
 
-test('starts side by side have ports of their own, and leave neither files nor descriptors', async () => {
+test.runIf(isLong)('starts side by side have ports of their own, and leave neither files nor descriptors', async () => {
   const { TMPDIR } = process.env;
   const directory = process.env['TMPDIR'] = makeTempDir('starts');
   try {

@@ -81,7 +81,7 @@ test('the setup file in vitest', () => {
   })).toBe('passed');
 });
 
-test('the setup file in jest, also after its modules were reset', () => {
+test.runIf(isLong)('the setup file in jest, also after its modules were reset', () => {
   expect(run(jest, {
     'jest.config.js': jestSetup,
     'all.test.js': `const Redis = require('ioredis'); ${allTests}`,

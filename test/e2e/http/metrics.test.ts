@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { claimPort } from '../../support/free-port.ts';
 import { ask } from '../../support/http-request.ts';
+import { isLong } from '../../support/long-run.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 
@@ -85,7 +86,7 @@ const start = async () => {
   return { port, busPort, server, client: await connect(server) };
 };
 
-test('Prometheus reads both nodes after a failover', async () => {
+test.runIf(isLong)('Prometheus reads both nodes after a failover', async () => {
   const [voter, winner] = [await start(), await start()];
   const replication = async ({ client }: typeof voter): Promise<string> => String(await client.call('INFO', 'replication'));
   await voter.client.call('CLUSTER', 'ADDSLOTSRANGE', 0, 16383);

@@ -8,7 +8,7 @@ import { readDefinitions, writeDefinitions } from '../../../src/families/search/
 import { ModuleReader, ModuleWriter } from '../../../src/persistence/rdb/module-items.ts';
 import { RdbReader } from '../../../src/persistence/rdb/rdb-reader.ts';
 import { RdbWriter } from '../../../src/persistence/rdb/rdb-writer.ts';
-import { sized } from '../../support/long-run.ts';
+import { isLong, sized } from '../../support/long-run.ts';
 import type { RespClient, Word } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
@@ -83,7 +83,7 @@ test.each([
   expect(leftOut).toEqual([expect.stringMatching(`^the index odd: .*${reason}`)]);
 });
 
-test(`definitions survive every way of saving and sending them (TEST_SEED=${seed})`, async () => {
+test.runIf(isLong)(`definitions survive every way of saving and sending them (TEST_SEED=${seed})`, async () => {
   const indexCount = sized(6, 20);
   const primary = await startTessera({ shards: 2, config: { 'appendonly': 'yes', 'repl-diskless-sync-delay': '0' } });
   const client = await connect(primary);

@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
+import { longOnly } from '../../support/long-run.ts';
 import type { RespClient, Word } from '../../support/resp-client.ts';
 import { asMap } from '../../support/resp-reply.ts';
 import type { Server } from '../../support/server.ts';
@@ -169,7 +170,7 @@ test.each([
     .toEqual([2, 'a', ['d', '-8'], 'b', ['d', '-5']]);
 });
 
-test.each([['COSINE', 128], ['L2', 8]])(`a graph by %s finds the nearest, after changes and from its file (TEST_SEED=${seed})`, async (metric, dimension) => {
+test.each<[string, number]>([...longOnly<[string, number]>(['COSINE', 128]), ['L2', 8]])(`a graph by %s finds the nearest, after changes and from its file (TEST_SEED=${seed})`, async (metric, dimension) => {
   const random = new Random(seed);
   const directions = Array.from({ length: 8 }, () => Float32Array.from({ length: dimension }, () => random.float() - 0.5));
   const draw = () => {

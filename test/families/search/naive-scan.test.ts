@@ -50,7 +50,7 @@ test.each<[number, number]>([[sized(2, 4), 1], ...longOnly<[number, number]>([1,
   await server.kill();
 });
 
-test('on a replica, after its full sync and from the stream', async () => {
+test.runIf(isLong)('on a replica, after its full sync and from the stream', async () => {
   const scan = new NaiveScan();
   const lasting = (count: number) => scan.writes(count).filter((words) => !/PEXPIRE|PX/.test(words.join()));
   const primary = await startTessera({ shards: 2, config: { 'repl-diskless-sync-delay': '0' } });

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
+import { longOnly } from '../../support/long-run.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 
-test.each([1, 2])('a replica with %d shards follows changes of indexes among the writes of a transaction', async (shards) => {
+test.each([...longOnly(1), 2])('a replica with %d shards follows changes of indexes among the writes of a transaction', async (shards) => {
   const primary = await startTessera({ shards: 2 });
   const replica = await startTessera({ shards, config: { appendonly: 'yes', replicaof: `127.0.0.1 ${primary.address.port}` } });
   const [writer, reader] = [await connect(primary), await connect(replica)];

@@ -93,7 +93,7 @@ test('rules, open buckets and labels survive a crash, also with another number o
   expect(await sums()).toEqual(inEach([0, '8'], [20, '5']));
 });
 
-test('rules are applied to what Redis has logged, which is only the commands of the source', async () => {
+test.runIf(isLong)('rules are applied to what Redis has logged, which is only the commands of the source', async () => {
   const dir = makeTempDir();
   const lines = [...linking, 'TS.MADD k 1 1 k 11 2 k 21 3', 'RENAME k source', 'TS.ADD source 2 7', 'TS.DEL source 10 19'];
   writeFileSync(`${dir}/appendonly.aof`, Buffer.concat(lines.map((line) => encodeCommand(line.split(' ')))));
@@ -137,7 +137,7 @@ test('a compaction policy gives rules to the series that samples create, which r
   expect(await run('DEBUG DIGEST', 'TS.ADD a 21 1', 'TS.GET a_SUM_10')).toEqual([digest, 21, [10, '1']]);
 });
 
-test('a snapshot is made while a compaction policy creates destinations', async () => {
+test.runIf(isLong)('a snapshot is made while a compaction policy creates destinations', async () => {
   await withPolicy(client, policy);
   await run(`DEBUG POPULATE ${keyCount}`, 'BGSAVE', ...Array.from({ length: 300 }, (_, i) => `TS.ADD k${i} 1 1`));
   await until('the snapshot is made', async () => String(await client.call('INFO', 'persistence')).includes('rdb_bgsave_in_progress:0'));
@@ -146,7 +146,7 @@ test('a snapshot is made while a compaction policy creates destinations', async 
   expect(await run('TS.ADD last 1 1', 'DBSIZE')).toEqual([1, keyCount + 901]);
 });
 
-test('a compaction policy applies to the samples that Redis has logged', async () => {
+test.runIf(isLong)('a compaction policy applies to the samples that Redis has logged', async () => {
   const dir = makeTempDir();
   writeFileSync(`${dir}/appendonly.aof`, Buffer.concat(['TS.ADD k 1 2', 'TS.ADD k 11 1'].map((line) => encodeCommand(line.split(' ')))));
   await server.stop();

@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { isLong, longOnly } from '../../support/long-run.ts';
 import { applyPatch } from '../platform/program.ts';
 import { brokenRules } from './broken-rules.ts';
 import { pastBugs } from './past-bugs.ts';
@@ -11,6 +12,8 @@ const root = new URL('../../../', import.meta.url);
 /** A few seeds take half a minute of CPU time, and on a busy machine many times that. */
 const patience = { timeout: 900_000 };
 
+type Case = [title: string, words: string[]];
+
 function simulate(...words: string[]): Promise<{ hasFailed: boolean; output: string }> {
   return new Promise((resolve) => {
     execFile(process.execPath, ['--no-turbofan', '--single-threaded', 'test/sim/nodes/main.ts', ...words], { cwd: root }, (error, output, errors) => {
@@ -19,20 +22,22 @@ function simulate(...words: string[]): Promise<{ hasFailed: boolean; output: str
   });
 }
 
-test.each([
-  ['a node survives its faults, and the same seed gives the same trace', ['--topology', 'single', '--runs', '1', '--twice']],
+test.each<Case>([
+  ['a node with all kinds of clients survives its faults, and the same seed gives the same trace',
+    ['--topology', 'single', '--runs', '1', '--with', 'doors,subscribers,caches,monitors', '--twice']],
   ['a cluster moves slots and fails over', ['--topology', 'cluster', '--runs', '1', '--faults', 'slot moved whole,CLUSTER FAILOVER']],
-  ['a group loses nothing when its primary is cut off', ['--topology', 'group', '--runs', '1', '--faults', 'stalled and cut off,kill -9']],
-  ['subscribers, caching clients and a monitor are served through several doors', ['--topology', 'single', '--runs', '1', '--with', 'doors,subscribers,caches,monitors']],
   ['no copy with wrong files wins', ['--topology', 'group', '--runs', '1', '--faults', 'older files,cut files']],
-  ['seeds draw their own nodes and faults', ['--seed', '2', '--runs', '4']],
+  ...longOnly<Case>(
+    ['a group loses nothing when its primary is cut off', ['--topology', 'group', '--runs', '1', '--faults', 'stalled and cut off,kill -9']],
+    ['seeds draw their own nodes and faults', ['--seed', '2', '--runs', '4']],
+  ),
 ])('%s', patience, async (_, words) => {
   const { hasFailed, output } = await simulate(...words);
   expect(output).toMatch(/\d{2,} {2}operations whose replies were checked/);
   expect(hasFailed).toBe(false);
 });
 
-test('a past bug is found again', patience, async () => {
+test.runIf(isLong)('a past bug is found again', patience, async () => {
   const { hasFailed, output } = await simulate('--bug', 'idle-door-refuses-writes', '--runs', '20');
   expect(output).toMatch(/^verdict: found after \d+ seeds: answered: n1 has room/m);
   expect(hasFailed).toBe(true);

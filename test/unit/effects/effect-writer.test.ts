@@ -188,13 +188,15 @@ describe('an effect writer', () => {
       }
     };
     // V8 compiles in the background, which may take some rounds on a busy machine.
-    const allocated = Array.from({ length: 10 }, () => {
+    // The smallest object is 12 bytes; what is counted here belongs to the compiler and the runner.
+    const bytesMax = 400_000 * 4;
+    let bytes = Infinity;
+    for (let round = 0; round < 10 && bytes >= bytesMax; round++) {
       const before = getHeapStatistics().total_allocated_bytes;
       run(400_000);
-      return getHeapStatistics().total_allocated_bytes - before;
-    });
-    // The smallest object is 12 bytes; what is counted here belongs to the compiler and the runner.
-    expect(Math.min(...allocated)).toBeLessThan(400_000 * 4);
+      bytes = getHeapStatistics().total_allocated_bytes - before;
+    }
+    expect(bytes).toBeLessThan(bytesMax);
   });
 });
 

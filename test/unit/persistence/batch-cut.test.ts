@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { droppedWritesMax } from '../../../src/persistence/batch-cut.ts';
 import { addIncrement, adoptBase } from '../../../src/persistence/compaction.ts';
-import { sized } from '../../support/long-run.ts';
+import { isLong, sized } from '../../support/long-run.ts';
 import { aof } from './aof-text.ts';
 import { acknowledged, History, keyOf, keysAfter, survivors } from './batch-history.ts';
 import { crashes, FaultyFiles } from './faulty-files.ts';
@@ -146,7 +146,7 @@ describe('a batch that a log lacks', () => {
     expect(allKeys(startNode(diskWith(batches(a, 'a'), batches(b, 'b')), 3))).toEqual({ [`0 ${a}`]: 'a9', [`0 ${b}`]: 'b9' });
   });
 
-  test('with more than a million writes behind it stops the start, or with aof-load-incomplete is kept for good', () => {
+  test.runIf(isLong)('with more than a million writes behind it stops the start, or with aof-load-incomplete is kept for good', () => {
     const write = aof(`DEL ${b}`);
     const long = Buffer.concat([whole[1], tail, Buffer.alloc(write.length * droppedWritesMax, write), aof(`SET ${b} last`)]);
     const files = diskWith(Buffer.concat([whole[0], aof('#B:5:3', `SET ${a} 2`, `SET ${a} torn`).subarray(0, -3)]), long);
