@@ -5,10 +5,12 @@ import { items, SketchBench } from './sketch-bench.ts';
 
 const refusal = `-${tooCostly}\r\n`;
 const longItem = 'x'.repeat(100_000);
+const repeated = (key: string, count: number): string[] => Array.from({ length: count }, () => key);
 
 test.each([
   ['CMS.INITBYDIM k 1 65536', ['CMS.QUERY', 'k', longItem]],
   ['CMS.INITBYDIM k 1 65536', ['CMS.INCRBY', 'k', ...items(1000).flatMap((item) => [item, '1'])]],
+  ['CMS.INITBYDIM k 100000 1', ['CMS.MERGE', 'k', '1000', ...repeated('k', 1000)]],
   ['TOPK.RESERVE k 1 1 65536 0.9', ['TOPK.COUNT', 'k', longItem]],
   ['TOPK.RESERVE k 100000', ['TOPK.QUERY', 'k', ...items(1000)]],
 ])('after %s a costly command is refused as a whole', (creation, command) => {
@@ -17,6 +19,23 @@ test.each([
   const before = bench.digest('k');
   expect(bench.run(command)).toBe(refusal);
   expect(bench.digest('k')).toBe(before);
+});
+
+test('a merge of count-min sketches may read more counters than it has steps, if it reads each once', () => {
+  const bench = new SketchBench();
+  const keys = items(18);
+  for (const key of keys) bench.run(`CMS.INITBYDIM ${key} 1000000 1`);
+  expect(bench.run(['CMS.MERGE', keys[0]!, '18', ...keys])).toBe('+OK\r\n');
+});
+
+test('a costly merge of t-digests is refused as a whole', () => {
+  const bench = new SketchBench();
+  bench.run('TDIGEST.CREATE k COMPRESSION 1000000');
+  bench.run(['TDIGEST.ADD', 'k', ...items(10_000, '')]);
+  const before = bench.digest('k');
+  expect(bench.run(['TDIGEST.MERGE', 'k', '1000', ...repeated('k', 1000)])).toBe(refusal);
+  expect(bench.digest('k')).toBe(before);
+  expect(bench.run('TDIGEST.MERGE k 3 k k k')).toBe('+OK\r\n');
 });
 
 test('a top-k sketch counts the items before the one that could wear its counts down for long', () => {

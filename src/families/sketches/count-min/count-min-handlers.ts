@@ -79,6 +79,7 @@ function merge(call: Call): void {
   const sketches = keys.kind(call);
   const count = call.int(2);
   const [sources, weights]: [Uint32Array[], number[]] = [[], []];
+  const named = new Set<string>();
   let total = 0n;
   for (let i = 3; i < 3 + count; i++) {
     const weight = call.argc === 3 + count ? 1n : call.int64(i + count + 1);
@@ -87,10 +88,13 @@ function merge(call: Call): void {
     if (source === 0) return;
     const other = keys.kind(call, i);
     if ([Sketch.width, Sketch.depth].some((field) => other.get(source, field) !== sketches.get(entry, field))) return call.fail(errors.countMin.otherShape);
+    named.add(call.latin1(i));
     sources.push(other.counters(source));
     weights.push(Number(weight));
     total += other.total(source) * weight;
   }
+  // To read each source once is as much work as there is data, so only repetitions count.
+  if (!mayTake(call, (count - named.size) * sources[0]!.length)) return;
   changeMark.isSet = true;
   if (total < 0n || total >= 2n ** 63n || !mergeCounters(sketches.counters(entry), sources, weights)) return call.fail(errors.countMin.mergeOverflow);
   sketches.setTotal(entry, total);

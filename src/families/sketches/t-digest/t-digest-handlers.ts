@@ -109,11 +109,24 @@ function merge(call: Call): void {
   const compression = given ?? greatestCompression(kept.length > 0 ? kept : sources);
   const merged = keys.create(call, fullBytes(compression), (digests, entry) => {
     digests.create(entry, compression);
-    if (!sources.every((source) => digests.addAll(entry, source.digests.distribution(source.entry)))) call.fail(errors.tDigest.overflow);
+    addSources(call, { digests, entry }, sources);
   }, old);
   if (merged === 0) return;
   logValue(call, merged);
   call.reply.ok();
+}
+
+/** Each source has the whole result combined anew, which counts as steps. So do the centroids of a source that is named again. */
+function addSources(call: Call, { digests, entry }: Source, sources: readonly Source[]): void {
+  const added = new Map<TDigests, Set<number>>();
+  let steps = 0;
+  for (const source of sources) {
+    const entries = added.get(source.digests) ?? new Set();
+    steps += digests.get(entry, Digest.count) + (entries.has(source.entry) ? source.digests.get(source.entry, Digest.count) : 0);
+    if (!mayTake(call, steps)) return;
+    added.set(source.digests, entries.add(source.entry));
+    if (!digests.addAll(entry, source.digests.distribution(source.entry))) return call.fail(errors.tDigest.overflow);
+  }
 }
 
 function trimmedMean(call: Call): void {
