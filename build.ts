@@ -22,6 +22,15 @@ const libraryEntries = { js: ['library', 'vitest', 'started-ioredis', 'started-i
 const allLibraryEntries = [...new Set(Object.values(libraryEntries).flat())];
 /** A library that the sources load on first use, as the bundler leaves the call. It follows no such call by itself. */
 const lateLibrary = /(\bcreateRequire[\w$]*\([\w.]+\))\("([^."][^"]*)"\)/g;
+/** The folders of the packages of which the bundles have code. */
+const bundledPackages = new Set<string>();
+const notePackages = {
+  name: 'note packages',
+  moduleParsed({ id }: { id: string }): void {
+    const [folder] = /^.*\/node_modules\/(@[^/]+\/)?[^/]+/.exec(id) ?? [];
+    if (folder !== undefined && !root.startsWith(folder)) bundledPackages.add(folder);
+  },
+};
 
 if (!isFresh()) {
   const bundler = await findBundler();
@@ -59,6 +68,7 @@ async function bundle({ rolldown }: typeof import('rolldown')): Promise<void> {
     platform: 'node',
     external: [/^node:/, '@napi-rs/nice'],
     transform: { define: { __dirname: 'import.meta.dirname' } },
+    plugins: [notePackages],
   });
   const { output } = await build.write({ dir: next, format: 'esm', entryFileNames: '[name].js', chunkFileNames: 'src/shared/[name].js', comments: false, sourcemap: 'hidden' });
   await bundleLibrary(rolldown);
@@ -76,15 +86,24 @@ async function bundle({ rolldown }: typeof import('rolldown')): Promise<void> {
   // Nothing imports these at once. The tests of the packages have to make a server load each (test/packaging/late-parts.ts).
   const entries = chunks.filter(({ isEntry, isDynamicEntry }) => isEntry || isDynamicEntry).map(({ fileName }) => fileName);
   writeFileSync(`${next}/late-parts.json`, JSON.stringify([...entries, ...libraries].toSorted(), null, 2));
+  writeFileSync(`${next}/THIRD-PARTY-LICENSES.txt`, [...bundledPackages].toSorted().map(licenceOf).join('\n\n'));
   rmSync(dist, { recursive: true, force: true });
   renameSync(next, dist);
+}
+
+/** Returns a package's name and licence, with the texts that it has of it. Some have none, and only name their licence and author. */
+function licenceOf(folder: string): string {
+  const { name, version, license, author } = JSON.parse(readFileSync(`${folder}/package.json`, 'utf8')) as Record<string, string> & { author?: string | { name: string } };
+  const texts = readdirSync(folder).filter((file) => /^(licen[cs]e|copying|notice)/i.test(file)).map((file) => readFileSync(`${folder}/${file}`, 'utf8').trim());
+  const credit = `By ${typeof author === 'object' ? author.name : author}. The package has no text of its licence.`;
+  return `== ${name} ${version} (${license})\n\n${texts.join('\n\n') || credit}\n`;
 }
 
 /** Makes a file of each library that one of `codes` loads on first use. Returns their paths. */
 async function bundleLateLibraries(rolldown: typeof import('rolldown').rolldown, codes: readonly string[]): Promise<string[]> {
   const names = new Set(codes.flatMap((code) => Array.from(code.matchAll(lateLibrary), ([, , name]) => name!)));
   return await Promise.all([...names].map(async (name) => {
-    const library = await rolldown({ input: fileURLToPath(import.meta.resolve(name)), platform: 'node' });
+    const library = await rolldown({ input: fileURLToPath(import.meta.resolve(name)), platform: 'node', plugins: [notePackages] });
     // Names stay as they are, for the stacks of errors.
     await library.write({ file: `${next}/${libraryPath(name)}`, format: 'cjs', comments: { legal: true }, minify: { compress: false, mangle: false } });
     return libraryPath(name);
@@ -186,7 +205,7 @@ function importAtOnce(code: string, path: string): string {
 async function bundleLibrary(rolldown: typeof import('rolldown').rolldown): Promise<void> {
   for (const ending of ['js', 'cjs'] as const) {
     const input = Object.fromEntries(libraryEntries[ending].map((name) => [name, `${root}/src/testing/${name}.ts`]));
-    const build = await rolldown({ input, platform: 'node', external: [/^node:/] });
+    const build = await rolldown({ input, platform: 'node', external: [/^node:/], plugins: [notePackages] });
     await build.write({
       dir: `${next}/testing`, format: ending === 'js' ? 'esm' : 'cjs', entryFileNames: `[name].${ending}`, chunkFileNames: `shared/[name].${ending}`, exports: 'named', comments: false,
     });

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, globSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
+import manifest from '../../package.json' with { type: 'json' };
 import { claimPort, claimPortRow } from '../support/free-port.ts';
 import { isLong, longOnly } from '../support/long-run.ts';
 import { Server } from '../support/server.ts';
@@ -10,7 +11,7 @@ import { makeTempDir } from '../support/temp-dir.ts';
 import { builtParts, directives, optionsOf, useCommandParts, usedParts, useServerParts, withoutPackages } from './late-parts.ts';
 
 const root = new URL('../..', import.meta.url).pathname;
-const { version, main, types } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string; main: string; types: string };
+const { version, main, types, dependencies } = manifest;
 
 let application: string;
 let command: string;
@@ -42,6 +43,12 @@ describe('the packed package', () => {
     ]));
     const strangers = files.filter((file) => /(?<!\.d)\.ts$|\.tgz$|^(test|bench)\b/.test(file));
     expect(strangers).toEqual([]);
+  });
+
+  it('has the licences of the libraries in its bundles', () => {
+    const text = readFileSync(join(application, 'node_modules/tessera-server/dist/THIRD-PARTY-LICENSES.txt'), 'utf8');
+    expect(Array.from(text.matchAll(/^== (\S+) /gm), ([, name]) => name)).toEqual(expect.arrayContaining([...Object.keys(dependencies), 'sonic-boom']));
+    expect(text).toContain(readFileSync(join(root, 'node_modules/re2js/LICENSE'), 'utf8').trim());
   });
 
   it('tells its version and its usage', () => {
