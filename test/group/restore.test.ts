@@ -1,7 +1,10 @@
 /** Backups and groups: one that is put into a running group is kept aside, and a new group begins with it. */
+import { randomBytes } from 'node:crypto';
 import { copyFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { canLimitFiles, limitFiles } from '../support/file-limit.ts';
+import { isLong } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -42,6 +45,36 @@ it('keeps a backup aside that is put into one member, and nothing of a member th
   expect(restored.log).toContain(kept);
   await ask(single, 'FLUSHALL');
   copyFileSync(kept, backup);
+  await ask(single, 'DEBUG', 'RELOAD', 'NOSAVE');
+  expect(await ask(single, 'KEYS', '*')).toEqual(['restored']);
+});
+
+it.runIf(isLong && canLimitFiles)('does not replace a backup for which the disk has no room, until it has', async () => {
+  const single = await startTessera({ shards: 1 });
+  await ask(single, 'SET', 'restored', randomBytes(100_000));
+  await ask(single, 'SAVE');
+  const backup = join(single.dir, 'dump.rdb');
+  const ports = await claimPorts(3);
+  const config = { 'group-timeout': '10000', 'repl-diskless-sync-delay': '0' };
+  const [primary, second, third] = await settled(await Promise.all(ports.map((port) => startMember(port, ports, config, { shards: 1 })))) as [Server, Server, Server];
+  await ask(primary, 'MSET', 'a', 1, 'b', 2);
+
+  // The sync waits until the disk is full.
+  await third.kill();
+  await ask(primary, 'CONFIG', 'SET', 'repl-diskless-sync-delay', 600);
+  const restored = await restart(third, { dir: dirWith(backup) });
+  limitFiles(restored, 50_000);
+  await ask(primary, 'CONFIG', 'SET', 'repl-diskless-sync-delay', 0);
+  await until('it tells why it does not copy the data', () => /the 1 keys here are from a backup.*cannot be kept in .*Make room/.test(restored.log));
+  expect(await ask(restored, 'INFO', 'keyspace')).toContain('db0:keys=1,');
+  expect(keptBy(restored)).toEqual([]);
+
+  limitFiles(restored, 'unlimited');
+  await settled([primary, second, restored]);
+  expect(await ask(restored, 'INFO', 'keyspace')).toContain('db0:keys=2,');
+  expect(readdirSync(restored.dir).filter((name) => name.includes('replaced'))).toHaveLength(1);
+  copyFileSync(keptBy(restored)[0]!, backup);
+  await ask(single, 'FLUSHALL');
   await ask(single, 'DEBUG', 'RELOAD', 'NOSAVE');
   expect(await ask(single, 'KEYS', '*')).toEqual(['restored']);
 });
