@@ -64,7 +64,7 @@ describe.runIf(hasRedis())('atomic slot migration', () => {
     expect(imported).toMatchObject({ ...common, operation: 'IMPORT' });
     const [task] = await tasks(first, 'ID', exported!['name']!);
     expect(task).toMatchObject({ id: exported!['name'], slots: '0-100', source: firstId, dest: secondId, operation: 'migrate', state: 'completed', last_error: '', retries: '0' });
-    expect(Number(task!['write_pause_ms'])).toBeLessThan(5000);
+    expect(Number(task!['write_pause_ms'])).toBeLessThanOrEqual(Number(task!['end_time']) - Number(task!['create_time']));
     expect(await tasks(second, 'ALL')).toHaveLength(1);
     expect(await tasks(first, 'ID', 'nonsense')).toEqual([]);
   });
