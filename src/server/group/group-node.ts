@@ -126,7 +126,7 @@ export class GroupNode implements Group {
 
   #tick(): void {
     this.#member.tick();
-    for (const link of this.#links.values()) link.tick();
+    for (const link of this.#links.values()) link.tick(this.#situation.primary !== undefined);
     const { kept, role } = this.#member;
     if (kept !== undefined) this.#disk.tick(() => this.#save(kept));
     this.#failingDisk.look(role === 'leading' && this.#hasFailingDisk(), async () => {

@@ -16,6 +16,9 @@ export interface LinkHooks {
   readonly onStatus: (status: Status) => string;
 }
 
+/** While the group has a primary, two members exchange their statuses after so many ticks, whoever asks. Changes are told at once. */
+const calmTicks = 3;
+
 export class MemberLink {
   /** Why the member does not answer; '' if it does, or nothing is known. */
   failure = '';
@@ -27,6 +30,8 @@ export class MemberLink {
   /** Whether there is a newer status than the one under way. */
   #isDue = false;
   #askedTicks = 0;
+  /** The ticks since either has asked the other. */
+  #quietTicks = 0;
   #hasWoken = false;
 
   constructor(host: Surroundings, name: string, hooks: LinkHooks) {
@@ -35,10 +40,10 @@ export class MemberLink {
     this.#hooks = hooks;
   }
 
-  tick(): void {
+  tick(hasPrimary: boolean): void {
     this.#hasWoken = false;
     if (this.#isAsking && ++this.#askedTicks > timeoutTicks) this.#connection?.close('no answer');
-    this.tell();
+    if (++this.#quietTicks >= calmTicks || !hasPrimary || this.#connection === undefined) this.tell();
   }
 
   /** Sends the status as soon as the link is free. */
@@ -47,8 +52,9 @@ export class MemberLink {
     if (!this.#isAsking) this.#ask().catch(this.#host.onFault);
   }
 
-  /** Connects without waiting for the next tick, since the member has been heard. */
+  /** Notes that the member has asked, and connects to it without waiting for the next tick. */
   wake(): void {
+    this.#quietTicks = 0;
     if (this.#connection !== undefined || this.#hasWoken) return;
     this.#hasWoken = true;
     this.tell();
@@ -62,7 +68,7 @@ export class MemberLink {
   async #ask(): Promise<void> {
     this.#isAsking = true;
     while (this.#isDue) {
-      this.#askedTicks = 0;
+      this.#askedTicks = this.#quietTicks = 0;
       const answer = await this.#exchange().catch((error: Error) => error.message);
       const failure = typeof answer === 'string' ? answer : this.#hooks.onStatus(answer);
       if (typeof answer !== 'string' && failure === '') this.#note('');
