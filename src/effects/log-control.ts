@@ -9,7 +9,7 @@
  *               20   the second since 1970 that logs tell, 0 = none   21   syncs that took too long
  *               22   errno of what keeps the files from holding what is in memory, 0 = they do
  *               23   1 while a restart would take the files for all that replies have shown
- *               24   1 while the main thread takes the stream for replicas by a timer, and need not be woken for it
+ *               24   1 while a timer or a replica's answer will wake the main thread, so that the stream need not
  *               32   publications begun                      33   publications ended
  *               48…  file-keeper.ts
  *

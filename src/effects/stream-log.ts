@@ -6,7 +6,8 @@
  *              32…  the marks, a ring: position behind it, database selected there, number of its run, moment, float64 place in the sequence
  *
  * Places and runs tell the reader in which order the logs of all shards belong together. A moment that is to be found again has a mark in the
- * log of each shard, with the same number.
+ * log of each shard, with the same number. Marks are numbered from 0 on, as int32 that wrap around. Doors have such logs too, for their batches
+ * (replication/batch-order.ts).
  */
 import type { Control } from '../channel/control.ts';
 import { EffectLog, LogWord } from './effect-log.ts';
@@ -20,23 +21,14 @@ const takenWord = 16;
 const firstMark = 32;
 const markWords = 6;
 const marksMax = 8192;
+/** The last mark that was taken stays, since it tells where the next one's bytes begin. */
+const untakenMax = marksMax - 1;
 const waitMs = 20;
 
 /** Plain data and shared memory. */
 export interface StreamLogHandle {
   readonly log: EffectLogHandle;
   readonly marks: SharedArrayBuffer;
-}
-
-export interface Mark {
-  /** The end of the bytes that were written before the mark. */
-  position: number;
-  /** -1 before the first command. */
-  db: number;
-  place: number;
-  run: number;
-  /** Below 0 if all shards have this mark; else 0. */
-  moment: number;
 }
 
 /** The door reads; whoever is faster waits for it. */
@@ -72,9 +64,14 @@ export class StreamLog {
     return { log: this.log.handle, marks: this.#marks.buffer as SharedArrayBuffer };
   }
 
+  /** The number of the first mark that is not published. */
+  get published(): number {
+    return Atomics.load(this.#marks, publishedWord);
+  }
+
   /** The number of marks that the reader has not taken. */
   get markCount(): number {
-    return (Atomics.load(this.#marks, publishedWord) - Atomics.load(this.#marks, takenWord)) | 0;
+    return (this.published - Atomics.load(this.#marks, takenWord)) | 0;
   }
 
   // The writer.
@@ -100,8 +97,8 @@ export class StreamLog {
     const marks = this.#marks;
     const { words } = this.log;
     const count = marks[setWord]!;
-    if (((count - marks[takenWord]!) | 0) >= marksMax) this.#waitForRoom();
-    const at = firstMark + (count & (marksMax - 1)) * markWords;
+    if (((count - marks[takenWord]!) | 0) >= untakenMax) this.#waitForRoom();
+    const at = wordOf(count);
     marks[at] = words[LogWord.head]!;
     marks[at + 1] = words[LogWord.selectedDb]!;
     marks[at + 2] = run;
@@ -124,31 +121,49 @@ export class StreamLog {
     return this.log.freeBytes > bytes && this.markCount < marksMax / 2;
   }
 
-  // The reader.
+  // Readers.
 
-  /** Reads the mark that has `before` others before it that are not taken. */
-  read(before: number, into: Mark): void {
-    const marks = this.#marks;
-    const at = firstMark + ((marks[takenWord]! + before) & (marksMax - 1)) * markWords;
-    into.position = marks[at]!;
-    into.db = marks[at + 1]!;
-    into.run = marks[at + 2]!;
-    into.moment = marks[at + 3]!;
-    into.place = this.#places[(at >> 1) + 2]!;
+  /** Returns the end of the bytes that were written before a mark. */
+  positionAt(mark: number): number {
+    return this.#marks[wordOf(mark)]!;
   }
 
-  /** Gives the room of the first `count` marks back. */
-  take(count: number): void {
-    const wasFull = this.markCount >= marksMax;
-    Atomics.add(this.#marks, takenWord, count);
+  /** Returns the database that is selected at a mark; -1 before the first command. */
+  dbAt(mark: number): number {
+    return this.#marks[wordOf(mark) + 1]!;
+  }
+
+  runAt(mark: number): number {
+    return this.#marks[wordOf(mark) + 2]!;
+  }
+
+  /** Returns a number below 0 if all shards have this mark; else 0. */
+  momentAt(mark: number): number {
+    return this.#marks[wordOf(mark) + 3]!;
+  }
+
+  placeAt(mark: number): number {
+    return this.#places[(wordOf(mark) >> 1) + 2]!;
+  }
+
+  /** Gives the room of the marks before `mark` back, and of the bytes before `position`. */
+  take(mark: number, position: number): void {
+    if (mark === this.#marks[takenWord]) return;
+    const wasFull = this.markCount >= untakenMax;
+    this.log.setConsumed(position);
+    Atomics.store(this.#marks, takenWord, mark);
     if (wasFull) Atomics.notify(this.#marks, takenWord);
   }
 
   #waitForRoom(): void {
     this.#publish();
-    while (this.markCount >= marksMax) {
+    while (this.markCount >= untakenMax) {
       this.#reader.interrupt();
       Atomics.wait(this.#marks, takenWord, this.#marks[takenWord]!, waitMs);
     }
   }
+}
+
+function wordOf(mark: number): number {
+  return firstMark + (mark & (marksMax - 1)) * markWords;
 }

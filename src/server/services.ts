@@ -65,7 +65,8 @@ export class Services extends DoorDuties implements DoorServices {
    * that the door itself has executed in this turn.
    */
   afterReplies(): void {
-    const { messages, config, pool } = this.node;
+    const { messages, config, pool, doors } = this.node;
+    doors.takeBytes();
     messages.hasListeners = config.values['cluster-enabled'] || pool.effectLogs[0]!.streamNumber !== 0;
     this.node.membership.migrations?.pump();
     this.node.replication.pump();

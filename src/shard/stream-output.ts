@@ -14,8 +14,9 @@ import { StreamEffects } from './stream-effects.ts';
 export interface StreamHandle {
   /** Above 0, and another one for each stream. */
   readonly number: number;
-  /** The logs of all shards, in order. */
+  /** The logs of all shards, and of all doors. */
   readonly logs: readonly StreamLogHandle[];
+  readonly doorLogs: readonly StreamLogHandle[];
 }
 
 export class StreamOutput {

@@ -33,6 +33,8 @@ export const Verdict = {
 export type Verdict = (typeof Verdict)[keyof typeof Verdict];
 
 export class ReplyGate {
+  /** Called with a crossed batch that may have written, just before the horizon passes it. */
+  onWhole: ((batch: Batch) => void) | undefined;
   readonly #door: number = 0;
   readonly #links: readonly ShardLink[];
   readonly #control: Control;
@@ -94,14 +96,22 @@ export class ReplyGate {
       batch.isSaved = this.#isWhole(batch);
       if (!batch.isSaved) saved = batch.place;
     }
-    const { sequence, doorCount } = this.#control;
+    const { sequence, doorCount, rounds } = this.#control;
     const door = this.#door;
-    if (executed === sequence.horizonOf(door, Horizon.executed) && saved === sequence.horizonOf(door, Horizon.saved)) return;
+    const before = sequence.horizonOf(door, Horizon.executed);
+    if (executed === before && saved === sequence.horizonOf(door, Horizon.saved)) return;
+    let isStamped = false;
+    for (let i = 0; i < queued.length && queued[i]!.place < executed; i++) {
+      const batch = queued[i]!;
+      if (batch.place < before || !batch.isCrossed || (batch.traits & Trait.writes) === 0) continue;
+      this.onWhole?.(batch);
+      // So the main thread is woken once, for the stream and for the round. A private batch may be the node's own, which needs none.
+      if (rounds.isOn && batch.round === 0 && !batch.isPrivate) isStamped = (batch.round = rounds.stamp()) !== 0;
+    }
     sequence.setHorizon(door, Horizon.executed, executed);
     sequence.setHorizon(door, Horizon.saved, saved);
-    if (doorCount === 1) return;
-    this.#control.wakeGatedDoors();
-    if (door !== 0 && this.#links[0]!.effects?.streamNumber !== 0 && this.#logControl?.isStreamPolled !== true) this.#control.wakeDoor();
+    if (doorCount > 1) this.#control.wakeGatedDoors();
+    if (isStamped || (door !== 0 && this.#links[0]!.effects?.streamNumber !== 0)) this.#wakeMain();
   }
 
   /** Whether a batch has been saved since `moveHorizons` was called. */
@@ -111,8 +121,12 @@ export class ReplyGate {
 
   #stamp(): number {
     const round = this.#control.rounds.stamp();
-    this.#control.wakeDoor();
+    this.#wakeMain();
     return round;
+  }
+
+  #wakeMain(): void {
+    if (this.#logControl?.isStreamPolled !== true) this.#control.wakeDoor();
   }
 
   #isWhole(batch: Batch): boolean {

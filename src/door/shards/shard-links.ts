@@ -40,6 +40,7 @@ export interface ShardLinksParts {
 
 export class ShardLinks {
   readonly door: number = 0;
+  readonly control: Control;
   readonly batches: Batches;
   readonly replies: ReplyRings;
   readonly gate: ReplyGate;
@@ -48,7 +49,6 @@ export class ShardLinks {
   readonly isBusy: Uint8Array;
 
   readonly #links: readonly ShardLink[];
-  readonly #control: Control;
   readonly #clock: ShardLinksParts['clock'];
   readonly #runner: Runner | undefined;
   /** The open batches. The shared ones are queued first, so that none stands behind a slow command of the same turn. */
@@ -62,7 +62,7 @@ export class ShardLinks {
   constructor({ door = 0, links, control, clock, logControl, makeShard }: ShardLinksParts) {
     this.door = door;
     this.#links = links;
-    this.#control = control;
+    this.control = control;
     this.#clock = clock;
     this.batches = new Batches(door, control, links.map(({ requests }) => requests));
     this.replies = new ReplyRings(links.map(({ replies }) => replies), this.batches);
@@ -99,9 +99,9 @@ export class ShardLinks {
 
   /** The highest place that has been given to any command so far. Orders that follow without an await stand right behind it. */
   get newestPlace(): number {
-    this.#control.sequence.keep();
+    this.control.sequence.keep();
     this.enqueue();
-    return this.#control.sequence.lastPlace;
+    return this.control.sequence.lastPlace;
   }
 
   /** Brings `isBusy` up to date, once for all batches that are open together. */
@@ -160,12 +160,12 @@ export class ShardLinks {
     this.#hasUnattended = false;
     const { unattended } = this.batches;
     // Doors begin with different shards, so that they do not follow each other.
-    const first = Math.floor((this.door * this.count) / this.#control.doorCount);
+    const first = Math.floor((this.door * this.count) / this.control.doorCount);
     for (let i = 0; i < unattended.length; i++) {
       const shard = (first + i) % unattended.length;
       if (unattended[shard] === 0) continue;
       unattended[shard] = 0;
-      if (this.#runner === undefined) this.#control.wakeShard(shard);
+      if (this.#runner === undefined) this.control.wakeShard(shard);
       else this.#runner.tryRun(shard);
     }
   }
@@ -180,7 +180,7 @@ export class ShardLinks {
    * without an await. If this fails, some shards may have been sent theirs.
    */
   sendOrders(orders: readonly NumberedOrder[]): void {
-    this.#control.sequence.keep();
+    this.control.sequence.keep();
     this.enqueue();
     const batch = this.privateBatch();
     try {
@@ -192,7 +192,7 @@ export class ShardLinks {
     } finally {
       this.enqueue();
       // This may be in the middle of a client's command, where nothing is executed.
-      for (let shard = 0; shard < this.count; shard++) this.#control.wakeShard(shard);
+      for (let shard = 0; shard < this.count; shard++) this.control.wakeShard(shard);
     }
   }
 
@@ -203,7 +203,7 @@ export class ShardLinks {
   }
 
   #isBusyNow(shard: number): boolean {
-    const sinceMs = this.#control.locks.busySinceMs(shard);
+    const sinceMs = this.control.locks.busySinceMs(shard);
     return sinceMs !== 0 && this.#clock.now() - sinceMs >= busyAfterMs;
   }
 }

@@ -1,59 +1,87 @@
 /**
- * The port between the main thread and a front door. What is posted in one turn travels as one message and keeps its order: letters, which are
- * plain data, and bytes from or for clients.
+ * The way between the main thread and a front door. Letters, which are plain data, travel through a port, all of one turn in one envelope. Bytes from
+ * or for clients go through a ring, or among the letters if those are waiting or the ring is full. All keeps its order.
+ *
+ *   record word  1  the client   2  the number of bytes   3  the number of envelopes before them   4…  the bytes
  */
 import type { MessagePort } from 'node:worker_threads';
 import { copyBytes, copyOf } from '../../base/copy-bytes.ts';
+import { Ring } from '../../channel/ring.ts';
 
-/** Bytes leave before the end of the turn once there are so many. */
-const envelopeBytes = 256 * 1024;
+const ringBytes = 1024 * 1024;
+const pieceBytes = ringBytes / 4;
+const headBytes = 16;
 
-interface Envelope<Letter> {
-  /** Letters, and for each stretch of `bytes` two numbers: its client and its length. */
-  readonly items: (Letter | number)[];
-  readonly bytes: Uint8Array | undefined;
+type Envelope<Letter> = (Letter | [client: number, bytes: Uint8Array])[];
+
+/** One thread's end, as it is handed over. */
+export interface MailboxEnd {
+  readonly port: MessagePort;
+  readonly outgoing: SharedArrayBuffer;
+  readonly incoming: SharedArrayBuffer;
 }
 
-export interface Reader<Letter> {
-  /** Called before the items of an envelope are read. */
-  begin?(): void;
-  read(letter: Letter): void;
+export interface MailboxParts<Letter> {
+  /** Calls a function at the end of the turn. */
+  readonly soon: (callback: () => void) => void;
+  /** Has the other thread call `takeBytes`. */
+  readonly wake: () => void;
+  /** Called before the letters of an envelope are read. */
+  readonly begin?: () => void;
+  readonly read: (letter: Letter) => void;
   /** The bytes are valid during the call. */
-  readBytes(client: number, bytes: Uint8Array, start: number, end: number): void;
+  readonly readBytes: (client: number, bytes: Uint8Array, start: number, end: number) => void;
+}
+
+export function mailboxEnds({ port1, port2 }: Readonly<Record<'port1' | 'port2', MessagePort>>): [MailboxEnd, MailboxEnd] {
+  const [one, other] = [Ring.create(ringBytes).buffer, Ring.create(ringBytes).buffer];
+  return [{ port: port1, outgoing: one, incoming: other }, { port: port2, outgoing: other, incoming: one }];
 }
 
 export class Mailbox<Out extends object, In extends object> {
   readonly #port: MessagePort;
-  readonly #soon: (callback: () => void) => void;
-  #items: (Out | number)[] = [];
-  readonly #bytes = Buffer.allocUnsafeSlow(envelopeBytes);
-  #byteCount = 0;
+  readonly #outgoing: Ring;
+  readonly #incoming: Ring;
+  readonly #parts: MailboxParts<In>;
+  readonly #envelope: Envelope<Out> = [];
+  #postedCount = 0;
+  #openedCount = 0;
+  #hasBytes = false;
   #isPlanned = false;
 
-  /** `soon` calls a function at the end of the turn. */
-  constructor(port: MessagePort, soon: (callback: () => void) => void, reader: Reader<In>) {
+  constructor({ port, outgoing, incoming }: MailboxEnd, parts: MailboxParts<In>) {
     this.#port = port;
-    this.#soon = soon;
-    port.on('message', (envelope: Envelope<In>) => open(envelope, reader));
+    this.#outgoing = new Ring(outgoing, 'producer');
+    this.#incoming = new Ring(incoming, 'consumer');
+    this.#parts = parts;
+    port.on('message', (envelope: Envelope<In>) => this.#open(envelope));
     // Both sides would wait for ever for what did not arrive.
     port.on('messageerror', (error) => { throw error; });
   }
 
   post(letter: Out): void {
-    this.#items.push(letter);
+    this.#envelope.push(letter);
     this.#plan();
   }
 
   postBytes(client: number, bytes: Uint8Array, offset: number, length: number): void {
-    for (let done = 0; done < length;) {
-      if (this.#byteCount === envelopeBytes) this.flush();
-      const piece = Math.min(length - done, envelopeBytes - this.#byteCount);
-      const items = this.#items;
-      copyBytes(this.#bytes, this.#byteCount, bytes, offset + done, piece);
-      if (typeof items.at(-1) === 'number' && items.at(-2) === client) (items[items.length - 1] as number) += piece;
-      else items.push(client, piece);
-      this.#byteCount += piece;
-      done += piece;
+    const ring = this.#outgoing;
+    ring.startOver();
+    for (let from = offset, piece = 0; from < offset + length; from += piece) {
+      piece = Math.min(offset + length - from, pieceBytes);
+      const at = this.#envelope.length === 0 ? ring.reserve(headBytes + piece) : -1;
+      if (at < 0) {
+        this.#envelope.push([client, copyOf(bytes, from, from + piece)]);
+        if (piece === pieceBytes) this.flush();
+        continue;
+      }
+      ring.i32[at + 1] = client;
+      ring.i32[at + 2] = piece;
+      ring.i32[at + 3] = this.#postedCount;
+      copyBytes(ring.u8, at * 4 + headBytes, bytes, from, piece);
+      ring.commit(at, headBytes + piece);
+      ring.publish();
+      this.#hasBytes = true;
     }
     this.#plan();
   }
@@ -61,16 +89,24 @@ export class Mailbox<Out extends object, In extends object> {
   /** Posts a letter at once, and moves an object that it names to the other thread. Throws if that cannot be moved. */
   postWith(letter: Out, moved: object): void {
     this.flush();
-    this.#port.postMessage({ items: [letter], bytes: undefined } satisfies Envelope<Out>, [moved as MessagePort]);
+    this.#send([letter], [moved as MessagePort]);
   }
 
   flush(): void {
-    if (this.#items.length === 0) return;
-    const items = this.#items;
-    const bytes = this.#byteCount === 0 ? undefined : copyOf(this.#bytes, 0, this.#byteCount);
-    this.#items = [];
-    this.#byteCount = 0;
-    this.#port.postMessage({ items, bytes } satisfies Envelope<Out>, bytes === undefined ? [] : [bytes.buffer as ArrayBuffer]);
+    if (this.#envelope.length > 0) this.#send(this.#envelope.splice(0), []);
+    else if (this.#hasBytes) this.#parts.wake();
+    this.#hasBytes = false;
+  }
+
+  /** Reads the bytes that have come, up to the next envelope. */
+  takeBytes(): void {
+    const ring = this.#incoming;
+    if (!ring.hasMore) return;
+    for (let at = ring.next(); at >= 0 && ring.i32[at + 3] === this.#openedCount; at = ring.next()) {
+      ring.advance(at);
+      this.#parts.readBytes(ring.i32[at + 1]!, ring.u8, at * 4 + headBytes, at * 4 + headBytes + ring.i32[at + 2]!);
+    }
+    ring.release();
   }
 
   close(): void {
@@ -78,23 +114,31 @@ export class Mailbox<Out extends object, In extends object> {
     this.#port.close();
   }
 
+  #send(envelope: Envelope<Out>, moved: MessagePort[]): void {
+    this.#port.postMessage(envelope, moved);
+    this.#postedCount = (this.#postedCount + 1) | 0;
+  }
+
+  #open(envelope: Envelope<In>): void {
+    const { begin, read, readBytes } = this.#parts;
+    begin?.();
+    this.takeBytes();
+    for (const item of envelope) {
+      if (Array.isArray(item)) readBytes(item[0], item[1], 0, item[1].length);
+      else read(item);
+    }
+    this.#openedCount = (this.#openedCount + 1) | 0;
+    this.takeBytes();
+  }
+
   #plan(): void {
     if (this.#isPlanned) return;
     this.#isPlanned = true;
-    this.#soon(this.#onPlanned);
+    this.#parts.soon(this.#onPlanned);
   }
 
   readonly #onPlanned = (): void => {
     this.#isPlanned = false;
     this.flush();
   };
-}
-
-function open<Letter extends object>({ items, bytes }: Envelope<Letter>, reader: Reader<Letter>): void {
-  reader.begin?.();
-  for (let i = 0, at = 0; i < items.length; i++) {
-    const item = items[i]!;
-    if (typeof item === 'number') reader.readBytes(item, bytes!, at, at += items[++i] as number);
-    else reader.read(item);
-  }
 }

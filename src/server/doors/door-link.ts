@@ -7,7 +7,7 @@ import { rows } from '../../commands/table/table.ts';
 import type { DoorReport } from '../../door/shards/door-shards.ts';
 import { startThread } from '../../door/shards/shard-threads.ts';
 import type { TaskLetter, ToDoor, ToMain } from '../../door/threads/letters.ts';
-import { Mailbox, type Reader } from '../../door/threads/mailbox.ts';
+import { Mailbox, mailboxEnds, type MailboxParts } from '../../door/threads/mailbox.ts';
 import { TaskCalls } from '../../door/threads/task-calls.ts';
 import type { DenialReport } from '../guard.ts';
 import type { DoorTask } from './door-thread.ts';
@@ -17,8 +17,7 @@ const answerWaitMs = 1;
 
 export interface DoorLinkParts {
   readonly task: Pick<DoorTask, 'door' | 'shards' | 'bigPorts' | 'loggerPort' | 'driver'>;
-  readonly soon: (callback: () => void) => void;
-  readonly reader: Reader<Exclude<ToMain, TaskLetter | { kind: 'ready' }>>;
+  readonly mailbox: MailboxParts<Exclude<ToMain, TaskLetter | { kind: 'ready' }>>;
   /** Has all doors do a task that this one asks for. */
   readonly onTask: (name: string, args: readonly unknown[]) => unknown;
   readonly onReport: (report: DoorReport | DenialReport) => void;
@@ -42,19 +41,20 @@ export class DoorLink {
   readonly #isReady = Promise.withResolvers<void>();
   #asked = 0;
   constructor(parts: DoorLinkParts) {
-    const [mail, answers, reports, names] = [new MessageChannel(), new MessageChannel(), new MessageChannel(), new MessageChannel()];
+    const [own, mail] = mailboxEnds(new MessageChannel());
+    const [answers, reports, names] = [new MessageChannel(), new MessageChannel(), new MessageChannel()];
     this.#parts = parts;
     this.#answers = answers.port1;
     this.#reports = reports.port1.on('message', parts.onReport);
     this.#names = names.port1.on('message', parts.onName);
-    this.mailbox = new Mailbox(mail.port1, parts.soon, { ...parts.reader, read: (letter) => this.#read(letter) });
+    this.mailbox = new Mailbox(own, { ...parts.mailbox, read: (letter) => this.#read(letter) });
     this.calls = new TaskCalls((letter) => this.mailbox.post(letter), parts.onTask);
     const task: DoorTask = {
-      ...parts.task, mail: mail.port2, answers: answers.port2, reports: reports.port2, names: names.port2, answered: this.#answered.buffer, stats: this.stats.buffer,
+      ...parts.task, mail, answers: answers.port2, reports: reports.port2, names: names.port2, answered: this.#answered.buffer, stats: this.stats.buffer,
     };
     this.#pool = startThread('door');
     // Piscina's types take the transfer list for the web's, which it is not.
-    const transferList: object = [task.mail, task.answers, task.reports, task.names, task.loggerPort, ...task.bigPorts];
+    const transferList: object = [mail.port, task.answers, task.reports, task.names, task.loggerPort, ...task.bigPorts];
     this.ended = this.#pool.run(task, { transferList });
     this.ready = Promise.race([this.#isReady.promise, this.ended]);
   }
@@ -94,7 +94,7 @@ export class DoorLink {
 
   #read(letter: ToMain): void {
     if (letter.kind === 'ready') return this.#isReady.resolve();
-    return letter.kind === 'task' || letter.kind === 'result' ? void this.calls.read(letter) : this.#parts.reader.read(letter);
+    return letter.kind === 'task' || letter.kind === 'result' ? void this.calls.read(letter) : this.#parts.mailbox.read(letter);
   }
 }
 

@@ -48,6 +48,8 @@ export interface NodeTasks extends DoorTasks {
 /** All front doors, as the main thread has them (door-threads.ts). */
 export interface AllDoors extends Doors<NodeTasks> {
   prepareStream(stream: StreamHandle): void;
+  /** Reads what other nodes have sent through the doors. */
+  takeBytes(): void;
   /** Returns the address and the name of another door's client at a position. */
   labelAt(position: number): { readonly address: string; readonly name: string } | undefined;
 }

@@ -18,7 +18,7 @@ import { DoorShards } from '../../door/shards/door-shards.ts';
 import { linksOf } from '../../door/shards/shard-link.ts';
 import { ShardLinks } from '../../door/shards/shard-links.ts';
 import type { ToDoor, ToMain } from '../../door/threads/letters.ts';
-import { Mailbox } from '../../door/threads/mailbox.ts';
+import { Mailbox, type MailboxEnd } from '../../door/threads/mailbox.ts';
 import { TaskCalls } from '../../door/threads/task-calls.ts';
 import { Message } from '../../messages/message.ts';
 import { attachShards, type ShardMemory } from '../../shard/shard-memory.ts';
@@ -26,6 +26,7 @@ import type { SocketDriver } from '../../socket/wire/socket-driver.ts';
 import { Wire } from '../../socket/wire/wire.ts';
 import { logDefect } from '../door-duties.ts';
 import type { DoorNode } from './door-node.ts';
+import { orderBatches } from '../replication/order-batches.ts';
 import { DoorSockets } from './door-sockets.ts';
 import { perform } from './door-tasks.ts';
 import { MainCalls } from './main-calls.ts';
@@ -39,7 +40,7 @@ export interface DoorTask {
   /** For each shard, the port to its worker for large commands. */
   readonly bigPorts: readonly MessagePort[];
   /** The mailbox, and the ports for results that the main thread waits for, for reports of commands, and for the names of clients. */
-  readonly mail: MessagePort;
+  readonly mail: MailboxEnd;
   readonly answers: MessagePort;
   readonly reports: MessagePort;
   readonly names: MessagePort;
@@ -83,7 +84,9 @@ export class DoorThread {
     const links = new ShardLinks({
       door: task.door, control, clock, logControl: effectLogs[0]!.control, makeShard: this.#shards.make, links: linksOf(shards, task.door, task.bigPorts),
     });
-    const mailbox = this.#mailbox = new Mailbox<ToMain, ToDoor>(task.mail, soon, {
+    const mailbox = this.#mailbox = new Mailbox<ToMain, ToDoor>(task.mail, {
+      soon,
+      wake: () => control.wakeDoor(),
       read: (letter) => this.#read(letter),
       readBytes: (client, bytes, start, end) => this.#forClient(client, (session) => main.append(session, bytes, start, end)),
     });
@@ -149,6 +152,7 @@ export class DoorThread {
       case 'users':
         return services.guard.access.follow(letter.users);
       case 'stream':
+        orderBatches(door.links, letter.stream);
         return this.#shards.prepareStream(letter.stream);
       case 'message':
         this.#message.to(Buffer.from(letter.channel, 'latin1')).of(Buffer.from(letter.content, 'latin1')).isSharded = letter.isSharded;
@@ -196,7 +200,7 @@ export class DoorThread {
     lookAtAlarms();
     if (!services.hasView) return;
     services.tick();
-    services.main.noteProgress();
+    services.main.pump();
     if (!isSecond) return;
     clock.synchronise();
     services.figures.figures[Figure.busyPercent] = this.#busyShare.measure(clock.uptimeMs());

@@ -57,8 +57,9 @@ export class DoorThreads implements AllDoors, SocketTakers {
     this.#soon = wire?.soon ?? setImmediate;
     this.links = Array.from({ length: pool.control.doorCount - 1 }, (_, i) => new DoorLink({
       task: { door: i + 1, shards: pool.memory, bigPorts: pool.bigPortsOf(i + 1), loggerPort: logger.portFor(`door ${i}`), driver: wire?.driverName },
-      soon: this.#soon,
-      reader: {
+      mailbox: {
+        soon: this.#soon,
+        wake: () => pool.control.wakeDoor(i + 1),
         // What a client was told of before it sent these letters, replicas have been sent too.
         begin: () => host.door.catchUp(),
         read: (letter) => (letter.kind === 'overdue' ? this.#tick() : clients.read(letter)),
@@ -155,6 +156,10 @@ export class DoorThreads implements AllDoors, SocketTakers {
   get figures(): DoorFigures {
     this.#parts.own.figures.noteCounts();
     return this.#parts.host.pool.control.figures;
+  }
+
+  takeBytes(): void {
+    for (const { mailbox } of this.links) mailbox.takeBytes();
   }
 
   takeReports(): void {

@@ -85,8 +85,9 @@ export class MainCalls implements MainThread {
     return letter.kind === 'close' && !letter.isAfterFlush ? door.closeNow(session) : door.resume(session);
   }
 
-  /** Lets the main thread know how far other nodes have read. */
-  readonly noteProgress = (): void => {
+  /** Takes the bytes that the main thread has sent, and lets it know how far other nodes have read. */
+  pump(): void {
+    this.#mailbox.takeBytes();
     let isBehind = false;
     for (const [{ connection }, { sentBytes, progress }] of this.#tunnels) {
       // The wire sends at the end of the turn, and then knows whether that was everything.
@@ -99,9 +100,9 @@ export class MainCalls implements MainThread {
     this.#looksAgain = true;
     setTimeout(() => {
       this.#looksAgain = false;
-      this.noteProgress();
+      this.pump();
     }, 1);
-  };
+  }
 
   #end(session: Session): void {
     if (!this.#calling.delete(session)) return;

@@ -102,6 +102,6 @@ export class ThreadServices extends DoorDuties implements DoorServices {
 
   afterReplies(): void {
     this.figures.noteCounts();
-    this.main.noteProgress();
+    this.main.pump();
   }
 }

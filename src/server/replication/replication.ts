@@ -155,10 +155,12 @@ export class Replication implements Commands, StreamSource {
 
   /** Called in each turn of the door. */
   pump(): void {
+    this.sync.gather(false);
     this.#wholeSlots.pump();
     this.#stream?.pump();
     this.sync.pump();
     this.#feed.pump();
+    this.sync.gather(true);
   }
 
   everySecond(nowMs: number): void {

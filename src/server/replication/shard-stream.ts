@@ -4,12 +4,13 @@ import { Horizon } from '../../channel/sequence.ts';
 import { doorAsStreamReader, StreamLog } from '../../effects/stream-log.ts';
 import { StreamMerger, type StreamSink } from '../../replication/stream-merger.ts';
 import type { Host } from '../host.ts';
-
+import { orderBatches } from './order-batches.ts';
 /** What is needed of the node. */
 type Surroundings = Pick<Host, 'pool' | 'logControl' | 'order' | 'doors' | 'door' | 'clock'>;
 
 /** The size of each shard's log of what the door has not taken yet. The shard waits while it is full. */
 const logBytes = 16 * 1024 * 1024;
+const doorLogBytes = 2 * 1024 * 1024;
 /**
  * A stream that grows by so many bytes in this time is taken by a timer. A turn of this thread costs as much as some hundred commands, and one of
  * each replica too.
@@ -41,16 +42,19 @@ export class ShardStream {
   /** Opens a stream. All shards begin to write to it at the same place among the commands. */
   static async open(host: Surroundings, target: StreamTarget): Promise<ShardStream> {
     const { pool, logControl } = host;
-    const logs = pool.links.map(() => StreamLog.create(logBytes, logControl, doorAsStreamReader(pool.control)));
-    const stream = new ShardStream(host, logs, target);
-    const handle = { number: ++openedCount, logs: logs.map((log) => log.handle) };
+    const create = (bytes: number): StreamLog => StreamLog.create(bytes, logControl, doorAsStreamReader(pool.control));
+    const logs = pool.links.map(() => create(logBytes));
+    const doorLogs = Array.from({ length: pool.control.doorCount }, () => create(doorLogBytes));
+    const stream = new ShardStream(host, logs, doorLogs, target);
+    const handle = { number: ++openedCount, logs: logs.map((log) => log.handle), doorLogs: doorLogs.map((log) => log.handle) };
+    orderBatches(host.door.links, handle);
     pool.prepareStream(handle, (shard) => stream.#merger.makeRoom(shard));
     host.doors.prepareStream(handle);
     await host.order(() => ({ order: 'open-stream', stream: handle }));
     return stream;
   }
 
-  private constructor(host: Surroundings, logs: readonly StreamLog[], target: StreamTarget) {
+  private constructor(host: Surroundings, logs: readonly StreamLog[], doorLogs: readonly StreamLog[], target: StreamTarget) {
     this.#host = host;
     this.#target = target;
     this.#sink = {
@@ -63,7 +67,7 @@ export class ShardStream {
         this.#moments.delete(moment);
       },
     };
-    this.#merger = new StreamMerger(logs, this.#sink);
+    this.#merger = new StreamMerger(logs, doorLogs, this.#sink);
   }
 
   /**

@@ -29,6 +29,9 @@ export interface SyncParts {
   readonly tellDoor: () => void;
 }
 
+/** A round of so many bytes takes replicas long enough for the next one to be gathered meanwhile. */
+const gatheringBytes = 32 * 1024;
+
 export class SyncReplication {
   isOn = false;
   readonly copy: Copy;
@@ -145,6 +148,13 @@ export class SyncReplication {
     // What is executed without a primary or a link has seen no data.
     rounds.release(replica.isLinked ? replica.commitOffset : Infinity);
     if (rounds.awaitedOffset !== undefined) replica.awaitCommit(rounds.awaitedOffset);
+  }
+
+  /** While replicas owe the answer to a large round, doors need not wake this thread: that answer will, and what has come by then is one round. */
+  gather(isWanted: boolean): void {
+    if (!this.isOn) return;
+    const awaitedBytes = (this.#rounds.awaitedOffset ?? 0) - (this.primary?.releasedOffset ?? Infinity);
+    this.#host.logControl.setStreamPolled(isWanted && awaitedBytes >= gatheringBytes && awaitedBytes !== Infinity);
   }
 
   /** Resolves with whether the reply to a command of the main thread may leave, once `outcome` has and all that it has seen is committed. */

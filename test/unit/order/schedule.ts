@@ -4,6 +4,7 @@
  * wake-up leaves work undone.
  */
 import type { Random } from '../../../src/base/random.ts';
+import { orderBatches } from '../../../src/server/replication/order-batches.ts';
 import { ShardStream } from '../../../src/server/replication/shard-stream.ts';
 import type { StreamHandle } from '../../../src/shard/stream-output.ts';
 import { DoorRig } from '../door/door-rig.ts';
@@ -69,7 +70,12 @@ export class Schedule {
   /** Has the first door merge the stream for replicas in each turn, as the server's does. */
   async openStream(): Promise<void> {
     const { node, control, logControl, door } = this.rig;
-    const host = { logControl, order: () => undefined, doors: { prepareStream() {} }, pool: { control, links: node.logs, prepareStream: (handle: StreamHandle) => node.openStream(handle) } };
+    const prepareStream = (handle: StreamHandle): void => {
+      node.openStream(handle);
+      for (const { links } of this.rig.doors) orderBatches(links, handle);
+    };
+    const pool = { control, links: node.logs, prepareStream };
+    const host = { logControl, door, order: () => undefined, doors: { prepareStream() {} }, pool };
     const append = (bytes: Uint8Array, offset: number, length: number): void => { this.stream += Buffer.from(bytes.subarray(offset, offset + length)).toString('latin1'); };
     const stream = await ShardStream.open(host as unknown as Parameters<typeof ShardStream.open>[0], { append, position: 0 });
     door.services.afterReplies = () => stream.pump();

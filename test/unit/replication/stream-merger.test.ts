@@ -4,6 +4,7 @@ import { Random } from '../../../src/base/random.ts';
 import { EffectWriter } from '../../../src/effects/effect-writer.ts';
 import { LogControl } from '../../../src/effects/log-control.ts';
 import { StreamLog } from '../../../src/effects/stream-log.ts';
+import { BatchOrder } from '../../../src/replication/batch-order.ts';
 import { StreamMerger } from '../../../src/replication/stream-merger.ts';
 
 const reader = { published() {}, interrupt() {}, mayBlock: false };
@@ -13,14 +14,20 @@ class Rig {
   readonly writers: readonly EffectWriter[];
   readonly moments: number[] = [];
   readonly merger: StreamMerger;
+  readonly doorLog = StreamLog.create(1 << 20, LogControl.create(), reader);
+  readonly order: BatchOrder;
   text = '';
-
+  appendCount = 0;
   constructor(shardCount: number, capacityBytes = 4096) {
     this.logs = Array.from({ length: shardCount }, () => StreamLog.create(capacityBytes, LogControl.create(), reader));
     this.writers = this.logs.map(({ log }) => new EffectWriter(log));
-    this.merger = new StreamMerger(this.logs, {
+    this.order = new BatchOrder(this.logs, this.doorLog);
+    this.merger = new StreamMerger(this.logs, [this.doorLog], {
       db: -1,
-      append: (source, offset, length) => { this.text += Buffer.from(source.subarray(offset, offset + length)).toString('latin1'); },
+      append: (source, offset, length) => {
+        this.text += Buffer.from(source.subarray(offset, offset + length)).toString('latin1');
+        this.appendCount++;
+      },
       moment: (moment) => { this.moments.push(moment, this.commands().length); },
     });
     for (const { log } of this.logs) log.onFull = () => this.pump();
@@ -82,8 +89,37 @@ describe('a merged stream', () => {
       rig.logs[shard]!.mark(1, run += 1 + random.below(gap));
     }
     for (const log of rig.logs) log.mark(1, 0);
+    rig.order.add({ place: 1, runs: words.length, shards: [0, 1, 2, 3, 4] });
     rig.pump();
     expect(rig.commands()).toEqual(words.map((word) => `0:${word}`));
+    // Numbers that far apart are left to the merger.
+    expect(rig.appendCount).toBe(gap === 2000 ? words.length : 1);
+  });
+
+  it.each([1, 2, 3, 4, 5, 6])('is the same whichever batches the door puts in order, in logs that wrap around and get full (seed %i)', (seed) => {
+    const random = new Random(seed);
+    const rig = new Rig(3, seed % 2 === 0 ? 2048 : 16 * 1024);
+    const written: string[] = [];
+    for (const [shard, { log }] of rig.logs.entries()) log.onFull = () => rig.merger.makeRoom(shard);
+    const write = (shard: number, place: number, run: number): void => {
+      const db = random.below(8) === 0 ? random.below(3) : 0;
+      rig.write(shard, db, `${written.length}`);
+      rig.logs[shard]!.mark(place, run);
+      written.push(`${db}:${written.length}`);
+    };
+    for (let place = 1, run = 2 ** 31 - 1000; place <= 300; place++) {
+      const runs = 10 + random.below(60);
+      const shardCount = 2 + random.below(2);
+      for (let i = 0; i < runs; i++) write(random.below(shardCount), place, run = (run + 1) | 0);
+      for (const log of rig.logs) log.mark(place, 0);
+      if (random.below(3) === 0) write(random.below(3), place + 0.5, 0);
+      if (random.below(3) === 0) rig.pump(place);
+      if (random.below(5) > 0) rig.order.add({ place, runs, shards: [2, 0, 1] });
+      if (random.below(3) === 0) rig.pump();
+    }
+    rig.pump();
+    expect(rig.commands()).toEqual(written);
+    expect(rig.doorLog.published).toBeGreaterThan(10);
   });
 
   it('ends before the horizon', () => {
@@ -101,15 +137,15 @@ describe('a merged stream', () => {
   it('keeps the order of marks that are set while it looks from one log to the next', () => {
     const rig = new Rig(2);
     const second = rig.logs[1]!;
-    Object.defineProperty(second, 'markCount', {
+    Object.defineProperty(second, 'published', {
       configurable: true,
       get: () => {
-        Reflect.deleteProperty(second, 'markCount');
+        Reflect.deleteProperty(second, 'published');
         for (const shard of [0, 1]) {
           rig.write(shard, 0, `${shard}`);
           rig.logs[shard]!.mark(shard + 1, 0);
         }
-        return second.markCount;
+        return second.published;
       },
     });
     rig.pump();

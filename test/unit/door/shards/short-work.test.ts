@@ -49,7 +49,7 @@ describe('a door', () => {
 
   it('never executes while what replicas are to be sent could fill its ring', async () => {
     const rig = new DoorRig(1, { doorsExecute: true });
-    rig.node.openStream({ number: 1, logs: [StreamLog.create(1 << 20, rig.logControl, doorAsStreamReader(rig.control)).handle] });
+    rig.node.openStream({ number: 1, doorLogs: [], logs: [StreamLog.create(1 << 20, rig.logControl, doorAsStreamReader(rig.control)).handle] });
     expect(await executes(rig, 'GET k')).toBe(false);
   });
 
