@@ -69,7 +69,10 @@ export async function measureDisturbances({ name, start }: Contestant, clientCou
       await withClient(primary, (client) => client.call('SET', 'ready', 1));
       const crowd = await connectAll(primary, clientCount);
       const writers = await PacedWriters.start([primary.address.port], writesPerSecond, keyCount);
-      for (const [row, begin] of cases) table.push([row, ...await compare(primary, writers, begin, effort)]);
+      for (const [row, begin] of cases) {
+        console.log(`${row} …`);
+        table.push([row, ...await compare(primary, writers, begin, effort)]);
+      }
       await writers.stop();
       for (const socket of crowd) socket.destroy();
     } finally {
