@@ -7,7 +7,6 @@
  * The numbers of doors take turns on the same shards, and the result is the median of the rounds. Start Node with the flags of src/node-options.txt.
  */
 import { once } from 'node:events';
-import type { Socket } from 'node:net';
 import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
@@ -29,7 +28,7 @@ import { defaultRequestLimits } from '../../src/protocol/request-limits.ts';
 import { attachShards, type ShardMemory } from '../../src/shard/shard-memory.ts';
 import { toolOptions } from '../../test/support/tool-options.ts';
 import { median } from '../support/statistics.ts';
-import { services, SwiftSocket } from './without-sockets.ts';
+import { connectTo, services } from './without-sockets.ts';
 
 const clientCount = 64;
 const keyCount = 100_000;
@@ -94,7 +93,7 @@ function serve({ door: number, memory, pipeline }: DoorTask): void {
   const readBuffer = Buffer.alloc(64 * 1024);
   const planned: (() => void)[] = [];
   const door = openDoor(number, memory, (callback) => planned.push(callback));
-  const sockets = Array.from({ length: clientCount }, () => door.accept(new SwiftSocket() as unknown as Socket, 'tcp', ''));
+  const sockets = Array.from({ length: clientCount }, () => connectTo(door));
   const sessions = sockets.map((_, client) => door.sessions.at(client)!);
   const random = new Random(number + 1);
   const key = (): string => `key:${String(random.below(keyCount)).padStart(12, '0')}`;

@@ -13,7 +13,6 @@
  */
 import { hash } from 'node:crypto';
 import { type HeapProfiler, Session } from 'node:inspector/promises';
-import type { Socket } from 'node:net';
 import type { Clock } from '../../src/base/clock.ts';
 import { Random } from '../../src/base/random.ts';
 import { Control, Setting } from '../../src/channel/control.ts';
@@ -39,7 +38,7 @@ import { scriptsOf } from '../../src/shard/shard-scripts.ts';
 import { Shard } from '../../src/shard/shard.ts';
 import { KeyHash } from '../../src/structures/key-hash.ts';
 import { toolOptions } from '../../test/support/tool-options.ts';
-import { services, SwiftSocket } from './without-sockets.ts';
+import { connectTo, services } from './without-sockets.ts';
 
 const clientCount = 50;
 const keyCount = 100_000;
@@ -139,7 +138,7 @@ process.exit();
 async function measure({ request, before }: Load): Promise<{ ns: number; bytes: number }> {
   const readBuffer = Buffer.alloc(64 * 1024);
   const { door, work } = openDoor();
-  const clients = Array.from({ length: clientCount }, () => door.accept(new SwiftSocket() as unknown as Socket, 'tcp', ''));
+  const clients = Array.from({ length: clientCount }, () => connectTo(door));
   const send = (client: number, bytes: Buffer): void => {
     bytes.copy(readBuffer);
     clients[client]!.take(readBuffer, bytes.length);

@@ -21,6 +21,7 @@ import { claimPort } from '../../test/support/free-port.ts';
 import { processorSeconds } from '../support/processor-time.ts';
 import { Report, round } from '../support/report.ts';
 import { median } from '../support/statistics.ts';
+import { readingOwner } from '../../test/unit/socket/reading-owner.ts';
 
 /** The length of `*1\r\n$4\r\nPING\r\n`, and the replies to many of them. */
 const requestBytes = 14;
@@ -115,17 +116,10 @@ async function serveByEvents(port: number, tls: Certificates | undefined, reply:
 }
 
 async function serveByListeners(port: number, tls: Certificates | undefined, reply: (socket: Socket, byteCount: number) => void): Promise<void> {
-  const readBuffer = Buffer.alloc(64 * 1024);
   const listeners = new Listeners({
-    readBuffer,
-    onSocket: (socket) => {
-      socket.on('error', () => socket.destroy());
-      const take = (_: Uint8Array, byteCount: number): true => {
-        reply(socket, byteCount);
-        return true;
-      };
-      return { take };
-    },
+    wire: undefined,
+    unixPath: () => '',
+    welcome: (connection) => readingOwner(connection, (socket, bytes) => reply(socket, bytes.length)),
     logger: makeLogger(() => undefined),
     admit: () => true,
     isProtected: () => false,

@@ -1,10 +1,19 @@
 /** Stand-ins for what surrounds a door that is fed from memory. */
 import { EventEmitter } from 'node:events';
+import type { Socket } from 'node:net';
 import { AccessControl } from '../../src/acl/access-control.ts';
 import type { DoorServices } from '../../src/door/door-services.ts';
+import type { Door } from '../../src/door/door.ts';
+import { DirectConnection } from '../../src/socket/direct-connection.ts';
+
+export function connectTo(door: Door): DirectConnection {
+  const connection = new DirectConnection(new SwiftSocket() as unknown as Socket, 'tcp', '');
+  connection.start(door.welcome(connection));
+  return connection;
+}
 
 /** A socket whose system takes everything that is written. */
-export class SwiftSocket extends EventEmitter {
+class SwiftSocket extends EventEmitter {
   readonly writableLength = 0;
   readonly destroyed = false;
   readonly remoteAddress = '127.0.0.1';

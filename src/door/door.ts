@@ -11,7 +11,6 @@ import type { RequestLimits } from '../protocol/request-limits.ts';
 import type { Request } from '../protocol/request.ts';
 import type { Connection, ConnectionKind } from '../socket/connection.ts';
 import { DirectConnection } from '../socket/direct-connection.ts';
-import type { Reader } from '../socket/stream-reader.ts';
 import { Agenda } from './agenda.ts';
 import { Allowances } from './allowances.ts';
 import { ClientDefects } from './client-defects.ts';
@@ -234,11 +233,6 @@ export class Door {
   }
 
   // Connections.
-
-  accept(socket: Socket, kind: ConnectionKind, unixPath: string, certifiedNames: readonly string[] = []): Reader {
-    const connection = new DirectConnection(socket, kind, unixPath, certifiedNames);
-    return connection.start(this.welcome(connection));
-  }
 
   /**
    * Opens the session of a client, with the position and id that the main thread has given it if this is another door. What is returned has to be

@@ -9,7 +9,6 @@ import { maxClients, noAuth } from '../protocol/errors.ts';
 import { certifiedNames } from '../socket/certified-names.ts';
 import type { ConnectionKind } from '../socket/connection.ts';
 import { DirectConnection } from '../socket/direct-connection.ts';
-import { feedReader } from '../socket/stream-reader.ts';
 import { ClientSocket } from './client-socket.ts';
 import type { Login } from './credentials.ts';
 import { HttpError } from './http-error.ts';
@@ -42,7 +41,8 @@ export class HttpClient {
     this.login = login;
     this.#host = host;
     const connection = new RequestConnection(this, below, names);
-    feedReader(this.socket, connection.start(host.door.welcome(connection)));
+    connection.start(host.door.welcome(connection));
+    connection.readChunks();
   }
 
   /**

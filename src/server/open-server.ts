@@ -34,7 +34,6 @@ import { followSettings } from './settings.ts';
 const effectLogBytes = 64 * 1024 * 1024;
 /** How often the figures are sampled that INFO calls instantaneous, and the peaks. */
 const samplingPeriodMs = 100;
-const readBufferBytes = 64 * 1024;
 /** The time beyond shutdown-timeout that a busy machine may need to notice that it is over. */
 const spareMs = 10_000;
 /** How long an election may take when a replica is to have the slots, with some time to spare. */
@@ -86,10 +85,9 @@ export async function openServer(
     logger.warning(`${thread} has failed`, { error });
     onFault(error);
   });
-  const readBuffer = Buffer.alloc(readBufferBytes);
   const wire = openWire(values, logger);
   freeStartGarbage();
-  const server = makeServer({ config, logger, clock, pool, logControl, readBuffer, wire, onFault, requestStop });
+  const server = makeServer({ config, logger, clock, pool, logControl, wire, onFault, requestStop });
   const { node, services, doors, listeners, membership, groupMembership, persistence, replication } = server;
   const { door } = node;
   listenToBell(wire, node);

@@ -45,7 +45,6 @@ export interface ServerParts {
   readonly clock: Clock;
   readonly pool: ShardPool;
   readonly logControl: LogControl;
-  readonly readBuffer: Buffer;
   /** Serves plain connections; undefined where Node's sockets do. */
   readonly wire: Wire | undefined;
   /** Ends the process after a defect of ours. */
@@ -79,7 +78,7 @@ type LateParts = Pick<KnownNode,
   'keyWindows' | 'lostSlots' | 'group' | 'membership' | 'messages' | 'tracking'
 >;
 
-export function makeServer({ config, logger, clock, pool, logControl, readBuffer, wire, onFault, requestStop }: ServerParts): Server {
+export function makeServer({ config, logger, clock, pool, logControl, wire, onFault, requestStop }: ServerParts): Server {
   const { values } = config;
   const { control } = pool;
   const startedMs = clock.now();
@@ -166,14 +165,11 @@ export function makeServer({ config, logger, clock, pool, logControl, readBuffer
   const doors = new DoorThreads({ host: node, own: services, logger, wire, onReport: report });
   const observer = new Observer(node, fullNames, startedMs);
   const listeners = new Listeners({
-    readBuffer,
     logger,
+    wire,
     threads: doors.count === 1 ? undefined : doors,
-    onWireConnection: wire === undefined ? undefined : (socket, kind) => {
-      const connection = wire.adopt(socket, kind, values.unixsocket);
-      connection?.start(door.welcome(connection));
-    },
-    onSocket: (socket, kind, names) => door.accept(socket, kind, values.unixsocket, names),
+    unixPath: () => values.unixsocket,
+    welcome: (connection) => door.welcome(connection),
     admit: (handshakingCount) => door.sessions.count + handshakingCount < values.maxclients,
     throttle: door.throttle,
     isProtected: () => values['protected-mode'] && node.access.defaultUser.needsNoPassword,

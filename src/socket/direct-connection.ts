@@ -7,12 +7,11 @@ import type { Connection, ConnectionKind, ConnectionOwner } from './connection.t
 import { InputBuffer } from './input-buffer.ts';
 import { OutputBuffer } from './output-buffer.ts';
 import { hostOf, printableAddress } from './peer-address.ts';
-import type { Reader } from './stream-reader.ts';
 
 /** Most clients have no certificate. What they have in its place is one object for all of them. */
 const noNames: readonly string[] = [];
 
-export class DirectConnection implements Connection, Reader {
+export class DirectConnection implements Connection {
   readonly socket: Socket;
   readonly kind: ConnectionKind;
   readonly input = new InputBuffer();
@@ -34,8 +33,8 @@ export class DirectConnection implements Connection, Reader {
     this.isIpv6 = hostOf(socket.remoteAddress).includes(':');
   }
 
-  /** Begins to report to `owner`. Returns the reader through which the listener passes on what the socket reads. */
-  start(owner: ConnectionOwner): Reader {
+  /** Begins to report to `owner`. What the socket reads has to come by `take` or `readChunks`. */
+  start(owner: ConnectionOwner): void {
     const { socket } = this;
     this.#owner = owner;
     this.output.owner = owner;
@@ -46,9 +45,14 @@ export class DirectConnection implements Connection, Reader {
       this.#closed = true;
       owner.onClose();
     });
-    return this;
   }
 
+  /** Reads a socket whose bytes come in chunks of their own, as with TLS. */
+  readChunks(): void {
+    this.socket.on('data', (chunk: Buffer) => this.take(chunk, chunk.length));
+  }
+
+  /** Takes the first `length` bytes, which are only valid during the call. Returns whether to read on. */
   take(bytes: Uint8Array, length: number): boolean {
     this.receivedBytes += length;
     this.#owner!.onBytes(bytes, 0, length);

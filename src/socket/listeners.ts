@@ -1,18 +1,14 @@
 /**
  * The sockets that clients connect to: TCP and TLS on every address of `bind`, and a unix socket.
  *
- * A connection is admitted, gets its socket options, and is passed to `onSocket`. That returns a reader, which takes its
- * bytes. TLS connections are reported after their handshake. With several front doors, connections
- * go to one of those as soon as they are admitted, and handshakes take place there. If there are no file descriptors left,
- * waiting connections are closed, and accepting never stops.
+ * A connection is admitted, gets its socket options, and goes to the thread that serves it (new-sockets.ts), where a TLS handshake takes place
+ * too. If there are no file descriptors left, waiting connections are closed, and accepting never stops.
  */
 import type { Server, Socket } from 'node:net';
-import type { TLSSocket } from 'node:tls';
 import { getSystemErrorMessage } from 'node:util';
-import type { Logger } from '../base/logger.ts';
 import { OneAtATime } from '../base/one-at-a-time.ts';
 import type { ConfigValues } from '../config/options.ts';
-import { acceptOn, canTakeDescriptors, idleSocketOver, peerAddressOf, socketOver, stopAccepting } from './accept.ts';
+import { acceptOn, canTakeDescriptors, idleSocketOver, peerAddressOf, stopAccepting } from './accept.ts';
 import type { Acceptor, ConnectionHandle } from './accept.ts';
 import { refuseForOrigin, refuseForRoom, turnAway } from './admission.ts';
 import type { Admission, Refusal } from './admission.ts';
@@ -23,10 +19,8 @@ import { acceptFastOpen, type FastOpenState } from './fast-open.ts';
 import { ListenError, listenError, listenFailureLine } from './listen-error.ts';
 import { collide, listenPlan } from './listen-plan.ts';
 import type { PlannedSocket, PlanValues } from './listen-plan.ts';
+import { type NewSocket, type NewSocketHooks, NewSockets } from './new-sockets.ts';
 import { hostOf } from './peer-address.ts';
-import { feedReader, readingFor } from './stream-reader.ts';
-import type { Reader } from './stream-reader.ts';
-import { TlsGate } from './tls-gate.ts';
 import { tlsSettings } from './tls-settings.ts';
 import type { TlsSettings, TlsValues } from './tls-settings.ts';
 import { Turnstile } from './turnstile.ts';
@@ -41,16 +35,9 @@ export interface SocketTakers {
   take(socket: Socket, kind: ConnectionKind, refusal: Refusal | undefined): boolean;
 }
 
-export interface ListenerHooks extends Admission {
-  /** The memory into which plain sockets read. */
-  readonly readBuffer: Uint8Array;
-  /** Called with each connection of this thread. `names` are those in the client's certificate. */
-  readonly onSocket: (socket: Socket | TLSSocket, kind: ConnectionKind, names?: readonly string[]) => Reader;
-  readonly logger: Logger;
+export interface ListenerHooks extends Admission, NewSocketHooks<NewSocket> {
   /** The threads that serve sockets; undefined if this thread serves all of them. */
   readonly threads?: SocketTakers | undefined;
-  /** Takes the plain connections of this thread where Node's sockets do not serve them. */
-  readonly onWireConnection?: ((socket: Socket, kind: ConnectionKind) => void) | undefined;
 }
 
 /**
@@ -72,7 +59,7 @@ interface Newcomer {
 
 export class Listeners {
   readonly #hooks: ListenerHooks;
-  readonly #tlsGate: TlsGate;
+  readonly #own: NewSockets<NewSocket>;
   readonly #open = new Map<string, OpenSocket>();
   readonly #turnstile = new Turnstile<Newcomer>(1, ({ handle, kind }) => this.#admit(handle, kind));
   /** Connections from addresses that connect too fast. */
@@ -84,7 +71,7 @@ export class Listeners {
 
   constructor(hooks: ListenerHooks) {
     this.#hooks = hooks;
-    this.#tlsGate = new TlsGate(hooks.logger, { welcome: (socket, _, names) => this.#welcomeTls(socket, names) });
+    this.#own = new NewSockets(hooks);
   }
 
   /** The number of connections that were turned away, for whatever reason. */
@@ -112,7 +99,7 @@ export class Listeners {
    */
   async reconfigure(values: ListenValues): Promise<void> {
     await this.#changes.use(async () => {
-      const formerTls = this.#tlsGate.settings;
+      const formerTls = this.#own.tls.settings;
       const formerKeepAliveMs = this.#keepAliveMs;
       if (values['tls-port'] === 0) this.#useTls(undefined);
       else if (formerTls === undefined) this.#useTls(tlsSettings(values));
@@ -134,7 +121,7 @@ export class Listeners {
    */
   async renewTls(values: ListenValues): Promise<void> {
     await this.#changes.use(async () => {
-      if (this.#tlsGate.settings !== undefined) this.#useTls(tlsSettings(values));
+      if (this.#own.tls.settings !== undefined) this.#useTls(tlsSettings(values));
     });
   }
 
@@ -149,8 +136,8 @@ export class Listeners {
   }
 
   #useTls(settings: TlsSettings | undefined): void {
-    if (settings === this.#tlsGate.settings) return;
-    this.#tlsGate.use(settings);
+    if (settings === this.#own.tls.settings) return;
+    this.#own.tls.use(settings);
     this.#hooks.threads?.useTls(settings);
   }
 
@@ -220,74 +207,21 @@ export class Listeners {
   }
 
   #admit(handle: ConnectionHandle, kind: ConnectionKind): void {
-    const unreportedCount = this.#tlsGate.handshakingCount + this.#delayed.size + this.#turnstile.length;
+    const unreportedCount = this.#own.tls.handshakingCount + this.#delayed.size + this.#turnstile.length;
     this.#begin(handle, kind, refuseForRoom(this.#hooks, unreportedCount));
   }
 
-  #begin(handle: ConnectionHandle, kind: ConnectionKind, refusal: Refusal | undefined): void {
+  /** Has a thread serve a connection, or turns it away. A TLS client for whom there is no room cannot be told so, and is only closed. */
+  #begin(handle: ConnectionHandle, kind: ConnectionKind, early: Refusal | undefined): void {
     const { threads } = this.#hooks;
-    if (threads !== undefined && (kind !== 'unix' || canTakeDescriptors())) this.#handOver(threads, handle, kind, refusal);
-    else if (kind === 'tls') this.#acceptTls(handle, refusal);
-    else this.#acceptPlain(handle, kind, refusal);
-  }
-
-  #acceptPlain(handle: ConnectionHandle, kind: ConnectionKind, early: Refusal | undefined): void {
-    if (this.#hooks.onWireConnection !== undefined) {
-      this.#handToWire(handle, kind, early);
-      return;
-    }
-    let reader: Reader | undefined;
-    const socket = socketOver(handle, readingFor(() => reader, this.#hooks.readBuffer));
-    const refusal = early ?? refuseForOrigin(this.#hooks, kind, socket.remoteAddress);
-    if (refusal !== undefined) {
-      this.#turnAway(socket, refusal);
-      return;
-    }
-    if (kind === 'tcp') this.#tune(socket);
-    reader = this.#hooks.onSocket(socket, kind);
-  }
-
-  #handToWire(handle: ConnectionHandle, kind: ConnectionKind, early: Refusal | undefined): void {
     const socket = idleSocketOver(handle);
     const refusal = early ?? refuseForOrigin(this.#hooks, kind, socket.remoteAddress);
-    if (refusal !== undefined) {
-      this.#turnAway(socket, refusal);
-      return;
-    }
-    if (kind === 'tcp') this.#tune(socket);
-    this.#hooks.onWireConnection!(socket, kind);
-  }
-
-  /** Hands a connection to another thread. A TLS client for whom there is no room cannot be told so, and is only closed. */
-  #handOver(threads: SocketTakers, handle: ConnectionHandle, kind: ConnectionKind, early: Refusal | undefined): void {
-    const socket = idleSocketOver(handle);
-    const refusal = early ?? refuseForOrigin(this.#hooks, kind, socket.remoteAddress);
-    if (refusal !== undefined && kind !== 'tls') return this.#turnAway(socket, refusal);
     if (refusal !== undefined) this.#rejectedCount++;
+    if (refusal !== undefined && kind !== 'tls') return turnAway(socket, refusal);
     if (early !== undefined) return void socket.destroy();
     if (kind !== 'unix') this.#tune(socket);
+    if (threads === undefined || (kind === 'unix' && !canTakeDescriptors())) return this.#own.take({ socket, via: kind, refusal });
     return threads.take(socket, kind, refusal) ? undefined : handle.close();
-  }
-
-  #acceptTls(handle: ConnectionHandle, refusal: Refusal | undefined): void {
-    const socket = refusal === undefined ? this.#tlsGate.enter(handle) : undefined;
-    if (socket !== undefined) {
-      this.#tune(socket);
-      return;
-    }
-    this.#rejectedCount++;
-    handle.close();
-  }
-
-  #welcomeTls(socket: TLSSocket, names: readonly string[]): void {
-    const refusal = refuseForOrigin(this.#hooks, 'tls', socket.remoteAddress);
-    if (refusal === undefined) feedReader(socket, this.#hooks.onSocket(socket, 'tls', names));
-    else this.#turnAway(socket, refusal);
-  }
-
-  #turnAway(socket: Socket, refusal: Refusal): void {
-    this.#rejectedCount++;
-    turnAway(socket, refusal);
   }
 
   #tune(socket: Socket): void {

@@ -15,11 +15,10 @@ import { certifiedNames } from './certified-names.ts';
 import type { TlsSettings } from './tls-settings.ts';
 import { Turnstile } from './turnstile.ts';
 
-export interface TlsGateHooks {
-  /** Called with each connection after its handshake. `below` is the socket that entered, and `names` are those in the certificate. */
-  readonly welcome: (socket: TLSSocket, below: Socket, names: readonly string[]) => void;
-  /** Called with the socket of each connection whose handshake fails. */
-  readonly failed?: (below: Socket) => void;
+export interface TlsGateHooks<Client> {
+  /** Called with each client after its handshake. `names` are those in its certificate. */
+  readonly welcome: (client: Client, socket: TLSSocket, names: readonly string[]) => void;
+  readonly failed: (client: Client) => void;
 }
 
 /** A client whose first bytes have come. */
@@ -34,23 +33,24 @@ const firstBytesMax = 4096;
 /** The longest time until a client's first bytes, as long as Node allows for a handshake. */
 const patienceMs = 120_000;
 
-export class TlsGate {
+export class TlsGate<Client> {
   readonly #logger: Logger;
-  readonly #hooks: TlsGateHooks;
+  readonly #hooks: TlsGateHooks<Client>;
   #settings: TlsSettings | undefined;
   /** The server that does the handshakes. It is made with the first connection after the settings have changed. */
   #server: Server | undefined;
-  #handshakingCount = 0;
+  /** The clients that have entered and are not reported yet, by the socket below the TLS socket. */
+  readonly #handshaking = new Map<Socket, Client>();
   readonly #readBuffer = Buffer.alloc(firstBytesMax);
   readonly #turnstile = new Turnstile<Greeting>(1, (greeting) => this.#shakeHands(greeting));
 
-  constructor(logger: Logger, hooks: TlsGateHooks) {
+  constructor(logger: Logger, hooks: TlsGateHooks<Client>) {
     this.#logger = logger;
     this.#hooks = hooks;
   }
 
   get handshakingCount(): number {
-    return this.#handshakingCount;
+    return this.#handshaking.size;
   }
 
   /** The settings that are in force. */
@@ -65,14 +65,8 @@ export class TlsGate {
     if (settings !== undefined) this.#turnstile.perTurn = settings.handshakesPerTurn;
   }
 
-  /** Takes a new connection and returns its socket, or undefined if there are no settings. */
-  enter(handle: ConnectionHandle): Socket | undefined {
-    if (this.#settings === undefined) return undefined;
-    this.#handshakingCount++;
-    const onGone = (): void => {
-      this.#handshakingCount--;
-      this.#hooks.failed?.(socket);
-    };
+  /** Takes a new connection. It fails if there are no settings. */
+  enter(client: Client, handle: ConnectionHandle): void {
     const socket = socketOver(handle, {
       buffer: this.#readBuffer,
       callback: (byteCount) => {
@@ -80,10 +74,17 @@ export class TlsGate {
         return false;
       },
     });
+    const onGone = (): void => this.#fail(socket);
+    this.#handshaking.set(socket, client);
     socket.on('error', () => socket.destroy());
     socket.once('close', onGone);
     socket.setTimeout(patienceMs, () => socket.destroy());
-    return socket;
+    if (this.#settings === undefined) socket.destroy();
+  }
+
+  /** Ends all handshakes. */
+  closeAll(): void {
+    for (const socket of this.#handshaking.keys()) socket.destroy();
   }
 
   #shakeHands({ socket, bytes, onGone }: Greeting): void {
@@ -99,24 +100,31 @@ export class TlsGate {
   #serverFor({ options, isCertificateOptional, userField }: TlsSettings): Server {
     const server = tls().createServer(options);
     server.on('secureConnection', (socket) => {
-      this.#handshakingCount--;
       socket.on('error', () => socket.destroy());
       if (isCertificateOptional && !socket.authorized && socket.getPeerX509Certificate() !== undefined) {
         this.#turnAway(socket, String(socket.authorizationError));
       } else if (this.#settings === undefined) this.#turnAway(socket, 'there is no TLS port any more');
-      else this.#hooks.welcome(socket, socketBelow(socket), certifiedNames(socket, userField));
+      else this.#welcome(socket, certifiedNames(socket, userField));
     });
-    server.on('tlsClientError', (error, socket) => {
-      this.#handshakingCount--;
-      this.#turnAway(socket, error.message);
-    });
+    server.on('tlsClientError', (error, socket) => this.#turnAway(socket, error.message));
     return server;
+  }
+
+  #welcome(socket: TLSSocket, names: readonly string[]): void {
+    const client = this.#handshaking.get(socketBelow(socket))!;
+    this.#handshaking.delete(socketBelow(socket));
+    this.#hooks.welcome(client, socket, names);
   }
 
   #turnAway(socket: TLSSocket, reason: string): void {
     this.#logger.verbose(`Error accepting a client connection: ${reason}`);
-    this.#hooks.failed?.(socketBelow(socket));
+    this.#fail(socketBelow(socket));
     socket.destroy();
+  }
+
+  #fail(below: Socket): void {
+    const client = this.#handshaking.get(below)!;
+    if (this.#handshaking.delete(below)) this.#hooks.failed(client);
   }
 }
 

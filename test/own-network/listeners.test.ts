@@ -6,11 +6,13 @@ import type { NetConnectOpts, Socket } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { maxClients } from '../../src/protocol/errors.ts';
+import type { DirectConnection } from '../../src/socket/direct-connection.ts';
 import { ListenError } from '../../src/socket/listen-error.ts';
 import { claimPort } from '../support/free-port.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
 import { listenValues, makeListening } from '../unit/socket/listening.ts';
+import { readingOwner } from '../unit/socket/reading-owner.ts';
 
 /** An address that the test's network does not have. */
 const foreignAddress = '192.0.2.9';
@@ -75,17 +77,19 @@ describe('TCP', () => {
     expect(await refusalLines(listeners.open(values))).toEqual(['Configured to not listen anywhere, exiting.']);
   });
 
-  test('a reader that returns false stops the reading until resume, and no byte is lost', async () => {
+  test('a connection reads nothing while its owner does not want that, and no byte is lost', async () => {
     const received: Buffer[] = [];
-    const served: Socket[] = [];
+    const served: DirectConnection[] = [];
     let isWilling = false;
-    const collect = (bytes: Uint8Array, length: number): boolean => received.push(Buffer.from(bytes.subarray(0, length))) > 0 && isWilling;
+    const collect = (_: Socket, bytes: Uint8Array): void => {
+      received.push(Buffer.from(bytes));
+      served[0]!.reading = isWilling;
+    };
     const { listeners } = makeListening({
-      onSocket: (socket) => {
-        served.push(socket);
-        onTestFinished(() => void socket.destroy());
-        const echo = (bytes: Uint8Array, length: number): boolean => socket.write(Buffer.from(bytes.subarray(0, length)));
-        return { take: served.length > 1 ? echo : collect };
+      welcome: (connection) => {
+        served.push(connection as DirectConnection);
+        onTestFinished(() => connection.closeNow());
+        return readingOwner(connection, served.length > 1 ? undefined : collect);
       },
     });
     const port = await claimPort();
@@ -98,8 +102,8 @@ describe('TCP', () => {
     for (let turn = 0; turn < 50; turn++) expect(await answer(other, 'turn')).toBe('turn');
     expect(received).toHaveLength(1);
     isWilling = true;
-    const ended = once(served[0]!, 'end');
-    served[0]!.resume();
+    const ended = once(served[0]!.socket, 'end');
+    served[0]!.reading = true;
     await ended;
     expect(Buffer.concat(received).equals(sent)).toBe(true);
   });

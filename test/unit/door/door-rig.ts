@@ -21,6 +21,7 @@ import type { ShardLinks } from '../../../src/door/shards/shard-links.ts';
 import type { DoorNode } from '../../../src/server/doors/door-node.ts';
 import { makeTasks, perform, type TaskParts } from '../../../src/server/doors/door-tasks.ts';
 import type { ConnectionKind } from '../../../src/socket/connection.ts';
+import { DirectConnection } from '../../../src/socket/direct-connection.ts';
 import { RigNode, type RigNodeOptions } from '../shard/rig-node.ts';
 import { DoorAccess } from './door-access.ts';
 
@@ -64,12 +65,13 @@ export class DoorRig {
   connect(kind: ConnectionKind = 'tcp', doorNumber = 0): RigClient {
     const door = this.doors[doorNumber]!;
     const socket = new RigSocket();
-    const reader = door.accept(socket as unknown as Socket, kind, '/tmp/rig.sock');
+    const connection = new DirectConnection(socket as unknown as Socket, kind, '/tmp/rig.sock');
+    connection.start(door.welcome(connection));
     const session = [...door.sessions].reduce((newest, other) => (other.id > newest.id ? other : newest));
     // No two clients may have the same position, and here each door numbers its own.
     if (session.index % this.doors.length !== doorNumber) return this.connect(kind, doorNumber);
     return new RigClient(socket, session, (bytes) => {
-      for (let at = 0; at < bytes.length; at += readBuffer.length) reader.take(readBuffer, Buffer.from(bytes.subarray(at, at + readBuffer.length)).copy(readBuffer));
+      for (let at = 0; at < bytes.length; at += readBuffer.length) connection.take(readBuffer, Buffer.from(bytes.subarray(at, at + readBuffer.length)).copy(readBuffer));
     });
   }
 

@@ -2,14 +2,12 @@
 import { makeLogger } from '../../../src/base/logger.ts';
 import { defaultValues } from '../../../src/config/options.ts';
 import { Listeners } from '../../../src/socket/listeners.ts';
+import { readingOwner } from './reading-owner.ts';
 
-const readBuffer = Buffer.alloc(64 * 1024);
 const listeners = new Listeners({
-  readBuffer,
-  onSocket: (socket) => {
-    socket.on('error', () => socket.destroy());
-    return { take: (bytes, length) => socket.write(Buffer.from(bytes.subarray(0, length))) };
-  },
+  wire: undefined,
+  unixPath: () => '',
+  welcome: (connection) => readingOwner(connection),
   logger: makeLogger((level, message) => console.log(`${level}: ${message}`)),
   admit: () => true,
   isProtected: () => false,

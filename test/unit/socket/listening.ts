@@ -4,8 +4,10 @@ import { onTestFinished } from 'vitest';
 import { makeLogger } from '../../../src/base/logger.ts';
 import { defaultValues } from '../../../src/config/options.ts';
 import type { ConnectionKind } from '../../../src/socket/connection.ts';
+import type { DirectConnection } from '../../../src/socket/direct-connection.ts';
 import { Listeners } from '../../../src/socket/listeners.ts';
 import type { ListenerHooks, ListenValues } from '../../../src/socket/listeners.ts';
+import { readingOwner } from './reading-owner.ts';
 
 export interface Listening {
   readonly listeners: Listeners;
@@ -17,13 +19,12 @@ export interface Listening {
 export function makeListening(hooks: Partial<ListenerHooks> = {}): Listening {
   const sockets: { socket: Socket; kind: ConnectionKind }[] = [];
   const logLines: string[] = [];
-  const readBuffer = Buffer.alloc(64 * 1024);
   const listeners = new Listeners({
-    readBuffer,
-    onSocket: (socket, kind) => {
-      sockets.push({ socket, kind });
-      socket.on('error', () => socket.destroy());
-      return { take: (bytes, length) => socket.write(Buffer.from(bytes.subarray(0, length))) };
+    wire: undefined,
+    unixPath: () => '',
+    welcome: (connection) => {
+      sockets.push(connection as DirectConnection);
+      return readingOwner(connection);
     },
     logger: makeLogger((level, message) => logLines.push(`${level}: ${message}`)),
     admit: () => true,

@@ -1,0 +1,66 @@
+/** Makes connections of the sockets that a thread is to serve: after their TLS handshake, or on the wire, or with Node's own reading. */
+import type { Socket } from 'node:net';
+import type { Logger } from '../base/logger.ts';
+import { idleSocketOf, socketOver, takeHandle } from './accept.ts';
+import { turnAway } from './admission.ts';
+import type { Connection, ConnectionKind, ConnectionOwner } from './connection.ts';
+import { DirectConnection } from './direct-connection.ts';
+import { TlsGate } from './tls-gate.ts';
+import type { Wire } from './wire/wire.ts';
+
+/** An admitted client. Its socket is an object of Node's or a descriptor, and nobody has read or written it yet. */
+export interface NewSocket {
+  readonly via: ConnectionKind;
+  readonly socket: Socket | number;
+  /** The error with which the client is turned away after its TLS handshake. */
+  readonly refusal: string | undefined;
+}
+
+export interface NewSocketHooks<Client> {
+  readonly logger: Logger;
+  /** Undefined where Node's sockets serve plain connections. */
+  readonly wire: Wire | undefined;
+  readonly unixPath: () => string;
+  readonly welcome: (connection: Connection, client: Client) => ConnectionOwner;
+  /** Called instead if a client has gone before, or is turned away. */
+  readonly onLost?: (client: Client) => void;
+}
+
+/** All plain sockets of a thread read into this. */
+const readBuffer = Buffer.alloc(64 * 1024);
+
+export class NewSockets<Client extends NewSocket> {
+  readonly tls: TlsGate<Client>;
+  readonly #hooks: NewSocketHooks<Client>;
+
+  constructor(hooks: NewSocketHooks<Client>) {
+    this.#hooks = hooks;
+    this.tls = new TlsGate(hooks.logger, {
+      welcome: (client, socket, names) => {
+        if (client.refusal === undefined && !socket.destroyed) return this.#start(client, new DirectConnection(socket, 'tls', '', names)).readChunks();
+        if (client.refusal !== undefined) turnAway(socket, client.refusal);
+        return hooks.onLost?.(client);
+      },
+      failed: (client) => hooks.onLost?.(client),
+    });
+  }
+
+  take(client: Client): void {
+    const { wire, unixPath, onLost } = this.#hooks;
+    const socket = typeof client.socket === 'number' ? idleSocketOf(client.socket) : client.socket;
+    if (socket.destroyed) return onLost?.(client);
+    if (client.via === 'tls') return this.tls.enter(client, takeHandle(socket));
+    if (wire !== undefined) {
+      const adopted = wire.adopt(socket, client.via, unixPath());
+      return adopted === undefined ? onLost?.(client) : void this.#start(client, adopted);
+    }
+    const reading = socketOver(takeHandle(socket), { buffer: readBuffer, callback: (length): boolean => connection.take(readBuffer, length) });
+    const connection = new DirectConnection(reading, client.via, unixPath());
+    return void this.#start(client, connection);
+  }
+
+  #start<Started extends Connection & { start(owner: ConnectionOwner): void }>(client: Client, connection: Started): Started {
+    connection.start(this.#hooks.welcome(connection, client));
+    return connection;
+  }
+}
