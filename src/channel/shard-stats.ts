@@ -163,10 +163,8 @@ export class ShardStats {
   /** Returns the counts of errors by their prefixes. */
   errors(): Map<string, number> {
     const counts = new Map<string, number>(errorPrefixes.map((prefix, i) => [prefix, this.f64[counterCount + i]!]));
-    for (let i = 0; i < otherErrorsMax; i++) {
-      const prefix = this.#otherPrefix(i);
-      if (prefix !== '') counts.set(prefix, this.f64[firstOtherError + i * perOtherError]!);
-    }
+    // A prefix takes the first place that is free, and is counted at once.
+    for (let i = 0, at = firstOtherError; i < otherErrorsMax && this.f64[at] !== 0; i++, at += perOtherError) counts.set(this.#otherPrefix(i), this.f64[at]!);
     return counts;
   }
 
@@ -187,6 +185,12 @@ export class ShardStats {
 
   #otherPrefixAt(i: number): number {
     return (firstOtherError + i * perOtherError + 1) * 8;
+  }
+
+  /** Whether a command has been called or rejected, or has failed. */
+  hasCounted(command: number): boolean {
+    const at = firstCommand + command * perCommand;
+    return this.f64[at]! + this.f64[at + 2]! + this.f64[at + 3]! > 0;
   }
 
   calls(command: number): { calls: number; us: number; rejected: number; failed: number } {

@@ -23,17 +23,19 @@ export interface Histogram {
 
 export class CommandStatistics {
   readonly #stats: readonly ShardStats[];
+  readonly #namesById: readonly string[];
   /** The ids of the commands with each name, in the order of the table. */
   readonly #idsByName: ReadonlyMap<string, readonly number[]>;
 
   constructor(stats: readonly ShardStats[], namesById: readonly string[]) {
     this.#stats = stats;
+    this.#namesById = namesById;
     this.#idsByName = Map.groupBy(namesById.keys(), (id) => namesById[id]!);
   }
 
   /** Returns the counts of every command that was called or refused. */
   counts(): CommandCount[] {
-    return [...this.#idsByName].map(([name, ids]) => {
+    return this.#used().map(([name, ids]) => {
       const sum = { name, calls: 0, us: 0, rejected: 0, failed: 0 };
       for (const id of ids) {
         for (const stats of this.#stats) {
@@ -45,14 +47,12 @@ export class CommandStatistics {
         }
       }
       return sum;
-    }).filter(({ calls, rejected, failed }) => calls + rejected + failed > 0);
+    });
   }
 
   /** Returns the histograms of all wanted commands that have latencies. */
   histograms(isWanted: (name: string) => boolean = () => true): Histogram[] {
-    // Most commands were never called, and to add up their empty buckets would take most of the time.
-    const isCalled = (id: number): boolean => this.#stats.some((stats) => stats.calls(id).calls > 0);
-    return [...this.#idsByName].filter(([name, ids]) => isWanted(name) && ids.some(isCalled)).map(([name, ids]) => {
+    return this.#used().filter(([name]) => isWanted(name)).map(([name, ids]) => {
       const buckets = new Float64Array(histogramBuckets);
       for (const id of ids) for (const stats of this.#stats) for (let i = 0; i < histogramBuckets; i++) buckets[i]! += stats.latencyBucket(id, i);
       return { name, total: buckets.reduce((sum, count) => sum + count, 0), buckets };
@@ -75,6 +75,12 @@ export class CommandStatistics {
       steps.push({ us: Math.round(bucketUpperUs(bucket)), count: seen });
     }
     return steps;
+  }
+
+  /** Returns the names and ids of the commands that were called or rejected. Most never are, and to add up their zeros would take most of the time. */
+  #used(): (readonly [string, readonly number[]])[] {
+    const names = this.#namesById.filter((_, id) => this.#stats.some((stats) => stats.hasCounted(id)));
+    return Array.from(new Set(names), (name) => [name, this.#idsByName.get(name)!]);
   }
 }
 

@@ -3,11 +3,13 @@
  * from shared memory.
  */
 import { resolve } from 'node:path';
+import type { Clock } from '../base/clock.ts';
 import { watchGarbageCollection } from '../channel/gc-watch.ts';
 import { CommandStatistics } from './command-statistics.ts';
 import { coldValuesOf } from './info/cold-fields.ts';
 import { allStats, type InfoSource } from './info/info-source.ts';
-import { infoText } from './info/info.ts';
+import { infoText, infoTextInSlices } from './info/info.ts';
+import type { InfoContext } from './info/section.ts';
 import { LatencyMonitor } from './latency-monitor.ts';
 import { latencyGraph, latencyReport } from './latency-report.ts';
 import { LogSizes } from './log-sizes.ts';
@@ -57,11 +59,20 @@ export class Observer {
 
   /** Returns the text of INFO for the wanted sections. */
   info(wanted: readonly string[], nowMs: number): string {
+    return infoText(wanted, this.#context(nowMs));
+  }
+
+  /** Resolves with the same text, without holding the thread up for all of it. */
+  infoInSlices(wanted: readonly string[], clock: Clock): Promise<string> {
+    return infoTextInSlices(wanted, this.#context(clock.now()), clock);
+  }
+
+  #context(nowMs: number): InfoContext {
     this.#sampler.noteMemory(nowMs);
-    return infoText(wanted, {
+    return {
       source: this.#source, sampler: this.#sampler, traffic: this.#traffic, commands: this.commands, logSizes: this.logSizes,
       replication: this.#source.replication.figures(), nowMs,
-    });
+    };
   }
 
   memory(): MemoryFigures & ReplicationMemory & { readonly clientBufferBytes: number } {

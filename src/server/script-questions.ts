@@ -50,6 +50,7 @@ export class ScriptQuestions {
     const call = new DoorCall(session, this.#host, reply, Request.of(id, words));
     const fromMs = clock.now();
     call.nowMs = Math.floor(fromMs);
+    call.mayTakeTime = false;
     const outcome = (rows[id] as DoorCommand).execute(call);
     assert(outcome === undefined, 'what scripts may ask for is done at once');
     if (!session.who.isInternal || session === this.#standIn) this.#count(call, Math.max(0, clock.now() - fromMs) * 1000);

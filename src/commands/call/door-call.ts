@@ -21,6 +21,8 @@ export class DoorCall {
   /** Milliseconds since 1970 when the command began. */
   nowMs = 0;
   failed = false;
+  /** False if a script has called the command, which then has to answer at once. */
+  mayTakeTime = true;
   #request: Request;
   /** Arguments that must not be shown, such as passwords. */
   #secrets: number[] | undefined;

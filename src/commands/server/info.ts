@@ -7,6 +7,9 @@ export const info = doorRow('info', {
   tips: ['nondeterministic_output', 'request_policy:all_shards', 'response_policy:special'],
   execute(call) {
     const wanted = Array.from({ length: call.argc - 1 }, (_, i) => call.latin1(i + 1));
-    call.reply.verbatim('txt', call.server.observer.info(wanted, call.server.clock.now()));
+    const { observer, clock, replication } = call.server;
+    const answer = (text: string): void => call.reply.verbatim('txt', text);
+    // Under synchronous replication the replies to all writes wait for this thread.
+    return replication.sync.isOn && call.mayTakeTime ? observer.infoInSlices(wanted, clock).then(answer) : answer(observer.info(wanted, clock.now()));
   },
 });

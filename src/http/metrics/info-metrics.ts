@@ -4,14 +4,15 @@ import { fieldsOf, pairsOf } from '../../health/info-fields.ts';
 import { counters, gauges } from './exporter-names.ts';
 import type { Exposition, Labels } from './exposition.ts';
 
-/** Adds the figures of INFO. `atSeconds` is the time of the answer. */
-export function addInfo(metrics: Exposition, text: string, atSeconds: number): void {
+/** Adds the figures of INFO, and yields after each field. `atSeconds` is the time of the answer. */
+export function* addInfo(metrics: Exposition, text: string, atSeconds: number): Generator<undefined, void> {
   const fields = fieldsOf(text);
   for (const [field, value] of fields) {
     const [counter, gauge] = [counters.get(field), gauges.get(field)];
     if (counter !== undefined) metrics.add('counter', counter, numberOf(value));
     else if (gauge !== undefined) metrics.add('gauge', gauge, numberOf(value));
     else addRow(metrics, field, value, fields);
+    yield;
   }
   metrics.add('gauge', 'redis_start_time_seconds', Math.floor(atSeconds) - numberOf(fields.get('uptime_in_seconds')));
   metrics.add('gauge', 'redis_latest_fork_seconds', numberOf(fields.get('latest_fork_usec')) / 1e6);

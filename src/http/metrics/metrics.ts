@@ -2,6 +2,7 @@
  * Answers a scrape of Prometheus. Everything comes from commands that the scraper's own user executes. That user has to have INFO; what
  * comes from other commands is left out if they are not allowed.
  */
+import { timeSlices } from '../../base/time-slices.ts';
 import { fieldsOf, pairsOf } from '../../health/info-fields.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import type { HttpClient } from '../http-client.ts';
@@ -25,7 +26,7 @@ const latencies = ['LATENCY', 'HISTOGRAM'];
 const cluster = ['CLUSTER', 'INFO'];
 const fullestSlots = ['CLUSTER', 'SLOT-STATS', 'ORDERBY', 'KEY-COUNT', 'LIMIT', slotsShown];
 
-/** Resolves with the text. Rejects with HttpError if the user may not execute INFO. */
+/** Resolves with the text, which is made in slices, since clients may wait for this thread. Rejects with HttpError if the user may not execute INFO. */
 export async function scrape(host: HttpHost, client: HttpClient): Promise<string> {
   const { values } = host.config;
   const wanted = [lengthOfSlowLog, latestSlowCommand, latencySpikes, latencies, ...(values['cluster-enabled'] ? [cluster, fullestSlots] : [])];
@@ -34,9 +35,10 @@ export async function scrape(host: HttpHost, client: HttpClient): Promise<string
   if (info instanceof Error) throw new HttpError(403, info.message);
   const replyTo = (command: Words): unknown => replies[allowed.indexOf(command as string[])];
   const metrics = new Exposition();
+  const pause = timeSlices(host.clock);
   metrics.add('gauge', 'redis_up', 1);
   metrics.add('gauge', 'redis_exporter_last_scrape_error', 0, { err: '' });
-  addInfo(metrics, String(info), host.clock.now() / 1000);
+  for (const _ of addInfo(metrics, String(info), host.clock.now() / 1000)) await pause();
   addEmptyDatabases(metrics, values['cluster-enabled'] ? 1 : values.databases);
   addConfig(metrics, values);
   addSlowLog(metrics, replyTo(lengthOfSlowLog), replyTo(latestSlowCommand));
@@ -44,6 +46,7 @@ export async function scrape(host: HttpHost, client: HttpClient): Promise<string
     metrics.add('gauge', 'redis_latency_spike_last', Number(at), { event_name: String(event) });
     metrics.add('gauge', 'redis_latency_spike_duration_seconds', Number(ms) / 1000, { event_name: String(event) });
   }
+  await pause();
   addHistograms(metrics, replyTo(latencies), String(info));
   const clusterInfo = replyTo(cluster);
   if (clusterInfo instanceof Uint8Array) addClusterInfo(metrics, String(clusterInfo));
@@ -52,6 +55,7 @@ export async function scrape(host: HttpHost, client: HttpClient): Promise<string
       metrics.add('gauge', `tessera_slot_${name}`, Number(figure), { slot: String(slot) });
     }
   }
+  await pause();
   return metrics.toString();
 }
 

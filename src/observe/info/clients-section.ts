@@ -1,12 +1,16 @@
 /** Writes the section `clients` of INFO. */
 import { INT64_MAX } from '../../base/int64.ts';
 import { Figure } from '../../channel/door-figures.ts';
+import type { ObservedTasks } from './info-source.ts';
 import type { Field, InfoContext } from './section.ts';
 
-export function clientFields({ source, sampler, replication, nowMs }: InfoContext): readonly Field[] {
+export function clientsTask({ source: { doors } }: InfoContext): 'watchedKeys' | undefined {
+  return doors.figures.sum(Figure.watchingCount) === 0 ? undefined : 'watchedKeys';
+}
+
+export function clientFields({ source, sampler, replication, nowMs }: InfoContext, watches: ReturnType<ObservedTasks['watchedKeys']>): readonly Field[] {
   const { keyspaces } = source.pool;
   const { figures } = source.doors;
-  const watches = figures.sum(Figure.watchingCount) === 0 ? [] : source.doors.each('watchedKeys').flat();
   const pause = source.door.pause.view();
   return [
     // As in Redis, the primary counts as a client and replicas do not.

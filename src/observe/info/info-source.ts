@@ -81,7 +81,7 @@ interface DiskWork {
 }
 
 /** What doors are asked only if their figures say that there is something. */
-interface ObservedTasks {
+export interface ObservedTasks {
   /** Returns for each client that watches keys, those with their databases. */
   watchedKeys(): ReadonlySet<string>[];
   /** Returns the addresses and users that were too fast. */
@@ -114,7 +114,7 @@ export interface InfoSource {
   readonly tracking: Pick<Tracking<TrackedClient>, 'prefixCount'>;
   readonly messages: Pick<Broker, 'nameCount'>;
   /** All front doors. `links` and `stats` are of those that have threads of their own. */
-  readonly doors: Pick<Doors<ObservedTasks>, 'each'> & {
+  readonly doors: Pick<Doors<ObservedTasks>, 'each' | 'ask'> & {
     readonly figures: DoorFigures;
     readonly links: readonly { readonly connectionCount: number }[];
     readonly stats: readonly ShardStats[];

@@ -2,9 +2,11 @@
  * Writes the text of INFO: decides which sections a request means, and writes them. A field that this server cannot fill
  * truthfully is left out.
  */
+import type { Clock } from '../../base/clock.ts';
 import { isPasswordIgnored } from '../../base/ignored-password.ts';
+import { timeSlices } from '../../base/time-slices.ts';
 import { moduleVersions } from '../../families/list.ts';
-import { clientFields } from './clients-section.ts';
+import { clientFields, clientsTask } from './clients-section.ts';
 import { commandFields, errorFields, latencyFields } from './command-sections.ts';
 import { groupFields } from './group-section.ts';
 import { memoryFields } from './memory-section.ts';
@@ -15,7 +17,7 @@ import { clusterFields, cpuFields, hotKeyFields, serverFields } from './server-s
 import { shardFields } from './shards-section.ts';
 import { keyspaceFields, statsFields } from './stats-section.ts';
 import { threadFields } from './threads-section.ts';
-import { throttlingFields } from './throttling-section.ts';
+import { throttlingFields, throttlingTask } from './throttling-section.ts';
 
 /** Redis 8 lists these as modules, also where they are built in. */
 const modules = [...moduleVersions].map(([name, version]) =>
@@ -24,7 +26,7 @@ const modules = [...moduleVersions].map(([name, version]) =>
 /** All sections, in the order in which they are written. */
 const sections: readonly Section[] = [
   { title: 'Server', names: ['server'], isDefault: true, fields: serverFields },
-  { title: 'Clients', names: ['clients'], isDefault: true, fields: (context) => [...clientFields(context), ...passwordFields(context)] },
+  { title: 'Clients', names: ['clients'], isDefault: true, task: clientsTask, fields: (context, watches) => [...clientFields(context, watches), ...passwordFields(context)] },
   { title: 'Memory', names: ['memory'], isDefault: true, fields: memoryFields },
   { title: 'Persistence', names: ['persistence'], isDefault: true, fields: persistenceFields },
   { title: 'Threads', names: ['threads'], isDefault: true, fields: threadFields },
@@ -39,7 +41,7 @@ const sections: readonly Section[] = [
   { title: 'Latencystats', names: ['latencystats'], isDefault: false, fields: latencyFields },
   { title: 'Cluster', names: ['cluster'], isDefault: true, fields: clusterFields },
   { title: 'Keyspace', names: ['keyspace'], isDefault: true, fields: keyspaceFields },
-  { title: 'Throttling', names: ['throttling'], isDefault: true, fields: throttlingFields },
+  { title: 'Throttling', names: ['throttling'], isDefault: true, task: throttlingTask, fields: throttlingFields },
   { title: 'Shards', names: ['shards'], isDefault: true, fields: shardFields },
 ];
 
@@ -48,9 +50,27 @@ const sections: readonly Section[] = [
  * Unknown words add nothing.
  */
 export function infoText(wanted: readonly string[], context: InfoContext): string {
+  return chosenSections(wanted, context).map((section) => {
+    const task = section.task?.(context);
+    return sectionText(section, context, task === undefined ? [] : context.source.doors.each(task));
+  }).join('\r\n');
+}
+
+/** Resolves with the same text. The thread goes on with other work while doors answer, and between sections. */
+export async function infoTextInSlices(wanted: readonly string[], context: InfoContext, clock: Clock): Promise<string> {
+  const pause = timeSlices(clock);
+  const texts: string[] = [];
+  for (const section of chosenSections(wanted, context)) {
+    await pause();
+    const task = section.task?.(context);
+    texts.push(sectionText(section, context, task === undefined ? [] : await context.source.doors.ask(task)));
+  }
+  return texts.join('\r\n');
+}
+
+function chosenSections(wanted: readonly string[], context: InfoContext): Section[] {
   const words = wanted.length === 0 ? ['default'] : wanted.map((word) => word.toLowerCase());
-  const chosen = sections.filter((section) => words.some((word) => asksFor(word, section)) && section.isThere?.(context) !== false);
-  return chosen.map((section) => sectionText(section, context)).join('\r\n');
+  return sections.filter((section) => words.some((word) => asksFor(word, section)) && section.isThere?.(context) !== false);
 }
 
 function passwordFields({ source: { config, access } }: InfoContext): readonly Field[] {
@@ -61,7 +81,7 @@ function asksFor(word: string, { names, isDefault }: Section): boolean {
   return names.includes(word) || word === 'all' || word === 'everything' || (word === 'default' && isDefault);
 }
 
-function sectionText({ title, fields }: Section, context: InfoContext): string {
-  const lines = fields(context).map(([name, value]) => `${name}:${value}`);
+function sectionText({ title, fields }: Section, context: InfoContext, ofDoors: readonly unknown[]): string {
+  const lines = fields(context, ofDoors.flat() as never[]).map(([name, value]) => `${name}:${value}`);
   return [`# ${title}`, ...lines].map((line) => `${line}\r\n`).join('');
 }

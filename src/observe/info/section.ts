@@ -26,7 +26,9 @@ export interface Section {
   readonly isDefault: boolean;
   /** Whether this server has the section; every server does if this is absent. */
   readonly isThere?: (context: InfoContext) => boolean;
-  readonly fields: (context: InfoContext) => readonly Field[];
+  /** Returns the task that all doors have to do for the section now, if there is one. `fields` gets their results, in one list. */
+  readonly task?: (context: InfoContext) => 'watchedKeys' | 'throttled' | undefined;
+  readonly fields: (context: InfoContext, results: never[]) => readonly Field[];
 }
 
 /**

@@ -6,7 +6,7 @@ import { addInfo } from '../../../src/http/metrics/info-metrics.ts';
 
 function metricsOf(...lines: string[]): string[] {
   const metrics = new Exposition();
-  addInfo(metrics, lines.join('\r\n'), 1000);
+  addInfo(metrics, lines.join('\r\n'), 1000).toArray();
   return metrics.toString().split('\n');
 }
 

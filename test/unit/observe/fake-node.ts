@@ -38,7 +38,7 @@ export class FakeNode implements InfoSource {
     })),
   };
   /** The main thread's door, and one more. */
-  readonly doors = { figures: new DoorFigures(new SharedArrayBuffer(DoorFigures.byteLength(2)), 0, 2), links: [], stats: [], each: () => [] };
+  readonly doors = { figures: new DoorFigures(new SharedArrayBuffer(DoorFigures.byteLength(2)), 0, 2), links: [], stats: [], each: () => [], ask: () => Promise.resolve([]) };
   readonly door = {
     loading: false,
     sessions: { count: 3 },

@@ -62,7 +62,7 @@ test('a rolling restart waits for the replica that catches up, and for an electi
 
 function linesOf(change: Partial<GroupView>): string[] {
   const metrics = new Exposition();
-  addInfo(metrics, infoOf(change, 'group'), 1000);
+  addInfo(metrics, infoOf(change, 'group'), 1000).toArray();
   expect(metrics.toString()).not.toMatch(/HELP tessera_group_\w+ A field/);
   return metrics.toString().split('\n').filter((line) => line.startsWith('tessera_group_')).map((line) => line.slice('tessera_group_'.length));
 }

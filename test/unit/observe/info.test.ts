@@ -1,5 +1,7 @@
 /** INFO: which sections a request means, and that every figure comes from where it is counted. */
 import { beforeEach, describe, expect, it } from 'vitest';
+import type { Clock } from '../../../src/base/clock.ts';
+import { Figure } from '../../../src/channel/door-figures.ts';
 import { Counter } from '../../../src/channel/shard-stats.ts';
 import { Observer } from '../../../src/observe/observer.ts';
 import { commandNames, FakeNode } from './fake-node.ts';
@@ -26,6 +28,16 @@ describe('sections', () => {
     [['nonsense'], []],
   ])('of INFO %j', (wanted, expected) => {
     expect([...observer.info(wanted, nowMs).matchAll(/^# (\w+)\r$/gm)].map(([, title]) => title)).toEqual(expected);
+  });
+
+  it('are written in slices, between which the thread goes on, and without waiting in place for doors', async () => {
+    node.doors.figures.ofDoors[1]![Figure.watchingCount] = 2;
+    Object.assign(node.doors, { each: undefined, ask: () => Promise.resolve([[new Set(['0 a'])], [new Set(['0 a', '0 b'])]]) });
+    let [uptimeMs, hasHadTurn] = [0, false];
+    setImmediate(() => { hasHadTurn = true; });
+    const text = await observer.infoInSlices(['clients', 'cluster'], { now: () => nowMs, uptimeMs: () => uptimeMs++ } as Clock);
+    expect(hasHadTurn).toBe(true);
+    expect(text).toMatch(/^# Clients\r\n[^]*watching_clients:2\r\n[^]*total_watched_keys:2\r\n[^]*\r\n\r\n# Cluster\r\ncluster_enabled:0\r\n$/);
   });
 
   it('are apart by an empty line, and lines end with CR LF', () => {
