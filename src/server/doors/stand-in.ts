@@ -34,7 +34,7 @@ export class StandIn implements Connection, StandInLink {
   readonly #client: number;
   readonly #parts: StandInParts;
   readonly #owner: SessionOwner;
-  #state: 'idle' | 'calling' | 'blocked' | 'finishing' = 'idle';
+  #state: 'idle' | 'calling' | 'blocked' | 'finishing' | 'gone' = 'idle';
   #isReading = true;
 
   /** `client` is the position of the client, and `id` its id. */
@@ -81,8 +81,9 @@ export class StandIn implements Connection, StandInLink {
   }
 
   onClose(): void {
+    if (this.#state === 'gone') return;
     this.isClosed = true;
-    this.#state = 'idle';
+    this.#state = 'gone';
     this.releaseNode();
     this.#owner.onClose();
   }
@@ -116,13 +117,16 @@ export class StandIn implements Connection, StandInLink {
   }
 
   closeAfterFlush(): void {
-    if (this.#state !== 'finishing' && !this.isClosed) this.#post({ kind: 'close', client: this.#client, isAfterFlush: true });
+    if (this.#state === 'finishing' || this.isClosed) return;
+    this.#post({ kind: 'close', client: this.#client, isAfterFlush: true });
     this.#state = 'finishing';
   }
 
   closeNow(): void {
     if (!this.isClosed) this.#post({ kind: 'close', client: this.#client, isAfterFlush: false });
     this.isClosed = true;
+    // Another node is forgotten before it can see its link closed.
+    if (this.#owner.session.isListed) queueMicrotask(() => this.onClose());
   }
 
   #post(letter: ToClient): void {
