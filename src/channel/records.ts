@@ -64,11 +64,11 @@ export const Trait = {
   behindLongWrites: 256,
   /** The batch has a client's commands on several shards, so replicas get its runs in the order of their numbers. */
   crossed: 512,
-  /** The part's one run stands for those of a record outside the lane (door/shards/routing.ts). */
+  /** The part's one run stands for its share of a primary's stream (shard/routed-parts.ts). */
   routed: 1024,
 } as const;
 
-/** The bits in the number of that run: which of two records it is, and whether that is the next message on the port, a BigRequest. */
+/** The bits in the number of that run: which of two indexes it is, and whether that is the next message on the port, a BigRequest. */
 export const RoutedRun = { routing: 1, isPosted: 2 } as const;
 
 export const RequestFlag = {

@@ -55,7 +55,8 @@ export class ReplyStream implements ReplySink {
   opened = 0;
   /** The place in the sequence of what is written. */
   place = 0;
-
+  /** If it is set for the part in hand, its word 0 counts the shards down, and only the last one wakes the door. */
+  unanswered: Int32Array | undefined;
   readonly #parts: ReplyStreamParts;
   readonly #effects: EffectWriter;
   #ring: Ring;
@@ -156,7 +157,8 @@ export class ReplyStream implements ReplySink {
       this.#open(writer, 0);
     }
     this.#close(writer, ReplyFlag.last);
-    this.#parts.control.wakeDoor(door);
+    if (this.unanswered === undefined || Atomics.sub(this.unanswered, 0, 1) === 1) this.#parts.control.wakeDoor(door);
+    this.unanswered = undefined;
   }
 
   /** Writes news (channel/news.ts) for the doors that they concern, and forgets them. No record may be open. */

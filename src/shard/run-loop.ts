@@ -59,7 +59,7 @@ export class RunLoop {
   /** Whether equal commands share a reading of the clock, whatever their arguments. */
   #isAllQuick = false;
   #timesEach = false;
-  readonly #routedParts = new RoutedParts();
+  readonly #routedParts: RoutedParts;
   #isRouted = false;
   /** Whether the next run belongs to the same transaction of a routed part, so that no waiting client may be served yet. */
   #isMidTransaction = false;
@@ -82,6 +82,7 @@ export class RunLoop {
     this.#stream = parts.stream;
     this.#accounting = parts.accounting;
     this.#executor = parts.executor;
+    this.#routedParts = new RoutedParts(shard.index, shard.keyspaces.length);
   }
 
   begin(part: Part): void {
@@ -202,29 +203,32 @@ export class RunLoop {
 
   /** Executes the runs of a primary's stream that the run in hand stands for. Of their replies only errors are kept. */
   #executeRouted(): void {
-    const [inLane, laneRun, stream] = [this.#part, this.run, this.#stream];
-    const { reply } = this.#call;
-    const part = this.#routedParts.find(inLane.i32[laneRun + runWord.number]!, inLane.door, this.#shard.worker!);
-    const { i32 } = part;
-    this.begin(part);
+    const [inLane, routed] = [this.#part, this.#routedParts];
+    this.#stream.unanswered = routed.begin(inLane.i32[this.run + runWord.number]!, inLane.door, this.#shard.worker!);
     this.#isRouted = true;
-    for (; this.runsLeft > 0; this.runsLeft--) {
+    while (routed.fill()) this.#executeFilled(routed.part);
+    this.#isRouted = this.#isMidTransaction = false;
+    this.begin(inLane);
+    this.#call.reply.ok();
+  }
+
+  #executeFilled(part: Part): void {
+    const stream = this.#stream;
+    const { reply } = this.#call;
+    const { i32 } = part;
+    for (this.begin(part); this.runsLeft > 0; this.runsLeft--) {
       const { run } = this;
-      const next = run + i32[run + runWord.words]!;
       const { opened } = stream;
       const { pos } = reply;
-      this.#isMidTransaction = this.runsLeft > 1 && i32[next + runWord.base] === i32[run + runWord.base];
+      this.#isMidTransaction = i32[run + runWord.connection] === 1;
       if (this.#parts.readers.hasWaiters) this.forgetContext();
       this.#beginRun(i32[run + runWord.context]!, i32[run + runWord.shards]!);
       this.#executeCommands(run + runWord.shards, 1);
       if (stream.opened === opened && reply.bytes[pos] !== minus) reply.pos = pos;
       stream.noteNews(i32[run + runWord.number]!, this.#parts.news.length);
-      this.run = next;
+      this.run += i32[run + runWord.words]!;
     }
     this.endStretch();
-    this.#isRouted = this.#isMidTransaction = false;
-    this.begin(inLane);
-    reply.ok();
   }
 
   /** Finds the keys of the next commands that have a single one. The first is at `first`, and its run has `count` from there on. */

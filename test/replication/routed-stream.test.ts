@@ -69,6 +69,14 @@ it('tells keyspace events in the order of the stream', async () => {
   listener.close();
 }, timeoutMs);
 
+it('delivers messages in the order of the stream', async () => {
+  const listener = await connect(replica, 'tcp', timeoutMs);
+  await listener.call('PSUBSCRIBE', 'room*');
+  await inOnePiece("for i = 1, 300 do redis.call('SET', 'told', i) redis.call('PUBLISH', 'room' .. i, i) end");
+  for (let i = 1; i <= 300; i++) expect(String(await listener.readReply())).toContain(`\r\nroom${i}\r\n`);
+  listener.close();
+}, timeoutMs);
+
 it('counts the commands, and logs one that fails', async () => {
   await reader.pipeline([['CONFIG', 'SET', 'replica-read-only', 'no'], ['SET', 'list', 'text'], ['CONFIG', 'RESETSTAT']]);
   await inOnePiece("redis.call('RPUSH', 'list', 'x')");

@@ -3,10 +3,10 @@ import { Setting } from '../../channel/control.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import { followsLinks } from '../../commands/table/command.ts';
 import { execId } from '../../commands/table/table.ts';
-import type { Routing } from '../../door/shards/routing.ts';
 import type { Piece } from '../../replication/received-stream.ts';
 import type { Host } from '../host.ts';
 import type { ReplayClient } from '../slot-migration/replay-client.ts';
+import type { Routing } from './routing.ts';
 import { multiId, selectId } from './stream-router.ts';
 
 /** The most bytes that this thread parses or copies in one turn. */

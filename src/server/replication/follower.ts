@@ -11,7 +11,6 @@ import { resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileSystem } from '../../base/lazy-modules.ts';
 import { Counter } from '../../channel/shard-stats.ts';
-import type { Routing } from '../../door/shards/routing.ts';
 import { Arrival } from '../../persistence/arrival.ts';
 import type { History } from '../../replication/history.ts';
 import { Payload } from '../../protocol/payload.ts';
@@ -24,6 +23,7 @@ import { ReplayClient } from '../slot-migration/replay-client.ts';
 import { applyPiece, inSlices } from './apply-piece.ts';
 import type { Feed } from './feed.ts';
 import { type PrimaryAddress, PrimaryConnection } from './primary-connection.ts';
+import type { Routing } from './routing.ts';
 import { type TakeOverHost, takeOver } from './staged-sync.ts';
 import { StreamRouter } from './stream-router.ts';
 import type { SyncReplica } from './sync-replica.ts';
@@ -356,9 +356,11 @@ export class Follower {
     this.#client = client;
     client.db = history.db;
     for (;;) {
+      if (this.#parts.sync === undefined) await connection.gather();
       await connection.drain((chunk) => stream.push(chunk));
       for (let piece = stream.next(); piece !== undefined;) {
-        if (!piece.isQuestion) await this.#awaitDisk(connection);
+        if (piece.isQuestion) connection.hurry();
+        else await this.#awaitDisk(connection);
         if (this.#isStopped) return;
         const taken = this.#take(client, piece, connection);
         try {

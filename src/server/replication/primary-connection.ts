@@ -3,6 +3,7 @@
  * from the socket stops while much is waiting.
  */
 import { isIP, type OnReadOpts, type Socket } from 'node:net';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { ConfigValues } from '../../config/options.ts';
 import { encodeRequest } from '../../protocol/encode-request.ts';
 import { openNodeSocket } from '../../socket/node-connection.ts';
@@ -23,7 +24,11 @@ const waitingBytesMax = 4 * 1024 * 1024;
 /** The size of the memory for one read. Less than an eighth of that is copied out of it. */
 const readBytes = 256 * 1024;
 const keepAliveMs = 15_000;
-
+/**
+ * A stream that has brought `fastBytes` within `sampleMs` is read only every `gatherMs`, or `gatheredBytes` at a time. To wake this thread and
+ * the workers costs as much as to parse some thousand commands.
+ */
+const [fastBytes, sampleMs, gatherMs, gatheredBytes] = [800 * 1024, 100, 10, 1024 * 1024];
 export class PrimaryConnection {
   /** When something last came from the primary, in milliseconds since 1970. */
   heardMs: number;
@@ -38,7 +43,10 @@ export class PrimaryConnection {
   #wake: (() => void) | undefined;
 
   #isConnected = false;
-
+  #isFast = false;
+  #gatheredMs = 0;
+  /** When the speed was last looked at, and the bytes that have come since. */
+  readonly #sample = { atMs: 0, bytes: 0 };
   readonly #onread: OnReadOpts = {
     buffer: () => this.#spare.pop() ?? Buffer.allocUnsafeSlow(readBytes),
     callback: (byteCount, memory) => {
@@ -161,6 +169,31 @@ export class PrimaryConnection {
     } while (this.hasMore);
   }
 
+  /** Lets the kernel collect bytes for a moment if the stream is fast, and this server is not behind. */
+  async gather(): Promise<void> {
+    const [sample, nowMs] = [this.#sample, this.#now()];
+    if (Math.abs(nowMs - sample.atMs) >= sampleMs) this.#beginSample(sample.bytes * sampleMs >= fastBytes * Math.abs(nowMs - sample.atMs));
+    const leftMs = Math.min(gatherMs, Math.ceil(this.#gatheredMs + gatherMs - nowMs));
+    if (this.#isFast && leftMs > 0 && this.#waitingBytes < gatheredBytes) {
+      this.#socket.pause();
+      await delay(leftMs);
+      this.#socket.resume();
+      await new Promise((resolve) => { setImmediate(resolve); });
+    }
+    this.#gatheredMs = this.#now();
+  }
+
+  /** Gathers nothing for a while, since the primary's clients wait for this server. */
+  hurry(): void {
+    this.#beginSample(false);
+  }
+
+  #beginSample(isFast: boolean): void {
+    this.#isFast = isFast;
+    this.#sample.atMs = this.#now();
+    this.#sample.bytes = 0;
+  }
+
   /** Whether bytes have come that are not taken yet. */
   get hasMore(): boolean {
     return this.#chunks.length > 0;
@@ -181,6 +214,7 @@ export class PrimaryConnection {
   #take(chunk: Buffer): void {
     this.heardMs = this.#now();
     this.#onBytes(chunk.length);
+    this.#sample.bytes += chunk.length;
     this.#chunks.push(chunk);
     this.#waitingBytes += chunk.length;
     if (this.#waitingBytes >= waitingBytesMax) this.#socket.pause();

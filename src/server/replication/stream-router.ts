@@ -1,25 +1,26 @@
 /**
- * Sorts a primary's commands by shard while its stream is parsed, so that the shards' workers execute a piece of it side by side. For each
- * command this thread writes a few words that say where it lies; its bytes stay where they were received (door/shards/routing.ts).
+ * Makes an index of a primary's commands while its stream is parsed, so that the shards' workers execute a piece of it side by side. For each
+ * command this thread writes a few words that say where it lies. Its bytes stay where they were received, and workers hash most keys.
  *
  * A piece is one batch, which others see whole or not at all. So neither the order of the stream nor a transaction needs the shards to wait for
- * each other. Only writes on one shard can be routed. A piece with anything else is left to the door, and is kept short.
+ * each other. Only PUBLISH and writes on one shard can be routed. A piece with anything else is left to the door, and is kept short.
  */
-import { keySlot } from '../../base/crc16.ts';
 import { maxRingArguments, packContext, RequestFlag } from '../../channel/records.ts';
 import { CommandFlag } from '../../commands/table/command.ts';
 import { arityOf, execId, flagsOf, fullNames, lookup, lookupSubcommand, Place, placeOf, rows, singleKeyOf } from '../../commands/table/table.ts';
 import { KeyHomes } from '../../door/judge/key-homes.ts';
-import { Routing } from '../../door/shards/routing.ts';
 import { parseInteger } from '../../protocol/ascii.ts';
-import { Request } from '../../protocol/request.ts';
+import type { Request } from '../../protocol/request.ts';
 import type { Router } from '../../replication/received-stream.ts';
-
+import { entryWord, homeOfKey, slotBits } from '../../shard/routed-parts.ts';
+import { Routing, writeEntry } from './routing.ts';
 /** Fewer commands are not worth waking the workers for, unless they have so many bytes. */
 const routedCommandsMin = 64;
 const routedBytesMin = 64 * 1024;
 
 export const [multiId, selectId] = [fullNames.indexOf('multi'), fullNames.indexOf('select')];
+/** Its channel stands in for a key. */
+const publishId = fullNames.indexOf('publish');
 const flags = RequestFlag.replay | RequestFlag.internal | RequestFlag.stream;
 /** What a row has if its command needs more of the door than its keys tell. */
 const needsDoor = ['route', 'readsOtherKeys', 'sessionArgument', 'mayWait', 'mayTakeLong'];
@@ -27,28 +28,30 @@ const isRoutable = Uint8Array.from(rows, (row, id) =>
   placeOf[id] === Place.shard && (flagsOf[id]! & CommandFlag.write) !== 0 && row.linkedKeys !== 'creates' && !needsDoor.some((field) => field in row) ? 1 : 0);
 /** For each command that `skim` takes, a bit for each number of arguments that it may have. */
 const skimmedArgcsOf = Int32Array.from(arityOf, (arity, id) => (isRoutable[id] === 0 || singleKeyOf[id] !== 1 ? 0 : arity > 0 ? 1 << arity : -1 << -arity));
-const [asterisk, dollar, carriageReturn, zero] = [0x2a, 0x24, 0x0d, 0x30];
+for (const name of ['del', 'unlink']) skimmedArgcsOf[fullNames.indexOf(name)] = 1 << 2;
+skimmedArgcsOf[publishId] = 1 << 3;
+const [dollar, carriageReturn, zero] = [0x24, 0x0d, 0x30];
+/** The first four bytes of a command whose number of arguments has one digit, and the bits that are not that digit. */
+const [shortHead, shortHeadMask] = [0x0a0d002a, ~0xff00];
 
 export class StreamRouter implements Router<Routing> {
   readonly #shardCount: number = 0;
   readonly #homes = new KeyHomes();
-  readonly #skimmed = new Request(new Int32Array(18));
   /** One piece is parsed while the one before is executed. */
-  #routing: Routing;
-  #other: Routing;
+  #routing = new Routing(0);
+  #other = new Routing(1);
+  #view: DataView = new DataView(new ArrayBuffer(0));
   #db = 0;
   /** Whether all commands of the piece can be routed, and how many that can have come in a row. */
   #isRoutable = true;
   #inRow = 0;
-  /** The offset of the open transaction, or -1; and what there was before it. */
+  /** The number of the first command of the open transaction, or -1; and what there was before it. */
   #transaction = -1;
-  readonly #before = { db: 0, inRow: 0, selects: 0, isRoutable: true };
+  readonly #before = { db: 0, inRow: 0, selects: 0, end: 0, isRoutable: true };
 
   /** `db` is selected where the stream begins. */
   constructor(shardCount: number, db: number) {
     this.#shardCount = shardCount;
-    this.#routing = new Routing(0, shardCount);
-    this.#other = new Routing(1, shardCount);
     this.#db = db;
   }
 
@@ -62,36 +65,55 @@ export class StreamRouter implements Router<Routing> {
   /** Takes commands whose first argument is their one key. This loop is what a replica's main thread does for each command, so it has its own parser. */
   skim(bytes: Buffer, start: number, from: number, end: number): number {
     if (!this.#isRoutable) return from;
-    const [routing, request, shardCount, transaction] = [this.#routing, this.#skimmed, this.#shardCount, this.#transaction];
-    const { args } = request;
+    if (this.#view.buffer !== bytes.buffer) this.#view = new DataView(bytes.buffer, 0, bytes.length);
+    const [routing, view, transaction] = [this.#routing, this.#view, this.#transaction];
     const context = packContext(this.#db, 2, flags);
-    let next = from;
-    for (; next + 4 <= end && bytes[next] === asterisk && bytes[next + 2] === carriageReturn; this.#inRow++) {
-      const argc = bytes[next + 1]! - zero;
-      if (argc < 2 || argc > 9) break;
-      let at = next + 4;
-      for (let i = 0; i < argc * 2; i += 2) {
-        if (at + 8 > end || bytes[at] !== dollar) return next;
-        let length = bytes[at + 1]! - zero;
-        if (length >>> 0 > 9) return next;
-        at += 2;
-        for (let byte = bytes[at]!; byte !== carriageReturn; byte = bytes[++at]!) {
-          if ((byte - zero) >>> 0 > 9 || length === 0 || length > 9999) return next;
-          length = length * 10 + byte - zero;
+    const { words } = routing;
+    let { count, end: entry } = routing;
+    // The name before: its length, and its first and last four bytes.
+    let [id, nameLength, nameHead, nameTail, next] = [-1, -1, 0, 0, from];
+    commands: while (next <= end - 4) {
+      const head = view.getInt32(next, true);
+      const argc = ((head >> 8) & 0xff) - zero;
+      const first = (entry + entryWord.pairs) | 0;
+      const last = (first + argc * 2) | 0;
+      const tail = (words.length - 2 - count * 2) | 0;
+      if ((head & shortHeadMask) !== shortHead || argc < 2 || argc > 9 || last > tail) break;
+      let at = (next + 4) | 0;
+      for (let i = first; i < last; i = (i + 2) | 0) {
+        if (at > end - 8) break commands;
+        const line = view.getInt32(at, true);
+        let length = ((line >> 8) & 0xff) - zero;
+        if ((line & 0xff) !== dollar || length >>> 0 > 9) break commands;
+        at = (at + 2) | 0;
+        for (let byte = (line >> 16) & 0xff; byte !== carriageReturn; byte = view.getUint8(at = (at + 1) | 0)) {
+          if ((byte - zero) >>> 0 > 9 || length === 0 || length > 9999) break commands;
+          length = (length * 10 + byte - zero) | 0;
         }
-        args[i] = at + 2 - next;
-        args[i + 1] = length;
+        words[i] = at + 2 - start;
+        words[i + 1] = length;
         at += length + 4;
       }
-      const id = at > end ? -1 : lookup(bytes, next + args[0]!, args[1]!);
-      if (id < 0 || (skimmedArgcsOf[id]! & (1 << argc)) === 0) break;
-      const slot = keySlot(bytes, next + args[2]!, args[3]!);
-      request.id = id;
-      request.argc = argc;
-      request.slot = slot;
-      routing.add(slot % shardCount, request, context, next - start, transaction);
+      if (at > end) break;
+      const name = start + words[first]!;
+      const length = words[first + 1]!;
+      if (length !== nameLength || length > 8 || view.getInt32(name, true) !== nameHead || view.getInt32(name + length - 4, true) !== nameTail) {
+        id = lookup(bytes, name, length);
+        if (id < 0) break;
+        nameLength = length;
+        nameHead = view.getInt32(name, true);
+        nameTail = view.getInt32(name + length - 4, true);
+        routing.flags |= flagsOf[id]!;
+      }
+      if ((skimmedArgcsOf[id]! & (1 << argc)) === 0) break;
+      words[entry + entryWord.head] = id | (argc << 16);
+      words[writeEntry(words, count++, entry, context, transaction)] = -1;
+      entry = last;
       next = at;
     }
+    this.#inRow += count - routing.count;
+    routing.count = count;
+    routing.end = entry;
     return next;
   }
 
@@ -99,13 +121,13 @@ export class StreamRouter implements Router<Routing> {
     const isBetween = this.#transaction < 0;
     if (!this.#isRoutable && isBetween && this.#inRow >= routedCommandsMin) return false;
     const id = idOf(request);
-    const shard = id >= 0 && isRoutable[id] === 1 ? this.#shardOf(request, id) : -1;
-    if (shard >= 0) {
+    const home = id >= 0 && (isRoutable[id] === 1 || id === publishId) ? this.#homeOf(request, id) : -1;
+    if (home >= 0) {
       this.#inRow++;
-      if (this.#isRoutable) this.#routing.add(shard, request, packContext(this.#db, 2, flags), offset, this.#transaction);
+      if (this.#isRoutable) this.#routing.add(request, home, packContext(this.#db, 2, flags), offset, this.#transaction);
       return true;
     }
-    if (this.#follows(request, id, offset)) return true;
+    if (this.#follows(request, id)) return true;
     if (this.#isRoutable && (isBetween ? this.#inRow : this.#before.inRow) >= routedCommandsMin) return false;
     this.#isRoutable = false;
     this.#inRow = 0;
@@ -115,8 +137,8 @@ export class StreamRouter implements Router<Routing> {
   end(length: number): Routing | undefined {
     const routing = this.#routing;
     if (this.#transaction >= 0) {
-      routing.drop(this.#transaction);
-      ({ db: this.#db, inRow: this.#inRow, selects: routing.selects, isRoutable: this.#isRoutable } = this.#before);
+      routing.count = this.#transaction;
+      ({ db: this.#db, inRow: this.#inRow, selects: routing.selects, end: routing.end, isRoutable: this.#isRoutable } = this.#before);
     }
     if (!this.#isRoutable || this.#inRow === 0 || (this.#inRow < routedCommandsMin && length < routedBytesMin)) return undefined;
     routing.db = this.#db;
@@ -124,22 +146,20 @@ export class StreamRouter implements Router<Routing> {
     return (this.#other = routing);
   }
 
-  /** Returns the one shard of the command's keys; -1 if there is none, or the door has to refuse the command. */
-  #shardOf(request: Request, id: number): number {
+  /** Returns the home of the command; -1 unless its keys have one shard, or if the door has to refuse it. */
+  #homeOf(request: Request, id: number): number {
     const { argc } = request;
     const arity = arityOf[id]!;
     if ((arity > 0 ? argc !== arity : argc < -arity) || argc > maxRingArguments) return -1;
     request.id = id;
-    const key = singleKeyOf[id]!;
-    if (key !== 0) return (request.slot = keySlot(request.bytes, request.offset(key), request.length(key))) % this.#shardCount;
+    if (id === publishId) return homeOfKey(request.bytes, request.offset(1), request.length(1), this.#shardCount);
     const homes = this.#homes;
     homes.find(request, this.#shardCount);
-    request.slot = homes.slot;
-    return homes.shards.length === 1 ? homes.shards[0]! : -1;
+    return homes.shards.length === 1 ? homes.slot | (homes.shards[0]! << slotBits) : -1;
   }
 
   /** Takes note of SELECT, MULTI and EXEC. Returns false for anything else. */
-  #follows(request: Request, id: number, offset: number): boolean {
+  #follows(request: Request, id: number): boolean {
     const routing = this.#routing;
     if (id === selectId && request.argc === 2) {
       const db = parseInteger(request.bytes, request.offset(1), request.length(1));
@@ -153,8 +173,9 @@ export class StreamRouter implements Router<Routing> {
       before.db = this.#db;
       before.inRow = this.#inRow;
       before.selects = routing.selects;
+      before.end = routing.end;
       before.isRoutable = this.#isRoutable;
-      this.#transaction = offset;
+      this.#transaction = routing.count;
     } else if (id === execId && this.#transaction >= 0) {
       routing.transactions++;
       this.#transaction = -1;

@@ -6,7 +6,7 @@
 import type { Socket } from 'node:net';
 import type { Door } from '../../door/door.ts';
 import type { Session } from '../../door/clients/session.ts';
-import type { Routing } from '../../door/shards/routing.ts';
+import type { Routing } from '../replication/routing.ts';
 import { ReplySink, type SocketAddress } from '../reply-sink.ts';
 
 /** How the answer to a write begins that was not executed because the logs cannot be written. */
@@ -60,11 +60,10 @@ export class ReplayClient {
     return !this.#door.monitors.areSome && this.#door.links.batches.takesWordsEverywhere;
   }
 
-  /** Does as `feed` does with commands that are sorted by shard already. */
+  /** Does as `feed` does with commands that have an index. */
   async feedRouted(routing: Routing, bytes: Uint8Array): Promise<void> {
     this.#session.lastInteractionMs = Math.floor(this.#door.clock.now());
     routing.send(this.#door.links, this.#session, bytes);
-    this.#door.planTurn();
     await this.#settle();
   }
 
@@ -107,12 +106,13 @@ export class ReplayClient {
 
   /** Looks whether everything is executed. Called after replies, when the session may still send more of what it has. */
   #look(): void {
-    if (this.#done === undefined) return;
-    setImmediate(() => {
-      if (this.#isSettled) {
-        this.#done?.();
-        this.#done = undefined;
-      } else if (this.#session.replies.isSettled) this.#look();
-    });
+    if (this.#done !== undefined) queueMicrotask(this.#lookNow);
   }
+
+  readonly #lookNow = (): void => {
+    if (this.#isSettled) {
+      this.#done?.();
+      this.#done = undefined;
+    } else if (this.#done !== undefined && this.#session.replies.isSettled) setImmediate(this.#lookNow);
+  };
 }
