@@ -23,7 +23,7 @@ export const Interest = {
   commands: 1,
   /** It has caching clients. */
   changes: 2,
-  /** All that is published, for replicas or the cluster bus. */
+  /** All that is published, for the cluster bus. */
   messages: 3,
 } as const;
 export type Interest = (typeof Interest)[keyof typeof Interest];

@@ -4,7 +4,7 @@
  */
 import type { Socket } from 'node:net';
 import type { Clock } from '../base/clock.ts';
-import type { Control } from '../channel/control.ts';
+import { type Control, Setting } from '../channel/control.ts';
 import type { ScriptStore } from '../channel/script-store.ts';
 import type { ShardStats } from '../channel/shard-stats.ts';
 import type { RequestLimits } from '../protocol/request-limits.ts';
@@ -129,7 +129,8 @@ export class Door {
       onEnd: (session, isLeft) => this.#endTransaction(session, isLeft),
     });
     const defects = new ClientDefects({ clock, send, waiting, alone, agenda, services, close });
-    const judge = new Judge({ shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone, doorCount: control.doorCount });
+    const shardsPublish = (): boolean => control.doorCount > 1 || (control.settings[Setting.clusterEnabled] !== 1 && (links.linkOf(0).effects?.streamNumber ?? 0) !== 0);
+    const judge = new Judge({ shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone, shardsPublish });
     const keyWaits = new KeyWaits({
       door: links.door, waiting, agenda, upkeep, judge, patience: local.patience, clock, control, stats, attempt,
     });

@@ -60,13 +60,10 @@ export class Broker<Client extends Subscriber = Subscriber> {
     return this.#parts.audience.hasRoom(kind, names.filter((name) => !this.#tableOf(kind).has(name)));
   }
 
-  /** Adds a listener. It is sure to get all messages only while `hasListeners` is set. */
+  /** Adds a listener to all that this node's clients publish. */
   onPublish(listener: PublishListener): void {
     this.#listeners.push(listener);
-  }
-
-  set hasListeners(hasSome: boolean) {
-    this.#parts.audience.setInterest(Interest.messages, this.#parts.door, hasSome);
+    this.#parts.audience.setInterest(Interest.messages, this.#parts.door, true);
   }
 
   /** Publishes what a client of this node has sent, without a shard. Returns how many clients of this node get it. */

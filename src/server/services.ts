@@ -65,9 +65,7 @@ export class Services extends DoorDuties implements DoorServices {
    * that the door itself has executed in this turn.
    */
   afterReplies(): void {
-    const { messages, config, pool, doors } = this.node;
-    doors.takeBytes();
-    messages.hasListeners = config.values['cluster-enabled'] || pool.effectLogs[0]!.streamNumber !== 0;
+    this.node.doors.takeBytes();
     this.node.membership.migrations?.pump();
     this.node.replication.pump();
   }

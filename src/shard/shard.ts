@@ -77,7 +77,7 @@ export class Shard {
     this.waitOrder = new WaitOrder(parts);
     const stream = new ReplyStream({ lanes, control, effects, mayAbandon: () => (flagsOf[call.id]! & CommandFlag.readonly) !== 0, onFull: parts.onFullReplies });
     const reply = new ReplyWriter(stream);
-    const call = new Call({ reply, keyspaces, own: index, stats: parts.stats, control, random: parts.random, flagsOf, news }, effects);
+    const call = new Call({ reply, keyspaces, own: index, stats: parts.stats, control, random: parts.random, flagsOf, news, replicas: parts.stream }, effects);
     const eviction = new Eviction(call, keyspaces, this.#keyspace, parts.clock);
     const readers = new EffectReaders(parts, news, () => call.heldKeyspaces());
     const waiters = new Waiters(call, control, stream, parts.clock);

@@ -2,6 +2,7 @@
  * Effects on their way into the shard's log and into the stream for replicas, whole: with their transactions. What a transaction changes
  * about the marks of keys stands behind it in the stream, since servers that do not know BLESS refuse every transaction that has it.
  */
+import type { Call } from '../commands/call/call.ts';
 import type { ChangedKey } from '../effects/changed-key.ts';
 import { noEffects } from '../effects/effects.ts';
 import type { Effects } from '../effects/effects.ts';
@@ -88,6 +89,13 @@ export class StreamEffects implements Effects {
   text(s: string): void {
     this.#log.text(s);
     if (this.#isTaken) this.#stream.text(s);
+  }
+
+  /** A message goes to replicas alone. */
+  publish(call: Call, name: string): void {
+    if (this.#isWithheld) return;
+    this.#stream.command(call.db, name, 2);
+    for (let i = 1; i <= 2; i++) this.#stream.bytes(call.bytes, call.offset(i), call.length(i));
   }
 
   beginTransaction(): void {

@@ -3,7 +3,8 @@
  * shards; while it is closed, commands do not know of it. A thread that takes the shard over finds in the shard's log whether it is open.
  */
 import { noteGarbage } from '../base/large-garbage.ts';
-import type { Control } from '../channel/control.ts';
+import { type Control, Setting } from '../channel/control.ts';
+import type { Call } from '../commands/call/call.ts';
 import { bytesOfLogs, type EffectLog } from '../effects/effect-log.ts';
 import { EffectWriter } from '../effects/effect-writer.ts';
 import type { Effects } from '../effects/effects.ts';
@@ -94,6 +95,11 @@ export class StreamOutput {
   /** `effects`, and the stream if it is open. */
   along(effects: Effects): Effects {
     return this.#isOpen ? this.#effects.along(effects) : effects;
+  }
+
+  /** Adds the message that a command publishes. In a cluster, messages go over the bus instead. */
+  publish(call: Call, isSharded: boolean): void {
+    if (this.#isOpen && this.#control.settings[Setting.clusterEnabled] !== 1) this.#effects.publish(call, isSharded ? 'SPUBLISH' : 'PUBLISH');
   }
 
   /** Keeps what commands change from replicas, or no more. */

@@ -49,6 +49,7 @@ export interface CallContext {
   readonly flagsOf: Int32Array;
   /** What clients are told behind the reply; absent while a log is loaded. */
   readonly news?: NewsWriter;
+  readonly replicas?: { publish(call: Call, isSharded: boolean): void } | undefined;
 }
 
 const executePart = (call: Call): void => call.host.executePart();
@@ -63,6 +64,7 @@ export class Call {
   readonly random: Random;
   /** What clients are told behind the reply; undefined while a log is loaded. */
   readonly news: NewsWriter | undefined;
+  readonly #replicas: CallContext['replicas'];
   readonly #keyspaces: readonly Keyspace[];
   readonly #own: number = 0;
   readonly #flagsOf: Int32Array;
@@ -123,6 +125,7 @@ export class Call {
     this.#own = context.own;
     this.#flagsOf = context.flagsOf;
     this.news = context.news;
+    this.#replicas = context.replicas;
     this.#ownKeyspaces = [context.keyspaces[context.own]!];
     this.effects = effects;
     this.participants = this.#ownShards = [context.own];
@@ -268,6 +271,7 @@ export class Call {
     const count = isForMonitors ? 0 : countReceivers(audience, isSharded, this.bytes, this.offset(1), this.length(1));
     const doors = isForMonitors ? audience.doorsWith(Interest.commands) : audience.doors | audience.doorsWith(Interest.messages);
     if (doors !== 0) this.news?.to(doors).arguments(isForMonitors ? NewsKind.commands : isSharded ? NewsKind.shardMessage : NewsKind.message, this);
+    if (!isForMonitors) this.#replicas?.publish(this, isSharded);
     return count;
   }
 

@@ -36,7 +36,8 @@ const isAboutData = Uint8Array.from(rows, (_, id) =>
 export interface JudgeParts extends KeyJudgeParts {
   /** Has the client whose transaction has the node to itself, or may begin to. */
   readonly alone: { readonly session: Session | undefined; readonly granted: Session | undefined };
-  readonly doorCount: number;
+  /** Whether messages need a place in the sequence, for other doors or for replicas. */
+  readonly shardsPublish: () => boolean;
 }
 
 export interface KeyPresence {
@@ -58,7 +59,7 @@ export class Judge {
   readonly #scripts: ScriptStore;
   readonly #refusals: Refusals;
   readonly #alone: JudgeParts['alone'];
-  readonly #hasOtherDoors: boolean;
+  readonly #shardsPublish: () => boolean;
 
   constructor(parts: JudgeParts) {
     this.keys = new KeyJudge(this.verdict, parts);
@@ -66,7 +67,7 @@ export class Judge {
     this.#scripts = parts.scripts;
     this.#refusals = parts.refusals;
     this.#alone = parts.alone;
-    this.#hasOtherDoors = parts.doorCount > 1;
+    this.#shardsPublish = parts.shardsPublish;
   }
 
   judge(session: Session, request: Request): Outcome {
@@ -204,7 +205,7 @@ export class Judge {
   #ofPlace(session: Session, request: Request): Outcome {
     const { id } = request;
     if (placeOf[id] === Place.door || placeOf[id] === Place.container) {
-      if (this.#hasOtherDoors && goesToShard[id] === 1 && !this.#refusals.isLoading) return this.#ofMessage(session, request);
+      if (goesToShard[id] === 1 && this.#shardsPublish() && !this.#refusals.isLoading) return this.#ofMessage(session, request);
       return this.keys.ofPause(session, request) || Outcome.door;
     }
     const key = singleKeyOf[id]!;

@@ -9,7 +9,6 @@ import type { FailoverRequest, Replication as Commands, ReplicaFacts } from '../
 import type { Session } from '../../door/clients/session.ts';
 import { goodReplicaCount, type ReplicationFigures } from '../../observe/replication-figures.ts';
 import * as errors from '../../protocol/replication-errors.ts';
-import { encodeRequest } from '../../protocol/encode-request.ts';
 import { History } from '../../replication/history.ts';
 import { placeIn } from '../../replication/place.ts';
 import type { Host } from '../host.ts';
@@ -17,7 +16,6 @@ import { Feed } from './feed.ts';
 import { Failover } from './failover.ts';
 import { Follower, type FollowerParts, type FollowingHost } from './follower.ts';
 import { DiskHandOver, handSlotsOver } from './hand-slots-over.ts';
-import type { Message } from '../../messages/message.ts';
 import type { PrimaryAddress } from './primary-connection.ts';
 import { Replica } from './replica.ts';
 import { type IntakeHost, ReplicaIntake } from './replica-intake.ts';
@@ -93,7 +91,6 @@ export class Replication implements Commands, StreamSource {
       }),
       takeBack: () => void this.#change(undefined, undefined),
     });
-    host.messages.onPublish((message) => this.#publish(message));
     host.config.onChange(['replica-read-only', 'replica-serve-stale-data', 'min-replicas-to-write', 'min-replicas-max-lag'], () => this.#tellDoor());
     host.config.onChange(['sync-eligible'], () => (this.sync.isOn ? this.disconnectPrimary() : undefined));
     host.config.onChange(['appendonly'], () => this.#waiting.forEach((callback) => callback()));
@@ -106,14 +103,6 @@ export class Replication implements Commands, StreamSource {
     this.sync.copy.recall();
     const kept = values.appendonly ? takeHistory(logDirectory(values)) : undefined;
     if (kept !== undefined) Object.assign(this.history, kept, { isExact: true });
-  }
-
-  /** Adds a message that a client publishes to the stream. In a cluster, messages go over the bus instead. */
-  #publish(message: Message): void {
-    if (this.#stream === undefined || this.#host.config.values['cluster-enabled']) return;
-    this.#stream.pump();
-    const command = encodeRequest(message.isSharded ? 'SPUBLISH' : 'PUBLISH', message.channel, message.content);
-    this.#feed.append(command, 0, command.length);
   }
 
   /**
