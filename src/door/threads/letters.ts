@@ -3,24 +3,19 @@
  *
  * Bytes from the main thread are for a client's socket. Bytes from a door come from another node, whose link the main thread has taken over.
  */
-import type { Socket } from 'node:net';
 import type { UserChanges } from '../../acl/access-control.ts';
 import type { Request } from '../../protocol/request.ts';
 import type { StreamHandle } from '../../shard/stream-output.ts';
-import type { Connection, ConnectionKind } from '../../socket/connection.ts';
+import type { Connection } from '../../socket/connection.ts';
+import type { NewSocket } from '../../socket/new-sockets.ts';
 import type { TlsSettings } from '../../socket/tls-settings.ts';
 import type { Modes } from '../clients/modes.ts';
 import type { NodeView } from './node-view.ts';
 
-/** A new client. Its socket is an object of Node's or a descriptor, and nobody has read or written it yet. */
-export interface Newcomer {
+export interface Newcomer extends NewSocket {
   readonly kind: 'socket';
   readonly client: number;
   readonly id: number;
-  readonly via: ConnectionKind;
-  readonly socket: Socket | number;
-  /** The error with which the client is turned away after its TLS handshake. */
-  readonly refusal: string | undefined;
 }
 
 /** A command for the main thread, with all that it may have to know of the client. */

@@ -17,17 +17,17 @@ import { Door } from '../../door/door.ts';
 import { DoorShards } from '../../door/shards/door-shards.ts';
 import { linksOf } from '../../door/shards/shard-link.ts';
 import { ShardLinks } from '../../door/shards/shard-links.ts';
-import type { ToDoor, ToMain } from '../../door/threads/letters.ts';
+import type { Newcomer, ToDoor, ToMain } from '../../door/threads/letters.ts';
 import { Mailbox, type MailboxEnd } from '../../door/threads/mailbox.ts';
 import { TaskCalls } from '../../door/threads/task-calls.ts';
 import { Message } from '../../messages/message.ts';
 import { attachShards, type ShardMemory } from '../../shard/shard-memory.ts';
+import { NewSockets } from '../../socket/new-sockets.ts';
 import type { SocketDriver } from '../../socket/wire/socket-driver.ts';
 import { Wire } from '../../socket/wire/wire.ts';
 import { logDefect } from '../door-duties.ts';
 import type { DoorNode } from './door-node.ts';
 import { orderBatches } from '../replication/order-batches.ts';
-import { DoorSockets } from './door-sockets.ts';
 import { perform } from './door-tasks.ts';
 import { MainCalls } from './main-calls.ts';
 import { ThreadServices } from './thread-services.ts';
@@ -52,7 +52,6 @@ export interface DoorTask {
   readonly driver: SocketDriver['name'] | undefined;
 }
 
-const readBufferBytes = 64 * 1024;
 const tickMs = 100;
 
 export class DoorThread {
@@ -61,7 +60,7 @@ export class DoorThread {
   readonly #door: Door;
   readonly #shards: DoorShards;
   readonly #services: ThreadServices;
-  readonly #sockets: DoorSockets;
+  readonly #sockets: NewSockets<Newcomer>;
   readonly #mailbox: Mailbox<ToMain, ToDoor>;
   readonly #calls: TaskCalls;
   readonly #answered: Int32Array;
@@ -77,7 +76,6 @@ export class DoorThread {
     const opened = task.driver === undefined ? undefined : Wire.open(task.driver);
     const wire = opened instanceof Wire ? opened : undefined;
     const soon = wire?.soon ?? setImmediate;
-    const readBuffer = Buffer.alloc(readBufferBytes);
     this.#task = task;
     this.#answered = new Int32Array(task.answered);
     this.#shards = new DoorShards(shards, clock, (report) => task.reports.postMessage(report));
@@ -106,9 +104,11 @@ export class DoorThread {
     const door = this.#door = new Door({ links, control, stats, clock, services, soon, limits: services.requestLimits });
     Object.assign(node, { door });
     door.sessions.defaultUser = services.guard.access.defaultUser;
-    this.#sockets = new DoorSockets({
-      node, wire, readBuffer,
-      onLost: (client) => {
+    this.#sockets = new NewSockets<Newcomer>({
+      logger, wire,
+      unixPath: () => node.config.values.unixsocket,
+      welcome: (connection, { client, id }) => door.welcome(connection, { index: client, id }),
+      onLost: ({ client }) => {
         mailbox.post({ kind: 'closed', client });
         main.free(client);
       },
@@ -143,7 +143,7 @@ export class DoorThread {
       case 'socket':
         return this.#sockets.take(letter);
       case 'tls':
-        return this.#sockets.useTls(letter.settings);
+        return this.#sockets.tls.use(letter.settings);
       case 'view':
         return services.follow(letter.view);
       case 'settled':
@@ -163,7 +163,7 @@ export class DoorThread {
       case 'task-now':
         return this.#answer(this.#perform(letter.name, letter.args));
       case 'stop':
-        this.#sockets.closeAll();
+        this.#sockets.tls.closeAll();
         return this.#stopped.resolve();
       default:
         return this.#forClient(letter.client, (session) => services.main.read(session, letter));
