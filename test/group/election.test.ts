@@ -1,6 +1,6 @@
 /** Who leads a group after members have died, and with which data. */
 import { cpSync } from 'node:fs';
-import { expect, it } from 'vitest';
+import { afterEach, expect, it } from 'vitest';
 import type { Status } from '../../src/group/status.ts';
 import { isLong } from '../support/long-run.ts';
 import { ReplyError } from '../support/resp-reply.ts';
@@ -8,7 +8,9 @@ import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
-import { ask, claimPorts, nameOf, never, restart, settled, startMember, startMembers, viewOf } from './members.ts';
+import { ask, claimPorts, killMembers, nameOf, never, restart, settled, startMember, startMembers, viewOf } from './members.ts';
+
+afterEach(killMembers);
 
 const evidenceOf = async (member: Server) => (JSON.parse(await ask(member, 'GROUP', 'TELL') as string) as Status).evidence!;
 

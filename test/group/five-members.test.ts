@@ -1,9 +1,11 @@
 /** Groups of five real processes, of which two are killed at once while a client writes. Only the long run has these tests. */
-import { describe, expect, test } from 'vitest';
+import { afterEach, describe, expect, test } from 'vitest';
 import { sized } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { until } from '../support/until.ts';
-import { ask, claimPorts, restart, settled, startMember, viewOf } from './members.ts';
+import { ask, claimPorts, killMembers, restart, settled, startMember, viewOf } from './members.ts';
+
+afterEach(killMembers);
 
 const memberCount = 5;
 

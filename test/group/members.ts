@@ -33,6 +33,7 @@ export async function viewOf(server: Server) {
 
 const passwords = new WeakMap<Server, string>();
 const options = new WeakMap<Server, StartOptions>();
+const started: Server[] = [];
 
 export async function startMember(port: number, ports: readonly number[], config: Record<string, string> = {}, more: StartOptions = {}) {
   return await start({ shards: 2, port, ...more, config: { group: listOf(ports), ...config } });
@@ -45,9 +46,15 @@ export async function restart(server: Server, changes: StartOptions = {}) {
 
 async function start(given: StartOptions) {
   const server = await startTessera(given);
+  started.push(server);
   options.set(server, given);
   if (typeof given.config?.['requirepass'] === 'string') passwords.set(server, given.config['requirepass']);
   return server;
+}
+
+/** For `afterEach` where each test has a group of its own: members that nobody uses still take processor time for their leases. */
+export async function killMembers() {
+  await Promise.all(started.splice(0).map((server) => server.kill()));
 }
 
 /** Starts three members. `last` has directives of the third alone. Resolves with the primary first, once all are in sync. */

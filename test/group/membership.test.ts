@@ -1,14 +1,16 @@
 /** How a group begins, and how its members change. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { afterEach, expect, it } from 'vitest';
 import { certificates } from '../support/certificates.ts';
 import { isLong } from '../support/long-run.ts';
 import { ReplyError } from '../support/resp-reply.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
-import { ask, claimPorts, listOf, nameAt, nameOf, never, refusalOf, settled, startMember, viewOf } from './members.ts';
+import { ask, claimPorts, killMembers, listOf, nameAt, nameOf, never, refusalOf, settled, startMember, viewOf } from './members.ts';
+
+afterEach(killMembers);
 
 it('makes a running server the first primary, and replaces a member, while a client writes', async () => {
   const [b, c, a, d] = await claimPorts(4) as [number, number, number, number];

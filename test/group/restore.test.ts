@@ -2,14 +2,16 @@
 import { randomBytes } from 'node:crypto';
 import { copyFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { afterEach, expect, it } from 'vitest';
 import { canLimitFiles, limitFiles } from '../support/file-limit.ts';
 import { isLong } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
-import { ask, claimPorts, restart, settled, startMember } from './members.ts';
+import { ask, claimPorts, killMembers, restart, settled, startMember } from './members.ts';
+
+afterEach(killMembers);
 
 function dirWith(backup: string) {
   const dir = makeTempDir();
