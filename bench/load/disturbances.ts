@@ -2,7 +2,10 @@
  * Measures what writers notice of others on a node with many clients: of a scraper, and of clients that stop reading their push messages. Each
  * is compared by turns with a quiet time, or with the same client while it reads.
  */
-import { Agent, get } from 'node:http';
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { Agent, get, type IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { claimPort } from '../../test/support/free-port.ts';
 import type { Server } from '../../test/support/server.ts';
@@ -13,7 +16,6 @@ import { grouped, type Report, round, spread } from '../support/report.ts';
 import { median } from '../support/statistics.ts';
 import type { Effort } from '../support/workloads.ts';
 import { deployGroup, listen } from './setups.ts';
-import { connectAll } from './waiting.ts';
 
 /** Begins to disturb, or does what that is compared with. Returns a function that ends it. */
 type Begin = (server: Server, isDisturbing: boolean) => () => void;
@@ -21,6 +23,7 @@ type Begin = (server: Server, isDisturbing: boolean) => () => void;
 const [writesPerSecond, keyCount] = [5000, 10_000];
 const scrapePeriodMs = 100;
 const roundMs = 2000;
+const stopMsMax = 30_000;
 const httpPorts = new Map<Server, number>();
 
 const scraping = (open: (server: Server) => { scrape(): void; end(): void }): Begin => (server, isDisturbing) => {
@@ -46,7 +49,10 @@ const disturbances: Readonly<Record<string, Begin>> = {
   '/metrics': scraping((server) => {
     const agent = new Agent({ keepAlive: true, maxSockets: 1 });
     const request = { host: '127.0.0.1', port: httpPorts.get(server), path: '/metrics', agent };
-    return { scrape: () => get(request, (response) => response.resume()).on('error', () => undefined), end: () => agent.destroy() };
+    // A scrape that is under way at the end is cut off.
+    const scrape = (): unknown => get(request, expectSuccess).on('error', ({ code }: NodeJS.ErrnoException) => assert.equal(code, 'ECONNRESET'));
+    // None is queued behind another, since it would be sent in the next round.
+    return { scrape: () => Object.keys(agent.sockets).length === 0 && scrape(), end: () => agent.destroy() };
   }),
   'a subscriber that does not read': listening('PSUBSCRIBE *'),
   'a caching client that does not read': listening('HELLO 3', 'CLIENT TRACKING ON BCAST'),
@@ -67,13 +73,14 @@ export async function measureDisturbances({ name, start }: Contestant, clientCou
     try {
       const primary = setup === 'alone' ? await startOne() : (await deployGroup(startOne, true))[0]!;
       await withClient(primary, (client) => client.call('SET', 'ready', 1));
-      const crowd = await connectAll(primary, clientCount);
+      const crowd = await connectCrowd(primary, clientCount);
       const writers = await PacedWriters.start([primary.address.port], writesPerSecond, keyCount);
       for (const [row, begin] of cases) {
-        console.log(`${row} …`);
         table.push([row, ...await compare(primary, writers, begin, effort)]);
+        console.log(table.at(-1)!.join(' | '));
       }
-      await writers.stop();
+      // Writers that the server has closed would wait for ever.
+      if (await Promise.race([writers.stop(), delay(stopMsMax, undefined, { ref: false })]) === undefined) throw new Error(`writes are not answered:\n${primary.log.slice(-2000)}`);
       for (const socket of crowd) socket.destroy();
     } finally {
       await Promise.all(started.map((server) => server.kill()));
@@ -82,6 +89,21 @@ export async function measureDisturbances({ name, start }: Contestant, clientCou
   report.section(`${grouped(writesPerSecond)} writes a second beside ${grouped(clientCount)} idle clients: ${name}, ${effort.rounds} rounds`);
   report.table(['', 'p99 ms without', 'p99 ms with', 'more p99 ms', 'more CPU ms a second: main thread', 'doors'], table);
   report.remark(`INFO and /metrics are asked for every ${scrapePeriodMs} ms. Differences are medians over the rounds.`);
+}
+
+function expectSuccess(response: IncomingMessage): void {
+  assert.equal(response.on('error', () => undefined).resume().statusCode, 200);
+}
+
+/** Each hundred is answered before the next comes. Otherwise the queue of the listener may overflow, and the writers be accepted much later. */
+async function connectCrowd(server: Server, count: number): Promise<Socket[]> {
+  const sockets: Socket[] = [];
+  while (sockets.length < count) {
+    const some = Array.from({ length: Math.min(100, count - sockets.length) }, () => listen(server, ['PING']));
+    await Promise.all(some.map((socket) => once(socket, 'data')));
+    sockets.push(...some);
+  }
+  return sockets;
 }
 
 async function compare(server: Server, writers: PacedWriters, begin: Begin, { rounds, hurry }: Effort): Promise<string[]> {

@@ -137,7 +137,7 @@ async function measureIdle(server: Server, client: RespClient, count: number, fi
   for (const waiting of clients) waiting.destroy();
 }
 
-export async function connectAll({ address }: Server, count: number): Promise<Socket[]> {
+async function connectAll({ address }: Server, count: number): Promise<Socket[]> {
   const sockets: Socket[] = [];
   while (sockets.length < count) {
     const some = Array.from({ length: Math.min(200, count - sockets.length) }, () => connect(address.port, address.host).setNoDelay(true));
