@@ -28,7 +28,7 @@ const keepAliveMs = 15_000;
  * A stream that has brought `fastBytes` within `sampleMs` is read only every `gatherMs`, or `gatheredBytes` at a time. To wake this thread and
  * the workers costs as much as to parse some thousand commands.
  */
-const [fastBytes, sampleMs, gatherMs, gatheredBytes] = [800 * 1024, 100, 10, 1024 * 1024];
+const [fastBytes, sampleMs, gatherMs, gatheredBytes] = [800 * 1024, 100, 20, 1024 * 1024];
 export class PrimaryConnection {
   /** When something last came from the primary, in milliseconds since 1970. */
   heardMs: number;
