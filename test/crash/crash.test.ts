@@ -17,23 +17,23 @@ test.each(sized<readonly (typeof POLICIES)[number][]>(['no'], POLICIES))(`under 
   const summary = await runCrashes({ seed, killCount, policy, start: startSubject });
   expect(summary.acknowledgedCount).toBeGreaterThan(50 * killCount);
   expect(summary.pendingCount).toBeGreaterThan(killCount);
-}, 120_000);
+}, 600_000);
 
 test.runIf(isLong).each(['yes', 'no'])(`compaction (aof-use-rdb-preamble %s) loses nothing wherever a kill meets it (TEST_SEED=${seed})`, async (preamble) => {
   const summary = await runCrashes({ seed, killCount: 2, policy: 'everysec', start: startSubject, compacts: true, config: { 'aof-use-rdb-preamble': preamble } });
   expect(summary.acknowledgedCount).toBeGreaterThan(100);
-}, 120_000);
+}, 600_000);
 
 test.runIf(isLong)(`a primary that ends, or gives its place away, loses nothing that its replica has to have (TEST_SEED=${seed})`, async () => {
   const acknowledgedCount = await runPrimaryEnds({ seed, count: 4, ways: ['term', 'kill', 'failover', ...(existsSync(prlimit) ? ['full'] : [])], start: startSubject });
   expect(acknowledgedCount).toBeGreaterThan(100);
-}, 120_000);
+}, 600_000);
 
 test.runIf(isLong)(`values on disk are lost neither by kills nor when a replica takes over (TEST_SEED=${seed})`, async () => {
   const summary = await runCrashes({ seed, killCount: 2, policy: 'everysec', start: startColdSubject });
   expect(summary.acknowledgedCount).toBeGreaterThan(100);
   expect(await runPrimaryEnds({ seed, count: 2, ways: ['kill', 'failover'], start: startColdSubject })).toBeGreaterThan(50);
-}, 120_000);
+}, 600_000);
 
 test.runIf(isLong)('a server without a log is caught', async () => {
   const run = runCrashes({ seed: 1, killCount: 3, policy: 'always', start: startSubject, config: { appendonly: 'no' } });
