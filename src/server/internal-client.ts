@@ -3,6 +3,7 @@
  * commands, over any number of shards.
  */
 import type { Socket } from 'node:net';
+import { Wait } from '../door/clients/wait.ts';
 import type { Door } from '../door/door.ts';
 import { encodeRequest } from '../protocol/encode-request.ts';
 import { ReplySink } from './reply-sink.ts';
@@ -28,7 +29,7 @@ export class InternalClient {
     session.who.isReplaying = isReplaying;
     session.modes.db = db;
     this.#receive = receive;
-    this.#isSettled = () => session.replies.isSettled && session.connection.input.length === 0 && session.connection.output.isEmpty;
+    this.#isSettled = () => session.replies.isSettled && session.wait.reason === Wait.nothing && session.connection.input.length === 0 && session.connection.output.isEmpty;
   }
 
   /** Executes commands given as RESP. Resolves with the last reply, RESP2. Rejects with the text of the first error reply. */
