@@ -261,10 +261,7 @@ export class Call {
     return result;
   }
 
-  /**
-   * Publishes the message in argument 2 to the channel in argument 1. Returns how many clients get it. Without a message the command is a door's
-   * own, and argument 1 is for monitors (door/monitors.ts).
-   */
+  /** Publishes argument 2 to the channel in argument 1, and returns how many clients get it. Without one, argument 1 is for monitors (door/monitors.ts). */
   publish(isSharded: boolean): number {
     const { audience } = this.control;
     const isForMonitors = this.argc === 2;
