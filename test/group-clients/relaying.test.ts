@@ -102,6 +102,17 @@ describe.each([['replica', 1], ['witness', 2]])('a %s', (_, index) => {
     await untilBlocked(0);
   });
 
+  test('passes on all of a pipeline whose client has closed at once', async () => {
+    for (let round = 0; round < 5; round++) {
+      const sender = await logIn(entry);
+      await direct.call('DEL', 'sent');
+      sender.write('INCR sent\r\n'.repeat(300));
+      sender.close();
+      await until('all is executed', async () => await direct.call('GET', 'sent') === '300');
+      expect(await client.call('GET', 'sent')).toBe('300');
+    }
+  });
+
   test.each(['CLIENT KILL USER worker', 'ACL DELUSER worker'])('lets no job go to a worker that %s has ended', async (ending) => {
     for (let round = 0; round < 5; round++) {
       await everywhere('ACL', 'SETUSER', 'worker', 'on', '>word', '~*', '+@all');

@@ -117,6 +117,14 @@ export class PrimaryLink {
     return this.#isEnding;
   }
 
+  /** Sends the commands so far, drops their replies, and closes behind the last. */
+  closeWhenIdle(onEnd: () => void): void {
+    this.#fates.fill('drop');
+    if (this.#current !== 'message') this.#current &&= 'drop';
+    this.owner = { takesArraysForMessages: false, onReplyBytes() {}, onMessage() {}, onRead: () => { if (this.isIdle) this.close(); }, onLinkEnd: onEnd };
+    this.setReading(true);
+  }
+
   close(): void {
     if (this.isClosed) return;
     this.isClosed = true;

@@ -104,9 +104,10 @@ export class PrimaryLinks {
     return link;
   }
 
-  /** Takes back a link on which nothing is subscribed or tracked. One that waits for a reply is closed. */
-  release(link: PrimaryLink): void {
-    const isUseful = link.isIdle && !link.isEnding && link.address === this.primary?.address && this.#spares.size < spareCountMax;
+  /** Takes back a link, for another client if `isClean`: nothing is subscribed or tracked on it. Commands that are on their way are still executed. */
+  release(link: PrimaryLink, isClean: boolean): void {
+    if (!link.isIdle) return link.closeWhenIdle(this.parts.after(this.parts.waitMsMax, () => link.close()));
+    const isUseful = isClean && !link.isEnding && link.address === this.primary?.address && this.#spares.size < spareCountMax;
     if (!isUseful) return link.close();
     link.setReading(true);
     return void this.#spares.set(link, this.parts.after(spareMs, () => this.#dropSpare(link)));

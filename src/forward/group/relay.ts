@@ -202,8 +202,7 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
     const isListening = this.#isListening();
     this.#detach(link);
     if (this.#blockingCall !== undefined) abandon(link, this.#blockingCall);
-    else if (isListening) link.close();
-    else this.#parts.links.release(link);
+    else this.#parts.links.release(link, !isListening);
   }
 
   // Forwarded.
