@@ -24,6 +24,8 @@ export interface MemberParts {
   holdings(): Holdings;
   /** Whether it has promised a primary not to stand yet. */
   isPromised(): boolean;
+  /** Whether it may have begun its last snapshot. That would reach less far than the copies that follow it in a later term, so it begins none. */
+  isStopping(): boolean;
   /** Whether another member answers that it is loading its data. */
   isLoading(name: string): boolean;
   /** Returns a random id, in hex digits. */
@@ -186,7 +188,9 @@ export class Member {
 
   #step(): void {
     if (this.kept === undefined) this.#recover();
-    if (this.kept !== undefined && this.role === 'follower') this.#standIfDue(this.kept.roster);
+    const isStopping = this.#parts.isStopping();
+    if (isStopping && this.role !== 'leading') this.#stepDown();
+    if (this.kept !== undefined && this.role === 'follower' && !isStopping) this.#standIfDue(this.kept.roster);
     if (this.role === 'candidate') this.#countVotes(this.kept!);
     if (isPrimary(this.role)) this.#govern();
     this.#parts.onStep();

@@ -64,6 +64,7 @@ export class GroupNode implements Group {
       name: seat.name, run: randomHexId(), list: seat.list, kept: seat.kept, logger: host.logger,
       holdings: () => this.#holdings(),
       isPromised: () => host.clock.uptimeMs() < replication.sync.replica.promisedUntilMs,
+      isStopping: () => host.door.pause.has('stop'),
       isLoading: (name) => this.#links.get(name)?.failure.startsWith('LOADING') === true,
       newId: () => randomHexId().slice(0, idDigits),
       save: (kept) => this.#save(kept),
@@ -210,7 +211,7 @@ export class GroupNode implements Group {
     const { sync } = this.#replication;
     const { id, epoch, inSync: [, ...inSync] } = member.kept!.roster;
     await this.#replication.lead();
-    const hasBegun = this.#duty === duty && await sync.beginTerm({
+    const hasBegun = this.#duty === duty && !this.#host.door.pause.has('stop') && await sync.beginTerm({
       election: { origin: id!, term: epoch, mayLackWrites: member.mayLackWrites },
       inSync,
       timeoutMs: this.#host.config.values['group-timeout'],

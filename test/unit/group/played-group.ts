@@ -91,6 +91,7 @@ export class PlayedGroup {
       logger: { notice: () => {}, warning: (text) => { this.hasLostAll ||= text.includes('have restarted'); } },
       holdings: () => ({ copyId: node.copyId, isEligible: true, offset: node.data.length, hasKeys: node.data.length > 0, isFromLog: false, lags: {} }),
       isPromised: () => false,
+      isStopping: () => false,
       isLoading: () => false,
       newId: () => String(++this.#count),
       save: (kept) => {
