@@ -50,12 +50,12 @@ const sending = (test: Load['test'], to = 0, load: (server: Server) => Partial<L
 const publishing = sending(['PUBLISH', 'room', 'x'.repeat(valueBytes)]);
 
 const alone: readonly Case[] = [
-  { rows: ['SET'], count: 400_000, send: sending('set') },
-  { rows: ['SET beside one caching client'], count: 400_000, send: sending('set'), listeners: [['HELLO 3', 'CLIENT TRACKING ON', 'GET other']] },
+  { rows: ['SET'], count: 600_000, send: sending('set') },
+  { rows: ['SET beside one caching client'], count: 600_000, send: sending('set'), listeners: [['HELLO 3', 'CLIENT TRACKING ON', 'GET other']] },
   { rows: ['GET on a unix socket'], count: 600_000, send: sending('get', 0, ({ address }) => ({ options: ['-s', socketOf(address.port)] })) },
   { rows: ['PUBLISH to 20 subscribers'], count: 30_000, send: publishing, listeners: Array.from({ length: 20 }, () => ['SUBSCRIBE room']) },
   { rows: ['SET beside MONITOR'], count: 60_000, send: sending('set'), listeners: [['MONITOR']] },
-  { rows: ['SET under a rate limit'], count: 400_000, send: sending('set'), config: { 'commands-per-second-per-user': ['1000000000', '0'] } },
+  { rows: ['SET under a rate limit'], count: 600_000, send: sending('set'), config: { 'commands-per-second-per-user': ['1000000000', '0'] } },
   {
     rows: ['SET that evicts'], count: 200_000, send: sending('set', 0, () => ({ keyCount: 100_000_000 })),
     config: { 'maxmemory-policy': ['allkeys-lru', 'noeviction'], 'maxmemory': ['24mb', '0'] },
@@ -66,7 +66,7 @@ const alone: readonly Case[] = [
   },
 ];
 const replicated = (...rows: string[]): Case => ({
-  rows, count: 400_000,
+  rows, count: 600_000,
   send: async (servers, count) => {
     await sending('set')(servers, count);
     await withClient(servers[0]!, (client) => client.pipeline([['SET', 'end', 1], ['WAIT', 1, 0]]));
@@ -77,9 +77,9 @@ const deployments: readonly (readonly [Deploy, readonly Case[]])[] = [
   [deployPair, [replicated('SET with a replica', 'that replica')]],
   [deployGroup, [
     replicated('SET in a group'),
-    { rows: ['PUBLISH in a group, to 2 subscribers'], count: 200_000, send: publishing, listeners: [['SUBSCRIBE room'], ['SUBSCRIBE room']] },
+    { rows: ['PUBLISH in a group, to 2 subscribers'], count: 600_000, send: publishing, listeners: [['SUBSCRIBE room'], ['SUBSCRIBE room']] },
     { rows: ['GET in a group'], count: 600_000, send: sending('get') },
-    { rows: [undefined, 'GET through another member'], count: 400_000, send: sending('get', 1) },
+    { rows: [undefined, 'GET through another member'], count: 600_000, send: sending('get', 1) },
     { rows: [undefined, 'GET after READONLY'], count: 600_000, send: sendReadonly },
   ]],
   [deployCluster, [replicated('SET in a synchronous cluster')]],
