@@ -8,7 +8,7 @@
  *     [0] Lock   [1] 1 while the worker wants it   [2] the worker's signal   [3] 1 while the worker sleeps
  *     [4] long commands that are not done   [5] those of them that write
  *   then a line with the number of shards that are parked
- *   then a line a shard, which all doors read in each turn: float64 [0] since when its worker executes a part, or 0
+ *   then a line a shard, which all doors read in each turn: float64 [0] since when its worker executes a part, or 0   [1] 1 while it has one that may be slow
  *   then how much memory each shard uses at most, which the holder of its lock publishes too
  *
  * Sleep is announced before the last look at the work, and work is published before the look at the announcement. So no wake-up is lost, and
@@ -96,7 +96,16 @@ export class ShardLocks {
     return this.#busySince[(shard * lineWords) / 2]!;
   }
 
+  /** Whether the worker executes a part that may be slow, or is about to. */
+  mayBeSlow(shard: number): boolean {
+    return this.#busySince[(shard * lineWords) / 2 + 1] === 1;
+  }
+
   // The holder of the lock.
+
+  setMayBeSlow(shard: number, mayBeSlow: boolean): void {
+    if (mayBeSlow !== this.mayBeSlow(shard)) this.#busySince[(shard * lineWords) / 2 + 1] = Number(mayBeSlow);
+  }
 
   setBusySince(shard: number, ms: number): void {
     this.#busySince[(shard * lineWords) / 2] = ms;

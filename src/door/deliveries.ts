@@ -81,7 +81,7 @@ export class Deliveries {
     for (let i = 0; i < queued.length; i++) {
       const batch = queued[i]!;
       // As long as a shard has to answer, that wakes the door.
-      isGated ||= batch.writesAcross && !batch.isSaved && batch.unanswered === 0;
+      isGated ||= batch.writesAcross && !batch.isSaved && batch.unansweredMarked === 0;
       if (!batch.isDirty) continue;
       const verdict = this.#judge(batch);
       if (mayLeave(verdict)) this.#deliverBatch(batch, verdict);

@@ -8,6 +8,9 @@
  *   - that is short and would be executed beside a slow one of another shard, and so at a time before that has ended
  *   - before or behind one that is large, or may take long
  *
+ * A batch that is queued behind a slow command would hold up others: a joint one keeps its other shards locked, and one with writes to several
+ * shards keeps all later replies waiting for the AOF. So its client first waits at that shard alone. It does so twice at most, lest it starve.
+ *
  * A defect stops nobody else: a run counts only once it is closed.
  */
 import { maxBatchRuns, maxRingArguments, maxRingCommandBytes, packContext, RequestFlag, Trait } from '../channel/records.ts';
@@ -15,21 +18,23 @@ import { type ScriptStore, ScriptTrait } from '../channel/script-store.ts';
 import { traitsOfScript } from '../commands/call/extent.ts';
 import { Extent } from '../commands/call/extent-kinds.ts';
 import { CommandFlag } from '../commands/table/command.ts';
-import { extentOf, flagsOf, quickArgcOf } from '../commands/table/table.ts';
-import type { Request } from '../protocol/request.ts';
+import { execId, extentOf, flagsOf, quickArgcOf } from '../commands/table/table.ts';
+import { Request } from '../protocol/request.ts';
 import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
 import { anyShard, type Batch, noShard } from './shards/batch.ts';
 import type { Batches } from './shards/batches.ts';
 import { toBigRequest } from './shards/big-request.ts';
 import type { PartBuilder, Sender } from './shards/part-builder.ts';
-import type { ShardLinks } from './shards/shard-links.ts';
+import { Load, type ShardLinks } from './shards/shard-links.ts';
 
 /** Holds Trait.writes for each command that is not known to only read. */
 const writesOf = Uint8Array.from(flagsOf, (flags) => ((flags & CommandFlag.readonly) === 0 ? Trait.writes : 0));
 
 /** The door's own commands are neither answered nor counted. */
 const ownContext = packContext(0, 2, RequestFlag.silent | RequestFlag.internal);
+/** Has no keys, so that to fetch its values is only to wait for a shard. */
+const keyless = Request.of(execId, [Buffer.from('EXEC')]);
 
 export class Send {
   readonly links: ShardLinks;
@@ -202,18 +207,47 @@ export class Send {
     this.closeRun();
     const session = this.#session!;
     const { replies, who } = session;
-    if (replies.batch !== undefined && !this.#takes(replies.batch, shard, shards, traits)) return Wait.replies;
+    if (replies.batch === undefined && who.isInternal) this.links.enqueue();
+    this.links.lookForBusy();
+    const awaited = this.links.hasLoads ? this.#awaitedShard(shard, shards, traits) : anyShard;
+    if (replies.batch !== undefined && !this.#takes(replies.batch, shard, shards, traits, awaited)) {
+      replies.waitsForShard ||= replies.batch.onlyShard >= 0;
+      return Wait.replies;
+    }
+    if (shards !== undefined && awaited !== anyShard) return this.#waitFor(awaited);
     if (!(shards === undefined ? this.#batches.hasRoom(shard) : this.#batches.admits(shards))) {
       session.wait.room = shards === undefined ? [shard] : [...shards];
       return Wait.room;
     }
-    if (replies.batch === undefined) this.#join(session, this.#choose(shard, shards, traits));
+    if (replies.batch === undefined) this.#join(session, this.#choose(shard, shards, traits, awaited));
     this.#batch = replies.batch;
     this.#part = this.#openIn(replies.batch!, request, shard, shards, this.#senderOf(session, context));
     // The node's own commands rely on it that all before them have been executed. The stream of a primary only has to come behind writes.
     this.#traits = traits | (!who.isInternal ? 0 : who.isPrimary ? Trait.behindLongWrites : Trait.behindLong);
     this.#shard = shard;
     return Wait.nothing;
+  }
+
+  /** Returns the shard at which a command has to wait alone, or `anyShard`. */
+  #awaitedShard(shard: number, shards: readonly number[] | undefined, traits: number): number {
+    const { replies: { shardWaits }, who, wait } = this.#session!;
+    const { loads, gate } = this.links;
+    if (who.isInternal || wait.isAlone) return anyShard;
+    if (shards === undefined) return loads[shard]! > shardWaits && (traits & (Trait.writes | Trait.slow)) === Trait.writes && gate.isLogging() ? shard : anyShard;
+    let worst = shard;
+    let hasFree = false;
+    for (const each of shards) {
+      if (loads[each]! > loads[worst]!) worst = each;
+      hasFree ||= loads[each] === Load.none;
+    }
+    return hasFree && loads[worst]! > shardWaits ? worst : anyShard;
+  }
+
+  /** Has the client wait until a shard has done what is queued for it. */
+  #waitFor(shard: number): Wait {
+    const wait = this.fetch(keyless, shard);
+    this.#session!.replies.waitsForShard = wait !== Wait.room;
+    return wait || Wait.replies;
   }
 
   #join({ replies, index, listens }: Session, batch: Batch): void {
@@ -224,10 +258,11 @@ export class Send {
   }
 
   /** Whether the batch in which the client has commands takes a further one. */
-  #takes(batch: Batch, shard: number, shards: readonly number[] | undefined, traits: number): boolean {
+  #takes(batch: Batch, shard: number, shards: readonly number[] | undefined, traits: number, awaited: number): boolean {
     if (batch.current !== this.#session!.index || batch.runs >= maxBatchRuns || (batch.builders[shard]?.size ?? 0) >= this.#batches.partBytesMax) return false;
     if ((traits & Trait.slow) !== 0 && (!batch.isPrivate || (traits & Trait.long) !== 0)) return false;
     if (batch.onlyShard !== anyShard) return shards === undefined && shard === batch.onlyShard;
+    if (awaited !== anyShard) return false;
     if ((batch.traits & ~traits & Trait.slow) !== 0 && shards === undefined && this.#overtakes(batch, shard)) return false;
     return (shards === undefined || batch.isJoint || batch.isPrivate) && !this.#isBusy(shard, shards);
   }
@@ -238,14 +273,12 @@ export class Send {
   }
 
   /** Returns the batch for a client's first command. */
-  #choose(shard: number, shards: readonly number[] | undefined, traits: number): Batch {
+  #choose(shard: number, shards: readonly number[] | undefined, traits: number, awaited: number): Batch {
     const { who, modes } = this.#session!;
     const { links } = this;
-    if (who.isInternal) links.enqueue();
-    links.lookForBusy();
     const isBusy = this.#isBusy(shard, shards);
     // What MONITOR shows is sent before each command, so the batch has to take slow commands behind it.
-    if ((traits & Trait.slow) === 0 && !isBusy && !who.isInternal && !modes.isMonitored) return links.sharedBatch(shards !== undefined);
+    if ((traits & Trait.slow) === 0 && !isBusy && !who.isInternal && !modes.isMonitored) return links.sharedBatch(shards !== undefined, awaited);
     const batch = links.privateBatch();
     if (isBusy) batch.onlyShard = shards === undefined ? shard : noShard;
     if ((traits & Trait.long) !== 0) batch.onlyShard = noShard;
@@ -253,9 +286,9 @@ export class Send {
   }
 
   #isBusy(shard: number, shards: readonly number[] | undefined): boolean {
-    const { isBusy } = this.links;
-    if (shards !== undefined) for (let i = 1; i < shards.length; i++) if (isBusy[shards[i]!] === 1) return true;
-    return isBusy[shard] === 1;
+    const { loads, hasLoads } = this.links;
+    if (hasLoads && shards !== undefined) for (let i = 1; i < shards.length; i++) if (loads[shards[i]!] === Load.busy) return true;
+    return loads[shard] === Load.busy;
   }
 
   #openIn(batch: Batch, request: Request, shard: number, shards: readonly number[] | undefined, sender: Sender): PartBuilder {

@@ -37,11 +37,13 @@ export class Runner {
   readonly #isShort: RunnerParts['isShort'];
   /** The shards whose locks this thread holds and has yet to pass on. */
   readonly #held: number[] = [];
+  readonly #shardCount: number = 0;
   #partsLeft = 0;
 
   constructor({ control, shardAt, own, isShort }: RunnerParts) {
     this.#locks = control.locks;
     this.#settings = control.settings;
+    this.#shardCount = control.shardCount;
     this.#shardAt = shardAt;
     this.#own = own;
     this.#isShort = isShort;
@@ -68,7 +70,10 @@ export class Runner {
       this.#executeJoint(shard, index);
       this.#passOnAll();
     }
-    for (let left = partsMax; left > 0 && !shard.isMidway && this.#isNextAlone(shard); left--) shard.executeFirst();
+    for (let left = partsMax; left > 0 && !shard.isMidway && this.#isNextAlone(shard); left--) {
+      this.#locks.setMayBeSlow(index, mayBeSlow(shard.queue.first));
+      shard.executeFirst();
+    }
     if (shard.isMidway) return this.#park(shard);
     shard.takeOver();
     return true;
@@ -89,6 +94,7 @@ export class Runner {
     const locks = this.#locks;
     const shard = this.#shardAt(index);
     const { queue } = shard;
+    locks.setMayBeSlow(index, false);
     while (!locks.isWanted(index)) {
       if (!shard.peek()) {
         locks.unlock(index);
@@ -101,6 +107,7 @@ export class Runner {
       } else if (this.#mayExecute(shard) && shard.waitOrder.allowsPart(queue.first)) {
         shard.executeFirst();
       } else {
+        locks.setMayBeSlow(index, mayBeSlow(queue.first));
         break;
       }
     }
@@ -149,8 +156,15 @@ export class Runner {
     if (Atomics.add(coordinator.queue.lanes[first.door]!.requests.i32, arrivals, 1) + 1 < count) return false;
     const mayExecute = this.#mayExecuteJoint(first, count) && this.#isTurnOfJoint(shard);
     if (mayExecute) this.#executeJoint(coordinator, index);
-    else this.#locks.handOver(coordinator.index);
+    else this.#handOver(coordinator, count);
     return mayExecute;
+  }
+
+  #handOver({ queue, index }: Shard, count: number): void {
+    queue.peek();
+    // Behind a batch over all shards nothing is left that another could hold up.
+    if (count < this.#shardCount && mayBeSlow(queue.first)) for (let i = 0; i < count; i++) this.#locks.setMayBeSlow(queue.first.word(requestWord.shards + i), true);
+    this.#locks.handOver(index);
   }
 
   /** A worker needs its own shard in the batch, since what it knows of snapshots and change feeds holds at that shard's place. */
@@ -189,4 +203,8 @@ export class Runner {
     held[held.indexOf(kept, from)] = held.at(-1)!;
     held.pop();
   }
+}
+
+function mayBeSlow({ traits }: Part): boolean {
+  return (traits & (Trait.slow | Trait.weighed)) !== 0 && (traits & (Trait.order | Trait.routed)) === 0;
 }

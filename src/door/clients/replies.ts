@@ -31,6 +31,9 @@ export class Replies implements Receiver {
   heldBack = 0;
   /** The number of answers that shards still owe under the client's position, also after it has gone. */
   owed = 0;
+  /** How many batches in a row the client's next command has waited for a shard that may be slow, and whether it does so in this one. */
+  shardWaits = 0;
+  waitsForShard = false;
   /** The commands that other nodes have yet to answer. */
   forwarded: Forwarded | undefined;
 
@@ -111,6 +114,8 @@ export class Replies implements Receiver {
   leave(): void {
     const fitting = Math.max(1, Math.floor((windowBytes * this.commands) / Math.max(1, this.#replyBytes)));
     this.window = Math.min(fitting, maxWindow, this.window * 2);
+    this.shardWaits = this.waitsForShard ? this.shardWaits + 1 : 0;
+    this.waitsForShard = false;
     this.batch = undefined;
     this.commands = this.#replyBytes = 0;
     if (this.#trailing === undefined) return;

@@ -66,8 +66,9 @@ export class Batch {
   readonly shards: number[] = [];
   readonly builders: (PartBuilder | undefined)[];
   readonly replies: (PartReplies | undefined)[];
-  /** The number of parts that are not answered, and of those among them whose messages are coming. */
+  /** The number of parts that are not answered, of those among them that the AOF names, and of those whose messages are coming. */
   unanswered = 0;
+  unansweredMarked = 0;
   awaitedNews = 0;
   hasNews = false;
   /** Whether something has come since the last delivery, and whether some of it has had to wait. */

@@ -128,6 +128,7 @@ export class Batches {
     part.isAnswered = true;
     this.#takenBytes[shard]! -= part.roomBytes;
     batch.unanswered--;
+    if (part.isMarked) batch.unansweredMarked--;
   }
 
   /** Takes the batches back that everybody has done with. */
@@ -176,6 +177,8 @@ export class Batches {
     const isMarked = batch.isMarked && (batch.isJoint || (builder.traits & Trait.writes) !== 0);
     const barriers = batch.isJoint ? batch.traits & (Trait.behindLong | Trait.behindLongWrites) : 0;
     batch.replies[shard]!.record = at;
+    batch.replies[shard]!.isMarked = isMarked || (batch.isJoint && batch.writesAcross);
+    if (batch.replies[shard]!.isMarked) batch.unansweredMarked++;
     i32[at + requestWord.state] = PartState.queued;
     i32[at + requestWord.traits] = builder.traits | barriers | (batch.isJoint ? Trait.joint : 0) | (isMarked ? Trait.marked : 0) | (batch.isCrossed ? Trait.crossed : 0);
     i32[at + requestWord.batch] = batch.number;

@@ -41,6 +41,7 @@ export class PartReplies {
   /** The index of the part's request record, and the room that it takes in the lane. */
   record = 0;
   roomBytes = 0;
+  isMarked = false;
   isAnswered = false;
   /** Whether the part's messages come before its last record. */
   awaitsNews = false;

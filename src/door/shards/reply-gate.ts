@@ -1,6 +1,6 @@
 /**
  * Decides which replies and messages may leave: those whose effects are in the file, where no end of the process can take them away, and under
- * `appendfsync always` on the disk. Recovery drops all that follows a marked batch or a transaction which is not whole, so nothing leaves
+ * `appendfsync always` on the disk. Recovery drops all that follows a marked batch which is not whole, so nothing leaves
  * behind the horizon of such batches either.
  *
  * What cannot be saved has been executed all the same. Its reply never leaves; replies to reads do, once a restart would no longer count on the files.
@@ -53,7 +53,7 @@ export class ReplyGate {
   ofBatch(batch: Batch, newsHorizon: number): Verdict {
     if (batch.awaitedNews > 0 || (batch.hasNews && batch.place >= newsHorizon)) return Verdict.later;
     const writes = (batch.traits & Trait.writes) !== 0;
-    if (batch.isJoint && writes && batch.unanswered > 0 && this.#isLogging()) return Verdict.later;
+    if (batch.isJoint && writes && batch.unanswered > 0 && this.isLogging()) return Verdict.later;
     if (this.#arePartsKept(batch) && this.#isBeforeHorizon(batch.place)) return Verdict.leaves;
     if (this.#logControl!.error === 0) return Verdict.waits;
     if (!writes) return this.#logControl!.areFilesTrusted ? Verdict.waits : Verdict.leaves;
@@ -130,7 +130,7 @@ export class ReplyGate {
   }
 
   #isWhole(batch: Batch): boolean {
-    return batch.unanswered === 0 && this.#arePartsKept(batch);
+    return batch.unansweredMarked === 0 && this.#arePartsKept(batch);
   }
 
   #arePartsKept({ shards, replies }: Batch): boolean {
@@ -148,11 +148,11 @@ export class ReplyGate {
   }
 
   #isBeforeHorizon(place: number): boolean {
-    return place < this.#control.sequence.horizon(Horizon.saved) || !this.#isLogging();
+    return place < this.#control.sequence.horizon(Horizon.saved) || !this.isLogging();
   }
 
   /** Whether effects go into files. Shards begin and end with that each at its own time. */
-  #isLogging(): boolean {
+  isLogging(): boolean {
     if (this.#logControl === undefined) return false;
     for (let shard = 0; shard < this.#links.length; shard++) if (this.#links[shard]!.effects?.words[LogWord.enabled] === 1) return true;
     return false;

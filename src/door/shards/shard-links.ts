@@ -12,7 +12,7 @@ import type { LogControl } from '../../effects/log-control.ts';
 import { Runner } from '../../shard/runner.ts';
 import type { Shard } from '../../shard/shard.ts';
 import type { NumberedOrder } from '../../shard/shard-orders.ts';
-import type { Batch } from './batch.ts';
+import { anyShard, type Batch } from './batch.ts';
 import { Batches } from './batches.ts';
 import { ReplyGate } from './reply-gate.ts';
 import { ReplyRings } from './reply-rings.ts';
@@ -26,6 +26,9 @@ const sharedBytesMax = 128 * 1024;
 const privateBatchesMax = 8;
 /** A shard counts as busy when it has been at one part for so long. */
 const busyAfterMs = 10;
+
+/** What a shard's worker is at. */
+export const Load = { none: 0, mayBeSlow: 1, busy: 2 } as const;
 
 export interface ShardLinksParts {
   /** The door's number; the main thread's is 0. */
@@ -45,8 +48,9 @@ export class ShardLinks {
   readonly replies: ReplyRings;
   readonly gate: ReplyGate;
   readonly shortWork: ShortWork;
-  /** Holds 1 for each shard that was busy when the first open batch was begun. */
-  readonly isBusy: Uint8Array;
+  /** The Load of each shard when the first open batch was begun, and whether some had one. */
+  readonly loads: Uint8Array;
+  hasLoads = false;
 
   readonly #links: readonly ShardLink[];
   readonly #clock: ShardLinksParts['clock'];
@@ -54,8 +58,8 @@ export class ShardLinks {
   /** The open batches. The shared ones are queued first, so that none stands behind a slow command of the same turn. */
   readonly #shared: Batch[] = [];
   readonly #private: Batch[] = [];
-  /** The shared batches that further clients join: for commands of one shard, and the joint one. */
-  readonly #newest: (Batch | undefined)[] = [undefined, undefined];
+  /** The shared batches that further clients join: for commands of one shard, the joint one, and then one for each shard alone. */
+  readonly #newest: (Batch | undefined)[] = [];
   #hasUnattended = false;
   #knowsBusy = false;
 
@@ -68,7 +72,7 @@ export class ShardLinks {
     this.replies = new ReplyRings(links.map(({ replies }) => replies), this.batches);
     this.gate = new ReplyGate(door, links, control, logControl, clock);
     this.shortWork = new ShortWork(links.length);
-    this.isBusy = new Uint8Array(links.length);
+    this.loads = new Uint8Array(links.length);
     if (makeShard === undefined) return;
     const shards = links.map((_, index) => makeShard(index, () => {
       this.shortWork.noteLargeReplies(index);
@@ -104,11 +108,15 @@ export class ShardLinks {
     return this.control.sequence.lastPlace;
   }
 
-  /** Brings `isBusy` up to date, once for all batches that are open together. */
+  /** Brings `loads` up to date, once for all batches that are open together. */
   lookForBusy(): void {
     if (this.#knowsBusy || this.count === 1) return;
     this.#knowsBusy = true;
-    for (let shard = 0; shard < this.count; shard++) this.isBusy[shard] = this.#isBusyNow(shard) ? 1 : 0;
+    this.hasLoads = false;
+    for (let shard = 0; shard < this.count; shard++) {
+      this.loads[shard] = this.#isBusyNow(shard) ? Load.busy : this.control.locks.mayBeSlow(shard) ? Load.mayBeSlow : Load.none;
+      this.hasLoads ||= this.loads[shard] !== Load.none;
+    }
   }
 
   get hasBusyShard(): boolean {
@@ -124,12 +132,13 @@ export class ShardLinks {
     return -1;
   }
 
-  /** Returns the shared batch for a client that has none. */
-  sharedBatch(isJoint: boolean): Batch {
-    const kind = isJoint ? 1 : 0;
+  /** Returns the shared batch for a client that has none. With `onlyShard` it has nothing for other shards. */
+  sharedBatch(isJoint: boolean, onlyShard = anyShard): Batch {
+    const kind = isJoint ? 1 : onlyShard === anyShard ? 0 : 2 + onlyShard;
     const newest = this.#newest[kind];
     if (newest !== undefined && !isLarge(newest)) return newest;
     const batch = this.batches.open();
+    batch.onlyShard = onlyShard;
     this.#shared.push(batch);
     return (this.#newest[kind] = batch);
   }
@@ -143,10 +152,10 @@ export class ShardLinks {
 
   /** Gives the open batches their places, so that whatever is sent next comes behind them. */
   enqueue(): void {
-    if (this.#shared.length === 0 && this.#private.length === 0) return;
-    this.#newest[0] = this.#newest[1] = undefined;
-    this.#hasUnattended = true;
     this.#knowsBusy = false;
+    if (this.#shared.length === 0 && this.#private.length === 0) return;
+    empty(this.#newest);
+    this.#hasUnattended = true;
     for (let i = 0; i < this.#shared.length; i++) this.batches.enqueue(this.#shared[i]!);
     for (let i = 0; i < this.#private.length; i++) this.batches.enqueue(this.#private[i]!);
     empty(this.#shared);

@@ -58,10 +58,32 @@ describe('a part', () => {
   });
 });
 
+describe('a command over several shards, of which one has a slow command', () => {
+  it.each([['MSET A 1 B 1', '+OK'], ['DBSIZE', ':0'], ['SCAN 0', '*2'], ['KEYS *', '*0']])('holds no other meanwhile: %s', async (line, reply) => {
+    const { rig, send, a, b } = open();
+    await send(`SORT ${b} STORE ${b}`);
+    const joint = await send(line.replace(' A ', ` ${a} `).replace(' B ', ` ${b} `));
+    expect([joint.received, (await send(`GET ${a}`)).received]).toEqual(['', '$-1\r\n']);
+    for (let i = 0; i < 2; i++) await rig.drain();
+    expect(joint.received.split('\r')[0]).toBe(reply);
+  });
+
+  it('has its turn though that shard never runs out of them', async () => {
+    const { rig, send, a, b } = open();
+    const { locks } = rig.control;
+    locks.mayBeSlow = (shard) => shard === 1;
+    const joint = await send(`MSET ${a} 1 ${b} 1`);
+    for (let i = 0; i < 2; i++) await rig.drain();
+    expect(joint.received).toBe('+OK\r\n');
+  });
+});
+
 describe('a joint batch', () => {
   it('keeps the shards that have come to it locked until the last one has, and is executed once', async () => {
     const { rig, send, turns, a, b, c } = open();
     await send(`SORT ${b} STORE ${b}`);
+    // As if another door had queued that a moment after this one has looked.
+    rig.control.locks.setMayBeSlow(1, false);
     const joint = await send(`MSET ${a} 1 ${b} 1`);
     const [behind, other] = [await send(`GET ${a}`), await send(`GET ${c}`)];
     expect([joint.received, behind.received, other.received, turns()]).toEqual(['', '', '$-1\r\n', [false, true, false]]);
@@ -75,6 +97,7 @@ describe('a joint batch', () => {
   it('with a slow command goes to the worker of its coordinator, whoever comes last', async () => {
     const { rig, send, turns, a, b } = open();
     await send(`SORT ${b} STORE ${b}`);
+    rig.control.locks.setMayBeSlow(1, false);
     const joint = await send(`SORT ${a} STORE ${b}`);
     await rig.drain(1);
     expect([joint.received, turns()]).toEqual(['', [true, false, false]]);

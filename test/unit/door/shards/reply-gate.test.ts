@@ -55,6 +55,21 @@ describe('a reply', () => {
     expect(client.received).toBe('+OK\r\n');
   });
 
+  it.each(['MSET A 1 B 1', 'SET A 1,SET B 1', 'SET B 1,SET A 1', 'SET A 1,SET C 1,GET B'])('does not wait for a slow command behind which another client has sent %s', async (lines) => {
+    const { rig, client, a, b, c, write } = open('everysec');
+    rig.connect().send(`SORT ${b}`);
+    await rig.settle();
+    rig.control.locks.setMayBeSlow(1, true);
+    rig.connect().send(...lines.replace(/\b[ABC]\b/g, (name) => ({ A: a, B: b, C: c })[name]!).split(','));
+    await rig.settle();
+    client.send(`SET ${c} 2`);
+    for (const shard of [0, 2]) {
+      await rig.drain(shard);
+      await write(shard);
+    }
+    expect(client.received).toBe('+OK\r\n');
+  });
+
   it('never leaves when the effects cannot be saved, unless it only tells what was read', async () => {
     const { rig, client, a, fail } = open('everysec');
     const reader = rig.connect();
