@@ -28,23 +28,18 @@ export const evictionPolicies: readonly EvictionPolicy[] = [
   { name: 'allkeys-lrm', order: 'lrm', onlyVolatile: false },
 ];
 
+/** Only the databases below this one can have a limit and a policy of their own. */
+export const limitedDatabasesMax = 1024;
+
 /** The parts of a shard's content that matter for freeing memory. */
 export interface ShardContent {
-  readonly databaseCount: number;
-  /** Keys and values that were removed and whose memory is not freed yet. */
-  readonly unlinked: { readonly hasAny: boolean };
   keyCount(db: number): number;
   volatileCount(db: number): number;
   /** Keys that are never evicted. */
   readonly blessings: { count(db: number, onlyVolatile: boolean): number };
 }
 
-/** Whether a shard can give memory back. */
-export function canFree({ order, onlyVolatile }: EvictionPolicy, shard: ShardContent): boolean {
-  if (shard.unlinked.hasAny) return true;
-  if (order === undefined) return false;
-  for (let db = 0; db < shard.databaseCount; db++) {
-    if ((onlyVolatile ? shard.volatileCount(db) : shard.keyCount(db)) > shard.blessings.count(db, onlyVolatile)) return true;
-  }
-  return false;
+/** Whether a shard has keys of a database that a policy lets go. */
+export function canEvict({ order, onlyVolatile }: EvictionPolicy, shard: ShardContent, db: number): boolean {
+  return order !== undefined && (onlyVolatile ? shard.volatileCount(db) : shard.keyCount(db)) > shard.blessings.count(db, onlyVolatile);
 }

@@ -5,7 +5,7 @@
  *     line 0            node: [0] 1 = workers must stop, [1] the number of doors
  *     line 1 + d        door d: [0] signal, [1] DoorState, [2] the bell that wakes it instead of the signal, or 0, [3] 1 while it waits
  *                       for a horizon or for the AOF
- *   then the shards' locks, the sequence, the rounds, the memory ceilings, float64 settings (see `Setting`), two bytes for each slot (see `SlotMark` and `SlotAccess`), three for
+ *   then the shards' locks, the sequence, the rounds, the memory ceilings, the limits of databases, float64 settings (see `Setting`), two bytes for each slot (see `SlotMark` and `SlotAccess`), three for
  *   each client, the scripts, who is subscribed, three words for each client (see `claims`, `pendingReads` and `userRules`), the rules of users,
  *   the tracked keys, the doors' figures, the rate limits, and each shard's hot keys
  *
@@ -15,7 +15,9 @@
 import { ringBell } from '../base/bell.ts';
 import { shareMovedTime } from '../base/clock.ts';
 import { SLOT_COUNT } from '../base/crc16.ts';
+import { type EvictionPolicy, evictionPolicies } from '../base/eviction-policy.ts';
 import { Audience } from './audience.ts';
+import { DatabaseLimits } from './database-limits.ts';
 import { DefinitionStore } from './definition-store.ts';
 import { DoorFigures } from './door-figures.ts';
 import { HotKeys, hotKeyUsers } from './hot-keys.ts';
@@ -55,8 +57,6 @@ export const Setting = {
   keepsAllKeys: 13,
   /** 1 after DEBUG SET-ALL-COLD 1: all values go to disk before each command. */
   allCold: 14,
-  /** 1 if maxmemory-policy is of the LFU family. */
-  lfu: 8,
   /** 1 if cluster-enabled is on. */
   clusterEnabled: 9,
   /** The value of hll-sparse-max-bytes, up to which HyperLogLogs stay sparse. */
@@ -171,6 +171,7 @@ export class Control {
   readonly sequence: Sequence;
   readonly rounds: Rounds;
   readonly ceilings: MemoryCeilings;
+  readonly databaseLimits: DatabaseLimits;
   readonly i32: Int32Array;
   readonly settings: Float64Array;
   /** The settings that are texts, by name. The main thread alone writes them. */
@@ -222,6 +223,7 @@ export class Control {
     this.sequence = new Sequence(buffer, places.sequence, shardCount, doorCount);
     this.rounds = new Rounds(buffer, places.rounds, shardCount);
     this.ceilings = new MemoryCeilings(buffer, places.ceilings, shardCount);
+    this.databaseLimits = new DatabaseLimits(buffer, places.databaseLimits, shardCount);
     this.settings = new Float64Array(buffer, places.settings, settingCount);
     shareMovedTime(this.settings.subarray(Setting.timeAheadMs, Setting.timeHeldAtMs + 1));
     this.slotMarks = new Uint8Array(buffer, places.slotMarks, SLOT_COUNT);
@@ -255,6 +257,16 @@ export class Control {
   /** Returns where a shard counts how often its keys are used. */
   keyAccessesOf(shard: number): KeyAccesses {
     return new KeyAccesses(this.buffer, placesOf(this.shardCount, this.doorCount).keyAccesses + shard * KeyAccesses.byteLength);
+  }
+
+  /** Returns a database's own policy of eviction, or else maxmemory-policy. */
+  policyOf(db: number): EvictionPolicy {
+    return this.databaseLimits.policy(db) ?? evictionPolicies[this.settings[Setting.evictionPolicy]!]!;
+  }
+
+  /** Whether the access clocks of a database's keys count uses (keyspace/access-clock.ts). */
+  countsUses(db: number): boolean {
+    return this.policyOf(db).order === 'lfu';
   }
 
   isHidden(slot: number): boolean {
@@ -337,7 +349,8 @@ function placesOf(shardCount: number, doorCount: number) {
   const sequence = locks + ShardLocks.byteLength(shardCount);
   const rounds = sequence + Sequence.byteLength(shardCount, doorCount);
   const ceilings = rounds + Rounds.byteLength(shardCount);
-  const settings = ceilings + MemoryCeilings.byteLength(shardCount);
+  const databaseLimits = ceilings + MemoryCeilings.byteLength(shardCount);
+  const settings = databaseLimits + DatabaseLimits.byteLength(shardCount);
   const slotMarks = settings + settingCount * 8;
   const slotAccess = slotMarks + SLOT_COUNT;
   const brokenWatches = slotAccess + SLOT_COUNT;
@@ -357,7 +370,7 @@ function placesOf(shardCount: number, doorCount: number) {
   const hotKeys = allowances + allowanceBytes;
   const keyAccesses = hotKeys + shardCount * hotKeyUsers.length * HotKeys.byteLength;
   return {
-    locks, sequence, rounds, ceilings, settings, slotMarks, slotAccess, brokenWatches, goneClients, doorOfClient, scripts, definitions, texts, audience, claims,
+    locks, sequence, rounds, ceilings, databaseLimits, settings, slotMarks, slotAccess, brokenWatches, goneClients, doorOfClient, scripts, definitions, texts, audience, claims,
     pendingReads, restrictedUsers, userRules, trackedKeys, figures, allowances, hotKeys, keyAccesses, end: keyAccesses + shardCount * KeyAccesses.byteLength,
   };
 }

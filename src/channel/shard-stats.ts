@@ -3,7 +3,7 @@
  * any time, so that INFO answers while the shard is busy. A reader may see a counter one command old.
  *
  *   counters | errors by prefix | other errors: count, and 32 bytes of prefix | per command: calls, usec, rejected, failed | per command: latency histogram
- *   | per database: mean time to live | per slot of the shard: usec, bytes in, bytes out
+ *   | per database: mean time to live | per slot of the shard: usec, bytes in, bytes out | per database: hits, misses, evictions
  */
 export const Counter = {
   commandsProcessed: 0,
@@ -86,6 +86,7 @@ const firstOtherError = counterCount + errorCount;
 const firstCommand = firstOtherError + otherErrorsMax * perOtherError;
 const perCommand = 4;
 const perSlot = 3;
+const perDatabase = 3;
 
 /** What is counted of one slot. */
 export interface SlotCounts {
@@ -101,10 +102,11 @@ export class ShardStats {
   /** Indexes of the first database's figure, and of the first slot's counts. */
   readonly #databases: number;
   readonly #slots: number;
+  readonly #databaseCounts: number;
 
   /** Creates the counters of a shard. `slotCount` is the number of slots that it owns; without any, slots cannot be counted. */
   static create(commandCount: number, databaseCount = 0, slotCount = 0): ShardStats {
-    const words = firstCommand + commandCount * (perCommand + histogramBuckets) + databaseCount + slotCount * perSlot;
+    const words = firstCommand + commandCount * (perCommand + histogramBuckets) + databaseCount * (1 + perDatabase) + slotCount * perSlot;
     return new ShardStats(new SharedArrayBuffer(words * 8), commandCount, databaseCount);
   }
 
@@ -114,6 +116,7 @@ export class ShardStats {
     this.commandCount = commandCount;
     this.#databases = firstCommand + commandCount * (perCommand + histogramBuckets);
     this.#slots = this.#databases + databaseCount;
+    this.#databaseCounts = this.f64.length - databaseCount * perDatabase;
   }
 
   get(counter: number): number {
@@ -209,6 +212,21 @@ export class ShardStats {
 
   setAverageTtl(db: number, ms: number): void {
     this.f64[this.#databases + db] = ms;
+  }
+
+  countLookUp(db: number, isHit: boolean): void {
+    this.f64[isHit ? Counter.keyspaceHits : Counter.keyspaceMisses]! += 1;
+    this.f64[this.#databaseCounts + db * perDatabase + (isHit ? 0 : 1)]! += 1;
+  }
+
+  countEviction(db: number): void {
+    this.f64[Counter.evictedKeys]! += 1;
+    this.f64[this.#databaseCounts + db * perDatabase + 2]! += 1;
+  }
+
+  databaseCounts(db: number): { hits: number; misses: number; evictions: number } {
+    const at = this.#databaseCounts + db * perDatabase;
+    return { hits: this.f64[at]!, misses: this.f64[at + 1]!, evictions: this.f64[at + 2]! };
   }
 
   // Slots, by their place among those of the shard.

@@ -11,6 +11,7 @@ import { ConfigError, ConfigFileError } from './config-error.ts';
 import { appendOptions, rewriteConfigText } from './config-file-rewrite.ts';
 import { fatal, readConfigFile, readConfigText, ReadState } from './config-reader.ts';
 import type { CommandLine } from './command-line.ts';
+import { misfitOf } from './database-limits.ts';
 import { ignoredText, ignoredTexts } from './ignored.ts';
 import { isPattern, matchesPattern } from './name-pattern.ts';
 import { OptionError } from './option.ts';
@@ -275,6 +276,8 @@ function completeValues({ values: read, userLines, places }: ReadState): ConfigV
   if (userLines.length > 0 && values.aclfile !== '') {
     throw fatal(`${userLines[0]!.kind}s are described here and in an aclfile: use one or the other`, userLines[0]!.place);
   }
+  const misfit = misfitOf(values['database-maxmemory'], values.databases);
+  if (misfit !== undefined) throw fatal(`database-maxmemory: ${misfit}`);
   return values;
 }
 

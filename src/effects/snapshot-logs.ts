@@ -32,6 +32,8 @@ export interface UseNotes {
 export interface SnapshotHandle {
   readonly id: string;
   readonly notes: UseNotes;
+  /** The notes for the first databases, some of which have policies of their own. */
+  readonly databaseNotes?: readonly UseNotes[];
   /** Holds 1 for each slot that is saved. */
   readonly slots: Uint8Array;
   /** Holds 1 for each database that is saved. */

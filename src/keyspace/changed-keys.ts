@@ -6,6 +6,7 @@
  *   record               a keyed record: word 1 the next record, word 2 the slot, word 3 the length of the key
  */
 import { type Arena, ArenaFullError, Purpose } from '../memory/arena.ts';
+import { chargeTo, nobody } from '../memory/payer.ts';
 import { keyLengthOf, keyOffsetOf, writeKeyedHead } from '../structures/keyed-record.ts';
 import type { KeyHash } from '../structures/key-hash.ts';
 import type { Table } from '../structures/table.ts';
@@ -50,6 +51,7 @@ export class ChangedKeys {
     const hash = this.#hash.hash(key, offset, length);
     if (this.#table.find(root + RootWord.table, hash, key, offset, length) !== 0) return;
     let record = 0;
+    const former = chargeTo(nobody);
     try {
       record = arena.alloc(headerWords * 4 + length, Purpose.index);
       writeKeyedHead(arena, record, headerWords, length);
@@ -59,6 +61,8 @@ export class ChangedKeys {
       if (!(error instanceof ArenaFullError)) throw error;
       if (record !== 0) arena.free(record, Purpose.index);
       return this.addAll(0);
+    } finally {
+      chargeTo(former);
     }
     const { i32 } = arena;
     const last = i32[root + RootWord.last]!;
@@ -75,8 +79,10 @@ export class ChangedKeys {
     const next = i32[record * 2 + Word.next]!;
     i32[this.#root + RootWord.first] = next;
     if (next === 0) i32[this.#root + RootWord.last] = 0;
+    const former = chargeTo(nobody);
     this.#table.remove(this.#root + RootWord.table, this.#hash.hash(u8, keyOffsetOf(i32, record), keyLengthOf(i32, record)), record);
     if (next === 0) this.#table.clear(this.#root + RootWord.table);
+    chargeTo(former);
     arena.free(record, Purpose.index);
   }
 

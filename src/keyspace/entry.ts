@@ -19,6 +19,7 @@
  *   first half    bits 0-29 offset, 30-31 the lower bits of the segment
  *   second half   bits 0-7 the other bits of the segment, 8-31 length of the value
  */
+import { copyBytes } from '../base/copy-bytes.ts';
 import type { Int64 } from '../base/int64.ts';
 import type { ColdPlace } from '../cold/cold-record.ts';
 import { storeBytes } from '../base/store-bytes.ts';
@@ -65,6 +66,19 @@ const expiryWords = 2;
 
 /** What becomes of a key's expiry: milliseconds since 1970, as it was, or none. */
 export type NextExpiry = Int64 | 'keep' | 'none';
+
+/** Returns a copy of an entry that has room for an expiry. The value itself stays where it is if it lives outside. Throws ArenaFullError. */
+export function copyWithExpiryRoom(arena: Arena, entry: number): number {
+  const keyBytes = keyLength(arena, entry);
+  const inlineBytes = isCold(arena, entry) ? coldPlaceBytes : (arena.i32[entry * 2]! & outsideFlag) !== 0 ? 0 : arena.i32[entry * 2 + 1]!;
+  const fresh = newEntry(arena, keyBytes, inlineBytes, 0);
+  const { i32, u8 } = arena;
+  i32[fresh * 2] = (i32[fresh * 2]! & sizeBits) | (i32[entry * 2]! & ~sizeBits);
+  i32[fresh * 2 + 1] = i32[entry * 2 + 1]!;
+  i32[fresh * 2 + 2] = i32[entry * 2 + 2]!;
+  copyBytes(u8, keyOffset(arena, fresh), u8, keyOffset(arena, entry), keyBytes + inlineBytes);
+  return fresh;
+}
 
 /** Allocates the record of a key, with room for `inlineBytes` behind it; key, type, encoding and value are the caller's. Throws ArenaFullError. */
 export function newEntry(arena: Arena, keyBytes: number, inlineBytes: number, expiry: NextExpiry): number {

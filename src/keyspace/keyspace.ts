@@ -6,7 +6,7 @@
  * layout, entry.ts that of a key. Expiry is not judged here; see call.ts and expiry-cycle.ts.
  */
 import { assert } from '../base/assert.ts';
-import { copyBytes, copyOf } from '../base/copy-bytes.ts';
+import { copyOf } from '../base/copy-bytes.ts';
 import type { Random } from '../base/random.ts';
 import { type ColdFiles, ColdReadError } from '../cold/cold-files.ts';
 import { ArenaFullError, Purpose, type Arena } from '../memory/arena.ts';
@@ -14,12 +14,13 @@ import { AddressList } from '../structures/address-list.ts';
 import type { KeyHash } from '../structures/key-hash.ts';
 import { Table } from '../structures/table.ts';
 import { scanEnd } from '../structures/scan-end.ts';
+import { Accounts, chargeTo } from './accounts.ts';
 import { Blessings } from './blessings.ts';
 import { ChangedKeys } from './changed-keys.ts';
 import { changeMark, Replaced, replacement } from './change-mark.ts';
 import {
-  coldPlaceBytes, expiryFlag, expiryOwner, fieldExpiryFlag, hasExpiryRoom, isCold, keyLength, keyOffset, newEntry, type NextExpiry, outsideFlag, ownExpiryFlag,
-  readColdPlace, sizeBits, typeOf, typeOfKey, typeShift, ValueType, writeExpiry, writeKey,
+  copyWithExpiryRoom, expiryFlag, expiryOwner, fieldExpiryFlag, hasExpiryRoom, isCold, keyLength, keyOffset, newEntry, type NextExpiry, outsideFlag,
+  ownExpiryFlag, readColdPlace, typeOf, typeOfKey, typeShift, ValueType, writeExpiry, writeKey,
 } from './entry.ts';
 import { Kinds } from './kinds.ts';
 import { KeptValues } from './kept-values.ts';
@@ -73,6 +74,7 @@ export class Keyspace {
   readonly watches: Watches;
   readonly changedKeys: ChangedKeys;
   readonly blessings: Blessings;
+  readonly accounts: Accounts;
   readonly waits: Waits;
   /** The keys of the next commands, which are looked up together. */
   readonly ahead: LookAhead;
@@ -104,11 +106,12 @@ export class Keyspace {
     this.streams = this.#kinds.add(ValueType.stream, new Streams(arena, limits));
     this.hashes = this.#kinds.add(ValueType.hash, new Hashes(arena, hash, limits));
     this.kept = this.#kinds.add(ValueType.gcra, new KeptValues(arena));
-    this.unlinked = new Unlinked(arena, this.table, this.#kinds, this.#roots.slotsHere, cold);
+    this.unlinked = new Unlinked(arena, this.table, this.#kinds, this.#roots, cold);
     this.watches = new Watches(arena);
     this.changedKeys = new ChangedKeys(arena, this.table, hash);
     this.waits = new Waits(arena);
     this.blessings = new Blessings(arena, this.#roots);
+    this.accounts = new Accounts(this, this.#roots);
     this.ahead = new LookAhead(arena, hash, this.#roots, this.table);
   }
 
@@ -279,11 +282,13 @@ export class Keyspace {
     changeMark.isSet = true;
     const { arena } = this;
     const hash = this.#hash.hash(arena.u8, keyOffset(arena, entry), keyLength(arena, entry));
+    const former = chargeTo(db);
     this.#roots.countFlags(db, slot, entry, arena.i32[entry * 2]!, 0);
     this.table.remove(this.#roots.of(db, slot), hash, entry);
     this.ahead.forget(entry);
     this.#roots.countKeys(db, -1);
     this.unlinked.freeEntry(entry);
+    chargeTo(former);
   }
 
   /** Sets the expiry in milliseconds since 1970. Returns the entry. */
@@ -382,8 +387,8 @@ export class Keyspace {
   flush(db: number): void {
     changeMark.isSet = true;
     for (let slot = this.nextUsedSlot(db, 0); slot >= 0; slot = this.nextUsedSlot(db, slot)) this.flushSlot(db, slot);
-    this.#roots.drop(db);
     this.unlinked.freeAll();
+    this.#roots.drop(db);
   }
 
   /** Removes every key of a database; its memory comes back in steps. */
@@ -399,6 +404,7 @@ export class Keyspace {
       this.flush(db);
       return;
     }
+    this.unlinked.disown(db);
     this.#roots.forget(db);
     this.ahead.forgetAll();
   }
@@ -408,12 +414,14 @@ export class Keyspace {
     const root = this.#roots.of(db, slot);
     if (root === 0) return;
     this.changedKeys.addAll(db);
+    const former = chargeTo(db);
     this.#roots.countKeys(db, -this.table.count(root));
     this.#eachOf(db, slot, (entry) => {
       this.#roots.countFlags(db, slot, entry, this.arena.i32[entry * 2]!, 0);
       this.unlinked.freeEntry(entry);
     });
     this.table.clear(root);
+    chargeTo(former);
     this.ahead.forgetAll();
   }
 
@@ -431,6 +439,7 @@ export class Keyspace {
     const [fromA, fromB] = [this.#countSlot(a, slot), this.#countSlot(b, slot)];
     this.changedKeys.addAll(Math.min(a, b));
     this.#roots.swapSlot(a, b, slot);
+    this.accounts.swapSlot(a, b, slot);
     this.ahead.forgetAll();
     const moved = fromB.map((count, i) => count - fromA[i]!);
     this.#roots.addCounts(a, moved as SlotCounts);
@@ -480,16 +489,8 @@ export class Keyspace {
   /** Rewrites an entry with room for an expiry. The value itself stays where it is if it lives outside. */
   #withExpiryRoom(db: number, slot: number, entry: number): number {
     const { arena } = this;
-    const keyBytes = keyLength(arena, entry);
-    const inlineBytes = isCold(arena, entry) ? coldPlaceBytes : (arena.i32[entry * 2]! & outsideFlag) !== 0 ? 0 : arena.i32[entry * 2 + 1]!;
-    const fresh = newEntry(arena, keyBytes, inlineBytes, 0);
-    const { i32, u8 } = arena;
-    i32[fresh * 2] = (i32[fresh * 2]! & sizeBits) | (i32[entry * 2]! & ~sizeBits);
-    i32[fresh * 2 + 1] = i32[entry * 2 + 1]!;
-    i32[fresh * 2 + 2] = i32[entry * 2 + 2]!;
-    copyBytes(u8, keyOffset(arena, fresh), u8, keyOffset(arena, entry), keyBytes + inlineBytes);
-    const root = this.#roots.of(db, slot);
-    this.table.replace(root, this.#hash.hash(u8, keyOffset(arena, fresh), keyBytes), entry, fresh);
+    const fresh = copyWithExpiryRoom(arena, entry);
+    this.table.replace(this.#roots.of(db, slot), this.hashOfEntry(fresh), entry, fresh);
     this.ahead.forget(entry);
     arena.free(entry, Purpose.entry);
     return fresh;

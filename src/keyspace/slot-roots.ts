@@ -1,10 +1,10 @@
 /**
  * The places of all slots' tables, and what databases and slots count. Layout from the arena's root area:
  *
- *   root word 0        address of the database array; per database 7 words:
+ *   root word 0        address of the database array; per database 9 words:
  *                        slot directory address (0 until the first key), keys, keys with expiry,
  *                        hashes with fields that expire, keys whose expiry is a replica's own affair,
- *                        blessed keys, those of them with expiry
+ *                        blessed keys, those of them with expiry, granules in use (accounts.ts), its first value that waits to be freed
  *        words 1 to 4  what waits to be freed (unlinked.ts)
  *                      behind those that clients see come as many hidden ones, for data that is to take their place
  *   slot directory     per slot of this shard a table root of 4 words; word 3 counts what active expiry
@@ -17,13 +17,15 @@ import { blessedFlag, expiryFlag, fieldExpiryFlag, isBlessed, ownExpiryFlag } fr
 export const slotCount = 16384;
 export const rootWords = 4;
 const volatileWord = 3;
-const databaseWords = 7;
+const databaseWords = 9;
 const keysWord = 1;
 const expiringWord = 2;
 const expiringFieldsWord = 3;
 const ownExpiringWord = 4;
 const blessedWord = 5;
 const blessedExpiringWord = 6;
+const granulesWord = 7;
+const unlinkedWord = 8;
 const volatileFlags = expiryFlag | fieldExpiryFlag;
 const countedFlags = volatileFlags | ownExpiryFlag;
 
@@ -34,21 +36,23 @@ export class SlotRoots {
   readonly #arena: Arena;
   readonly #shard: number = 0;
   readonly #shardCount: number = 0;
-  readonly #databaseCount: number = 0;
+  /** Those that clients see, and the hidden ones. */
+  readonly databaseCount: number = 0;
   readonly slotsHere: number = 0;
 
   constructor(arena: Arena, shard: number, shardCount: number, databaseCount: number) {
     this.#arena = arena;
     this.#shard = shard;
     this.#shardCount = shardCount;
-    this.#databaseCount = 2 * databaseCount;
+    this.databaseCount = 2 * databaseCount;
     this.slotsHere = slotsOfShard(shard, shardCount);
   }
 
   /** Lays out a fresh arena. Threads that attach to it later must not. */
   format(): void {
     assert(this.#arena.i32[this.#arena.rootIndex] === 0, 'a keyspace is laid out once');
-    this.#arena.i32[this.#arena.rootIndex] = this.#allocateZeroed(this.#databaseCount * databaseWords * 4);
+    this.#arena.i32[this.#arena.rootIndex] = this.#allocateZeroed(this.databaseCount * databaseWords * 4);
+    this.#arena.openAccounts(this.#database(0) + granulesWord, databaseWords);
   }
 
   /** Returns the Int32 index of a slot's table root, or 0 while the database is empty. */
@@ -114,6 +118,19 @@ export class SlotRoots {
     return -1;
   }
 
+  usedBytes(db: number): number {
+    return this.#arena.i32[this.#database(db) + granulesWord]! * 8;
+  }
+
+  countBytes(db: number, change: number): void {
+    this.#arena.i32[this.#database(db) + granulesWord]! += change / 8;
+  }
+
+  /** Returns the Int32 index of the word with the database's first value that waits to be freed. */
+  unlinkedList(db: number): number {
+    return this.#database(db) + unlinkedWord;
+  }
+
   countKeys(db: number, change: number): void {
     this.#arena.i32[this.#database(db) + keysWord]! += change;
   }
@@ -170,7 +187,7 @@ export class SlotRoots {
   }
 
   #database(db: number): number {
-    assert(db >= 0 && db < this.#databaseCount, 'a database index is in range');
+    assert(db >= 0 && db < this.databaseCount, 'a database index is in range');
     return this.#arena.i32[this.#arena.rootIndex]! * 2 + db * databaseWords;
   }
 

@@ -1,27 +1,31 @@
 /**
  * Values and whole databases that are no longer reachable, and are freed in steps of bounded size, so that nobody waits
  * while a collection of millions of elements goes. Whatever removes or replaces a key unlinks it here; the shard's
- * thread takes a step after each batch. Nothing is allocated to unlink a value: its entry becomes a link of the list.
+ * thread takes a step after each batch. Nothing is allocated to unlink a value: its entry becomes a link of a list.
+ * Each database has a list (slot-roots.ts), since it pays for its values until they are freed. One more is for those that nobody pays for.
  *
- *   root word 1   the first entry of the list; its word 2, the access clock before, is the next one
+ *   root word 1   the first entry of that list; its word 2, the access clock before, is the next one
  *        word 2   the first database of the list, a block: the next one, its slot directory, slot and hash position reached
  *        word 3   objects that wait: values, and keys of databases
  *        word 4   objects that were freed so since the start
+ *        word 31  the number of values in the lists of all databases
  */
 import type { ColdFiles } from '../cold/cold-files.ts';
 import type { ColdPlace } from '../cold/cold-record.ts';
 import { Purpose, type Arena } from '../memory/arena.ts';
+import { chargeTo, nobody, payer } from '../memory/payer.ts';
 import { AddressList } from '../structures/address-list.ts';
 import type { Table } from '../structures/table.ts';
 import { scanEnd } from '../structures/scan-end.ts';
 import { coldFlag, outsideFlag, readColdPlace, setFreeingPosition, typeOf, ValueType } from './entry.ts';
 import type { Kinds } from './kinds.ts';
-import { rootWords } from './slot-roots.ts';
+import { rootWords, type SlotRoots } from './slot-roots.ts';
 
 const entriesWord = 1;
 const databasesWord = 2;
 const pendingWord = 3;
 const freedWord = 4;
+const paidWord = 31;
 const databaseWords = 4;
 /** The most blocks of a value that is freed at once, as in Redis. */
 const blocksAtOnce = 64;
@@ -34,24 +38,29 @@ export class Unlinked {
   readonly #arena: Arena;
   readonly #table: Table;
   readonly #kinds: Kinds;
-  readonly #slotsHere: number;
+  readonly #roots: SlotRoots;
   /** Where the values are that are not in memory; absent where all are. */
   readonly #cold: ColdFiles | undefined;
   readonly #place: ColdPlace = { segment: 0, offset: 0, length: 0 };
   readonly #found = new AddressList();
 
-  constructor(arena: Arena, table: Table, kinds: Kinds, slotsHere: number, cold?: ColdFiles) {
+  constructor(arena: Arena, table: Table, kinds: Kinds, roots: SlotRoots, cold?: ColdFiles) {
     this.#arena = arena;
     this.#table = table;
     this.#kinds = kinds;
-    this.#slotsHere = slotsHere;
+    this.#roots = roots;
     this.#cold = cold;
   }
 
   /** Whether anything waits to be freed. */
   get hasAny(): boolean {
     const { i32, rootIndex } = this.#arena;
-    return (i32[rootIndex + entriesWord]! | i32[rootIndex + databasesWord]!) !== 0;
+    return (i32[rootIndex + entriesWord]! | i32[rootIndex + databasesWord]! | i32[rootIndex + paidWord]!) !== 0;
+  }
+
+  /** Whether anything waits to be freed that counts for a database. */
+  hasAnyOf(db: number): boolean {
+    return this.#arena.i32[this.#roots.unlinkedList(db)] !== 0;
   }
 
   get pendingCount(): number {
@@ -74,8 +83,7 @@ export class Unlinked {
       if (kind === undefined) {
         this.#arena.free(value, Purpose.flat);
       } else if (kind.blockCount(entry) > blocksAtOnce) {
-        i32[entry * 2 + 2] = i32[rootIndex + entriesWord]!;
-        i32[rootIndex + entriesWord] = entry;
+        this.#push(payer.db, entry);
         i32[rootIndex + pendingWord]! += 1;
         setFreeingPosition(this.#arena, entry, 0);
         return false;
@@ -105,27 +113,60 @@ export class Unlinked {
     i32[rootIndex + pendingWord]! += keyCount;
   }
 
+  /** Has nobody pay any more for the values of a database that wait. Its account is about to be closed. */
+  disown(db: number): void {
+    while (this.hasAnyOf(db)) this.#push(nobody, this.#pop(db));
+  }
+
   /** Frees about `budget` blocks of what waits. */
   freeSome(budget: number): void {
     const { i32, rootIndex } = this.#arena;
-    for (let left = budget; left > 0;) {
-      const entry = i32[rootIndex + entriesWord]!;
-      if (entry !== 0) left -= this.#freeValue(entry, left);
-      else if (i32[rootIndex + databasesWord] !== 0) left -= this.#freeDatabase(i32[rootIndex + databasesWord]!, left);
-      else return;
+    let left = budget;
+    for (let db = 0; left > 0 && i32[rootIndex + paidWord] !== 0; db++) left = this.freeSomeOf(db, left);
+    const former = chargeTo(nobody);
+    while (left > 0 && this.hasAny) {
+      left -= i32[rootIndex + entriesWord] === 0 ? this.#freeDatabase(i32[rootIndex + databasesWord]!, left) : this.#freeValue(nobody, left);
     }
+    chargeTo(former);
+  }
+
+  /** Frees about `budget` blocks of what waits and counts for a database. Returns what is left of the budget. */
+  freeSomeOf(db: number, budget: number): number {
+    const former = chargeTo(db);
+    let left = budget;
+    while (left > 0 && this.hasAnyOf(db)) left -= this.#freeValue(db, left);
+    chargeTo(former);
+    return left;
   }
 
   freeAll(): void {
     while (this.hasAny) this.freeSome(budgetOfAll);
   }
 
-  /** Frees some of the value of the list's first entry, and the entry with the last of it. Returns about how many blocks. */
-  #freeValue(entry: number, budget: number): number {
+  #listOf(db: number): number {
+    return db === nobody ? this.#arena.rootIndex + entriesWord : this.#roots.unlinkedList(db);
+  }
+
+  #push(db: number, entry: number): void {
     const { i32, rootIndex } = this.#arena;
+    i32[entry * 2 + 2] = i32[this.#listOf(db)]!;
+    i32[this.#listOf(db)] = entry;
+    if (db !== nobody) i32[rootIndex + paidWord]! += 1;
+  }
+
+  #pop(db: number): number {
+    const { i32, rootIndex } = this.#arena;
+    const entry = i32[this.#listOf(db)]!;
+    i32[this.#listOf(db)] = i32[entry * 2 + 2]!;
+    if (db !== nobody) i32[rootIndex + paidWord]! -= 1;
+    return entry;
+  }
+
+  /** Frees some of the value of a list's first entry, and the entry with the last of it. Returns about how many blocks. */
+  #freeValue(db: number, budget: number): number {
+    const entry = this.#arena.i32[this.#listOf(db)]!;
     if (!this.#kinds.of(typeOf(this.#arena, entry)).freeSome(entry, budget)) return budget;
-    i32[rootIndex + entriesWord] = i32[entry * 2 + 2]!;
-    this.#arena.free(entry, Purpose.entry);
+    this.#arena.free(this.#pop(db), Purpose.entry);
     this.#count(1);
     return blocksAtOnce;
   }
@@ -135,7 +176,7 @@ export class Unlinked {
     const { i32, rootIndex } = this.#arena;
     const directory = i32[block * 2 + 1]!;
     let freed = 0;
-    for (let slot = i32[block * 2 + 2]!; slot < this.#slotsHere; slot++) {
+    for (let slot = i32[block * 2 + 2]!; slot < this.#roots.slotsHere; slot++) {
       const root = directory * 2 + slot * rootWords;
       i32[block * 2 + 2] = slot;
       if (freed >= budget) return freed;

@@ -10,9 +10,10 @@
 import { assert } from '../base/assert.ts';
 import { checkArena } from './arena-check.ts';
 import {
-  BUMP, CLASS, CLASS_PAGES, descriptorOf, FREE_LIST, KIND, KIND_BLOCKS, KIND_RUN, LENGTH, LIVE, NEXT, PAGE_BYTES,
+  ACCOUNT_STRIDE, ACCOUNTS, BUMP, CLASS, CLASS_PAGES, descriptorOf, FREE_LIST, KIND, KIND_BLOCKS, KIND_RUN, LENGTH, LIVE, NEXT, PAGE_BYTES,
   PAGE_GRANULES, PAGE_SHIFT, PREV, ROOT_INDEX, SHAPE, USED_GRANULES, VALUE_RUN_BITS, VALUE_RUNS,
 } from './layout.ts';
+import { nobody, payer } from './payer.ts';
 import { firstPageOf, SharedPages } from './shared-pages.ts';
 import { granulesOfClass, MAX_BLOCK_BYTES, sizeClassOf } from './size-classes.ts';
 import { newWasmMemory, type WasmMemory } from './wasm-memory.ts';
@@ -90,7 +91,7 @@ export class Arena extends SharedPages {
     const live = i32[descriptor + LIVE]! + 1;
     i32[descriptor + LIVE] = live;
     if (live === shape >>> 16) this.#unlink(sizeClass, descriptor);
-    i32[USED_GRANULES + purpose]! += granules;
+    this.count(granules, purpose);
     return addr;
   }
 
@@ -108,7 +109,7 @@ export class Arena extends SharedPages {
     i32[descriptor + LIVE] = live;
     i32[addr * 2] = i32[descriptor + FREE_LIST]!;
     i32[descriptor + FREE_LIST] = addr;
-    i32[USED_GRANULES + purpose]! -= shape & 0xffff;
+    this.count(-(shape & 0xffff), purpose);
     if (live + 1 === shape >>> 16) this.#link(i32[descriptor + CLASS]!, page);
     if (live === 0) this.#closePage(page);
   }
@@ -160,6 +161,28 @@ export class Arena extends SharedPages {
     assert(checkArena(this.i32) * 8 === this.usedBytes, 'the bytes in use are counted');
   }
 
+  /** Has the granules of all purposes but `index` counted by database too (payer.ts): in the word at `first`, and those `stride` apart behind it. */
+  openAccounts(first: number, stride: number): void {
+    this.i32[ACCOUNTS] = first;
+    this.i32[ACCOUNT_STRIDE] = stride;
+  }
+
+  /** Takes blocks off the payer's account that will be freed later, while nobody pays. */
+  disown(bytes: number): void {
+    this.#charge(-bytes / 8);
+  }
+
+  protected count(granules: number, purpose: Purpose): void {
+    this.i32[USED_GRANULES + purpose]! += granules;
+    if (purpose !== Purpose.index) this.#charge(granules);
+  }
+
+  #charge(granules: number): void {
+    const i32 = this.i32;
+    const { db } = payer;
+    if (db !== nobody && i32[ACCOUNTS] !== 0) i32[i32[ACCOUNTS]! + db * i32[ACCOUNT_STRIDE]!]! += granules;
+  }
+
   #openPage(sizeClass: number): number {
     const page = this.takeRun(1);
     if (page === 0) return 0;
@@ -209,7 +232,7 @@ export class Arena extends SharedPages {
     const i32 = this.i32;
     i32[descriptorOf(page) + KIND] = KIND_RUN;
     i32[descriptorOf(page) + LENGTH] = pages;
-    i32[USED_GRANULES + purpose]! += pages * PAGE_GRANULES;
+    this.count(pages * PAGE_GRANULES, purpose);
     this.#countRun(pages, purpose, 1);
     return page * PAGE_GRANULES;
   }
@@ -220,7 +243,7 @@ export class Arena extends SharedPages {
     const descriptor = descriptorOf(page);
     assert(i32[descriptor + KIND] === KIND_RUN && addr % PAGE_GRANULES === 0, 'a freed address is that of a block');
     const pages = i32[descriptor + LENGTH]!;
-    i32[USED_GRANULES + purpose]! -= pages * PAGE_GRANULES;
+    this.count(-pages * PAGE_GRANULES, purpose);
     this.#countRun(pages, purpose, -1);
     this.giveRun(page, pages);
   }

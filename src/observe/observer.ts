@@ -57,21 +57,21 @@ export class Observer {
     if (this.#source.config.values.appendonly) void this.logSizes.look(this.#logDirectory);
   }
 
-  /** Returns the text of INFO for the wanted sections. */
-  info(wanted: readonly string[], nowMs: number): string {
-    return infoText(wanted, this.#context(nowMs));
+  /** Returns the text of INFO for the wanted sections, as a client of `db` gets it. */
+  info(wanted: readonly string[], nowMs: number, db = 0): string {
+    return infoText(wanted, this.#context(nowMs, db));
   }
 
   /** Resolves with the same text, without holding the thread up for all of it. */
-  infoInSlices(wanted: readonly string[], clock: Clock): Promise<string> {
-    return infoTextInSlices(wanted, this.#context(clock.now()), clock);
+  infoInSlices(wanted: readonly string[], clock: Clock, db = 0): Promise<string> {
+    return infoTextInSlices(wanted, this.#context(clock.now(), db), clock);
   }
 
-  #context(nowMs: number): InfoContext {
+  #context(nowMs: number, db: number): InfoContext {
     this.#sampler.noteMemory(nowMs);
     return {
       source: this.#source, sampler: this.#sampler, traffic: this.#traffic, commands: this.commands, logSizes: this.logSizes,
-      replication: this.#source.replication.figures(), nowMs,
+      replication: this.#source.replication.figures(), nowMs, db,
     };
   }
 

@@ -6,6 +6,7 @@ import {
   coldFlag, coldPlaceBytes, expiryOf, expiryOwner, fieldExpiryFlag, isBlessed, isCold, keyLength, keyOffset, encodingOf, newEntry, outsideFlag,
   ownExpiryFlag, setEncoding, sizeBits, typeOf, valueLength, ValueType, writeColdPlace, writeKey,
 } from '../keyspace/entry.ts';
+import { chargeTo } from '../keyspace/accounts.ts';
 import { changeMark, replacement } from '../keyspace/change-mark.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { ArenaFullError } from '../memory/arena.ts';
@@ -51,7 +52,7 @@ export function goCold(keyspace: Keyspace, db: number, slot: number, entry: numb
   if (!cold.store(hash, slot, writer.view())) return false;
   let fresh: number;
   try {
-    fresh = newEntry(arena, keyBytes, coldPlaceBytes, expiryOf(arena, entry));
+    fresh = unnoticed(db, () => newEntry(arena, keyBytes, coldPlaceBytes, expiryOf(arena, entry)));
   } catch (error) {
     if (!(error instanceof ArenaFullError)) throw error;
     cold.release(cold.place);
@@ -61,7 +62,7 @@ export function goCold(keyspace: Keyspace, db: number, slot: number, entry: numb
   const { i32 } = arena;
   i32[fresh * 2] = (i32[fresh * 2]! & sizeBits) | (i32[entry * 2]! & ~(sizeBits | outsideFlag)) | coldFlag;
   writeColdPlace(arena, fresh, cold.place);
-  unnoticed(() => keyspace.install(db, slot, entry, fresh));
+  unnoticed(db, () => keyspace.install(db, slot, entry, fresh));
   return true;
 }
 
@@ -74,7 +75,7 @@ export function comeBack(keyspace: Keyspace, db: number, slot: number, entry: nu
   const { flag } = expiryOwner;
   expiryOwner.flag = arena.i32[entry * 2]! & ownExpiryFlag;
   try {
-    return unnoticed(() => {
+    return unnoticed(db, () => {
       const warm = restoreValue(value, {
         keyspace, db, slot, key: arena.u8, keyAt: keyOffset(arena, entry), keyBytes: keyLength(arena, entry), expiry: expiryOf(arena, entry), old: entry,
       });
@@ -88,14 +89,16 @@ export function comeBack(keyspace: Keyspace, db: number, slot: number, entry: nu
   }
 }
 
-/** Does what is no change of the data, and leaves no trace of one. */
-function unnoticed<T>(action: () => T): T {
+/** Does what is no change of a database's data, and leaves no trace of one. */
+function unnoticed<T>(db: number, action: () => T): T {
   const { isSet } = changeMark;
   const { replaced } = replacement;
+  const former = chargeTo(db);
   try {
     return action();
   } finally {
     changeMark.isSet = isSet;
     replacement.replaced = replaced;
+    chargeTo(former);
   }
 }

@@ -6,6 +6,7 @@ import { assert } from '../base/assert.ts';
 import { Interest } from '../channel/audience.ts';
 import { Setting } from '../channel/control.ts';
 import { type Question, Questioner } from '../channel/question.ts';
+import { oom } from '../protocol/errors.ts';
 import type { Call } from '../commands/call/call.ts';
 import { CommandFlag, mayWrite } from '../commands/table/command.ts';
 import { arityOf, flagsOf, lookupForClient, lookupSubcommand, Place, placeOf, singleKeyOf } from '../commands/table/table.ts';
@@ -38,10 +39,13 @@ export interface ScriptRun {
   /** The protocol in which the script's commands are answered. */
   resp: 2 | 3;
   hasWritten: boolean;
+  /** The databases in which the script has written, while any database has a limit. */
+  readonly writtenDatabases: number[];
   /** Called before the script's first write. Returns false if the script has been killed and must not write. */
   readonly beginWriting: () => boolean;
 }
 
+const fullDatabase = (call: Call): number => call.host.fullDatabase();
 const replySink: ReplySink = { makeRoom: growBuffer };
 
 export class CommandCaller {
@@ -192,6 +196,7 @@ export class CommandCaller {
     if (isWrite) this.#judgeWrite(flags, run);
     else if (run.isReadOnly && (flags & mayWrite) !== 0) throw new CallRefusal(errors.readOnly);
     this.#request.slot = this.#keys.slotOf(this.#request, key, run.slots, site);
+    if (isWrite && !run.allowsOom && this.#call.control.databaseLimits.end !== 0) this.#judgeRoom(run);
     if (isWrite && !run.hasWritten) this.#beginWriting(run);
     return this.#answer(run, true);
   }
@@ -204,6 +209,14 @@ export class CommandCaller {
     if (refusal !== '') throw new CallRefusal(refusal);
     const unwanted = writeRefusals[this.#call.control.settings[Setting.clientWriteRefusal]!]!;
     if (unwanted !== '') throw new CallRefusal(unwanted);
+  }
+
+  /** Judges the script's first write in each database by the limit of that database. */
+  #judgeRoom({ writtenDatabases }: ScriptRun): void {
+    const call = this.#call;
+    const full = call.ofMade(this.#request, fullDatabase);
+    if (full >= 0 && !writtenDatabases.includes(full)) throw new CallRefusal(oom);
+    if (!writtenDatabases.includes(call.db)) writtenDatabases.push(call.db);
   }
 
   #beginWriting(run: ScriptRun): void {

@@ -2,6 +2,7 @@
  * Runs what is compiled, scripts and functions alike, and answers with what it gives. Meanwhile it looks now and then whether
  * somebody has killed it, and says when it takes so long that other clients are to be told.
  */
+import { empty } from '../base/empty.ts';
 import type { Clock } from '../base/clock.ts';
 import type { LogLevel } from '../base/logger.ts';
 import { sourceStack } from '../base/source-stack.ts';
@@ -100,7 +101,7 @@ export class ScriptExecutor {
     this.scriptState = { random, json: new SharedJsonOptions(parts.store.jsonOptionsOf(ScriptKind.script)) };
     this.functionState = { random, json: new SharedJsonOptions(parts.store.jsonOptionsOf(ScriptKind.function)) };
     this.#run = {
-      isReadOnly: true, allowsOom: false, isStale: false, isMonitored: false, resp: 2, hasWritten: false,
+      isReadOnly: true, allowsOom: false, isStale: false, isMonitored: false, resp: 2, hasWritten: false, writtenDatabases: [],
       beginWriting: () => parts.store.beginWriting(this.#shard),
       slots: { given: -1, crossesSlots: true, areGivenOnly: false, only: -1, judgedKey: undefined, judgedSlot: 0 },
     };
@@ -144,6 +145,7 @@ export class ScriptExecutor {
     run.allowsOom = flags.allowsOom;
     run.resp = 2;
     run.hasWritten = false;
+    empty(run.writtenDatabases);
     const { given } = runnable;
     given.begin(call, keyCount);
     const { slots } = run;

@@ -1,7 +1,6 @@
 /** What is done for every front door alike, whether it is the main thread's or not. */
 import type { Clock } from '../base/clock.ts';
 import { copyOf } from '../base/copy-bytes.ts';
-import { canFree, evictionPolicies } from '../base/eviction-policy.ts';
 import type { Logger } from '../base/logger.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import { Figure } from '../channel/door-figures.ts';
@@ -13,6 +12,7 @@ import { CommandFlag } from '../commands/table/row-facts.ts';
 import { flagsOf } from '../commands/table/table.ts';
 import type { Session } from '../door/clients/session.ts';
 import { slotInputOf } from '../door/slot-decision.ts';
+import { canFree } from '../eviction/freeing.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { Message } from '../messages/message.ts';
 import { NewsDesk } from '../messages/news-desk.ts';
@@ -213,11 +213,11 @@ export abstract class DoorDuties {
 }
 
 /** Whether more memory is in use than maxmemory allows, and none can be freed. */
-export function isOutOfMemory({ control: { settings, ceilings }, keyspaces }: { control: Control; keyspaces: readonly Keyspace[] }, clock: Clock): boolean {
+export function isOutOfMemory({ control, keyspaces }: { control: Control; keyspaces: readonly Keyspace[] }, clock: Clock): boolean {
+  const { settings, ceilings } = control;
   const limitBytes = settings[Setting.maxmemory]!;
   if (limitBytes === 0 || ceilings.areWithin(limitBytes) || keyspaces.reduce((sum, { arena }) => sum + arena.usedBytes, 0) <= limitBytes) return false;
-  const policy = evictionPolicies[settings[Setting.evictionPolicy]!]!;
-  return !keyspaces.some((keyspace) => canFree(policy, keyspace) || keyspace.cold?.takesMore(clock.now()));
+  return !keyspaces.some((keyspace) => canFree(control, keyspace) || keyspace.cold?.takesMore(clock.now()));
 }
 
 /** Logs that a defect of ours has ended a command with an error. The command has changed nothing. */

@@ -4,6 +4,7 @@ import { evictionPolicies } from '../base/eviction-policy.ts';
 import type { ServerLogger } from '../base/server-logger.ts';
 import { Setting, SlotMetric } from '../channel/control.ts';
 import { renameForClients } from '../commands/table/table.ts';
+import { misfitOf } from '../config/database-limits.ts';
 import type { ConfigValues, OptionName } from '../config/options.ts';
 import { familyDirectives } from '../families/list.ts';
 import { valueLimits } from '../keyspace/value-limits.ts';
@@ -39,8 +40,8 @@ export function followSettings({ node, services, slotStatistics, keyWindows }: C
   follow(['maxmemory-policy'], (values) => {
     const policy = values['maxmemory-policy'];
     node.setting(Setting.evictionPolicy, evictionPolicies.findIndex(({ name }) => name === policy));
-    node.setting(Setting.lfu, policy.endsWith('-lfu') ? 1 : 0);
   });
+  follow(['database-maxmemory'], (values) => limitDatabases(node, values));
   follow(['active-expire-effort'], (values) => node.setting(Setting.activeExpireEffort, values['active-expire-effort']));
   for (const [name, setting] of shardNumbers) follow([name], (values) => node.setting(setting, values[name]));
   for (const [i, { directive }] of Object.values(valueLimits).entries()) {
@@ -93,6 +94,13 @@ function limitMemory(node: Pick<Host, 'pool' | 'setting'>, logger: ServerLogger,
   logger.warning(`The new maxmemory of ${limitBytes} bytes is less than the ${node.pool.usedBytes} in use: keys are evicted, or writes refused, as maxmemory-policy says.`);
   const { control } = node.pool;
   for (let shard = 0; shard < control.shardCount; shard++) control.wakeShard(shard);
+}
+
+/** Sets database-maxmemory. A shard's worker sees within its period what is too much. */
+function limitDatabases({ pool }: Pick<Host, 'pool'>, { 'database-maxmemory': limits, databases }: ConfigValues): void {
+  const misfit = misfitOf(limits, databases);
+  if (misfit !== undefined) throw new Error(misfit);
+  pool.control.databaseLimits.replace(limits);
 }
 
 /** Returns the SlotMetric bits of what is to be counted. */

@@ -2,13 +2,13 @@
  * Executes the command that the shard's Call holds: refuses or redirects it if that is due, calls its handler, and answers in the
  * handler's place when memory runs out or the handler has a defect.
  */
-import { Setting } from '../channel/control.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import { ColdReadError } from '../cold/cold-files.ts';
 import type { Call } from '../commands/call/call.ts';
 import { UndeclaredKeyError } from '../commands/call/undeclared-key.ts';
 import { CommandFlag, mayWrite, type ShardCommand } from '../commands/table/command.ts';
 import { flagsOf, fullNames, rows } from '../commands/table/table.ts';
+import { payer } from '../keyspace/accounts.ts';
 import { changeMark } from '../keyspace/change-mark.ts';
 import { ArenaFullError } from '../memory/arena.ts';
 import { errnoText } from '../persistence/errno-text.ts';
@@ -19,7 +19,7 @@ import type { Accounting } from './accounting.ts';
 import { type CommandUse, countsTime, countsTraffic } from './command-use.ts';
 import { defectOf, isDataWhole } from './defects.ts';
 import type { EffectReaders } from './effect-readers.ts';
-import type { Eviction } from './eviction.ts';
+import type { Eviction } from '../eviction/eviction.ts';
 import { logsOrdinarySizes, reportIfLarge } from './large-commands.ts';
 import { freeAllUnlinked } from './memory-limit.ts';
 import { redirectMoving } from './moving-slot.ts';
@@ -78,7 +78,7 @@ export class Executor {
   begin(isBig: boolean, mayRefuse: boolean): void {
     this.#mayRefuse = mayRefuse;
     this.#looksAtSizes = !this.#accounting.isInternal && (isBig || logsOrdinarySizes(this.#shard.control.settings));
-    this.#isLimited = this.#shard.control.settings[Setting.maxmemory] !== 0 || this.#saveError() !== 0;
+    this.#isLimited = this.#parts.eviction.isOn || this.#saveError() !== 0;
   }
 
   /** Executes a command, unless it has to be refused or redirected. */
@@ -157,8 +157,9 @@ export class Executor {
   /** Frees memory if that is due, and answers with an error what must not be executed. */
   #isAllowed(flags: number): boolean {
     // Reads need memory where values come back from disk.
-    if ((flags & CommandFlag.readonly) === 0 || this.#hasCold) this.#parts.eviction.free();
-    const refusal = this.#mayRefuse ? this.refusalOf(flags) : '';
+    if ((flags & CommandFlag.readonly) === 0 || this.#hasCold) this.#parts.eviction.freeBefore(this.#call);
+    if (!this.#mayRefuse || (flags & CommandFlag.write) === 0) return true;
+    const refusal = this.refusalOf(flags) || (this.#parts.eviction.fullDatabase(this.#call) < 0 ? '' : errors.oom);
     if (refusal !== '') this.#call.fail(refusal);
     return refusal === '';
   }
@@ -173,6 +174,7 @@ export class Executor {
     const call = this.#call;
     try {
       if (this.#parts.readers.keepsKeys && (flagsOf[call.id]! & mayWrite) !== 0) this.#shard.taps!.keep(call);
+      payer.db = call.db;
       (rows[call.id] as ShardCommand).execute(call);
       return true;
     } catch (error) {

@@ -1,5 +1,6 @@
 /** The indexes of a worker's shard. Their code is loaded when the first one is defined. */
 import type { IndexCode, ShardIndexes, ShardIndexesParts } from '../commands/call/indexes.ts';
+import { chargeTo, nobody } from '../keyspace/accounts.ts';
 import { loadIndexCode } from '../keyspace/family-types.ts';
 
 export class IndexUpkeep {
@@ -18,6 +19,7 @@ export class IndexUpkeep {
   }
 
   ask(question: unknown, answer: (result: unknown) => void): void {
+    chargeTo(nobody);
     this.#open().ask(question, answer);
     this.#isAsked = true;
   }
@@ -26,6 +28,7 @@ export class IndexUpkeep {
   step(): boolean {
     this.#generation = this.#parts.control.definitions.generation;
     this.#isAsked = false;
+    chargeTo(nobody);
     return (this.#generation !== 0 || this.#indexes !== undefined) && this.#open().step();
   }
 

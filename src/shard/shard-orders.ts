@@ -15,6 +15,7 @@ import { Call, type CallContext } from '../commands/call/call.ts';
 import type { CommandHost } from '../commands/call/command-host.ts';
 import type { ShardCommand } from '../commands/table/command.ts';
 import { firstKeyOf, lookup, lookupSubcommand, Place, placeOf, rows } from '../commands/table/table.ts';
+import { payer } from '../keyspace/accounts.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { slotCount } from '../keyspace/keyspace.ts';
 import { Arrival, filesWith } from '../persistence/arrival.ts';
@@ -31,7 +32,7 @@ import { latin1 } from '../protocol/ascii.ts';
 import { BufferSink } from '../protocol/buffer-sink.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
 import { emitKeyspace, emitNodeWide } from './base-emitter.ts';
-import { reliefWhileLoading } from './cold-shift.ts';
+import { reliefWhileLoading } from '../eviction/cold-shift.ts';
 import { measureSlots, type SlotMeasurement, type SlotMeasures } from './slot-memory.ts';
 import { KeyIntake } from './key-intake.ts';
 import { type KeySizes, scanKeySizes, type SizeCursor } from './key-sizes.ts';
@@ -299,7 +300,7 @@ export class ShardOrders {
     const id = this.#idOf(bytes, index, argc);
     const key = firstKeyOf[id]! * 2;
     call.point(id, argc, keySlot(bytes, index[key]!, index[key + 1]!), index, bytes);
-    call.db = db;
+    call.db = payer.db = db;
     this.#replies.clear();
     (rows[id] as ShardCommand).execute(call);
     if (call.failed) throw new PersistenceError(`the log's command ${latin1(bytes, index[0]!, index[1]!)} ${latin1(bytes, index[key]!, index[key + 1]!)} fails: ${this.#replies.peek().toString('latin1', 1).trimEnd()}`);
@@ -327,7 +328,7 @@ export class ShardOrders {
 
 /** No effect is refused, carries others or is counted. */
 const replayHost: Omit<CommandHost, 'scripts'> = {
-  refusalOfWrite: () => '', executePart: () => undefined, watchesChanged: () => undefined, noteUncalled: () => undefined,
+  refusalOfWrite: () => '', fullDatabase: () => -1, executePart: () => undefined, watchesChanged: () => undefined, noteUncalled: () => undefined,
   keepFromReplicas: () => undefined,
   waits: noKeyWaits,
   tasks: tasksAtOnce,

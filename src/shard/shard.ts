@@ -22,7 +22,7 @@ import { Accounting } from './accounting.ts';
 import { ColdKeys } from './cold-keys.ts';
 import { CommandUse } from './command-use.ts';
 import { EffectReaders } from './effect-readers.ts';
-import { Eviction } from './eviction.ts';
+import { Eviction } from '../eviction/eviction.ts';
 import { Executor } from './executor.ts';
 import { LongRuns } from './long-runs.ts';
 import { ReplyStream } from './reply-stream.ts';
@@ -99,6 +99,7 @@ export class Shard {
     this.#loop = new RunLoop(parts, { call, stream, news, accounting, use, executor, readers, waiters, cold });
     call.host = {
       refusalOfWrite: (flags) => executor.refusalOf(flags),
+      fullDatabase: () => eviction.fullDatabase(call),
       executePart: () => (waiters.isServing ? executor.executeAllowed() : executor.executePart()),
       waits: waiters,
       tasks: this.#long,

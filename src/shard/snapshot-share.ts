@@ -9,7 +9,7 @@
 import { ColdReadError } from '../cold/cold-files.ts';
 import type { EffectLog } from '../effects/effect-log.ts';
 import { EffectWriter } from '../effects/effect-writer.ts';
-import { loseSnapshot, type SnapshotHandle, SnapshotLoss, type SnapshotReader, SnapshotWord } from '../effects/snapshot-logs.ts';
+import { loseSnapshot, type SnapshotHandle, SnapshotLoss, type SnapshotReader, SnapshotWord, type UseNotes } from '../effects/snapshot-logs.ts';
 import { hasPassed, isWalkOver, readWalk, type WalkPlace } from '../effects/tap.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { ArenaFullError } from '../memory/arena.ts';
@@ -144,7 +144,7 @@ export class SnapshotShare {
     this.#pieces.select(db);
     try {
       if (this.#handle.isCommands) emitAtOnce(this.#commands, db, this.#keyspace, entry);
-      else writeRecord(this.#pieces, this.#keyspace, entry, this.#handle.notes);
+      else writeRecord(this.#pieces, this.#keyspace, entry, this.#notesOf(db));
     } catch (error) {
       if (!(error instanceof ColdReadError)) throw error;
       loseSnapshot(this.log, SnapshotLoss.valueUnreadable);
@@ -152,10 +152,14 @@ export class SnapshotShare {
     this.#pieces.endRecord();
   }
 
+  #notesOf(db: number): UseNotes {
+    return this.#handle.databaseNotes?.[db] ?? this.#handle.notes;
+  }
+
   /** The commands of a part are a record of their own, which any others may follow. */
   #savePart(db: number, entry: number, position: number): number {
     this.#pieces.select(db);
-    if (!this.#handle.isCommands) return writeRecordPart(this.#pieces, this.#keyspace, entry, this.#handle.notes, position);
+    if (!this.#handle.isCommands) return writeRecordPart(this.#pieces, this.#keyspace, entry, this.#notesOf(db), position);
     const next = this.#commandParts.emit(db, entry, position);
     this.#pieces.flush();
     return next;

@@ -30,7 +30,8 @@ const mayImport: Record<string, readonly string[]> = {
   acl: ['commands', 'structures', 'protocol', 'channel', 'config', 'base'],
   families: ['family-facts', 'commands', 'persistence', 'keyspace', 'cold', 'structures', 'memory', 'protocol', 'effects', 'channel', 'base'],
   commands: ['family-facts', 'messages', 'persistence', 'keyspace', 'structures', 'protocol', 'effects', 'channel', 'base'],
-  shard: ['scripting', 'persistence', 'commands', 'keyspace', 'cold', 'structures', 'memory', 'protocol', 'effects', 'channel', 'base'],
+  eviction: ['persistence', 'commands', 'keyspace', 'cold', 'structures', 'effects', 'channel', 'base'],
+  shard: ['eviction', 'scripting', 'persistence', 'commands', 'keyspace', 'cold', 'structures', 'memory', 'protocol', 'effects', 'channel', 'base'],
   persistence: ['keyspace', 'cold', 'structures', 'memory', 'protocol', 'effects', 'channel', 'config', 'base'],
   lifecycle: ['config', 'base'],
   observe: ['family-facts', 'messages', 'config', 'protocol', 'effects', 'channel', 'base'],
@@ -42,7 +43,7 @@ const mayImport: Record<string, readonly string[]> = {
   forward: ['door', 'cluster', 'commands', 'protocol', 'base'],
   http: ['health', 'socket', 'protocol', 'config', 'base'],
   server: [
-    'forward', 'http', 'acl', 'door', 'shard', 'messages', 'socket', 'cluster', 'group', 'replication', 'observe', 'lifecycle', 'persistence', 'commands', 'keyspace', 'cold', 'protocol', 'effects',
+    'forward', 'http', 'acl', 'door', 'shard', 'eviction', 'messages', 'socket', 'cluster', 'group', 'replication', 'observe', 'lifecycle', 'persistence', 'commands', 'keyspace', 'cold', 'protocol', 'effects',
     'channel', 'config', 'family-facts', 'base',
   ],
   cli: ['persistence', 'health', 'config', 'protocol', 'base'],

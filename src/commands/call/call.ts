@@ -375,14 +375,13 @@ export class Call {
     const keyspace = this.keyspaceOf(i);
     const slot = this.slotOf(i);
     const entry = this.#live(keyspace, slot, this.#find(keyspace, slot, i));
+    this.stats.countLookUp(this.db, entry !== 0);
     if (entry === 0) {
-      this.stats.f64[Counter.keyspaceMisses]! += 1;
       if (isTold && (this.control.settings[Setting.eventClasses]! & KeyEvent.keyMiss.classes) !== 0) {
         this.news?.to(this.control.audience.doorsWith(Interest.keyEvents)).keyEvent(KeyEvent.keyMiss.index, this.db, this.bytes, this.offset(i), this.length(i));
       }
       return 0;
     }
-    this.stats.f64[Counter.keyspaceHits]! += 1;
     return entry;
   }
 
@@ -406,15 +405,15 @@ export class Call {
   findNamed(slot: number, key: Uint8Array, offset: number, length: number): number {
     const keyspace = this.keyspaceOfSlot(slot);
     const entry = this.#live(keyspace, slot, keyspace.find(this.db, slot, key, offset, length));
-    this.stats.f64[entry === 0 ? Counter.keyspaceMisses : Counter.keyspaceHits]! += 1;
+    this.stats.countLookUp(this.db, entry !== 0);
     if (entry !== 0 && !this.noTouch) this.touch(keyspace, entry);
     return entry;
   }
 
-  touch({ arena }: Keyspace, entry: number): void {
+  touch({ arena }: Keyspace, entry: number, db: number = this.db): void {
     const clock = accessClock(arena, entry);
     if (clock === this.#accessClock) return;
-    setAccessClock(arena, entry, clockAfterUse(this, clock, (this.#flagsOf[this.id]! & CommandFlag.write) !== 0));
+    setAccessClock(arena, entry, clockAfterUse(this, db, clock, (this.#flagsOf[this.id]! & CommandFlag.write) !== 0));
   }
 
   /** Whether an entry's time is over, or that of all fields of a hash. Never while a log is loaded. */

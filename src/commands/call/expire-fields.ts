@@ -5,6 +5,7 @@
 import { Counter } from '../../channel/shard-stats.ts';
 import { ChangedKey } from '../../effects/changed-key.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
+import { chargeTo } from '../../keyspace/accounts.ts';
 import { changeMark } from '../../keyspace/change-mark.ts';
 import { keyLength, keyOffset, typeOf, ValueType } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
@@ -32,7 +33,9 @@ export function expireFields(call: Call, db: number, slot: number, entry: number
   changeMark.isSet = true;
   const count = Math.min(countMax, kind.dueCount(entry, call.nowMs));
   changed.at(db, slot, arena.u8, keyOffset(arena, entry), keyLength(arena, entry));
+  const former = chargeTo(db);
   for (let left = count; left > 0; left -= fieldsPerEvent) removeFirst(call, keyspace, entry, Math.min(left, fieldsPerEvent));
+  chargeTo(former);
   call.stats.f64[Counter.expiredFields]! += count;
   if (!kind.hasExpiries(entry)) keyspace.setFieldExpiry(db, slot, entry, false);
   // The removal is whole, whatever becomes of the command, and so is no change of its own.

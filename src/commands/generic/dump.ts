@@ -1,7 +1,6 @@
 /** DUMP, RESTORE and RESTORE-ASKING: values in Redis's serialized form, between servers of any kind. */
 import { INT64_MAX } from '../../base/int64.ts';
 import { freshBuffer } from '../../base/system-memory.ts';
-import { Setting } from '../../channel/control.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
 import { expiryOf, type NextExpiry, setAccessClock, typeOf, ValueType } from '../../keyspace/entry.ts';
@@ -127,7 +126,7 @@ function removeAtOnce(call: Call, old: number, entry: number): void {
 function keep(call: Call, entry: number, isMended: boolean): void {
   const keyspace = call.keyspaceOf(1);
   call.touch(keyspace, entry);
-  const isLfu = call.control.settings[Setting.lfu] === 1;
+  const isLfu = call.control.countsUses(call.db);
   const nowSeconds = Math.floor(call.countedFromMs / 1000);
   if (idleTime.at !== 0 && !isLfu) setAccessClock(keyspace.arena, entry, (nowSeconds - call.int(idleTime.at)) & clockMask);
   if (frequency.at !== 0 && isLfu) setAccessClock(keyspace.arena, entry, ((Math.floor(nowSeconds / 60) & 0xffff) << 8) | call.int(frequency.at));

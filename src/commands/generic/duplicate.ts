@@ -3,6 +3,7 @@
  * on two shards. If memory runs out nothing has changed.
  */
 import { KeyEvent } from '../../effects/key-events.ts';
+import { chargeTo } from '../../keyspace/accounts.ts';
 import { encodingOf, expiryOf, isBlessed, typeOf, valueLength, valueOffset, ValueType } from '../../keyspace/entry.ts';
 import { activeTimesOf, setActiveTimes } from '../../persistence/rdb/active-times.ts';
 import { dumpValue, restorePayload } from '../../persistence/rdb/value-codec.ts';
@@ -18,7 +19,7 @@ import { noteChange } from '../log-change.ts';
  */
 export function duplicate(call: Call, source: number, target: number, db: number): number {
   const isToBeBlessed = isBlessed(call.keyspaceOf(1).arena, source);
-  const placed = isString(call, source) ? placeString(call, source, target, db) : placeCopy(call, source, target, db);
+  const placed = place(call, source, target, db, isString(call, source) ? placeString : placeCopy);
   call.keyspaceOf(target).noteRenewed(db, placed);
   noteChange(call, target, KeyEvent.copyTo, db);
   return settle(call, placed, target, db, isToBeBlessed);
@@ -38,10 +39,12 @@ export function relocateValue(call: Call, source: number, target: number, db: nu
   const to = call.keyspaceOf(target);
   const isNear = from === to && !isString(call, source);
   const isToBeBlessed = isBlessed(from.arena, source);
-  const placed = isNear ? placeHusk(call, source, target, db)
-    : isString(call, source) ? placeString(call, source, target, db) : placeCopy(call, source, target, db);
+  const placed = place(call, source, target, db, isNear ? placeHusk : isString(call, source) ? placeString : placeCopy);
   to.noteRenewed(db, placed);
-  if (isNear) from.handOver(source, db, call.slotOf(target), placed);
+  if (isNear) {
+    from.handOver(source, db, call.slotOf(target), placed);
+    from.accounts.moveValue(placed, call.db, db);
+  }
   from.remove(call.db, call.slotOf(1), source);
   const isRename = db === call.db;
   noteChange(call, 1, isRename ? KeyEvent.renameFrom : KeyEvent.moveFrom);
@@ -49,11 +52,21 @@ export function relocateValue(call: Call, source: number, target: number, db: nu
   return settle(call, placed, target, db, isToBeBlessed);
 }
 
+/** Makes the new entry in one of the ways below, at the expense of its database. */
+function place(call: Call, source: number, target: number, db: number, way: typeof placeString): number {
+  const former = chargeTo(db);
+  try {
+    return way(call, source, target, db);
+  } finally {
+    chargeTo(former);
+  }
+}
+
 function settle(call: Call, placed: number, target: number, db: number, isToBeBlessed: boolean): number {
   const to = call.keyspaceOf(target);
   // What was there before has left its mark.
   const hasOtherMark = to.blessings.set(db, placed, isToBeBlessed);
-  call.touch(to, placed);
+  call.touch(to, placed, db);
   if (!call.effects.enabled) return placed;
   emitValue(call.effects, db, to, placed);
   if (!hasOtherMark) return placed;

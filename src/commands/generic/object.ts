@@ -67,11 +67,11 @@ function replyEncoding(call: Call, entry: number): void {
 }
 
 function replyFrequency(call: Call, entry: number): void {
-  if (call.control.settings[Setting.lfu] !== 1) return call.fail(errors.lfuNotSelected);
+  if (!call.control.countsUses(call.db)) return call.fail(errors.lfuNotSelected);
   call.reply.integer(frequencyOf(accessClock(call.keyspaceOf(2).arena, entry), call.nowMs, call.control.settings[Setting.lfuDecayMinutes]!));
 }
 
 function replyIdleTime(call: Call, entry: number): void {
-  if (call.control.settings[Setting.lfu] === 1) return call.fail(errors.lfuSelected);
+  if (call.control.countsUses(call.db)) return call.fail(errors.lfuSelected);
   call.reply.integer(idleSeconds(accessClock(call.keyspaceOf(2).arena, entry), call.nowMs));
 }

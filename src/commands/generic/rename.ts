@@ -130,7 +130,8 @@ function relocate(call: Call, source: number, target: number, db: number, finish
   try {
     const clock = accessClock(from.arena, source);
     const placed = relocateValue(call, source, target, db);
-    setAccessClock(to.arena, placed, clock);
+    // A clock that counts uses means nothing where the time of the last use is wanted, and the other way round.
+    if (call.control.countsUses(db) === call.control.countsUses(call.db)) setAccessClock(to.arena, placed, clock);
     logDelete(call, 1, KeyEvent.none);
     finish?.(placed);
   } finally {

@@ -8,8 +8,9 @@ export const info = doorRow('info', {
   execute(call) {
     const wanted = Array.from({ length: call.argc - 1 }, (_, i) => call.latin1(i + 1));
     const { observer, clock, replication } = call.server;
+    const { db } = call.session.modes;
     const answer = (text: string): void => call.reply.verbatim('txt', text);
     // Under synchronous replication the replies to all writes wait for this thread.
-    return replication.sync.isOn && call.mayTakeTime ? observer.infoInSlices(wanted, clock).then(answer) : answer(observer.info(wanted, clock.now()));
+    return replication.sync.isOn && call.mayTakeTime ? observer.infoInSlices(wanted, clock, db).then(answer) : answer(observer.info(wanted, clock.now(), db));
   },
 });

@@ -44,13 +44,17 @@ export function leaveTransaction(call: Call): void {
 
 /** Begins the reply. Returns false if nothing is to be executed. */
 function begins(call: Call, mode: number, isChanged: boolean): boolean {
-  const refusal = call.host.refusalOfWrite(call.planWord(planWord.flags));
+  const refusal = call.host.refusalOfWrite(call.planWord(planWord.flags)) || refusalOfDatabases(call);
   const goesOn = refusal === '' && !isChanged;
   if (mode === PlanMode.judge) call.control.settings[Setting.transactionGoesOn] = goesOn ? 1 : 0;
   if (refusal !== '') call.fail(errors.execRejected(refusal));
   else if (isChanged) call.reply.nilArray();
   else call.reply.array(call.countParts());
   return goesOn;
+}
+
+function refusalOfDatabases(call: Call): string {
+  return call.control.databaseLimits.end !== 0 && call.host.fullDatabase() >= 0 ? errors.oom : '';
 }
 
 /** Ends the client's watches in the shards held. Returns true if one of its keys has been changed, or its time is over. */

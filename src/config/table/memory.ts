@@ -1,5 +1,6 @@
 /** The options for memory: the limit, eviction, expiry, freeing, and the sizes at which values leave their compact form. */
 import { evictionPolicies } from '../../base/eviction-policy.ts';
+import { databaseLimits } from '../database-limits.ts';
 import { int32Max, int32Min, int64Max, integer, memory, oneOf, text, uint64Max, yesNo } from '../kinds.ts';
 import { atStart, awaits, foreign, refuses } from './traits.ts';
 
@@ -12,6 +13,7 @@ export const memoryOptions = {
   databases: integer(16, 1, int32Max, atStart),
   maxmemory: memory(0, 0, uint64Max),
   'maxmemory-policy': oneOf(noEviction!, [...evictions, noEviction!]),
+  'database-maxmemory': databaseLimits(),
   'cold-directory': text('', atStart),
   'maxmemory-cold': memory(0, 0, uint64Max),
   'maxmemory-samples': integer(5, 1, int32Max),

@@ -4,6 +4,7 @@
  * its labels and by looking its key up.
  */
 import { uint32Range } from '../../base/uint32-range.ts';
+import { chargeTo, nobody } from '../../keyspace/accounts.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { OrderedTree } from '../../structures/ordered-tree.ts';
 import { TreeCursor } from '../../structures/tree-cursor.ts';
@@ -29,9 +30,16 @@ export class LabelIndex {
 
   /** Gives a series these labels in place of its own. If it throws ArenaFullError, the series has to be freed. */
   relabel(series: Series, labels: readonly string[]): void {
-    for (const hash of this.#hashes(series.labels)) this.#tree.remove(this.#root, hash, series.head);
-    series.labels = labels;
-    for (const hash of this.#hashes(labels)) this.#tree.insert(this.#root, hash, series.head);
+    const former = chargeTo(nobody);
+    try {
+      for (const hash of this.#hashes(series.labels)) this.#tree.remove(this.#root, hash, series.head);
+      chargeTo(former);
+      series.labels = labels;
+      chargeTo(nobody);
+      for (const hash of this.#hashes(labels)) this.#tree.insert(this.#root, hash, series.head);
+    } finally {
+      chargeTo(former);
+    }
   }
 
   /** Returns about how many series have a label. */

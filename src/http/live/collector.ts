@@ -57,7 +57,7 @@ const periodMs = 1000;
 /** Rates need two readings. The first viewer waits this long for the second. */
 const firstPeriodMs = 250;
 /** The sections of INFO that the page needs. The CPU times of `cpu` alone would take a quarter of the time that INFO needs. */
-const sections = ['server', 'commandstats', ...healthSections, ...historySections];
+const sections = ['server', 'commandstats', 'databases', ...healthSections, ...historySections];
 const slowCommandsShown = '8';
 const argumentBytesMax = 60;
 

@@ -9,12 +9,24 @@ export interface CommandFigures {
   readonly usPerCall: number;
 }
 
+export interface DatabaseFigures {
+  readonly db: number;
+  readonly usedBytes: number;
+  readonly maxBytes: number;
+  readonly policy: string;
+  readonly evictions: number;
+  readonly hits: number;
+  readonly misses: number;
+}
+
 export interface Snapshot {
   readonly node: { readonly version: string; readonly role: string; readonly mode: string; readonly port: string; readonly uptimeSeconds: number };
   readonly point: Point;
   readonly expiring: number;
   /** The databases that have keys. */
   readonly databases: readonly { readonly db: number; readonly keys: number }[];
+  /** The databases that have a limit, hold data or have been read. Their counts are those since the start. */
+  readonly databaseUse: readonly DatabaseFigures[];
   readonly memory: { readonly maxBytes: number; readonly processBytes: number; readonly evictedPerSecond: number };
   readonly clients: { readonly blocked: number; readonly subscribed: number };
   readonly threads: readonly { readonly name: string; readonly busyPercent: number }[];
@@ -42,6 +54,7 @@ export function snapshotOf(now: Reading, before: Reading): Snapshot {
     point: pointOf(now, before),
     expiring: sumOfDatabases(fields, 'expires'),
     databases: namesAfter(fields, 'db').map((db) => ({ db: Number(db), keys: Number(pairsOf(text(`db${db}`)).get('keys')) })),
+    databaseUse: namesAfter(fields, 'database_').map((db) => databaseFiguresOf(Number(db), pairsOf(text(`database_${db}`)))),
     memory: { maxBytes: number('maxmemory'), processBytes: number('used_memory_rss'), evictedPerSecond: rateOf(now, before, 'evicted_keys') },
     clients: { blocked: number('blocked_clients'), subscribed: number('pubsub_clients') },
     threads: threadsOf(fields),
@@ -58,6 +71,14 @@ export function snapshotOf(now: Reading, before: Reading): Snapshot {
       behindBytes: Math.max(0, number('master_repl_offset') - Number(row.get('offset'))),
     })),
     group: groupStateOf(fields) ?? null,
+  };
+}
+
+function databaseFiguresOf(db: number, row: Fields): DatabaseFigures {
+  const number = (name: string): number => Number(row.get(name));
+  return {
+    db, usedBytes: number('used_bytes'), maxBytes: number('max_bytes'), policy: row.get('policy') ?? '',
+    evictions: number('evictions'), hits: number('hits'), misses: number('misses'),
   };
 }
 

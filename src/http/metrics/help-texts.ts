@@ -244,6 +244,11 @@ const tessera = textsOf('tessera_', `
   thread_gc_count Garbage collections of a thread.
   thread_gc_pause_max_ms Longest garbage collection of a thread.
   thread_gc_pause_total_ms Time that a thread has spent on garbage collection.
+  db_memory_bytes Memory of a database's keys and values.
+  db_memory_max_bytes A database's own limit, or 0, with the policy that holds for it.
+  db_evictions_total Keys that were evicted from a database.
+  db_hits_total Reads that found their key in a database.
+  db_misses_total Reads that did not find their key in a database.
   process_memory_bytes Resident memory outside the shards' arenas, by what it holds.
   throttled_connections_total Connections that were delayed or rejected by a rate limit.
   throttled_commands_total Commands that were delayed or rejected by a rate limit.

@@ -55,6 +55,7 @@ const rows: readonly (readonly [RegExp, (metrics: Exposition, name: string, valu
   [/^latency_percentiles_usec_(.+)/, addPercentiles],
   [/^errorstat_(.+)/, (metrics, err, value) => metrics.add('counter', 'redis_errors_total', numberOf(pairsOf(value).get('count')), { err })],
   [/^(db\d+)$/, addDatabase],
+  [/^database_(\d+)$/, addDatabaseMemory],
   [/^slave(\d+)$/, addReplica],
   [/^master_link_status()$/, (metrics, _, value, fields) => metrics.add('gauge', 'redis_master_link_up', value === 'up' ? 1 : 0, primaryOf(fields))],
   [
@@ -102,6 +103,14 @@ function addDatabase(metrics: Exposition, db: string, value: string): void {
   metrics.add('gauge', 'redis_db_keys_expiring', numberOf(pairs.get('expires')), { db });
   metrics.add('gauge', 'redis_db_avg_ttl_seconds', numberOf(pairs.get('avg_ttl')) / 1000, { db });
   metrics.add('gauge', 'redis_db_keys_with_expiring_items', numberOf(pairs.get('subexpiry')), { db });
+}
+
+function addDatabaseMemory(metrics: Exposition, index: string, value: string): void {
+  const pairs = pairsOf(value);
+  const labels = { db: `db${index}` };
+  metrics.add('gauge', 'tessera_db_memory_bytes', numberOf(pairs.get('used_bytes')), labels);
+  metrics.add('gauge', 'tessera_db_memory_max_bytes', numberOf(pairs.get('max_bytes')), { ...labels, policy: pairs.get('policy') ?? '' });
+  for (const name of ['evictions', 'hits', 'misses']) metrics.add('counter', `tessera_db_${name}_total`, numberOf(pairs.get(name)), labels);
 }
 
 function addReplica(metrics: Exposition, _index: string, value: string): void {

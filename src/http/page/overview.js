@@ -23,7 +23,7 @@ export function showOverview(frame) {
     cluster: cluster && drawCluster(cluster, frame.problems),
     group: figures?.group && drawGroup(figures.group),
     threads: figures && drawThreads(figures.threads),
-    memory: (figures || keys) && [...(keys ? drawTypes(keys) : []), ...(figures ? drawShards(figures) : [])],
+    memory: (figures || keys) && [...(keys ? drawTypes(keys) : []), ...(figures ? [...drawDatabases(figures.databaseUse), ...drawShards(figures)] : [])],
     commands: figures && drawCommands(figures.commands),
     errors: figures && drawErrors(figures.errors),
     hot: hot && drawHot(hot),
@@ -52,6 +52,15 @@ function drawTypes({ types, isDone }) {
   const shown = types.length > kinds ? [...types.slice(0, kinds - 1), { type: 'others', bytes: others }] : types;
   const parts = shown.map(({ type, bytes }, i) => ({ share: bytes / total, kind: String(i), title: `${typeName(type)} ${percent(bytes / total)}` }));
   return [stack(parts), legend(parts.map(({ kind, title }) => ({ kind, text: title })))];
+}
+
+/** @param {any[]} databases */
+function drawDatabases(databases) {
+  if (databases.every(({ db, maxBytes }) => db === 0 && maxBytes === 0)) return [];
+  return [make('h3', {}, 'Databases'), table(['Database', 'Memory>', 'Evicted>', 'Hits>', 'Misses>'], databases.map((each) => [
+    `${each.db}, ${each.policy}`, each.maxBytes === 0 ? size(each.usedBytes) : `${size(each.usedBytes)} of ${size(each.maxBytes)}`,
+    count(each.evictions), count(each.hits), count(each.misses),
+  ]))];
 }
 
 /** @param {{ shards: any[], memory: any }} figures */

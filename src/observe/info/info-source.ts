@@ -42,6 +42,7 @@ export interface ShardKeys {
   /** The number of keys that clients wait for, and of those whose removal somebody has to hear of. */
   readonly waits: { readonly lineCount: number; readonly anyChangeLineCount: number };
   readonly unlinked: { readonly pendingCount: number; readonly freedCount: number };
+  readonly accounts: { usedBytes(db: number): number };
   /** Keys that are never evicted. */
   readonly blessings: { count(db: number): number };
   /** Undefined where all values are in memory. */

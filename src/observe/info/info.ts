@@ -8,6 +8,7 @@ import { timeSlices } from '../../base/time-slices.ts';
 import { moduleVersions } from '../../families/list.ts';
 import { clientFields, clientsTask } from './clients-section.ts';
 import { commandFields, errorFields, latencyFields } from './command-sections.ts';
+import { databaseFields } from './databases-section.ts';
 import { groupFields } from './group-section.ts';
 import { memoryFields } from './memory-section.ts';
 import { persistenceFields } from './persistence-section.ts';
@@ -40,6 +41,7 @@ const sections: readonly Section[] = [
   { title: 'Errorstats', names: ['errorstats'], isDefault: true, fields: errorFields },
   { title: 'Latencystats', names: ['latencystats'], isDefault: false, fields: latencyFields },
   { title: 'Cluster', names: ['cluster'], isDefault: true, fields: clusterFields },
+  { title: 'Databases', names: ['databases'], isDefault: true, fields: databaseFields },
   { title: 'Keyspace', names: ['keyspace'], isDefault: true, fields: keyspaceFields },
   { title: 'Throttling', names: ['throttling'], isDefault: true, task: throttlingTask, fields: throttlingFields },
   { title: 'Shards', names: ['shards'], isDefault: true, fields: shardFields },

@@ -9,6 +9,7 @@ import { publishHeap } from '../../channel/gc-watch.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import { memoryFigures, replicationMemory } from '../memory-figures.ts';
 import { coldFields } from './cold-fields.ts';
+import { policyOf } from './databases-section.ts';
 import { counted } from './info-source.ts';
 import { hundredths, nothingOf, type Field, type InfoContext } from './section.ts';
 
@@ -35,7 +36,7 @@ export function memoryFields(context: InfoContext): readonly Field[] {
     ...withHuman('total_system_memory', totalmem()),
     ...scriptFields(source),
     ...withHuman('maxmemory', values.maxmemory),
-    ['maxmemory_policy', values['maxmemory-policy']],
+    ['maxmemory_policy', policyOf(context, context.db)],
     ...coldFields(context),
     ['allocator_frag_ratio', hundredths(reservedBytes / usedBytes)],
     ['allocator_frag_bytes', reservedBytes - usedBytes],

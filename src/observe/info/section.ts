@@ -16,6 +16,8 @@ export interface InfoContext {
   readonly logSizes: LogSizes;
   readonly replication: ReplicationFigures;
   readonly nowMs: number;
+  /** The database of the client that asks. */
+  readonly db: number;
 }
 
 export interface Section {

@@ -7,11 +7,9 @@ import { dirname, join } from 'node:path';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { Piscina } from 'piscina';
 import { SLOT_COUNT } from '../../base/crc16.ts';
-import { evictionPolicies } from '../../base/eviction-policy.ts';
 import { noteGarbage } from '../../base/large-garbage.ts';
 import { threadEntry } from '../../base/thread-entry.ts';
 import { threadLimits } from '../../base/thread-limits.ts';
-import { Setting } from '../../channel/control.ts';
 import { bytesOfLogs, EffectLog } from '../../effects/effect-log.ts';
 import { loseSnapshot, type SnapshotHandle, SnapshotLoss, SnapshotReader, type UseNotes } from '../../effects/snapshot-logs.ts';
 import type { FilePlace } from '../../persistence/snapshot/file-output.ts';
@@ -156,17 +154,21 @@ export class Snapshots {
     const slots = Uint8Array.from({ length: SLOT_COUNT }, (_, slot) => Number(shards?.includes(slot % logs.length) ?? true));
     const databases = Uint8Array.from({ length: pool.keyspaces[0]!.databaseCount }, (_, db) => Number(db < values.databases));
     return {
-      id: `snapshot-${++this.#begun}`, notes: this.#useNotes(), slots, databases, compresses: values.rdbcompression && !isCommands, dialect,
+      id: `snapshot-${++this.#begun}`, ...this.#useNotes(), slots, databases, compresses: values.rdbcompression && !isCommands, dialect,
       isCommands,
       logs: logs.map((log) => log.handle), reader: reader.buffer,
     };
   }
 
-  #useNotes(): UseNotes {
-    const { clock, config: { values }, pool } = this.#server;
-    const { order } = evictionPolicies[pool.control.settings[Setting.evictionPolicy]!]!;
-    const kind = order === 'lfu' ? 'frequency' : order === 'lru' || order === 'lrm' ? 'idle' : 'none';
-    return { kind, nowMs: clock.now(), decayMinutes: values['lfu-decay-time'] };
+  #useNotes(): Pick<SnapshotHandle, 'notes' | 'databaseNotes'> {
+    const { clock, config: { values }, pool: { control } } = this.#server;
+    const notesOf = (db: number): UseNotes => {
+      const { order } = control.policyOf(db);
+      const kind = order === 'lfu' ? 'frequency' : order === 'lru' || order === 'lrm' ? 'idle' : 'none';
+      return { kind, nowMs: clock.now(), decayMinutes: values['lfu-decay-time'] };
+    };
+    const { end } = control.databaseLimits;
+    return { notes: notesOf(end), databaseNotes: Array.from({ length: end }, (_, db) => notesOf(db)) };
   }
 
   #form({ aux, isCommands = false, dialect = 'redis' }: SnapshotOptions): SnapshotTask['form'] {

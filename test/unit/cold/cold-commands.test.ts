@@ -3,7 +3,7 @@
  * value may be away is found out, and so are views of memory that are kept while a value comes back.
  */
 import { expect, test } from 'vitest';
-import { ColdShift } from '../../../src/shard/cold-shift.ts';
+import { ColdShift } from '../../../src/eviction/cold-shift.ts';
 import { Random } from '../../../src/base/random.ts';
 import { lookup, Place, placeOf } from '../../../src/commands/table/table.ts';
 import { describeCommand, makeEpisode } from '../../generator/episode.ts';

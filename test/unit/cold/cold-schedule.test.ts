@@ -8,7 +8,7 @@ import { Setting } from '../../../src/channel/control.ts';
 import { noRun, type ReadRequest, toClose } from '../../../src/cold/read-queue.ts';
 import { Wait } from '../../../src/door/clients/wait.ts';
 import { encodeRequest } from '../../../src/protocol/encode-request.ts';
-import { ColdShift } from '../../../src/shard/cold-shift.ts';
+import { ColdShift } from '../../../src/eviction/cold-shift.ts';
 import { DoorRig, type RigClient } from '../door/door-rig.ts';
 import { type ColdFixture, makeColdFiles } from './cold-fixture.ts';
 

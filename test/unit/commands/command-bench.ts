@@ -25,6 +25,7 @@ import {
 import type { ColdFiles } from '../../../src/cold/cold-files.ts';
 import type { Effects } from '../../../src/effects/effects.ts';
 import { typeName } from '../../../src/keyspace/family-types.ts';
+import { payer } from '../../../src/keyspace/accounts.ts';
 import { Keyspace } from '../../../src/keyspace/keyspace.ts';
 import { defaultLimits, type ValueLimits } from '../../../src/keyspace/value-limits.ts';
 import { Arena, ArenaFullError, type ArenaSize } from '../../../src/memory/arena.ts';
@@ -85,6 +86,7 @@ export class CommandBench {
   readonly #calls: readonly Call[];
   readonly #keys = new KeyList();
   readonly #baselineBytes: readonly number[];
+  #hasFalseTypes = false;
 
   constructor({ shards = 1, databases = 16, maxBytes = defaultMaxBytes, seed = 1, limits = {}, makeArena = Arena.create, coldFilesOf, effectsBefore = (log) => log }: BenchOptions = {}) {
     const hash = new KeyHash(seed, 0x5eed);
@@ -175,6 +177,7 @@ export class CommandBench {
     const slot = keySlot(name, 0, name.length);
     const keyspace = this.keyspaces[slot % this.keyspaces.length]!;
     const entry = keyspace.find(this.db, slot, name, 0, name.length);
+    this.#hasFalseTypes = true;
     assert(entry !== 0, 'a key that changes its type exists');
     keyspace.arena.i32[entry * 2] = (keyspace.arena.i32[entry * 2]! & ~(15 << typeShift)) | (type << typeShift);
   }
@@ -183,6 +186,7 @@ export class CommandBench {
   check(): void {
     for (const keyspace of this.keyspaces) {
       keyspace.arena.check();
+      if (!this.#hasFalseTypes) keyspace.accounts.check();
       for (let db = 0; db < keyspace.databaseCount; db++) checkCounts(keyspace, db);
     }
   }
@@ -213,7 +217,7 @@ export class CommandBench {
     const row = rows[id] as ShardCommand;
     const { slot, participants } = this.#route(row, Request.of(id, words));
     const call = this.#calls[participants[0]!]!;
-    call.db = this.db;
+    call.db = payer.db = this.db;
     call.setTime(this.nowMs);
     call.participants = participants;
     call.point(id, argc, slot, args, bytes);

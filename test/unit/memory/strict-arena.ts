@@ -5,7 +5,7 @@
  */
 import { assert } from '../../../src/base/assert.ts';
 import { Arena, type ArenaSize, type Purpose } from '../../../src/memory/arena.ts';
-import { PAGE_BYTES, TOP_PAGE, USED_GRANULES } from '../../../src/memory/layout.ts';
+import { PAGE_BYTES, TOP_PAGE } from '../../../src/memory/layout.ts';
 import { granulesOfClass, MAX_BLOCK_BYTES, sizeClassOf } from '../../../src/memory/size-classes.ts';
 
 const garbage = 0xa5;
@@ -34,7 +34,7 @@ export class StrictArena extends Arena {
     if (this.#end > this.buffer.byteLength) this.buffer.grow(Math.min(addressSpace, Math.ceil(this.#end / growthBytes) * growthBytes));
     this.#makeViews();
     this.u8.fill(garbage, start);
-    this.i32[USED_GRANULES + purpose]! += size / 8;
+    this.count(size / 8, purpose);
     this.#sizes.set(start / 8, size);
     return start / 8;
   }
@@ -42,7 +42,7 @@ export class StrictArena extends Arena {
   override free(address: number, purpose: Purpose): void {
     const size = this.capacityBytes(address);
     this.u8.fill(garbage, address * 8, address * 8 + size);
-    this.i32[USED_GRANULES + purpose]! -= size / 8;
+    this.count(-size / 8, purpose);
     this.#sizes.delete(address);
   }
 

@@ -76,6 +76,7 @@ function keysOf(shard: FakeShard): ShardKeys {
     databaseCount: shard.keys.length,
     waits: { lineCount: 0, anyChangeLineCount: 0 },
     unlinked: { pendingCount: 0, freedCount: 0 },
+    accounts: { usedBytes: (db) => (db === 0 ? shard.entryBytes : 0) },
     blessings: { count: () => 0 },
     keyCount: (db) => shard.keys[db]!,
     volatileCount: (db) => shard.volatile[db]!,

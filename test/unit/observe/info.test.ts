@@ -17,7 +17,7 @@ beforeEach(() => {
 
 describe('sections', () => {
   it.each<[string[], string[]]>([
-    [[], ['Server', 'Clients', 'Memory', 'Persistence', 'Threads', 'Stats', 'Replication', 'CPU', 'Hotkeys', 'Modules', 'Errorstats', 'Cluster', 'Keyspace', 'Throttling', 'Shards']],
+    [[], ['Server', 'Clients', 'Memory', 'Persistence', 'Threads', 'Stats', 'Replication', 'CPU', 'Hotkeys', 'Modules', 'Errorstats', 'Cluster', 'Databases', 'Keyspace', 'Throttling', 'Shards']],
     [['default'], titles().filter((title) => title !== 'Commandstats' && title !== 'Latencystats')],
     [['all'], titles()],
     [['EVERYTHING'], titles()],
@@ -242,7 +242,7 @@ describe('CONFIG RESETSTAT', () => {
 function titles(): string[] {
   return [
     'Server', 'Clients', 'Memory', 'Persistence', 'Threads', 'Stats', 'Replication', 'CPU', 'Hotkeys', 'Modules', 'Commandstats', 'Errorstats', 'Latencystats',
-    'Cluster', 'Keyspace', 'Throttling', 'Shards',
+    'Cluster', 'Databases', 'Keyspace', 'Throttling', 'Shards',
   ];
 }
 

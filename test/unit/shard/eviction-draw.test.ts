@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { keyLength, keyOffset } from '../../../src/keyspace/entry.ts';
-import { EvictionDraw } from '../../../src/shard/eviction-draw.ts';
+import { EvictionDraw } from '../../../src/eviction/eviction-draw.ts';
 import { CommandBench } from '../commands/command-bench.ts';
 
 const drawsPerKey = 200;

@@ -6,7 +6,7 @@ import { Random } from '../../../src/base/random.ts';
 import { Setting } from '../../../src/channel/control.ts';
 import { Counter, ShardStats } from '../../../src/channel/shard-stats.ts';
 import { setAccessClock } from '../../../src/keyspace/entry.ts';
-import { Eviction } from '../../../src/shard/eviction.ts';
+import { Eviction } from '../../../src/eviction/eviction.ts';
 import { CommandBench } from '../commands/command-bench.ts';
 import { effectText, RecordedEffects } from '../commands/recorded-effects.ts';
 

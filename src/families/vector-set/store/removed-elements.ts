@@ -7,6 +7,7 @@
  */
 import { assert } from '../../../base/assert.ts';
 import type { Arena } from '../../../memory/arena.ts';
+import { chargeTo, nobody } from '../../../memory/payer.ts';
 import { NodeWord } from '../graph/vector-node.ts';
 
 const searchedWord = 15;
@@ -34,9 +35,10 @@ export class RemovedElements {
     i32[rootIndex + searchedWord] = head;
   }
 
-  /** Takes an element that nothing in its set leads to any more. */
-  add(head: number, node: number): void {
+  /** Takes an element that nothing in its set leads to any more. Its `bytes` count for no database from now on. */
+  add(head: number, node: number, bytes: number): void {
     if (!this.areKept(head)) return this.#free(node);
+    this.#arena.disown(bytes);
     const { i32, rootIndex } = this.#arena;
     i32[node * 2 + NodeWord.length] = i32[rootIndex + firstWord]!;
     i32[rootIndex + firstWord] = node;
@@ -55,11 +57,13 @@ export class RemovedElements {
   /** Frees all that were kept. */
   end(): void {
     const { i32, rootIndex } = this.#arena;
+    const former = chargeTo(nobody);
     for (let node = this.first; node !== 0;) {
       const next = this.before(node);
       this.#free(node);
       node = next;
     }
+    chargeTo(former);
     i32[rootIndex + firstWord] = 0;
     i32[rootIndex + searchedWord] = 0;
   }

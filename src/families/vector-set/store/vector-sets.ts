@@ -264,7 +264,7 @@ export class VectorSets implements ValueKind {
     this.names.remove(head * 2 + HeadWord.names, key, node);
     this.#unlink(entry, node);
     this.#count(head, node, -1);
-    this.removed.add(head, node);
+    this.removed.add(head, node, this.#nodeBytes(node));
   }
 
   /** Gives an element another attribute, or none if the text is empty. */
@@ -399,7 +399,7 @@ export class VectorSets implements ValueKind {
       i32[node * 2 + NodeWord.attribute] = i32[old * 2 + NodeWord.attribute]!;
       i32[old * 2 + NodeWord.attribute] = 0;
     }
-    this.removed.add(valueAddress(this.arena, entry), old);
+    this.removed.add(valueAddress(this.arena, entry), old, this.#nodeBytes(old));
   }
 
   /** Takes an element out of the graph. `successor` is the node that has its place in the tree already, if there is one. */
@@ -438,9 +438,14 @@ export class VectorSets implements ValueKind {
     const { arena } = this;
     const { i32 } = arena;
     const attribute = i32[node * 2 + NodeWord.attribute]!;
-    const granules = (arena.capacityBytes(node) + (attribute === 0 ? 0 : arena.capacityBytes(attribute))) / 8 + listGranules(arena, node);
-    i32[head * 2 + HeadWord.granules]! += sign * granules;
+    i32[head * 2 + HeadWord.granules]! += sign * this.#nodeBytes(node) / 8;
     if (attribute !== 0) i32[head * 2 + HeadWord.attributes]! += sign;
+  }
+
+  #nodeBytes(node: number): number {
+    const { arena } = this;
+    const attribute = arena.i32[node * 2 + NodeWord.attribute]!;
+    return arena.capacityBytes(node) + (attribute === 0 ? 0 : arena.capacityBytes(attribute)) + listGranules(arena, node) * 8;
   }
 
   #freeNode(node: number): void {

@@ -62,7 +62,7 @@ test('OBJECT IDLETIME counts on where the clock of 24 bits begins anew', () => {
 test('OBJECT FREQ and IDLETIME want the eviction policy that fits', () => {
   bench.run('SET k v');
   expect(bench.run('OBJECT FREQ k')).toMatch(/^-ERR An LFU maxmemory policy is not selected, access frequency not tracked\./);
-  bench.control.settings[Setting.lfu] = 1;
+  bench.control.databaseLimits.replace([{ db: 0, limitBytes: 0, policy: 'allkeys-lfu' }]);
   expect(bench.run('OBJECT IDLETIME k')).toMatch(/^-ERR An LFU maxmemory policy is selected, idle time not tracked\./);
   expect(bench.run('OBJECT FREQ k')).toMatch(/^:\d+\r\n$/);
 });

@@ -34,7 +34,7 @@ export class EvictionDraw {
   readonly #roots: SlotRoots;
   readonly #marks: Uint8Array;
   readonly #random: Random;
-  readonly #databaseCount: number;
+  readonly #databases: readonly number[];
   /** Each slot with keys, with its database, and the number of keys up to there. */
   #places = new Int32Array(64);
   #sums = new Int32Array(64);
@@ -52,10 +52,10 @@ export class EvictionDraw {
   readonly #found = new AddressList();
   readonly #entries = new AddressList();
 
-  /** `databaseCount` tells how many databases are drawn from; hidden ones come last. */
-  constructor(keyspace: Keyspace, { slotMarks }: Pick<Control, 'slotMarks'>, random: Random, databaseCount = keyspace.databaseCount) {
+  /** Keys are drawn from `databases`, by default from all that clients see. */
+  constructor(keyspace: Keyspace, { slotMarks }: Pick<Control, 'slotMarks'>, random: Random, databases?: readonly number[]) {
     this.#keyspace = keyspace;
-    this.#databaseCount = databaseCount;
+    this.#databases = databases ?? Array.from({ length: keyspace.databaseCount }, (_, db) => db);
     this.#roots = new SlotRoots(keyspace.arena, keyspace.shard, keyspace.shardCount, keyspace.databaseCount);
     this.#marks = slotMarks;
     this.#random = random;
@@ -120,7 +120,7 @@ export class EvictionDraw {
     this.#mark = mark;
     const keyspace = this.#keyspace;
     let sum = 0;
-    for (let db = 0; db < this.#databaseCount; db++) {
+    for (const db of this.#databases) {
       for (let slot = keyspace.nextUsedSlot(db, 0); slot >= 0; slot = keyspace.nextUsedSlot(db, slot + 1)) {
         const keyCount = this.#countOf(db, slot);
         if (keyCount === 0 || this.#marks[slot] !== mark) continue;
@@ -135,13 +135,13 @@ export class EvictionDraw {
 
   get #keyCount(): number {
     let count = 0;
-    for (let db = 0; db < this.#databaseCount; db++) count += this.#keyspace.keyCount(db);
+    for (const db of this.#databases) count += this.#keyspace.keyCount(db);
     return count;
   }
 
   get #blessedCount(): number {
     let count = 0;
-    for (let db = 0; db < this.#databaseCount; db++) count += this.#keyspace.blessings.count(db);
+    for (const db of this.#databases) count += this.#keyspace.blessings.count(db);
     return count;
   }
 

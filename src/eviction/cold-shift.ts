@@ -26,6 +26,7 @@ const noMarks = new Uint8Array(slotCount);
 export class ColdShift {
   readonly #keyspace: Keyspace;
   readonly #cold: ColdFiles;
+  readonly #control: Control;
   readonly #settings: Float64Array;
   readonly #draw: EvictionDraw;
   readonly #pool: EvictionPool;
@@ -47,10 +48,11 @@ export class ColdShift {
   constructor(keyspace: Keyspace, cold: ColdFiles, control: Control, random: Random) {
     this.#keyspace = keyspace;
     this.#cold = cold;
+    this.#control = control;
     this.#settings = control.settings;
     // Hidden databases are those in which a data set arrives.
-    this.#draw = new EvictionDraw(keyspace, { slotMarks: noMarks }, random, 2 * keyspace.databaseCount);
-    this.#pool = new EvictionPool(keyspace, (entry) => this.#rankOf(entry));
+    this.#draw = new EvictionDraw(keyspace, { slotMarks: noMarks }, random, Array.from({ length: 2 * keyspace.databaseCount }, (_, db) => db));
+    this.#pool = new EvictionPool(keyspace, (entry, db) => this.#rankOf(entry, db % keyspace.databaseCount));
   }
 
   /** Moves a value to disk, or makes some room there; false if neither is possible now. */
@@ -99,10 +101,11 @@ export class ColdShift {
     return this.#pool.take();
   }
 
-  /** The lower it is, the earlier the value should go. */
-  #rankOf(entry: number): number {
+  /** The lower it is, the earlier the value should go. Where databases have policies of their own, the time of the last use is all that they share. */
+  #rankOf(entry: number, db: number): number {
     const clock = accessClock(this.#keyspace.arena, entry);
-    if (this.#settings[Setting.lfu] !== 1) return Math.floor(this.#nowMs / 1000) - idleSeconds(clock, this.#nowMs);
+    if (!this.#control.countsUses(db)) return Math.floor(this.#nowMs / 1000) - idleSeconds(clock, this.#nowMs);
+    if (this.#control.databaseLimits.end !== 0) return Math.floor(this.#nowMs / 1000) - idleMinutes(clock, this.#nowMs) * 60;
     return frequencyOf(clock, this.#nowMs, this.#settings[Setting.lfuDecayMinutes]!) - idleMinutes(clock, this.#nowMs) / 65_536;
   }
 

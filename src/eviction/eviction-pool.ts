@@ -10,7 +10,7 @@ const keptMax = 16;
 export class EvictionPool {
   readonly #keyspace: Keyspace;
   readonly #roots: SlotRoots;
-  readonly #rankOf: (entry: number) => number;
+  readonly #rankOf: (entry: number, db: number) => number;
   /** Those with the lowest rank stand last. Of each its database and slot, its entry's address, and its key's hash. */
   readonly #places = new Int32Array(keptMax);
   readonly #entries = new Int32Array(keptMax);
@@ -22,19 +22,14 @@ export class EvictionPool {
   slot = 0;
 
   /** The lower the rank of an entry is, the earlier it should go; it rises when the key is used. */
-  constructor(keyspace: Keyspace, rankOf: (entry: number) => number) {
+  constructor(keyspace: Keyspace, rankOf: (entry: number, db: number) => number) {
     this.#keyspace = keyspace;
     this.#roots = new SlotRoots(keyspace.arena, keyspace.shard, keyspace.shardCount, keyspace.databaseCount);
     this.#rankOf = rankOf;
   }
 
-  /** Forgets all keys, because ranks get another meaning. */
-  clear(): void {
-    this.#length = 0;
-  }
-
   offer(db: number, slot: number, entry: number): void {
-    const rank = this.#rankOf(entry);
+    const rank = this.#rankOf(entry, db);
     let at = 0;
     while (at < this.#length && this.#ranks[at]! > rank) at++;
     if (this.#length < keptMax) {
@@ -57,7 +52,7 @@ export class EvictionPool {
       const entry = this.#entries[at]!;
       this.db = Math.floor(place / slotCount);
       this.slot = place % slotCount;
-      if (this.#isThere(this.#hashes[at]!, entry) && this.#rankOf(entry) <= this.#ranks[at]!) return entry;
+      if (this.#isThere(this.#hashes[at]!, entry) && this.#rankOf(entry, this.db) <= this.#ranks[at]!) return entry;
     }
     return 0;
   }

@@ -1,0 +1,136 @@
+/**
+ * One limit as a shard heeds it: maxmemory, or that of a database. All shards together may use so much. When they use more, those go down that
+ * have more than an equal share of it, so that a shard with few keys keeps them while another is full; what shards use that have nothing
+ * to free goes off before the rest is shared. About equal is equal enough: else a write to one shard would have to wake
+ * another for a single key, which costs more than the write.
+ *
+ * Nobody waits for long: a command frees for a moment and is executed, and the shard's thread goes on between the batches.
+ * Only when nothing is left to free are commands refused that need memory.
+ *
+ * A write does not add up what all shards use, since other cores keep changing that. It reads the sum of their ceilings
+ * (channel/memory-ceilings.ts), so freeing begins up to 8.5 KB a shard below the limit. Commands are refused by the exact sum.
+ */
+import type { Clock } from '../base/clock.ts';
+import { type Control, Setting } from '../channel/control.ts';
+import type { MemoryCeilings } from '../channel/memory-ceilings.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
+import { type Freeing, wholeNode } from './freeing.ts';
+
+/** The part of its share by which a shard may go below the share before others are woken. */
+const slack = 1 / 32;
+
+export interface KeeperParts {
+  readonly control: Control;
+  /** Those of all shards; keys of `own` are evicted. */
+  readonly keyspaces: readonly Keyspace[];
+  readonly own: Keyspace;
+  readonly clock: Clock;
+  readonly freeing: Freeing;
+}
+
+export class LimitKeeper {
+  readonly #control: Control;
+  readonly #keyspaces: readonly Keyspace[];
+  readonly #own: Keyspace;
+  readonly #clock: Clock;
+  readonly #freeing: Freeing;
+  readonly #db: number = 0;
+  readonly #ceilings: MemoryCeilings;
+
+  /** `db` may be `wholeNode`. */
+  constructor({ control, keyspaces, own, clock, freeing }: KeeperParts, db: number) {
+    this.#control = control;
+    this.#keyspaces = keyspaces;
+    this.#own = own;
+    this.#clock = clock;
+    this.#freeing = freeing;
+    this.#db = db;
+    this.#ceilings = db === wholeNode ? control.ceilings : control.databaseLimits.openCeilings(db);
+  }
+
+  /** Whether commands that need memory may be executed: there is some, or there will be. */
+  get hasRoom(): boolean {
+    if (!this.isNeeded() || this.#freeing.keepsKeys()) return true;
+    this.#freeing.begin();
+    for (const keyspace of this.#keyspaces) if (this.#freeing.isPossible(keyspace, this.#db)) return true;
+    return this.#usedBytes() <= this.#limitBytes();
+  }
+
+  /** Frees memory for a moment, if more is in use than allowed; false if there was nothing to do. */
+  free(): boolean {
+    const freeing = this.#freeing;
+    if (!this.isNeeded() || (freeing.cold === undefined && freeing.keepsKeys())) return false;
+    const endMs = freeing.begin() + stepMs(this.#control.settings[Setting.evictionTenacity]!);
+    const limitBytes = this.#limitBytes();
+    const shareBytes = this.#shareOf(limitBytes - (this.#keyspaces.length === 1 ? 0 : this.#ceilings.excessBytes(limitBytes)));
+    let hasFreed = false;
+    const slackBytes = shareBytes * slack;
+    while (this.#hasTooMuch(this.#own, shareBytes - slackBytes) && freeing.step(this.#db)) {
+      hasFreed = true;
+      if (!this.#isStillNeeded(limitBytes)) return true;
+      if (this.#clock.now() >= endMs) break;
+    }
+    // While none of them has so much, this shard is above what it goes down to.
+    const othersBytes = shareBytes + slackBytes / this.#keyspaces.length;
+    for (const keyspace of this.#keyspaces) if (this.#hasTooMuch(keyspace, othersBytes)) this.#control.wakeShard(keyspace.shard);
+    return hasFreed;
+  }
+
+  /** Whether more memory is in use than allowed, or nearly so. */
+  isNeeded(): boolean {
+    const limitBytes = this.#limitBytes();
+    if (limitBytes === 0) return false;
+    if (this.#keyspaces.length === 1) return this.#bytesOf(this.#own) > limitBytes;
+    const ceilings = this.#ceilings;
+    this.noteUse();
+    if (ceilings.areWithin(limitBytes)) return false;
+    // The ceiling of another shard may be outdated for a moment, for which no key is to go.
+    return this.#usedBytes() + (ceilings.areKnown ? ceilings.excessBytes(limitBytes) : 0) > limitBytes;
+  }
+
+  /** Tells other shards how much this one uses. Returns whether that is news. */
+  noteUse(): boolean {
+    return this.#ceilings.note(this.#own.shard, this.#bytesOf(this.#own), this.#limitBytes());
+  }
+
+  /** Answers as `isNeeded` does after this shard has freed something, and adds up only when its ceiling has come down. */
+  #isStillNeeded(limitBytes: number): boolean {
+    const ceilings = this.#ceilings;
+    return this.#keyspaces.length === 1 || this.noteUse() || !ceilings.areKnown ? this.isNeeded() : !ceilings.areWithin(limitBytes);
+  }
+
+  #hasTooMuch(keyspace: Keyspace, shareBytes: number): boolean {
+    return this.#bytesOf(keyspace) > shareBytes && this.#freeing.isPossible(keyspace, this.#db);
+  }
+
+  /** What each shard may keep that has something to free. */
+  #shareOf(limitBytes: number): number {
+    let restBytes = limitBytes;
+    let sharers = 0;
+    for (const keyspace of this.#keyspaces) {
+      if (this.#freeing.isPossible(keyspace, this.#db)) sharers++;
+      else restBytes -= this.#bytesOf(keyspace);
+    }
+    return sharers === 0 ? Infinity : restBytes / sharers;
+  }
+
+  #limitBytes(): number {
+    return this.#db === wholeNode ? this.#control.settings[Setting.maxmemory]! : this.#control.databaseLimits.limitBytes(this.#db);
+  }
+
+  #bytesOf(keyspace: Keyspace): number {
+    return this.#db === wholeNode ? keyspace.arena.usedBytes : keyspace.accounts.usedBytes(this.#db);
+  }
+
+  #usedBytes(): number {
+    let bytes = 0;
+    for (const keyspace of this.#keyspaces) bytes += this.#bytesOf(keyspace);
+    return bytes;
+  }
+}
+
+/** How long one step may free, by maxmemory-eviction-tenacity as in Redis: up to half a millisecond at 10, two minutes at 99. */
+function stepMs(tenacity: number): number {
+  if (tenacity <= 10) return tenacity * 0.05;
+  return tenacity < 100 ? 0.5 * 1.15 ** (tenacity - 10) : Infinity;
+}

@@ -1,0 +1,61 @@
+/**
+ * The memory of each database in a shard: its entries, values and tables, and its large values that wait to be freed. The arena keeps the
+ * accounts as it allocates and frees (memory/payer.ts). Here are the cases in which memory changes its database without that.
+ */
+import { assert } from '../base/assert.ts';
+import { AddressList } from '../structures/address-list.ts';
+import { scanEnd } from '../structures/scan-end.ts';
+import type { Keyspace } from './keyspace.ts';
+import type { SlotRoots } from './slot-roots.ts';
+
+export { chargeTo, nobody, payer } from '../memory/payer.ts';
+
+export class Accounts {
+  readonly #keyspace: Keyspace;
+  readonly #roots: SlotRoots;
+
+  constructor(keyspace: Keyspace, roots: SlotRoots) {
+    this.#keyspace = keyspace;
+    this.#roots = roots;
+  }
+
+  /** This can be asked without the lock. */
+  usedBytes(db: number): number {
+    return this.#roots.usedBytes(db);
+  }
+
+  /** Notes that the value of an entry, which is no string, has gone from one database to another. */
+  moveValue(entry: number, from: number, to: number): void {
+    if (from !== to) this.#move(this.#keyspace.kindOf(entry).usedBytes(entry), from, to);
+  }
+
+  /** Notes that two databases have exchanged the keys of a slot. */
+  swapSlot(a: number, b: number, slot: number): void {
+    this.#move(this.#slotBytes(b, slot) - this.#slotBytes(a, slot), a, b);
+  }
+
+  /** Asserts that each account is the sum of what its database holds. It leaves out those with values that wait to be freed. */
+  check(): void {
+    const keyspace = this.#keyspace;
+    for (let db = 0; db < this.#roots.databaseCount; db++) {
+      let bytes = 0;
+      for (let slot = keyspace.nextUsedSlot(db, 0); slot >= 0; slot = keyspace.nextUsedSlot(db, slot + 1)) bytes += this.#slotBytes(db, slot);
+      assert(keyspace.unlinked.hasAnyOf(db) || bytes === this.usedBytes(db), `database ${db} holds ${bytes} bytes, and its account has ${this.usedBytes(db)}`);
+    }
+  }
+
+  #move(bytes: number, from: number, to: number): void {
+    this.#roots.countBytes(from, -bytes);
+    this.#roots.countBytes(to, bytes);
+  }
+
+  #slotBytes(db: number, slot: number): number {
+    const keyspace = this.#keyspace;
+    let bytes = keyspace.tableBytes(db, slot);
+    if (keyspace.slotKeyCount(db, slot) === 0) return bytes;
+    const found = new AddressList();
+    for (let position = 0; position < scanEnd;) position = keyspace.scanSlot(db, slot, position, found);
+    for (let i = 0; i < found.length; i++) bytes += keyspace.entryBytes(found.at(i));
+    return bytes;
+  }
+}
