@@ -67,12 +67,10 @@ export class Sequence {
 
   // Doors.
 
-  /** Takes `count` places and returns the first. The caller has the lock until it calls `end`. */
-  begin(count: number): number {
+  /** Takes the next place. The caller has the lock until it calls `end`. */
+  begin(): number {
     if (!this.#isKept) lock(this.#i32, lockWord);
-    const place = this.#f64[lastPlace]! + 1;
-    this.#f64[lastPlace] = place + count - 1;
-    return place;
+    return ++this.#f64[lastPlace]!;
   }
 
   /** Appends the next part in a door's lane to a shard's queue. */

@@ -297,7 +297,6 @@ export class Send {
     if (shards === undefined) return part;
     for (let i = 1; i < shards.length; i++) this.#batches.partOf(batch, shards[i]!);
     if (!batch.isJoint) batch.coordinator = shard;
-    batch.transactions++;
     return part;
   }
 

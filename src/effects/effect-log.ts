@@ -20,8 +20,8 @@
  *               64… the ring
  *
  * Positions count bytes and wrap as int32: compare them as `(a - b) | 0`. Everything the writer
- * knows is in the words, because under a lease another shard's thread writes into this log; the
- * lease hands the words over. Words 0..14 belong to whoever writes effects, 33..35 to the log thread,
+ * knows is in the words, because whichever thread holds the shard's lock writes into this log.
+ * Words 0..14 belong to whoever writes effects, 33..35 to the log thread,
  * 32 and 36 to whoever keeps the files (file-keeper.ts).
  *
  * Before each batch the writer has the ring begin anew if all of it is consumed (`startOver`). So only as much of the ring takes
@@ -101,6 +101,8 @@ export class EffectLog {
   readonly capacityBytes: number = 0;
   /** Called in place of waiting when the ring is full. The thread that reads a log sets this for what it writes itself, and so do tests without one. */
   onFull: (() => void) | undefined;
+  /** How often this thread has had to publish in the middle of its writing, since the ring was full. */
+  overflowCount = 0;
 
   static create(capacityBytes: number, control: LogControl, reader: LogReader = new FileOutput(control)): EffectLog {
     assert(
@@ -171,7 +173,7 @@ export class EffectLog {
     return (this.consumed + this.capacityBytes - this.words[LogWord.head]!) | 0;
   }
 
-  // The writer: the shard's own thread, or the coordinator of a lease on the shard.
+  // The writer: whoever holds the shard's lock.
 
   /**
    * Sends what is written from here on to the shard's incr file `sequence` of `generation` (sequence
@@ -263,7 +265,7 @@ export class EffectLog {
         words[LogWord.limit] = (head + this.capacityBytes) | 0;
         return words[LogWord.limit]!;
       }
-      // What a transaction has announced is not saved yet, so `publish` would take it for done.
+      this.overflowCount++;
       this.announce();
       this.save();
       if (this.consumed === consumed) this.#waitFor(LogWord.consumed);

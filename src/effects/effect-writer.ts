@@ -149,29 +149,40 @@ export class EffectWriter implements Effects {
     return this.#words[LogWord.transaction] !== TransactionState.none;
   }
 
-  /** Begins a transaction of several shards at once; `annotation` is its `#TX` line. */
-  beginAnnotated(annotation: Uint8Array): void {
-    if (this.#words[LogWord.enabled] === 0) return;
-    if (this.#control.second !== 0) this.#tellSecond();
-    this.#put(annotation, 0, annotation.length);
-    this.#openTransaction();
-  }
-
   /**
    * Begins this shard's part of a batch that counts after a crash only if the files of all `shards` have their whole part:
    *
    *   #B:<id>:<shards>\r\n  <effects and transactions, or nothing>  #E\r\n
    *
    * `shards` ascend, and are written as a hexadecimal number in which bit s stands for shard s. `id` is above the ids of all batches
-   * and transactions before it, and below those of the transactions in it.
+   * before it. Returns the position of the first line.
    */
-  beginBatch(id: number, shards: readonly number[]): void {
-    if (this.#words[LogWord.enabled] === 0) return;
+  beginBatch(id: number, shards: readonly number[]): number {
+    if (this.#words[LogWord.enabled] === 0) return 0;
     if (this.#control.second !== 0) this.#tellSecond();
+    const { position } = this;
+    this.#putBatchLine(id, shards, shards.at(-1)!);
+    return position;
+  }
+
+  /** Has the first line at `position`, which is not published, name other shards. `highest` is the last that it has named so far. */
+  renameBatch(position: number, id: number, shards: readonly number[], highest: number): void {
+    const head = this.position;
+    this.#words[LogWord.head] = position;
+    this.#putBatchLine(id, shards, highest);
+    this.#words[LogWord.head] = head;
+  }
+
+  endBatch(): void {
+    if (this.#words[LogWord.enabled] !== 0) this.#put(batchEnd, 0, batchEnd.length);
+  }
+
+  /** The number for `shards` has as many digits as shard `highest` needs. */
+  #putBatchLine(id: number, shards: readonly number[], highest: number): void {
     let at = batchLine.length;
     batchLine[--at] = lineFeed;
     batchLine[--at] = carriageReturn;
-    for (let i = 0, digit = 0; i < shards.length; digit++) {
+    for (let i = 0, digit = 0; digit <= highest >> 2; digit++) {
       let bits = 0;
       while (i < shards.length && shards[i]! >> 2 <= digit) bits |= 1 << (shards[i++]! & 3);
       batchLine[--at] = hexDigits[bits]!;
@@ -180,10 +191,6 @@ export class EffectWriter implements Effects {
     at = writeDigits(batchLine, at, id) - batchBegin.length;
     copyBytes(batchLine, at, batchBegin, 0, batchBegin.length);
     this.#put(batchLine, at, batchLine.length - at);
-  }
-
-  endBatch(): void {
-    if (this.#words[LogWord.enabled] !== 0) this.#put(batchEnd, 0, batchEnd.length);
   }
 
   /** Writes what has to come before an effect in database `db`. */

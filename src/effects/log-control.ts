@@ -1,6 +1,6 @@
 /**
  * The control block that the log thread shares with the door and all shards: its sleep, its fsync
- * policy, its stop, its error, the count of transactions being published, and who writes the files.
+ * policy, its stop, its error, and who writes the files.
  *
  *   int32 word   0   wake: the log thread sleeps on it        1   1 while the log thread sleeps
  *               16   errno of the write or fsync that fails, 0 = fine
@@ -10,11 +10,7 @@
  *               22   errno of what keeps the files from holding what is in memory, 0 = they do
  *               23   1 while a restart would take the files for all that replies have shown
  *               24   1 while a timer or a replica's answer will wake the main thread, so that the stream need not
- *               32   publications begun                      33   publications ended
- *               48…  file-keeper.ts
- *
- * A transaction lies in several logs; it is announced in all of them between `beginPublication`
- * and `endPublication`, so that the log thread never takes it from one log alone into a round.
+ *               32…  file-keeper.ts
  */
 import { FileKeeper } from './file-keeper.ts';
 
@@ -32,9 +28,7 @@ const slowSyncsWord = 21;
 const staleWord = 22;
 const trustedWord = 23;
 const polledWord = 24;
-const begunWord = 32;
-const endedPublicationsWord = 33;
-const firstKeeperWord = 48;
+const firstKeeperWord = 32;
 const wordCount = firstKeeperWord + FileKeeper.wordCount;
 
 export class LogControl {
@@ -170,20 +164,5 @@ export class LogControl {
     Atomics.store(this.#words, sleepingWord, 1);
     if (!hasWork()) Atomics.wait(this.#words, wakeWord, seen, timeoutMs);
     Atomics.store(this.#words, sleepingWord, 0);
-  }
-
-  beginPublication(): void {
-    Atomics.add(this.#words, begunWord, 1);
-  }
-
-  endPublication(): void {
-    Atomics.add(this.#words, endedPublicationsWord, 1);
-  }
-
-  /** How many publications have begun, or -1 while one is under way. */
-  publicationStamp(): number {
-    const ended = Atomics.load(this.#words, endedPublicationsWord);
-    const begun = Atomics.load(this.#words, begunWord);
-    return begun === ended ? begun & 0x7fff_ffff : -1;
   }
 }

@@ -13,7 +13,7 @@ import { PersistenceError } from './persistence-error.ts';
 import { LeftOut } from './rdb/left-out.ts';
 import { RdbAofReader, type TakeKeys } from './rdb-aof-reader.ts';
 
-/** A complete transaction of several shards (see lease-effects.ts). */
+/** A transaction of several shards as earlier releases wrote it: the log of each has all of it, behind a `#TX` line. */
 export interface SharedTransaction {
   readonly id: number;
   readonly participants: readonly number[];

@@ -45,10 +45,14 @@ interface Tail extends LogPosition {
   readonly log: number;
   readonly id: number;
   readonly writeCount: number;
+  /** What those count as towards the limit. */
+  readonly weight: number;
 }
 
 /** Far more writes than wait for their replies at any moment. A MULTI block counts as one. */
 export const droppedWritesMax = 1_000_000;
+/** A part of a batch counts as so many writes at most, since one script may have made them all. */
+const partWeightMax = 1000;
 const copyBytes = 1 << 20;
 
 /** Returns undefined if all batches are whole. `surveys` are those of all logs. Throws PersistenceError. */
@@ -59,7 +63,7 @@ export function cutIncomplete(files: Files, plan: OwnPlan, surveys: readonly Bat
   if (first === undefined) return undefined;
   const shortPaths = first.short.map(({ log }) => plan.logs[log]!.paths.at(-1)!);
   const tails = byLog.flatMap((survey) => tailFrom(files, plan, survey, first.id) ?? []);
-  if (tails.reduce((sum, { writeCount }) => sum + writeCount, 0) <= droppedWritesMax) {
+  if (tails.reduce((sum, { weight }) => sum + weight, 0) <= droppedWritesMax) {
     return { shortPaths, dropped: tails.toSorted((a, b) => b.id - a.id).map((tail) => drop(files, plan, tail)) };
   }
   if (plan.loadIncomplete !== true) {
@@ -106,9 +110,14 @@ function tailFrom(files: Files, plan: OwnPlan, { log, highestId, landmarks }: Ba
   try {
     let mark = marks.next();
     while (mark !== undefined && marks.id < id) mark = marks.next();
-    const tail = { ...marks.position, log, id: marks.id, writeCount: 0 };
-    for (; mark !== undefined && tail.writeCount <= droppedWritesMax; mark = marks.next()) {
-      if (mark === 'write' || mark === 'transaction') tail.writeCount++;
+    const tail = { ...marks.position, log, id: marks.id, writeCount: 0, weight: 0 };
+    for (let weightLeft = Infinity; mark !== undefined && tail.weight <= droppedWritesMax; mark = marks.next()) {
+      if (mark === 'begin' || mark === 'end') {
+        weightLeft = mark === 'begin' ? partWeightMax : Infinity;
+        continue;
+      }
+      tail.writeCount++;
+      if (weightLeft-- > 0) tail.weight++;
     }
     return tail;
   } finally {

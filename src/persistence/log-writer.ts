@@ -2,9 +2,7 @@
  * The log thread's work: opens the files, syncs them by policy, and writes where the executing threads do not
  * (effects/file-keeper.ts).
  *
- * A round in which it writes takes one look at all logs, writes them up to there, syncs, and only then publishes what is
- * durable. A transaction of several shards is in all logs of a look or in none (see log-control.ts),
- * so what a client has seen acknowledged never depends on something that a crash can take away.
+ * A round in which it writes takes what each log has published, syncs, and only then publishes what is durable.
  *
  * A write or sync that fails is tried again in the next round, from where it stopped; the error stands
  * in the control block meanwhile, and the door answers writes with it. Under `always` the log keeps what
@@ -45,17 +43,10 @@ const retryIntervalMs = 100;
 const idleMs = 1000;
 /** The time after which a stop gives up on a failing disk. */
 const stopPatienceMs = 2000;
-/**
- * How often a look is repeated while a publication is under way: first this many times at once, then `sleepLooks` times, a
- * millisecond apart.
- */
-const spinLooks = 1000;
-const sleepLooks = 100;
 
 export class LogWriter implements Loop {
   readonly #parts: LogWriterParts;
   readonly #files: readonly LogFile[];
-  readonly #looks: Int32Array;
   #lastSyncMs: number;
   /** Whether the executing threads may have written since the last round. */
   #wasLent = false;
@@ -66,7 +57,6 @@ export class LogWriter implements Loop {
       parts.files, log,
       (generation, sequence) => `${shardDirectory(parts.root, generation, shard)}/${incrementName(parts.appendFilename, sequence)}`,
     ));
-    this.#looks = new Int32Array(parts.logs.length);
     this.#lastSyncMs = parts.nowMs();
   }
 
@@ -137,8 +127,7 @@ export class LogWriter implements Loop {
 
   /** Writes what is published. Returns the last errno, or 0 if all is written. */
   #write(retain: boolean): number {
-    this.#look();
-    return this.#each((file, shard) => file.write(this.#looks[shard]!, retain));
+    return this.#each((file) => file.write(file.log.written, retain));
   }
 
   /**
@@ -177,24 +166,10 @@ export class LogWriter implements Loop {
   }
 
   /** Calls `action` for every file, even if it fails for some. Returns the last errno. */
-  #each(action: (file: LogFile, shard: number) => void): number {
+  #each(action: (file: LogFile) => void): number {
     let errno = 0;
-    for (const [shard, file] of this.#files.entries()) errno = errnoOf(() => action(file, shard)) || errno;
+    for (const file of this.#files) errno = errnoOf(() => action(file)) || errno;
     return errno;
-  }
-
-  /**
-   * Notes in `#looks` how far each log is published now, in such a way that a transaction of several shards is in all of them or
-   * in none. A publication that does not end is one whose thread has died; recovery drops it unless all logs have it.
-   */
-  #look(): void {
-    const { control, logs } = this.#parts;
-    for (let attempts = 0; attempts < spinLooks + sleepLooks; attempts++) {
-      const stamp = control.publicationStamp();
-      for (let shard = 0; shard < logs.length; shard++) this.#looks[shard] = logs[shard]!.written;
-      if (stamp >= 0 && control.publicationStamp() === stamp) return;
-      if (attempts >= spinLooks) control.sleep(1, () => false);
-    }
   }
 
   #setError(errno: number): void {

@@ -6,7 +6,7 @@
  *   repairLog    once all have loaded: cuts a torn tail off the shard's own log, and syncs it
  *
  * If the number of shards is still that of the shards that wrote the logs, each shard reads its own log. Otherwise each reads all
- * of them and takes its share: log s is about keys of slots = s mod the old number, except that transactions carry other shards'
+ * of them and takes its share: log s is about keys of slots = s mod the old number, except that `#TX` blocks carry other shards'
  * keys too. The logs then stay as they are, and the caller writes a new generation (generation.ts).
  */
 import { keySlot } from '../base/crc16.ts';

@@ -80,6 +80,7 @@ export class ReplyStream implements ReplySink {
   #connection = 0;
   #runStart = 0;
   #firstEffect = 0;
+  #wrote = 0;
   #silent = false;
   #runEnd = 0;
 
@@ -106,13 +107,18 @@ export class ReplyStream implements ReplySink {
     this.#runStart = writer.pos;
     this.#firstEffect = this.#effects.position;
     this.#silent = silent;
-    this.#runEnd = 0;
+    this.#runEnd = this.#wrote = 0;
+  }
+
+  /** Notes that the run has left effects, which may be in other shards' logs alone. */
+  noteEffects(): void {
+    this.#wrote = RunEnd.wrote;
   }
 
   /** Ends the replies of run `number`. The news of the part so far have `newsBytes`. */
   endRun(writer: ReplyWriter, number: number, newsBytes: number): void {
     if (this.#silent && !this.isPostponed) writer.pos = this.#runStart;
-    const wrote = this.#effects.position === this.#firstEffect ? 0 : RunEnd.wrote;
+    const wrote = this.#effects.position === this.#firstEffect ? this.#wrote : RunEnd.wrote;
     this.#ends[this.#endCount++] = ((writer.pos - this.#payloadByte) << runEndBits) | this.#runEnd | wrote;
     this.noteNews(number, newsBytes);
   }

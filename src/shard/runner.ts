@@ -180,7 +180,8 @@ export class Runner {
   }
 
   /** Executes the runs of all parts in the order in which the door has read them. All locks but that of shard `kept` are passed on later. */
-  #executeJoint({ queue: { first } }: Shard, kept: number): void {
+  #executeJoint(coordinator: Shard, kept: number): void {
+    const { queue: { first }, jointEffects } = coordinator;
     const count = first.word(requestWord.shardCount);
     const held = this.#held;
     const from = held.length;
@@ -193,11 +194,13 @@ export class Runner {
       shard.begin(shard.queue.first, last);
       last = shard;
     }
-    for (let run = 0, transactions = 0; run < first.word(requestWord.jointRuns); run++) {
+    coordinator.beginJoint();
+    for (let run = 0; run < first.word(requestWord.jointRuns); run++) {
       const shard = this.#shardAt(first.word(requestWord.shards + count + run));
-      transactions = shard.executeJointRun(last!, transactions);
+      shard.executeJointRun(last!, jointEffects);
       last = shard;
     }
+    jointEffects.end();
     for (let i = 0; i < count; i++) this.#shardAt(held[from + i]!).end();
     for (let i = 0; i < count; i++) this.#shardAt(held[from + i]!).queue.pop();
     held[held.indexOf(kept, from)] = held.at(-1)!;

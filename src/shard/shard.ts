@@ -13,8 +13,7 @@ import { CommandFlag } from '../commands/table/command.ts';
 import { flagsOf } from '../commands/table/table.ts';
 import type { EffectWriter } from '../effects/effect-writer.ts';
 import type { Effects } from '../effects/effects.ts';
-import { LeaseEffects } from '../effects/lease-effects.ts';
-import { SeparateEffects } from '../effects/separate-effects.ts';
+import { JointEffects } from '../effects/joint-effects.ts';
 import { WholeEffects } from '../effects/whole-effects.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
@@ -38,6 +37,8 @@ export class Shard {
   readonly call: Call;
   readonly queue: ShardQueue;
   readonly waitOrder: WaitOrder;
+  /** The effects of the joint batches that this shard coordinates. */
+  readonly jointEffects: JointEffects;
   /** Whether the worker has stopped between two runs of the first part. */
   isMidway = false;
   /** Absent where all values stay in memory. */
@@ -47,7 +48,6 @@ export class Shard {
   readonly #keyspace: Keyspace;
   readonly #stream: ReplyStream;
   readonly #effects: EffectWriter;
-  readonly #separateEffects: SeparateEffects;
   readonly #news = new NewsWriter();
   readonly #accounting: Accounting;
   readonly #readers: EffectReaders;
@@ -60,8 +60,8 @@ export class Shard {
   /** The position up to which the log has been given to its file. */
   #savedPosition = 0;
   #part = new Part();
-  /** The shards that the AOF names for a marked batch. */
-  readonly #markedShards: number[] = [];
+  /** The shards that the part in hand lists. */
+  readonly #listedShards: number[] = [];
 
   constructor(parts: ShardParts) {
     const { index, control, keyspaces, lanes } = parts;
@@ -71,7 +71,7 @@ export class Shard {
     this.#parts = parts;
     this.#keyspace = keyspaces[index]!;
     this.#effects = this.#chosenEffects = effects;
-    this.#separateEffects = new SeparateEffects(parts.effectWriters);
+    this.jointEffects = new JointEffects(parts.effectWriters);
     this.#savedPosition = effects.position;
     this.queue = new ShardQueue(index, control, lanes);
     this.waitOrder = new WaitOrder(parts);
@@ -194,48 +194,42 @@ export class Shard {
 
   /** Begins a part. `before` is the shard on which this thread has just worked for the same batch. */
   begin(part: Part, before?: Shard): void {
-    const { control } = this.#parts;
     this.#part = part;
     this.takeOver();
     if (before === undefined) this.#accounting.startOver();
     else this.#accounting.continueFrom(before.#accounting);
     this.#setBusySince(this.#accounting.nowMs);
-    if ((part.traits & Trait.marked) !== 0 && this.#effects.enabled) {
-      empty(this.#markedShards);
-      for (let i = 0; i < part.word(requestWord.shardCount); i++) this.#markedShards.push(part.word(requestWord.shards + i));
-      this.#effects.beginBatch(control.settings[Setting.transactionBase]! + part.place, this.#markedShards);
-    }
+    if (isMarkedAlone(part)) this.#effects.beginBatch(this.#batchId(), this.#listShards());
     this.#loop.begin(part);
     this.#stream.begin(this.call.reply, part);
   }
 
-  /**
-   * Executes the shard's next run of a joint batch, after shard `before` has executed. The batch has had `transactions` commands over several
-   * shards so far, and their new number is returned.
-   */
-  executeJointRun(before: Shard, transactions: number): number {
+  /** Begins the effects of the joint batch that this shard coordinates, once all its parts have begun. */
+  beginJoint(): void {
+    if (this.#effects.enabled) this.jointEffects.begin((this.#part.traits & Trait.marked) === 0 ? 0 : this.#batchId(), this.#listShards());
+  }
+
+  /** Executes the shard's next run of a joint batch, after shard `before` has executed. */
+  executeJointRun(before: Shard, effects: JointEffects): void {
     const { call } = this;
     const { stream, taps, stats } = this.#parts;
     const loop = this.#loop;
-    const { i32 } = this.#part;
+    const { i32, traits } = this.#part;
     const count = i32[loop.run + runWord.shardCount]!;
+    const effectCount = effects.count;
     this.#accounting.continueFrom(before.#accounting);
     call.hold(i32, loop.run + runWord.shards, count);
-    const isLoggedAcross = count > 0 && this.#effects.enabled;
-    const transaction = isLoggedAcross && (this.#part.traits & Trait.writes) !== 0 ? this.#openTransaction(transactions + 1) : undefined;
     if (count > 0) stream?.beginJoint();
-    this.#chooseEffects(transaction ?? (isLoggedAcross ? this.#separateEffects : this.#effects));
+    this.#chooseEffects(this.#effects.enabled && (count > 0 || (traits & Trait.marked) !== 0) ? effects : this.#effects);
     loop.forgetContext();
     loop.executeRun();
     loop.endStretch();
-    transaction?.end();
+    if (effects.count !== effectCount && (traits & Trait.writes) !== 0) this.#stream.noteEffects();
     stream?.endJoint();
     this.#endRun();
     taps?.publish(call.participants);
     call.hold(i32, 0, 0);
-    if (count === 0) return transactions;
-    stats.f64[Counter.leases]! += 1;
-    return transactions + 1;
+    if (count > 0) stats.f64[Counter.leases]! += 1;
   }
 
   /** Ends the part in hand: its effects go to the file and to replicas, and then its replies leave. */
@@ -244,7 +238,7 @@ export class Shard {
     const part = this.#part;
     this.#loop.endStretch();
     this.cold?.expect(false);
-    if ((part.traits & Trait.marked) !== 0) this.#effects.endBatch();
+    if (isMarkedAlone(part)) this.#effects.endBatch();
     this.#saveEffects();
     // The main thread reads the stream. Of a crossed batch its door tells it, once that is whole.
     const hasWritten = stream?.mark(part.place, 0) === true;
@@ -339,11 +333,16 @@ export class Shard {
     loop.endRun();
   }
 
-  /** Returns the effects of the command in hand as the `number`th transaction of its batch, which goes into the logs of all its shards. */
-  #openTransaction(number: number): LeaseEffects {
-    const { control, effectWriters } = this.#parts;
-    const shards = this.call.participants;
-    return new LeaseEffects(shards, shards.map((shard) => effectWriters[shard]!), control.settings[Setting.transactionBase]! + this.#part.place + number);
+  /** Returns the id that the batch of the part in hand has in the AOF. */
+  #batchId(): number {
+    return this.#parts.control.settings[Setting.transactionBase]! + this.#part.place;
+  }
+
+  #listShards(): readonly number[] {
+    const part = this.#part;
+    empty(this.#listedShards);
+    for (let i = 0; i < part.word(requestWord.shardCount); i++) this.#listedShards.push(part.word(requestWord.shards + i));
+    return this.#listedShards;
   }
 
   #saveEffects(): void {
@@ -367,4 +366,9 @@ export class Shard {
     this.#chosenEffects = effects;
     this.call.effects = this.#readers.before(this.#parts.stream?.along(effects) ?? effects, this.call.participants);
   }
+}
+
+/** Whether a part has its own lines in the AOF. Those of a joint batch are written for all its parts together. */
+function isMarkedAlone({ traits }: Part): boolean {
+  return (traits & (Trait.marked | Trait.joint)) === Trait.marked;
 }

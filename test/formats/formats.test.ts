@@ -102,7 +102,7 @@ test.each([3, ...longOnly(2)])('the files in batches open with %i shards as they
   expect(server!.log).toMatch(/is not whole in \S*shard-0\/appendonly\.aof\.1\.incr\.aof\./);
   expect(server!.log).toMatch(/"writeCount":2,.*Dropped the end of \S*shard-2\/appendonly\.aof\.1\.incr\.aof/);
   const written = readFileSync(join(dir, `appendonlydir/gen-${shards === 3 ? 1 : 2}/shard-0/appendonly.aof.1.incr.aof`), 'latin1');
-  expect(Number([...written.matchAll(/#TX:(\d+)/g)].at(-1)![1])).toBeGreaterThan(50);
+  expect(Number([...written.matchAll(/#B:(\d+)/g)].at(-1)![1])).toBeGreaterThan(50);
   expect(await use(dir, shards, (client) => client.call('MGET', ...keys))).toEqual(['new', 'new', 'base 21 30']);
   expect(server!.log).not.toContain('Dropped');
 });

@@ -5,12 +5,12 @@ import { makeLogger } from '../../src/base/logger.ts';
 import { EffectLog } from '../../src/effects/effect-log.ts';
 import { EffectWriter } from '../../src/effects/effect-writer.ts';
 import type { Effects } from '../../src/effects/effects.ts';
-import { LeaseEffects } from '../../src/effects/lease-effects.ts';
 import { LogControl } from '../../src/effects/log-control.ts';
 import { diskFiles as files } from '../../src/persistence/files.ts';
 import { beginGeneration, commitGeneration, createShardLog } from '../../src/persistence/generation.ts';
 import { LogWriter } from '../../src/persistence/log-writer.ts';
 import { keyOf } from '../unit/persistence/batch-history.ts';
+import { writeOldTransaction } from '../unit/persistence/old-transaction.ts';
 
 const root = join(import.meta.dirname, 'batches', 'appendonlydir');
 const appendFilename = 'appendonly.aof';
@@ -53,9 +53,7 @@ const logs = writers.map(({ log }) => log);
 new LogWriter({ files, control, logs, root, appendFilename, nowMs: () => 0, onProgress: () => {}, logger: makeLogger(() => {}) }).round();
 
 function transaction(id: number, shards: readonly number[]): void {
-  const lease = new LeaseEffects(shards, shards.map((shard) => writers[shard]!), id);
-  for (const shard of shards) append(lease, shard, ` ${id}`);
-  lease.end();
+  writeOldTransaction(writers, shards, id, (writer) => { for (const shard of shards) append(writer, shard, ` ${id}`); });
 }
 
 function append(effects: Effects, shard: number, text: string): void {

@@ -45,8 +45,7 @@ export class Batch {
   onlyShard = anyShard;
   /** The shard whose worker executes a joint batch; -1 if the batch has no command over several shards. */
   coordinator = -1;
-  /** The number of such commands, of all commands, and of runs; and the bytes of all runs. */
-  transactions = 0;
+  /** The number of commands and of runs, and the bytes of all runs. */
   commands = 0;
   runs = 0;
   size = 0;
@@ -107,12 +106,7 @@ export class Batch {
     return this.#isCrossed || (this.isJoint && this.runs > 1);
   }
 
-  /** Whether the batch has to be whole in the AOF and for replicas. One command over several shards is so by itself. */
-  get isMarked(): boolean {
-    return this.#hasCrossedWrites || (this.isJoint && this.runs > 1 && (this.traits & Trait.writes) !== 0);
-  }
-
-  /** Whether the batch holds the horizon back until it is in all its logs. Recovery would drop it before that, with all that follows. */
+  /** Whether the batch counts only as a whole in the AOF. It holds the horizon back until it is in all its logs, since recovery would drop all that follows. */
   get writesAcross(): boolean {
     return this.#hasCrossedWrites || (this.isJoint && (this.traits & Trait.writes) !== 0);
   }
@@ -235,7 +229,7 @@ export class Batch {
   /** Forgets everything. The parts have been taken away. */
   clear(): void {
     this.isPrivate = this.#isCrossed = this.#hasCrossedWrites = this.hasNews = this.isDirty = this.hasWaited = this.isSaved = false;
-    this.transactions = this.commands = this.runs = this.size = this.traits = this.clientCount = this.round = this.#segmentEnd = this.#localBytes = 0;
+    this.commands = this.runs = this.size = this.traits = this.clientCount = this.round = this.#segmentEnd = this.#localBytes = 0;
     this.onlyShard = anyShard;
     this.coordinator = this.unaskedFor = -1;
     this.lent = undefined;

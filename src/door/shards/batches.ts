@@ -105,7 +105,7 @@ export class Batches {
     for (let i = 0; i < shards.length; i++) if (shards[i] !== batch.coordinator) this.#write(batch, shards[i]!);
     this.queued.push(batch);
 
-    const place = batch.place = sequence.begin(1 + batch.transactions);
+    const place = batch.place = sequence.begin();
     try {
       if (batch.isCrossed) this.#lower(Horizon.executed, place);
       if (batch.writesAcross) this.#lower(Horizon.saved, place);
@@ -155,7 +155,7 @@ export class Batches {
   /** Lists all shards of a joint batch, or those that may write in a marked one. */
   #list(batch: Batch): void {
     empty(this.#listed);
-    if (!batch.isJoint && !batch.isMarked) return;
+    if (!batch.isJoint && !batch.writesAcross) return;
     for (let shard = 0; shard < batch.builders.length; shard++) {
       const builder = batch.builders[shard];
       if (builder !== undefined && (batch.isJoint || (builder.traits & Trait.writes) !== 0)) this.#listed.push(shard);
@@ -174,11 +174,11 @@ export class Batches {
     const at = ring.reserve(headWords * 4 + builder.size + 4);
     assert(at >= 0, 'a lane has room: the door looks before it adds a command');
     const bytesAt = builder.writeTo(ring, at + headWords);
-    const isMarked = batch.isMarked && (batch.isJoint || (builder.traits & Trait.writes) !== 0);
+    const isMarked = batch.writesAcross && (batch.isJoint || (builder.traits & Trait.writes) !== 0);
     const barriers = batch.isJoint ? batch.traits & (Trait.behindLong | Trait.behindLongWrites) : 0;
     batch.replies[shard]!.record = at;
-    batch.replies[shard]!.isMarked = isMarked || (batch.isJoint && batch.writesAcross);
-    if (batch.replies[shard]!.isMarked) batch.unansweredMarked++;
+    batch.replies[shard]!.isMarked = isMarked;
+    if (isMarked) batch.unansweredMarked++;
     i32[at + requestWord.state] = PartState.queued;
     i32[at + requestWord.traits] = builder.traits | barriers | (batch.isJoint ? Trait.joint : 0) | (isMarked ? Trait.marked : 0) | (batch.isCrossed ? Trait.crossed : 0);
     i32[at + requestWord.batch] = batch.number;

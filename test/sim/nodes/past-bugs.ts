@@ -16,7 +16,7 @@ export interface PastBug {
 export const pastBugs: Record<string, PastBug> = {
   'half-a-batch-after-a-crash': {
     fix: '1e62e72b', topology: 'single', faults: ['kill -9'],
-    patches: [['src/door/shards/batches.ts', 'const isMarked = batch.isMarked &&', 'const isMarked = false &&']],
+    patches: [['src/door/shards/batches.ts', 'const isMarked = batch.writesAcross &&', 'const isMarked = false &&']],
   },
   'idle-door-refuses-writes': {
     fix: '860b80e5', topology: 'single', faults: ['start on a full disk'],

@@ -10,8 +10,8 @@ function open(shardCount: number, doorCount: number): [Sequence, Sequence] {
   return [one!, other!];
 }
 
-function enqueue(sequence: Sequence, door: number, shards: readonly number[], places = 1): number {
-  const place = sequence.begin(places);
+function enqueue(sequence: Sequence, door: number, shards: readonly number[]): number {
+  const place = sequence.begin();
   for (const shard of shards) sequence.push(shard, door);
   sequence.end();
   return place;
@@ -24,9 +24,9 @@ function takeAll(sequence: Sequence, shard: number): number[] {
 }
 
 describe('the sequence', () => {
-  it('gives each place once, also beyond 32 bits', () => {
+  it('gives each place once', () => {
     const [one, other] = open(1, 2);
-    expect([enqueue(one, 0, [], 3), enqueue(other, 1, [], 2 ** 32), enqueue(one, 0, []), other.lastPlace]).toEqual([1, 4, 2 ** 32 + 4, 2 ** 32 + 4]);
+    expect([enqueue(one, 0, []), enqueue(other, 1, []), enqueue(one, 0, []), other.lastPlace]).toEqual([1, 2, 3, 3]);
   });
 
   it('has the parts of all doors in one order in each queue', () => {

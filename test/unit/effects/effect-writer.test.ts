@@ -3,7 +3,6 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { EffectLog, LogWord } from '../../../src/effects/effect-log.ts';
 import { EffectWriter } from '../../../src/effects/effect-writer.ts';
-import { LeaseEffects } from '../../../src/effects/lease-effects.ts';
 import { LogControl } from '../../../src/effects/log-control.ts';
 import { roundsOf } from '../../support/long-run.ts';
 import { respCommand, takePublished } from './effect-bytes.ts';
@@ -56,27 +55,26 @@ describe('an effect writer', () => {
 
   test('tells the second when it has changed, before a transaction and not within', () => {
     const control = LogControl.create();
-    const [log, other] = [makeLog(1 << 16, control), makeLog(1 << 16, control)];
-    const [writer, second] = [new EffectWriter(log), new EffectWriter(other)];
+    const log = makeLog(1 << 16, control);
+    const writer = new EffectWriter(log);
     const [key, value] = [Buffer.from('k'), Buffer.from('v')];
     control.setSecond(1000);
     set(writer, 0, key, value);
     set(writer, 0, key, value);
     control.setSecond(1001);
-    const lease = new LeaseEffects([0, 1], [writer, second], 7);
+    writer.beginTransaction();
     for (const at of [1002, 1003]) {
-      lease.command(0, 'DEL', 1);
-      lease.text('k');
+      writer.command(0, 'DEL', 1);
+      writer.text('k');
       control.setSecond(at);
     }
-    lease.end();
+    writer.endTransaction();
     control.setSecond(0);
     set(writer, 0, key, value);
     writer.publish();
     const [effect, deletion, select] = [respCommand('SET', 'k', 'v'), respCommand('DEL', 'k'), respCommand('SELECT', '0')].map(String);
-    const transaction = (begin: string): string => `#TS:1001\r\n#TX:7:0,1\r\n*1\r\n$5\r\nMULTI\r\n${begin}${deletion}${deletion}*1\r\n$4\r\nEXEC\r\n`;
-    expect(takePublished(log).toString()).toBe(`#TS:1000\r\n${select}${effect}${effect}${transaction('')}${effect}`);
-    expect(takePublished(other).toString()).toBe(transaction(select!));
+    const transaction = `#TS:1001\r\n*1\r\n$5\r\nMULTI\r\n${deletion}${deletion}*1\r\n$4\r\nEXEC\r\n`;
+    expect(takePublished(log).toString()).toBe(`#TS:1000\r\n${select}${effect}${effect}${transaction}${effect}`);
     const stream = EffectLog.create(1 << 16, control);
     control.setSecond(1004);
     stream.words[LogWord.enabled] = 1;
@@ -222,51 +220,6 @@ describe('a transaction of one shard', () => {
     writer.beginTransaction();
     writer.endTransaction();
     expect(writer.publish()).toBe(0);
-  });
-});
-
-describe('a transaction over several shards', () => {
-  test('goes complete into every log, with its id and its participants', () => {
-    const control = LogControl.create();
-    const logs = [makeLog(1 << 12, control), makeLog(1 << 12, control), makeLog(1 << 12, control)];
-    const writers = logs.map((log) => new EffectWriter(log));
-    set(writers[2]!, 0, Buffer.from('before'), Buffer.from('x'));
-    const lease = new LeaseEffects([0, 2], [writers[0]!, writers[2]!], 17);
-    lease.command(0, 'SET', 2);
-    lease.text('a');
-    lease.integer(1);
-    lease.command(0, 'DEL', 1);
-    lease.bytes(Buffer.from('xbx'), 1, 1);
-    expect(lease.end()).toBe(true);
-    const transaction = [respCommand('SET', 'a', '1'), respCommand('DEL', 'b'), respCommand('EXEC')].join('');
-    expect(takePublished(logs[0]!).toString())
-      .toBe(`#TX:17:0,2\r\n${respCommand('MULTI')}${respCommand('SELECT', '0')}${transaction}`);
-    expect(takePublished(logs[1]!)).toHaveLength(0);
-    expect(takePublished(logs[2]!).toString())
-      .toBe(`${respCommand('SELECT', '0')}${respCommand('SET', 'before', 'x')}#TX:17:0,2\r\n${respCommand('MULTI')}${transaction}`);
-  });
-
-  test('without an effect leaves no trace', () => {
-    const log = makeLog();
-    const lease = new LeaseEffects([0], [new EffectWriter(log)], 1);
-    lease.beginTransaction();
-    lease.endTransaction();
-    expect(lease.end()).toBe(false);
-    expect(log.written).toBe(0);
-  });
-
-  test('is published between two even looks at the control block', () => {
-    const control = LogControl.create();
-    const writers = [new EffectWriter(makeLog(1 << 12, control)), new EffectWriter(makeLog(1 << 12, control))];
-    const before = control.publicationStamp();
-    const lease = new LeaseEffects([0, 1], writers, 1);
-    lease.command(0, 'DEL', 1);
-    lease.text('a');
-    expect(control.publicationStamp()).toBe(before);
-    lease.end();
-    expect(control.publicationStamp()).toBe(before + 1);
-    control.beginPublication();
-    expect(control.publicationStamp()).toBe(-1);
   });
 });
 

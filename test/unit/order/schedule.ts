@@ -147,8 +147,8 @@ export class Schedule {
     }
     let isLocked = false;
     const { begin } = control.sequence;
-    control.sequence.begin = (count) => {
-      const place = begin.call(control.sequence, count);
+    control.sequence.begin = () => {
+      const place = begin.call(control.sequence);
       isLocked = true;
       return place;
     };

@@ -146,6 +146,13 @@ describe('a batch that a log lacks', () => {
     expect(allKeys(startNode(diskWith(batches(a, 'a'), batches(b, 'b')), 3))).toEqual({ [`0 ${a}`]: 'a9', [`0 ${b}`]: 'b9' });
   });
 
+  test.runIf(isLong)('is dropped also if one script has made more than a million writes in it', () => {
+    const write = aof(`DEL ${b}`);
+    const long = Buffer.concat([whole[1], aof('#B:5:3'), Buffer.alloc(write.length * (droppedWritesMax + 1), write)]);
+    const node = startNode(diskWith(whole[0], long), 3);
+    expect([allKeys(node), node.cut?.dropped[0]?.writeCount]).toEqual([kept, droppedWritesMax + 1]);
+  });
+
   test.runIf(isLong)('with more than a million writes behind it stops the start, or with aof-load-incomplete is kept for good', () => {
     const write = aof(`DEL ${b}`);
     const long = Buffer.concat([whole[1], tail, Buffer.alloc(write.length * droppedWritesMax, write), aof(`SET ${b} last`)]);

@@ -1,12 +1,12 @@
 /** Random histories of batches, transactions and single writes, written by the real writers, and what may be left of them after a crash. */
 import type { Random } from '../../../src/base/random.ts';
 import type { Effects } from '../../../src/effects/effects.ts';
-import { LeaseEffects } from '../../../src/effects/lease-effects.ts';
 import { addIncrement } from '../../../src/persistence/compaction.ts';
 import type { LogTarget } from '../../../src/persistence/generation.ts';
 import type { FaultyFiles } from './faulty-files.ts';
 import { appendFilename, incrementPath, LogRig, root } from './log-rig.ts';
 import { slotOf } from './model-node.ts';
+import { writeOldTransaction } from './old-transaction.ts';
 
 /** Appends `text` to a key, so that a value tells all writes that it has had. */
 export interface Write {
@@ -108,18 +108,19 @@ export class History {
   }
 
   #transaction(place: Place, shards: readonly number[], id: number): void {
-    const lease = new LeaseEffects(shards, shards.map((shard) => this.#rig.writers[shard]!), id);
-    for (const shard of shards) this.#write(place, shard, lease);
-    lease.end();
-    for (const shard of shards) this.#rig.logs[shard]!.save();
+    const writes = shards.map((shard) => this.#draw(place, shard));
+    writeOldTransaction(this.#rig.writers, shards, id, (writer) => { for (const write of writes) emit(write, writer); });
+    for (const shard of shards) this.#rig.logs[shard]!.publish();
   }
 
   #write(place: Place, shard: number, effects: Effects): void {
+    emit(this.#draw(place, shard), effects);
+  }
+
+  #draw(place: Place, shard: number): Write {
     const write = { shard, db: this.#random.below(2), key: keyOf(shard, this.#parts.length), text: `${place.id}.${place.writes.length} ` };
-    effects.command(write.db, 'APPEND', 2);
-    effects.text(write.key);
-    effects.text(write.text);
     place.writes.push(write);
+    return write;
   }
 
   /** Returns at least two of `shards`. */
@@ -143,6 +144,12 @@ export class History {
     this.#rig.logs[shard]!.switchFile(target.generation, target.sequence);
     this.#rig.logWriter.round();
   }
+}
+
+function emit({ db, key, text }: Write, effects: Effects): void {
+  effects.command(db, 'APPEND', 2);
+  effects.text(key);
+  effects.text(text);
 }
 
 export function keyOf(shard: number, shardCount: number): string {

@@ -1,8 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
+import { ChangedKey } from '../../../src/effects/changed-key.ts';
 import type { Effects } from '../../../src/effects/effects.ts';
+import { JointEffects } from '../../../src/effects/joint-effects.ts';
+import { KeyEvent } from '../../../src/effects/key-events.ts';
 import type { FsyncPolicyName } from '../../../src/effects/log-control.ts';
-import { LeaseEffects } from '../../../src/effects/lease-effects.ts';
 import { roundsOf } from '../../support/long-run.ts';
 import { crashes, FaultyFiles } from './faulty-files.ts';
 import { LogRig } from './log-rig.ts';
@@ -14,7 +16,7 @@ interface Write {
   readonly waits: readonly { readonly shard: number; readonly position: number }[];
 }
 
-/** Transaction ids as the door gives them, and a number for keys that is never given again. */
+/** Ids of batches as the door gives them, and a number for keys that is never given again. */
 interface Numbering {
   next: number;
   serial: number;
@@ -67,15 +69,17 @@ function writeShared(rig: LogRig, random: Random, ids: Numbering): Write {
   const shards = [0, 1, 2].filter((shard) => shard !== left || random.below(2) === 0);
   const id = ids.next++;
   ids.serial++;
-  const lease = new LeaseEffects(shards, shards.map((shard) => rig.writers[shard]!), id);
+  const joint = new JointEffects(rig.writers);
   const keys = shards.map((shard) => keyOf(shard, `shared-${ids.serial}`));
-  for (const key of keys) set(lease, key, random);
-  lease.end();
-  for (const shard of shards) rig.writers[shard]!.log.save();
+  joint.begin(id, [0, 1, 2]);
+  for (const key of keys) set(joint, key, random);
+  joint.end();
+  for (const writer of rig.writers) writer.publish();
   return { keys, waits: shards.map((shard) => ({ shard, position: rig.writers[shard]!.position })) };
 }
 
 function set(effects: Effects, key: string, random: Random): void {
+  effects.change(KeyEvent.set, new ChangedKey().at(0, slotOf(key), Buffer.from(key), 0, key.length));
   effects.command(0, 'SET', 2);
   effects.text(key);
   effects.text('v'.repeat(random.below(60)));

@@ -1,7 +1,6 @@
 import { constants } from 'node:os';
 import { describe, expect, test } from 'vitest';
 import { loopEnd } from '../../../src/base/loop.ts';
-import { LogWord } from '../../../src/effects/effect-log.ts';
 import type { EffectLog } from '../../../src/effects/effect-log.ts';
 import { aof } from './aof-text.ts';
 import { LogRig, incrementPath } from './log-rig.ts';
@@ -336,41 +335,5 @@ describe('a log writer and a change of files', () => {
     rig.logWriter.round();
     expect(rig.control.error).toBe(0);
     expect(rig.content(0, 2)).toBe(aof('SELECT 0', 'SET a 1').toString());
-  });
-});
-
-describe('a log writer and transactions over several shards', () => {
-  test('never takes one from a log alone, though it looks in the middle of its publication', () => {
-    const rig = LogRig.fresh(2, 'always');
-    const [first, second] = rig.logs as [EffectLog, EffectLog];
-    for (const writer of rig.writers) {
-      writer.command(0, 'DEL', 1);
-      writer.text('a');
-    }
-    rig.control.beginPublication();
-    first.publish();
-    // The second log is published right after the writer has looked at it.
-    let looks = 0;
-    Object.defineProperty(second, 'written', {
-      get: () => {
-        const seen = Atomics.load(second.words, LogWord.written);
-        if (looks++ === 0) {
-          second.publish();
-          rig.control.endPublication();
-        }
-        return seen;
-      },
-    });
-    rig.logWriter.round();
-    expect(rig.content(0)).toBe(aof('SELECT 0', 'DEL a').toString());
-    expect(rig.content(1)).toBe(rig.content(0));
-  });
-
-  test('goes on without a publication that never ends', () => {
-    const rig = LogRig.fresh(2, 'always');
-    rig.control.beginPublication();
-    rig.set(0, 'a', '1');
-    rig.logWriter.round();
-    expect(rig.content(0)).toBe(aof('SELECT 0', 'SET a 1').toString());
   });
 });

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { EffectLog } from '../../../src/effects/effect-log.ts';
 import { EffectWriter } from '../../../src/effects/effect-writer.ts';
-import { LeaseEffects } from '../../../src/effects/lease-effects.ts';
 import { LogControl } from '../../../src/effects/log-control.ts';
 import { makeLogger } from '../../../src/base/logger.ts';
 import { diskFiles } from '../../../src/persistence/files.ts';
@@ -17,6 +16,7 @@ import type { ForeignPlan } from '../../../src/persistence/recovery-plan.ts';
 import { hasRedis } from '../../support/redis-binary.ts';
 import { connect, startRedis } from '../../support/start-server.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
+import { writeOldTransaction } from './old-transaction.ts';
 
 const appendFilename = 'append only.aof';
 const appendOnly = { appendonly: 'yes', 'aof-use-rdb-preamble': 'no', appendfilename: appendFilename, appenddirname: 'aof' };
@@ -48,13 +48,13 @@ function writeLogs(): { root: string; shard: (shard: number) => string } {
     writers[0]!.bytes(new Uint8Array(100_000).fill(120), 0, 100_000);
   }
   writers[0]!.endTransaction();
-  const lease = new LeaseEffects([0, 1], writers, 5);
-  for (const db of [0, 5]) {
-    lease.command(db, 'SET', 2);
-    lease.text(`shared-${db}`);
-    lease.integer(-42);
-  }
-  lease.end();
+  writeOldTransaction(writers, [0, 1], 5, (writer) => {
+    for (const db of [0, 5]) {
+      writer.command(db, 'SET', 2);
+      writer.text(`shared-${db}`);
+      writer.integer(-42);
+    }
+  });
   for (const writer of writers) writer.endBatch();
   writers[1]!.publish();
   writers[0]!.command(0, 'DEL', 1);
