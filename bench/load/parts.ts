@@ -16,6 +16,7 @@ import { measureGroup } from './group.ts';
 import { measureHeap } from './heap.ts';
 import { measureHitRate } from './hit-rate.ts';
 import { measureJson } from './json.ts';
+import { measureLargeHost } from './large-host.ts';
 import { measureMemory } from './memory.ts';
 import { measureMessages } from './messages.ts';
 import { measureMigration } from './migration.ts';
@@ -92,6 +93,7 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
     }, report),
     forwarding: (report) => measureForwarding(subject(1), rounds(5), size(2_000_000, values.requests), report),
     heap: (report) => measureHeap(tessera(2), size(5_000_000, values.keys), report),
+    'large-host': (report) => measureLargeHost([tessera(1, 1), tessera(16, 16)], values['queues-from'] ?? '.', effort(5), report),
     migration: (report) => measureMigration(withRedis(subject(1)), size(1_000_000, values.keys), 20_000, report),
     nearest: (report) => measureNearest(subject(1), size(100_000, values.vectors), report),
     rebalance: (report) => measureRebalance(size(1_000_000, values.keys), report),

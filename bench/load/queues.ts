@@ -27,7 +27,7 @@ export async function measureQueues(contestants: readonly Contestant[], folder: 
   report.table([`CPU seconds for the ${grouped(warmUps * count)} jobs before`, ...contestants.map(({ name }) => name)], warmUpRows);
 }
 
-async function doJobs(folder: string, { pid, address }: Server, count: number): Promise<Run> {
+export async function doJobs(folder: string, { pid, address }: Server, count: number): Promise<Run> {
   const queue = await openQueue(folder, address.port);
   const [fromMs, serverFrom, clientFrom] = [performance.now(), processorSeconds(pid), processorSeconds(process.pid)];
   await queue.doJobs(count);

@@ -1,0 +1,63 @@
+/** Measures what the defaults of a large host cost beside one door and one shard, under loads that need no more than those. */
+import { readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Server } from '../../test/support/server.ts';
+import { type Contestant, withServers } from '../support/contestants.ts';
+import { grouped, type Report, round, spread, times } from '../support/report.ts';
+import { medianRatio } from '../support/statistics.ts';
+import { benchmark, byTurns, compare, type Effort } from '../support/workloads.ts';
+import { doJobs } from './queues.ts';
+
+/** A figure of the small and of the large server in each round. */
+interface Row {
+  readonly name: string;
+  readonly unit: string;
+  readonly values: readonly (readonly number[])[];
+}
+
+const jobsOfRound = 3000;
+const warmUpRounds = 8;
+
+/** `contestants` are the small server and the large one. BullMQ comes from `folder`. */
+export async function measureLargeHost(contestants: readonly Contestant[], folder: string, effort: Effort, report: Report): Promise<void> {
+  report.section(`A large host beside a small one, ${effort.rounds} rounds`);
+  const rows = [...await queueRows(contestants, folder, effort), ...await requestRows(contestants, effort)];
+  report.table(['', ...contestants.map(({ name }) => name), 'large ÷ small'], rows.map((row) => [
+    `${row.name}, ${row.unit}`, ...row.values.map((values) => spread(values, values[0]! < 1000 ? round : grouped)), times(ratioOf(row)),
+  ]));
+  for (const row of rows) report.figure(row.name, round(ratioOf(row)));
+}
+
+function ratioOf({ values: [small, large] }: Row): number {
+  return medianRatio(large!, small!);
+}
+
+async function queueRows(contestants: readonly Contestant[], folder: string, { rounds, hurry, only }: Effort): Promise<Row[]> {
+  const name = 'BullMQ with an AOF';
+  if (!name.includes(only)) return [];
+  const count = Math.ceil(jobsOfRound / hurry);
+  const runs = await withServers(contestants, { appendonly: 'yes', 'auto-aof-rewrite-percentage': '0' }, async (servers) => {
+    await byTurns(servers, Math.ceil(warmUpRounds / hurry), (server) => doJobs(folder, server, count));
+    return await byTurns(servers, rounds, async (server) => {
+      const before = aofBytes(server);
+      const { cpuUs } = await doJobs(folder, server, count);
+      return { cpuUs, bytes: (aofBytes(server) - before) / count };
+    });
+  });
+  return [
+    { name, unit: 'CPU µs a job', values: runs.map((own) => own.map(({ cpuUs }) => cpuUs)) },
+    { name: 'its AOF', unit: 'bytes a job', values: runs.map((own) => own.map(({ bytes }) => bytes)) },
+  ];
+}
+
+async function requestRows(contestants: readonly Contestant[], effort: Effort): Promise<Row[]> {
+  const workloads = [benchmark('MGET of 10 keys at -P 16', ['MGET', ...Array.from({ length: 10 }, () => 'key:__rand_int__')])];
+  if (!workloads.some(({ name }) => name.includes(effort.only))) return [];
+  const compared = await withServers(contestants, {}, (servers) => compare(contestants, servers, workloads, effort));
+  return compared.map(({ name, runs }) => ({ name, unit: 'CPU µs a request', values: runs.map((own) => own.map(({ cpuUs }) => cpuUs)) }));
+}
+
+function aofBytes({ dir }: Server): number {
+  const paths = readdirSync(dir, { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith('.incr.aof'));
+  return paths.reduce((sum, path) => sum + statSync(join(dir, path)).size, 0);
+}
