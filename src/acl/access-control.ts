@@ -1,7 +1,7 @@
 /** The users of a node, their roles and their rights. It checks logins and commands, and keeps what was refused. */
 import { readFileSync } from 'node:fs';
 import { aclCategories } from '../commands/server/acl-categories.ts';
-import type { Access } from '../commands/acl/access.ts';
+import { type Access, memberUser } from '../commands/acl/access.ts';
 import type { Client } from '../commands/call/client.ts';
 import { fullNames, rows } from '../commands/table/table.ts';
 import { replaceFile } from '../config/replace-file.ts';
@@ -66,6 +66,41 @@ export class AccessControl implements Access {
     return sorted(this.#users);
   }
 
+  listedUsers(): readonly User[] {
+    return this.users().filter(({ name }) => name !== memberUser);
+  }
+
+  lines(): readonly string[] {
+    return [...this.roles(), ...this.listedUsers()].map(({ line }) => line);
+  }
+
+  /** Sets the passwords of `memberUser`, who is deleted if there are none. */
+  setMemberKeys(keys: readonly string[]): void {
+    const known = this.#users.get(memberUser);
+    const user = ordinaryUser(memberUser);
+    for (const key of keys) user.apply(`>${key}`, true);
+    if (keys.length === 0) this.#exchange([], known === undefined ? [] : [known]);
+    else if (user.line !== known?.line) this.#exchange([user], []);
+  }
+
+  /**
+   * Takes over another server's `lines`. Returns the names of the users that have changed, and what is wrong with lines, whose users are
+   * left out. The default user then stays as it is.
+   */
+  become(lines: readonly string[]): { readonly changed: readonly string[]; readonly errors: readonly string[] } {
+    const present = new Set(this.lines());
+    if (lines.length === present.size && lines.every((line) => present.has(line))) return { changed: [], errors: [] };
+    const names = new Set(lines.filter((line) => line.startsWith('user ')).map((line) => line.split(' ')[1]));
+    // Users name roles by their objects, so those are read anew too.
+    const unknown = lines.filter((line) => !present.has(line) || line.startsWith('role ') || line.includes(' role='));
+    const { users, roles, errors: found } = readUsers('line', Buffer.from(unknown.join('\n'), 'latin1'), false);
+    const wanted = new Set(lines);
+    const gone = this.listedUsers().filter(({ name, line }) => name !== defaultName && (!names.has(name) || (!wanted.has(line) && !users.has(name))));
+    const changed = [...[...users.values()].filter(({ line }) => !present.has(line)), ...gone].map(({ name }) => name);
+    this.#exchange([...users.values()], gone, roles);
+    return { changed, errors: found };
+  }
+
   roles(): readonly Role[] {
     return sorted(this.#roles);
   }
@@ -111,7 +146,7 @@ export class AccessControl implements Access {
   }
 
   setUser(name: string, words: readonly string[], by?: Client): string | undefined {
-    if (name === '' || blanks.test(name)) return errors.badUserName;
+    if (name === '' || name === memberUser || blanks.test(name)) return errors.badUserName;
     const known = this.#users.get(name);
     const changed = new User(name, this.#parts.hasAllChannels());
     if (known !== undefined) changed.become(known);
@@ -159,15 +194,15 @@ export class AccessControl implements Access {
   }
 
   deleteUsers(names: readonly string[], by?: Client): number {
-    const gone = new Set(names.map((name) => this.#users.get(name)).filter((user) => user !== undefined));
+    const gone = new Set(names.filter((name) => name !== memberUser).map((name) => this.#users.get(name)).filter((user) => user !== undefined));
     this.#exchange([], [...gone], this.#roles, by);
     return gone.size;
   }
 
   /** Replaces all users and roles by these. If there is no default user among them, one is added that may do everything. */
   #replaceAll(users: ReadonlyMap<string, User>, roles: Roles, by: Client | undefined): void {
-    const gone = [...this.#users.values()].filter(({ name }) => !users.has(name) && name !== defaultName);
-    this.#exchange([...users.values(), ...(users.has(defaultName) ? [] : [ordinaryUser(defaultName)])], gone, roles, by);
+    const gone = this.listedUsers().filter(({ name }) => !users.has(name) && name !== defaultName);
+    this.#exchange([...[...users.values()].filter(({ name }) => name !== memberUser), ...(users.has(defaultName) ? [] : [ordinaryUser(defaultName)])], gone, roles, by);
   }
 
   commandsIn(category: string): readonly string[] | undefined {
@@ -191,15 +226,18 @@ export class AccessControl implements Access {
     return this.#parts.filePath !== '';
   }
 
-  load(by?: Client): string | undefined {
-    const { filePath, hasAllChannels } = this.#parts;
-    let content: Uint8Array;
+  readFile(): Uint8Array | string {
     try {
-      content = readFileSync(filePath);
+      return readFileSync(this.#parts.filePath);
     } catch (error) {
-      return `Error loading ACLs, opening file '${filePath}': ${systemReason(error)}`;
+      return `Error loading ACLs, opening file '${this.#parts.filePath}': ${systemReason(error)}`;
     }
-    const { users, roles, errors: found } = readUsers(filePath, content, hasAllChannels());
+  }
+
+  load(by?: Client, content = this.readFile()): string | undefined {
+    const { filePath, hasAllChannels } = this.#parts;
+    if (typeof content === 'string') return content;
+    const { users, roles, errors: found } = readUsers(filePath || 'aclfile', content, hasAllChannels());
     if (found.length > 0) return `${found.join('. ')}. WARNING: ACL errors detected, no change to the previously active ACL rules was performed`;
     this.#replaceAll(users, roles, by);
     return undefined;
@@ -207,7 +245,7 @@ export class AccessControl implements Access {
 
   save(): boolean {
     try {
-      replaceFile(this.#parts.filePath, Buffer.from([...this.roles(), ...this.users()].map(({ line }) => `${line}\n`).join(''), 'latin1'));
+      replaceFile(this.#parts.filePath, Buffer.from(this.lines().map((line) => `${line}\n`).join(''), 'latin1'));
       return true;
     } catch (error) {
       this.#parts.log(`The ACL file ${this.#parts.filePath} cannot be written: ${systemReason(error)}`);

@@ -175,6 +175,12 @@ export class ScriptStore {
     return this.#keepTraits(this.#traitsByText, text, crypto().hash('sha1', text, 'hex'));
   }
 
+  /** Whether the script is here whose text lies in these bytes. */
+  hasText(bytes: Uint8Array, offset: number, length: number): boolean {
+    this.traitsOfText(bytes, offset, length);
+    return this.#traitsByText.find(bytes, offset, length) !== undefined;
+  }
+
   traitsOf(digest: string): number {
     return this.#traitsIfKnown(digest) ?? 0;
   }

@@ -28,6 +28,8 @@ export interface Traits<Value> {
   readonly aliases?: readonly string[];
   /** Whether CONFIG SET refuses to change the option. */
   readonly immutable?: boolean;
+  /** Whether a group keeps the value for all its members. All other options are a member's own. */
+  readonly groupWide?: boolean;
   /** Whether CONFIG SET needs enable-protected-configs to change the option. */
   readonly isProtected?: boolean;
   /** Whether the value must be kept out of the slow log and MONITOR. */
@@ -98,6 +100,7 @@ export function defineOption<Value>(shape: Shape<Value>, traits: Traits<Value>):
     variadic,
     aliases: traits.aliases ?? [],
     immutable: traits.immutable ?? false,
+    groupWide: traits.groupWide ?? false,
     isProtected: traits.isProtected ?? false,
     sensitive: traits.sensitive ?? false,
     hidden: traits.hidden ?? false,

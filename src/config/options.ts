@@ -12,17 +12,18 @@ import { observeOptions } from './table/observe.ts';
 import { persistenceOptions } from './table/persistence.ts';
 import { processOptions } from './table/process.ts';
 import { securityOptions } from './table/security.ts';
+import { allGroupWide } from './table/traits.ts';
 
 export const options = {
   ...networkOptions,
   ...processOptions,
   ...securityOptions,
-  ...memoryOptions,
+  ...allGroupWide(memoryOptions),
   ...persistenceOptions,
   ...clusterOptions,
   ...groupOptions,
   ...observeOptions,
-  ...familyOptions,
+  ...allGroupWide(familyOptions),
 };
 
 export type OptionName = keyof typeof options;
@@ -47,6 +48,9 @@ export const optionsByName: ReadonlyMap<string, NamedOption> = new Map(
     return [[name as string, { name, alias: undefined, option }] as [string, NamedOption], ...aliases];
   }),
 );
+
+/** The names of the options that a group keeps for all its members. */
+export const groupWideNames: readonly string[] = Object.entries<Option<unknown>>(options).filter(([, row]) => row.groupWide).map(([name]) => name);
 
 /** Finds an option by its name, in any letter case. */
 export function findOption(name: string): NamedOption | undefined {

@@ -72,6 +72,7 @@ export class Door {
   readonly judge: Judge;
   /** Whether the node is the primary of a group. */
   leadsGroup = false;
+  awaitsListeners = false;
   /** Called when `view` or the slots have changed. `isStricter`: some command may have to wait or be refused that need not before. */
   onChange: (isStricter: boolean) => void = () => {};
   readonly #defects: ClientDefects;
@@ -146,6 +147,7 @@ export class Door {
       soon: given.soon, close,
     });
     sessions.onChange = this.refusals.onChange = onStricter;
+    sessions.door = links.door;
     this.sessions = sessions;
     this.pause = pause;
     this.locks = locks;

@@ -11,6 +11,10 @@ export interface Forwarding {
   readonly takesAllData: boolean;
   /** Resolves when the blocking commands of closed clients can take nothing from other nodes any more. */
   awaitClosed(): Promise<unknown>;
+  /** The numbers of clients that subscribe and that track keys on another node. */
+  readonly listenerCounts?: { readonly subscribers: number; readonly trackers: number };
+  /** Returns the command with which a blocked client goes on when this node stops being the primary, or the error for it. */
+  interrupt?(session: Session, error: string): Request | string;
   /** Whether a command is to be forwarded. The client's rights have been checked. */
   takes(session: Session, request: Request): boolean;
   /** Whether a command is queued without further checks, since another node has its keys. Sets the request's slot. */

@@ -92,6 +92,12 @@ export class LocalCommands {
     session.endCommand();
   }
 
+  /** Counts a call that another node executes. Its time is counted there. */
+  countForwarded(id: number): void {
+    this.#parts.stats.countCalls(id, 1, 0);
+    this.#parts.stats.add(Counter.commandsProcessed, 1);
+  }
+
   /** Counts a call that has failed. It has taken no time worth reading the clock for. */
   #countFailedCall(id: number): void {
     const { stats, control } = this.#parts;

@@ -75,6 +75,11 @@ export class Monitors {
     })));
   }
 
+  /** Shows a command that another node executes. */
+  noteForwarded(session: Session, request: Request): void {
+    if (this.areSome) this.#showApart(session, this.#line(session, session.modes.db, request.id, Array.from({ length: request.argc }, (_, i) => request.text(i))));
+  }
+
   /** Shows the end of a transaction that no shard has executed as a whole. */
   noteExec(session: Session): void {
     if (this.areSome) this.#showApart(session, this.#line(session, session.modes.db, execId, ['exec']));
@@ -116,9 +121,9 @@ export class Monitors {
   }
 
   /** Returns '' for what is not shown. */
-  #line({ connection, who: { isInternal, isPrimary } }: Session, db: number, id: number, args: readonly string[]): string {
+  #line({ connection, who: { isInternal, isPrimary, relayed } }: Session, db: number, id: number, args: readonly string[]): string {
     if ((flagsOf[id]! & CommandFlag.admin) !== 0 || (isInternal && !isPrimary)) return '';
-    const address = connection.kind === 'unix' ? `unix:${connection.peerAddress.replace(/:0$/, '')}` : connection.peerAddress;
+    const address = connection.kind === 'unix' ? `unix:${connection.peerAddress.replace(/:0$/, '')}` : relayed?.address || connection.peerAddress;
     return this.#format(db, address, args.map(quotedText).join(' '));
   }
 

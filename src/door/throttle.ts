@@ -1,6 +1,6 @@
 /**
  * Keeps addresses and users to their rates: so many new connections, and so many commands, a second. What comes faster waits for its
- * turn, or is refused. Replicas and clients within this process have no limits, and those of a unix socket no address.
+ * turn, or is refused. Other nodes and clients within this process have no limits, and those of a unix socket no address.
  *
  * The main thread sees all connections. For commands the doors share allowances (allowances.ts).
  */
@@ -92,8 +92,8 @@ export class Throttle {
   }
 
   /** Whether there is a limit for the client's commands. */
-  concerns({ who: { isInternal, isReplica, isMember } }: Session): boolean {
-    return this.#isOn && !isInternal && !isReplica && !isMember;
+  concerns({ who: { isInternal, isReplica, isMember }, modes: { isRelayed, isShared } }: Session): boolean {
+    return this.#isOn && !isInternal && !isReplica && !isMember && !isRelayed && !isShared;
   }
 
   get limitsConnections(): boolean {
@@ -160,6 +160,7 @@ export class Throttle {
   }
 
   #isTooFast(session: Session, isNoted: boolean): boolean {
+    if (session.who.probation !== undefined) return false;
     const { commandsPerAddress, commandsPerUser } = this.#rates;
     const { address, user } = this.#partiesOf(session);
     const isAddress = address !== undefined && this.#hasToWait(address, commandsPerAddress, isNoted);

@@ -1,7 +1,9 @@
 /** Commands as they are sent to other nodes. */
 import { Extent } from '../commands/call/extent-kinds.ts';
 import { CommandFlag, type ShardCommand } from '../commands/table/command.ts';
-import { extentOf, flagsOf, rows } from '../commands/table/table.ts';
+import { execId, extentOf, flagsOf, rows } from '../commands/table/table.ts';
+import type { Session } from '../door/clients/session.ts';
+import type { Door } from '../door/door.ts';
 import type { ReplyWriter } from '../protocol/reply-writer.ts';
 import type { Request } from '../protocol/request.ts';
 
@@ -37,6 +39,13 @@ export function writeRequest(writer: ReplyWriter, request: Request): void {
 
 export function wordsOf(request: Request): Uint8Array[] {
   return Array.from({ length: request.argc }, (_, i) => request.bytes.subarray(request.offset(i), request.offset(i) + request.length(i)));
+}
+
+/** Has INFO count a command that is passed on, with those of its transaction, and monitors see them. */
+export function noteForwarded({ local, monitors }: Pick<Door, 'local' | 'monitors'>, session: Session, request: Request): void {
+  if (request.id === execId) for (const command of session.transaction!.commands) noteForwarded({ local, monitors }, session, command);
+  local.countForwarded(request.id);
+  monitors.noteForwarded(session, request);
 }
 
 export function mayBlock(request: Request): boolean {

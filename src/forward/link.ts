@@ -46,6 +46,9 @@ export interface LinkParts {
   readonly onClose: (link: Link, refusal: string | undefined) => void;
 }
 
+/** The error of a node that needs no login. */
+export const noPassword = /without any password/;
+
 /** Up to this size a write is a copy, and the buffer is used again. */
 const copiedBytesMax = 64 * 1024;
 /** The number of answered commands from which on the queue is moved to the start of its arrays. */

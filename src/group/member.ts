@@ -30,6 +30,8 @@ export interface MemberParts {
   isLoading(name: string): boolean;
   /** Returns a random id, in hex digits. */
   newId(): string;
+  /** Returns the settings with which a new group begins, if it is to have some. */
+  firstSettings?(): Roster['settings'];
   /** Puts the state on disk. Returns false if that has failed. */
   save(kept: Kept): boolean;
   /** Called after each step, before anybody can be told of it. */
@@ -37,7 +39,7 @@ export interface MemberParts {
 }
 
 /** A change of the roster that the primary wants. It is given the roster at that time. */
-export type Change = (roster: Roster) => Partial<Pick<Roster, 'members' | 'inSync' | 'idEpoch'>>;
+export type Change = (roster: Roster) => Partial<Pick<Roster, 'members' | 'inSync' | 'idEpoch' | 'settings'>>;
 
 /** The ticks by which each candidate waits longer than the one before it. */
 const rankTicks = 3;
@@ -252,7 +254,8 @@ export class Member {
     const inSync = [copyId, ...others.map((other) => other.copyId)];
     this.#stepDown();
     const { id = this.#parts.newId() } = roster;
-    if (!this.#keep({ epoch, votedFor, roster: { ...roster, id, epoch, version: 1, primary: name, witnesses: this.#witnesses(roster), inSync } })) return;
+    const settings = roster.epoch === 0 ? this.#parts.firstSettings?.() : undefined;
+    if (!this.#keep({ epoch, votedFor, roster: { ...roster, ...(settings && { settings }), id, epoch, version: 1, primary: name, witnesses: this.#witnesses(roster), inSync } })) return;
     if (roster.idEpoch === undefined) this.#writes.push({ change: () => ({ idEpoch: epoch }), settle: () => {} });
     this.role = 'elected';
     logger.notice(`Elected as the primary in epoch ${epoch}`);

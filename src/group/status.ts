@@ -21,6 +21,22 @@ export interface Roster {
   readonly witnesses: readonly string[];
   /** The copy ids of the members that have every acknowledged write, the primary's first. */
   readonly inSync: readonly string[];
+  /** Absent while each member has its own. Earlier releases pass them on, and go by their own. */
+  readonly settings?: Settings | undefined;
+}
+
+/** The users and directives of all members. Bytes beyond ASCII, and the percent sign, are written as in a URL. */
+export interface Settings {
+  /** Tells these settings from all others. */
+  readonly stamp: string;
+  /** The secret with which members log in at each other, and two more that they accept while it is being replaced. */
+  readonly key: string;
+  readonly nextKey?: string;
+  readonly formerKey?: string;
+  /** The lines of an ACL file. */
+  readonly users: readonly string[];
+  /** The values by their names, as CONFIG GET gives them. */
+  readonly directives: Readonly<Record<string, string>>;
 }
 
 /** What a member has on disk before it tells anybody of it. */
@@ -47,6 +63,9 @@ export interface Holdings {
   /** Whether its disk fails to take its votes, and its data. Earlier releases do not tell. */
   readonly cannotVote?: boolean;
   readonly cannotWrite?: boolean;
+  /** Its directive group-settings, and the stamp of the settings that are in force there, or ''. Earlier releases tell neither. */
+  readonly wantsSettings?: string;
+  readonly appliedSettings?: string;
   /** On the primary, the bytes that each replica has not acknowledged. */
   readonly lags: Readonly<Record<string, number>>;
 }
@@ -68,6 +87,23 @@ export interface Status extends Holdings {
   readonly hearsPrimary: boolean;
   /** The member that is to stand first, after this one has resigned; else ''. */
   readonly successor: string;
+  /** The stamp of its roster's settings, if they are left out because the other member has them. */
+  readonly omittedSettings?: string;
+}
+
+/** Returns a status without its settings, which may be large. */
+export function omitSettings(status: Status): Status {
+  const { kept } = status;
+  if (kept?.roster.settings === undefined) return status;
+  return { ...status, kept: { ...kept, roster: { ...kept.roster, settings: undefined } }, omittedSettings: kept.roster.settings.stamp };
+}
+
+/** Puts omitted settings back. Returns undefined if this member lacks them and would take the roster over; the other then sends them next. */
+export function restoreSettings(status: Status, own: Roster | undefined): Status | undefined {
+  const { kept, omittedSettings } = status;
+  if (kept === undefined || omittedSettings === undefined) return status;
+  if (own?.settings?.stamp === omittedSettings) return { ...status, kept: { ...kept, roster: { ...kept.roster, settings: own.settings } } };
+  return own === undefined || compareRosters(kept.roster, own) > 0 ? undefined : status;
 }
 
 /** Compares two rosters of a group. Above 0 if `one` is the newer. */
@@ -106,12 +142,21 @@ const listOf = (check: Check): Check => (value) => Array.isArray(value) && value
 const isObject = (value: unknown): value is Record<string, unknown> => typeof value === 'object' && value !== null;
 const shaped = <T>(checks: Record<keyof T, Check>): Check => (value) => isObject(value) && Object.entries<Check>(checks).every(([key, check]) => check(value[key]));
 
+const isTextOrAbsent: Check = (value) => value === undefined || isText(value);
+const isLine: Check = (value) => typeof value === 'string' && !/[^ -~]/.test(value);
+
+const isSettings = shaped<Settings>({
+  stamp: (value) => isText(value) && value !== '', key: isText, nextKey: isTextOrAbsent, formerKey: isTextOrAbsent,
+  users: (value) => Array.isArray(value) && value.every(isLine), directives: (value) => isObject(value) && Object.values(value).every(isLine),
+});
+
 const isKept = shaped<Kept>({
   epoch: isNumber,
   votedFor: isText,
   roster: shaped<Roster>({
     origin: isText, epoch: isNumber, version: isNumber, primary: isText, members: listOf(isName), witnesses: listOf(isName), inSync: listOf(isText),
     id: (value) => value === undefined || (typeof value === 'string' && /^[\da-f]{1,40}$/.test(value)), idEpoch: (value) => value === undefined || isNumber(value),
+    settings: (value) => value === undefined || isSettings(value),
   }),
 });
 
@@ -119,7 +164,7 @@ const isStatus = shaped<Status>({
   name: isName, run: isText, serial: isNumber, list: listOf(isName), kept: (value) => value === undefined || isKept(value),
   role: (value) => roles.includes(value as Role), hearsPrimary: isFlag, successor: isText, cannotVote: isFlagOrAbsent, cannotWrite: isFlagOrAbsent,
   copyId: isText, isEligible: isFlag, offset: isNumber, hasKeys: isFlag, isFromLog: isFlag, lags: (value) => isObject(value) && Object.values(value).every(isNumber),
-  evidence: (value) => value === undefined || isEvidence(value),
+  evidence: (value) => value === undefined || isEvidence(value), wantsSettings: isTextOrAbsent, appliedSettings: isTextOrAbsent, omittedSettings: isTextOrAbsent,
 });
 
 /** Returns undefined if the text is no status. Fields that a later release may add are passed over. */
@@ -140,6 +185,11 @@ export function parseStateFile(text: string): StateFile | undefined {
 /** Splits a member's name. */
 export function addressOf(name: string): { readonly host: string; readonly port: number } {
   return { host: name.slice(0, name.lastIndexOf(':')).replace(/^\[(.*)\]$/, '$1'), port: portOf(name) };
+}
+
+/** Returns `host:port` without the brackets of IPv6, as links name their peers. */
+export function addressText(name: string): string {
+  return `${addressOf(name).host}:${portOf(name)}`;
 }
 
 function portOf(name: string): number {

@@ -36,7 +36,7 @@ export function redirect(address: string): string {
 }
 
 export function noSuchUser(user: string): string {
-  return `NOPERM User ${user} does not exist on the primary, or is off`;
+  return `NOPERM User ${user} does not exist on the primary`;
 }
 
 export function noSentinelSubcommand(name: string): string {

@@ -45,7 +45,7 @@ export class Scripts implements ScriptRunner {
     if (keyCount > call.argc - firstKeyArgument) return call.fail(scriptErrors.tooManyKeys);
     if (keyCount < 0) return call.fail(scriptErrors.negativeKeys);
     const script = isDigest ? this.#ofDigest(call) : this.#ofEvaluated(call);
-    if (script === undefined) return isDigest ? call.fail(scriptErrors.noScript) : undefined;
+    if (script === undefined) return undefined;
     if (script.calls < callsOfOften && ++script.calls === callsOfOften) this.#parts.store.noteOftenCalled(script.name, script.traitsOfOften);
     return this.#executor.run(call, script, keyCount, isReadOnly);
   }
@@ -79,7 +79,9 @@ export class Scripts implements ScriptRunner {
     if (known !== undefined) return known;
     const digest = call.latin1(1).toLowerCase();
     const stored = this.#byDigest.has(digest) ? undefined : this.#parts.store.find(digest);
-    const script = stored === undefined ? this.#byDigest.get(digest) : this.#compiled(digest, stored.text);
+    // A script that this node has only passed on so far may not compile, and its traits are not known.
+    const script = stored === undefined ? this.#byDigest.get(digest) : this.#ofText(call, stored.text, 0);
+    if (script === undefined && stored === undefined) call.fail(scriptErrors.noScript);
     if (script !== undefined) this.#digestsInUse.set(call.bytes, call.offset(1), call.length(1), script);
     return script;
   }

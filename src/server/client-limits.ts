@@ -5,6 +5,10 @@ import type { DoorNode } from './doors/door-node.ts';
 
 /** What is needed of the node. */
 type Surroundings = Pick<DoorNode, 'clock' | 'config' | 'door' | 'stats' | 'logger'>;
+
+/** The time within which a connection for which there is no room has to show that it is a member's link. */
+const probationMs = 1000;
+
 export class ClientLimits {
   readonly #host: Surroundings;
   /** Since when each client has owed more than its soft limit allows. */
@@ -18,7 +22,7 @@ export class ClientLimits {
   isOver(session: Session): boolean {
     const { config, clock } = this.#host;
     const { hardBytes, softBytes, softSeconds } = config.values['client-output-buffer-limit'][session.subscriptions === undefined ? 'normal' : 'pubsub'];
-    if ((hardBytes === 0 && softBytes === 0) || session.who.isReplica) return false;
+    if ((hardBytes === 0 && softBytes === 0) || session.who.isReplica || (session.modes.isShared && session.subscriptions === undefined)) return false;
     const pendingBytes = session.connection.output.pendingBytes + session.replies.earlyBytes;
     if (hardBytes > 0 && pendingBytes >= hardBytes) return this.#logOver(session);
     if (softBytes === 0 || pendingBytes < softBytes) {
@@ -50,6 +54,10 @@ export class ClientLimits {
     session.noteTaken(nowMs);
     if (this.isOver(session)) {
       door.closeNow(session);
+    } else if (session.who.probation && !session.closing && nowMs - session.who.createdMs > probationMs) {
+      door.local.refuse(session, -1, session.who.probation);
+      session.closing = true;
+      door.resume(session);
     } else if (timeoutMs > 0 && this.#isIdle(session) && nowMs - session.lastInteractionMs > timeoutMs) {
       logger.verbose('Closing idle client', { client: session.id });
       door.closeNow(session);

@@ -3,6 +3,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { Random } from '../base/random.ts';
 import { systemRandom } from '../base/system-random.ts';
 import type { ClusterNode } from '../cluster/cluster-node.ts';
+import type { MemberTasks } from '../commands/call/doors.ts';
+import type { Group } from '../commands/call/group.ts';
 import type { Config } from '../config/config.ts';
 import type { ConfigValues } from '../config/options.ts';
 import { Wait } from '../door/clients/wait.ts';
@@ -12,6 +14,7 @@ import { ClusterRouter } from '../forward/cluster-router.ts';
 import { clusterRoutes } from '../forward/cluster-routes.ts';
 import { Forwarder } from '../forward/forwarder.ts';
 import { GroupForwarder } from '../forward/group/group-forwarder.ts';
+import type { MemberRoute } from '../forward/group/member-route.ts';
 import { PrimaryLinks } from '../forward/group/primary-links.ts';
 import { Links } from '../forward/links.ts';
 import { parseBindAddress } from '../socket/bind-address.ts';
@@ -28,8 +31,17 @@ const waitMsMin = 5000;
 
 /** The forwarding of one front door. It does nothing before its first view. */
 export class DoorForwarding {
+  readonly tasks: MemberTasks = {
+    isForwarding: () => this.group?.isForwarding === true,
+    openEndedStreams: () => this.group?.openEndedStreams() ?? [],
+    awaitMoved: async () => await this.group?.listeners.awaitMoved(),
+    bindClient: async (id) => await this.group?.bindClient(id) ?? false,
+    askMembers: async (words, address) => (await this.#node.group?.askOthers(words, address))?.map((reply) => reply.toString('latin1')) ?? [],
+  };
   group: GroupForwarder | undefined;
-  readonly #node: DoorNode;
+  #route: MemberRoute | undefined;
+  /** Only the main thread has the group. */
+  readonly #node: DoorNode & { readonly group?: Group | undefined };
   readonly #soon: (callback: () => void) => void;
   #cluster: { readonly links: Links; readonly router: ClusterRouter } | undefined;
   #view: ForwardingView | undefined;
@@ -46,9 +58,12 @@ export class DoorForwarding {
     links.keepOnly(view.routes);
   }
 
-  followGroup(route: GroupRoute): void {
-    this.#node.door.leadsGroup = route.isPrimary;
-    (this.group ??= this.#openGroup(route.memberId)).follow(route.standing, route.reachable);
+  followGroup(given: GroupRoute): void {
+    const { door } = this.#node;
+    const route = this.#route = given as MemberRoute;
+    door.leadsGroup = route.isPrimary;
+    door.awaitsListeners = route.isPrimary && route.handover !== 'none';
+    (this.group ??= this.#openGroup(route.memberId)).follow(route);
   }
 
   everySecond(): void {
@@ -73,19 +88,18 @@ export class DoorForwarding {
   }
 
   #openGroup(memberId: string): GroupForwarder {
-    const { config: { values }, door, doors, clock, logger } = this.#node;
+    const { config: { values }, door, clock, logger } = this.#node;
     const links = new PrimaryLinks({
       logger, after, soon: this.#soon,
       blockingCalls: new BlockingCalls({ sessions: door.sessions, after }),
       connect: (peer, onConnected) => connectToNode({ ...values, 'tls-cluster': values['tls-replication'] }, peer.host, peer.port, onConnected),
-      login: () => loginWords(values),
+      login: () => this.#route!.login ?? loginWords(values),
       uptimeMs: () => clock.uptimeMs(),
-      waitMsMax: Math.max(waitMsMin, waitedTimeouts * values['group-timeout']),
+      waitMsMax: waitMsMaxOf(values),
       retiringMs: values['group-timeout'],
       retry: () => door.waiting.over(Wait.primary),
     });
-    const bindElsewhere = doors.count === 1 ? undefined : async (id: number) => !(await doors.ask('bindTarget', id)).includes(false);
-    const forwarder = new GroupForwarder({ door, links, memberId, hasData: !values.witness, bindElsewhere });
+    const forwarder = new GroupForwarder({ door, links, memberId, hasData: !values.witness });
     door.forwardBy(forwarder);
     return forwarder;
   }
@@ -104,6 +118,11 @@ export function followView(cluster: ClusterNode, config: Config, follow: (view: 
   tell(config.values);
   cluster.onChange(() => tell(config.values));
   config.onChange([...socketOptions, ...otherOptions], tell);
+}
+
+/** Returns the longest time for which commands wait for a group's primary. */
+export function waitMsMaxOf(values: ConfigValues): number {
+  return Math.max(waitMsMin, waitedTimeouts * values['group-timeout']);
 }
 
 /** Calls a function later. Returns a function that cancels this. */

@@ -72,7 +72,7 @@ export class Guard {
     const { access } = this;
     access.setDefaultPassword(byteText(config.values.requirepass));
     config.onChange(['requirepass'], ({ requirepass }) => access.setDefaultPassword(byteText(requirepass)));
-    config.users = () => (access.hasFile ? [] : [...access.roles().map(writtenRole), ...access.users().map((user) => this.#written(user))]);
+    config.users = () => (access.hasFile ? [] : [...access.roles().map(writtenRole), ...access.listedUsers().map((user) => this.#written(user))]);
     const refusal = access.hasFile ? access.load() : undefined;
     if (refusal !== undefined) throw new StartError(refusal);
     // Roles come first: a user's line may stand before those of the user's roles.

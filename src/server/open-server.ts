@@ -93,6 +93,7 @@ export async function openServer(
   listenToBell(wire, node);
   followSettings(server, logger);
   services.guard.open(config);
+  await groupMembership.recall();
   await limitClients(config, openFilesMax(), logger);
   door.loading = true;
   await doors.open();
@@ -114,7 +115,7 @@ export async function openServer(
   await loading;
   await replication.begin(groupMembership.name || membership.syncName);
   let groupClients: GroupClients | undefined;
-  await groupMembership.start((group) => { groupClients = new GroupClients(node, group, services.forwarding); });
+  await groupMembership.start((group) => { groupClients = group.handover = new GroupClients(node, group); });
   if (values['cluster-enabled']) await membership.join();
   if (values['cluster-forward']) followView(membership.node!, config, (view) => doors.each('followCluster', view));
   door.loading = false;

@@ -8,6 +8,7 @@ import { ShardStats } from '../channel/shard-stats.ts';
 import { CommandIndex } from '../commands/server/command-index.ts';
 import { fullNames, rows } from '../commands/table/table.ts';
 import type { Config } from '../config/config.ts';
+import { findOption } from '../config/options.ts';
 import { redisVersion } from '../config/version.ts';
 import { Door } from '../door/door.ts';
 import { ColdReads } from '../door/shards/cold-reads.ts';
@@ -117,6 +118,7 @@ export function makeServer({ config, logger, clock, pool, logControl, wire, onFa
     due: { atMs: Infinity, act: () => undefined },
     hiddenDatabases: new OneAtATime(),
     connectionsReceived: 0,
+    isGroupWide: (name) => findOption(name)?.option.groupWide === true,
     setting: (setting, value) => { control.settings[setting] = value; },
     tell: (news) => services.news.take(news),
     order: (make) => ports.order(make),
@@ -139,7 +141,7 @@ export function makeServer({ config, logger, clock, pool, logControl, wire, onFa
   const services = new Services(node, {
     door: 0, soon, report,
     passOn: (message, others) => doors.passOn(message, others),
-    guard: { shared: control.userRules, onChange: (changed, gone) => doors.tellUsers(changed, gone) },
+    guard: { shared: control.userRules, onChange: (changed, gone) => doors.tellUsers(changed, gone), isCalling: (session) => groupMembership.settings.callers.has(session) },
     disconnectPrimary: () => replication.disconnectPrimary(),
   });
   const membership = new Membership(node);
@@ -172,6 +174,7 @@ export function makeServer({ config, logger, clock, pool, logControl, wire, onFa
     welcome: (connection) => door.welcome(connection),
     admit: (handshakingCount) => door.sessions.count + handshakingCount < values.maxclients,
     throttle: door.throttle,
+    memberHosts: groupMembership.hosts,
     isProtected: () => values['protected-mode'] && node.access.defaultUser.needsNoPassword,
   });
 

@@ -11,6 +11,8 @@ export interface Admission {
   readonly admit: (handshakingCount: number) => boolean;
   /** Whether only clients on this host are served, because protected mode is on and the default user has no password. */
   readonly isProtected: () => boolean;
+  /** The addresses from which other members of this node's group connect. */
+  readonly memberHosts?: ReadonlySet<string>;
   /** The limits of how often an address may connect; undefined if there are none. */
   readonly throttle?: {
     readonly limitsConnections: boolean;
@@ -19,7 +21,18 @@ export interface Admission {
   };
 }
 
-export type Refusal = typeof maxClients | typeof maxNewConnections | typeof protectedMode;
+/**
+ * A connection from a member's host is admitted on probation: no limit holds for it while it may be a link between members. The error for
+ * one that is not stands behind this sign, and is empty if there is room for it.
+ */
+export const probationSign = '?';
+
+export type Refusal = typeof maxClients | typeof maxNewConnections | typeof protectedMode | `${typeof probationSign}${string}`;
+
+/** Whether a connection is turned away at once. */
+export function isFinal(refusal: string | undefined): refusal is string {
+  return refusal !== undefined && !refusal.startsWith(probationSign);
+}
 
 export function refuseForRoom(admission: Admission, handshakingCount: number): Refusal | undefined {
   return admission.admit(handshakingCount) ? undefined : maxClients;

@@ -14,6 +14,8 @@ export interface ConnectionOwner {
   /** Called when the client will send no more. It may still read. */
   onEnd(): void;
   onClose(): void;
+  /** Called first if the client is admitted on probation, with the error for it if it is no member (admission.ts). */
+  onProbation?(refusal: string): void;
 }
 
 export interface Connection {

@@ -10,7 +10,7 @@ import { OneAtATime } from '../base/one-at-a-time.ts';
 import type { ConfigValues } from '../config/options.ts';
 import { acceptOn, canTakeDescriptors, idleSocketOver, peerAddressOf, stopAccepting } from './accept.ts';
 import type { Acceptor, ConnectionHandle } from './accept.ts';
-import { refuseForOrigin, refuseForRoom, turnAway } from './admission.ts';
+import { isFinal, probationSign, refuseForOrigin, refuseForRoom, turnAway } from './admission.ts';
 import type { Admission, Refusal } from './admission.ts';
 import { maxNewConnections } from '../protocol/errors.ts';
 import { isSkippable } from './bind-address.ts';
@@ -55,13 +55,15 @@ interface OpenSocket {
 interface Newcomer {
   readonly handle: ConnectionHandle;
   readonly kind: ConnectionKind;
+  /** Whether it comes from the host of a member of this node's group. */
+  readonly mayBeMember: boolean;
 }
 
 export class Listeners {
   readonly #hooks: ListenerHooks;
   readonly #own: NewSockets<NewSocket>;
   readonly #open = new Map<string, OpenSocket>();
-  readonly #turnstile = new Turnstile<Newcomer>(1, ({ handle, kind }) => this.#admit(handle, kind));
+  readonly #turnstile = new Turnstile<Newcomer>(1, (newcomer) => this.#admit(newcomer));
   /** Connections from addresses that connect too fast. */
   readonly #delayed = new Set<Newcomer>();
   #keepAliveMs = 0;
@@ -195,9 +197,10 @@ export class Listeners {
   }
 
   #accept(handle: ConnectionHandle, kind: ConnectionKind): void {
-    const { throttle } = this.#hooks;
-    const waitMs = throttle?.limitsConnections === true && kind !== 'unix' ? throttle.connectionWaitMs(hostOf(peerAddressOf(handle))) : 0;
-    const newcomer = { handle, kind };
+    const { throttle, memberHosts } = this.#hooks;
+    const mayBeMember = kind !== 'unix' && (memberHosts?.size ?? 0) > 0 && memberHosts!.has(hostOf(peerAddressOf(handle)));
+    const waitMs = throttle?.limitsConnections === true && !mayBeMember && kind !== 'unix' ? throttle.connectionWaitMs(hostOf(peerAddressOf(handle))) : 0;
+    const newcomer = { handle, kind, mayBeMember };
     if (waitMs === 0) this.#turnstile.enter(newcomer);
     else if (waitMs === Infinity) this.#begin(handle, kind, maxNewConnections);
     else {
@@ -206,19 +209,20 @@ export class Listeners {
     }
   }
 
-  #admit(handle: ConnectionHandle, kind: ConnectionKind): void {
+  #admit({ handle, kind, mayBeMember }: Newcomer): void {
     const unreportedCount = this.#own.tls.handshakingCount + this.#delayed.size + this.#turnstile.length;
-    this.#begin(handle, kind, refuseForRoom(this.#hooks, unreportedCount));
+    const refusal = refuseForRoom(this.#hooks, unreportedCount);
+    this.#begin(handle, kind, mayBeMember ? `${probationSign}${refusal ?? ''}` : refusal);
   }
 
   /** Has a thread serve a connection, or turns it away. A TLS client for whom there is no room cannot be told so, and is only closed. */
   #begin(handle: ConnectionHandle, kind: ConnectionKind, early: Refusal | undefined): void {
     const { threads } = this.#hooks;
     const socket = idleSocketOver(handle);
-    const refusal = early ?? refuseForOrigin(this.#hooks, kind, socket.remoteAddress);
-    if (refusal !== undefined) this.#rejectedCount++;
-    if (refusal !== undefined && kind !== 'tls') return turnAway(socket, refusal);
-    if (early !== undefined) return void socket.destroy();
+    const refusal = isFinal(early) ? early : refuseForOrigin(this.#hooks, kind, socket.remoteAddress) ?? early;
+    if (isFinal(refusal)) this.#rejectedCount++;
+    if (isFinal(refusal) && kind !== 'tls') return turnAway(socket, refusal);
+    if (isFinal(early)) return void socket.destroy();
     if (kind !== 'unix') this.#tune(socket);
     if (threads === undefined || (kind === 'unix' && !canTakeDescriptors())) return this.#own.take({ socket, via: kind, refusal });
     return threads.take(socket, kind, refusal) ? undefined : handle.close();

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net';
 import type { Logger } from '../base/logger.ts';
 import { idleSocketOf, socketOver, takeHandle } from './accept.ts';
-import { turnAway } from './admission.ts';
+import { isFinal, probationSign, turnAway } from './admission.ts';
 import type { Connection, ConnectionKind, ConnectionOwner } from './connection.ts';
 import { DirectConnection } from './direct-connection.ts';
 import { TlsGate } from './tls-gate.ts';
@@ -12,7 +12,7 @@ import type { Wire } from './wire/wire.ts';
 export interface NewSocket {
   readonly via: ConnectionKind;
   readonly socket: Socket | number;
-  /** The error with which the client is turned away after its TLS handshake. */
+  /** The error with which the client is turned away after its TLS handshake, or its probation (admission.ts). */
   readonly refusal: string | undefined;
 }
 
@@ -37,8 +37,8 @@ export class NewSockets<Client extends NewSocket> {
     this.#hooks = hooks;
     this.tls = new TlsGate(hooks.logger, {
       welcome: (client, socket, names) => {
-        if (client.refusal === undefined && !socket.destroyed) return this.#start(client, new DirectConnection(socket, 'tls', '', names)).readChunks();
-        if (client.refusal !== undefined) turnAway(socket, client.refusal);
+        if (!isFinal(client.refusal) && !socket.destroyed) return this.#start(client, new DirectConnection(socket, 'tls', '', names)).readChunks();
+        if (isFinal(client.refusal)) turnAway(socket, client.refusal);
         return hooks.onLost?.(client);
       },
       failed: (client) => hooks.onLost?.(client),
@@ -60,7 +60,9 @@ export class NewSockets<Client extends NewSocket> {
   }
 
   #start<Started extends Connection & { start(owner: ConnectionOwner): void }>(client: Client, connection: Started): Started {
-    connection.start(this.#hooks.welcome(connection, client));
+    const owner = this.#hooks.welcome(connection, client);
+    if (client.refusal !== undefined) owner.onProbation?.(client.refusal.slice(probationSign.length));
+    connection.start(owner);
     return connection;
   }
 }

@@ -67,13 +67,47 @@ test('a transaction fails whose keys were watched on the former primary', async 
   }
 });
 
-test('subscribers and caching clients are closed, and those that listen to Sentinel are told', async () => {
-  const listeners = [...await openEach('SUBSCRIBE news'), ...await openEach('HELLO 3', 'CLIENT TRACKING on', 'GET cached')];
-  const watchers = await openEach('SUBSCRIBE +switch-master');
+test('subscribers of all members miss no message, and those that listen to Sentinel are told', async () => {
+  const subscribers = await openEach('SUBSCRIBE news');
+  const watchers = [await openEach('SUBSCRIBE +switch-master'), await openEach('PSUBSCRIBE *-master')] as const;
+  const publisher = await open(servers[2]!);
+  const run = { isOver: false, count: 0 };
+  const publishing = (async () => { while (!run.isOver) await publisher.call('PUBLISH', 'news', run.count++); })();
   const names = await Promise.all((await handOver()).map(async (server) => (await viewOf(server)).me));
-  for (const client of listeners) await client.readToEnd();
+  await handOver();
+  run.isOver = true;
+  await publishing;
+  for (const client of subscribers) for (let i = 0; i < run.count; i++) expect(await next(client)).toBe(`*3 $7 message $4 news $${String(i).length} ${i}`);
   const text = `mymaster ${names.join(' ')}`.replaceAll(':', ' ');
-  for (const client of watchers) expect(await next(client)).toBe(`*3 $7 message $14 +switch-master $${text.length} ${text}`);
+  for (const client of watchers.flat()) expect(await next(client)).toContain(`$14 +switch-master $${text.length} ${text}`);
+});
+
+test('caching clients of all members forget everything, and are told of changes again', async () => {
+  const clients = await openEach('HELLO 3', 'CLIENT TRACKING on', 'GET cached');
+  const listeners = await openEach('PING');
+  const readers = await openEach('PING');
+  for (const [i, listener] of listeners.entries()) {
+    await readers[(i + 1) % 3]!.call('CLIENT', 'TRACKING', 'on', 'BCAST', 'PREFIX', 'cach', 'REDIRECT', Number(await listener.call('CLIENT', 'ID')));
+    await listener.call('SUBSCRIBE', '__redis__:invalidate');
+  }
+  await handOver();
+  for (const client of clients) expect([await next(client), ...await say(client, 'GET cached')]).toEqual(['>2 $10 invalidate _', '_']);
+  await ask(servers[0]!, 'SET', 'cached', 1);
+  for (const client of clients) expect(await next(client)).toBe('>2 $10 invalidate *1 $6 cached');
+  for (const client of listeners) expect([await next(client), await next(client)]).toEqual([expect.stringMatching(/invalidate [$*]-1$/), expect.stringMatching(/cached$/)]);
+});
+
+test('blocked clients of all members go on waiting, and a reader of a stream misses no entry', async () => {
+  await ask(servers[0]!, 'XADD', 'stream', '1-1', 'f', 'old');
+  const [workers, readers] = [await openEach('PING'), await openEach('PING')];
+  for (const client of workers) client.write('BLPOP jobs 600\r\n');
+  for (const client of readers) client.write('XREAD BLOCK 0 STREAMS none stream $ $\r\n');
+  const [primary] = await settled(servers);
+  await until('all are blocked', async () => await blockedCount(primary!) === 6);
+  await handOver();
+  await say(await open(servers[2]!), 'XADD stream 2-1 f new', 'RPUSH jobs a a a');
+  for (const client of workers) expect(await next(client)).toBe('*2 $4 jobs $1 a');
+  for (const client of readers) expect(await next(client)).toBe('*1 *2 $6 stream *1 *2 $3 2-1 *2 $1 f $3 new');
 });
 
 test('a client is closed whose command may have been executed by a primary that has died', async () => {

@@ -21,7 +21,6 @@ async function logIn(server: Server, ...login: string[]): Promise<RespClient> {
   return client;
 }
 
-const everywhere = (...words: string[]) => Promise.all(servers.map((server) => ask(server, ...words)));
 const untilBlocked = (count: number) => until(`${count} clients are blocked`, async () => await blockedCount(primary!) === count);
 /** Returns the bytes of replies that a member keeps for the client called `slow`. */
 const waitingOn = async (server: Server): Promise<number> => Number(/name=slow .*omem=(\d+)/.exec(String(await ask(server, 'CLIENT', 'LIST')))?.[1]);
@@ -115,7 +114,7 @@ describe.each([['replica', 1], ['witness', 2]])('a %s', (_, index) => {
 
   test.each(['CLIENT KILL USER worker', 'ACL DELUSER worker'])('lets no job go to a worker that %s has ended', async (ending) => {
     for (let round = 0; round < 5; round++) {
-      await everywhere('ACL', 'SETUSER', 'worker', 'on', '>word', '~*', '+@all');
+      await ask(entry, 'ACL', 'SETUSER', 'worker', 'on', '>word', '~*', '+@all');
       (await logIn(entry, 'worker', 'word')).write('BLPOP jobs 0\r\n');
       await untilBlocked(1);
       expect(await say(client, ending, 'RPUSH jobs job', 'LPOP jobs')).toEqual([':1', ':1', '$3 job']);
@@ -153,13 +152,14 @@ describe.each([['replica', 1], ['witness', 2]])('a %s', (_, index) => {
   });
 
   test('gives a client its own rights, also within scripts', async () => {
-    await everywhere('ACL', 'SETUSER', 'app', 'reset', 'on', '>pw', '~app:*', '+get', '+set', '+eval', '+select');
+    await ask(entry, 'ACL', 'SETUSER', 'app', 'reset', 'on', '>pw', '~app:*', '+get', '+set', '+eval', '+select');
     const app = await logIn(entry, 'app', 'pw');
     expect(await say(app, 'SET app:a 1', 'SET other 1', 'EVAL return(redis.call("SET","other",1)) 0', 'SELECT 1', 'GET app:a', `AUTH ${password}`, 'SET other 1')).toEqual([
       '+OK', expect.stringMatching(/^-NOPERM/), expect.stringMatching(/^-ERR ACL failure/), '+OK', '$-1', '+OK', '+OK',
     ]);
-    await ask(entry, 'ACL', 'SETUSER', `only${index}`, 'on', '>pw', '~*', '+@all');
-    expect(await say(await logIn(entry, `only${index}`, 'pw'), 'GET a', 'PING')).toEqual([expect.stringMatching(/^-NOPERM User only\d does not exist on the primary/), '+PONG']);
+    const late = await logIn(entry, 'app', 'pw');
+    await direct.call('ACL', 'SETUSER', 'app', 'off');
+    expect(await say(late, 'GET app:a', 'AUTH app pw')).toEqual(['$1 1', expect.stringMatching(/^-WRONGPASS/)]);
     expect(await say(await open(entry), 'GET a')).toEqual([expect.stringMatching(/^-NOAUTH/)]);
   });
 
@@ -215,6 +215,54 @@ describe.each([['replica', 1], ['witness', 2]])('a %s', (_, index) => {
   test('accepts no link of another member', async () => {
     expect(await say(client, 'CLIENT RELAY m 1 default name 0 2 0 0')).toEqual(['-ERR This node is not the primary of a group']);
   });
+});
+
+test('an id names one client at all members', async () => {
+  for (const [at, other] of [[replica!, witness!], [primary!, replica!], [witness!, primary!]] as const) {
+    const [client, operator] = [await logIn(at), await logIn(other)];
+    const id = Number(await client.call('CLIENT', 'ID'));
+    client.write('BLPOP list 0\r\n');
+    await untilBlocked(1);
+    expect(await say(operator, `CLIENT LIST ID ${id}`, `CLIENT UNBLOCK ${id}`)).toEqual([expect.stringContaining(`id=${id} `), ':1']);
+    expect(await next(client)).toBe('*-1');
+    expect(await say(operator, `CLIENT TRACKING on REDIRECT ${id}`, 'GET a')).toEqual(['+OK', expect.anything()]);
+    await client.call('SUBSCRIBE', '__redis__:invalidate');
+    await direct.call('INCR', 'a');
+    expect(await next(client)).toBe('*3 $7 message $20 __redis__:invalidate *1 $1 a');
+    expect(await say(operator, `CLIENT KILL ID ${id}`, `CLIENT TRACKING on REDIRECT ${id}`)).toEqual([':1', '-ERR The client ID you want redirect to does not exist']);
+    expect(await next(client)).toBe('closed');
+  }
+});
+
+test('a member shows its subscribers, its caching clients, and the commands that it passes on', async () => {
+  const [monitor, client] = [await logIn(witness!), await logIn(witness!)];
+  await say(monitor, 'CONFIG RESETSTAT', 'MONITOR');
+  await client.call('HELLO', 3, 'SETNAME', 'shown');
+  await say(client, 'SET a 1', 'CLIENT TRACKING on BCAST', 'SUBSCRIBE news');
+  while (!(await next(monitor)).endsWith('"SET" "a" "1"'));
+  expect(await client.call('CLIENT', 'INFO').then(JSON.stringify)).toMatch(/flags=PtB .* sub=1 /);
+  await until('INFO shows them', async () => /cmdstat_set:calls=1,/.test(String(await ask(witness!, 'INFO', 'clients', 'commandstats'))));
+});
+
+test('a script is killed through any member', async () => {
+  const reader = await logIn(replica!);
+  await direct.call('FUNCTION', 'LOAD', "#!lua name=spin\nredis.register_function{function_name='spin', callback=function() while true do end end, flags={'no-writes'}}");
+  reader.write('READONLY\r\nFCALL_RO spin 1 k\r\n');
+  await until('the function is killed', async () => await ask(witness!, 'FUNCTION', 'KILL') === 'OK');
+  expect([await next(reader), await next(reader)]).toEqual(['+OK', expect.stringMatching(/killed by user/)]);
+  expect(await say(await logIn(replica!), 'SCRIPT KILL')).toEqual([expect.stringMatching(/^-NOTBUSY/)]);
+});
+
+test('a primary without room for clients still takes the links of members', async () => {
+  await direct.call('CONFIG', 'SET', 'maxclients', 1);
+  try {
+    const turnedAway = await logIn(primary!);
+    expect([...await say(turnedAway, 'PING'), await next(turnedAway)]).toEqual(['-ERR max number of clients reached', 'closed']);
+    // More than the member has spare links.
+    for (const client of await Promise.all(Array.from({ length: 40 }, () => logIn(replica!)))) expect(await client.call('EXISTS', 'a')).toBe(0);
+  } finally {
+    await direct.call('CONFIG', 'SET', 'maxclients', 1000);
+  }
 });
 
 test('clients come over TLS, unix sockets and HTTP', async () => {

@@ -40,7 +40,7 @@ const mayImport: Record<string, readonly string[]> = {
   group: ['replication', 'protocol', 'base'],
   socket: ['config', 'protocol', 'channel', 'base'],
   door: ['acl', 'messages', 'shard', 'socket', 'cluster', 'commands', 'keyspace', 'cold', 'structures', 'memory', 'protocol', 'effects', 'channel', 'base'],
-  forward: ['door', 'cluster', 'commands', 'protocol', 'base'],
+  forward: ['door', 'cluster', 'commands', 'messages', 'structures', 'protocol', 'base'],
   http: ['health', 'socket', 'protocol', 'config', 'base'],
   server: [
     'forward', 'http', 'acl', 'door', 'shard', 'eviction', 'messages', 'socket', 'cluster', 'group', 'replication', 'observe', 'lifecycle', 'persistence', 'commands', 'keyspace', 'cold', 'protocol', 'effects',

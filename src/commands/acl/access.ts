@@ -2,6 +2,9 @@
 import type { Request } from '../../protocol/request.ts';
 import type { Client } from '../call/client.ts';
 
+/** The user as which the members of a group log in at each other. It exists while the group keeps their settings, and no command shows it. */
+export const memberUser = '(member)';
+
 export interface KnownRights {
   /** What the user may use, in the words of the rules that grant it. */
   readonly commandRules: string;
@@ -51,8 +54,10 @@ export interface KnownDenial {
 
 /** `by` is the client that asks for a change. If the change ends its connection, it gets the reply first. */
 export interface Access {
-  /** Returns all users in the order of their names. */
-  users(): readonly KnownUser[];
+  /** Returns the users that commands show, in the order of their names. */
+  listedUsers(): readonly KnownUser[];
+  /** Returns the lines of those and of all roles, as an ACL file has them. */
+  lines(): readonly string[];
   find(name: string): KnownUser | undefined;
   /** Applies rules to a user, who is made if there is none; if one of them cannot be, none is, and the error is returned. */
   setUser(name: string, rules: readonly string[], by?: Client): string | undefined;
@@ -73,8 +78,10 @@ export interface Access {
 
   /** Whether there is an ACL file. */
   readonly hasFile: boolean;
-  /** Takes the users and roles from the file; returns what is wrong with it. */
-  load(by?: Client): string | undefined;
+  /** Returns the content of the file, or why it cannot be read. */
+  readFile(): Uint8Array | string;
+  /** Takes the users and roles from the file, or from `content` in its place; returns what is wrong with it. */
+  load(by?: Client, content?: Uint8Array): string | undefined;
   /** Writes the users and roles into the file. Returns false if that fails, and the log says why. */
   save(): boolean;
 

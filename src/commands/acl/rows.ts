@@ -5,7 +5,9 @@ import { systemRandom } from '../../base/system-random.ts';
 import * as errors from '../../protocol/acl-errors.ts';
 import { cString, notInteger, subcommandSyntax, wrongArity } from '../../protocol/errors.ts';
 import type { DoorCall } from '../call/door-call.ts';
-import type { KnownRights } from './access.ts';
+import type { Words } from '../call/group.ts';
+import { changeInGroup } from '../call/group-change.ts';
+import { type KnownRights, memberUser } from './access.ts';
 import { containerRow, doorRow, helpRow } from './family.ts';
 
 const usualBits = 256;
@@ -24,18 +26,18 @@ export const acl = containerRow('acl', {
       arity: -3, flags: ['admin', 'noscript', 'loading', 'stale'],
       since: '9.2.0', summary: 'Deletes roles that no user has.', syntax: 'ACL DELROLE rolename [rolename ...]',
       tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
-      execute: deleteRoles,
+      execute: changing(deleteRoles),
     }),
     doorRow('deluser', {
       arity: -3, flags: ['admin', 'noscript', 'loading', 'stale'],
       since: '6.0.0', summary: 'Deletes users, and closes their connections.', syntax: 'ACL DELUSER username [username ...]',
       tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
-      execute: closingClients(deleteUsers),
+      execute: changing(deleteUsers),
     }),
     doorRow('digest', {
       arity: 2, flags: ['admin', 'noscript', 'loading', 'stale'],
       since: '9.2.0', summary: 'Returns a fingerprint of all roles and users.', syntax: 'ACL DIGEST',
-      execute: (call) => call.reply.bulkString(digestOf(linesOf(call))),
+      execute: (call) => call.reply.bulkString(digestOf(call.server.access.lines())),
     }),
     doorRow('dryrun', {
       arity: -4, flags: ['admin', 'noscript', 'loading', 'stale'],
@@ -98,12 +100,12 @@ export const acl = containerRow('acl', {
     doorRow('list', {
       arity: 2, flags: ['admin', 'noscript', 'loading', 'stale'],
       since: '6.0.0', summary: 'Lists all roles and users with their rules.', syntax: 'ACL LIST',
-      execute: (call) => replyTexts(call, linesOf(call)),
+      execute: (call) => replyTexts(call, call.server.access.lines()),
     }),
     doorRow('load', {
       arity: 2, flags: ['admin', 'noscript', 'loading', 'stale'],
       since: '6.0.0', summary: 'Takes the users from the ACL file.', syntax: 'ACL LOAD',
-      execute: closingClients(load),
+      execute: load,
     }),
     doorRow('log', {
       arity: -2, flags: ['admin', 'noscript', 'loading', 'stale'],
@@ -125,18 +127,21 @@ export const acl = containerRow('acl', {
       arity: -3, flags: ['admin', 'noscript', 'loading', 'stale'],
       since: '9.2.0', summary: 'Makes a role, or changes what its users may do.', syntax: 'ACL SETROLE rolename [rule [rule ...]]',
       tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
-      execute: closingClients(setRole),
+      execute: changing(setRole),
     }),
     doorRow('setuser', {
       arity: -3, flags: ['admin', 'noscript', 'loading', 'stale'],
       since: '6.0.0', summary: 'Makes a user, or changes what they may do.', syntax: 'ACL SETUSER username [rule [rule ...]]',
       tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
-      execute: closingClients(setUser),
+      execute(call) {
+        call.hide(...Array.from({ length: call.argc - 2 }, (_, i) => i + 2));
+        return changing(setUser)(call);
+      },
     }),
     doorRow('users', {
       arity: 2, flags: ['admin', 'noscript', 'loading', 'stale'],
       since: '6.0.0', summary: 'Lists the names of all users.', syntax: 'ACL USERS',
-      execute: (call) => replyTexts(call, call.server.access.users().map(({ name }) => name)),
+      execute: (call) => replyTexts(call, call.server.access.listedUsers().map(({ name }) => name)),
     }),
     doorRow('whoami', {
       arity: 2, flags: ['noscript', 'loading', 'stale'],
@@ -147,9 +152,9 @@ export const acl = containerRow('acl', {
 });
 
 /** Has the reply to a change wait until the clients that it has closed can take nothing from other nodes any more. */
-function closingClients(change: (call: DoorCall) => void): (call: DoorCall) => Promise<void> {
+function changing(change: (call: DoorCall) => void, words?: Words): (call: DoorCall) => Promise<void> {
   return async (call) => {
-    change(call);
+    await changeInGroup(call, () => change(call), words);
     await call.server.doors.ask('awaitClosed');
   };
 }
@@ -175,17 +180,11 @@ function deleteRoles(call: DoorCall): void {
 }
 
 function setUser(call: DoorCall): void {
-  call.hide(...Array.from({ length: call.argc - 2 }, (_, i) => i + 2));
   replyOutcome(call, call.server.access.setUser(call.latin1(2), wordsFrom(call, 3), call.session));
 }
 
 function setRole(call: DoorCall): void {
   replyOutcome(call, call.server.access.setRole(call.latin1(2), wordsFrom(call, 3), call.session));
-}
-
-/** Returns the lines of all roles and users, as the ACL file has them. */
-function linesOf({ server: { access } }: DoorCall): readonly string[] {
-  return [...access.roles(), ...access.users()].map(({ line }) => line);
 }
 
 /** Returns the SHA-256 digests of the lines, put together by exclusive or, in hexadecimal. */
@@ -222,7 +221,7 @@ function makePassword(call: DoorCall): void {
 function describeUser(call: DoorCall): void {
   const { reply } = call;
   const user = call.server.access.find(call.latin1(2));
-  if (user === undefined) return reply.nil();
+  if (user === undefined || user.name === memberUser) return reply.nil();
   const [root, ...others] = user.own;
   const hasRoles = user.roles.length > 0;
   reply.map((root!.databaseRules === '' ? 6 : 7) + (hasRoles ? 1 : 0));
@@ -257,7 +256,7 @@ function describeRole(call: DoorCall): void {
     replyRights(call, rights, true);
   }
   reply.bulkString('users');
-  replyTexts(call, access.users().filter(({ roles }) => roles.includes(role)).map(({ name }) => name));
+  replyTexts(call, access.listedUsers().filter(({ roles }) => roles.includes(role)).map(({ name }) => name));
 }
 
 /** Replies fields of a map. With `namesAllDatabases`, databases are a field even if all of them may be used. */
@@ -301,12 +300,21 @@ function listDenials(call: DoorCall): void {
   }
 }
 
-function load(call: DoorCall): void {
+function load(call: DoorCall): Promise<void> | void {
   const { access } = call.server;
-  if (!access.hasFile) return call.fail(errors.noFile);
-  const refusal = access.load(call.session);
-  if (refusal === undefined && isPasswordIgnored(call.server.config.values, access)) call.server.logger.warning(ignoredPasswordLine);
-  replyOutcome(call, refusal === undefined ? undefined : `ERR ${refusal}`);
+  const content = access.hasFile ? access.readFile() : undefined;
+  if (content === undefined || typeof content === 'string') return call.fail(content === undefined ? errors.noFile : `ERR ${content}`);
+  return loadUsers(call, content);
+}
+
+/** Replaces all users and roles by those of an ACL file's content. */
+export function loadUsers(call: DoorCall, content: Uint8Array): Promise<void> {
+  const { access, config, logger } = call.server;
+  return changing(() => {
+    const refusal = access.load(call.session, content);
+    if (refusal === undefined && isPasswordIgnored(config.values, access)) logger.warning(ignoredPasswordLine);
+    replyOutcome(call, refusal === undefined ? undefined : `ERR ${refusal}`);
+  }, ['GROUP', 'USERS', content])(call);
 }
 
 function save(call: DoorCall): void {

@@ -12,6 +12,8 @@ export interface Client {
   /** The client's position in the tables that threads share. */
   readonly index: number;
   readonly connection: Connection;
+  /** The number of the client's door; 0 is the main thread's. */
+  readonly door?: number;
   readonly who: ClientIdentity;
   readonly modes: ClientModes;
   readonly wait: {
@@ -64,8 +66,10 @@ export interface ClientIdentity {
   readonly isPrimary: boolean;
   /** Whether the client brings what another server has executed, such as the stream of a primary. */
   readonly isReplaying: boolean;
-  /** The member of the group whose client the connection stands for, and that client's id there. */
-  relayed?: { readonly member: string; readonly id: number } | undefined;
+  /** The member of the group whose client the connection stands for, and that client's id and address there. */
+  relayed?: { readonly member: string; readonly id: number; readonly address: string } | undefined;
+  /** Whether the client is another member of this node's group, whose commands are for this node alone. */
+  readonly isMember?: boolean;
 }
 
 export interface ClientModes {
@@ -79,6 +83,8 @@ export interface ClientModes {
   asking: boolean;
   /** Whether the client follows redirects, as it has told by CLIENT CAPA. */
   redirects: boolean;
+  /** Whether the connection carries the commands of many clients of another node, which applies their limits. */
+  isShared?: boolean;
   /** The fieldsets that HIMPORT has prepared; undefined if there are none. */
   fieldsets: Fieldsets | undefined;
   /** How the client is told of keys that it has read when they change; undefined if it is not. */

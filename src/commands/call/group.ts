@@ -1,10 +1,36 @@
 /** The group of which the node is a member, as commands and the node's other parts see it. */
 import type { Client } from './client.ts';
 
+export type Words = readonly (string | Uint8Array)[];
+
+/** What members do for their clients when the primary hands its role over (server/group-clients.ts). */
+export interface Handover {
+  /** On the primary, before it holds commands back: has all members stop sending. */
+  announce(): Promise<void>;
+  /** On the primary, once all commands are answered: finds the ids behind which clients wait for entries of streams. */
+  noteStreamEnds(): Promise<void>;
+  /** On the other members. Resolves when no command of theirs is under way to the primary of this epoch. */
+  begin(epoch: number): Promise<void>;
+  /** On a member that has been elected in this epoch, before it may change any data. */
+  prepareTerm(epoch: number): void;
+  /** On the other members. Resolves when their subscribers and caching clients listen at the primary of this epoch. */
+  end(epoch: number): Promise<void>;
+}
+
 export interface Group {
+  readonly handover: Handover | undefined;
+  /** Returns the command with which this member logs in at another; no words if there is no password. */
+  loginAt(name: string): string[];
+  /** Has each other member that answers, or only the one at an address, execute a command by itself. Resolves with their replies. */
+  askOthers(words: Words, address?: string): Promise<Buffer[]>;
+  /**
+   * Changes the group's users or directives: by `execute` if this member is the primary, and else by sending that `words`. Resolves with
+   * the reply, or with nothing if that of `execute` holds.
+   */
+  changeSettings(by: Client, words: Words, execute: () => Promise<void>): Promise<Buffer | undefined>;
   view(): GroupView;
   /**
-   * Calls back when `state` or `primary` of the view has changed: before the member gives up its role, and after it is ready to serve as the
+   * Calls back when `state` or `primary` of the view, or the login at the primary, has changed: before the member gives up its role, and after it is ready to serve as the
    * primary. Returns a function that ends this.
    */
   onChange(callback: () => void): () => void;

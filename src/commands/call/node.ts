@@ -30,6 +30,8 @@ import type { KeyMigrations, SlotMigrations } from './moves.ts';
 
 export interface Node {
   readonly version: string;
+  /** Tells this process from all others. */
+  readonly runId: string;
   readonly config: Config;
   readonly logger: Logger;
   readonly clock: Clock;
@@ -68,6 +70,8 @@ export interface Node {
   readonly cluster: ClusterNode | undefined;
   /** Undefined outside a group. CONFIG SET can make a running server a member. */
   readonly group?: Group | undefined;
+  /** Whether a group keeps the value of a directive for all its members. */
+  isGroupWide(name: string): boolean;
   readonly migrations: SlotMigrations | undefined;
   readonly keyMigrations: KeyMigrations;
   readonly slotStatistics: SlotStatistics;
@@ -89,6 +93,8 @@ export interface Clients {
   readonly monitors: { add(client: Client): void; remove(client: Client): void };
   /** Whether the node is the primary of a group. */
   readonly leadsGroup: boolean;
+  /** Whether it has just been handed that role, and holds writes back until the members' subscribers listen here. */
+  readonly awaitsListeners: boolean;
   /** Returns why the sharded channels of a slot, or of several of which that is the first, are not served here; undefined if they are. */
   refusalOfChannels(client: Client, slot: number, isCrossed: boolean): string | undefined;
   readonly pause: { begin(reason: 'client', untilMs: number, holdsAll: boolean): void; end(reason: 'client'): void };

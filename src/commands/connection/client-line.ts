@@ -108,6 +108,7 @@ function fieldsOf(
     ['resp', session.modes.resp],
     ['lib-name', session.who.libName],
     ['lib-ver', session.who.libVersion],
+    ['io-thread', session.door ?? 0],
     ['tot-net-in', connection.receivedBytes],
     ['tot-net-out', output.writtenBytes],
     ['tot-cmds', session.commandCount],

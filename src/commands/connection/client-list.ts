@@ -2,6 +2,7 @@
 import * as errors from '../../protocol/errors.ts';
 import type { DoorCall } from '../call/door-call.ts';
 import type { ClientFilter } from '../call/doors.ts';
+import { askOtherMembers, isGroupId, sumOfReplies } from '../call/other-members.ts';
 import { type IdRule, readClientFilter } from './client-filter.ts';
 import { ownLine } from './client-line.ts';
 
@@ -12,7 +13,8 @@ export function list(call: DoorCall): Promise<void> | undefined {
   const filter = readClientFilter(call, listIds);
   if (filter === undefined) return undefined;
   const own = ownLine(call);
-  return matching(call, filter).then((lines) => {
+  return Promise.all([matching(call, filter), askByIds(call, filter)]).then(([lines, replies]) => {
+    for (const [line, id] of replies.join('').matchAll(/^id=(\d+) .*/gm)) lines.set(Number(id), line);
     if (filter.skipsMe === true) lines.delete(call.session.id);
     else if (lines.has(call.session.id)) lines.set(call.session.id, own);
     // Clients that are named by id come in the order, and as often, as they were named.
@@ -28,7 +30,13 @@ export function info(call: DoorCall): void {
 export function kill(call: DoorCall): Promise<void> | undefined {
   if (call.argc === 3) return killByAddress(call, call.latin1(2));
   const filter = readClientFilter(call, killIds);
-  return filter === undefined ? undefined : close(call, filter).then((count) => call.reply.integer(count));
+  if (filter === undefined) return undefined;
+  return Promise.all([close(call, filter), askByIds(call, filter)]).then(([count, replies]) => call.reply.integer(count + sumOfReplies(replies)));
+}
+
+/** In a group, clients that are named by their ids may be at any member. All other filters are about this one. */
+function askByIds(call: DoorCall, { ids }: ClientFilter): Promise<string[]> | string[] {
+  return ids?.every(isGroupId) === true && ids.some((id) => id !== call.session.id) ? askOtherMembers(call) : [];
 }
 
 /** Returns the lines of the clients that match, by their ids, the oldest first. */

@@ -2,6 +2,7 @@
 import { INT64_MAX } from '../../base/int64.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { DoorCall } from '../call/door-call.ts';
+import { askOtherMembers, isGroupId, sumOfReplies } from '../call/other-members.ts';
 import { isPrintable } from './client-name.ts';
 
 export function noEvict(call: DoorCall): void {
@@ -34,7 +35,13 @@ export function setReplies(call: DoorCall): void {
 
 /** Notes what the client can do. Capabilities that we do not know are fine: the client would use them if we had them. */
 export function addCapabilities(call: DoorCall): void {
-  for (let i = 2; i < call.argc; i++) if (call.latin1(i).toLowerCase() === 'redirect') call.session.modes.redirects = true;
+  const { modes, who } = call.session;
+  for (let i = 2; i < call.argc; i++) {
+    const word = call.latin1(i).toLowerCase();
+    if (word === 'redirect') modes.redirects = true;
+    // That lifts limits, so it is only for a user who could change them.
+    if (word === 'forwarding' && !who.account.isRestricted) modes.isShared = modes.noEvict = true;
+  }
   call.reply.ok();
 }
 
@@ -82,7 +89,8 @@ export function unblock(call: DoorCall): Promise<void> | void {
   if (reason !== 'timeout' && reason !== 'error') return call.fail(errors.clientUnblockReason);
   const id = call.int(2);
   if (Number.isNaN(id)) return call.fail(errors.notInteger);
-  return call.server.doors.ask('unblock', id, reason === 'error' ? errors.unblocked : undefined).then((waited) => call.reply.integer(Number(waited.includes(true))));
+  return call.server.doors.ask('unblock', id, reason === 'error' ? errors.unblocked : undefined).then(async (waited) =>
+    call.reply.integer(waited.includes(true) ? 1 : isGroupId(id) ? sumOfReplies(await askOtherMembers(call)) : 0));
 }
 
 /** Reads the argument of NO-EVICT and NO-TOUCH. Returns undefined after an error reply. */

@@ -7,7 +7,7 @@ import * as forwardErrors from '../../protocol/forward-errors.ts';
 import type { DoorCall } from '../call/door-call.ts';
 import { mayBeName, setName } from './client-name.ts';
 
-const at = { member: 2, id: 3, user: 4, name: 5, db: 6, resp: 7, noTouch: 8, keepsWatch: 9 } as const;
+const at = { member: 2, id: 3, user: 4, name: 5, db: 6, resp: 7, noTouch: 8, keepsWatch: 9, address: 10, resumes: 11 } as const;
 
 /** Replies with the connection's id. The user of the connection may have any rights by then, so ACL rules do not apply to the command. */
 export function relay(call: DoorCall): void {
@@ -18,17 +18,20 @@ export function relay(call: DoorCall): void {
     if (who.account.isRestricted) return call.fail(forwardErrors.actAsRestricted);
     if (!door.leadsGroup) return call.fail(forwardErrors.notPrimary);
   }
+  if (call.argc !== at.address && call.argc !== at.resumes + 1) return call.fail(errors.syntax);
+  // A client that was taken along from the former primary has missed nothing only if writes still wait for it.
+  if (call.argc > at.resumes && call.int(at.resumes) === 1 && !door.awaitsListeners) return call.fail(forwardErrors.notPrimary);
   const user = access.find(call.latin1(at.user));
   const db = call.int(at.db);
   const resp = call.int(at.resp);
-  if (user === undefined || !user.flags.includes('on')) return call.fail(forwardErrors.noSuchUser(call.latin1(at.user)));
+  if (user === undefined) return call.fail(forwardErrors.noSuchUser(call.latin1(at.user)));
   if (!(db >= 0 && db < config.values.databases)) return call.fail(errors.dbIndexOutOfRange);
   if (resp !== 2 && resp !== 3) return call.fail(errors.noProto);
   if (!mayBeName(call, at.name)) return undefined;
   if (call.int(at.keepsWatch) !== 1) door.unwatch(session);
   setName(call, at.name);
   session.authenticate(user);
-  who.relayed = { member: call.latin1(at.member), id: call.int(at.id) };
+  who.relayed = { member: call.latin1(at.member), id: call.int(at.id), address: call.argc > at.address ? call.latin1(at.address).replaceAll(/[^ -~]/g, '?') : '' };
   Object.assign(modes, { db, resp, noTouch: call.int(at.noTouch) === 1, isRelayed: true });
   return call.reply.integer(session.id);
 }

@@ -6,6 +6,7 @@ import type { Client } from '../call/client.ts';
 import type { DoorCall } from '../call/door-call.ts';
 import type { ClientName } from '../call/doors.ts';
 import { CommandOptions } from '../call/options.ts';
+import { askOtherMembers, hasOtherMembers, isGroupId, sumOfReplies } from '../call/other-members.ts';
 
 interface Asked {
   /** Who is to be told instead, and that client if this door has it. */
@@ -36,12 +37,31 @@ export function track(call: DoorCall): Promise<void> | void {
 
 async function trackInOtherDoor(call: DoorCall, asked: Asked, target: ClientName): Promise<void> {
   const { session, server: { doors } } = call;
-  const door = (await doors.ask('hasClient', target)).indexOf(true);
+  const door = await doorOf(call, target);
   if (door < 0 || session.connection.isClosed) return call.fail(messageErrors.noRedirectTarget);
+  if (door === call.server.tracking.door) {
+    asked.redirect = call.server.door.sessions.byName(target);
+    return asked.redirect === undefined ? call.fail(messageErrors.noRedirectTarget) : void switchTracking(call, asked, door);
+  }
   const hasMoved = (session.modes.tracking?.door ?? door) !== door;
   if (!switchTracking(call, asked, door)) return undefined;
   await doors.ask('takeGuest', { id: session.id, index: session.index, mode: { ...session.modes.tracking!, redirect: undefined } }, target, hasMoved);
   return undefined;
+}
+
+/** Resolves with the number of a client's door, or with -1. The client of another member is here once that has opened a link for it. */
+async function doorOf(call: DoorCall, target: ClientName): Promise<number> {
+  const { doors } = call.server;
+  if (mayBeElsewhere(call, target.id)) {
+    const replies = await askOtherMembers(call, ['GROUP', 'BIND', String(target.id)].map((word) => Buffer.from(word)));
+    // A link may still bear the name of a client that has gone.
+    if (sumOfReplies(replies) === 0) return (await doors.ask('hasClient', { id: target.id, member: undefined, isOwn: true })).indexOf(true);
+  }
+  return (await doors.ask('hasClient', target)).indexOf(true);
+}
+
+function mayBeElsewhere(call: DoorCall, id: number): boolean {
+  return hasOtherMembers(call) && isGroupId(id);
 }
 
 /** Answers the command. Returns whether it has turned tracking on, for which `door` keeps the keys. */
@@ -77,8 +97,8 @@ function takeRedirect(asked: Asked, call: DoorCall, i: number): void {
   const { door, doors } = call.server;
   // A client of another member of the group names clients by their ids there.
   asked.target = { id, member: call.session.who.relayed?.member };
-  asked.redirect = door.sessions.byName(asked.target);
-  if (asked.redirect === undefined && doors.count === 1) call.fail(messageErrors.noRedirectTarget);
+  asked.redirect = door.sessions.byName({ ...asked.target, isOwn: mayBeElsewhere(call, id) });
+  if (asked.redirect === undefined && doors.count === 1 && !mayBeElsewhere(call, id)) call.fail(messageErrors.noRedirectTarget);
 }
 
 function refusalOf({ isBroadcast, isOptIn, isOptOut, prefixes }: Asked, before: TrackingMode<unknown> | undefined): string | undefined {

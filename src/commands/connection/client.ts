@@ -90,9 +90,9 @@ export const client = containerRow('client', {
       execute: pause,
     }),
     doorRow('relay', {
-      arity: 10, flags: [...admin, 'no_multi', 'no_auth', 'allow_busy'],
+      arity: -10, flags: [...admin, 'no_multi', 'no_auth', 'allow_busy'],
       since: '9.0.0', summary: 'Has a connection between members of a group stand for a client.',
-      syntax: 'CLIENT RELAY member client-id username connection-name index protover no-touch keeps-watch',
+      syntax: 'CLIENT RELAY member client-id username connection-name index protover no-touch keeps-watch [address resumes]',
       isInternal: true, inSubscription: true, inAnyDoor: true,
       execute: relay,
     }),

@@ -1,6 +1,7 @@
 /** SCRIPT KILL and FUNCTION KILL: each ends what runs of its kind, as long as that has written nothing. */
 import { ScriptKind } from '../../channel/script-store.ts';
 import * as errors from '../../protocol/script-errors.ts';
+import { askOtherMembers, hasOtherMembers } from '../call/other-members.ts';
 import type { DoorCommand } from '../table/command.ts';
 import { doorRow } from './family.ts';
 
@@ -15,8 +16,12 @@ export function killRow(kind: number, since: string, summary: string, syntax: st
       const { killed, writing, others } = scripts.kill(shardCount, kind);
       if (killed > 0) return call.reply.ok();
       if (writing > 0) return call.fail(errors.unkillable);
-      if (others === 0) return call.fail(errors.noScriptsRunning);
-      return call.fail(kind === ScriptKind.function ? errors.busyScript : errors.busyFunction);
+      if (others > 0) return call.fail(kind === ScriptKind.function ? errors.busyScript : errors.busyFunction);
+      if (!hasOtherMembers(call) || !call.mayTakeTime) return call.fail(errors.noScriptsRunning);
+      return askOtherMembers(call).then((replies) => {
+        const refusal = replies.find((reply) => /^-(BUSY|UNKILLABLE) /.test(reply))?.slice(1, -2);
+        return replies.includes('+OK\r\n') ? call.reply.ok() : call.fail(refusal ?? errors.noScriptsRunning);
+      });
     },
   });
 }

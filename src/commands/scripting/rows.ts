@@ -47,7 +47,7 @@ function traitsOfEvaluated(request: RequestArguments, scripts: ScriptStore): num
 }
 
 /** Returns what a script's first line says. A line that makes no sense says nothing, and is refused later. */
-function traitsOfText(text: string): number {
+export function traitsOfText(text: string): number {
   try {
     return traitsOfFlags(flagsOfScript(text));
   } catch (thrown) {

@@ -2,6 +2,7 @@
 import { byteText, fromBytes } from '../../base/text-file.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { DoorCall } from '../call/door-call.ts';
+import { changeInGroup, hasGroupSettings } from '../call/group-change.ts';
 import { isLocal } from '../call/is-local.ts';
 import { containerRow, doorRow, helpRow } from './family.ts';
 
@@ -73,7 +74,13 @@ async function set(call: DoorCall): Promise<void> {
   }
   const { config: target, door } = call.server;
   const setter = { isLocal: isLocal(call.session.connection), isLoading: door.loading };
-  await answer(call, () => target.configSet(pairs, setter));
+  const shared = hasGroupSettings(call) ? pairs.filter(([name]) => call.server.isGroupWide(name)) : [];
+  const own = pairs.filter((pair) => !shared.includes(pair));
+  const before = shared.length === 0 ? [] : target.configGet(own.map(([name]) => name));
+  await answer(call, () => target.configSet(own, setter), shared.length === 0);
+  if (shared.length === 0 || call.failed) return undefined;
+  await changeInGroup(call, () => answer(call, () => target.configSet(shared, setter)), ['CONFIG', 'SET', ...shared.flat()]);
+  return call.failed ? await target.configSet(before, setter) : undefined;
 }
 
 /** Returns an argument as text from which its bytes can be had again, whatever they are. */
@@ -85,13 +92,13 @@ function rewrite(call: DoorCall): Promise<void> {
   return answer(call, () => call.server.config.rewrite());
 }
 
-/** Makes a change, and answers with +OK or with what the configuration says against it. */
-async function answer(call: DoorCall, change: () => void | Promise<void>): Promise<void> {
+/** Makes a change, and answers with what the configuration says against it, or with +OK if it `isLast`. */
+async function answer(call: DoorCall, change: () => void | Promise<void>, isLast = true): Promise<void> {
   try {
     await change();
   } catch (error) {
     if (!(error instanceof Error) || error.name !== 'ConfigError') throw error;
     return call.fail(error.message);
   }
-  return call.reply.ok();
+  return isLast ? call.reply.ok() : undefined;
 }

@@ -1,7 +1,9 @@
 /** GROUP: the members of a group, and who leads it. */
+import { ofMember } from '../call/doors.ts';
 import { wordBytes } from '../../protocol/ascii.ts';
-import { loading, syntax } from '../../protocol/errors.ts';
+import { loading, notInteger, syntax } from '../../protocol/errors.ts';
 import * as errors from '../../protocol/group-errors.ts';
+import { loadUsers } from '../acl/rows.ts';
 import type { DoorCall } from '../call/door-call.ts';
 import type { Group } from '../call/group.ts';
 import type { FlagName } from '../table/command.ts';
@@ -10,6 +12,9 @@ import { containerRow, doorRow, helpRow } from './family.ts';
 const since = '8.0.0';
 const force = wordBytes('force');
 const changing: readonly FlagName[] = ['admin', 'noscript', 'stale', 'no_multi'];
+const betweenMembers: readonly FlagName[] = ['admin', 'noscript', 'loading', 'stale', 'allow_busy', 'no_multi', 'skip_slowlog'];
+const begin = wordBytes('begin');
+const end = wordBytes('end');
 
 export const group = containerRow('group', {
   since, summary: 'Holds the commands about the group of this server.', syntax: 'GROUP', complexity: 'Depends on subcommand.',
@@ -19,6 +24,11 @@ export const group = containerRow('group', {
       since, summary: 'Adds a member to the group.', syntax: 'GROUP ADD host:port',
       execute: (call) => change(call, (own) => own.add(call.text(2))),
     }),
+    doorRow('bind', {
+      arity: 3, flags: betweenMembers, isInternal: true,
+      since, summary: 'Makes a client of a member known to the primary, which is to send it invalidations.', syntax: 'GROUP BIND client-id',
+      execute: async (call) => call.reply.integer(Number((await ofMember(call.server.doors).ask('bindClient', call.int(2))).includes(true))),
+    }),
     doorRow('failover', {
       arity: -2, flags: changing,
       since, summary: 'Has another member become the primary.', syntax: 'GROUP FAILOVER [host:port | FORCE]',
@@ -27,6 +37,14 @@ export const group = containerRow('group', {
         if (call.argc === 3 && call.is(2, force)) return change(call, (own) => own.takeOver());
         return change(call, (own) => own.handOver(call.argc === 3 ? call.text(2) : undefined));
       },
+    }),
+    doorRow('handover', {
+      arity: 4, flags: betweenMembers, isInternal: true,
+      since, summary: 'Has a member keep its clients through a change of the primary.', syntax: 'GROUP HANDOVER <BEGIN | END> epoch',
+      execute: (call) => change(call, async ({ handover }) => {
+        if (!call.is(2, begin) && !call.is(2, end)) return syntax;
+        return Number.isNaN(call.int(3)) ? notInteger : void await handover![call.is(2, begin) ? 'begin' : 'end'](call.int(3));
+      }),
     }),
     helpRow('GROUP', since, [
       'ADD <host:port>',
@@ -54,7 +72,7 @@ export const group = containerRow('group', {
       },
     }),
     doorRow('tell', {
-      arity: -2, flags: ['admin', 'noscript', 'loading', 'stale', 'allow_busy', 'no_multi', 'skip_slowlog'],
+      arity: -2, flags: betweenMembers,
       since, summary: 'Exchanges statuses between the members of a group.', syntax: 'GROUP TELL [status]',
       execute(call) {
         const own = call.server.group;
@@ -62,6 +80,11 @@ export const group = containerRow('group', {
         const status = call.argc > 3 ? undefined : own.tell(call.session, call.argc === 3 ? call.latin1(2) : undefined);
         return status === undefined ? call.fail(errors.malformedStatus) : call.reply.bulkString(status);
       },
+    }),
+    doorRow('users', {
+      arity: 3, flags: betweenMembers, isInternal: true,
+      since, summary: "Has the primary load the content of another member's ACL file.", syntax: 'GROUP USERS content',
+      execute: (call) => (call.server.group === undefined ? call.fail(withoutGroup(call)) : loadUsers(call, call.bytes(2))),
     }),
   ],
 });

@@ -2,7 +2,7 @@
 import { int32Max, int64Max, integer, memory, memoryOrPercent, octal, oneOf, text, uint32Max, yesNo } from '../kinds.ts';
 import { addresses, outputBufferLimits } from '../list-kinds.ts';
 import { thisHost, threadCountMax, usualDoors } from '../thread-counts.ts';
-import { atStart, foreign } from './traits.ts';
+import { atStart, foreign, groupWide } from './traits.ts';
 
 const mib = 2 ** 20;
 
@@ -16,10 +16,10 @@ export const networkOptions = {
   unixsocket: text('', atStart),
   unixsocketperm: octal(0, 0, 0o777, atStart),
   unixsocketgroup: text('', { ...atStart, ...foreign('a socket keeps the group of the process') }),
-  timeout: integer(0, 0, int32Max),
+  timeout: integer(0, 0, int32Max, groupWide),
   'tcp-keepalive': integer(300, 0, int32Max),
   maxclients: integer(10000, 1, uint32Max),
-  'proto-max-bulk-len': memory(512 * mib, mib, int64Max),
+  'proto-max-bulk-len': memory(512 * mib, mib, int64Max, groupWide),
   'client-query-buffer-limit': memory(1024 * mib, mib, int64Max),
   'client-output-buffer-limit': outputBufferLimits({
     normal: { hardBytes: 0, softBytes: 0, softSeconds: 0 },
@@ -32,15 +32,15 @@ export const networkOptions = {
   mptcp: yesNo(false, { ...atStart, ...foreign('listeners speak plain TCP') }),
   'max-new-connections-per-cycle': integer(10, 1, 1000),
   'max-new-tls-connections-per-cycle': integer(1, 1, 1000),
-  'connections-per-second-per-address': integer(0, 0, int32Max),
-  'commands-per-second-per-address': integer(0, 0, int32Max),
-  'commands-per-second-per-user': integer(0, 0, int32Max),
-  'beyond-rates': oneOf('wait', ['wait', 'refuse']),
+  'connections-per-second-per-address': integer(0, 0, int32Max, groupWide),
+  'commands-per-second-per-address': integer(0, 0, int32Max, groupWide),
+  'commands-per-second-per-user': integer(0, 0, int32Max, groupWide),
+  'beyond-rates': oneOf('wait', ['wait', 'refuse'], groupWide),
   'rdma-bind': text('', foreign('there is no RDMA listener')),
   'rdma-port': integer(0, 0, 65535, foreign('there is no RDMA listener')),
   'rdma-rx-size': memory(mib, 64 * 1024, 16 * mib, { ...atStart, ...foreign('there is no RDMA listener') }),
   'rdma-completion-vector': integer(-1, -1, 1024, { ...atStart, ...foreign('there is no RDMA listener') }),
-  'tracking-table-max-keys': integer(1_000_000, 0, int64Max),
+  'tracking-table-max-keys': integer(1_000_000, 0, int64Max, groupWide),
 
   'socket-driver': oneOf('auto', ['auto', 'io_uring', 'epoll', 'node'], atStart),
   'io-threads': integer(usualDoors(thisHost()), 1, threadCountMax, atStart),

@@ -3,14 +3,14 @@ import { int32Max, integer, oneOf, text, yesNo } from '../kinds.ts';
 import { oomScores, shutdownFlags } from '../list-kinds.ts';
 import { isTitleTemplate } from '../title-template.ts';
 import { thisHost, threadCountMax, usualShards } from '../thread-counts.ts';
-import { atStart, foreign } from './traits.ts';
+import { atStart, foreign, groupWide } from './traits.ts';
 
 const syslog = { ...atStart, ...foreign('logs go to a file or to standard output') };
 
 export const processOptions = {
   /** The number of shards. Each is a thread with its own memory, and slots are distributed over them. */
   shards: integer(usualShards(thisHost()), 1, threadCountMax, atStart),
-  'scripts-stay-in-slot': yesNo(false),
+  'scripts-stay-in-slot': yesNo(false, groupWide),
   daemonize: yesNo(false, atStart),
   pidfile: text('', atStart),
   supervised: oneOf('no', ['upstart', 'systemd', 'auto', 'no'], atStart),

@@ -1,16 +1,16 @@
 /** The options for access: passwords, users and protected commands. */
 import { int64Max, integer, oneOf, text, yesNo } from '../kinds.ts';
-import { atStart, foreign } from './traits.ts';
+import { atStart, foreign, groupWide } from './traits.ts';
 
 const whoMay = ['no', 'yes', 'local'] as const;
 
 export const securityOptions = {
-  requirepass: text('', { sensitive: true, takesBytes: true }),
+  requirepass: text('', { ...groupWide, sensitive: true, takesBytes: true }),
   'enable-protected-configs': oneOf('no', whoMay, atStart),
   'enable-debug-command': oneOf('no', whoMay, atStart),
   'enable-module-command': oneOf('no', whoMay, atStart),
   aclfile: text('', atStart),
   'acllog-max-len': integer(128, 0, int64Max),
-  'acl-pubsub-default': oneOf('resetchannels', ['allchannels', 'resetchannels']),
+  'acl-pubsub-default': oneOf('resetchannels', ['allchannels', 'resetchannels'], groupWide),
   'extended-redis-compatibility': yesNo(false, foreign('INFO and HELLO name their fields as Redis does')),
 };

@@ -1,4 +1,14 @@
 /** Traits that many rows of the table share. */
+import type { Option } from '../option.ts';
+
+/** A group keeps the value for all its members. */
+export const groupWide = { groupWide: true } as const;
+
+/** Returns a table all of whose options are `groupWide`, but those that are read at the start or have no effect. */
+export function allGroupWide<Table extends object>(table: Table): Table {
+  const rows = Object.entries(table) as [string, Option<unknown>][];
+  return Object.fromEntries(rows.map(([name, row]) => [name, { ...row, groupWide: !row.immutable && row.unused === undefined }])) as Table;
+}
 
 /** The option is read once, at the start, and CONFIG SET refuses to change it. */
 export const atStart = { immutable: true } as const;

@@ -126,9 +126,13 @@ export class KeyWaits {
     return true;
   }
 
-  /** Ends all waits with an error, and closes those clients behind it. */
+  /** Ends all waits with an error, and closes those clients behind it. Those of a group's member go on waiting at the next primary. */
   stopAll(error: string): void {
-    for (const session of this.#parts.waiting.for(Wait.keys)) this.#parts.attempt(session, () => { if (this.stop(session, error)) session.closing = true; });
+    for (const session of this.#parts.waiting.for(Wait.keys)) this.#parts.attempt(session, () => {
+      const next = this.#parts.judge.forwarding?.interrupt?.(session, error) ?? error;
+      if (typeof next !== 'string') this.#takeUpAnew(session, next);
+      else if (this.stop(session, next)) session.closing ||= session.who.relayed === undefined;
+    });
   }
 
   /** Tells the clients whose keys are another node's by now, or are not served any more. */
@@ -190,13 +194,13 @@ export class KeyWaits {
   }
 
   /** Ends a wait without a reply, and has the door judge its command again. */
-  #takeUpAnew(session: Session): void {
+  #takeUpAnew(session: Session, request = session.wait.keys!.request): void {
     const keyWait = session.wait.keys!;
     if (!this.#claim(session, keyWait)) return;
     session.replies.isBlocked = false;
     session.replies.owed--;
     this.#end(session, keyWait, true);
-    this.#parts.waiting.begin(session, Wait.turn, keyWait.request);
+    this.#parts.waiting.begin(session, Wait.turn, request);
   }
 
   /** Ends a wait. `isKnown` says that shards still have the client stand in line. */

@@ -16,6 +16,8 @@ export class Modes {
   redirects = false;
   /** Whether the connection stands for a client of another member (CLIENT RELAY), to which that member applies `timeout`. */
   isRelayed = false;
+  /** Whether the connection carries the commands of many clients of another node, which applies their limits. */
+  isShared = false;
   tracking: TrackingMode<TrackedClient> | undefined;
   /** Whether the client has been named as the one who is told of others' keys. */
   isRedirectTarget = false;

@@ -31,6 +31,11 @@ export class SessionOwner implements ConnectionOwner {
     this.#events.end(this.session);
   }
 
+  onProbation(refusal: string): void {
+    this.session.who.probation = refusal;
+    this.session.judgeOrdinary();
+  }
+
   onClose(): void {
     this.#events.close(this.session);
   }

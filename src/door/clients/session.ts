@@ -46,6 +46,8 @@ export interface SessionParts {
 export class Session implements Client {
   readonly id: number = 0;
   readonly index: number = 0;
+  /** The number of the client's door; 0 is the main thread's. */
+  door = 0;
   readonly connection: Connection;
   readonly replies: Replies;
   readonly parser: RequestParser;
@@ -131,7 +133,7 @@ export class Session implements Client {
   /** Whether the client waits for nothing, so that `timeout` counts. */
   get isIdle(): boolean {
     const { who, modes, wait } = this;
-    const isListener = this.#subscriptions !== undefined || modes.isMonitor || who.isReplica || modes.isRelayed;
+    const isListener = this.#subscriptions !== undefined || modes.isMonitor || who.isReplica || modes.isRelayed || modes.isShared;
     return !isListener && this.replies.isSettled && wait.reason === Wait.nothing && !who.isInternal && this.reader === undefined;
   }
 
@@ -254,6 +256,7 @@ export class Session implements Client {
   }
 
   judgeOrdinary(): void {
-    this.isOrdinary = this.who.authenticated && !this.who.isRestricted && this.transaction === undefined && this.#subscriptions === undefined;
+    this.isOrdinary = this.who.authenticated && !this.who.isRestricted && this.transaction === undefined && this.#subscriptions === undefined &&
+      this.who.probation === undefined;
   }
 }

@@ -6,6 +6,7 @@ import { ordinaryUser, type User } from '../../acl/user.ts';
 import { assert } from '../../base/assert.ts';
 import type { Control } from '../../channel/control.ts';
 import type { ClientName } from '../../commands/call/doors.ts';
+import { isGroupId } from '../../commands/call/other-members.ts';
 import { internalRequestLimits, type RequestLimits } from '../../protocol/request-limits.ts';
 import type { Connection } from '../../socket/connection.ts';
 import { Departures } from './departures.ts';
@@ -17,6 +18,8 @@ export const nodeItself = ordinaryUser('default');
 export class Sessions {
   /** The user that clients are before they say otherwise. */
   defaultUser: User = ordinaryUser('default');
+  /** The number of the door. */
+  door = 0;
   readonly departures: Departures;
   readonly watchers = new Set<Session>();
   /** Called when `isClosed` has changed. */
@@ -55,8 +58,8 @@ export class Sessions {
     return this.#sessions.find((session) => session?.id === id && !session.connection.isClosed);
   }
 
-  byName({ id, member }: ClientName): Session | undefined {
-    const named = this.clients().filter(({ id: own, who: { relayed } }) => (member === undefined ? own === id : relayed?.member === member && relayed.id === id));
+  byName({ id, member, isOwn }: ClientName): Session | undefined {
+    const named = this.clients().filter(({ id: own, who: { relayed } }) => (relayed === undefined ? own === id : isOwn !== true && relayed.id === id && (relayed.member === member || isGroupId(id))));
     return named.toSorted((a, b) => b.id - a.id)[0];
   }
 
@@ -68,6 +71,11 @@ export class Sessions {
   reserve(): Pick<SessionParts, 'index' | 'id'> {
     this.#count++;
     return { index: this.#takeIndex(), id: this.#nextId++ };
+  }
+
+  /** Has the ids of further clients begin with this one. */
+  numberFrom(id: number): void {
+    this.#nextId = id;
   }
 
   noteLeft(): void {
@@ -88,6 +96,7 @@ export class Sessions {
     });
     while (this.#sessions.length < index) this.#sessions.push(undefined);
     this.#count++;
+    session.door = this.door;
     session.closing = this.#isClosed;
     this.#sessions[index] = session;
     return session;

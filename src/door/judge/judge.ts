@@ -33,6 +33,11 @@ const mayFollowSubscription = Uint8Array.from(rows, (row) => ('inSubscription' i
 const isAboutData = Uint8Array.from(rows, (_, id) =>
   placeOf[id] === Place.shard || placeOf[id] === Place.everyShard || (flagsOf[id]! & (CommandFlag.write | CommandFlag.admin)) !== 0 ? 1 : 0);
 
+/** Holds 1 for each command with which a member of a group opens a link, and the number of them that it may need. */
+const opensLink = Uint8Array.from(fullNames, (name) => Number(['auth', 'group|tell', 'client|relay', 'replconf'].includes(name)));
+const openingCountMax = 4;
+const loginId = fullNames.indexOf('auth');
+
 export interface JudgeParts extends KeyJudgeParts {
   /** Has the client whose transaction has the node to itself, or may begin to. */
   readonly alone: { readonly session: Session | undefined; readonly granted: Session | undefined };
@@ -74,6 +79,7 @@ export class Judge {
     return this.#ofName(session, request) ||
       (this.isOverdue && !session.wait.isAlone ? this.verdict.wait(Wait.door) : Outcome.none) ||
       this.#ofArity(request) ||
+      (session.isOrdinary ? Outcome.none : this.#ofProbation(session, request)) ||
       // Most clients may do everything, and have neither subscriptions nor a transaction.
       (session.isOrdinary ? Outcome.none : this.#ofRights(session, request) || this.#ofSubscriptions(session, request) || this.#ofOpenTransaction(session, request)) ||
       (this.#alone.session === undefined && !this.isExclusive ? Outcome.none : this.#ofLoneTransaction(session, request)) ||
@@ -133,6 +139,16 @@ export class Judge {
     return (arity > 0 ? argc !== arity : argc < -arity) ? this.verdict.reject(id, errors.wrongArity(fullNames[id]!)) : Outcome.none;
   }
 
+  /** Ends a probation with the first command that shows whether the client is a member of the group. */
+  #ofProbation(session: Session, { id }: Request): Outcome {
+    const { probation, authenticated } = session.who;
+    if (probation === undefined || (id === loginId && session.commandCount < openingCountMax)) return Outcome.none;
+    session.who.probation = undefined;
+    if (probation === '' || (opensLink[id] === 1 && id !== loginId && authenticated)) return Outcome.none;
+    session.closing = true;
+    return this.verdict.refuse(-1, probation);
+  }
+
   #ofRights(session: Session, request: Request): Outcome {
     const { id } = request;
     const isStranger = !session.who.authenticated && (flagsOf[id]! & CommandFlag.no_auth) === 0 && this.#services.authenticationRequired();
@@ -177,7 +193,7 @@ export class Judge {
    * go on telling how far they are.
    */
   #ofLoneTransaction(session: Session, { id }: Request): Outcome {
-    if (session.wait.isAlone || session.who.isInternal || isAboutData[id] === 0 || (session.who.isReplica && placeOf[id] === Place.door)) return Outcome.none;
+    if (session.wait.isAlone || session.who.isInternal || isAboutData[id] === 0 || ((session.who.isReplica || session.who.isMember) && placeOf[id] === Place.door)) return Outcome.none;
     return session === this.#alone.granted ? Outcome.none : this.verdict.wait(Wait.door);
   }
 
@@ -196,8 +212,8 @@ export class Judge {
    */
   #ofRefusals(session: Session, request: Request): Outcome {
     const text = this.#refusals.now(session.who, flagsOfCall(request, this.#scripts));
-    // A member that passes commands on serves whatever the state of its own data, and says so to PING.
-    if (text === '' || (this.forwarding?.takesAllData === true && 'needsOnlySession' in rows[request.id]!)) return Outcome.none;
+    // A member that passes commands on serves whatever the state of its own data, says so to PING, and looks for scripts to kill.
+    if (text === '' || (this.forwarding?.takesAllData === true && ('needsOnlySession' in rows[request.id]! || 'isImmediate' in rows[request.id]!))) return Outcome.none;
     const outcome = this.keys.situations === undefined ? Outcome.none : this.keys.locate(session, request);
     return outcome === Outcome.none || outcome === Outcome.shardsDecide ? this.verdict.refuseForNow(request.id, text) : outcome;
   }

@@ -5,6 +5,7 @@
  * Commands cannot circle between members that disagree. A link is accepted only by a member that is the primary at that moment, so a command
  * takes a further hop only if the primary has changed once more.
  */
+import { ofMember } from '../../commands/call/doors.ts';
 import { CommandFlag, type ShardCommand } from '../../commands/table/command.ts';
 import { execId, rows } from '../../commands/table/table.ts';
 import { subscriptionChangeOf } from '../../door/clients/remote-subscriptions.ts';
@@ -14,17 +15,19 @@ import type { Door } from '../../door/door.ts';
 import type { Forwarding } from '../../door/forwarding.ts';
 import type { Standing } from '../../door/threads/forwarding-view.ts';
 import { localCommandInTransaction, mixedSubscriptions, notPrimary, redirect } from '../../protocol/forward-errors.ts';
+import { becomesReplica } from '../../protocol/replication-errors.ts';
 import type { Request } from '../../protocol/request.ts';
+import { mayBlock, noteForwarded } from '../command.ts';
 import { written } from '../replies.ts';
-import { KnownScripts } from './known-scripts.ts';
-import { isForPrimary, isRedirected, isReplicaRead, isSentinelChannel, namesSentinelChannels, redirectIdOf, trackingId, travelsInTransaction } from './places.ts';
-import type { PrimaryLinks } from './primary-links.ts';
+import { noteScript } from '../scripts.ts';
+import { openEndedKeys, resumed } from './blocked-commands.ts';
+import { Listeners } from './listeners.ts';
+import type { MemberRoute } from './member-route.ts';
+import { hearsOnlySentinel, isForPrimary, isRedirected, isReplicaRead, namesSentinelChannels, trackingId, trackingModeOf, travelsInTransaction } from './places.ts';
 import { closeBehindReplies, Relay, type RelayParts } from './relay.ts';
 
-export interface GroupForwarderParts extends RelayParts {
-  readonly door: RelayParts['door'] & Pick<Door, 'sessions' | 'local' | 'discardTransaction' | 'refusals'>;
-  /** Has all doors call `bindTarget`, and resolves with whether all have returned true. Undefined if this is the only door. */
-  readonly bindElsewhere: ((id: number) => Promise<boolean>) | undefined;
+export interface GroupForwarderParts extends Pick<RelayParts, 'links' | 'memberId'> {
+  readonly door: RelayParts['door'] & Pick<Door, 'sessions' | 'local' | 'discardTransaction' | 'refusals' | 'scripts' | 'monitors' | 'clock'>;
   /** Whether the member keeps a copy of the data, as all but a witness do. */
   readonly hasData: boolean;
 }
@@ -36,38 +39,64 @@ export class GroupForwarder implements Forwarding {
   takesAllData = false;
   /** The number of commands that have been passed on. */
   sentCount = 0;
-  readonly scripts = new KnownScripts();
-  readonly #parts: GroupForwarderParts;
+  readonly listenerCounts = { subscribers: 0, trackers: 0 };
+  readonly listeners: Listeners;
+  readonly #parts: GroupForwarderParts & RelayParts;
+  #route: MemberRoute | undefined;
   #standing: Standing = { kind: 'waiting', error: notPrimary };
-  /** For clients that redirect invalidations to one of another door: its id, and whether the primary knows it; undefined while that is asked. */
-  readonly #targets = new WeakMap<Session, { readonly id: number; isBound: boolean | undefined }>();
+  /** For clients that redirect invalidations: whether the primary knows the one to whom; false while that is under way. */
+  readonly #targets = new WeakMap<Session, boolean>();
 
   constructor(parts: GroupForwarderParts) {
-    this.#parts = parts;
+    this.listeners = new Listeners(parts);
+    this.#parts = {
+      ...parts, counts: this.listenerCounts,
+      isPrimaryRecent: () => this.#route!.isPrimaryRecent,
+      onLost: (session, relay) => this.listeners.strand(session, relay),
+    };
   }
 
-  get links(): PrimaryLinks {
-    return this.#parts.links;
+  /** Whether a command is under way to the primary, other than one that blocks. */
+  get isForwarding(): boolean {
+    return [...this.#parts.door.sessions].some(({ replies: { forwarded } }) => forwarded !== undefined && forwarded.blockedBy === undefined);
   }
 
   awaitClosed(): Promise<unknown> {
-    return this.links.parts.blockingCalls.awaitClosed();
+    return this.#parts.links.parts.blockingCalls.awaitClosed();
   }
 
-  /** `reachable` has the addresses of the members that answer. */
-  follow(standing: Standing, reachable: ReadonlySet<string>): void {
+  follow(route: MemberRoute): void {
     const { door, links } = this.#parts;
-    const stepsDown = standing.kind === 'following' || (this.#standing.kind === 'leading' && standing.kind !== 'leading');
+    const { standing } = route;
+    const hasLed = this.#standing.kind === 'leading' || this.#route === undefined;
+    this.#route = route;
     this.#standing = standing;
     this.takesAllData = standing.kind !== 'leading';
     links.follow(standing.kind === 'following' ? standing.primary : undefined);
+    this.listeners.route = route;
     for (const session of door.sessions) {
-      if (stepsDown && hasStateHere(session)) closeBehindReplies(door, session);
-      (session.relay as Relay | undefined)?.retireIfOutdated(reachable);
+      const relay = session.relay as Relay | undefined;
+      const losesPrimary = relay?.isListening === true ? relay.isOutdated : hasLed && standing.kind !== 'leading' && hasStateHere(session);
+      if (losesPrimary && !session.closing) this.#takeAlong(session);
+      relay?.retireIfOutdated(route.reachable);
     }
+    this.listeners.look();
+  }
+
+  /** Returns the streams, each with its database, at whose ends this door's clients wait. */
+  openEndedStreams(): string[] {
+    return [...this.#parts.door.waiting.for(Wait.keys)].flatMap(streamsOf);
+  }
+
+  interrupt(session: Session, error: string): Request | string {
+    const { request, untilMs, isSilent } = session.wait.keys!;
+    const ends = streamsOf(session).flatMap((stream) => this.#route!.streamEnds.get(stream) ?? []);
+    if (session.who.relayed !== undefined) return [error, ...ends].join(' ');
+    return (isSilent === session.modes.isSilent ? resumed(request, (untilMs || Infinity) - this.#parts.door.clock.now(), ends) : undefined) ?? error;
   }
 
   takes(session: Session, request: Request): boolean {
+    if (session.relay?.isMoving === true && !session.wait.isAlone) return true;
     if (request.id === execId) return this.#takesTransaction(session);
     if (!this.takesAllData || isForPrimary[request.id] === 0 || session.who.isInternal || session.wait.isAlone) return false;
     const relay = session.relay as Relay | undefined;
@@ -87,13 +116,14 @@ export class GroupForwarder implements Forwarding {
   forward(session: Session, request: Request): Wait {
     const { replies } = session;
     const relay = this.#relayOf(session);
+    if (relay.isMoving) return Wait.primary;
     const commands = request.id === execId ? session.transaction!.commands : undefined;
     const isAlone = subscriptionChangeOf[request.id] !== undefined;
     if (!replies.isSettled && (replies.forwarded === undefined || isAlone || !relay.hasRoom || !relay.isReady)) return Wait.replies;
     if (commands !== undefined && hasLostWatch(session, relay)) return this.#failTransaction(session);
     const refusal = this.#refusalOf(session, request, commands);
     if (refusal !== undefined) return this.#refuse(session, request, refusal);
-    if (this.#standing.kind !== 'following') return Wait.primary;
+    if (this.#standing.kind !== 'following' || this.#route!.handover === 'holding') return replies.isSettled ? Wait.primary : Wait.replies;
     if (!relay.isReady && relay.failure === undefined) relay.prepare();
     const { failure } = relay;
     relay.failure = undefined;
@@ -104,16 +134,17 @@ export class GroupForwarder implements Forwarding {
   }
 
   #send(session: Session, relay: Relay, request: Request, commands: readonly Request[] | undefined): void {
-    const { scripts } = this;
     const { door } = this.#parts;
+    const { scripts } = door;
+    noteForwarded(door, session, request);
     session.commandCount++;
     this.sentCount++;
     if (commands !== undefined) {
-      for (const command of commands) scripts.note(command);
+      for (const command of commands) noteScript(scripts, command);
       relay.sendTransaction(commands, request);
       door.discardTransaction(session);
     } else {
-      scripts.note(request);
+      noteScript(scripts, request);
       relay.send(request, leavesWatches[request.id] === 1);
     }
   }
@@ -132,8 +163,11 @@ export class GroupForwarder implements Forwarding {
   }
 
   /** Returns the error with which the member itself answers a command for the primary, if there is one. */
-  #refusalOf(session: Session, { id }: Request, commands: readonly Request[] | undefined): string | undefined {
+  #refusalOf(session: Session, request: Request, commands: readonly Request[] | undefined): string | undefined {
+    const { id } = request;
     const standing = this.#standing;
+    // The member that has sent it sends it to the next primary itself, since its link here is about to end.
+    if (session.who.relayed !== undefined && !this.#route!.isPrimary && mayBlock(request)) return `${becomesReplica}${openEndedKeys(request).map(() => ' $').join('')}`;
     if (commands?.some((command) => travelsInTransaction[command.id] === 0) === true) return localCommandInTransaction;
     if (subscriptionChangeOf[id] !== undefined && session.subscriptions !== undefined && !this.#relayOf(session).isSubscribed) return mixedSubscriptions;
     if (standing.kind === 'following') return session.modes.redirects && isRedirected[id] === 1 ? redirect(standing.primary.address) : undefined;
@@ -155,34 +189,62 @@ export class GroupForwarder implements Forwarding {
     return Wait.nothing;
   }
 
-  /** Whether the primary knows the client to which a command redirects invalidations, if it is such a command. If not, it is told. */
+  /** Sees to a listening client whose primary has given its role up. */
+  #takeAlong(session: Session): void {
+    const { door, links: { parts: { after, retiringMs } } } = this.#parts;
+    const isPlanned = this.#route!.handover !== 'none';
+    // The member of such a client takes what is left for it here, and then closes the link.
+    if (session.who.relayed !== undefined) return isPlanned ? void after(retiringMs, () => closeBehindReplies(door, session)) : closeBehindReplies(door, session);
+    const relay = this.#relayOf(session);
+    if (isPlanned && !relay.isPinned && session.modes.fieldsets === undefined) return this.listeners.move(session, relay);
+    return relay.isListening ? undefined : this.listeners.strand(session, relay);
+  }
+
+  /** Whether a primary of an earlier release knows the client to which a command redirects invalidations. If not, it is told. Later ones ask. */
   #hasTarget(session: Session, request: Request): boolean {
-    if (request.id !== trackingId) return true;
-    const { door, links, bindElsewhere } = this.#parts;
-    const id = redirectIdOf(request);
-    if (bindElsewhere === undefined || Number.isNaN(id)) return this.bindTarget(id);
+    const id = request.id !== trackingId || this.#parts.isPrimaryRecent() ? 0 : trackingModeOf(request, undefined)?.redirectId ?? 0;
+    if (!(id > 0)) return true;
     const known = this.#targets.get(session);
-    if (known?.id === id && known.isBound !== undefined) return this.#targets.delete(session) && (known.isBound || !links.mayWait());
-    if (known?.id === id) return false;
-    const asked = { id, isBound: undefined as boolean | undefined };
-    this.#targets.set(session, asked);
-    void bindElsewhere(id).catch(() => true).then((isBound) => {
-      asked.isBound = isBound;
+    if (known !== undefined) return known && this.#targets.delete(session);
+    const { door } = this.#parts;
+    this.#targets.set(session, false);
+    void ofMember(door.services.node.doors).ask('bindClient', id).catch(() => {}).then(() => {
+      this.#targets.set(session, true);
       return door.waiting.over(Wait.primary);
     });
     return false;
   }
 
-  /** Whether the primary knows this door's client with an id, if there is one. If not, it is told. */
+  /** Whether the primary knows this door's client with an id. If not, it is told. */
   bindTarget(id: number): boolean {
-    const target = this.#parts.door.sessions.byName({ id, member: undefined });
-    if (target === undefined || this.#standing.kind !== 'following') return true;
+    const target = this.#parts.door.sessions.byName({ id, member: undefined, isOwn: true });
+    if (target === undefined) return false;
     const relay = this.#relayOf(target);
-    if (relay.isReady) return (relay.isBound = true);
-    if (target.replies.forwarded === undefined) relay.prepare();
-    // In the end the primary answers that there is no such client.
-    return !this.#parts.links.mayWait();
+    if (relay.isReady && !relay.isOutdated) return (relay.isTarget = true);
+    if (this.#standing.kind === 'following' && target.replies.forwarded === undefined && !relay.isMoving) relay.prepare();
+    return false;
   }
+
+  /** The scripts that this node knows, among them those that it has passed on. */
+  get scripts(): { readonly texts: readonly string[] } {
+    return { texts: this.#parts.door.scripts.texts() };
+  }
+
+  /** Makes this door's client with an id known to the primary. Resolves with whether there is one, and that has been done in time. */
+  async bindClient(id: number): Promise<boolean> {
+    const { door, links: { parts: { after, uptimeMs, waitMsMax } } } = this.#parts;
+    const target = door.sessions.byName({ id, member: undefined, isOwn: true });
+    const endMs = uptimeMs() + waitMsMax;
+    while (target?.connection.isClosed === false && this.#standing.kind !== 'leading' && uptimeMs() < endMs) {
+      if (this.bindTarget(id)) return true;
+      await new Promise<void>((resolve) => { after(1, resolve); });
+    }
+    return false;
+  }
+}
+
+function streamsOf({ wait, modes }: Session): string[] {
+  return openEndedKeys(wait.keys!.request).map((key) => `${modes.db} ${key}`);
 }
 
 /** Whether keys were watched on a former primary, which may be this member. */
@@ -191,9 +253,6 @@ function hasLostWatch({ watchedShards, remoteWatch }: Session, relay: Relay): bo
 }
 
 /** Whether a client of the primary relies on something that the next primary will not have. */
-function hasStateHere({ subscriptions, modes, who, relay }: Session): boolean {
-  if (who.isInternal) return false;
-  if (modes.tracking !== undefined || modes.fieldsets !== undefined) return true;
-  if (subscriptions === undefined || (relay as Relay | undefined)?.isSubscribed === true) return false;
-  return ![...subscriptions.channels, ...subscriptions.patterns, ...subscriptions.shardChannels].every(isSentinelChannel);
+function hasStateHere({ subscriptions, modes, who }: Session): boolean {
+  return !who.isInternal && (modes.tracking !== undefined || modes.fieldsets !== undefined || (subscriptions !== undefined && !hearsOnlySentinel(subscriptions)));
 }

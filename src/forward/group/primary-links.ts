@@ -2,14 +2,14 @@
 import type { Logger } from '../../base/logger.ts';
 import { encodeWords } from '../../protocol/encode-request.ts';
 import type { BlockingCalls } from '../blocking-calls.ts';
-import { Link } from '../link.ts';
+import { noPassword } from '../link.ts';
 import type { Peer } from '../router.ts';
 import { PrimaryLink, type PrimarySocket } from './primary-link.ts';
 
 export interface PrimaryLinksParts {
   /** Opens a connection. Throws what is wrong with the certificates. */
   readonly connect: (peer: Peer, onConnected: () => void) => PrimarySocket;
-  /** Returns the command with which this member logs in at others; no words if there is no password. */
+  /** Returns the command with which this member logs in at the primary; no words if there is no password. */
   readonly login: () => readonly string[];
   /** Calls a function once the sockets that are readable now have been read. */
   readonly soon: (callback: () => void) => void;
@@ -31,15 +31,12 @@ const spareCountMax = 32;
 const spareMs = 2000;
 const retryMsMin = 5;
 const retryMsMax = 200;
-const noPassword = /without any password/;
 
 export class PrimaryLinks {
   readonly parts: PrimaryLinksParts;
   /** Undefined while there is none, and while this member is the primary. */
   primary: Peer | undefined;
   readonly #spares = new Map<PrimaryLink, () => void>();
-  /** The links of `call`. */
-  readonly #calls = new Set<Link>();
   /** Since when commands have had to wait; undefined if none has since the primary was last reached. */
   #missedSinceMs: number | undefined;
   #cancelRetry: (() => void) | undefined;
@@ -51,7 +48,6 @@ export class PrimaryLinks {
 
   follow(primary: Peer | undefined): void {
     if (primary?.address !== this.primary?.address) for (const link of this.#spares.keys()) this.#dropSpare(link);
-    for (const link of this.#calls) if (link.peer.address !== primary?.address) link.close();
     this.primary = primary;
     this.#endWait();
   }
@@ -111,20 +107,6 @@ export class PrimaryLinks {
     if (!isUseful) return link.close();
     link.setReading(true);
     return void this.#spares.set(link, this.parts.after(spareMs, () => this.#dropSpare(link)));
-  }
-
-  /** Sends commands of the member itself on a connection of their own. Resolves with their replies; with none if the connection fails. */
-  async call(peer: Peer, commands: readonly Buffer[]): Promise<readonly Buffer[]> {
-    const { connect, soon, login, after, waitMsMax } = this.parts;
-    const link = new Link({ connect, soon, onClose: () => this.#calls.delete(link) }, peer, 0);
-    const words = login();
-    const cancel = after(waitMsMax, () => link.close());
-    this.#calls.add(link);
-    link.open([words.length > 0 ? { words, tolerates: noPassword } : { words: ['ECHO', ''] }]);
-    const replies = await link.call(Buffer.concat(commands), commands.length);
-    cancel();
-    link.close();
-    return Array.isArray(replies) ? replies : [];
   }
 
   #dropSpare(link: PrimaryLink): void {

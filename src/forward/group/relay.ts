@@ -4,28 +4,37 @@
  * before the next command.
  *
  * No command is sent before the primary has accepted the link, and none is sent twice. When the link ends, the client is closed if a command is
- * unanswered or the primary has kept something for it. Otherwise its next command opens another link.
+ * unanswered or the primary has kept something for it (listeners.ts). Otherwise its next command opens another link.
  */
+import { ofMember } from '../../commands/call/doors.ts';
 import type { Forwarded, RemoteWatch, SessionRelay } from '../../door/clients/forwarded.ts';
 import { noteConfirmed, type SubscriptionChange, subscriptionChangeOf } from '../../door/clients/remote-subscriptions.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { Wait } from '../../door/clients/wait.ts';
 import type { Door } from '../../door/door.ts';
-import { encodeRequest } from '../../protocol/encode-request.ts';
+import { SubscriptionKind } from '../../messages/subscriptions.ts';
+import { encodeRequest, encodeWords } from '../../protocol/encode-request.ts';
 import { linkRefused, noSuchUser, notPrimary, primaryUnreachable } from '../../protocol/forward-errors.ts';
+import { becomesReplica } from '../../protocol/replication-errors.ts';
 import type { Request } from '../../protocol/request.ts';
 import type { BlockingCall } from '../blocking-calls.ts';
 import { mayBlock } from '../command.ts';
 import { elementsOf, errorOf, isError, valueOf } from '../replies.ts';
-import { prepareId, selectId, trackingId } from './places.ts';
+import { resumed, timeoutMsOf } from './blocked-commands.ts';
+import { cachingId, prepareId, selectId, trackingId, trackingModeOf, trackingWords } from './places.ts';
 import type { Fate, LinkOwner, PrimaryLink } from './primary-link.ts';
 import type { PrimaryLinks } from './primary-links.ts';
 
 export interface RelayParts {
-  readonly door: Pick<Door, 'resume' | 'waiting' | 'closeNow'>;
+  readonly door: Pick<Door, 'resume' | 'waiting' | 'closeNow' | 'catchUp' | 'endAfterDefect' | 'services' | 'awaitsListeners'>;
   readonly links: PrimaryLinks;
   /** What tells this member's clients from those of others. */
   readonly memberId: string;
+  readonly counts: { subscribers: number; trackers: number };
+  /** Whether the primary is of a release that is told the clients' addresses. */
+  readonly isPrimaryRecent: () => boolean;
+  /** Called when a listening client has lost its link. */
+  readonly onLost: (session: Session, relay: Relay) => void;
 }
 
 /** The keys that a client watches on one link. They are lost with it. */
@@ -45,6 +54,7 @@ const requestBytesMax = 1024 * 1024;
 /** Replies are not read while the client has yet to take so many bytes. */
 const pendingBytesMax = 1024 * 1024;
 const multi = encodeRequest('MULTI');
+const subscribing = [['SUBSCRIBE', SubscriptionKind.channel], ['PSUBSCRIBE', SubscriptionKind.pattern], ['SSUBSCRIBE', SubscriptionKind.shardChannel]] as const;
 const confirmation = /^[*>]3\r\n\$\d+\r\n[ps]?(?:un)?subscribe\r\n/;
 
 export class Relay implements SessionRelay, Forwarded, LinkOwner {
@@ -53,8 +63,11 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
   blockedBy: Request | undefined;
   /** The error for the command that waits for the link, which could not be made ready. */
   failure: string | undefined;
-  /** Whether the primary keeps something for the client beside subscriptions: tracked keys, invalidations for others, or fieldsets. */
-  isBound = false;
+  /** Whether the primary sends the client invalidations for others. */
+  isTarget = false;
+  /** Whether the primary keeps something for the client that the next one cannot be given: fieldsets, or tracking that a transaction has changed. */
+  isPinned = false;
+  isMoving = false;
 
   readonly #parts: RelayParts;
   readonly #session: Session;
@@ -69,6 +82,11 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
   #change: SubscriptionChange | undefined;
   #missingCount = 0;
   #isSubscribed = false;
+  #isTracking = false;
+  /** Is told whether the step of a move that is under way has succeeded. */
+  #onStep: ((hasSucceeded: boolean) => void) | undefined;
+  /** The blocking command that goes on at the next primary. */
+  #resumed: Request | undefined;
   /** Whether the client's next command waits for the replies. */
   #holdsClient = false;
   #commandCount = 0;
@@ -81,6 +99,34 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
 
   get isSubscribed(): boolean {
     return this.#isSubscribed;
+  }
+
+  set isSubscribed(isSubscribed: boolean) {
+    this.#parts.counts.subscribers += Number(isSubscribed) - Number(this.#isSubscribed);
+    this.#isSubscribed = isSubscribed;
+  }
+
+  /** Whether the primary tracks keys for the client. Its session has the mode too. */
+  get isTracking(): boolean {
+    return this.#isTracking;
+  }
+
+  set isTracking(isTracking: boolean) {
+    this.#parts.counts.trackers += Number(isTracking) - Number(this.#isTracking);
+    this.#isTracking = isTracking;
+  }
+
+  /** Whether the primary keeps something for the client beside subscriptions. */
+  get isBound(): boolean {
+    return this.#isTracking || this.isTarget || this.isPinned;
+  }
+
+  get isListening(): boolean {
+    return this.#isSubscribed || this.isBound;
+  }
+
+  get isOutdated(): boolean {
+    return this.#link !== undefined && this.#isOutdated(this.#link);
   }
 
   get takesArraysForMessages(): boolean {
@@ -108,13 +154,14 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
   }
 
   /** Opens a link if there is none, and tells the primary of the client. The client's command is tried again when that is over. */
-  prepare(): void {
-    if (this.#isTelling) return;
+  prepare(resumes = false): void {
+    if (this.#isTelling && !this.isMoving) return;
     const link = this.#link ?? this.#open();
-    if (link === undefined) return;
-    const { id, modes: { db, resp, noTouch }, who: { name, user }, remoteWatch } = this.#session;
+    if (link === undefined) return this.#endStep(false);
+    const { id, connection, modes: { db, resp, noTouch }, who: { name, user }, remoteWatch } = this.#session;
     const keepsWatch = this.#watch !== undefined && this.#watch === remoteWatch;
     const words = ['CLIENT', 'RELAY', this.#parts.memberId, id, user, name, db, resp, Number(noTouch), Number(keepsWatch)];
+    if (!this.#isOutdated(link) && this.#parts.isPrimaryRecent()) words.push(connection.peerAddress, Number(resumes));
     this.#isTelling = true;
     link.send(encodeRequest(...words.map((word) => Buffer.from(String(word), 'latin1'))), (reply) => {
       const error = errorOf(reply);
@@ -125,9 +172,42 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
       this.#told = { db, resp, noTouch, name, user };
       if (!keepsWatch) this.#watch = undefined;
       this.#isTelling = false;
+      if (this.isMoving) return this.#endStep(true);
       this.#parts.links.noteReached();
       return this.#wake();
     });
+  }
+
+  /** Resolves with whether the client has got all that the former primary had for it. */
+  async drain(): Promise<boolean> {
+    const hasAll = this.#link === undefined || await this.#step(() => this.prepare());
+    this.#link?.close();
+    return hasAll;
+  }
+
+  /** Has the next primary keep what the former one did. Resolves with whether that was in time. */
+  async listenAgain(): Promise<boolean> {
+    const { subscriptions, modes: { tracking, isCachingSwitched } } = this.#session;
+    const call = (words: Parameters<typeof encodeWords>[0]): Promise<boolean> => this.#step(() => {
+      if (this.#link === undefined) this.#endStep(false);
+      else this.#link.send(encodeWords(words), (reply) => this.#endStep(!isError(reply)));
+    });
+    if (!await this.#step(() => this.prepare())) return false;
+    if (tracking !== undefined && !await call(trackingWords(tracking))) return false;
+    for (const [word, kind] of subscribing) {
+      const names = Array.from(this.#isSubscribed ? subscriptions!.of(kind) : [], (name) => Buffer.from(name, 'latin1'));
+      this.#change = names.length === 0 ? undefined : { kind, isEnd: false };
+      this.#missingCount = names.length;
+      if (names.length > 0 && !await call([word, ...names])) return false;
+    }
+    if (this.#link === undefined || !await this.#step(() => this.prepare(true))) return false;
+    return !isCachingSwitched || await call(['CLIENT', 'CACHING', tracking?.option === 'optin' ? 'yes' : 'no']);
+  }
+
+  endMove(): void {
+    this.isMoving = false;
+    if (this.#link === undefined && this.isListening) this.#parts.onLost(this.#session, this);
+    else this.#wake();
   }
 
   send(request: Request, leavesWatches: boolean): void {
@@ -139,9 +219,10 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
       session.closing = true;
       return;
     }
-    this.#note(request);
+    if (request.id === prepareId) this.isPinned = true;
     if (leavesWatches) this.#watch = session.remoteWatch ??= new Watch(link);
-    this.#begin(link, request, session.modes.isSilent ? 'drop' : 'pass');
+    const isWatched = blocks || request.id === trackingId || request.id === cachingId;
+    this.#begin(link, request, isWatched ? this.#watchReply(request.copy()) : session.modes.isSilent ? 'drop' : 'pass');
     const change = this.#change = subscriptionChangeOf[request.id];
     if (change !== undefined) {
       this.#missingCount = request.argc - 1 || session.subscriptions?.of(change.kind).size || 1;
@@ -150,6 +231,8 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
       this.blockedBy = request.copy();
       this.#hold(Wait.remote);
       if (session.ended) this.onEnd();
+    } else if (isWatched) {
+      this.#hold(Wait.command);
     }
   }
 
@@ -158,7 +241,7 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
     const { isSilent } = this.#session.modes;
     link.send(multi, 'drop');
     for (const command of commands) {
-      this.#note(command);
+      if (command.id === prepareId || command.id === trackingId) this.isPinned = true;
       link.send(command, 'drop');
     }
     this.#watch = undefined;
@@ -177,7 +260,7 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
     const link = this.#link;
     this.failure = undefined;
     if (link === undefined || !this.#isOutdated(link)) return;
-    if (this.#session.replies.forwarded === undefined || !reachable.has(link.address)) return link.close();
+    if ((this.#session.replies.forwarded === undefined && !this.isMoving) || !reachable.has(link.address)) return link.close();
     this.#cancelTimeout?.();
     const { after, retiringMs } = this.#parts.links.parts;
     this.#cancelTimeout = after(retiringMs, () => { if (this.#isOutdated(link)) link.close(); });
@@ -193,13 +276,16 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
   }
 
   refresh(): void {
-    if (this.#isListening() && !this.isReady) this.prepare();
+    if (this.isListening && !this.isReady && !this.isMoving) this.prepare();
   }
 
   leave(): void {
     const link = this.#link;
+    const { isListening } = this;
+    if (this.#isSubscribed) this.#session.subscriptions = undefined;
+    if (this.#isTracking) this.#session.modes.tracking = undefined;
+    this.isSubscribed = this.isTracking = this.isTarget = this.isPinned = false;
     if (link === undefined) return;
-    const isListening = this.#isListening();
     this.#detach(link);
     if (this.#blockingCall !== undefined) abandon(link, this.#blockingCall);
     else this.#parts.links.release(link, !isListening);
@@ -208,11 +294,10 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
   // Forwarded.
 
   async unblock(error: string | undefined): Promise<boolean> {
-    const { links } = this.#parts;
     const link = this.#link;
     if (this.blockedBy === undefined || link === undefined || this.#isOutdated(link)) return false;
-    const [reply] = await links.call(links.primary!, [encodeRequest('CLIENT', 'UNBLOCK', String(link.clientId), error === undefined ? 'TIMEOUT' : 'ERROR')]);
-    return reply !== undefined && valueOf(reply) === 1;
+    const words = ['CLIENT', 'UNBLOCK', String(link.clientId), error === undefined ? 'TIMEOUT' : 'ERROR'].map((word) => Buffer.from(word));
+    return (await ofMember(this.#parts.door.services.node.doors).ask('askMembers', words, link.address)).flat().includes(':1\r\n');
   }
 
   onEnd(): void {
@@ -230,15 +315,17 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
   }
 
   onMessage(message: Buffer): void {
-    if (this.#change !== undefined && confirmation.test(message.toString('latin1', 0, 32))) this.#confirm(this.#change, message);
-    this.#session.replies.push(message);
+    const isConfirmation = this.#change !== undefined && confirmation.test(message.toString('latin1', 0, 32));
+    // The client has not asked for the subscriptions of a move.
+    if (!isConfirmation || this.#commandCount > 0) this.#session.replies.push(message);
+    if (isConfirmation) this.#confirm(this.#change!, message);
   }
 
   onRead(): void {
     const link = this.#link!;
     if (link.isIdle && this.#session.replies.forwarded !== undefined) {
       this.#settle(true);
-      if (this.#isOutdated(link)) link.close();
+      if (this.#isOutdated(link) && !this.isMoving) link.close();
     }
     this.#parts.door.resume(this.#session);
   }
@@ -248,11 +335,12 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
     const session = this.#session;
     const link = this.#link!;
     const isUnanswered = session.replies.forwarded !== undefined;
-    const isLost = isUnanswered || this.#isListening();
     const wasTelling = this.#isTelling;
     this.#detach(link);
     if (isUnanswered) this.#settle(false);
-    if (isLost) return closeBehindReplies(door, session);
+    if (isUnanswered) return closeBehindReplies(door, session);
+    if (this.isMoving) return undefined;
+    if (this.isListening) return this.#parts.onLost(session, this);
     if (this.failure === undefined && wasTelling && !this.#isOutdated(link)) {
       if (links.mayWait()) return undefined;
       this.failure = primaryUnreachable(link.address);
@@ -283,21 +371,46 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
 
   #detach(link: PrimaryLink): void {
     this.#cancelTimeout?.();
-    if (this.#isSubscribed) this.#session.subscriptions = undefined;
-    link.owner = this.#link = this.#told = this.#watch = undefined;
-    this.#isTelling = this.#isSubscribed = this.isBound = false;
+    link.owner = this.#link = this.#told = this.#watch = this.#change = undefined;
+    this.#isTelling = false;
+    this.#endStep(false);
+  }
+
+  #step(begin: () => void): Promise<boolean> {
+    return new Promise((resolve) => {
+      this.#onStep = resolve;
+      begin();
+    });
+  }
+
+  #endStep(hasSucceeded: boolean): void {
+    this.#onStep?.(hasSucceeded);
+    this.#onStep = undefined;
   }
 
   #isOutdated(link: PrimaryLink): boolean {
     return link.address !== this.#parts.links.primary?.address;
   }
 
-  #isListening(): boolean {
-    return this.#isSubscribed || this.isBound;
-  }
-
-  #note(request: Request): void {
-    if (request.id === prepareId || (request.id === trackingId && request.text(2).toLowerCase() === 'on')) this.isBound = true;
+  /** Returns what becomes of the reply to a command that may block, or that changes how keys are tracked. */
+  #watchReply(request: Request): Fate {
+    const session = this.#session;
+    const { modes } = session;
+    const { isSilent } = modes;
+    const { uptimeMs } = this.#parts.links.parts;
+    const sentMs = uptimeMs();
+    return (reply) => {
+      const error = errorOf(reply);
+      if (error?.startsWith(becomesReplica) === true && !session.ended && isSilent === modes.isSilent) {
+        this.#resumed = resumed(request, (timeoutMsOf(request) || Infinity) - (uptimeMs() - sentMs), error.slice(becomesReplica.length).split(' ').slice(1));
+      } else if (error === undefined && request.id === trackingId) {
+        modes.tracking = trackingModeOf(request, modes.tracking);
+        this.isTracking = modes.tracking !== undefined;
+      } else if (error === undefined && request.id === cachingId) {
+        modes.isCachingSwitched = modes.hasPassingMode = true;
+      }
+      if (!isSilent && this.#resumed === undefined) this.onReplyBytes(reply, 0, reply.length, true);
+    };
   }
 
   #begin(link: PrimaryLink, request: Request, fate: Fate): void {
@@ -314,10 +427,11 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
   #confirm(change: SubscriptionChange, message: Buffer): void {
     const name = elementsOf(message)[1]!;
     noteConfirmed(this.#session, change, name.toString('latin1', name.indexOf('\n') + 1, name.length - 2));
-    this.#isSubscribed = this.#session.subscriptions !== undefined;
+    this.isSubscribed = this.#session.subscriptions !== undefined;
     if (--this.#missingCount > 0) return;
     this.#change = undefined;
     this.#link!.skipReply();
+    if (this.#commandCount === 0) this.#endStep(true);
   }
 
   #settle(isAnswered: boolean): void {
@@ -326,7 +440,8 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
     if (!isAnswered) session.failure = undefined;
     session.replies.endForwarded(isAnswered, this.#commandCount);
     this.#blockingCall?.end();
-    this.blockedBy = this.#blockingCall = this.#change = undefined;
+    if (isAnswered && this.#resumed !== undefined) this.#parts.door.waiting.begin(session, Wait.turn, this.#resumed);
+    this.blockedBy = this.#blockingCall = this.#change = this.#resumed = undefined;
     this.#holdsClient = false;
     this.#commandCount = 0;
   }

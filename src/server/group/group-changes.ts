@@ -10,7 +10,7 @@ import { areStrangers, majorityOf } from '../../group/status.ts';
 import * as errors from '../../protocol/group-errors.ts';
 import type { Host } from '../host.ts';
 import type { Replication } from '../replication/replication.ts';
-import { surveyMember } from './member-link.ts';
+import { type Logins, surveyMember } from './member-link.ts';
 import { memberName } from './member-names.ts';
 
 /** What is needed of the node. */
@@ -19,7 +19,8 @@ export type ChangesHost = Pick<Host, 'clock' | 'config' | 'door' | 'doors' | 'lo
 export interface ChangesParts {
   readonly member: Member;
   readonly replication: Replication;
-  readonly group: Pick<Group, 'view'>;
+  readonly group: Pick<Group, 'view' | 'handover'>;
+  readonly logins: Logins;
 }
 
 /** The number of timeouts for which an election is waited. */
@@ -127,11 +128,11 @@ export class GroupChanges {
   async #refusalOf(name: string): Promise<string | undefined> {
     const { member } = this.#parts;
     if (member.members.length >= memberCountMax) return `a group has at most ${memberCountMax} members`;
-    let status = await surveyMember(this.#host, name);
+    let status = await surveyMember(this.#host, name, this.#parts.logins);
     // One that has just started is still learning the state of the group.
     for (let tries = 0; tries < 30 && typeof status !== 'string' && status.kept === undefined; tries++) {
       await delay(this.#host.config.values['group-timeout'] / 10);
-      status = await surveyMember(this.#host, name);
+      status = await surveyMember(this.#host, name, this.#parts.logins);
     }
     if (typeof status === 'string') return status;
     const { roster } = member.kept!;
@@ -152,9 +153,11 @@ export class GroupChanges {
     const { door, doors, logger } = this.#host;
     const { member, replication: { sync }, group } = this.#parts;
     logger.notice(`Handing the role of primary to ${successor}`);
+    await group.handover!.announce();
     door.pause.begin('failover', Infinity, true);
     try {
       await this.#until(() => !doors.each('isAnswering').includes(true) && (sync.primary?.lags()[successor] ?? 0) === 0, 1);
+      await group.handover!.noteStreamEnds();
       if (member.role !== 'leading') return errors.primaryChanged;
       member.resign(successor);
     } finally {

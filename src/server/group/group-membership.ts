@@ -1,26 +1,44 @@
 /** Makes the node a member of a group, at its start or by CONFIG SET, after checking that the directives and the other members agree. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { systemRandom } from '../../base/system-random.ts';
+import { memberUser } from '../../commands/acl/access.ts';
+import { groupIdMin } from '../../commands/call/other-members.ts';
 import type { ConfigValues } from '../../config/options.ts';
-import { compareRosters, fitsList, type Status } from '../../group/status.ts';
+import { addressOf, compareRosters, fitsList, type Status } from '../../group/status.ts';
 import { attempt, StartError } from '../../lifecycle/start-error.ts';
+import { loginWords } from '../../socket/node-connection.ts';
+import type { Host } from '../host.ts';
 import type { Replication } from '../replication/replication.ts';
 import { type GroupHost, GroupNode, type Seat } from './group-node.ts';
+import { GroupSettings, type SettingsHost } from './group-settings.ts';
 import { surveyMember } from './member-link.ts';
 import { findOwnName, listedNames } from './member-names.ts';
+import { scout } from './scout.ts';
 import { readStateFile, stateFilePath } from './state-file.ts';
 
 /** The number of timeouts for which CONFIG SET waits until the server is the first primary. */
 const formingTimeouts = 5;
 
+type Surroundings = GroupHost & SettingsHost & Pick<Host, 'runId'>;
+
 export class GroupMembership {
   /** Undefined outside a group. */
   node: GroupNode | undefined;
-  readonly #host: GroupHost;
+  readonly settings: GroupSettings;
+  /** The addresses of the members' hosts, as far as they are known. */
+  readonly hosts = new Set<string>();
+  readonly #host: Surroundings;
+  /** The login that the configuration has, and the key that the member's file had at the start. */
+  readonly #configuredLogin: readonly string[];
+  #recalledKey: string | undefined;
+  #endScouting: () => void = () => {};
   readonly #replication: Replication;
   #seat: Seat | undefined;
   #onJoin: (node: GroupNode) => void = () => {};
 
-  constructor(host: GroupHost, replication: Replication) {
+  constructor(host: Surroundings, replication: Replication) {
+    this.settings = new GroupSettings(host);
+    this.#configuredLogin = loginWords(host.config.values);
     this.#host = host;
     this.#replication = replication;
   }
@@ -28,6 +46,17 @@ export class GroupMembership {
   /** The node's name in its group; '' outside one. */
   get name(): string {
     return this.#seat?.name ?? '';
+  }
+
+  /** Puts the settings of the member's file in force. Called before any client can connect. Throws StartError. */
+  async recall(): Promise<void> {
+    const { values } = this.#host.config;
+    if (values.group.length === 0) return;
+    const path = stateFilePath(values);
+    const { settings } = (await attempt(`read ${path}`, () => readStateFile(path)))?.roster ?? {};
+    this.#numberClients();
+    this.#recalledKey = settings?.key;
+    await this.settings.apply(settings);
   }
 
   /** Reads the member's file, or finds it in its list. Called before the data is loaded. Throws StartError. */
@@ -46,12 +75,15 @@ export class GroupMembership {
     const members = (state?.roster.members ?? list).join(' ');
     if (members !== list.join(' ')) this.#host.logger.warning(`The members are ${members}, as ${path} says, and not those of the group directive`);
     this.#seat = { name, list, kept: state && { epoch: state.epoch, votedFor: state.votedFor, roster: state.roster }, path, hasServed: false };
+    for (const member of members.split(' ')) this.hosts.add(addressOf(member).host);
+    this.#endScouting = scout(this.#host, { me: name, members: members.split(' '), key: this.#recalledKey, logins: this.#logins });
   }
 
   /** Called once the data is loaded. `onJoin` is called when the node becomes a member, now or later, before it takes a role. Throws StartError. */
   async start(onJoin: (node: GroupNode) => void): Promise<void> {
     const seat = this.#seat;
     this.#onJoin = onJoin;
+    this.#endScouting();
     if (seat !== undefined) {
       const node = this.#join(seat);
       // It answers before it asks, so that of two members that start together at least one sees the other's list.
@@ -61,9 +93,21 @@ export class GroupMembership {
     this.#host.config.onChange(['group'], (values) => this.#follow(values));
   }
 
+  /** A member that has no file yet knows only the password of its own configuration, which is likely to be this member's too. */
+  readonly #logins = (): (readonly string[])[] => {
+    const key = this.node === undefined ? this.#recalledKey : this.node.key;
+    const login = loginWords(this.#host.config.values);
+    return key === undefined ? [login] : [['AUTH', memberUser, key], login, this.#configuredLogin];
+  };
+
+  /** Each member counts from a random number below 2^52, so that an id names one client in the whole group. */
+  #numberClients(): void {
+    this.#host.door.sessions.numberFrom((1 + systemRandom(4).readUInt32LE()) * groupIdMin);
+  }
+
   #join(seat: Seat): GroupNode {
     this.#seat = seat;
-    this.node = new GroupNode(this.#host, this.#replication, seat);
+    this.node = new GroupNode(this.#host, { replication: this.#replication, settings: this.settings, logins: this.#logins, hosts: this.hosts }, seat);
     this.#onJoin(this.node);
     return this.node;
   }
@@ -83,6 +127,7 @@ export class GroupMembership {
     await this.#checkOthers(name, list, true);
     const endMs = clock.uptimeMs() + formingTimeouts * values['group-timeout'];
     this.#replication.sync.turnOn(name);
+    this.#numberClients();
     const node = this.#join({ name, list, kept: undefined, path: stateFilePath(values), hasServed: true });
     node.start();
     while (node.view().state !== 'leading' && clock.uptimeMs() < endMs) await delay(1);
@@ -91,7 +136,7 @@ export class GroupMembership {
   /** Throws StartError if another member has another list. With `isFounding` all have to answer, and be new and empty. */
   async #checkOthers(name: string, list: readonly string[], isFounding: boolean): Promise<void> {
     const others = list.filter((other) => other !== name);
-    const answers = await Promise.all(others.map((other) => surveyMember(this.#host, other)));
+    const answers = await Promise.all(others.map((other) => surveyMember(this.#host, other, this.#logins)));
     const rosters = answers.flatMap((answer) => (typeof answer === 'string' ? [] : answer.kept?.roster ?? []));
     // A member that has been cut off may not know of the last change of members.
     const isOutdated = ({ kept }: Status): boolean =>

@@ -1,10 +1,10 @@
 /** Runs this node's membership of a group: it gives the state machine its ticks, links and file, and has replication do what that decides. */
 import { randomHexId } from '../../base/random-hex.ts';
 import type { Client } from '../../commands/call/client.ts';
-import type { Group, GroupView } from '../../commands/call/group.ts';
+import type { Group, GroupView, Handover, Words } from '../../commands/call/group.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { Member } from '../../group/member.ts';
-import { addressOf, type Holdings, type Kept, parseStatus, type Status } from '../../group/status.ts';
+import { addressOf, type Holdings, type Kept, omitSettings, parseStatus, restoreSettings, type Status } from '../../group/status.ts';
 import * as errors from '../../protocol/group-errors.ts';
 import { timeoutTicks } from '../../replication/in-sync.ts';
 import type { Reach } from '../../replication/reach.ts';
@@ -13,7 +13,10 @@ import type { Replication } from '../replication/replication.ts';
 import { DiskWatch } from './disk-watch.ts';
 import { GroupChanges, type ChangesHost } from './group-changes.ts';
 import { type Situation, situationOf, type Viewed, viewOf } from './group-view.ts';
-import { MemberLink } from './member-link.ts';
+import type { GroupSettings } from './group-settings.ts';
+import { MemberCalls } from './member-calls.ts';
+import { type Logins, MemberLink } from './member-link.ts';
+import { SettingsKeeper } from './settings-keeper.ts';
 import { writeStateFile } from './state-file.ts';
 import type { Host } from '../host.ts';
 
@@ -30,10 +33,25 @@ export interface Seat {
   readonly hasServed: boolean;
 }
 
+/** What a member has from before it takes part in its group. */
+export interface NodeParts {
+  readonly replication: Replication;
+  readonly settings: GroupSettings;
+  readonly logins: Logins;
+  /** The addresses of the members' hosts, as far as they are known. */
+  readonly hosts: Set<string>;
+}
+
 const idDigits = 16;
+/** The longest time for which a client waits for the other members to answer its command. */
+const askedMsMax = 5000;
 
 export class GroupNode implements Group {
   readonly changes: GroupChanges;
+  readonly calls: MemberCalls;
+  handover: Handover | undefined;
+  readonly #parts: NodeParts;
+  readonly #keeper: SettingsKeeper;
   readonly #host: GroupHost;
   readonly #replication: Replication;
   readonly #seat: Seat;
@@ -48,12 +66,16 @@ export class GroupNode implements Group {
   /** What replication has been told to do, and the part of the status that others have been told at once. */
   #duty = '';
   #told = '';
+  /** How this member logs in at the primary. */
+  #login = '';
   /** On a witness, the floor that a primary has last told. */
   #floor: Reach | undefined;
   /** Whether its data is a snapshot that somebody may have put there to restore it. */
   #hasBackup: boolean;
 
-  constructor(host: GroupHost, replication: Replication, seat: Seat) {
+  constructor(host: GroupHost, parts: NodeParts, seat: Seat) {
+    const { replication, settings, logins } = parts;
+    this.#parts = parts;
     this.#host = host;
     this.#replication = replication;
     this.#seat = seat;
@@ -67,12 +89,42 @@ export class GroupNode implements Group {
       isStopping: () => host.door.pause.has('stop'),
       isLoading: (name) => this.#links.get(name)?.failure.startsWith('LOADING') === true,
       newId: () => randomHexId().slice(0, idDigits),
+      firstSettings: () => this.#keeper.first(),
       save: (kept) => this.#save(kept),
       onStep: () => this.#onStep(),
     });
     this.#member = member;
     this.#viewed = { member, me: seat.name, failureOf: (name) => this.#links.get(name)?.failure ?? '' };
-    this.changes = new GroupChanges(host, { member, replication, group: this });
+    this.changes = new GroupChanges(host, { member, replication, logins, group: this });
+    this.calls = new MemberCalls(host, seat.name, member);
+    this.#keeper = new SettingsKeeper(host, {
+      member, settings, calls: this.calls, group: this,
+      isLinked: (name) => this.#links.get(name)?.failure === '',
+      onApplied: () => this.#onStep(),
+    });
+    host.config.onChange(['group-settings'], () => this.#onStep());
+  }
+
+  /** The secret with which members log in at each other; undefined while each has its own settings. */
+  get key(): string | undefined {
+    return this.#member.kept?.roster.settings?.key;
+  }
+
+  /** Whether another member is of a release that takes part in handovers. */
+  isRecent(name: string): boolean {
+    return this.#member.statusOf(name)?.wantsSettings !== undefined;
+  }
+
+  loginAt(name: string): string[] {
+    return this.calls.loginAt(name);
+  }
+
+  askOthers(words: Words, address?: string): Promise<Buffer[]> {
+    return this.calls.askOthers(words, askedMsMax, address);
+  }
+
+  changeSettings(by: Client, words: Words, execute: () => Promise<void>): Promise<Buffer | undefined> {
+    return this.#keeper.change(by, words, execute);
   }
 
   /** Called once the data is loaded and replication is synchronous. */
@@ -101,12 +153,15 @@ export class GroupNode implements Group {
 
   tell(client: Client, text: string | undefined): string | undefined {
     (client as Session).who.isMember = true;
-    if (text !== undefined) {
-      const status = parseStatus(text);
-      if (status === undefined) return undefined;
-      if (this.#timer !== undefined && this.#member.hear(status)) this.#links.get(status.name)?.wake();
+    if (text === undefined) return JSON.stringify(omitSettings(this.#member.status()));
+    const status = parseStatus(text);
+    if (status === undefined) return undefined;
+    if (this.#timer !== undefined && this.#hear(status) === '' && this.#links.has(status.name)) {
+      this.#links.get(status.name)!.wake();
+      const { peerAddress } = client.connection;
+      this.#parts.hosts.add(peerAddress.slice(0, peerAddress.lastIndexOf(':')).replace(/^\[(.*)\]$/, '$1'));
     }
-    return JSON.stringify(this.#member.status());
+    return JSON.stringify(this.#statusFor(status));
   }
 
   add(name: string): Promise<string | undefined> {
@@ -123,6 +178,13 @@ export class GroupNode implements Group {
 
   takeOver(): Promise<string | undefined> {
     return this.changes.takeOver();
+  }
+
+  /** Returns this member's status as it is told to one whose own is `theirs`. */
+  #statusFor(theirs: Status | undefined): Status {
+    const status = this.#member.status();
+    const stamp = theirs?.omittedSettings ?? theirs?.kept?.roster.settings?.stamp;
+    return theirs?.wantsSettings !== undefined && stamp === status.kept?.roster.settings?.stamp ? omitSettings(status) : status;
   }
 
   #tick(): void {
@@ -153,6 +215,8 @@ export class GroupNode implements Group {
       hasKeys: hasKeys || this.#seat.hasServed,
       isFromLog: sync.copy.isFromLog,
       evidence: values.witness ? { ...sync.evidence, floor: this.#floor } : sync.evidence,
+      wantsSettings: values['group-settings'],
+      appliedSettings: this.#parts.settings.applied,
       lags: sync.primary?.lags() ?? {},
     };
   }
@@ -169,7 +233,10 @@ export class GroupNode implements Group {
     this.#followDuty();
     this.#followMembers();
     const { role, kept, primary } = this.#member;
-    const news = JSON.stringify([role, kept, primary === undefined]);
+    this.#keeper.look();
+    const { epoch, version } = kept?.roster ?? {};
+    const settings = [this.#parts.settings.applied, this.#host.config.values['group-settings']];
+    const news = JSON.stringify([role, kept?.epoch, kept?.votedFor, epoch, version, primary === undefined, settings]);
     if (news === this.#told) return;
     this.#told = news;
     for (const link of this.#links.values()) link.tell();
@@ -178,7 +245,10 @@ export class GroupNode implements Group {
   #followSituation(): void {
     const before = this.#situation;
     const now = this.#situation = situationOf(this.#viewed);
-    if (now.state !== before.state || now.primary !== before.primary) for (const callback of this.#callbacks) callback();
+    const login = now.primary === undefined ? '' : this.loginAt(now.primary).join(' ');
+    const isNew = now.state !== before.state || now.primary !== before.primary || login !== this.#login;
+    this.#login = login;
+    if (isNew) for (const callback of this.#callbacks) callback();
     if (now.trouble === before.trouble && now.primary === before.primary) return;
     this.#replication.sync.trouble = now.trouble || (this.#host.config.values.witness ? errors.witnessWithoutData : errors.notLinked(now.primary!));
     if (now.primary !== undefined) this.#host.logger.notice(`The primary of the group is ${now.state === 'leading' ? 'this member' : now.primary}`);
@@ -210,7 +280,9 @@ export class GroupNode implements Group {
     const member = this.#member;
     const { sync } = this.#replication;
     const { id, epoch, inSync: [, ...inSync] } = member.kept!.roster;
+    this.handover?.prepareTerm(epoch);
     await this.#replication.lead();
+    await this.#keeper.applied();
     const hasBegun = this.#duty === duty && !this.#host.door.pause.has('stop') && await sync.beginTerm({
       election: { origin: id!, term: epoch, mayLackWrites: member.mayLackWrites },
       inSync,
@@ -222,7 +294,8 @@ export class GroupNode implements Group {
 
   /** Returns why the status does not count, if it is of another group; else ''. */
   #hear(status: Status): string {
-    if (this.#timer === undefined || this.#member.hear(status)) return '';
+    const whole = restoreSettings(status, this.#member.kept?.roster);
+    if (this.#timer === undefined || whole === undefined || this.#member.hear(whole)) return '';
     const [theirs, own] = [status.kept?.roster, this.#member.kept?.roster];
     return own !== undefined && own.origin === theirs?.origin ? errors.ofOtherGroup(theirs.id, own.id) : `it belongs to the group of ${status.list.join(' ')}`;
   }
@@ -233,7 +306,12 @@ export class GroupNode implements Group {
     const others = member.members.filter((name) => name !== this.#seat.name);
     for (const [name, link] of this.#links) if (!others.includes(name) && this.#links.delete(name)) link.close();
     for (const name of others.filter((other) => !this.#links.has(other))) {
-      this.#links.set(name, new MemberLink(this.#host, name, { status: () => member.status(), onStatus: (status) => this.#hear(status) }));
+      this.#links.set(name, new MemberLink(this.#host, name, {
+        logins: this.#parts.logins,
+        onConnected: (ip) => this.#parts.hosts.add(ip),
+        status: () => this.#statusFor(member.statusOf(name)),
+        onStatus: (status) => this.#hear(status),
+      }));
     }
     if (others.length < member.members.length) Object.assign(this.#host.config.values, { group: member.members.map(addressOf) });
   }

@@ -4,13 +4,19 @@
  */
 import { parseStatus, type Status, addressOf } from '../../group/status.ts';
 import { timeoutTicks } from '../../replication/in-sync.ts';
-import { loginWords } from '../../socket/node-connection.ts';
+import { hostOf } from '../../socket/peer-address.ts';
 import type { Host } from '../host.ts';
 import { PrimaryConnection } from '../replication/primary-connection.ts';
 
 type Surroundings = Pick<Host, 'clock' | 'config' | 'logger' | 'onFault'>;
 
+/** Returns the commands with which this member may log in, the likeliest first. No words stand for no password. */
+export type Logins = () => readonly (readonly string[])[];
+
 export interface LinkHooks {
+  readonly logins: Logins;
+  /** Takes the address of the member's host. */
+  readonly onConnected: (ip: string) => void;
   readonly status: () => Status;
   /** Returns why the status does not count, if it is of another group; else ''. */
   readonly onStatus: (status: Status) => string;
@@ -80,7 +86,8 @@ export class MemberLink {
   async #exchange(): Promise<Status> {
     if (this.#connection === undefined) {
       this.#connection = connectTo(this.#host, this.#name);
-      await logIn(this.#host, this.#connection);
+      await logIn(this.#hooks.logins, this.#connection);
+      this.#hooks.onConnected(hostOf(this.#connection.address.remoteAddress));
     }
     this.#isDue = false;
     return await askStatus(this.#connection, this.#name, JSON.stringify(this.#hooks.status()));
@@ -102,12 +109,12 @@ export class MemberLink {
 }
 
 /** Asks a server once for its status. Resolves with the reason instead if it gives none within group-timeout. */
-export async function surveyMember(host: Surroundings, name: string): Promise<Status | string> {
+export async function surveyMember(host: Surroundings, name: string, logins: Logins): Promise<Status | string> {
   let connection: PrimaryConnection | undefined;
   const timer = setTimeout(() => connection?.close('no answer'), host.config.values['group-timeout']);
   try {
     connection = connectTo(host, name);
-    await logIn(host, connection);
+    await logIn(logins, connection);
     return await askStatus(connection, name);
   } catch (error) {
     return (error as Error).message;
@@ -121,13 +128,17 @@ function connectTo({ config, clock }: Surroundings, name: string): PrimaryConnec
   return new PrimaryConnection(config.values, addressOf(name), () => clock.now(), () => {});
 }
 
-async function logIn({ config }: Surroundings, connection: PrimaryConnection): Promise<void> {
+async function logIn(logins: Logins, connection: PrimaryConnection): Promise<void> {
   await connection.connected();
-  const login = loginWords(config.values);
-  if (login.length === 0) return;
-  connection.send(...login);
-  const reply = await connection.line();
-  if (reply.startsWith('-')) throw new Error(reasonIn(reply));
+  let refusal = '';
+  // Without a password to try, the other member has the last word.
+  const tried = logins().filter(({ length }) => length > 0);
+  for (const login of tried) {
+    connection.send(...login);
+    refusal = await connection.line();
+    if (!refusal.startsWith('-')) return;
+  }
+  if (tried.length === logins().length) throw new Error(reasonIn(refusal));
 }
 
 async function askStatus(connection: PrimaryConnection, name: string, ...own: readonly string[]): Promise<Status> {

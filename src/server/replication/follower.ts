@@ -31,7 +31,7 @@ import { SyncedOffset } from './synced-offset.ts';
 import { takeWholeSlots } from './whole-slots.ts';
 
 /** What is needed of the node to follow a primary. */
-export interface FollowingHost extends TakeOverHost, Pick<Host, 'clock' | 'cluster' | 'logControl' | 'noteDefect' | 'persistence' | 'stats'> {}
+export interface FollowingHost extends TakeOverHost, Pick<Host, 'clock' | 'cluster' | 'group' | 'logControl' | 'noteDefect' | 'persistence' | 'stats'> {}
 
 export type FollowerState = 'connect' | 'connecting' | 'handshake' | 'sync' | 'connected';
 
@@ -214,10 +214,11 @@ export class Follower {
   }
 
   async #introduce(connection: PrimaryConnection): Promise<void> {
-    const { host: { config: { values } }, sync } = this.#parts;
-    const pong = await ask(connection, 'PING');
+    const { host: { config: { values }, group }, sync } = this.#parts;
+    // A primary that has no room for clients lets other members in, which begin with their login.
+    const pong = group === undefined ? await ask(connection, 'PING') : '+PONG';
     if (!/^(\+|-NOAUTH|-NOPERM|-ERR operation not permitted)/.test(pong)) throw new Error(`it answers PING with '${pong}'`);
-    const login = values.masterauth === '' && sync === undefined ? [] : loginWords(values);
+    const login = group?.loginAt(group.view().primary?.name ?? '') ?? (values.masterauth === '' && sync === undefined ? [] : loginWords(values));
     if (login.length > 0) {
       const reply = await ask(connection, ...login);
       if (reply.startsWith('-')) throw new Error(`it does not accept masterauth: ${reply}`);

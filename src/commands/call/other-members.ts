@@ -1,0 +1,25 @@
+/** Commands that name a client or a script, which may be at any member of a group. */
+import { ofMember } from './doors.ts';
+import type { DoorCall } from './door-call.ts';
+import { wordsOf } from './group-change.ts';
+
+export function hasOtherMembers({ server: { config }, session }: DoorCall): boolean {
+  return config.values.group.length > 0 && session.who.isMember !== true;
+}
+
+/** Has the other members execute the command, or `words`, each by itself. Resolves with their replies, one character a byte. */
+export async function askOtherMembers(call: DoorCall, words = wordsOf(call)): Promise<string[]> {
+  return hasOtherMembers(call) ? (await ofMember(call.server.doors).ask('askMembers', words)).flat() : [];
+}
+
+/** Returns the sum of the replies that are integers. */
+export function sumOfReplies(replies: readonly string[]): number {
+  return replies.reduce((sum, reply) => sum + (reply.startsWith(':') ? Number(reply.slice(1)) : 0), 0);
+}
+
+/** Whether an id names one client in a whole group. Members of earlier releases count from 1. */
+export function isGroupId(id: number): boolean {
+  return id >= groupIdMin;
+}
+
+export const groupIdMin = 1_000_000;

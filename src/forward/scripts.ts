@@ -1,0 +1,35 @@
+/**
+ * Clients take it that a script stays known as long as their connection lasts, and some cannot recover from NOSCRIPT in a transaction. So a node
+ * keeps the scripts that it passes on in its own store, which all its doors share, and gives them to the nodes that are to run them.
+ */
+import { crypto } from '../base/lazy-modules.ts';
+import type { ScriptStore } from '../channel/script-store.ts';
+import { traitsOfText } from '../commands/scripting/rows.ts';
+import { fullNames } from '../commands/table/table.ts';
+import { Request } from '../protocol/request.ts';
+import { wordsOf } from './command.ts';
+
+/** The argument in which each command has the text of a script; 0 if it has none. */
+const textAt = Uint8Array.from(fullNames, (name) => (name === 'eval' || name === 'eval_ro' ? 1 : name === 'script|load' ? 2 : 0));
+/** For EVALSHA and its kind, the id of the command that takes the text instead; else -1. */
+export const evalOf: Int16Array = Int16Array.from(fullNames, (name) => (name.startsWith('evalsha') ? fullNames.indexOf(name.replace('sha', '')) : -1));
+const flushId = fullNames.indexOf('script|flush');
+
+/** Keeps the script of a command that is passed on, if it has one. */
+export function noteScript(store: ScriptStore, request: Request): void {
+  if (request.id === flushId && (request.argc === 2 || (request.argc === 3 && /^a?sync$/i.test(request.text(2))))) store.clear();
+  const at = textAt[request.id]!;
+  if (at === 0 || store.hasText(request.bytes, request.offset(at), request.length(at))) return;
+  const text = request.text(at);
+  store.add(crypto().hash('sha1', Buffer.from(text, 'latin1'), 'hex'), { text, traits: traitsOfText(text) });
+}
+
+/** Returns an EVALSHA as the EVAL of its script, if that is known here, and any other command as it is. */
+export function withScriptText(store: ScriptStore, request: Request): Request {
+  const id = evalOf[request.id]!;
+  const script = id < 0 ? undefined : store.find(request.text(1).toLowerCase());
+  if (script === undefined) return request;
+  const whole = Request.of(id, [Buffer.from(fullNames[id]!), Buffer.from(script.text, 'latin1'), ...wordsOf(request).slice(2)]);
+  whole.slot = request.slot;
+  return whole;
+}

@@ -1,0 +1,112 @@
+/**
+ * The users and directives that a group keeps for all its members. They are a part of the roster, so a majority stores them, and whoever is
+ * elected has the newest. The primary executes a change like any server, and then stores all that it has; the others take that over.
+ *
+ * Members log in at each other with a key that is kept with them, so no password can lock one out. Whoever has lost a password may know the
+ * key, so it is replaced then, in steps that each wait for all members: all accept the next key, all use it, none accepts the former.
+ */
+import type { AccessControl } from '../../acl/access-control.ts';
+import type { Logger } from '../../base/logger.ts';
+import { randomHexId } from '../../base/random-hex.ts';
+import { byteText, fromBytes } from '../../base/text-file.ts';
+import type { Client } from '../../commands/call/client.ts';
+import { ConfigError } from '../../config/config-error.ts';
+import type { Config } from '../../config/config.ts';
+import { findOption, groupWideNames } from '../../config/options.ts';
+import type { Settings } from '../../group/status.ts';
+
+export interface SettingsHost {
+  readonly config: Config;
+  readonly logger: Pick<Logger, 'notice' | 'warning'>;
+  readonly access: AccessControl;
+}
+
+const stampDigits = 16;
+const shownNamesMax = 10;
+
+export class GroupSettings {
+  /** The stamp of the settings that are in force here; '' while each member has its own. */
+  applied = '';
+  /** The clients that wait for their changes. If one is closed by its own change, it gets the reply first. */
+  readonly callers = new Set<Client>();
+  readonly #host: SettingsHost;
+
+  constructor(host: SettingsHost) {
+    this.#host = host;
+  }
+
+  /** Returns what is in force here as the settings after `former`, or `former` itself if nothing has changed. */
+  current(former?: Settings): Settings {
+    const { config, access } = this.#host;
+    const users = access.lines().map(escaped);
+    const directives = { ...former?.directives, ...Object.fromEntries(config.configGet(groupWideNames).map(([name, text]) => [name, escaped(byteText(text))])) };
+    if (former === undefined) return { stamp: newStamp(), key: randomHexId(), users, directives };
+    if (JSON.stringify([users, directives]) === JSON.stringify([former.users, former.directives])) return former;
+    const kept = new Set(users.flatMap(passwordsOf));
+    const hasLostPassword = former.users.flatMap(passwordsOf).some((password) => !kept.has(password));
+    return { ...former, stamp: newStamp(), users, directives, ...(hasLostPassword && { nextKey: randomHexId() }) };
+  }
+
+  /** Puts the group's settings in force. What this release does not know is left out with a warning. */
+  async apply(settings: Settings | undefined): Promise<void> {
+    const { access, logger } = this.#host;
+    const isFirst = this.applied === '';
+    if (settings === undefined && isFirst) return;
+    access.setMemberKeys([settings?.key, settings?.nextKey, settings?.formerKey].filter((key) => key !== undefined));
+    if (settings === undefined) {
+      logger.notice('Each member has its own users and directives from now on');
+    } else {
+      const directives = await this.#setDirectives(settings.directives);
+      const { changed, errors } = access.become(settings.users.map(unescaped));
+      for (const error of errors) logger.warning(`One of the group's users cannot be made here: ${error}`);
+      const names = [...directives, ...changed.map((name) => `user ${fromBytes(name)}`)];
+      const shown = `${names.slice(0, shownNamesMax).join(', ')}${names.length > shownNamesMax ? ' and more' : ''}`;
+      if (isFirst && names.length > 0) logger.warning(`The group's settings replace those of this member's configuration: ${shown}. Change them with CONFIG SET and ACL`);
+    }
+    this.applied = settings?.stamp ?? '';
+  }
+
+  /** Resolves with the names of the directives that had other values. */
+  async #setDirectives(directives: Settings['directives']): Promise<string[]> {
+    const { config, logger } = this.#host;
+    const changed: string[] = [];
+    for (const [name, own] of config.configGet(groupWideNames.filter((known) => known in directives))) {
+      const text = fromBytes(unescaped(directives[name]!));
+      if (text === own) continue;
+      changed.push(name);
+      try {
+        // A list would be merged with the present one, unless it begins with an empty word.
+        await config.configSet([[name, findOption(name)!.option.variadic ? ` ${text}`.trimEnd() : text]], { isLocal: true, isLoading: false });
+      } catch (error) {
+        if (!(error instanceof ConfigError)) throw error;
+        logger.warning(`The group's ${name} cannot be set here: ${error.message}`);
+      }
+    }
+    return changed;
+  }
+}
+
+/** Returns the settings after the next step of replacing the key; undefined if none is due. All members have to have these. */
+export function withNextKey({ nextKey, formerKey, ...rest }: Settings): Settings | undefined {
+  if (nextKey !== undefined) return { ...rest, stamp: newStamp(), key: nextKey, formerKey: rest.key };
+  return formerKey === undefined ? undefined : { ...rest, stamp: newStamp() };
+}
+
+function newStamp(): string {
+  return randomHexId().slice(0, stampDigits);
+}
+
+/** Returns each password of a user's line, with the user's name. A user who is off has none. */
+function passwordsOf(line: string): string[] {
+  const [kind, name, ...rules] = line.split(' ');
+  return kind === 'user' && rules.includes('on') ? rules.filter((rule) => rule === 'nopass' || rule.startsWith('#')).map((rule) => `${name} ${rule}`) : [];
+}
+
+/** Statuses are ASCII, so other bytes are written as in a URL. */
+function escaped(bytes: string): string {
+  return bytes.replaceAll(/[^ -$&-~]/g, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`);
+}
+
+function unescaped(text: string): string {
+  return text.replaceAll(/%([\da-f]{2})/g, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 16)));
+}

@@ -1,0 +1,148 @@
+/** Keeps the settings that are in force on this member those of its roster, and carries out changes of them (group-settings.ts). */
+import { setTimeout as delay } from 'node:timers/promises';
+import { OneAtATime } from '../../base/one-at-a-time.ts';
+import type { Client } from '../../commands/call/client.ts';
+import type { Group, Words } from '../../commands/call/group.ts';
+import { errorOf, errorReply } from '../../forward/replies.ts';
+import type { Member } from '../../group/member.ts';
+import type { Settings, Status } from '../../group/status.ts';
+import * as errors from '../../protocol/group-errors.ts';
+import { waitMsMaxOf } from '../forwarding.ts';
+import type { Host } from '../host.ts';
+import { type GroupSettings, withNextKey } from './group-settings.ts';
+import type { MemberCalls } from './member-calls.ts';
+
+type Surroundings = Pick<Host, 'clock' | 'config' | 'logger' | 'onFault'>;
+
+export interface KeeperParts {
+  readonly member: Member;
+  readonly settings: GroupSettings;
+  readonly calls: MemberCalls;
+  readonly group: Pick<Group, 'view'>;
+  /** Whether the link to another member works, as far as is known. */
+  readonly isLinked: (name: string) => boolean;
+  /** Called when other settings are in force. */
+  readonly onApplied: () => void;
+}
+
+const retryMs = 10;
+
+export class SettingsKeeper {
+  readonly #host: Surroundings;
+  readonly #parts: KeeperParts;
+  readonly #changes = new OneAtATime();
+  #isLookPlanned = false;
+
+  constructor(host: Surroundings, parts: KeeperParts) {
+    this.#host = host;
+    this.#parts = parts;
+  }
+
+  /** Returns the settings with which a new group begins, if all its members want some. */
+  first(): Settings | undefined {
+    return this.#wishes().every((wish) => wish === 'auto' || wish === 'yes') ? this.#parts.settings.current() : undefined;
+  }
+
+  /** Called after each step of the member. */
+  look(): void {
+    if (this.#isLookPlanned || (this.#isApplied() && this.#dueChange() === undefined)) return;
+    this.#isLookPlanned = true;
+    this.#changes.use(async () => {
+      this.#isLookPlanned = false;
+      await this.#apply();
+      const change = this.#dueChange();
+      if (change !== undefined) await this.#parts.member.write(change);
+    }).catch(this.#host.onFault);
+  }
+
+  /** Resolves when the settings of the roster are in force. */
+  applied(): Promise<void> {
+    return this.#changes.use(() => this.#apply());
+  }
+
+  async change(by: Client, words: Words, execute: () => Promise<void>): Promise<Buffer | undefined> {
+    const { clock, config: { values } } = this.#host;
+    const { settings, group, calls } = this.#parts;
+    const endMs = clock.uptimeMs() + waitMsMaxOf(values);
+    settings.callers.add(by);
+    try {
+      for (; ; await delay(retryMs)) {
+        const { state, primary, trouble } = group.view();
+        if (state === 'no-majority' || clock.uptimeMs() > endMs) return errorReply(trouble || errors.notLinked(primary!.name));
+        if (state !== 'leading' && by.who.isMember) return errorReply(errors.notLeading);
+        if (primary === undefined) continue;
+        const reply = state === 'leading' ? await this.#changes.use(() => this.#changeHere(execute)) : await calls.call(primary.name, words, waitMsMaxOf(values));
+        if (reply === undefined || reply instanceof Uint8Array) {
+          if (reply === undefined || errorOf(reply) !== errors.notLeading) return reply;
+        } else if (reply.wasSent) {
+          return errorReply(errors.changeInDoubt);
+        }
+      }
+    } finally {
+      settings.callers.delete(by);
+    }
+  }
+
+  /** Resolves once the change is stored, and in force on the members that answer. */
+  async #changeHere(execute: () => Promise<void>): Promise<Buffer | undefined> {
+    const { clock, config: { values } } = this.#host;
+    const { member, settings, isLinked, onApplied } = this.#parts;
+    if (member.role !== 'leading') return errorReply(errors.notLeading);
+    await this.#apply();
+    const former = this.#stored();
+    await execute();
+    const next = former && settings.current(former);
+    if (next === former) return undefined;
+    await settings.apply(next);
+    // If this fails, the next look puts those of the roster in force again.
+    const isStored = await member.write(() => ({ settings: next }));
+    onApplied();
+    if (!isStored) return errorReply(errors.changeInDoubt);
+    const lags = (name: string): boolean => isLinked(name) && (member.statusOf(name)?.appliedSettings ?? next!.stamp) !== next!.stamp;
+    const endMs = clock.uptimeMs() + values['group-timeout'];
+    while (member.members.some(lags) && clock.uptimeMs() < endMs) await delay(1);
+    return undefined;
+  }
+
+  async #apply(): Promise<void> {
+    while (!this.#isApplied()) {
+      await this.#parts.settings.apply(this.#stored());
+      this.#parts.onApplied();
+    }
+  }
+
+  /** Returns what the primary has to store by itself: to begin or end sharing, as the members' directives ask, or to go on with a new key. */
+  #dueChange(): (() => { readonly settings: Settings | undefined }) | undefined {
+    const { member, settings } = this.#parts;
+    if (member.role !== 'leading') return undefined;
+    const stored = this.#stored();
+    const wishes = this.#wishes();
+    if (stored === undefined) return wishes.includes('yes') && wishes.every((wish) => wish === 'auto' || wish === 'yes') ? () => this.#begin() : undefined;
+    if (wishes.every((wish) => wish === 'no')) return () => ({ settings: undefined });
+    const isEverywhere = settings.applied === stored.stamp && this.#others().every((status) => status?.appliedSettings === stored.stamp);
+    return isEverywhere && (stored.nextKey ?? stored.formerKey) !== undefined ? () => ({ settings: withNextKey(stored) }) : undefined;
+  }
+
+  #begin(): { readonly settings: Settings } {
+    this.#host.logger.notice("This member's users and directives are the group's from now on");
+    return { settings: this.#parts.settings.current() };
+  }
+
+  /** Returns `group-settings` of each member; undefined for one that is silent or of an earlier release. */
+  #wishes(): (string | undefined)[] {
+    return [this.#host.config.values['group-settings'], ...this.#others().map((status) => status?.wantsSettings)];
+  }
+
+  #others(): (Status | undefined)[] {
+    const { member, calls } = this.#parts;
+    return member.members.filter((name) => name !== calls.me).map((name) => member.statusOf(name));
+  }
+
+  #stored(): Settings | undefined {
+    return this.#parts.member.kept?.roster.settings;
+  }
+
+  #isApplied(): boolean {
+    return this.#parts.settings.applied === (this.#stored()?.stamp ?? '');
+  }
+}

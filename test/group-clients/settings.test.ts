@@ -1,0 +1,71 @@
+/** Users and directives that a group keeps for all its members. */
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, expect, test } from 'vitest';
+import { say } from '../forward/support.ts';
+import { ask, claimPorts, killMembers, never, restart, settled, startMember } from '../group/members.ts';
+import { isLong } from '../support/long-run.ts';
+import type { Server } from '../support/server.ts';
+import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
+import { lead, open } from './support.ts';
+
+afterEach(killMembers);
+
+const fileOf = (server: Server): string => join(server.dir, `group-${server.address.port}.json`);
+const settingsOf = (server: Server): Record<string, unknown> | undefined => JSON.parse(readFileSync(fileOf(server), 'utf8')).roster.settings;
+const sayAt = async (server: Server, ...lines: string[]): Promise<string[]> => await say(await open(server), ...lines);
+
+async function startGroup(...configs: Record<string, string>[]): Promise<[Server, Server, Server]> {
+  const ports = await claimPorts(3);
+  const servers = await Promise.all(ports.map((port, i) => startMember(port, ports, { ...never, ...configs[i], ...(i === 2 && { witness: 'yes' }) }, { shards: 1 })));
+  await lead(servers[0]!, servers);
+  return servers as [Server, Server, Server];
+}
+
+test('a change through any member holds on all, also on one that was down while the password changed', async () => {
+  const aclfile = join(makeTempDir(), 'users.acl');
+  writeFileSync(aclfile, 'user default on nopass ~* &* +@all\n');
+  const [primary, replica, witness] = await startGroup({}, { 'io-threads': '2', 'maxmemory-policy': 'allkeys-lfu' }, { aclfile });
+  const servers = [primary, replica, witness];
+  expect(replica.log).toMatch(/replace those of this member's configuration: maxmemory-policy/);
+  expect(await sayAt(replica, 'CONFIG SET notify-keyspace-events Kl loglevel verbose', 'ACL SETUSER app on >pw ~é% +get', 'ACL SETUSER gone')).toEqual(['+OK', '+OK', '+OK']);
+  expect(await sayAt(witness, 'CONFIG SET loglevel debug maxmemory-policy none', 'ACL SETUSER app +none', 'ACL DELUSER gone (member)', 'MULTI', 'CONFIG SET timeout 600', 'EXEC')).toEqual([
+    expect.stringMatching(/^-ERR CONFIG SET failed/), expect.stringMatching(/^-ERR Error in ACL SETUSER/), ':1', '+OK', '+QUEUED', '*1 +OK',
+  ]);
+  for (const server of servers) {
+    expect(await sayAt(server, 'CONFIG GET notify-keyspace-events', 'CONFIG GET timeout', 'CONFIG GET loglevel', 'ACL USERS', 'AUTH app pw', 'GET é%')).toEqual([
+      expect.stringMatching(/ lK$/), expect.stringMatching(/ 600$/), expect.stringMatching(server === replica ? /verbose$/ : /notice$/), '*2 $3 app $7 default', '+OK', '$-1',
+    ]);
+  }
+
+  writeFileSync(aclfile, 'user default on nopass ~* &* +@all\nuser loaded on >pw +ping\n');
+  expect(await ask(witness, 'ACL', 'LOAD')).toBe('OK');
+  expect(await ask(replica, 'ACL', 'USERS')).toEqual(['default', 'loaded']);
+
+  await witness.kill();
+  const { key } = settingsOf(witness)!;
+  expect(await sayAt(replica, 'CONFIG SET requirepass new', 'SET a 1')).toEqual(['+OK', '+OK']);
+  const back = await restart(witness);
+  await until('the witness has the password', async () => (await sayAt(back, 'AUTH new', 'GET a'))[1] === '$1 1' && (await sayAt(back, 'GET a'))[0]!.startsWith('-NOAUTH'));
+  await until('the key is replaced', () => [primary, replica, back].every((server) => !Object.values(settingsOf(server)!).includes(key)));
+  expect(await sayAt(primary, `AUTH (member) ${String(key)}`)).toEqual([expect.stringMatching(/^-WRONGPASS/)]);
+  expect(await sayAt(replica, 'AUTH new', 'INCR a')).toEqual(['+OK', ':2']);
+  expect(statSync(fileOf(primary)).mode & 0o077).toBe(0);
+});
+
+test.runIf(isLong)('a group without settings gets them by a directive, and gives them up once all members say so', async () => {
+  const servers = await startGroup({ 'group-settings': 'no' }, { 'group-settings': 'no' }, { 'group-settings': 'no' });
+  const [primary, replica] = servers;
+  await ask(primary, 'ACL', 'SETUSER', 'first');
+  await ask(replica, 'ACL', 'SETUSER', 'second');
+  expect(await ask(primary, 'ACL', 'USERS')).toEqual(['default', 'first']);
+  for (const server of servers) await ask(server, 'CONFIG', 'SET', 'group-settings', server === replica ? 'yes' : 'auto');
+  await until("the replica has the primary's users", async () => String(await ask(replica, 'ACL', 'USERS')) === 'default,first');
+  for (const server of servers) await ask(server, 'CONFIG', 'SET', 'group-settings', 'no');
+  await until('each has its own again', () => servers.every((server) => server.log.includes('its own users')));
+  await ask(replica, 'ACL', 'SETUSER', 'third');
+  expect(await ask(primary, 'ACL', 'USERS')).toEqual(['default', 'first']);
+  await settled(servers);
+  expect(await ask(replica, 'INCR', 'a')).toBe(1);
+});
