@@ -7,4 +7,3 @@ declare const programName: string;
 const program = runKeptProgram(`${import.meta.dirname}/shared`, programName) as typeof import('../workers/shard.ts');
 
 export default program.default;
-export const { loaded } = program;

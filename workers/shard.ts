@@ -1,13 +1,8 @@
-/** Runs the thread of a shard. A pool with a single thread runs this as one long task. */
+/** Runs a worker. A pool with a single thread runs this as one long task. */
 import { nameThread } from '../src/base/thread-name.ts';
 import { ShardThread, type ShardTask } from '../src/shard/shard-thread.ts';
 
 export default function run(task: ShardTask): Promise<void> {
   nameThread(`shard-${task.index}`);
   return new ShardThread(task).run();
-}
-
-/** Resolves in a thread that has loaded its program. */
-export function loaded(): Promise<void> {
-  return Promise.resolve();
 }

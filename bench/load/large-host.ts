@@ -1,8 +1,13 @@
 /** Measures what the defaults of a large host cost beside one door and one shard, under loads that need no more than those. */
+import { once } from 'node:events';
 import { readdirSync, statSync } from 'node:fs';
+import { connect } from 'node:net';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { encodeCommand } from '../../test/support/resp-client.ts';
 import type { Server } from '../../test/support/server.ts';
 import { type Contestant, withServers } from '../support/contestants.ts';
+import { processorSeconds } from '../support/processor-time.ts';
 import { grouped, type Report, round, spread, times } from '../support/report.ts';
 import { medianRatio } from '../support/statistics.ts';
 import { benchmark, byTurns, compare, type Effort } from '../support/workloads.ts';
@@ -17,11 +22,12 @@ interface Row {
 
 const jobsOfRound = 3000;
 const warmUpRounds = 8;
+const [restMs, lightWarmUpMs, lightRoundMs] = [6000, 15_000, 2000];
 
 /** `contestants` are the small server and the large one. BullMQ comes from `folder`. */
 export async function measureLargeHost(contestants: readonly Contestant[], folder: string, effort: Effort, report: Report): Promise<void> {
   report.section(`A large host beside a small one, ${effort.rounds} rounds`);
-  const rows = [...await queueRows(contestants, folder, effort), ...await requestRows(contestants, effort)];
+  const rows = [...await lightRows(contestants, effort), ...await queueRows(contestants, folder, effort), ...await requestRows(contestants, effort)];
   report.table(['', ...contestants.map(({ name }) => name), 'large ÷ small'], rows.map((row) => [
     `${row.name}, ${row.unit}`, ...row.values.map((values) => spread(values, values[0]! < 1000 ? round : grouped)), times(ratioOf(row)),
   ]));
@@ -30,6 +36,33 @@ export async function measureLargeHost(contestants: readonly Contestant[], folde
 
 function ratioOf({ values: [small, large] }: Row): number {
   return medianRatio(large!, small!);
+}
+
+async function lightRows(contestants: readonly Contestant[], { rounds, hurry, only }: Effort): Promise<Row[]> {
+  const name = '50 clients that send 5,000 GETs a second';
+  if (!name.includes(only)) return [];
+  return await withServers(contestants, {}, async (servers) => {
+    await sleep(restMs / hurry);
+    const sizes = servers.map((server) => [server.residentBytes() / 2 ** 20]);
+    await Promise.all(servers.map((server) => sendLightLoad(server, lightWarmUpMs / hurry)));
+    const costs = await byTurns(servers, rounds, (server) => sendLightLoad(server, lightRoundMs / hurry));
+    return [{ name: 'memory at rest', unit: 'MB', values: sizes }, { name, unit: 'CPU µs a request', values: costs }];
+  });
+}
+
+/** Sends five GETs each millisecond, over 50 connections by turns. Returns the CPU time of one. */
+async function sendLightLoad({ address, pid }: Server, forMs: number): Promise<number> {
+  const sockets = Array.from({ length: 50 }, () => connect(address.port, address.host).setNoDelay().resume());
+  await Promise.all(sockets.map((socket) => once(socket, 'connect')));
+  const [startMs, before] = [performance.now(), processorSeconds(pid)];
+  let count = 0;
+  for (let passedMs = 0; passedMs < forMs; passedMs = performance.now() - startMs) {
+    for (; count < passedMs * 5; count++) sockets[count % sockets.length]!.write(encodeCommand(['GET', `key:${count % 1000}`]));
+    await sleep(1);
+  }
+  const cpuUs = ((processorSeconds(pid) - before) * 1e6) / count;
+  for (const socket of sockets) socket.destroy();
+  return cpuUs;
 }
 
 async function queueRows(contestants: readonly Contestant[], folder: string, { rounds, hurry, only }: Effort): Promise<Row[]> {
@@ -51,7 +84,7 @@ async function queueRows(contestants: readonly Contestant[], folder: string, { r
 }
 
 async function requestRows(contestants: readonly Contestant[], effort: Effort): Promise<Row[]> {
-  const workloads = [benchmark('MGET of 10 keys at -P 16', ['MGET', ...Array.from({ length: 10 }, () => 'key:__rand_int__')])];
+  const workloads = [benchmark('MGET of 10 keys at -P 16', ['MGET', ...Array.from({ length: 10 }, () => 'key:__rand_int__')]), benchmark('GET at -P 1', 'get', { pipeline: 1 })];
   if (!workloads.some(({ name }) => name.includes(effort.only))) return [];
   const compared = await withServers(contestants, {}, (servers) => compare(contestants, servers, workloads, effort));
   return compared.map(({ name, runs }) => ({ name, unit: 'CPU µs a request', values: runs.map((own) => own.map(({ cpuUs }) => cpuUs)) }));

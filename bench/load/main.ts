@@ -3,7 +3,7 @@
  * the figures that README and the docs quote from it are rewritten. docs/performance.md describes the parts.
  *
  *     npm run bench -- [--parts throughput,memory,...] [--queues-from DIR] [--no-save | --out DIR] [--quick | --smoke]
- *                      [--only TEXT] [--rounds N] [--shards N] [--keys N] [--requests N] [--vectors N] [--whole COPY,SADD,...]
+ *                      [--only TEXT] [--rounds N] [--cores N] [--shards N] [--keys N] [--requests N] [--vectors N] [--whole COPY,SADD,...]
  *                      [--kills N] [--quiet-minutes N] [--node-timeout MS] [--fleet-nodes N] [--fleet-of tessera,redis] [--fleet-timeouts MS,...]
  *
  * --queues-from names a folder with the package bullmq, and adds the part `queues`. --only runs the workloads whose names contain a text.

@@ -1,6 +1,6 @@
 /** The parts of the benchmark, each with its servers and sizes, and the options that change those. */
 import type { parseArgs } from 'node:util';
-import { peers, tessera } from '../support/contestants.ts';
+import { peers, tessera, tesseraFor } from '../support/contestants.ts';
 import type { Contestant } from '../support/contestants.ts';
 import type { Report } from '../support/report.ts';
 import type { Effort } from '../support/workloads.ts';
@@ -20,6 +20,7 @@ import { measureLargeHost } from './large-host.ts';
 import { measureMemory } from './memory.ts';
 import { measureMessages } from './messages.ts';
 import { measureMigration } from './migration.ts';
+import { measureRamp } from './ramp.ts';
 import { measureQueues } from './queues.ts';
 import { measureReadiness } from './readiness.ts';
 import { measureRebalance } from './rebalance.ts';
@@ -44,7 +45,7 @@ export const usualParts = [
 
 const [flag, text] = [{ type: 'boolean' }, { type: 'string' }] as const;
 export const optionTable = {
-  parts: text, 'queues-from': text, 'no-save': flag, out: text, quick: flag, smoke: flag,
+  parts: text, cores: text, 'queues-from': text, 'no-save': flag, out: text, quick: flag, smoke: flag,
   only: text, rounds: text, shards: text, keys: text, requests: text, vectors: text, whole: text,
   kills: text, 'quiet-minutes': text, 'node-timeout': text, 'fleet-nodes': text, 'fleet-of': text, 'fleet-timeouts': text,
 };
@@ -93,7 +94,8 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
     }, report),
     forwarding: (report) => measureForwarding(subject(1), rounds(5), size(2_000_000, values.requests), report),
     heap: (report) => measureHeap(tessera(2), size(5_000_000, values.keys), report),
-    'large-host': (report) => measureLargeHost([tessera(1, 1), tessera(16, 16)], values['queues-from'] ?? '.', effort(5), report),
+    'large-host': (report) => measureLargeHost([tessera(1, 1), tesseraFor(Number(values.cores ?? 16))], values['queues-from'] ?? '.', effort(5), report),
+    ramp: (report) => measureRamp(tesseraFor(Number(values.cores ?? 16)), effort(1), report),
     migration: (report) => measureMigration(withRedis(subject(1)), size(1_000_000, values.keys), 20_000, report),
     nearest: (report) => measureNearest(subject(1), size(100_000, values.vectors), report),
     rebalance: (report) => measureRebalance(size(1_000_000, values.keys), report),

@@ -16,11 +16,11 @@ import { Setting } from '../../src/channel/control.ts';
 import { ShardStats } from '../../src/channel/shard-stats.ts';
 import { rows } from '../../src/commands/table/table.ts';
 import { Door } from '../../src/door/door.ts';
-import { DoorShards } from '../../src/door/shards/door-shards.ts';
+import { ThreadShards } from '../../src/shard/thread-shards.ts';
 import { linksOf } from '../../src/door/shards/shard-link.ts';
 import { ShardLinks } from '../../src/door/shards/shard-links.ts';
 import { ShardPool } from '../../src/door/shards/shard-pool.ts';
-import { startShardThreads } from '../../src/door/shards/shard-threads.ts';
+import { startThread } from '../../src/server/threads/start-thread.ts';
 import { EffectLog } from '../../src/effects/effect-log.ts';
 import { LogControl } from '../../src/effects/log-control.ts';
 import { encodeRequest } from '../../src/protocol/encode-request.ts';
@@ -79,12 +79,13 @@ async function compare(): Promise<void> {
 function openShards(shardCount: number, doorCount: number): ShardMemory {
   const logControl = LogControl.create('everysec');
   const logs = Array.from({ length: shardCount }, () => EffectLog.create(1 << 23, logControl));
-  const pool = new ShardPool(startShardThreads(shardCount), logs, { databaseCount: 16, maxArenaBytes: 1 << 30, doorCount, commandNames: new Map() });
+  const pool = new ShardPool(logs, () => true, { databaseCount: 16, maxArenaBytes: 1 << 30, doorCount, commandNames: new Map() });
   const { settings } = pool.control;
   settings[Setting.slowerThanUs] = 10_000;
   settings[Setting.latencyTracking] = settings[Setting.activeExpire] = 1;
   settings[Setting.maxBulkBytes] = defaultRequestLimits().maxBulkBytes;
-  pool.start((_, error) => { throw error; });
+  const { port2: port } = new MessageChannel();
+  void startThread('shard').run({ ...pool.memory, index: 0, port }, { transferList: [port] as object });
   return pool.memory;
 }
 
@@ -124,8 +125,8 @@ function openDoor(door: number, memory: ShardMemory, soon: (callback: () => void
   const clock = new Clock();
   const attached = attachShards(memory, clock);
   const { control, effectLogs } = attached;
-  const shards = new DoorShards(attached, clock, () => undefined);
-  const links = linksOf(attached, door, []);
+  const shards = new ThreadShards(attached, clock, () => undefined);
+  const links = linksOf(attached, door, () => true);
   return new Door({
     links: new ShardLinks({ door, links, control, clock, logControl: effectLogs[0]!.control, makeShard: shards.make }),
     control, stats: ShardStats.create(rows.length), clock, limits: defaultRequestLimits(), services: services([]), soon,

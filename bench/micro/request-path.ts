@@ -216,7 +216,7 @@ function openDoor(): { door: Door; work: () => boolean } {
     links: new ShardLinks({ links, control, clock, logControl: undefined, makeShard: (index, onFullReplies) => shardAt(index, { onFullReplies }) }),
     control, stats: ShardStats.create(rows.length), clock, limits: defaultRequestLimits(), services: services(rules), soon: setImmediate,
   });
-  const shards = indexes.map((index) => shardAt(index, { worker: { takeBig: unasked, executeOrder: unasked }, onFullReplies: () => door.deliveries.deliverAll() }));
+  const shards = indexes.map((index) => shardAt(index, { worker: { takeBig: unasked, skipBig: () => undefined, executeOrder: unasked }, onFullReplies: () => door.deliveries.deliverAll() }));
   const runner = new Runner({ control, shardAt: (index) => shards[index]! });
   const work = (): boolean => {
     let hasWorked = false;

@@ -18,7 +18,7 @@ function echo(): void {
   while (!control.stopping) {
     const index = requests.next();
     if (index < 0) {
-      control.locks.sleep(0, 100, () => requests.hasMore);
+      control.locks.owners.sleep(0, 100, () => requests.hasMore);
       continue;
     }
     requests.advance(index);

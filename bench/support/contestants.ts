@@ -1,6 +1,6 @@
 /** The servers that are compared, on free ports of this host and with nothing kept on disk. */
 import { cpus, release, type } from 'node:os';
-import { thisHost, usualDoors } from '../../src/config/thread-counts.ts';
+import { thisHost, usualCounts, usualDoors } from '../../src/config/thread-counts.ts';
 import { newestOf } from '../../test/support/redis-binary.ts';
 import type { RespClient } from '../../test/support/resp-client.ts';
 import type { Server } from '../../test/support/server.ts';
@@ -18,12 +18,20 @@ const logTailLength = 4000;
 /** How long a start may take. Some servers load much data first. */
 const readyTimeoutMs = 300_000;
 
-/** Returns Tessera. What is undefined has its default. */
+const onDemand = { 'io-threads-always-active': 'no' };
+
+/** Returns Tessera with the defaults of a host of so many cores. */
+export function tesseraFor(cores: number): Contestant {
+  const { shards, 'io-threads': doors } = usualCounts(cores);
+  return { kind: 'tessera', name: `Tessera, ${cores} cores`, start: (config, port) => tessera(shards, doors).start({ ...onDemand, ...config }, port) };
+}
+
+/** Returns Tessera. What is undefined has its default, and doors that are named all run. */
 export function tessera(shards: number | undefined, doors?: number): Contestant {
   const counts = [[shards, 'shard'], [doors, 'door']].flatMap(([count, unit]) => (count === undefined ? [] : `${count} ${unit}${count === 1 ? '' : 's'}`));
   return {
     kind: 'tessera', name: ['Tessera', ...counts].join(', '),
-    start: (config, port) => startTessera(startOptions({ 'io-threads': String(doors ?? usualDoors(thisHost())), ...config }, port, shards)),
+    start: (config, port) => startTessera(startOptions({ 'io-threads': String(doors ?? usualDoors(thisHost())), ...(doors === undefined && onDemand), ...config }, port, shards)),
   };
 }
 

@@ -19,7 +19,7 @@ export class BusyShare {
   }
 }
 
-function usedUs(): number {
+export function usedUs(): number {
   const { user, system } = process.threadCpuUsage();
   return user + system;
 }

@@ -33,12 +33,13 @@ const fourNumbers = ['int32', 'int32', 'int32', 'int32'] as const;
 export type SocketCalls = ReturnType<typeof openSocketCalls>;
 
 export function openSocketCalls(ffi: Ffi) {
-  const { close, dup, shutdown, socketpair, mmap } = ffi.dlopen(null, {
+  const { close, dup, shutdown, socketpair, mmap, munmap } = ffi.dlopen(null, {
     close: { arguments: fourNumbers, return: 'int32' },
     dup: { arguments: fourNumbers, return: 'int32' },
     shutdown: { arguments: fourNumbers, return: 'int32' },
     socketpair: { arguments: ['int32', 'int32', 'int32', 'buffer'], return: 'int32' },
     mmap: { arguments: ['pointer', 'uint64', 'int32', 'int32', 'int32', 'int64'], return: 'pointer' },
+    munmap: { arguments: ['pointer', 'uint64', 'int32', 'int32'], return: 'int32' },
   }).functions;
   return {
     close: (descriptor: number): number => close(descriptor, 0, 0, 0),
@@ -46,6 +47,7 @@ export function openSocketCalls(ffi: Ffi) {
     shutdown: (socket: number, how: number): number => shutdown(socket, how, 0, 0),
     socketpair,
     mmap,
+    munmap,
   };
 }
 
@@ -58,7 +60,7 @@ export function openEpollCalls(ffi: Ffi) {
   }).functions;
 }
 
-/** io_setup and io_submit, which have other numbers on x86-64 than elsewhere. */
+/** io_setup, io_destroy and io_submit, which have other numbers on x86-64 than elsewhere. */
 export function openBatchCalls(ffi: Ffi) {
   const [setupNumber, submitNumber] = process.arch === 'x64' ? [206, 209] : [0, 2];
   const { syscall } = ffi.dlopen(null, { syscall: { arguments: ['int32', 'uint64', 'int32', 'pointer'], return: 'int32' } }).functions;
@@ -71,6 +73,7 @@ export function openBatchCalls(ffi: Ffi) {
       if (library.functions.syscall(setupNumber, requestCount, address, 0) !== 0) throw new Error('the system does not allow io_submit');
       return context[0]!;
     },
+    destroy: (context: bigint): number => syscall(setupNumber + 1, context, 0, 0n),
     submit: (context: bigint, count: number, list: bigint): number => syscall(submitNumber, context, count, list),
   };
 }

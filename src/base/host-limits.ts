@@ -56,7 +56,7 @@ function least(limits: readonly number[]): number {
   return Math.min(...limits.filter((limit) => limit > 0));
 }
 
-function readText(path: string): string {
+export function readText(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch {

@@ -20,10 +20,14 @@ export const Figure = {
   /** What counts for maxmemory-clients. */
   clientBytes: 13,
   busyPercent: 14,
+  /** The CPU time of all threads that the door has had. */
+  busyMs: 15,
+  /** 1 while the door has a thread. */
+  isRunning: 16,
 } as const;
 export type Figure = (typeof Figure)[keyof typeof Figure];
 
-const figuresMax = 16;
+const figuresMax = 24;
 
 export class DoorFigures {
   /** The figures of each door. Only that door writes them. */
@@ -39,6 +43,10 @@ export class DoorFigures {
 
   sum(figure: Figure): number {
     return this.ofDoors.reduce((sum, figures) => sum + figures[figure]!, 0);
+  }
+
+  isRunning(door: number): boolean {
+    return door === 0 || this.ofDoors[door]![Figure.isRunning] === 1;
   }
 
   largest(figure: Figure): number {

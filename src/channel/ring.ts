@@ -71,6 +71,11 @@ export class Ring {
     return Atomics.load(this.i32, headWord) === Atomics.load(this.i32, tailWord);
   }
 
+  /** Whether nothing has been published, so that the ring has taken no memory. That also holds for a moment when its positions wrap. */
+  get isUnused(): boolean {
+    return this.i32[tailWord] === 0;
+  }
+
   // Producer side.
 
   /** Writes at the beginning again if the ring is empty. So only as much of it takes memory as was ever in flight, and that stays in the caches. */
@@ -81,7 +86,7 @@ export class Ring {
 
   /** Gives the pages that a burst has used back to the system, if the ring is empty. All that was written has to be published. */
   shrink(): void {
-    if (this.isDrained) shrinkRing(this.buffer);
+    if (!this.isUnused && this.isDrained) shrinkRing(this.buffer);
   }
 
   /** Int32 index of `bytes` contiguous bytes to write, or -1 while the consumer is too far behind. */

@@ -1,19 +1,16 @@
 /**
- * The lock of each shard, and the sleep of its worker. Only the holder of the lock touches a shard's memory or takes parts from its queue.
+ * The lock of each shard. Only the holder of the lock touches a shard's memory or takes parts from its queue.
  *
  * Nobody blocks on a lock. A door that does not get it goes on, since the holder looks at the queue again after it has unlocked. The worker
  * says that it wants the lock and sleeps: nobody else takes the lock from then on, and the holder wakes the worker when it unlocks.
  *
  *   one line of int32 words a shard:
- *     [0] Lock   [1] 1 while the worker wants it   [2] the worker's signal   [3] 1 while the worker sleeps
- *     [4] long commands that are not done   [5] those of them that write
+ *     [0] Lock   [1] 1 while the worker wants it   [2] long commands that are not done   [3] those of them that write
  *   then a line with the number of shards that are parked
  *   then a line a shard, which all doors read in each turn: float64 [0] since when its worker executes a part, or 0   [1] 1 while it has one that may be slow
- *   then how much memory each shard uses at most, which the holder of its lock publishes too
- *
- * Sleep is announced before the last look at the work, and work is published before the look at the announcement. So no wake-up is lost, and
- * a thread that is awake is never notified.
+ *   then the shards' owners
  */
+import { ShardOwners } from './shard-owners.ts';
 
 const Lock = {
   free: 0,
@@ -25,21 +22,23 @@ const Lock = {
 } as const;
 
 const lineWords = 16;
-const Word = { lock: 0, wanted: 1, signal: 2, sleeping: 3, long: 4, longWrites: 5 } as const;
+const Word = { lock: 0, wanted: 1, long: 2, longWrites: 3 } as const;
 
 export class ShardLocks {
+  readonly owners: ShardOwners;
   readonly #i32: Int32Array;
   readonly #busySince: Float64Array;
   readonly #shardCount: number = 0;
   readonly #parkedWord: number = 0;
 
   static byteLength(shardCount: number): number {
-    return (2 * shardCount + 1) * lineWords * 4;
+    return (2 * shardCount + 1) * lineWords * 4 + ShardOwners.byteLength(shardCount);
   }
 
   constructor(buffer: SharedArrayBuffer, byteOffset: number, shardCount: number) {
     this.#i32 = new Int32Array(buffer, byteOffset, (shardCount + 1) * lineWords);
     this.#busySince = new Float64Array(buffer, byteOffset + this.#i32.byteLength, (shardCount * lineWords) / 2);
+    this.owners = new ShardOwners(buffer, byteOffset + this.#i32.byteLength + this.#busySince.byteLength, shardCount);
     this.#shardCount = shardCount;
     this.#parkedWord = shardCount * lineWords;
   }
@@ -85,10 +84,7 @@ export class ShardLocks {
   }
 
   wake(shard: number): void {
-    const line = shard * lineWords;
-    if (Atomics.load(this.#i32, line + Word.sleeping) === 0) return;
-    Atomics.add(this.#i32, line + Word.signal, 1);
-    Atomics.notify(this.#i32, line + Word.signal);
+    this.owners.call(shard);
   }
 
   /** Returns the time at which the worker has begun the part that it executes; 0 if there is none. */
@@ -149,25 +145,6 @@ export class ShardLocks {
   isWorkersTurn(shard: number, hasWork: boolean): boolean {
     const lock = Atomics.load(this.#i32, shard * lineWords + Word.lock);
     return lock === Lock.handedOver || (lock === Lock.free && (hasWork || this.isWanted(shard)));
-  }
-
-  /** Sleeps for at most `timeoutMs`, unless `isNeeded` finds something once the sleep is announced. */
-  sleep(shard: number, timeoutMs: number, isNeeded: () => boolean): void {
-    const seen = this.#announceSleep(shard);
-    if (!isNeeded()) Atomics.wait(this.#i32, shard * lineWords + Word.signal, seen, timeoutMs);
-    Atomics.store(this.#i32, shard * lineWords + Word.sleeping, 0);
-  }
-
-  /** Stands in for a worker that has not been started. Resolves when it would be woken. */
-  async untilWorkerNeeded(shard: number): Promise<void> {
-    await Atomics.waitAsync(this.#i32, shard * lineWords + Word.signal, this.#announceSleep(shard)).value;
-  }
-
-  /** Returns the signal that a wake-up will change. */
-  #announceSleep(shard: number): number {
-    const seen = Atomics.load(this.#i32, shard * lineWords + Word.signal);
-    Atomics.store(this.#i32, shard * lineWords + Word.sleeping, 1);
-    return seen;
   }
 
   #change(shard: number, from: number): boolean {

@@ -22,6 +22,7 @@ import { replaceFile } from './replace-file.ts';
 import { systemReason } from './system-reason.ts';
 import { opensWhatIsClosed, plainPassword } from './user-lines.ts';
 import type { UserLine, WrittenUser } from './user-lines.ts';
+import { usualCounts } from './thread-counts.ts';
 
 /** Called after values have changed. If it throws or rejects, the change is refused with the error's message as the reason. */
 export type ChangeHook = (values: ConfigValues) => void | Promise<void>;
@@ -270,6 +271,7 @@ function completeValues({ values: read, userLines, places }: ReadState): ConfigV
   const password = defaultUser === undefined ? undefined : plainPassword(defaultUser);
   if (password !== undefined && !places.has('requirepass')) read['requirepass'] = password;
   const values = read as unknown as ConfigValues;
+  if (places.has('cores')) for (const [name, count] of Object.entries(usualCounts(values.cores))) if (!places.has(name)) read[name] = count;
   if (defaultUser !== undefined && opensWhatIsClosed(defaultUser, values.requirepass)) {
     throw fatal('the line lets everybody in, but requirepass is set: remove one of them', defaultUser.place);
   }

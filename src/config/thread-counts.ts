@@ -1,6 +1,6 @@
 /**
- * Decides how many threads a host gets. Front doors do nearly all the work of short commands, so each core gets one. A shard's worker sleeps
- * unless there are long commands, and with a shard for each door, doors seldom find one locked.
+ * Decides how many doors a host may get, and how many shards. Front doors do nearly all the work of short commands, so there may be one for each core.
+ * With a shard for each door, doors seldom find one locked. The load decides how many threads run (server/threads/thread-rule.ts).
  */
 import { type HostLimits, hostLimits } from '../base/host-limits.ts';
 
@@ -38,4 +38,10 @@ export function usualDoors({ cores }: Host): number {
 export function usualShards({ cores, memoryBytes }: Host): number {
   if (cores < coresForDoors) return Math.max(1, cores - 1);
   return Math.min(threadCountMax, cores, Math.max(usualShardsMax, Math.ceil(memoryBytes / shardBytes)));
+}
+
+/** Returns the defaults that follow from the directive `cores`. */
+export function usualCounts(cores: number): { readonly shards: number; readonly 'io-threads': number } {
+  const host = { cores, memoryBytes: thisHost().memoryBytes };
+  return { 'shards': usualShards(host), 'io-threads': usualDoors(host) };
 }

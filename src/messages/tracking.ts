@@ -156,6 +156,30 @@ export class Tracking<Client extends TrackedClient> {
     if (this.#guests.delete(id)) this.#stop(this.#clients.get(id)!);
   }
 
+  /** Forgets what clients have read that move to another door, and returns it by their ids. */
+  takeKeys(clients: readonly Client[]): Map<number, string[]> {
+    const taken = new Map(clients.filter(({ id }) => this.#clients.has(id)).map(({ id }) => [id, [] as string[]]));
+    if (taken.size === 0) return taken;
+    for (const [name, readers] of this.#readers) {
+      for (const id of readers instanceof Set ? readers : [readers]) {
+        if (taken.get(id)?.push(name) === undefined) continue;
+        if (readers instanceof Set && readers.size > 1) this.itemCount -= Number(readers.delete(id));
+        else this.#forget(name);
+      }
+    }
+    return taken;
+  }
+
+  /** Goes on for a client that has come from another door with these keys. */
+  adopt(client: Client, mode: TrackingMode<TrackedClient>, names: readonly string[]): void {
+    const { door, trackedKeys } = this.#parts;
+    this.begin(client, { ...mode, door });
+    for (const name of names) {
+      trackedKeys.add(door, Buffer.from(name, 'latin1'), 0, name.length);
+      this.noteRead(client.index, name);
+    }
+  }
+
   /** Ends it for a client that stays connected. */
   end(client: Client): void {
     if (client.modes.tracking === undefined) return;

@@ -8,7 +8,7 @@ import type { LargeCommand, SlowCommand } from '../shard/command-reports.ts';
 import { logDefect } from './door-duties.ts';
 import type { DenialReport } from './guard.ts';
 import type { Host } from './host.ts';
-import type { ShardReport } from './shard-ports.ts';
+import type { ShardReport } from './threads/workers.ts';
 
 /** What is needed of the node. */
 type Surroundings = Pick<Host, 'config' | 'observer' | 'logger' | 'commandLogs' | 'door' | 'doors'> & { readonly access: Pick<AccessControl, 'denials'> };

@@ -14,11 +14,13 @@ import type { OrderAnswer, ShardOrder } from '../shard/shard-orders.ts';
 import type { AllDoors } from './doors/door-node.ts';
 import type { StreamSource } from './replication/stream-source.ts';
 import type { Snapshots } from './persistence/snapshots.ts';
+import type { Workers } from './threads/workers.ts';
 
 export interface Host extends Node {
   readonly pool: ShardPool;
   readonly door: Door;
   readonly doors: AllDoors;
+  readonly workers: Workers;
   readonly logControl: LogControl;
   readonly replication: Node['replication'] & StreamSource & { readonly port: ReplicationPort };
   /** The hidden databases of the shards, in which data is loaded or kept. */

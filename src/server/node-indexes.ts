@@ -7,30 +7,28 @@ import { encodeWords } from '../protocol/encode-request.ts';
 import type { Host } from './host.ts';
 import { InternalClient } from './internal-client.ts';
 import { NodePeers } from './node-peers.ts';
-import type { ShardPorts } from './shard-ports.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'clock' | 'cluster' | 'config' | 'door' | 'logger' | 'noteDefect' | 'pool'>;
+type Surroundings = Pick<Host, 'clock' | 'cluster' | 'config' | 'door' | 'logger' | 'noteDefect' | 'pool' | 'workers'>;
 
 export class NodeIndexes implements Indexes {
   readonly control: Control;
   readonly clock: Clock;
   readonly peers: NodePeers;
   readonly #host: Surroundings;
-  readonly #ports: ShardPorts;
   #isBusy = false;
 
-  constructor(host: Surroundings, ports: ShardPorts) {
+  constructor(host: Surroundings) {
     this.control = host.pool.control;
     this.clock = host.clock;
     this.peers = new NodePeers(host);
     this.#host = host;
-    this.#ports = ports;
     setInterval(() => void this.#everySecond(), 1000).unref();
   }
 
   async ask(shard: number, question: unknown): Promise<unknown> {
-    return (await this.#ports.orderOne(shard, { order: 'ask-indexes', question })).result;
+    if (!this.control.locks.owners.isSettled) await this.#host.workers.settle();
+    return (await this.#host.workers.orderOne(shard, { order: 'ask-indexes', question })).result;
   }
 
   async execute(commands: readonly (readonly string[])[]): Promise<void> {

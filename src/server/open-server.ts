@@ -4,6 +4,7 @@
  */
 import { join, resolve } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { Piscina } from 'piscina';
 import { Clock } from '../base/clock.ts';
 import type { ServerLogger } from '../base/server-logger.ts';
 import { freeStartGarbage } from '../base/thread-start.ts';
@@ -15,7 +16,6 @@ import type { ShutdownStep } from '../lifecycle/shutdown.ts';
 import { attempt } from '../lifecycle/start-error.ts';
 import { answerAll, endCommands } from '../door/closing.ts';
 import { ShardPool } from '../door/shards/shard-pool.ts';
-import type { ShardThreads } from '../door/shards/shard-threads.ts';
 import { ListenError } from '../socket/listen-error.ts';
 import { arenaBytes } from './address-space.ts';
 import { doorThreadCount } from './doors/door-count.ts';
@@ -68,9 +68,9 @@ export interface OpeningHooks {
   readonly requestStop: (isForced: boolean) => Promise<boolean>;
 }
 
-/** Opens the server. `threads` has one thread for each shard; a single shard may do without at first. */
+/** Opens the server. `workerThreads` are those of the first workers; a single shard may do without at first. */
 export async function openServer(
-  config: Config, threads: ShardThreads | undefined, logger: ServerLogger, { onFault, onLoading, requestStop }: OpeningHooks,
+  config: Config, workerThreads: readonly Piscina[], logger: ServerLogger, { onFault, onLoading, requestStop }: OpeningHooks,
 ): Promise<OpenedServer> {
   const { values } = config;
   checkClusterDirectives(values);
@@ -80,15 +80,13 @@ export async function openServer(
   const coldDirectory = values['cold-directory'] === '' ? undefined : resolve(values.dir, values['cold-directory']);
   if (coldDirectory !== undefined) await attempt(`write to cold-directory ${coldDirectory}`, () => prepareColdDirectory(coldDirectory));
   const doorCount = doorThreadCount(values) + 1;
-  const pool = new ShardPool(threads, logs, { databaseCount: values.databases, maxArenaBytes: arenaBytes(values), doorCount, commandNames: config.commandNames, coldDirectory });
-  pool.start((thread, error) => {
-    logger.warning(`${thread} has failed`, { error });
-    onFault(error);
+  const pool: ShardPool = new ShardPool(logs, (...letter) => node.workers.post(...letter), {
+    databaseCount: values.databases, maxArenaBytes: arenaBytes(values), doorCount, commandNames: config.commandNames, coldDirectory,
   });
   const wire = openWire(values, logger);
   freeStartGarbage();
-  const server = makeServer({ config, logger, clock, pool, logControl, wire, onFault, requestStop });
-  const { node, services, doors, listeners, membership, groupMembership, persistence, replication } = server;
+  const server = makeServer({ config, logger, clock, pool, workerThreads, logControl, wire, onFault, requestStop });
+  const { node, services, doors, threads, listeners, membership, groupMembership, persistence, replication } = server;
   const { door } = node;
   listenToBell(wire, node);
   followSettings(server, logger);
@@ -96,7 +94,8 @@ export async function openServer(
   await groupMembership.recall();
   await limitClients(config, openFilesMax(), logger);
   door.loading = true;
-  await doors.open();
+  doors.open();
+  await threads.open();
   await listeners.open({ ...values });
   const http = new HttpPort(node, services.guard.access);
   await http.open();
@@ -104,7 +103,6 @@ export async function openServer(
     await attempt(`open the cluster config file ${resolve(values.dir, values['cluster-config-file'])}`, () => membership.open(replication));
   }
   await groupMembership.open();
-  if (threads !== undefined) await node.order(() => ({ order: 'hello' }));
   const loading = attempt(`open the append only files in ${join(values.dir, values.appenddirname)}`, () => {
     replication.recall();
     return persistence.open();
@@ -119,7 +117,7 @@ export async function openServer(
   if (values['cluster-enabled']) await membership.join();
   if (values['cluster-forward']) followView(membership.node!, config, (view) => doors.each('followCluster', view));
   door.loading = false;
-  if (!values.witness) pool.endThreadlessTime();
+  if (!values.witness) node.workers.endThreadlessTime();
   config.onChange(['bind'], (changed) => logged(listeners.reconfigure({ ...changed }), logger, 'Failed to bind to specified addresses.'));
   config.onChange(['port', 'tls-port', 'tcp-keepalive', 'max-new-connections-per-cycle'], (changed) => logged(listeners.reconfigure({ ...changed }), logger));
   config.onChange([...certificateOptions, 'max-new-tls-connections-per-cycle'], (changed) => logged(listeners.renewTls({ ...changed }), logger));
@@ -147,6 +145,7 @@ export async function openServer(
       { name: 'sync the append only files', timeoutMs: 60_000, mustSucceed: !isForced, run: () => persistence.sync() },
       { name: 'save the DB on disk', timeoutMs: savingMsMax, mustSucceed: !isForced, run: () => persistence.saves.saveBeforeEnd() },
       { name: 'close the listeners', timeoutMs: 5000, run: async () => { await Promise.all([http.close(), listeners.close()]); } },
+      { name: 'keep the threads as they are', timeoutMs: 10_000, run: () => threads.stop() },
       { name: 'take up no more commands', timeoutMs: 100, run: () => endCommands(door) },
       { name: 'end what other servers are waited for', timeoutMs: 100, run: () => server.keyMigrations.stop() },
       { name: 'answer what was asked', timeoutMs: 10_000, run: () => answerAll(() => doors.each('isAnswering').includes(true)) },
@@ -158,7 +157,7 @@ export async function openServer(
       { name: 'leave the primary', timeoutMs: 5000, run: () => replication.stop() },
       { name: 'bring the replicas up to date', timeoutMs: values['shutdown-timeout'] * 1000 + 1000, run: () => replication.finish() },
       { name: 'end what is written in the background', timeoutMs: 10_000, run: () => persistence.endBackgroundWork() },
-      { name: 'stop the shards', timeoutMs: 10_000, run: () => pool.stop() },
+      { name: 'stop the shards', timeoutMs: 10_000, run: () => node.workers.stop() },
       { name: 'close the append only files', timeoutMs: 60_000, run: () => persistence.stop() },
       { name: 'keep the place in replication', timeoutMs: 5000, run: () => replication.end.keep() },
       { name: 'close the connections', timeoutMs: 5000, run: async () => { await doors.ask('closeAll'); } },

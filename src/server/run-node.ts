@@ -1,5 +1,6 @@
 /** Runs a node from its first log line to its ordered stop: the log, the supervisor, signals and the pid file. */
 import { resolve } from 'node:path';
+import type { Piscina } from 'piscina';
 import { ignoredPasswordLine, isPasswordIgnored } from '../base/ignored-password.ts';
 import { trimAllocator } from '../base/large-garbage.ts';
 import { ServerLogger } from '../base/server-logger.ts';
@@ -7,7 +8,6 @@ import { NodesConfError } from '../cluster/nodes-conf.ts';
 import { NodesFileInUseError } from '../cluster/nodes-file-lock.ts';
 import type { Config } from '../config/config.ts';
 import { tesseraVersion } from '../config/version.ts';
-import type { ShardThreads } from '../door/shards/shard-threads.ts';
 import { Leash } from '../lifecycle/leash.ts';
 import { byeLine, calledOffLine, containerReadyLine, faultLine, goesOnLine, initializedLine, readyLine, startedLine } from '../lifecycle/log-lines.ts';
 import { logoText } from '../lifecycle/logo.ts';
@@ -24,8 +24,8 @@ import { ListenError } from '../socket/listen-error.ts';
 import { openServer } from './open-server.ts';
 import type { OpenedServer } from './open-server.ts';
 
-/** Starts the node on the shards' threads; the process then lives until it is stopped. */
-export async function runNode(config: Config, warnings: readonly string[], threads: ShardThreads | undefined): Promise<void> {
+/** Starts the node with its first workers' threads; the process then lives until it is stopped. */
+export async function runNode(config: Config, warnings: readonly string[], threads: readonly Piscina[]): Promise<void> {
   const { logfile, loglevel } = config.values;
   const logger = new ServerLogger({ level: loglevel, path: logfile === '' ? '' : resolve(logfile) });
   for (const warning of warnings) logger.warning(warning);
@@ -48,7 +48,7 @@ class NodeProcess {
     this.#pidFile = pidFilePath(config.values);
   }
 
-  async run(threads: ShardThreads | undefined): Promise<void> {
+  async run(threads: readonly Piscina[]): Promise<void> {
     const { values, filePath } = this.#config;
     const leash = Leash.find(process.env);
     greet(this.#config, this.#logger);

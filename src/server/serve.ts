@@ -1,5 +1,5 @@
 /**
- * Begins the process: reads its configuration, and goes into the background if it is a daemon. The shards' threads start before
+ * Begins the process: reads its configuration, and goes into the background if it is a daemon. The first workers start before
  * the rest of the program is loaded, since both take their time and there is more than one core. A witness and the server of a test are
  * to take little: they have one shard, whose thread starts when it is needed.
  */
@@ -12,10 +12,12 @@ import type { ConfigValues } from '../config/options.ts';
 import { startDaemon, takeDaemonMark } from '../lifecycle/daemonize.ts';
 import { Leash } from '../lifecycle/leash.ts';
 import { findSupervisor } from '../lifecycle/supervisor.ts';
-import { startShardThreads } from '../door/shards/shard-threads.ts';
 import { addressSpaceWarnings, tooLittleAddressSpace } from './address-space.ts';
 import { openFilesMax, tooFewFiles } from './descriptor-limit.ts';
 import { fitToNode, fitToWitness } from './node-limits.ts';
+import { doorThreadCount } from './doors/door-count.ts';
+import { startThread } from './threads/start-thread.ts';
+import { workersAtRest } from './threads/thread-rule.ts';
 
 type RunCommandLine = Extract<CommandLine, { action: 'run' }>;
 
@@ -34,14 +36,14 @@ export async function serve(commandLine: RunCommandLine): Promise<void> {
   if (refusal !== undefined) refuse(refusal);
   process.chdir(dir);
   config.onChange(['dir'], (values) => process.chdir(values.dir));
-  const threads = isSmall(config.values) ? undefined : startShardThreads(shards);
+  const threads = isSmall(config.values) ? [] : Array.from({ length: config.values['io-threads-always-active'] ? shards : workersAtRest(shards) }, () => startThread('shard'));
   const { runNode } = await import('./run-node.ts');
   await runNode(config, [...warnings, ...reductions, ...addressSpaceWarnings(config.values)], threads);
 }
 
 /** Whether this is a witness, or a test's server that leaves its only shard alone at first: nothing is loaded or logged, and no primary sends anything. */
 function isSmall(values: ConfigValues): boolean {
-  return values.witness || (Leash.isThere(process.env) && values.shards === 1 && !values.appendonly && values.replicaof === undefined);
+  return values.witness || (Leash.isThere(process.env) && values.shards === 1 && doorThreadCount(values) === 0 && !values.appendonly && values.replicaof === undefined);
 }
 
 function loadConfig(commandLine: RunCommandLine, readStandardInput: () => Uint8Array): ReturnType<typeof Config.load> {

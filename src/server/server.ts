@@ -1,4 +1,5 @@
 /** Makes the parts of a node. Nothing is opened yet, and no client is served (open-server.ts). */
+import type { Piscina } from 'piscina';
 import type { AccessControl } from '../acl/access-control.ts';
 import type { Clock } from '../base/clock.ts';
 import { OneAtATime } from '../base/one-at-a-time.ts';
@@ -37,7 +38,8 @@ import { Replication } from './replication/replication.ts';
 import { ScriptQuestions } from './script-questions.ts';
 import { Services } from './services.ts';
 import { settleWrites } from './settle-writes.ts';
-import { ShardPorts } from './shard-ports.ts';
+import { ThreadKeeper } from './threads/thread-keeper.ts';
+import { Workers } from './threads/workers.ts';
 import { SlotStatistics } from './slot-statistics.ts';
 
 export interface ServerParts {
@@ -45,6 +47,8 @@ export interface ServerParts {
   readonly logger: ServerLogger;
   readonly clock: Clock;
   readonly pool: ShardPool;
+  /** The threads of the first workers. */
+  readonly workerThreads: readonly Piscina[];
   readonly logControl: LogControl;
   /** Serves plain connections; undefined where Node's sockets do. */
   readonly wire: Wire | undefined;
@@ -71,15 +75,16 @@ export interface Server {
   readonly keyWindows: KeyWindows;
   readonly listeners: Listeners;
   readonly doors: DoorThreads;
+  readonly threads: ThreadKeeper;
 }
 
 type KnownNode = Host & ObservedNode & { readonly access: AccessControl; readonly membership: Membership; readonly replication: Replication };
 type LateParts = Pick<KnownNode,
-  'door' | 'doors' | 'listeners' | 'observer' | 'access' | 'cluster' | 'migrations' | 'persistence' | 'replication' | 'keyMigrations' | 'slotStatistics' | 'indexes' | 'hotKeys' |
+  'door' | 'doors' | 'workers' | 'threads' | 'listeners' | 'observer' | 'access' | 'cluster' | 'migrations' | 'persistence' | 'replication' | 'keyMigrations' | 'slotStatistics' | 'indexes' | 'hotKeys' |
   'keyWindows' | 'lostSlots' | 'group' | 'membership' | 'messages' | 'tracking'
 >;
 
-export function makeServer({ config, logger, clock, pool, logControl, wire, onFault, requestStop }: ServerParts): Server {
+export function makeServer({ config, logger, clock, pool, workerThreads, logControl, wire, onFault, requestStop }: ServerParts): Server {
   const { values } = config;
   const { control } = pool;
   const startedMs = clock.now();
@@ -89,6 +94,8 @@ export function makeServer({ config, logger, clock, pool, logControl, wire, onFa
   const late: LateParts = {
     get door() { return door; },
     get doors() { return doors; },
+    get workers() { return workers; },
+    get threads() { return threads; },
     get messages() { return services.news.broker; },
     get tracking() { return services.news.tracking; },
     get membership() { return membership; },
@@ -121,9 +128,9 @@ export function makeServer({ config, logger, clock, pool, logControl, wire, onFa
     isGroupWide: (name) => findOption(name)?.option.groupWide === true,
     setting: (setting, value) => { control.settings[setting] = value; },
     tell: (news) => services.news.take(news),
-    order: (make) => ports.order(make),
+    order: (make) => workers.order(make),
     takeReports: () => {
-      ports.takeReports();
+      workers.takeReports();
       doors.takeReports();
     },
     stopWaits: (error) => void doors.each('stopWaits', error),
@@ -135,7 +142,7 @@ export function makeServer({ config, logger, clock, pool, logControl, wire, onFa
   const node = Object.setPrototypeOf(ready, late) as KnownNode;
   // What shards have reported before comes first, so that logs keep the order.
   const report = (next: Parameters<CommandRecords['note']>[0]): void => {
-    ports.takeReports();
+    workers.takeReports();
     records.note(next);
   };
   const services = new Services(node, {
@@ -157,14 +164,21 @@ export function makeServer({ config, logger, clock, pool, logControl, wire, onFa
   const questions = new ScriptQuestions(node, (call, us) => services.countCall(call, us));
   const { make: makeShard } = pool.forDoor(clock, report);
   const links = new ShardLinks({ links: pool.links, control, clock, logControl, makeShard });
-  const ports = new ShardPorts({
-    pool, links, onReport: (next) => { if (next.kind === 'question') questions.answer(next); else records.note(next); },
+  const workers = new Workers(workerThreads, {
+    pool, links,
+    onReport: (next) => { if (next.kind === 'question') questions.answer(next); else records.note(next); },
+    confirm: () => void doors.each('confirm'),
+    onFailure: (worker, error) => {
+      logger.warning(`Worker ${worker} has failed`, { error });
+      onFault(error);
+    },
   });
-  const indexes = new NodeIndexes(node, ports);
+  const indexes = new NodeIndexes(node);
   const door = new Door({ links, control, stats, clock, limits: services.requestLimits, services, soon });
   door.sessions.defaultUser = node.access.defaultUser;
   if (values['cold-directory'] !== '') door.readFor(new ColdReads({ shards: pool.links, control, clock, kernel: wire }), (position) => doors.resume(position));
   const doors = new DoorThreads({ host: node, own: services, logger, wire, onReport: report });
+  const threads = new ThreadKeeper(node, doors, workers);
   const observer = new Observer(node, fullNames, startedMs);
   const listeners = new Listeners({
     logger,
@@ -178,5 +192,5 @@ export function makeServer({ config, logger, clock, pool, logControl, wire, onFa
     isProtected: () => values['protected-mode'] && node.access.defaultUser.needsNoPassword,
   });
 
-  return { node, services, membership, groupMembership, persistence, replication, keyMigrations, slotStatistics, keyWindows, listeners, doors };
+  return { node, services, membership, groupMembership, persistence, replication, keyMigrations, slotStatistics, keyWindows, listeners, doors, threads };
 }

@@ -171,7 +171,7 @@ export class ReplyStream implements ReplySink {
   tellNews(news: NewsWriter): void {
     const runs = this.#newsRuns;
     if (news.length > this.#newsBytes) runs.push(-1, 0, news.length);
-    for (let door = 0; door < this.#parts.lanes.length; door++) if ((news.someDoors & (1 << door)) !== 0) this.#tellNewsTo(door, news);
+    for (let door = 0; door < this.#parts.lanes.length; door++) if ((news.someDoors & (1 << door)) !== 0 && this.#parts.control.figures.isRunning(door)) this.#tellNewsTo(door, news);
     empty(runs);
     this.#newsBytes = 0;
     news.clear();

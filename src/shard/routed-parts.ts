@@ -37,6 +37,7 @@ export class RoutedParts {
   begin(number: number, door: number, worker: WorkerParts): Int32Array {
     const posted = this.#posted[number & RoutedRun.routing]!;
     if ((number & RoutedRun.isPosted) !== 0) ({ index: posted.i32, bytes: posted.u8 } = worker.takeBig(door));
+    else worker.skipBig();
     if (this.part.i32.length === 0) this.part.i32 = new Int32Array(requestWord.shards + runHeadWords + maxRingArguments * 2);
     const index = this.#index = posted.i32;
     const count = index[indexWord.count]!;

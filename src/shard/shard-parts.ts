@@ -19,6 +19,8 @@ import type { Taps } from './taps.ts';
 export interface WorkerParts {
   /** Returns the next big request of a door, in the order of the runs that announce them. */
   takeBig(door: number): BigRequest;
+  /** Takes the place of `takeBig` for one that the worker has been sent before. */
+  skipBig(): void;
   /** Carries out the next order. */
   executeOrder(): void;
 }
@@ -32,8 +34,8 @@ export interface ShardParts {
   readonly keyspaces: readonly Keyspace[];
   /** All shards' effect logs, for commands over several. */
   readonly effectWriters: readonly EffectWriter[];
-  /** Absent in doors, which execute on no shard that has taps. */
-  readonly taps?: Taps;
+  /** Those of the shard for which the worker does its step. Absent in doors, which execute on no shard that has taps. */
+  taps?: Taps | undefined;
   /** What replicas are sent; absent where there are none. */
   readonly stream?: StreamOutput;
   readonly stats: ShardStats;

@@ -18,21 +18,26 @@ export interface ScriptLine {
   readonly text: string;
 }
 
-interface Parts {
-  readonly clock: Clock;
-  readonly control: Control;
-  readonly askDoor?: (question: Question) => void;
-  readonly onLog?: (line: ScriptLine) => void;
-  readonly leavesStateToOther?: boolean;
+/** What only a worker's scripts can do. */
+export interface WorkerScripts {
+  readonly askDoor: (question: Question) => void;
+  /** Called for a function whose library keeps state. Returns false if that is another thread's to keep. */
+  readonly takesState: () => boolean;
 }
 
+interface Parts extends Partial<WorkerScripts> {
+  readonly clock: Clock;
+  readonly control: Control;
+  readonly onLog?: (line: ScriptLine) => void;
+}
 /** Returns the thread's scripts to the call that needs them. */
 export type ThreadScripts = (call: Call) => ScriptRunner;
 
-export function scriptsOf({ clock, control, askDoor, onLog, leavesStateToOther = false }: Parts): ThreadScripts {
+export function scriptsOf({ clock, control, askDoor, onLog, takesState }: Parts): ThreadScripts {
   let scripts: ScriptRunner | undefined;
   const log = (level: LogLevel, text: string): void => onLog?.({ kind: 'script-line', level, text });
-  return (call) => (scripts ??= new (load().Scripts)({ clock, store: control.scripts, askDoor, log, leavesStateToOther }, call));
+  const parts = { clock, store: control.scripts, askDoor, log, get leavesStateToOther() { return takesState?.() === false; } };
+  return (call) => (scripts ??= new (load().Scripts)(parts, call));
 }
 
 function load(): typeof Scripting {

@@ -21,13 +21,10 @@ export interface StreamHandle {
 }
 
 export class StreamOutput {
-  readonly #keyspaces: readonly Keyspace[];
   readonly #own: number;
   readonly #shardLog: EffectLog;
   readonly #control: Control;
   readonly #effects: StreamEffects;
-  /** What the same thread writes for other shards. */
-  readonly #others: StreamOutput[] = [];
   /** The newest stream that this thread knows, and the shard's log in it. */
   #handle: StreamHandle | undefined;
   #log: StreamLog | undefined;
@@ -35,19 +32,10 @@ export class StreamOutput {
 
   /** `keyspaces` are those of all shards, `shardLog` is the log of the shard `own`. */
   constructor(keyspaces: readonly Keyspace[], own: number, shardLog: EffectLog, control: Control) {
-    this.#keyspaces = keyspaces;
     this.#effects = new StreamEffects(keyspaces);
     this.#own = own;
     this.#shardLog = shardLog;
     this.#control = control;
-  }
-
-  /** Returns the output of another shard, which gets to know all streams that this one does. */
-  forShard(shard: number, shardLog: EffectLog): StreamOutput {
-    const other = new StreamOutput(this.#keyspaces, shard, shardLog, this.#control);
-    if (this.#handle !== undefined) other.prepare(this.#handle);
-    this.#others.push(other);
-    return other;
   }
 
   /** Gets to know a stream that may be opened later, by another thread. `makeRoom`: for a log that is full, if this thread reads it as well. */
@@ -57,11 +45,10 @@ export class StreamOutput {
     this.#log = StreamLog.attach(handle.logs[this.#own]!, doorAsStreamReader(this.#control));
     this.#log.log.onFull = makeRoom;
     this.#effects.writeTo(new EffectWriter(this.#log.log));
-    for (const other of this.#others) other.prepare(handle);
   }
 
   open(handle: StreamHandle): void {
-    this.prepare(handle);
+    if (handle.number !== this.#handle?.number) this.prepare(handle);
     this.#shardLog.streamNumber = handle.number;
     this.takeOver();
   }

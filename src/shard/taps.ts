@@ -15,7 +15,7 @@ import type { Keyspace } from '../keyspace/keyspace.ts';
 import { keysOf } from './call-keys.ts';
 import { OpenSnapshot } from './open-snapshot.ts';
 import { OpenTap } from './open-tap.ts';
-import { StreamOutput } from './stream-output.ts';
+import type { StreamOutput } from './stream-output.ts';
 
 /**
  * The walks for snapshots take so long at a time, or half as long as the commands before it if that is more, but never so long that
@@ -40,11 +40,11 @@ export class Taps {
   isSaving = false;
 
   /** `log` is that of the shard `own`; it tells the door that there are taps. */
-  constructor(keyspaces: readonly Keyspace[], own: number, log: EffectLog, control: Control) {
+  constructor(keyspaces: readonly Keyspace[], own: number, log: EffectLog, control: Control, stream: StreamOutput) {
     this.#keyspaces = keyspaces;
     this.#own = own;
     this.#log = log;
-    this.stream = new StreamOutput(keyspaces, own, log, control);
+    this.stream = stream;
     this.#control = control;
   }
 

@@ -3,6 +3,7 @@
  * client that is slow to read can be written to again.
  */
 import type { Socket } from 'node:net';
+import { type ConnectionHandle, takeDescriptor, takeHandle } from './accept.ts';
 import type { Connection, ConnectionKind, ConnectionOwner } from './connection.ts';
 import { InputBuffer } from './input-buffer.ts';
 import { OutputBuffer } from './output-buffer.ts';
@@ -22,6 +23,7 @@ export class DirectConnection implements Connection {
   receivedBytes = 0;
   #owner: ConnectionOwner | undefined;
   #reading = true;
+  #isHeld = false;
   #closed = false;
 
   constructor(socket: Socket, kind: ConnectionKind, unixPath: string, certifiedNames = noNames) {
@@ -56,7 +58,7 @@ export class DirectConnection implements Connection {
   take(bytes: Uint8Array, length: number): boolean {
     this.receivedBytes += length;
     this.#owner!.onBytes(bytes, 0, length);
-    return this.#reading;
+    return this.reading;
   }
 
   /** This is rarely needed, so the text is only made then: there may be many thousands of clients. */
@@ -76,12 +78,30 @@ export class DirectConnection implements Connection {
   set reading(wanted: boolean) {
     if (wanted === this.#reading) return;
     this.#reading = wanted;
-    if (wanted) this.socket.resume();
+    if (this.reading) this.socket.resume();
     else this.socket.pause();
   }
 
   get reading(): boolean {
-    return this.#reading;
+    return this.#reading && !this.#isHeld;
+  }
+
+  /** Stops reading whatever the owner wants, or no more. */
+  hold(isHeld: boolean): void {
+    this.#isHeld = isHeld;
+    if (this.reading) this.socket.resume();
+    else this.socket.pause();
+  }
+
+  /** Whether a connection that is held has sent everything. */
+  get isQuiet(): boolean {
+    return this.output.pendingBytes === 0;
+  }
+
+  /** Gives a quiet connection up, and returns what another thread can take it over by. Node would not hand a socket over that has been read, but does its handle. */
+  release(): ConnectionHandle | number {
+    this.#closed = true;
+    return this.kind === 'unix' ? takeDescriptor(this.socket) : takeHandle(this.socket);
   }
 
   closeAfterFlush(): void {

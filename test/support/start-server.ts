@@ -65,7 +65,10 @@ export async function startProgram(command: string, options: StartOptions = {}):
 /** Tessera from this source tree, ready. Unless the test says otherwise, thread-mix.ts decides on its doors and shards. */
 export async function startTessera(options: StartOptions = {}): Promise<Server> {
   const shards = options.shards === undefined ? {} : { shards: String(options.shards) };
-  const prepared = await prepare(options, { save: '', 'enable-debug-command': 'yes', ...drawThreads(), ...shards });
+  const threads: Record<string, string> = { ...drawThreads(), ...shards };
+  // A test that asks for several doors gets them at once, with a worker for each shard. All others run with threads on demand.
+  const isAlwaysActive = Number(options.config?.['io-threads'] ?? threads['io-threads']) > 1 ? 'yes' : 'no';
+  const prepared = await prepare(options, { save: '', 'enable-debug-command': 'yes', 'io-threads-always-active': isAlwaysActive, ...threads });
   return await launch(tesseraCommand(options.asOperatorsDo), prepared, options);
 }
 

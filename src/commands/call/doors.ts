@@ -27,7 +27,8 @@ export interface DoorTasks {
   /** Ends a client's wait for keys or for replicas, as if its time were over or with an error. Returns whether it has waited. */
   unblock(id: number, error: string | undefined): boolean | Promise<boolean>;
   channels(kind: SubscriptionKind): string[];
-  hasClient(name: ClientName): boolean;
+  /** Keeps a client in its door, as the target of invalidations. Returns the number of the door; -1 if it has no such client. */
+  claimTarget(name: ClientName): number;
   /** Has the door that `guest.mode` names keep the keys of another door's client (messages/tracking.ts). */
   takeGuest(guest: Guest, target: ClientName, hasMoved: boolean): void;
 }
@@ -52,7 +53,7 @@ export function ofMember(doors: Pick<Doors, 'count'>): Doors<MemberTasks> {
 
 type Task = (...args: never[]) => unknown;
 
-/** Results come in the order of the doors' numbers. */
+/** Results come from the doors that run, the main thread's first. */
 export interface Doors<Tasks extends Record<keyof Tasks, Task> = DoorTasks> {
   readonly count: number;
   /** Has all doors do a task. Nobody waits but the caller. */

@@ -78,6 +78,8 @@ export interface Node {
   readonly indexes: Indexes;
   readonly hotKeys: HotKeySession;
   readonly keyWindows: KeyWindows;
+  /** `force` has so many doors and workers run for now, and moves clients between the doors. Only tests need it. */
+  readonly threads: { force(doorCount: number, workerCount: number): Promise<number> };
   /** Cuts the connections that the node opens to these places, and heals all others. Only tests need it. */
   cutOff(places: readonly { readonly host: string; readonly port: number }[]): void;
   /** Waits until what was written to the slots is in their counts, with no more coming until the function given is called. */

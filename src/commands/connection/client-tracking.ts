@@ -55,9 +55,9 @@ async function doorOf(call: DoorCall, target: ClientName): Promise<number> {
   if (mayBeElsewhere(call, target.id)) {
     const replies = await askOtherMembers(call, ['GROUP', 'BIND', String(target.id)].map((word) => Buffer.from(word)));
     // A link may still bear the name of a client that has gone.
-    if (sumOfReplies(replies) === 0) return (await doors.ask('hasClient', { id: target.id, member: undefined, isOwn: true })).indexOf(true);
+    if (sumOfReplies(replies) === 0) return Math.max(...await doors.ask('claimTarget', { id: target.id, member: undefined, isOwn: true }));
   }
-  return (await doors.ask('hasClient', target)).indexOf(true);
+  return Math.max(...await doors.ask('claimTarget', target));
 }
 
 function mayBeElsewhere(call: DoorCall, id: number): boolean {

@@ -8,7 +8,9 @@ import { atStart, foreign, groupWide } from './traits.ts';
 const syslog = { ...atStart, ...foreign('logs go to a file or to standard output') };
 
 export const processOptions = {
-  /** The number of shards. Each is a thread with its own memory, and slots are distributed over them. */
+  /** The number of cores to plan for. The defaults of `shards` and `io-threads` follow from it. */
+  cores: integer(thisHost().cores, 1, int32Max, atStart),
+  /** The number of shards. Each has its own memory and lock, and slots are distributed over them. */
   shards: integer(usualShards(thisHost()), 1, threadCountMax, atStart),
   'scripts-stay-in-slot': yesNo(false, groupWide),
   daemonize: yesNo(false, atStart),

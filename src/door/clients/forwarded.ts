@@ -24,6 +24,8 @@ export interface RemoteWatch {
 
 /** A client's own link to the primary of a group (src/forward/group/relay.ts). */
 export interface SessionRelay {
+  /** Whether the primary keeps something for the client, which would be lost with the link. */
+  readonly isBound: boolean;
   /** Whether the client's commands wait, since it is being taken along to the next primary. */
   readonly isMoving: boolean;
   /** Called whenever the door has looked at the client, whose replies may have left. */

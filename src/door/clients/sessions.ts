@@ -142,13 +142,18 @@ export class Sessions {
     return this.#isClosed;
   }
 
-  forget(session: Session): void {
+  /** Takes a session out of this door. Its position stays the client's. */
+  remove(session: Session): void {
     assert(this.#sessions[session.index] === session, 'a session is forgotten once');
     if (!session.who.isInternal && session.standIn === undefined) this.#count--;
     this.watchers.delete(session);
     this.#sessions[session.index] = undefined;
-    this.noteGone(session);
     session.closing = true;
+  }
+
+  forget(session: Session): void {
+    this.remove(session);
+    this.noteGone(session);
     this.departures.add(session);
   }
 

@@ -72,4 +72,4 @@ export type ToDoor =
   | { readonly kind: 'stream'; readonly stream: StreamHandle }
   | { readonly kind: 'stop' };
 
-export type ToMain = FromClient | TaskLetter | { readonly kind: 'ready' } | { readonly kind: 'overdue' };
+export type ToMain = FromClient | TaskLetter | { readonly kind: 'ready'; readonly bell: number | undefined } | { readonly kind: 'overdue' };

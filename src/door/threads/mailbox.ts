@@ -86,10 +86,10 @@ export class Mailbox<Out extends object, In extends object> {
     this.#plan();
   }
 
-  /** Posts a letter at once, and moves an object that it names to the other thread. Throws if that cannot be moved. */
-  postWith(letter: Out, moved: object): void {
+  /** Posts a letter at once, and moves objects that it names to the other thread. Throws if they cannot be moved. */
+  postWith(letter: Out, ...moved: object[]): void {
     this.flush();
-    this.#send([letter], [moved as MessagePort]);
+    this.#send([letter], moved as MessagePort[]);
   }
 
   flush(): void {

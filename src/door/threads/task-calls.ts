@@ -12,6 +12,10 @@ export class TaskCalls {
     this.#perform = perform;
   }
 
+  get isIdle(): boolean {
+    return this.#waiting.size === 0;
+  }
+
   call(name: string, args: readonly unknown[]): Promise<unknown> {
     const result = Promise.withResolvers<unknown>();
     this.#waiting.set(++this.#count, result);

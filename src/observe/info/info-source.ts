@@ -120,6 +120,7 @@ export interface InfoSource {
     readonly links: readonly { readonly connectionCount: number }[];
     readonly stats: readonly ShardStats[];
   };
+  readonly threads: { readonly workerPercents: readonly number[]; readonly movedCount: number };
   /** What serves sockets without Node; undefined where Node's own sockets are used. */
   readonly wire?: { readonly turnCount: number; readonly driverName: string } | undefined;
   readonly cluster: { links(): readonly { readonly waitingBytes: number }[] } | undefined;

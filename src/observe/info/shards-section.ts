@@ -1,6 +1,6 @@
 /**
- * Writes the section `shards` of INFO, which only this server has: a line for each thread that serves commands or sockets. The
- * heap figures of a busy shard date from its last turn, and those of a door from its last garbage collection; everything else is current.
+ * Writes the section `shards` of INFO, which only this server has: a line for each shard, door and worker. A shard's line has the heap
+ * of the worker of its number. Heap figures date from the thread's last second or garbage collection; everything else is current.
  */
 import { Figure } from '../../channel/door-figures.ts';
 import { publishHeap } from '../../channel/gc-watch.ts';
@@ -17,15 +17,22 @@ export function shardFields({ source, sampler }: InfoContext): readonly Field[] 
     `shard${shard}`,
     pairs({ ...storage(keyspaces[shard]!), ...work(one, sampler.shardCommands[shard]!.perSecond), ...rings(links[shard]!), ...heap(one) }),
   ]);
+  const ofThreads = source.doors.figures.ofDoors.slice(1);
   const sockets = source.doors.links.map(({ connectionCount }, index): Field => [
-    `sockets${index}`, pairs({ clients: connectionCount, busy_percent: source.doors.figures.ofDoors[index + 1]![Figure.busyPercent]!, ...heap(source.doors.stats[index]!) }),
+    `sockets${index}`, pairs({
+      clients: connectionCount, busy_percent: ofThreads[index]![Figure.busyPercent]!, ...heap(source.doors.stats[index]!), running: ofThreads[index]![Figure.isRunning]!,
+    }),
   ]);
+  const workers = source.threads.workerPercents.map((percent, index): Field => [`worker${index}`, pairs({ busy_percent: percent })]);
   publishHeap(source.stats);
   const door = {
     clients: source.door.sessions.count, busy_percent: Math.min(100, Math.round(sampler.doorWork.perSecond / usPerPercent)),
     ...heap(source.stats),
   };
-  return [...shards, ...sockets, ['door', pairs(door)]];
+  const counts: Field[] = [
+    ['running_doors', Math.max(1, source.doors.figures.sum(Figure.isRunning))], ['running_workers', workers.length], ['moved_clients', source.threads.movedCount],
+  ];
+  return [...shards, ...sockets, ['door', pairs(door)], ...workers, ...counts];
 }
 
 function storage(keyspace: ShardKeys): Record<string, number> {

@@ -25,13 +25,13 @@ export class ClientFigures {
   /** Takes no longer with more clients. */
   noteCounts(): void {
     const { figures } = this;
-    const { waiting, local, keyWaits, sessions, throttle } = this.#node.door;
+    const { waiting, local, keyWaits, sessions, throttle, judge: { forwarding } } = this.#node.door;
     const { broker, tracking } = this.#news;
     figures[Figure.blockedCount] = waiting.blockedCount + local.patience.count;
     figures[Figure.timeoutCount] = keyWaits.timedCount;
     figures[Figure.watchingCount] = sessions.watchers.size;
-    figures[Figure.subscriberCount] = broker.clientCount;
-    figures[Figure.trackingCount] = tracking.clientCount;
+    figures[Figure.subscriberCount] = broker.clientCount + (forwarding?.listenerCounts?.subscribers ?? 0);
+    figures[Figure.trackingCount] = tracking.clientCount + (forwarding?.listenerCounts?.trackers ?? 0);
     figures[Figure.trackedKeyCount] = tracking.keyCount;
     figures[Figure.trackedItemCount] = tracking.itemCount;
     figures[Figure.throttledCount] = throttle.commandCount;

@@ -1,60 +1,63 @@
 /** The main thread's side of one front door: its thread and its mailbox. */
-import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
+import { MessageChannel, MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import { Piscina } from 'piscina';
 import { assert } from '../../base/assert.ts';
-import { ShardStats } from '../../channel/shard-stats.ts';
-import { rows } from '../../commands/table/table.ts';
-import type { DoorReport } from '../../door/shards/door-shards.ts';
-import { startThread } from '../../door/shards/shard-threads.ts';
 import type { TaskLetter, ToDoor, ToMain } from '../../door/threads/letters.ts';
 import { Mailbox, mailboxEnds, type MailboxParts } from '../../door/threads/mailbox.ts';
 import { TaskCalls } from '../../door/threads/task-calls.ts';
+import type { CommandReport } from '../../shard/thread-shards.ts';
 import type { DenialReport } from '../guard.ts';
+import { startThread } from '../threads/start-thread.ts';
 import type { DoorTask } from './door-thread.ts';
 
 /** How long the main thread waits for an answer before it sees to what the door may be waiting for. */
 const answerWaitMs = 1;
 
 export interface DoorLinkParts {
-  readonly task: Pick<DoorTask, 'door' | 'shards' | 'bigPorts' | 'loggerPort' | 'driver'>;
+  readonly task: Pick<DoorTask, 'door' | 'shards' | 'loggerPort' | 'driver' | 'bell' | 'stats'>;
+  /** Called now and then while this thread waits for the door. */
+  readonly relieve: () => void;
   readonly mailbox: MailboxParts<Exclude<ToMain, TaskLetter | { kind: 'ready' }>>;
   /** Has all doors do a task that this one asks for. */
   readonly onTask: (name: string, args: readonly unknown[]) => unknown;
-  readonly onReport: (report: DoorReport | DenialReport) => void;
+  readonly onReport: (report: CommandReport | DenialReport) => void;
   readonly onName: (named: readonly [position: number, id: number, name: string]) => void;
 }
 
 export class DoorLink {
-  readonly stats = ShardStats.create(rows.length);
   readonly mailbox: Mailbox<ToDoor, ToMain>;
   readonly calls: TaskCalls;
-  /** Resolves when the door can take clients, and when its thread has ended. Both reject if that has failed. */
-  readonly ready: Promise<unknown>;
-  readonly ended: Promise<unknown>;
+  /** Resolves with its bell when the door can take clients, and when its thread has ended. Both reject if that has failed. */
+  readonly ready: Promise<number | undefined>;
+  readonly ended: Promise<undefined>;
+  readonly number: number;
   connectionCount = 0;
+  /** The share of the last moment for which the door was busy. */
+  busyShare = 0;
   readonly #parts: DoorLinkParts;
   readonly #pool: Piscina;
   readonly #answers: MessagePort;
   readonly #reports: MessagePort;
   readonly #names: MessagePort;
   readonly #answered = new Int32Array(new SharedArrayBuffer(4));
-  readonly #isReady = Promise.withResolvers<void>();
+  readonly #isReady = Promise.withResolvers<number | undefined>();
   #asked = 0;
   constructor(parts: DoorLinkParts) {
     const [own, mail] = mailboxEnds(new MessageChannel());
     const [answers, reports, names] = [new MessageChannel(), new MessageChannel(), new MessageChannel()];
     this.#parts = parts;
+    this.number = parts.task.door;
     this.#answers = answers.port1;
     this.#reports = reports.port1.on('message', parts.onReport);
     this.#names = names.port1.on('message', parts.onName);
     this.mailbox = new Mailbox(own, { ...parts.mailbox, read: (letter) => this.#read(letter) });
     this.calls = new TaskCalls((letter) => this.mailbox.post(letter), parts.onTask);
     const task: DoorTask = {
-      ...parts.task, mail, answers: answers.port2, reports: reports.port2, names: names.port2, answered: this.#answered.buffer, stats: this.stats.buffer,
+      ...parts.task, mail, answers: answers.port2, reports: reports.port2, names: names.port2, answered: this.#answered.buffer,
     };
     this.#pool = startThread('door');
     // Piscina's types take the transfer list for the web's, which it is not.
-    const transferList: object = [mail.port, task.answers, task.reports, task.names, task.loggerPort, ...task.bigPorts];
+    const transferList: object = [mail.port, task.answers, task.reports, task.names, task.loggerPort];
     this.ended = this.#pool.run(task, { transferList });
     this.ready = Promise.race([this.#isReady.promise, this.ended]);
   }
@@ -62,15 +65,20 @@ export class DoorLink {
   /** Has the door do a task at once. `awaitAnswer` has to follow. */
   ask(name: string, args: readonly unknown[]): void {
     this.#asked++;
-    this.mailbox.post({ kind: 'task-now', name, args });
-    this.mailbox.flush();
+    this.mailbox.postWith({ kind: 'task-now', name, args }, ...args.filter((arg) => arg instanceof MessagePort));
   }
 
-  /** Blocks until the door has answered, and returns what it has said. Meanwhile `relieve` is called now and then. */
-  awaitAnswer(relieve: () => void): unknown {
+  /** Has the door do a task, and blocks until it has. */
+  now(name: string, args: readonly unknown[]): unknown {
+    this.ask(name, args);
+    return this.awaitAnswer();
+  }
+
+  /** Blocks until the door has answered, and returns what it has said. */
+  awaitAnswer(): unknown {
     for (let answered = Atomics.load(this.#answered, 0); answered !== (this.#asked | 0); answered = Atomics.load(this.#answered, 0)) {
       assert(answered !== -1, 'a front door runs as long as the node');
-      if (Atomics.wait(this.#answered, 0, answered, answerWaitMs) === 'timed-out') relieve();
+      if (Atomics.wait(this.#answered, 0, answered, answerWaitMs) === 'timed-out') this.#parts.relieve();
     }
     return receiveMessageOnPort(this.#answers)?.message;
   }
@@ -87,13 +95,14 @@ export class DoorLink {
   async stop(): Promise<void> {
     this.mailbox.post({ kind: 'stop' });
     await this.ended;
+    await this.#pool.destroy();
+    this.takeReports();
     for (const port of [this.#answers, this.#reports, this.#names]) port.close();
     this.mailbox.close();
-    await this.#pool.destroy();
   }
 
   #read(letter: ToMain): void {
-    if (letter.kind === 'ready') return this.#isReady.resolve();
+    if (letter.kind === 'ready') return this.#isReady.resolve(letter.bell);
     return letter.kind === 'task' || letter.kind === 'result' ? void this.calls.read(letter) : this.#parts.mailbox.read(letter);
   }
 }

@@ -36,12 +36,8 @@ export interface NodeTasks extends DoorTasks {
   clientSizes(): { readonly id: number; readonly bytes: number; readonly noEvict: boolean }[];
   followCluster(view: ForwardingView): void;
   followGroup(route: GroupRoute): void;
-  /** Returns the texts of the scripts that the door has passed on to the group's primary. */
-  forwardedScripts(): string[];
   /** Returns a number that changes with each command for the group's primary; NaN while some wait for one. */
   forwardedCount(): number;
-  /** Makes a client known to the group's primary, as the target of invalidations. Returns false while that is under way. */
-  bindTarget(id: number): boolean;
   stopForwarding(): void;
 }
 

@@ -46,7 +46,11 @@ export function makeTasks(node: DoorNode, { news: { broker, tracking }, forwardi
       return session !== undefined && !session.who.isInternal && node.door.unblock(session, error);
     },
     channels: (kind) => [...broker.names(kind)],
-    hasClient: (name) => node.door.sessions.byName(name) !== undefined,
+    claimTarget(name) {
+      const target = node.door.sessions.byName(name);
+      if (target !== undefined) target.modes.isRedirectTarget = true;
+      return target === undefined ? -1 : tracking.door;
+    },
     takeGuest(guest, target, hasMoved) {
       if (guest.mode.door === tracking.door) tracking.takeGuest(guest, node.door.sessions.byName(target), hasMoved);
     },
@@ -71,14 +75,12 @@ export function makeTasks(node: DoorNode, { news: { broker, tracking }, forwardi
     clientSizes: () => [...node.door.sessions].filter(countsForLimit).map((session) => ({ id: session.id, bytes: clientBytes(session), noEvict: session.modes.noEvict })),
     followCluster: (view) => forwarding.followCluster(view),
     followGroup: (route) => forwarding.followGroup(route),
-    forwardedScripts: () => [...forwarding.group?.scripts.texts ?? []],
     forwardedCount: () => (node.door.waiting.for(Wait.primary).size > 0 ? Number.NaN : forwarding.group?.sentCount ?? 0),
-    bindTarget: (id) => forwarding.group?.bindTarget(id) ?? true,
     stopForwarding: () => forwarding.stop(),
   };
 }
 
 /** Performs a task whose name and arguments have come from another thread. */
-export function perform(tasks: NodeTasks, name: string, args: readonly unknown[]): unknown {
-  return (tasks[name as keyof NodeTasks] as (...given: readonly unknown[]) => unknown)(...args);
+export function perform(tasks: object, name: string, args: readonly unknown[]): unknown {
+  return (tasks as Record<string, (...given: readonly unknown[]) => unknown>)[name]!(...args);
 }

@@ -2,8 +2,8 @@
  * What a front door's thread does from start to end: takes sockets from the main thread, and serves their clients on the shared shards. It has a
  * Door of its own, which judges by the view of the node that the main thread sends.
  */
-import type { MessagePort } from 'node:worker_threads';
-import { BusyShare } from '../../base/busy-share.ts';
+import type { BroadcastChannel, MessagePort } from 'node:worker_threads';
+import { BusyShare, usedUs } from '../../base/busy-share.ts';
 import { Clock, lookAtAlarms } from '../../base/clock.ts';
 import { threadLogger } from '../../base/logger.ts';
 import { freeStartGarbage } from '../../base/thread-start.ts';
@@ -14,7 +14,6 @@ import { rows } from '../../commands/table/table.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { Wait } from '../../door/clients/wait.ts';
 import { Door } from '../../door/door.ts';
-import { DoorShards } from '../../door/shards/door-shards.ts';
 import { linksOf } from '../../door/shards/shard-link.ts';
 import { ShardLinks } from '../../door/shards/shard-links.ts';
 import type { Newcomer, ToDoor, ToMain } from '../../door/threads/letters.ts';
@@ -22,12 +21,16 @@ import { Mailbox, type MailboxEnd } from '../../door/threads/mailbox.ts';
 import { TaskCalls } from '../../door/threads/task-calls.ts';
 import { Message } from '../../messages/message.ts';
 import { attachShards, type ShardMemory } from '../../shard/shard-memory.ts';
+import { ThreadShards } from '../../shard/thread-shards.ts';
+import { channelBetween, postToOwner } from '../../shard/worker-mail.ts';
+import { idleSocketOver } from '../../socket/accept.ts';
 import { NewSockets } from '../../socket/new-sockets.ts';
 import type { SocketDriver } from '../../socket/wire/socket-driver.ts';
 import { Wire } from '../../socket/wire/wire.ts';
 import { logDefect } from '../door-duties.ts';
 import type { DoorNode } from './door-node.ts';
 import { orderBatches } from '../replication/order-batches.ts';
+import { Movers } from '../threads/movers.ts';
 import { perform } from './door-tasks.ts';
 import { MainCalls } from './main-calls.ts';
 import { ThreadServices } from './thread-services.ts';
@@ -37,8 +40,6 @@ export interface DoorTask {
   /** The door's number, from 1 on. */
   readonly door: number;
   readonly shards: ShardMemory;
-  /** For each shard, the port to its worker for large commands. */
-  readonly bigPorts: readonly MessagePort[];
   /** The mailbox, and the ports for results that the main thread waits for, for reports of commands, and for the names of clients. */
   readonly mail: MailboxEnd;
   readonly answers: MessagePort;
@@ -50,6 +51,8 @@ export interface DoorTask {
   readonly stats: SharedArrayBuffer;
   /** What serves plain sockets; undefined for Node's own. */
   readonly driver: SocketDriver['name'] | undefined;
+  /** The bell of the last thread that this door has had. */
+  readonly bell: number | undefined;
 }
 
 const tickMs = 100;
@@ -58,7 +61,9 @@ export class DoorThread {
   readonly #task: DoorTask;
   readonly #clock = new Clock();
   readonly #door: Door;
-  readonly #shards: DoorShards;
+  readonly #shards: ThreadShards;
+  readonly #wire: Wire | undefined;
+  readonly #movers: Movers;
   readonly #services: ThreadServices;
   readonly #sockets: NewSockets<Newcomer>;
   readonly #mailbox: Mailbox<ToMain, ToDoor>;
@@ -67,20 +72,26 @@ export class DoorThread {
   readonly #busyShare = new BusyShare(this.#clock.uptimeMs());
   readonly #message = new Message();
   readonly #stopped = Promise.withResolvers<void>();
+  #usedUs = 0;
+
   constructor(task: DoorTask) {
     const clock = this.#clock;
     const shards = attachShards(task.shards, clock);
     const { control, keyspaces, effectLogs } = shards;
     const logger = threadLogger(task.loggerPort);
     const stats = new ShardStats(task.stats, rows.length, 0);
-    const opened = task.driver === undefined ? undefined : Wire.open(task.driver);
-    const wire = opened instanceof Wire ? opened : undefined;
+    const opened = task.driver === undefined ? undefined : Wire.open(task.driver, task.bell);
+    if (typeof opened === 'string') throw new Error(opened);
+    const wire = this.#wire = opened;
+    const toWorkers: BroadcastChannel[] = [];
+    const portOf = (worker: number): BroadcastChannel => toWorkers[worker] ??= channelBetween(task.shards, task.door, worker);
     const soon = wire?.soon ?? setImmediate;
     this.#task = task;
     this.#answered = new Int32Array(task.answered);
-    this.#shards = new DoorShards(shards, clock, (report) => task.reports.postMessage(report));
+    this.#shards = new ThreadShards(shards, clock, (report) => task.reports.postMessage(report));
     const links = new ShardLinks({
-      door: task.door, control, clock, logControl: effectLogs[0]!.control, makeShard: this.#shards.make, links: linksOf(shards, task.door, task.bigPorts),
+      door: task.door, control, clock, logControl: effectLogs[0]!.control, makeShard: this.#shards.make,
+      links: linksOf(shards, task.door, (shard, content) => postToOwner(control.locks.owners, portOf, shard, content)),
     });
     const mailbox = this.#mailbox = new Mailbox<ToMain, ToDoor>(task.mail, {
       soon,
@@ -113,6 +124,16 @@ export class DoorThread {
         main.free(client);
       },
     });
+    this.#movers = new Movers({
+      door, services,
+      welcome: ({ index, id, socket, addresses }) => {
+        const idle = typeof socket === 'number' ? socket : idleSocketOver(socket);
+        if (wire === undefined) return this.#sockets.take({ kind: 'socket', client: index, id, socket: idle, via: addresses.kind, refusal: undefined });
+        const connection = wire.adoptDescriptor(socket as number, addresses);
+        return connection.start(door.welcome(connection, { index, id }));
+      },
+    });
+    door.throttle.commandCount = services.figures.figures[Figure.throttledCount]!;
     if (wire !== undefined) {
       wire.onBell = () => door.planTurn();
       control.setDoorBell(task.door, wire.bell);
@@ -129,11 +150,14 @@ export class DoorThread {
   /** Serves until the letter `stop`. */
   async run(): Promise<void> {
     let ticks = 0;
+    this.#usedUs = usedUs();
     const timer = setInterval(() => this.#tick(++ticks % (1000 / tickMs) === 0), tickMs);
-    this.#mailbox.post({ kind: 'ready' });
+    this.#mailbox.post({ kind: 'ready', bell: this.#wire?.bell });
     await this.#stopped.promise;
     clearInterval(timer);
     this.#mailbox.close();
+    this.#services.figures.figures.fill(0, Figure.largestInputBytes, Figure.busyMs);
+    if (this.#movers.isIdle()) await this.#wire?.close();
   }
 
   #read(letter: ToDoor): void {
@@ -181,7 +205,7 @@ export class DoorThread {
   }
 
   #perform(name: string, args: readonly unknown[]): unknown {
-    const result = perform(this.#services.tasks, name, args);
+    const result = perform(name in this.#movers ? this.#movers : this.#services.tasks, name, args);
     this.#services.figures.noteCounts();
     return result;
   }
@@ -198,6 +222,8 @@ export class DoorThread {
     const clock = this.#clock;
     const services = this.#services;
     lookAtAlarms();
+    services.figures.figures[Figure.busyMs]! += (usedUs() - this.#usedUs) / 1000;
+    this.#usedUs = usedUs();
     if (!services.hasView) return;
     services.tick();
     services.main.pump();

@@ -1,15 +1,17 @@
 /**
- * All front doors, as the main thread sees them: its own, and those with threads, of which the one with the fewest gets a new connection. A door
+ * All front doors, as the main thread sees them: its own, and those with threads, which start and end with the load (threads/thread-keeper.ts). A door
  * that fails takes the node down, since it may hold the locks of shards.
  *
  * The main thread waits for doors in place, and only single clients ever wait for it. So to the rest of the node a change of its state is done when the call
  * returns: every command that a door has taken up by the old state has its place in the sequence, and no further one will.
  */
 import type { Socket } from 'node:net';
+import { MessageChannel } from 'node:worker_threads';
 import type { User } from '../../acl/user.ts';
 import type { ServerLogger } from '../../base/server-logger.ts';
-import type { DoorFigures } from '../../channel/door-figures.ts';
-import type { ShardStats } from '../../channel/shard-stats.ts';
+import { type DoorFigures, Figure } from '../../channel/door-figures.ts';
+import { Counter, ShardStats } from '../../channel/shard-stats.ts';
+import { rows } from '../../commands/table/table.ts';
 import { type AccessControl, userChanges } from '../../acl/access-control.ts';
 import type { ConfigValues, OptionName } from '../../config/options.ts';
 import type { ToDoor } from '../../door/threads/letters.ts';
@@ -17,13 +19,14 @@ import type { SlotView } from '../../door/threads/node-view.ts';
 import type { Message } from '../../messages/message.ts';
 import { latin1 } from '../../protocol/ascii.ts';
 import type { StreamHandle } from '../../shard/stream-output.ts';
-import type { Refusal } from '../../socket/admission.ts';
+import { isFinal, type Refusal } from '../../socket/admission.ts';
 import type { ConnectionKind } from '../../socket/connection.ts';
 import type { SocketTakers } from '../../socket/listeners.ts';
 import type { TlsSettings } from '../../socket/tls-settings.ts';
 import type { Wire } from '../../socket/wire/wire.ts';
 import type { Host } from '../host.ts';
 import type { Services } from '../services.ts';
+import type { Movers, MoveOutcome } from '../threads/movers.ts';
 import { DoorLink, type DoorLinkParts } from './door-link.ts';
 import type { AllDoors } from './door-node.ts';
 import { perform } from './door-tasks.ts';
@@ -38,28 +41,118 @@ export interface DoorThreadsParts {
   readonly onReport: DoorLinkParts['onReport'];
 }
 
+/** The tasks whose last arguments a door that starts has to be given. */
+const lastingTasks: ReadonlySet<string> = new Set(['followCluster', 'followGroup']);
+/** Doors whose shares of busy time are so near count as equally busy. */
+const busyStep = 0.25;
+
 export class DoorThreads implements AllDoors, SocketTakers {
-  readonly links: readonly DoorLink[];
+  /** Those of each door that may have a thread. They outlive it. */
+  readonly stats: readonly ShardStats[];
+  /** The doors that get new clients. Their numbers begin with 1. */
+  active: readonly DoorLink[] = [];
+  /** How often a client has moved to another door. */
+  movedCount = 0;
+  /** All doors that have threads. */
+  #running: readonly DoorLink[] = [];
+  readonly #bells: (number | undefined)[] = [];
+  /** The last letter of each kind that a door has to be given when it starts. */
+  readonly #lasting = new Map<string, ToDoor>();
   readonly #parts: DoorThreadsParts;
   readonly #clients: RemoteClients;
   readonly #soon: (callback: () => void) => void;
-  #isRunning = false;
+  /** Whether doors take up no commands, so that clients can move. */
+  #isHeld = false;
   /** Whether doors have yet to hear that the last change is whole. */
   #isChanging = false;
   /** The slots that the doors know. */
   #situations: Uint8Array | undefined;
 
   constructor(parts: DoorThreadsParts) {
-    const { host, logger, wire, onReport } = parts;
-    const { pool } = host;
-    const clients = this.#clients = new RemoteClients({ node: host, beforeCall: () => host.takeReports(), beforeGrant: this.#settle });
+    const { host, wire } = parts;
+    this.#clients = new RemoteClients({ node: host, beforeCall: () => host.takeReports(), beforeGrant: this.#settle });
     this.#parts = parts;
     this.#soon = wire?.soon ?? setImmediate;
-    this.links = Array.from({ length: pool.control.doorCount - 1 }, (_, i) => new DoorLink({
-      task: { door: i + 1, shards: pool.memory, bigPorts: pool.bigPortsOf(i + 1), loggerPort: logger.portFor(`door ${i}`), driver: wire?.driverName },
+    this.stats = Array.from({ length: host.pool.control.doorCount - 1 }, () => ShardStats.create(rows.length));
+  }
+
+  /** From here on doors are told of every change. */
+  open(): void {
+    const { host } = this.#parts;
+    if (this.count === 1) return;
+    host.door.onChange = (isStricter) => this.#tellView(isStricter);
+    host.config.onChange(Object.keys(host.config.values) as OptionName[], (values) => this.#tellView(true, values));
+    host.access.shareRules();
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.#running.map((link) => this.#end(link)));
+  }
+
+  // Threads.
+
+  /** For each door that may have a thread, its clients. */
+  get links(): readonly Pick<DoorLink, 'connectionCount'>[] {
+    return this.stats.map((_, i) => this.#linkOf(i + 1) ?? { connectionCount: 0 });
+  }
+
+  /** The doors that run and get no new clients. */
+  get retiring(): readonly DoorLink[] {
+    return this.#running.filter(({ number }) => number > this.active.length);
+  }
+
+  /** Resolves when so many doors take new clients. Only one call may be under way. */
+  async use(count: number): Promise<void> {
+    this.active = await Promise.all(this.stats.slice(0, count).map((_, i) => this.#linkOf(i + 1) ?? this.#start(i + 1)));
+  }
+
+  leastBusy(): DoorLink {
+    const rank = ({ busyShare }: DoorLink): number => (this.#parts.host.config.values['io-threads-always-active'] ? 0 : Math.floor(busyShare / busyStep));
+    return this.active.reduce((least, other) => ((rank(other) - rank(least) || other.connectionCount - least.connectionCount) < 0 ? other : least));
+  }
+
+  async endIfIdle(link: DoorLink): Promise<void> {
+    if (link.connectionCount === 0 && link.calls.isIdle && link.now('isIdle', []) === true) await this.#end(link);
+  }
+
+  /** Has doors take up no commands, or no more. */
+  hold(isHeld: boolean): void {
+    if (isHeld === this.#isHeld) return;
+    this.#isHeld = isHeld;
+    this.#tellView(false);
+  }
+
+  /** Moves those clients that a door holds and that are ready (threads/movers.ts). */
+  moveReady(from: DoorLink, to: DoorLink): MoveOutcome {
+    const { control: { locks, sequence }, links } = this.#parts.host.pool;
+    const { port1, port2 } = new MessageChannel();
+    const locked = [...links.keys()].filter((shard) => locks.tryLock(shard));
+    const isStill = locked.length === links.length && to.now('isDrained', []) === true;
+    const { positions, outcome } = from.now('releaseMovers', [port1, isStill]) as ReturnType<Movers['releaseMovers']>;
+    to.now('adoptMovers', [port2]);
+    for (const shard of locked) {
+      locks.unlock(shard);
+      if (sequence.first(shard) >= 0) locks.wake(shard);
+    }
+    from.takeNames();
+    this.movedCount += positions.length;
+    for (const position of positions) this.#clients.noteMoved(position, to);
+    return outcome;
+  }
+
+  #linkOf(door: number): DoorLink | undefined {
+    return this.#running.find(({ number }) => number === door);
+  }
+
+  async #start(door: number): Promise<DoorLink> {
+    const { host, logger, wire, onReport } = this.#parts;
+    const { control, memory } = host.pool;
+    const clients = this.#clients;
+    const link = new DoorLink({
+      task: { door, shards: memory, stats: this.stats[door - 1]!.buffer, loggerPort: logger.portFor(`door ${door - 1}`), driver: wire?.driverName, bell: this.#bells[door] },
       mailbox: {
         soon: this.#soon,
-        wake: () => pool.control.wakeDoor(i + 1),
+        wake: () => control.wakeDoor(door),
         // What a client was told of before it sent these letters, replicas have been sent too.
         begin: () => host.door.catchUp(),
         read: (letter) => (letter.kind === 'overdue' ? this.#tick() : clients.read(letter)),
@@ -68,30 +161,29 @@ export class DoorThreads implements AllDoors, SocketTakers {
       onReport,
       onTask: (name, args) => this.#ask(name, args),
       onName: (named) => clients.noteName(...named),
-    }));
-  }
-
-  /** Resolves when all doors can take clients. From then on they are told of every change. */
-  async open(): Promise<void> {
-    const { host, logger } = this.#parts;
-    if (this.links.length === 0) return;
-    await Promise.all(this.links.map(({ ready }) => ready));
-    this.#isRunning = true;
-    for (const [i, { ended }] of this.links.entries()) {
-      ended.catch((error: unknown) => {
-        logger.warning(`Front door ${i} has failed`, { error });
-        host.onFault(error);
-      });
+      relieve: this.#relieve,
+    });
+    this.#bells[door] = await link.ready;
+    link.ended.catch((error: unknown) => {
+      logger.warning(`Front door ${door - 1} has failed`, { error });
+      host.onFault(error);
+    });
+    link.mailbox.post(this.#view(host.config.values, this.#slotView()));
+    link.mailbox.post({ kind: 'users', users: userChanges(host.access.users()) });
+    for (const letter of this.#lasting.values()) {
+      if (letter.kind === 'task-now') link.now(letter.name, letter.args);
+      else link.mailbox.post(letter);
     }
-    host.door.onChange = (isStricter) => this.#tellView(isStricter);
-    host.config.onChange(Object.keys(host.config.values) as OptionName[], (values) => this.#tellView(true, values));
-    this.#tellView(true, host.config.values);
-    this.tellUsers(host.access.users());
+    control.figures.ofDoors[door]![Figure.isRunning] = 1;
+    this.#running = [...this.#running, link];
+    return link;
   }
 
-  async stop(): Promise<void> {
-    this.#isRunning = false;
-    await Promise.all(this.links.map((link) => link.stop()));
+  async #end(link: DoorLink): Promise<void> {
+    this.#running = this.#running.filter((other) => other !== link);
+    this.#parts.host.pool.control.figures.ofDoors[link.number]![Figure.isRunning] = 0;
+    await link.stop();
+    for (const gauge of [Counter.heapUsedBytes, Counter.heapResidentBytes, Counter.bufferBytes]) this.stats[link.number - 1]!.set(gauge, 0);
   }
 
   // Connections.
@@ -102,12 +194,12 @@ export class DoorThreads implements AllDoors, SocketTakers {
 
   take(socket: Socket, kind: ConnectionKind, refusal: Refusal | undefined): boolean {
     try {
-      this.#clients.add(this.links.reduce((least, other) => (other.connectionCount < least.connectionCount ? other : least)), socket, kind, refusal);
+      this.#clients.add(this.leastBusy(), socket, kind, refusal);
     } catch (error) {
       this.#parts.logger.verbose(`Accepting client connection: ${(error as Error).message}`);
       return false;
     }
-    if (refusal === undefined) this.#parts.host.connectionsReceived++;
+    if (!isFinal(refusal)) this.#parts.host.connectionsReceived++;
     return true;
   }
 
@@ -123,15 +215,18 @@ export class DoorThreads implements AllDoors, SocketTakers {
   // What the node tells the doors, and asks them.
 
   get count(): number {
-    return this.links.length + 1;
+    return this.stats.length + 1;
   }
 
   ask: AllDoors['ask'] = (name, ...args) => this.#ask(name, args) as never;
 
-  each: AllDoors['each'] = (name, ...args) => [perform(this.#parts.own.tasks, name, args), ...this.#askInPlace(name, args)] as never;
+  each: AllDoors['each'] = (name, ...args) => {
+    if (lastingTasks.has(name)) this.#lasting.set(name, { kind: 'task-now', name, args });
+    return [perform(this.#parts.own.tasks, name, args), ...this.#askInPlace(name, args)] as never;
+  };
 
   tellUsers(changed: Iterable<User>, gone?: Iterable<User>): void {
-    if (!this.#isRunning) return;
+    if (this.#running.length === 0) return;
     this.#parts.host.access.shareRules();
     this.#post({ kind: 'users', users: userChanges(changed, gone) });
     this.each('confirm');
@@ -139,8 +234,8 @@ export class DoorThreads implements AllDoors, SocketTakers {
 
   /** Takes a message to those of a set of doors that have threads. */
   passOn(message: Message, doors: number): void {
-    for (const [i, { mailbox }] of this.links.entries()) {
-      if ((doors & (1 << (i + 1))) === 0) continue;
+    for (const { number, mailbox } of this.#running) {
+      if ((doors & (1 << number)) === 0) continue;
       mailbox.post({ kind: 'message', channel: message.channelName, content: latin1(message.bytes, message.at, message.length), isSharded: message.isSharded });
     }
   }
@@ -149,21 +244,17 @@ export class DoorThreads implements AllDoors, SocketTakers {
     this.#post({ kind: 'stream', stream });
   }
 
-  get stats(): readonly ShardStats[] {
-    return this.links.map(({ stats }) => stats);
-  }
-
   get figures(): DoorFigures {
     this.#parts.own.figures.noteCounts();
     return this.#parts.host.pool.control.figures;
   }
 
   takeBytes(): void {
-    for (const { mailbox } of this.links) mailbox.takeBytes();
+    for (const { mailbox } of this.#running) mailbox.takeBytes();
   }
 
   takeReports(): void {
-    for (const link of this.links) link.takeReports();
+    for (const link of this.#running) link.takeReports();
   }
 
   #tick(): void {
@@ -178,8 +269,13 @@ export class DoorThreads implements AllDoors, SocketTakers {
     this.#situations = door.situations;
     if (isStricter && !this.#isChanging) this.#soon(this.#settle);
     this.#isChanging ||= isStricter;
-    this.#post({ kind: 'view', view: { ...door.view(), values, slots, isChanging: this.#isChanging } });
+    this.#post(this.#view(values, slots));
     if (isStricter) this.each('confirm');
+  }
+
+  #view(values: ConfigValues | undefined, slots: SlotView | undefined): ToDoor {
+    const view = this.#parts.host.door.view();
+    return { kind: 'view', view: { ...view, values, slots, isChanging: this.#isChanging, isExclusive: view.isExclusive || this.#isHeld } };
   }
 
   readonly #settle = (): void => {
@@ -199,18 +295,19 @@ export class DoorThreads implements AllDoors, SocketTakers {
   }
 
   #post(letter: ToDoor): void {
-    for (const { mailbox } of this.links) mailbox.post(letter);
+    if (letter.kind === 'tls' || letter.kind === 'stream') this.#lasting.set(letter.kind, letter);
+    for (const { mailbox } of this.#running) mailbox.post(letter);
   }
 
   async #ask(name: string, args: readonly unknown[]): Promise<unknown[]> {
-    return await Promise.all([perform(this.#parts.own.tasks, name, args), ...(this.#isRunning ? this.links.map(({ calls }) => calls.call(name, args)) : [])]);
+    return await Promise.all([perform(this.#parts.own.tasks, name, args), ...this.#running.map(({ calls }) => calls.call(name, args))]);
   }
 
   #askInPlace(name: string, args: readonly unknown[]): unknown[] {
-    if (!this.#isRunning) return [];
+    if (this.#running.length === 0) return [];
     this.#parts.host.pool.control.sequence.letGo();
-    for (const link of this.links) link.ask(name, args);
-    return this.links.map((link) => link.awaitAnswer(this.#relieve));
+    for (const link of this.#running) link.ask(name, args);
+    return this.#running.map((link) => link.awaitAnswer());
   }
 
   /** Makes room where a door may wait for this thread: it executes this thread's parts as well, and writes for replicas. */

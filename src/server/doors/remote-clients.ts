@@ -11,7 +11,7 @@ import { StandIn } from './stand-in.ts';
 
 interface RemoteClient {
   readonly id: number;
-  readonly link: DoorLink;
+  link: DoorLink;
   readonly address: string;
   name: string;
   standIn: StandIn | undefined;
@@ -55,6 +55,13 @@ export class RemoteClients {
     link.connectionCount++;
   }
 
+  noteMoved(position: number, to: DoorLink): void {
+    const client = this.#byPosition.get(position)!;
+    client.link.connectionCount--;
+    client.link = to;
+    to.connectionCount++;
+  }
+
   noteName(position: number, id: number, name: string): void {
     const client = this.#byPosition.get(position)!;
     if (client.id === id) client.name = name;
@@ -83,6 +90,6 @@ export class RemoteClients {
 
   #standInOf(client: RemoteClient, letter: { readonly client: number; readonly socket: SocketFacts }): StandIn {
     const { door, access } = this.#parts.node;
-    return client.standIn ??= new StandIn(letter.client, client.id, letter.socket, { door, mailbox: client.link.mailbox, userNamed: (name) => access.find(name) });
+    return client.standIn ??= new StandIn(letter.client, client.id, letter.socket, { door, mailbox: () => client.link.mailbox, userNamed: (name) => access.find(name) });
   }
 }

@@ -16,7 +16,8 @@ import { InputBuffer } from '../../socket/input-buffer.ts';
 
 export interface StandInParts {
   readonly door: Door;
-  readonly mailbox: Mailbox<ToDoor, ToMain>;
+  /** Returns the mailbox of the client's door. */
+  readonly mailbox: () => Mailbox<ToDoor, ToMain>;
   readonly userNamed: (name: string) => User | undefined;
 }
 
@@ -42,7 +43,7 @@ export class StandIn implements Connection, StandInLink {
     ({ kind: this.kind, peerAddress: this.peerAddress, localAddress: this.localAddress, isIpv6: this.isIpv6, descriptor: this.descriptor } = socket);
     this.#client = client;
     this.#parts = parts;
-    this.output = new StandInOutput((bytes, offset, length) => { if (!this.isClosed) parts.mailbox.postBytes(client, bytes, offset, length); });
+    this.output = new StandInOutput((bytes, offset, length) => { if (!this.isClosed) parts.mailbox().postBytes(client, bytes, offset, length); });
     this.#owner = parts.door.welcomeStandIn(this, id);
     this.#owner.session.authenticate(nodeItself);
   }
@@ -130,7 +131,7 @@ export class StandIn implements Connection, StandInLink {
   }
 
   #post(letter: ToClient): void {
-    this.#parts.mailbox.post(letter);
+    this.#parts.mailbox().post(letter);
   }
 }
 

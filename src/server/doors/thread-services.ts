@@ -49,7 +49,16 @@ export class ThreadServices extends DoorDuties implements DoorServices {
       replication: { get isReplica() { return settings[Setting.isReplica] === 1; } },
       tell: (news: NewsReader) => this.news.take(news),
     }) as unknown as Node;
-    this.forgetters.push((session) => main.forget(session));
+  }
+
+  override onDisconnect(session: Session): void {
+    this.onMoved(session);
+    this.main.forget(session);
+  }
+
+  /** Has all parts of this door forget a client. */
+  onMoved(session: Session): void {
+    super.onDisconnect(session);
   }
 
   /** Has the door judge by a new view from here on. */

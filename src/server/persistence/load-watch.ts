@@ -17,8 +17,11 @@ export class LoadWatch {
   current: Load | undefined;
   readonly #logger: Logger;
   readonly #clock: Clock;
+  readonly #prepare: (bytes: number) => Promise<void>;
 
-  constructor(logger: Logger, clock: Clock) {
+  /** `prepare` starts the workers for a load. */
+  constructor(logger: Logger, clock: Clock, prepare: (bytes: number) => Promise<void>) {
+    this.#prepare = prepare;
     this.#logger = logger;
     this.#clock = clock;
   }
@@ -32,6 +35,7 @@ export class LoadWatch {
       this.#logger.notice(`Loading: ${Math.floor((current.loadedBytes / totalBytes) * 100)}% of ${formatBytesHuman(totalBytes)}`);
     }, logPeriodMs);
     try {
+      await this.#prepare(totalBytes);
       return await load();
     } finally {
       clearInterval(timer);

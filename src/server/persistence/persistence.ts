@@ -89,7 +89,7 @@ export class Persistence {
     this.saves = new RdbSaves(server, this.snapshots, logger, (path) => { if (this.isOn) recordOwnDump(this.root, path); });
     this.compaction = new LogCompaction(server, this.snapshots, this, logger);
     this.backup = new Backup(server, this.snapshots, logger);
-    this.#watch = new LoadWatch(logger, server.clock);
+    this.#watch = new LoadWatch(logger, server.clock, (bytes) => server.workers.prepareToLoad(bytes));
     this.#dump = new DumpFile(server, logger, this.#watch);
   }
 

@@ -5,7 +5,7 @@
  * the two shared memories when they are new to it.
  */
 import { noteGarbage } from '../../base/large-garbage.ts';
-import { RequestFlag, RoutedRun, Trait } from '../../channel/records.ts';
+import { type BigRequest, RequestFlag, RoutedRun, Trait } from '../../channel/records.ts';
 import { flagsOf } from '../../commands/table/table.ts';
 import type { Session } from '../../door/clients/session.ts';
 import type { ShardLinks } from '../../door/shards/shard-links.ts';
@@ -34,8 +34,8 @@ export class Routing {
   words = newWords(initialWords);
   /** 0 or 1: a worker knows two routings at a time. */
   readonly #number: number = 0;
-  /** The shards whose workers have the index, and `#memory`. */
-  readonly #posted = new Set<number>();
+  /** The index and `#memory` as workers are sent them, each once. */
+  #posted: BigRequest | undefined;
   #memory: Uint8Array = new Uint8Array(0);
 
   constructor(number: number) {
@@ -75,19 +75,17 @@ export class Routing {
     index[indexWord.bytesOffset] = bytes.byteOffset;
     if (this.#memory.buffer !== bytes.buffer) {
       this.#memory = new Uint8Array(bytes.buffer, 0, bytes.buffer.byteLength);
-      this.#posted.clear();
+      this.#posted = undefined;
     }
     links.enqueue();
     const batch = links.privateBatch();
     session.replies.join(batch, session.index);
     if (this.transactions > 0) batch.keepWhole();
     for (const shard of this.#shardsOf(links.count)) {
-      const isNew = !this.#posted.has(shard);
+      const isNew = links.linkOf(shard).port.postMessage(this.#posted ??= { index, bytes: this.#memory }, this.#number);
       const part = links.batches.partOf(batch, shard);
       const number = this.#number | (isNew ? RoutedRun.isPosted : 0);
       part.openRun({ connection: session.index, context: session.context | (RequestFlag.big << 20), number }, noRequest, undefined);
-      if (isNew) links.postBig(shard, { index, bytes: this.#memory });
-      this.#posted.add(shard);
       links.batches.take(batch, shard, part.closeRun());
       part.traits = traits;
       batch.addRun(shard, 0, traits);
@@ -113,7 +111,7 @@ export class Routing {
     this.words = newWords(length);
     this.words.set(old.subarray(indexWord.entries, this.end), indexWord.entries);
     this.words.set(old.subarray(old.length - tail), length - tail);
-    this.#posted.clear();
+    this.#posted = undefined;
     noteGarbage(old.byteLength);
   }
 }

@@ -6,7 +6,7 @@ import { StreamMerger, type StreamSink } from '../../replication/stream-merger.t
 import type { Host } from '../host.ts';
 import { orderBatches } from './order-batches.ts';
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'pool' | 'logControl' | 'order' | 'doors' | 'door' | 'clock'>;
+type Surroundings = Pick<Host, 'pool' | 'logControl' | 'order' | 'doors' | 'door' | 'clock' | 'workers'>;
 
 /** The size of each shard's log of what the door has not taken yet. The shard waits while it is full. */
 const logBytes = 16 * 1024 * 1024;
@@ -50,7 +50,10 @@ export class ShardStream {
     orderBatches(host.door.links, handle);
     pool.prepareStream(handle, (shard) => stream.#merger.makeRoom(shard));
     host.doors.prepareStream(handle);
-    await host.order(() => ({ order: 'open-stream', stream: handle }));
+    host.workers.prepareStream(handle);
+    // A worker that waits for room in one shard's log may have yet to open another's.
+    const timer = setInterval(() => pool.makeRoomInStream(), pollMs);
+    await host.order(() => ({ order: 'open-stream', stream: handle })).finally(() => clearInterval(timer));
     return stream;
   }
 

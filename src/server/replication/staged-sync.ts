@@ -3,18 +3,20 @@
  * while it is still coming, and clients go on reading the old data until both change places. If anything fails on the way,
  * nothing of the old data is lost. While a data set with commands among its keys is loaded, clients are told to wait.
  */
+import { statSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Arrival } from '../../persistence/arrival.ts';
 import type { DumpPlan, DumpReport } from '../../persistence/load-dump.ts';
 import { LoadProgress } from '../../persistence/load-progress.ts';
 import { carryOut } from '../persistence/carry-out.ts';
 import { beginLoading, type LoadingHost, loadWithCommands } from '../persistence/foreign-loader.ts';
+import type { Host } from '../host.ts';
 import { insist } from '../insist.ts';
 import { allLeftOut, tellLeftOut, watchValues } from '../persistence/odd-values.ts';
 import { replaceFunctions } from '../persistence/replace-functions.ts';
 
 /** What is needed of the node to take over a data set in place of its own. */
-export type TakeOverHost = LoadingHost;
+export type TakeOverHost = LoadingHost & Pick<Host, 'workers'>;
 
 export interface ComingFile {
   readonly path: string;
@@ -102,6 +104,7 @@ async function stage(host: TakeOverHost, { path, arrival, whole, expectGoingOn }
       await Promise.race([whole, delay(lookMs)]);
       continue;
     }
+    await host.workers.prepareToLoad(arrival.isWhole ? statSync(path).size : Infinity);
     const answers = await carryOut(host, () => ({ order: 'stage-dump', plan, arrival: arrival.buffer })) as (DumpReport | undefined)[];
     for (const [shard, answer] of answers.entries()) reports[shard] ??= answer;
   }

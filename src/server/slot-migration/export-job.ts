@@ -46,7 +46,7 @@ export class ExportJob {
   #keyBytes = 0;
   /** The tap's log of each shard; empty while there is no tap. */
   #taps: readonly EffectLog[] = [];
-  #stream: 'none' | 'opening' | 'open' | 'closing' = 'none';
+  #stream: 'none' | 'open' | 'closing' = 'none';
   /** Whether the shards have executed everything that came before the pause. */
   #isBarrierPassed = false;
   #pausedAtMs = 0;
@@ -205,7 +205,7 @@ export class ExportJob {
   /** Ends the tap and the pause of a task that has no use for them, if a defect has kept it from saying so. */
   #letGo(): void {
     if (!this.task.isOver && this.task.state !== 'trimming' && this.task.state !== 'ending') return;
-    if (this.#stream === 'opening' || this.#stream === 'open') this.#closeStream().catch(this.#fail);
+    if (this.#stream === 'open') this.#closeStream().catch(this.#fail);
     if (this.#pausedAtMs !== 0) this.#resume();
   }
 
@@ -301,7 +301,8 @@ export class ExportJob {
   }
 
   async #openStream(): Promise<void> {
-    this.#stream = 'opening';
+    // The taps are read at once, since a worker that waits for room in one may have yet to open another.
+    this.#stream = 'open';
     this.#host.settle();
     const { server } = this.#host;
     const { control, effectLogs, keyspaces } = server.pool;
@@ -311,8 +312,6 @@ export class ExportJob {
     this.#taps = createTapLogs(effectLogs.length, tapBytes, effectLogs[0]!.control, doorAsReader(control, false));
     const logs = this.#taps.map(({ handle }) => handle);
     await server.order(() => ({ order: 'open-tap', tap: { ...options, logs } }));
-    if (this.#stream !== 'opening') return;
-    this.#stream = 'open';
     this.pump();
   }
 

@@ -110,11 +110,9 @@ export class Epoll implements SocketDriver {
     this.#attempts[place * 2 + 1] = length;
   }
 
-  closeSocket(socket: number): void {
-    this.#awaited[socket] = 0;
-    this.#closeDescriptor(socket);
+  forget(socket: number): void {
+    this.#await(socket, 0);
   }
-
   watch(purpose: number, descriptor: number, isForGood: boolean): void {
     // The event loop's descriptor stays readable until the loop has had its turn, which it gets at once. So it is watched for good, too.
     this.#await(descriptor, isForGood ? readable | edgeTriggered : readable, purpose);
@@ -238,6 +236,7 @@ export class Epoll implements SocketDriver {
 
   close(): void {
     this.#closeDescriptor(this.#descriptor);
+    this.#batch.close();
   }
 }
 

@@ -45,8 +45,10 @@ export function testSockets(ffi: Ffi, driver: SocketDriver): void {
     if (takenBytes <= 0 || takenBytes >= longBytes) throw new Error('sockets do not send as from Linux 6.1 on');
     while (driver.next() !== undefined);
   } finally {
-    driver.closeSocket(here);
-    driver.closeSocket(there);
+    for (const socket of [here, there]) {
+      driver.forget?.(socket);
+      openSocketCalls(ffi).close(socket);
+    }
     buffers.publish();
   }
 }

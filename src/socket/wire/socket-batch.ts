@@ -79,6 +79,10 @@ export class SocketBatch {
     return count;
   }
 
+  close(): void {
+    this.#calls.destroy(this.#context);
+  }
+
   #takeAnswers(): void {
     const ring = this.#ring;
     const tail = Atomics.load(ring, tailWord);

@@ -72,8 +72,8 @@ export interface SocketDriver {
   stopReceiving(position: number, socket: number): void;
   /** Sends what the socket takes at once, which completes only if that was not everything; or a patient piece, which completes always. */
   send(position: number, socket: number, piece: Piece): void;
-  /** Closes a socket with which the kernel is done. */
-  closeSocket(socket: number): void;
+  /** Forgets a socket with which the kernel is done. Absent where nothing is kept of sockets. */
+  forget?(socket: number): void;
   /** Reads up to `fileBytesMax` bytes of a file, which nobody gets. Absent where only threads could do that. */
   readFile?(position: number, file: number, offset: number, length: number): void;
   /** Tells when the descriptor is readable: the next time, or each time that it becomes so. */
@@ -91,6 +91,6 @@ export interface SocketDriver {
   /** Whether there are more completions than the queue holds, so that some attempts may come later. */
   readonly hasOverflown: boolean;
 
-  /** Gives the driver up before any socket was given to it. */
+  /** Gives the driver up, which has no sockets. */
   close(): void;
 }

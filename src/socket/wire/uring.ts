@@ -7,7 +7,7 @@
  */
 import { assert } from '../../base/assert.ts';
 import { type Ffi, openSocketCalls, openUringEnter, type SocketCalls, uringRegister, uringSetup } from '../../base/ffi.ts';
-import { type MappedMemory, mapAnonymous } from './mapped-memory.ts';
+import { type MappedMemory, mapAnonymous, mapMemory } from './mapped-memory.ts';
 import { type Completion, fileBytesMax, type Piece, Purpose, type ReceiveBuffers, type SocketDriver } from './socket-driver.ts';
 
 /** The operations, by their numbers in the kernel. */
@@ -37,7 +37,6 @@ const overflowFlag = 1 << 1;
 const triesMax = 1000;
 const enterGetEvents = 1;
 const registerBufferRing = 22;
-const readWrite = 3;
 const sharedPopulate = 0x8001;
 const operationsOffset = 0x10000000n;
 const operationWords = 16;
@@ -105,8 +104,7 @@ export class Uring implements SocketDriver {
   }
 
   #map(byteCount: number, offset: bigint): ArrayBuffer {
-    const address = this.#calls.mmap(0n, BigInt(byteCount), readWrite, sharedPopulate, this.#descriptor, offset);
-    return this.#ffi.toArrayBuffer(address, byteCount, false);
+    return mapMemory(this.#ffi, byteCount, sharedPopulate, this.#descriptor, offset).buffer;
   }
 
   /** Gives the kernel buffers, a power of two, from which operations with `bufferSelect` take. */
@@ -169,10 +167,6 @@ export class Uring implements SocketDriver {
     words[at + 4] = Number(BigInt.asIntN(32, this.#unread.address));
     words[at + 5] = Number(this.#unread.address >> 32n);
     words[at + 6] = length;
-  }
-
-  closeSocket(socket: number): void {
-    this.#calls.close(socket);
   }
 
   watch(purpose: number, descriptor: number, isForGood: boolean): void {

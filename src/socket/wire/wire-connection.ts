@@ -1,8 +1,6 @@
 /** A connection that the wire serves (wire.ts). Its socket has no object of Node's: what there is of it stands here. */
-import type { Socket } from 'node:net';
 import type { Connection, ConnectionKind, ConnectionOwner } from '../connection.ts';
 import { InputBuffer } from '../input-buffer.ts';
-import { hostOf, printableAddress } from '../peer-address.ts';
 import { type OutputWire, WireOutput } from './wire-output.ts';
 
 /** Clients of a TCP connection through the wire have no certificate. */
@@ -13,7 +11,11 @@ export interface ConnectionWire extends OutputWire {
   follow(connection: WireConnection): void;
   /** Ends the connection; `onClose` is called once the kernel has no more to do with it. */
   end(connection: WireConnection): void;
+  /** Forgets a connection with which the kernel has nothing to do. Its socket stays open. */
+  release(connection: WireConnection): void;
 }
+
+export type Addresses = Pick<Connection, 'kind' | 'peerAddress' | 'localAddress' | 'isIpv6'>;
 
 export class WireConnection implements Connection {
   readonly kind: ConnectionKind;
@@ -41,17 +43,14 @@ export class WireConnection implements Connection {
   /** Whether the connection ends once everything has been sent. */
   isFinishing = false;
   #reading = true;
+  #isHeld = false;
 
-  /** `accepted` is Node's socket for the same connection, of which only the addresses are used. */
-  constructor(wire: ConnectionWire, place: { readonly position: number; readonly socket: number }, kind: ConnectionKind, accepted: Socket, unixPath: string) {
+  constructor(wire: ConnectionWire, position: number, socket: number, addresses: Addresses) {
+    ({ kind: this.kind, peerAddress: this.peerAddress, localAddress: this.localAddress, isIpv6: this.isIpv6 } = addresses);
     this.#wire = wire;
     this.output = new WireOutput(wire, this);
-    this.position = place.position;
-    this.socket = place.socket;
-    this.kind = kind;
-    this.peerAddress = kind === 'unix' ? `${unixPath}:0` : printableAddress(accepted.remoteAddress, accepted.remotePort);
-    this.localAddress = kind === 'unix' ? this.peerAddress : printableAddress(accepted.localAddress, accepted.localPort);
-    this.isIpv6 = hostOf(accepted.remoteAddress).includes(':');
+    this.position = position;
+    this.socket = socket;
   }
 
   /** Begins to report to `owner`. */
@@ -71,7 +70,25 @@ export class WireConnection implements Connection {
   }
 
   get reading(): boolean {
-    return this.#reading;
+    return this.#reading && !this.#isHeld;
+  }
+
+  /** Stops reading whatever the owner wants, or no more. */
+  hold(isHeld: boolean): void {
+    this.#isHeld = isHeld;
+    if (!this.isClosed) this.#wire.follow(this);
+  }
+
+  /** Whether a connection that is held has sent everything, and the kernel receives no more for it. */
+  get isQuiet(): boolean {
+    return !this.isReceiving && !this.isSending && this.output.pendingBytes === 0;
+  }
+
+  /** Gives a quiet connection up, and returns its descriptor. The owner hears no more of it. */
+  release(): number {
+    this.isClosed = true;
+    this.#wire.release(this);
+    return this.socket;
   }
 
   closeAfterFlush(): void {

@@ -13,12 +13,14 @@ import { type Ffi, linuxFfi, openSocketCalls, type SocketCalls } from '../../bas
 import { takeHandle } from '../accept.ts';
 import { ChunkPool } from '../chunk-pool.ts';
 import type { ConnectionKind } from '../connection.ts';
+import { hostOf, printableAddress } from '../peer-address.ts';
 import { Epoll } from './epoll.ts';
+import { unmapAll } from './mapped-memory.ts';
 import { NodeLoop } from './node-loop.ts';
 import { testSockets } from './self-test.ts';
 import { cancelled, type Completion, fileBytesMax, noBuffers, type Piece, Purpose, type SocketDriver, tryAgain } from './socket-driver.ts';
 import { Uring } from './uring.ts';
-import { type ConnectionWire, WireConnection } from './wire-connection.ts';
+import { type Addresses, type ConnectionWire, WireConnection } from './wire-connection.ts';
 
 const bothDirections = 2;
 
@@ -42,6 +44,7 @@ export class Wire implements ConnectionWire {
   /** Reads that the driver has not been told of: to begin one takes longer than to answer a client, so replies go first. */
   #newReads: (() => void)[] = [];
   #isDriving = false;
+  #onClosed: (() => void) | undefined;
   /** Wakes this thread for `onBell`, from any thread (base/bell.ts). */
   readonly bell: number;
   onBell: () => void = () => undefined;
@@ -49,27 +52,27 @@ export class Wire implements ConnectionWire {
   turnCount = 0;
   readonly #piece: Piece = { addressLow: 0, addressHigh: 0, length: 0, isPatient: false };
 
-  /** Returns the wire of this thread over the driver of that name, or why there can be none. */
-  static open(name: SocketDriver['name']): Wire | string {
+  /** Returns the wire of this thread over the driver of that name, or why there can be none. `bell` is that of a wire which has been closed. */
+  static open(name: SocketDriver['name'], bell?: number): Wire | string {
     const ffi = linuxFfi();
     if (ffi === undefined) return 'it needs Linux and Node 26.9 or newer';
     let driver: SocketDriver | undefined;
     try {
       driver = name === 'epoll' ? new Epoll(ffi) : new Uring(ffi);
       testSockets(ffi, driver);
-      return new Wire(ffi, driver);
+      return new Wire(ffi, driver, bell ?? makeBell(ffi));
     } catch (error) {
       driver?.close();
       return (error as Error).message;
     }
   }
 
-  private constructor(ffi: Ffi, driver: SocketDriver) {
+  private constructor(ffi: Ffi, driver: SocketDriver, bell: number) {
     this.#loop = new NodeLoop(ffi);
     this.#driver = driver;
     this.#calls = openSocketCalls(ffi);
     this.chunks = new ChunkPool((bytes) => ffi.getRawPointer(bytes));
-    this.bell = makeBell(ffi);
+    this.bell = bell;
     driver.watch(Purpose.bell, this.bell, true);
     setImmediate(this.#drive);
   }
@@ -89,11 +92,23 @@ export class Wire implements ConnectionWire {
       accepted.destroy();
       return undefined;
     }
-    const position = this.#freePositions.pop() ?? this.#connections.length;
-    const connection = new WireConnection(this, { position, socket }, kind, accepted, unixPath);
+    const peerAddress = kind === 'unix' ? `${unixPath}:0` : printableAddress(accepted.remoteAddress, accepted.remotePort);
+    const localAddress = kind === 'unix' ? peerAddress : printableAddress(accepted.localAddress, accepted.localPort);
+    const isIpv6 = hostOf(accepted.remoteAddress).includes(':');
     takeHandle(accepted).close();
-    this.#connections[position] = connection;
-    return connection;
+    return this.adoptDescriptor(socket, { kind, peerAddress, localAddress, isIpv6 });
+  }
+
+  adoptDescriptor(socket: number, addresses: Addresses): WireConnection {
+    const position = this.#freePositions.pop() ?? this.#connections.length;
+    return (this.#connections[position] = new WireConnection(this, position, socket, addresses));
+  }
+
+  /** Gives all back to the system but the bell, which other threads may still ring. There must be no connection left. */
+  async close(): Promise<void> {
+    await new Promise<void>((resolve) => { this.#onClosed = resolve; setImmediate(() => undefined); });
+    this.#driver.close();
+    unmapAll();
   }
 
   /** Calls `callback` once the sockets that are readable now have been read. */
@@ -143,9 +158,16 @@ export class Wire implements ConnectionWire {
     this.#ending.add(connection);
   }
 
+  release(connection: WireConnection): void {
+    this.#driver.forget?.(connection.socket);
+    this.#connections[connection.position] = undefined;
+    this.#freePositions.push(connection.position);
+  }
+
   // These methods carry out the turns.
 
   readonly #drive = (): void => {
+    if (this.#onClosed !== undefined) return this.#onClosed();
     this.#isDriving = true;
     const loop = this.#loop;
     loop.begin();
@@ -162,7 +184,7 @@ export class Wire implements ConnectionWire {
     if (this.#willSend.length > 0) this.#send();
     this.submit();
     this.#isDriving = false;
-    setImmediate(this.#drive);
+    return void setImmediate(this.#drive);
   };
 
   #turn(mayWait: boolean): void {
@@ -319,10 +341,9 @@ export class Wire implements ConnectionWire {
       this.#ending.delete(connection);
       // The descriptor is given away at once, so the owner hears of it before.
       connection.owner?.onClose();
-      this.#driver.closeSocket(connection.socket);
+      this.release(connection);
+      this.#calls.close(connection.socket);
       connection.output.drop();
-      this.#connections[connection.position] = undefined;
-      this.#freePositions.push(connection.position);
     }
   }
 

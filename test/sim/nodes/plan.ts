@@ -155,5 +155,9 @@ export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Pl
 
 /** Returns the directives that each start of a node may draw anew. */
 export function drawThreads({ scheduler, plan }: { readonly scheduler: Scheduler; readonly plan: Plan }): Directives {
-  return { shards: scheduler.pick(plan.nodeCount > 2 ? [1, 2, 2] : [1, 2, 2, 3, 3, 4]), 'io-threads': scheduler.chance(plan.doorChance) ? scheduler.pick([2, 2, 3, 4]) : 1 };
+  return {
+    'shards': scheduler.pick(plan.nodeCount > 2 ? [1, 2, 2, 3] : [1, 2, 2, 3, 3, 4]),
+    'io-threads': scheduler.chance(plan.doorChance) ? scheduler.pick([2, 2, 3, 4]) : 1,
+    'io-threads-always-active': scheduler.pick(['yes', 'no', 'no']),
+  };
 }

@@ -14,6 +14,7 @@ import type { Topology } from './plan.ts';
 import { Requests } from './requests.ts';
 import { StreamWatcher } from './stream-watcher.ts';
 import { Subscriber } from './subscriber.ts';
+import { changeThreads } from './thread-changes.ts';
 import { patienceMs, type Task, World } from './world.ts';
 
 export interface Outcome {
@@ -126,6 +127,7 @@ function* episode(world: World, pairs: readonly Pair[], lots: readonly Fault[]):
   Object.assign(scheduler.timing, { preemptEvery: chosen[0]!.needsQuiet === true ? Infinity : plan.preemptEvery, lateChance: scheduler.pick([0, 0.05, 0.3]) });
   if (plan.isCold) for (const node of nodes) yield* node.ask(['DEBUG', 'SET-ALL-COLD', 1]);
   const [usual, spreadMs] = [scheduler.chance(0.3) ? scheduler.pick(pairs).primary : scheduler.pick(nodes), scheduler.pick([20, 100, 100, 1500])];
+  const threadChanges = world.spawn(changeThreads(world, usual, spreadMs));
   yield* world.all(chosen.map(function* (fault, i) {
     yield* world.sleep(scheduler.random.float() * spreadMs);
     // Some faults strike in the middle of what the others have caused.
@@ -136,6 +138,7 @@ function* episode(world: World, pairs: readonly Pair[], lots: readonly Fault[]):
     world.record(fault.name, node.name);
     yield* fault.play({ world, node, pairs, isAlone: chosen.length === 1 });
   }));
+  yield* threadChanges;
   yield* world.sleep(30);
   Object.assign(scheduler.timing, { preemptEvery: Infinity, lateChance: 0 });
 }

@@ -145,8 +145,35 @@ class MessagePort extends EventEmitter {
   };
 }
 
+/** The channels of each process. */
+const channels = new WeakMap<object, Set<BroadcastChannel>>();
+
+/** A channel belongs to the thread that has opened it. */
+class BroadcastChannel {
+  onmessage: ((event: { data: unknown }) => void) | undefined;
+  readonly queue: unknown[] = [];
+  readonly #name: string;
+  readonly #owner = running();
+
+  constructor(name: string) {
+    const { process } = this.#owner;
+    this.#name = name;
+    channels.set(process, (channels.get(process) ?? new Set()).add(this));
+  }
+
+  postMessage(message: unknown): void {
+    this.#owner.checkpoint(40);
+    for (const other of channels.get(this.#owner.process)!) {
+      if (other === this || other.#name !== this.#name || !other.#owner.isAlive) continue;
+      other.queue.push(clone(message));
+      other.#owner.post(() => { if (other.queue.length > 0) other.onmessage?.({ data: other.queue.shift() }); });
+    }
+  }
+}
+
 export const workerThreads = {
   MessagePort,
+  BroadcastChannel,
   MessageChannel: class {
     readonly port1 = new MessagePort();
     readonly port2 = new MessagePort();
@@ -159,13 +186,13 @@ export const workerThreads = {
   receiveMessageOnPort: ({ queue }: MessagePort) => (queue.length === 0 || queue[0] === closed ? undefined : { message: queue.shift() }),
 };
 
-/** Copies a message as it is copied between threads. Shared memory, ports and sockets stay the same objects, since there is only one heap. */
+/** Copies a message as it is copied between threads. Shared memory, ports, sockets and their handles stay the same objects, since there is only one heap. */
 function clone(message: unknown, transferList: readonly unknown[] = []): unknown {
   const copies = new Map<unknown, unknown>();
   const transferred = transferList.filter((item) => item instanceof ArrayBuffer);
   const copy = (value: unknown): unknown => {
     if (typeof value === 'function') throw new Error(`${String(value)} could not be cloned`);
-    if (typeof value !== 'object' || value === null || value instanceof EventEmitter) return value;
+    if (typeof value !== 'object' || value === null || value instanceof EventEmitter || (transferList.includes(value) && !(value instanceof ArrayBuffer))) return value;
     if (!copies.has(value)) copies.set(value, copyObject(value));
     return copies.get(value);
   };

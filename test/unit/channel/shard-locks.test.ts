@@ -14,7 +14,7 @@ beforeEach(() => {
 
 /** Has the worker sleep, and another thread do something right after the worker's last look at its work. */
 function sleepWhile(action: () => void): void {
-  worker.sleep(1, forEverMs, () => {
+  worker.owners.sleep(0, forEverMs, () => {
     expect(worker.isWorkersTurn(1, false)).toBe(false);
     action();
     return false;
@@ -54,7 +54,7 @@ describe("a shard's lock", () => {
 
   it('tells when a worker that has not been started is needed', async () => {
     const steps: string[] = [];
-    const needed = worker.untilWorkerNeeded(1).then(() => steps.push('needed'));
+    const needed = worker.owners.untilNeeded().then(() => steps.push('needed'));
     door.tryLock(1);
     door.unlock(1);
     await new Promise((resolve) => { setImmediate(resolve); });

@@ -38,6 +38,7 @@ export class FakeNode implements InfoSource {
     })),
   };
   /** The main thread's door, and one more. */
+  readonly threads = { workerPercents: [], movedCount: 0 };
   readonly doors = { figures: new DoorFigures(new SharedArrayBuffer(DoorFigures.byteLength(2)), 0, 2), links: [], stats: [], each: () => [], ask: () => Promise.resolve([]) };
   readonly door = {
     loading: false,

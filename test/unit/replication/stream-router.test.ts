@@ -64,7 +64,7 @@ describe('the index of a piece', () => {
         [index[indexWord.count], index[indexWord.hashed]] = [count, 0];
         for (const [shard, texts] of shards.entries()) {
           const parts = new RoutedParts(shard, shardCount);
-          parts.begin(RoutedRun.isPosted, 0, { takeBig: () => ({ index, bytes }), executeOrder: () => {} });
+          parts.begin(RoutedRun.isPosted, 0, { takeBig: () => ({ index, bytes }), skipBig: () => {}, executeOrder: () => {} });
           while (parts.fill()) texts.push(...textsOf(parts.part.i32, bytes));
         }
       }

@@ -87,7 +87,7 @@ export class RigNode {
     this.#lanes = Array.from({ length: doorCount }, (_, door) => shards.map((shard) => ({
       requests: Ring.create(laneBytes),
       replies: new Ring(Ring.create(replyRingBytes).buffer, 'consumer'),
-      port: { postMessage: (big: BigRequest) => { bigs[shard]![door]!.push(big); } } as unknown as ShardLink['port'],
+      port: { postMessage: (big: unknown) => bigs[shard]![door]!.push(big as BigRequest) > 0 },
       effects: logged ? this.logs[shard] : undefined,
       cold: cold?.[shard],
     })));
@@ -98,8 +98,8 @@ export class RigNode {
     });
     this.workers = shards.map((own) => {
       const make = this.#thread();
-      const taps = new Taps(this.keyspaces, own, this.logs[own]!, control);
-      const worker = { takeBig: (door: number) => bigs[own]![door]!.shift()!, executeOrder: () => { throw new Error('no orders here'); } };
+      const taps = new Taps(this.keyspaces, own, this.logs[own]!, control, new StreamOutput(this.keyspaces, own, this.logs[own]!, control));
+      const worker = { takeBig: (door: number) => bigs[own]![door]!.shift()!, skipBig: () => undefined, executeOrder: () => { throw new Error('no orders here'); } };
       return new RigWorker(own, control, taps, shards.map((index) => make(index, { worker, taps, onFullReplies: () => this.onFullReplies() })));
     });
   }

@@ -63,6 +63,9 @@ export const debugHelp: readonly string[] = [
   '    front door goes on.',
   'STRINGMATCH-LEN <pattern> <string>',
   '    Return 1 if the glob-like <pattern> matches <string>, else 0.',
+  'THREADS <doors> <workers>',
+  '    Have so many threads run until the load decides otherwise, and move half the',
+  '    clients of each door to the next. Returns how many have moved.',
   'HELP',
   '    Print this help.',
 ];

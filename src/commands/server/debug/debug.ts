@@ -19,6 +19,7 @@ import { tableStatsOfKey } from './debug-htstats.ts';
 import { object } from './debug-object.ts';
 import { packetParts } from './debug-packets.ts';
 import { partition } from './debug-partition.ts';
+import { threads } from './debug-threads.ts';
 import { populate } from './debug-populate.ts';
 import { protocol } from './debug-protocol.ts';
 import { doorPart } from './debug-row.ts';
@@ -48,6 +49,7 @@ export const debug = containerRow('debug', {
     }),
     object,
     partition,
+    threads,
     ...packetParts,
     populate,
     protocol,

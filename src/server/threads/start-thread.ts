@@ -1,16 +1,7 @@
-/**
- * The shards' threads: a Piscina pool of one thread for each, whose loop is to be that pool's one long task. A thread
- * loads its program as soon as it is there, so a node that starts them first gets its own ready meanwhile.
- */
+/** A door or a worker is a Piscina pool of one thread, whose loop is that pool's one long task. The thread loads its program as soon as it is there. */
 import { Piscina } from 'piscina';
 import { threadEntry } from '../../base/thread-entry.ts';
 import { threadLimits } from '../../base/thread-limits.ts';
-
-export type ShardThreads = readonly Piscina[];
-
-export function startShardThreads(count: number): ShardThreads {
-  return Array.from({ length: count }, () => startThread('shard'));
-}
 
 export function startThread(kind: 'shard' | 'door'): Piscina {
   return new Piscina({

@@ -1,0 +1,174 @@
+/**
+ * Which worker sees to which shard, and the sleep of workers.
+ *
+ * A shard has an owner only while somebody holds it for one: the worker itself during a step, and for as long as its heap has state of the shard;
+ * and whoever has sent it a message for the shard, until that is read. Any worker takes a shard without an owner. So one that is busy with a
+ * slow command keeps no other shard from being served.
+ *
+ *   line 0            [0] the number of workers that take shards   [1] 1 once each shard is held for a worker of its own
+ *   a line a worker   [0] signal   [1] 1 while it sleeps   [2] the shard of its step   float64 [2] since when that lasts, or 0   [3] the time of all its steps
+ *   for each shard    float64 the time of all steps; then 1 if it has called for a worker; then its owner, plus `oneHold` for each hold
+ *
+ * Sleep is announced before the last look at the calls, and a call is published before the look at the announcements. So no wake-up is lost.
+ */
+const lineWords = 16;
+const [countWord, settledWord] = [0, 1];
+const Word = { signal: 0, sleeping: 1, shard: 2 } as const;
+const [sinceFloat, busyFloat] = [2, 3];
+const oneHold = 256;
+
+export const noOwner = -1;
+
+export class ShardOwners {
+  readonly #i32: Int32Array;
+  readonly #f64: Float64Array;
+  readonly #shardMs: Float64Array;
+  readonly #calls: Int32Array;
+  readonly #holds: Int32Array;
+
+  static byteLength(shardCount: number): number {
+    return (1 + shardCount + Math.ceil(shardCount / 4)) * lineWords * 4;
+  }
+
+  constructor(buffer: SharedArrayBuffer, byteOffset: number, shardCount: number) {
+    const shardsAt = byteOffset + lineOf(shardCount) * 4;
+    this.#i32 = new Int32Array(buffer, byteOffset, lineOf(shardCount));
+    this.#f64 = new Float64Array(buffer, byteOffset, lineOf(shardCount) / 2);
+    this.#shardMs = new Float64Array(buffer, shardsAt, shardCount);
+    this.#calls = new Int32Array(buffer, shardsAt + shardCount * 8, shardCount);
+    this.#holds = new Int32Array(buffer, shardsAt + shardCount * 12, shardCount);
+  }
+
+  /** The workers from 0 up to this number take shards. Others only finish with those that they own. */
+  get count(): number {
+    return Math.max(1, Atomics.load(this.#i32, countWord));
+  }
+
+  set count(count: number) {
+    Atomics.store(this.#i32, countWord, count);
+  }
+
+  get isSettled(): boolean {
+    return Atomics.load(this.#i32, settledWord) === 1;
+  }
+
+  /** Holds each shard for good, for the worker of its number unless it has an owner. */
+  settle(): void {
+    for (let shard = 0; shard < this.#holds.length; shard++) this.#hold(shard, shard % this.count, false);
+    Atomics.store(this.#i32, settledWord, 1);
+  }
+
+  ownerOf(shard: number): number {
+    const holds = Atomics.load(this.#holds, shard);
+    return holds === 0 ? noOwner : holds % oneHold;
+  }
+
+  /** Holds a shard for its owner, which is returned. One without gets a worker between two steps, or the one whose step has begun last. */
+  hold(shard: number): number {
+    const { count } = this;
+    let chosen = shard % count;
+    for (let i = 1; i < count && this.sinceMs(chosen) !== 0; i++) {
+      const other = (shard + i) % count;
+      if (this.sinceMs(other) === 0 || this.sinceMs(other) > this.sinceMs(chosen)) chosen = other;
+    }
+    return this.#hold(shard, chosen, false);
+  }
+
+  /** Holds a shard for a worker, unless another owns it. */
+  tryHold(shard: number, worker: number): boolean {
+    return this.#hold(shard, worker, true) === worker;
+  }
+
+  drop(shard: number): void {
+    let holds: number;
+    do holds = Atomics.load(this.#holds, shard);
+    while (Atomics.compareExchange(this.#holds, shard, holds, holds < 2 * oneHold ? 0 : holds - oneHold) !== holds);
+  }
+
+  /** Has a worker look at a shard. */
+  call(shard: number): void {
+    Atomics.store(this.#calls, shard, 1);
+    const owner = this.ownerOf(shard);
+    if (owner !== noOwner) return void this.wake(owner);
+    // If none sleeps, the first that ends its step finds the call.
+    for (let i = 0, { count } = this; i < count; i++) if (this.wake((shard + i) % count)) break;
+    return undefined;
+  }
+
+  isCalling(shard: number): boolean {
+    return Atomics.load(this.#calls, shard) === 1;
+  }
+
+  /** Returns whether the worker has slept. */
+  wake(worker: number): boolean {
+    if (Atomics.load(this.#i32, lineOf(worker) + Word.sleeping) === 0) return false;
+    Atomics.add(this.#i32, lineOf(worker) + Word.signal, 1);
+    Atomics.notify(this.#i32, lineOf(worker) + Word.signal);
+    return true;
+  }
+
+  /** Returns the time at which a worker has begun its step; 0 between two. */
+  sinceMs(worker: number): number {
+    return this.#f64[lineOf(worker) / 2 + sinceFloat]!;
+  }
+
+  /** Returns how long all steps of a worker have taken. */
+  workerMs(worker: number, nowMs: number): number {
+    return this.#f64[lineOf(worker) / 2 + busyFloat]! + nowMs - (this.sinceMs(worker) || nowMs);
+  }
+
+  /** Returns how long all steps for a shard have taken. */
+  shardMs(shard: number, nowMs: number): number {
+    const owner = this.ownerOf(shard);
+    const isInStep = owner !== noOwner && this.#i32[lineOf(owner) + Word.shard] === shard;
+    return this.#shardMs[shard]! + (isInStep ? nowMs - (this.sinceMs(owner) || nowMs) : 0);
+  }
+
+  // Workers.
+
+  /** Answers the call of a shard that is held for the worker. */
+  beginStep(worker: number, shard: number, nowMs: number): void {
+    Atomics.store(this.#calls, shard, 0);
+    this.#i32[lineOf(worker) + Word.shard] = shard;
+    this.#f64[lineOf(worker) / 2 + sinceFloat] = nowMs;
+  }
+
+  endStep(worker: number, shard: number, nowMs: number): void {
+    const tookMs = nowMs - this.sinceMs(worker);
+    this.#f64[lineOf(worker) / 2 + sinceFloat] = 0;
+    this.#f64[lineOf(worker) / 2 + busyFloat]! += tookMs;
+    this.#shardMs[shard]! += tookMs;
+  }
+
+  /** Sleeps for at most `timeoutMs`, unless `isNeeded` finds something once the sleep is announced. */
+  sleep(worker: number, timeoutMs: number, isNeeded: () => boolean): void {
+    const seen = this.#announceSleep(worker);
+    if (!isNeeded()) Atomics.wait(this.#i32, lineOf(worker) + Word.signal, seen, timeoutMs);
+    Atomics.store(this.#i32, lineOf(worker) + Word.sleeping, 0);
+  }
+
+  /** Stands in for the first worker, which has not been started. Resolves when it would be woken. */
+  async untilNeeded(): Promise<void> {
+    await Atomics.waitAsync(this.#i32, lineOf(0) + Word.signal, this.#announceSleep(0)).value;
+  }
+
+  /** Returns the signal that a wake-up will change. */
+  #announceSleep(worker: number): number {
+    const seen = Atomics.load(this.#i32, lineOf(worker) + Word.signal);
+    Atomics.store(this.#i32, lineOf(worker) + Word.sleeping, 1);
+    return seen;
+  }
+
+  /** Returns the owner. With `isOnlyFor` no other one gets the hold. */
+  #hold(shard: number, worker: number, isOnlyFor: boolean): number {
+    for (;;) {
+      const holds = Atomics.load(this.#holds, shard);
+      const owner = holds === 0 ? worker : holds % oneHold;
+      if ((isOnlyFor && owner !== worker) || Atomics.compareExchange(this.#holds, shard, holds, (holds || worker) + oneHold) === holds) return owner;
+    }
+  }
+}
+
+function lineOf(worker: number): number {
+  return (1 + worker) * lineWords;
+}

@@ -1,0 +1,171 @@
+/** Measures the load of doors and workers, and carries out what thread-rule.ts decides. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { FreeCores } from '../../base/free-cores.ts';
+import { OneAtATime } from '../../base/one-at-a-time.ts';
+import { Figure } from '../../channel/door-figures.ts';
+import { Counter } from '../../channel/shard-stats.ts';
+import type { DoorLink } from '../doors/door-link.ts';
+import type { DoorThreads } from '../doors/door-threads.ts';
+import type { Host } from '../host.ts';
+import { type Load, type Move, samplePeriodMs, ThreadRule } from './thread-rule.ts';
+import type { Workers } from './workers.ts';
+
+type Surroundings = Pick<Host, 'clock' | 'config' | 'door' | 'logger' | 'onFault' | 'pool'>;
+
+/** Only clients that have sent or taken something within this time take load along. */
+const recentMs = 1500;
+const samplesPerSecond = 1000 / samplePeriodMs;
+/** So many clients move at a time, which takes the main thread and both doors a few milliseconds. */
+const movedMax = 100;
+/** Clients get so many milliseconds to have their replies. Those that listen get as many again, in which no door takes up commands. */
+const movingMs = 10;
+
+export class ThreadKeeper {
+  readonly #host: Surroundings;
+  readonly #doors: DoorThreads;
+  readonly #workers: Workers;
+  readonly #rule: ThreadRule;
+  readonly #freeCores = new FreeCores();
+  readonly #changes = new OneAtATime();
+  /** The uptime and the busy time of each thread and shard, at the last sample and a second ago. */
+  #sample: Times;
+  #second: Times;
+  #workerPercents: readonly number[] = [];
+  #sampleCount = 0;
+  #isChanging = false;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(host: Surroundings, doors: DoorThreads, workers: Workers) {
+    this.#host = host;
+    this.#doors = doors;
+    this.#workers = workers;
+    this.#rule = new ThreadRule(doors.count - 1, host.pool.control.shardCount);
+    this.#sample = this.#second = this.#times();
+  }
+
+  /** For each worker, the share of the last second for which it was busy. */
+  get workerPercents(): readonly number[] {
+    return Array.from({ length: this.#workers.count }, (_, worker) => this.#workerPercents[worker] ?? 0);
+  }
+
+  get movedCount(): number {
+    return this.#doors.movedCount;
+  }
+
+  /** Resolves when the threads run that the node begins with. */
+  async open(): Promise<void> {
+    const { config } = this.#host;
+    const follow = async (): Promise<void> => {
+      const { 'io-threads-always-active': wantsAll, 'cold-directory': coldDirectory } = config.values;
+      await Promise.all([
+        wantsAll || coldDirectory !== '' ? this.#workers.settle() : this.#workers.grow(0),
+        this.#changes.use(() => this.#doors.use(wantsAll ? Infinity : Math.max(1, this.#doors.active.length))),
+      ]);
+    };
+    await follow();
+    config.onChange(['io-threads-always-active'], follow);
+    this.#timer = setInterval(() => this.#tick(), samplePeriodMs);
+  }
+
+  /** Resolves when no thread starts or ends any more, and no client moves. */
+  async stop(): Promise<void> {
+    clearInterval(this.#timer);
+    this.#timer = undefined;
+    await this.#changes.use(() => Promise.resolve());
+  }
+
+  /** Has so many doors and workers run for now, and moves half the clients of each door to the next. Resolves with how many have moved. */
+  async force(doorCount: number, workerCount: number): Promise<number> {
+    const before = this.movedCount;
+    await this.#workers.grow(workerCount);
+    await this.#workers.shrink(workerCount);
+    await this.#changes.use(() => this.#change(doorCount, Array.from({ length: doorCount }, (_, from) => ({ from, to: (from + 1) % doorCount, share: 0.5 })), Infinity));
+    return this.movedCount - before;
+  }
+
+  #tick(): void {
+    const { config: { values }, pool: { control: { definitions } }, onFault } = this.#host;
+    const load = this.#measure();
+    const isSecond = ++this.#sampleCount % samplesPerSecond === 0;
+    if (isSecond) this.#publish();
+    if (load.workers.length === 0) return;
+    const { doors, workers, moves } = this.#rule.decide(load);
+    if (!definitions.isEmpty) this.#workers.settle().catch(onFault);
+    else if (workers !== load.workers.length) (workers > load.workers.length ? this.#workers.grow(workers) : this.#workers.shrink(workers)).catch(onFault);
+    const hasWork = doors !== load.doors.length || moves.length > 0 || (isSecond && this.#doors.retiring.length > 0);
+    if (!hasWork || this.#isChanging || values['io-threads-always-active']) return;
+    this.#isChanging = true;
+    this.#changes.use(() => this.#change(doors, moves, recentMs)).catch(onFault).finally(() => { this.#isChanging = false; });
+  }
+
+  #measure(): Load {
+    const { pool } = this.#host;
+    const { owners } = pool.control.locks;
+    const before = this.#sample;
+    const now = this.#sample = this.#times();
+    const workers = sharesOf(before, now, 'workers').slice(0, this.#workers.count);
+    const doors = sharesOf(before, now, 'doors').slice(1, 1 + this.#doors.active.length);
+    for (const [i, link] of this.#doors.active.entries()) link.busyShare = doors[i]!;
+    return {
+      doors, workers, usedBytes: pool.usedBytes,
+      stuckCount: workers.filter((_, worker) => (owners.sinceMs(worker) || Infinity) < before.atMs).length,
+      freeCores: () => this.#freeCores.measure(now.atMs),
+    };
+  }
+
+  #publish(): void {
+    const percents = (kind: 'workers' | 'shards'): number[] => sharesOf(this.#second, this.#sample, kind).map((share) => Math.round(share * 100));
+    for (const [shard, percent] of percents('shards').entries()) this.#host.pool.stats[shard]!.set(Counter.busyPercent, percent);
+    this.#workerPercents = percents('workers');
+    this.#second = this.#sample;
+  }
+
+  #times(): Times {
+    const { clock, pool: { stats, control: { figures, locks: { owners } } } } = this.#host;
+    const atMs = clock.uptimeMs();
+    return {
+      atMs, doors: figures.ofDoors.map((ofDoor) => ofDoor[Figure.busyMs]!),
+      workers: stats.map((_, worker) => owners.workerMs(worker, atMs)), shards: stats.map((_, shard) => owners.shardMs(shard, atMs)),
+    };
+  }
+
+  async #change(count: number, moves: readonly Move[], activeMs: number): Promise<void> {
+    const doors = this.#doors;
+    const before = doors.active.length;
+    if (this.#timer === undefined || before === 0) return;
+    await doors.use(count);
+    if (doors.active.length !== before) this.#host.logger.verbose(`Front doors: ${doors.active.length} in the place of ${before}`);
+    const { active } = doors;
+    for (const { from, to, share } of moves) if (from !== to && Math.max(from, to) < active.length) await this.#move(active[from]!, () => active[to]!, share, activeMs);
+    for (const link of doors.retiring) {
+      await this.#move(link, () => doors.leastBusy(), 1, Infinity);
+      await doors.endIfIdle(link);
+    }
+  }
+
+  /** Moves a share of a door's clients. Those that are not ready in time stay. */
+  async #move(from: DoorLink, to: () => DoorLink, share: number, activeMs: number): Promise<void> {
+    for (let left = from.now('chooseMovers', [share, activeMs]) as number; left > 0 && this.#timer !== undefined; left -= movedMax) {
+      from.now('holdMovers', [movedMax]);
+      const target = to();
+      for (let waitedMs = 0, outcome = 'waiting'; outcome !== 'done' && waitedMs < (outcome === 'listening' ? 2 : 1) * movingMs; waitedMs++) {
+        if (waitedMs === movingMs && !this.#host.door.links.hasBusyShard) this.#doors.hold(true);
+        await delay(1);
+        outcome = this.#doors.moveReady(from, target);
+      }
+      this.#doors.hold(false);
+      from.now('holdMovers', [0]);
+    }
+  }
+}
+
+interface Times {
+  readonly atMs: number;
+  readonly doors: readonly number[];
+  readonly workers: readonly number[];
+  readonly shards: readonly number[];
+}
+
+function sharesOf(before: Times, now: Times, kind: 'doors' | 'workers' | 'shards'): number[] {
+  return now[kind].map((ms, i) => Math.max(0, Math.min(1, (ms - before[kind][i]!) / Math.max(1, now.atMs - before.atMs))));
+}

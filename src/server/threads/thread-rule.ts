@@ -1,0 +1,100 @@
+/**
+ * Decides how many doors and workers run, and between which doors clients move. It is given the load ten times a second, and knows no clock.
+ *
+ * More threads start when those that run are three quarters busy and the host has a free core. Some end when fewer would have been less than half
+ * busy for 15 seconds. Between those two nothing changes, so the number does not flap.
+ */
+export const samplePeriodMs = 100;
+/** The weight of the newest sample. A thread that turns fully busy counts as busy after half a second. */
+const newestWeight = 0.25;
+const busyShare = 0.75;
+const calmShare = 0.5;
+const calmSamples = 150;
+/** The data for which there is a worker, so that snapshots and expiry keep up. A worker takes a tenth of that. */
+const bytesPerWorker = 256 * 2 ** 20;
+/** The same for files while they are loaded. */
+const loadedBytesPerWorker = 4 * 2 ** 20;
+
+export interface Load {
+  /** The share of the last period for which each door, and each worker, was busy. */
+  readonly doors: readonly number[];
+  readonly workers: readonly number[];
+  /** The number of workers that have been at one step for the whole period. */
+  readonly stuckCount: number;
+  readonly usedBytes: number;
+  /** Asked only while threads are busy. */
+  readonly freeCores: () => number;
+}
+
+/** A share of the active clients of one door that is to go to another. Doors are named by their positions in `Load.doors`. */
+export interface Move {
+  readonly from: number;
+  readonly to: number;
+  readonly share: number;
+}
+
+export interface Decision {
+  readonly doors: number;
+  readonly workers: number;
+  readonly moves: readonly Move[];
+}
+
+export function workersToLoad(bytes: number): number {
+  return Math.ceil(bytes / loadedBytesPerWorker);
+}
+
+/** Returns the number of workers at rest. The second is in reserve for the time of a slow command. */
+export function workersAtRest(shardCount: number): number {
+  return Math.min(2, shardCount);
+}
+
+export class ThreadRule {
+  readonly #doors: Demand;
+  readonly #workers: Demand;
+
+  constructor(doorsMax: number, shardCount: number) {
+    this.#doors = new Demand(doorsMax);
+    this.#workers = new Demand(shardCount);
+  }
+
+  decide({ doors, workers, stuckCount, usedBytes, freeCores }: Load): Decision {
+    // During a snapshot workers execute what doors do otherwise, so there are as many.
+    const workersMin = Math.max(workersAtRest(Infinity), 2 * stuckCount + 1, doors.length, Math.ceil(usedBytes / bytesPerWorker));
+    return { doors: this.#doors.next(doors, 1, freeCores), workers: this.#workers.next(workers, workersMin, freeCores), moves: this.#balance() };
+  }
+
+  /** Pairs the busiest doors with the least busy. */
+  #balance(): Move[] {
+    const { shares } = this.#doors;
+    const sorted = [...shares.keys()].toSorted((one, other) => shares[other]! - shares[one]!);
+    const moves = sorted.map((from, i) => ({ from, to: sorted.at(-1 - i)! }))
+      .filter(({ from, to }) => shares[from]! >= busyShare && shares[to]! < calmShare)
+      .map(({ from, to }) => ({ from, to, share: (1 - shares[to]! / shares[from]!) / 2 }));
+    // Both are taken to be even from here on, until samples say otherwise.
+    for (const { from, to } of moves) shares[from] = shares[to] = Math.min(calmShare, (shares[from]! + shares[to]!) / 2);
+    return moves;
+  }
+}
+
+/** The threads of one kind. */
+class Demand {
+  /** The moving average of each thread's load. */
+  shares: number[] = [];
+  readonly #most: number;
+  /** The number of threads that each of the last samples has called for. */
+  readonly #needed: number[] = [];
+
+  constructor(most: number) {
+    this.#most = most;
+  }
+
+  next(samples: readonly number[], least: number, freeCores: () => number): number {
+    const count = samples.length;
+    if (count > this.shares.length) this.#needed.length = 0;
+    this.shares = samples.map((sample, i) => (this.shares[i] ?? 0) * (1 - newestWeight) + sample * newestWeight);
+    const sum = this.shares.reduce((total, share) => total + share, 0);
+    if (this.#needed.push(Math.max(least, Math.ceil(sum / calmShare))) > calmSamples) this.#needed.shift();
+    if (count < this.#most && sum >= count * busyShare) return Math.min(this.#most, Math.max(least, count + Math.min(count, Math.round(freeCores()))));
+    return Math.min(this.#most, Math.max(least, this.#needed.length < calmSamples ? count : Math.min(count, Math.max(...this.#needed))));
+  }
+}

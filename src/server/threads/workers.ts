@@ -1,0 +1,223 @@
+/**
+ * The workers, as the main thread has them: it starts and ends them, sends them orders, and takes their answers and reports. A worker that fails
+ * takes the node down, since what it held may be half done.
+ */
+import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
+import type { Piscina } from 'piscina';
+import { callAt, Clock } from '../../base/clock.ts';
+import { OneAtATime } from '../../base/one-at-a-time.ts';
+import type { Question } from '../../channel/question.ts';
+import type { ShardOwners } from '../../channel/shard-owners.ts';
+import { Counter } from '../../channel/shard-stats.ts';
+import type { ShardLinks } from '../../door/shards/shard-links.ts';
+import type { ShardPool } from '../../door/shards/shard-pool.ts';
+import type { SlowCycle } from '../../shard/shard-duties.ts';
+import type { NumberedOrder, OrderAnswer, ShardOrder } from '../../shard/shard-orders.ts';
+import type { ShardTask } from '../../shard/shard-thread.ts';
+import type { StreamHandle } from '../../shard/stream-output.ts';
+import type { CommandReport } from '../../shard/thread-shards.ts';
+import { postToOwner, type ToWorker } from '../../shard/worker-mail.ts';
+import { startThread } from './start-thread.ts';
+import { workersToLoad } from './thread-rule.ts';
+
+export type ShardReport = CommandReport | SlowCycle | Question;
+type FromWorker = ShardReport | (OrderAnswer & { readonly shard: number }) | { readonly kind: 'ready' };
+
+export interface WorkersParts {
+  readonly pool: ShardPool;
+  readonly links: ShardLinks;
+  readonly onReport: (report: ShardReport) => void;
+  readonly onFailure: (worker: number, error: unknown) => void;
+  /** Returns once no door acts on what it has read before the call. */
+  readonly confirm: () => void;
+}
+
+interface Worker {
+  readonly port: MessagePort;
+  /** The other end, which keeps messages until the thread is there. */
+  readonly ownPort: MessagePort;
+  readonly ready: PromiseWithResolvers<void>;
+  /** What it keeps of all that it has been sent. */
+  readonly kept: Map<number, unknown>;
+  ended?: Promise<void>;
+  isLeaving?: true;
+}
+
+/** A node that begins without a worker starts one at the latest when clients have been served for this time. */
+const threadlessMsMax = 1000;
+
+export class Workers {
+  readonly #parts: WorkersParts;
+  readonly #owners: ShardOwners;
+  readonly #workers: (Worker | undefined)[] = [];
+  /** Threads that are loading their program, and have no task yet. */
+  readonly #spare: Piscina[];
+  readonly #changes = new OneAtATime();
+  /** Who waits for the shards' answers to each order, by its number. */
+  readonly #pending = new Map<number, readonly PromiseWithResolvers<OrderAnswer>[]>();
+  #orderCount = 0;
+  #stream: StreamHandle | undefined;
+
+  /** Without `threads` there is one shard, which gets a worker once the door does not get along alone. */
+  constructor(threads: readonly Piscina[], parts: WorkersParts) {
+    this.#parts = parts;
+    this.#owners = parts.pool.control.locks.owners;
+    this.#spare = [...threads];
+    if (threads.length > 0) void this.grow(threads.length);
+    else void this.#owners.untilNeeded().then(() => this.grow(1));
+  }
+
+  /** The number of those that take shards. */
+  get count(): number {
+    return this.#workers[0]?.ended === undefined ? 0 : this.#owners.count;
+  }
+
+  /** Resolves when at least so many take shards, or one for each. */
+  async grow(wanted: number): Promise<void> {
+    await this.#changes.use(async () => {
+      const { shardCount, stopping } = this.#parts.pool.control;
+      // One that is leaving may keep a shard for long, and its number with it.
+      const leaving = this.#workers.findIndex((worker) => worker?.isLeaving === true && this.#ownsAny(worker));
+      const count = Math.min(wanted, shardCount, leaving < 0 ? Infinity : leaving);
+      if (stopping || count <= this.count) return;
+      await Promise.all(Array.from({ length: count }, (_, index) => this.#start(index)));
+      this.#owners.count = count;
+    });
+  }
+
+  /** Has the others end once they own no shard. */
+  async shrink(count: number): Promise<void> {
+    await this.#changes.use(async () => {
+      if (count >= this.count || this.#owners.isSettled) return;
+      this.#owners.count = count;
+      this.#parts.confirm();
+      for (const worker of this.#workers.slice(count)) {
+        if (worker === undefined) continue;
+        worker.isLeaving = true;
+        worker.port.postMessage({ kind: 'leave' } satisfies ToWorker);
+      }
+      // Those may have been woken for a call.
+      for (let index = 0; index < count; index++) this.#owners.wake(index);
+    });
+  }
+
+  /** Gives each shard a worker of its own, for good. Indexes and values on disk need that, since much of their state is in a worker's heap. */
+  async settle(): Promise<void> {
+    const { control } = this.#parts.pool;
+    await this.grow(control.shardCount);
+    if (this.#owners.isSettled) return;
+    this.#owners.settle();
+    for (let shard = 0; shard < control.shardCount; shard++) control.wakeShard(shard);
+  }
+
+  /** Has to come before the orders that load so many bytes, since shards stay with their workers meanwhile. */
+  prepareToLoad(bytes: number): Promise<void> {
+    return this.grow(workersToLoad(bytes));
+  }
+
+  /** Has a node without a worker get one soon, since keys expire there, and memory is freed. Called once clients are served. */
+  endThreadlessTime(): void {
+    const clock = new Clock();
+    // A test may move the clock to where keys expire, or have it stand still.
+    if (this.count === 0) for (const each of [clock, { now: () => clock.uptimeMs() }]) callAt(each, each.now() + threadlessMsMax, () => void this.grow(1));
+  }
+
+  /** Lets the shards finish what has been requested and ends the threads. */
+  async stop(): Promise<void> {
+    await this.#changes.use(async () => {
+      this.#parts.pool.control.stop();
+      this.#workers.forEach((_, index) => this.#owners.wake(index));
+      await Promise.all(this.#workers.map((worker) => worker?.ended));
+    });
+  }
+
+  post(shard: number, content: unknown, keptAs: number | undefined): boolean {
+    return postToOwner(this.#owners, (index) => {
+      const { port, kept } = this.#open(index);
+      if (keptAs === undefined) return port;
+      const key = keptAs * this.#parts.pool.links.length + shard;
+      if (kept.get(key) === content) return undefined;
+      kept.set(key, content);
+      return port;
+    }, shard, content);
+  }
+
+  /** Lets workers know the stream for replicas before shards open it. */
+  prepareStream(stream: StreamHandle): void {
+    this.#stream = stream;
+    for (const worker of this.#workers) worker?.port.postMessage({ kind: 'stream', stream } satisfies ToWorker);
+  }
+
+  /**
+   * Makes each shard carry out an order, all at the same place among the commands. Resolves with all answers, or rejects with a defect of
+   * ours that one has met.
+   */
+  order(make: (shard: number) => ShardOrder): Promise<OrderAnswer[]> {
+    return Promise.all(this.#send(this.#parts.pool.links.map((_, shard) => make(shard))));
+  }
+
+  /** Makes one shard carry out an order, behind all commands so far. */
+  orderOne(shard: number, order: ShardOrder): Promise<OrderAnswer> {
+    return this.#send(Object.assign([], { [shard]: order }))[shard]!;
+  }
+
+  /** Takes in what workers have reported so far. One reports a slow command before it replies. */
+  takeReports(): void {
+    for (const worker of this.#workers) if (worker !== undefined) this.#drain(worker);
+  }
+
+  /** `orders` has holes for the shards that get none. */
+  #send(orders: readonly ShardOrder[]): Promise<OrderAnswer>[] {
+    const number = ++this.#orderCount;
+    const answers = orders.map(() => Promise.withResolvers<OrderAnswer>());
+    const promises = answers.map(({ promise }) => promise);
+    this.#parts.links.sendOrders(orders.map((order): NumberedOrder => ({ ...order, number })));
+    this.#pending.set(number, answers);
+    void Promise.allSettled(promises).then(() => this.#pending.delete(number));
+    return promises;
+  }
+
+  #open(index: number): Worker {
+    if (this.#workers[index] !== undefined) return this.#workers[index];
+    const { port1: port, port2: ownPort } = new MessageChannel();
+    const worker: Worker = { port, ownPort, ready: Promise.withResolvers(), kept: new Map() };
+    port.on('message', (message: FromWorker) => this.#take(worker, message)).unref();
+    if (this.#stream !== undefined) port.postMessage({ kind: 'stream', stream: this.#stream } satisfies ToWorker);
+    return (this.#workers[index] = worker);
+  }
+
+  async #start(index: number): Promise<void> {
+    if (this.#workers[index]?.isLeaving === true) await this.#workers[index].ended;
+    const worker = this.#open(index);
+    worker.ended ??= this.#run(index, worker).catch((error: unknown) => this.#parts.onFailure(index, error));
+    await worker.ready.promise;
+  }
+
+  async #run(index: number, worker: Worker): Promise<void> {
+    const { memory, stats } = this.#parts.pool;
+    const thread = this.#spare.pop() ?? startThread('shard');
+    // Piscina's types take the transfer list for the web's, which it is not.
+    const transferList: object = [worker.ownPort];
+    await thread.run({ ...memory, index, port: worker.ownPort } satisfies ShardTask, { transferList });
+    this.#drain(worker);
+    worker.port.close();
+    await thread.destroy();
+    this.#workers[index] = undefined;
+    for (const gauge of [Counter.heapUsedBytes, Counter.heapResidentBytes, Counter.bufferBytes]) stats[index]!.set(gauge, 0);
+  }
+
+  #ownsAny(worker: Worker): boolean {
+    return this.#parts.pool.links.some((_, shard) => this.#workers[this.#owners.ownerOf(shard)] === worker);
+  }
+
+  #drain(worker: Worker): void {
+    for (let next = receiveMessageOnPort(worker.port); next !== undefined; next = receiveMessageOnPort(worker.port)) this.#take(worker, next.message as FromWorker);
+  }
+
+  #take({ ready }: Worker, message: FromWorker): void {
+    if (message.kind === 'ready') return ready.resolve();
+    if (message.kind !== 'order') return this.#parts.onReport(message);
+    const answer = this.#pending.get(message.number)?.[message.shard];
+    return message.defect === undefined ? answer?.resolve(message) : answer?.reject(message.defect as Error);
+  }
+}

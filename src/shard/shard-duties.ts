@@ -1,0 +1,191 @@
+/** What a worker does for one shard: it executes what doors leave to it, and in between expires keys, frees memory and sees to snapshots. */
+import type { Clock } from '../base/clock.ts';
+import { residentBytesOf, ringShrinkSeconds } from '../base/system-memory.ts';
+import { type Control, Setting } from '../channel/control.ts';
+import { Counter, type ShardStats } from '../channel/shard-stats.ts';
+import { flagsOf } from '../commands/table/table.ts';
+import type { EffectLog } from '../effects/effect-log.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
+import { PageReturn } from '../memory/page-return.ts';
+import { ExpiryCycle } from './expiry-cycle.ts';
+import { IndexUpkeep } from './index-upkeep.ts';
+import { Runner } from './runner.ts';
+import type { AttachedShards } from './shard-memory.ts';
+import { type NumberedOrder, ShardOrders } from './shard-orders.ts';
+import type { Shard } from './shard.ts';
+import { Taps } from './taps.ts';
+import type { ThreadShards } from './thread-shards.ts';
+
+/** A turn of active expiry that took longer than the latency monitor's threshold. */
+export interface SlowCycle {
+  readonly kind: 'cycle';
+  readonly atMs: number;
+  readonly us: number;
+}
+
+export interface DutiesParts {
+  readonly attached: AttachedShards;
+  readonly shards: ThreadShards;
+  /** The worker executes on other shards too, in joint batches. */
+  readonly shardAt: (index: number) => Shard;
+  readonly clock: Clock;
+  /** Sends the main thread an answer or a report. */
+  readonly post: (message: unknown) => void;
+}
+
+/**
+ * While clients send commands, the worker pauses so long after each walk through keys for a snapshot: otherwise it and the thread of
+ * the snapshot take the processors from the front door. The latter wakes it earlier if it has nothing to do.
+ */
+const pauseMs = 1;
+/** The time after a command in which more are expected. */
+const recentMs = 10;
+/** The shortest time for which a shard frees what is unlinked before it looks at its queue again. */
+const freeingMs = 0.2;
+/** The clock is read once for so many blocks freed. */
+const blocksPerReading = 256;
+
+export class ShardDuties {
+  readonly index: number;
+  readonly taps: Taps;
+  /** Whether work is left from the last step, or the second is over after which the worker looks at everything. */
+  mustTend = true;
+  /** Whether libraries that keep state have run here. They stay in this thread. */
+  keepsLibraries = false;
+  readonly #parts: DutiesParts;
+  readonly #shard: Shard;
+  readonly #keyspace: Keyspace;
+  readonly #control: Control;
+  readonly #clock: Clock;
+  readonly #stats: ShardStats;
+  readonly #expiry: ExpiryCycle;
+  readonly #orders: ShardOrders;
+  readonly #indexes: IndexUpkeep;
+  readonly #pageReturn: PageReturn;
+  readonly #runner: Runner;
+  /** Whether data is being loaded beside the shard's own, of which its orders keep the state. */
+  #isLoading = false;
+  #secondsSinceShrink = 0;
+  /** The shard's place in the sequence at the last pause, and when commands were last seen to have come behind it. */
+  #seenPlace = 0;
+  #commandsMs = 0;
+
+  constructor(index: number, parts: DutiesParts) {
+    const { attached: { control, keyspaces, stats, effectLogs }, shards, shardAt, clock } = parts;
+    const keyspace = keyspaces[index]!;
+    this.index = index;
+    this.#parts = parts;
+    this.#shard = shardAt(index);
+    this.#keyspace = keyspace;
+    this.#control = control;
+    this.#clock = clock;
+    this.#stats = stats[index]!;
+    this.#pageReturn = new PageReturn(keyspace.arena);
+    this.#indexes = new IndexUpkeep({ keyspace, control, clock });
+    this.taps = new Taps(keyspaces, index, effectLogs[index]!, control, shards.streams[index]!);
+    this.#orders = new ShardOrders(keyspace, effectLogs[index]!, this.taps, { keyspaces, own: index, stats: this.#stats, control, random: shards.random, flagsOf }, clock);
+    this.#runner = new Runner({ control, shardAt, own: index });
+    this.#expiry = new ExpiryCycle(this.#shard.call, keyspace, control, this.#stats, clock);
+  }
+
+  /** Whether no other worker could go on with the shard. */
+  get hasState(): boolean {
+    return this.keepsLibraries || this.#isLoading || this.taps.areOpen || this.#shard.isMidway || this.#control.locks.longCount(this.index, false) > 0;
+  }
+
+  /**
+   * Executes what is queued, and does a step of the other work. Returns after how many milliseconds there is more of that. Keys expire with only one
+   * of the workers that pass by, for which `expires` holds.
+   */
+  step(expires: boolean): number {
+    const fromMs = this.#clock.now();
+    const isExpiryDue = expires && this.#expiry.isDue;
+    const isMyTurn = this.#control.locks.isWorkersTurn(this.index, !this.#shard.queue.isEmpty);
+    if (!(isMyTurn || this.#hasChores() || (isExpiryDue && this.#expiry.hasCandidates)) || !this.#runner.acquire(this.index)) return Infinity;
+    if (isExpiryDue) this.#expire();
+    this.mustTend = this.#tend(fromMs);
+    const pauses = this.taps.isSaving && !this.#keyspace.unlinked.hasAny;
+    this.#runner.release(this.index);
+    if (!this.mustTend) return Infinity;
+    return pauses && this.#hasRecentCommands(fromMs) ? pauseMs : 0;
+  }
+
+  executeOrder(order: NumberedOrder): void {
+    const { post } = this.#parts;
+    if (order.order === 'stage-dump' || order.order === 'set-aside') this.#isLoading = true;
+    if (order.order === 'end-staging' || order.order === 'end-aside') this.#isLoading = false;
+    if (order.order === 'ask-indexes') this.#indexes.ask(order.question, (result) => post({ kind: 'order', number: order.number, shard: this.index, result }));
+    else post({ ...this.#orders.execute(order), shard: this.index });
+  }
+
+  everySecond(): void {
+    const rings = this.#shard.queue.lanes.flatMap(({ requests, replies }) => [requests, replies]).filter(({ isUnused }) => !isUnused);
+    this.mustTend = true;
+    this.#secondsSinceShrink++;
+    this.#stats.set(Counter.ringBytes, residentBytesOf([...rings.map(({ buffer }) => buffer), ...this.#logs().map(({ handle }) => handle.ring)]));
+  }
+
+  /** Whether `#tend` may find something to do. Doors leave their parts to a worker that has the lock, so it does not take that for nothing. */
+  #hasChores(): boolean {
+    const { unlinked, waits, cold } = this.#keyspace;
+    const { locks } = this.#control;
+    return this.mustTend || this.taps.areOpen || unlinked.hasAny || waits.hasReady || cold !== undefined || this.#shard.isOverLimit ||
+      (locks.owners.isSettled && this.#indexes.hasNews) || locks.longCount(this.index, false) > 0;
+  }
+
+  /** Does a step of all that is the worker's beside commands, after those that began at `fromMs`. Returns whether there is more. */
+  #tend(fromMs: number): boolean {
+    const shard = this.#shard;
+    if (this.#secondsSinceShrink >= ringShrinkSeconds) this.#shrinkRings();
+    const indexed = this.#control.locks.owners.isSettled && this.#indexes.step();
+    const evicted = shard.evict();
+    // Those who wait have to know of keys whose time was over, or that were evicted.
+    shard.serveWaiters();
+    const walked = this.taps.step(this.#clock, fromMs);
+    const returned = this.#pageReturn.step(fromMs);
+    const tidied = this.#keyspace.cold !== undefined && shard.tidy();
+    const hasToFree = this.#keyspace.unlinked.hasAny;
+    if (hasToFree) this.#freeUnlinked(fromMs);
+    return shard.goOn() || hasToFree || evicted || walked || returned || tidied || indexed;
+  }
+
+  #hasRecentCommands(nowMs: number): boolean {
+    const place = this.#control.sequence.placeBetween(this.index);
+    if (place !== this.#seenPlace) this.#commandsMs = nowMs;
+    this.#seenPlace = place;
+    return nowMs - this.#commandsMs < recentMs;
+  }
+
+  /** Frees for as long as the batch took that began at `fromMs`, so that freeing keeps up with whoever fills and deletes. */
+  #freeUnlinked(fromMs: number): void {
+    const { unlinked } = this.#keyspace;
+    const startMs = this.#clock.now();
+    const deadlineMs = startMs + Math.max(freeingMs, startMs - fromMs);
+    do unlinked.freeSome(blocksPerReading);
+    while (unlinked.hasAny && this.#clock.now() < deadlineMs);
+  }
+
+  #expire(): void {
+    const atMs = this.#clock.now();
+    this.#expiry.run();
+    const tookMs = this.#clock.now() - atMs;
+    const thresholdMs = this.#control.settings[Setting.latencyThresholdMs]!;
+    if (thresholdMs > 0 && tookMs >= thresholdMs) this.#parts.post({ kind: 'cycle', atMs, us: tookMs * 1000 } satisfies SlowCycle);
+    this.#shard.publishEffects();
+  }
+
+  /**
+   * A ring takes as many pages as were ever in flight at once, which after a large value or a stalled disk is all of them. So whoever writes a ring
+   * gives them back now and then. Doors do that for their requests (server/client-memory.ts).
+   */
+  #shrinkRings(): void {
+    this.#secondsSinceShrink = 0;
+    for (const { replies } of this.#shard.queue.lanes) replies.shrink();
+    for (const log of this.#logs()) log.shrink();
+  }
+
+  /** Returns the shard's effect log, and its log for replicas if it has one. */
+  #logs(): EffectLog[] {
+    return [this.#parts.attached.effectLogs[this.index]!, this.taps.stream.log].filter((log) => log !== undefined);
+  }
+}

@@ -1,0 +1,62 @@
+/** The shards as one thread, a door or a worker, executes on them while it holds their locks. */
+import type { Clock } from '../base/clock.ts';
+import { Random } from '../base/random.ts';
+import { systemRandom } from '../base/system-random.ts';
+import { EffectWriter } from '../effects/effect-writer.ts';
+import { type LargeCommand, slowCommand, type SlowCommand } from './command-reports.ts';
+import type { Defect } from './defects.ts';
+import type { AttachedShards } from './shard-memory.ts';
+import type { ShardParts } from './shard-parts.ts';
+import { attachLanes } from './shard-queue.ts';
+import { type ScriptLine, scriptsOf, type ThreadScripts, type WorkerScripts } from './shard-scripts.ts';
+import { Shard } from './shard.ts';
+import { tellOfUnreadable } from './shared-cold.ts';
+import { type StreamHandle, StreamOutput } from './stream-output.ts';
+
+export type CommandReport = SlowCommand | LargeCommand | Defect | ScriptLine;
+
+export class ThreadShards {
+  readonly streams: readonly StreamOutput[];
+  readonly random = new Random(systemRandom(4).readInt32LE());
+  readonly #shards: AttachedShards;
+  readonly #clock: Clock;
+  readonly #onReport: (report: CommandReport) => void;
+  readonly #effectWriters: readonly EffectWriter[];
+  readonly #scripts: ThreadScripts;
+
+  constructor(shards: AttachedShards, clock: Clock, onReport: (report: CommandReport) => void, worker?: WorkerScripts) {
+    const { control, keyspaces, effectLogs } = shards;
+    this.#shards = shards;
+    this.#clock = clock;
+    this.#onReport = onReport;
+    this.#effectWriters = effectLogs.map((log) => new EffectWriter(log));
+    this.streams = effectLogs.map((log, index) => new StreamOutput(keyspaces, index, log, control));
+    this.#scripts = scriptsOf({ clock, control, onLog: onReport, ...worker });
+    tellOfUnreadable(keyspaces, onReport);
+  }
+
+  readonly make = (index: number, onFullReplies: () => void): Shard => new Shard({ ...this.partsOf(index), onFullReplies });
+
+  partsOf(index: number): ShardParts {
+    const { control, keyspaces, stats, lanes } = this.#shards;
+    return {
+      index, control, keyspaces,
+      effectWriters: this.#effectWriters,
+      clock: this.#clock,
+      random: this.random,
+      scripts: this.#scripts,
+      lanes: attachLanes(lanes[index]!),
+      stream: this.streams[index]!,
+      stats: stats[index]!,
+      hotKeys: control.hotKeysOf(index),
+      onSlow: (call, us) => this.#onReport(slowCommand(call, us)),
+      onLarge: this.#onReport,
+      onDefect: this.#onReport,
+    };
+  }
+
+  /** Gets to know the replication stream before shards open it. The thread that reads it gives `makeRoom`, for a shard's log that is full. */
+  prepareStream(stream: StreamHandle, makeRoom?: (shard: number) => void): void {
+    for (const [shard, output] of this.streams.entries()) output.prepare(stream, makeRoom && (() => makeRoom(shard)));
+  }
+}

@@ -1,0 +1,53 @@
+import { expect, test } from 'vitest';
+import { Random } from '../../../src/base/random.ts';
+import { type Load, ThreadRule } from '../../../src/server/threads/thread-rule.ts';
+
+/** Plays a load, in cores for each tenth of a second, on doors that share it evenly. Returns their number after each sample. */
+function play(loads: readonly number[], cores = 16): number[] {
+  const rule = new ThreadRule(16, 16);
+  let count = 1;
+  return loads.map((load) => {
+    const doors = Array<number>(count).fill(Math.min(1, load / count));
+    return (count = rule.decide({ doors, workers: [0, 0], stuckCount: 0, usedBytes: 0, freeCores: () => cores - Math.min(load, count) }).doors);
+  });
+}
+
+const seconds = (count: number, load: number): number[] => Array<number>(count * 10).fill(load);
+const changes = (counts: readonly number[]): number[] => counts.filter((count, i) => count !== (counts[i - 1] ?? 1));
+const decide = (load: Partial<Load>, rule = new ThreadRule(16, 16)) => rule.decide({ doors: [0], workers: [0, 0], stuckCount: 0, usedBytes: 0, freeCores: () => 8, ...load });
+
+test('doors double while they are busy, and end 15 seconds after the load', () => {
+  const counts = play([...seconds(5, 0.05), ...seconds(10, 14), ...seconds(20, 0.05)]);
+  expect(changes(counts).slice(0, 4)).toEqual([2, 4, 8, 16]);
+  expect([counts.indexOf(2), counts.indexOf(16) < 80, counts[295], counts.at(-1)]).toEqual([54, true, 16, 1]);
+});
+
+test('no door starts without a free core, or for a short burst', () => {
+  expect(changes(play(seconds(10, 3), 1))).toEqual([]);
+  expect(changes(play(seconds(10, 8), 3))).toEqual([2, 3]);
+  expect(changes(play([...seconds(1, 0), 1, 1, 1, ...seconds(1, 0)]))).toEqual([]);
+});
+
+test.each([0.45, 0.6, 0.75, 1, 1.5, 3])('a noisy load of about %d cores does not make doors flap', (load) => {
+  const random = new Random(1);
+  const counts = changes(play(seconds(600, load).map((mean) => mean * (0.7 + 0.6 * random.float()))));
+  // Doubling may start one too many.
+  expect(counts.filter((count, i) => count < (counts[i - 1] ?? 0)).length).toBeLessThanOrEqual(1);
+  expect(counts.length).toBeLessThanOrEqual(4);
+});
+
+test('a burst every ten seconds keeps its doors', () => {
+  expect(changes(play(Array.from({ length: 20 }, () => [...seconds(2, 1), ...seconds(8, 0)]).flat()))).toEqual([2]);
+});
+
+test('clients move from the busiest door to the least busy, and not again at once', () => {
+  const rule = new ThreadRule(16, 16);
+  const moves = seconds(1, 0).map(() => decide({ doors: [0.6, 1, 0] }, rule).moves);
+  expect(moves.slice(0, 7).flat()).toEqual([{ from: 1, to: 2, share: 0.5 }]);
+});
+
+test('workers start for those that are stuck, for doors and for data', () => {
+  expect([{}, { stuckCount: 1 }, { stuckCount: 2 }, { doors: [0, 0, 0, 0] }, { usedBytes: 2 ** 30 }, { usedBytes: 2 ** 40 }].map((load) => decide(load).workers))
+    .toEqual([2, 3, 5, 4, 4, 16]);
+  expect(decide({ workers: [1], stuckCount: 1 }, new ThreadRule(1, 1)).workers).toBe(1);
+});
