@@ -5,7 +5,7 @@
 import { keySlot, SLOT_COUNT } from '../base/crc16.ts';
 import { HOLDS } from '../cluster/slot-table.ts';
 import { CommandFlag } from '../commands/table/command.ts';
-import { execId, flagsOf, Place, placeOf, rows, singleKeyOf } from '../commands/table/table.ts';
+import { execId, flagsOf, fullNames, Place, placeOf, rows, singleKeyOf } from '../commands/table/table.ts';
 import type { Session } from '../door/clients/session.ts';
 import type { Door } from '../door/door.ts';
 import { KeyHomes } from '../door/judge/key-homes.ts';
@@ -14,7 +14,8 @@ import { decideSlot, isHeldBack, SlotAnswer, SlotInput } from '../door/slot-deci
 import { handingOver, tryAgain } from '../protocol/cluster-errors.ts';
 import type { Request } from '../protocol/request.ts';
 import type { ClusterRoutes } from './cluster-routes.ts';
-import { fanOutOf } from './fan-out.ts';
+import { fanOutOf, isForAllNodes } from './fan-out.ts';
+import { hearsCluster } from './key-events.ts';
 import { type Peer, type Redirect, Route, type Router } from './router.ts';
 import { splitOf } from './split.ts';
 
@@ -24,11 +25,14 @@ const goesBySlot = Uint8Array.from(rows, (row, id) => {
   return (placeOf[id] === Place.shard || 'isCarried' in row) && (row.keys.length > 0 || id === execId) ? 1 : 0;
 });
 
+const publishId = fullNames.indexOf('publish');
 const later: Redirect = { peer: undefined, isAsking: false };
 
 export class ClusterRouter implements Router {
   primaries: readonly Peer[] = [];
   owners: readonly Peer[] = [];
+  nodes: readonly Peer[] = [];
+  self: Peer | undefined;
   readonly #door: Pick<Door, 'situations' | 'slotInput' | 'scripts'>;
   readonly #homes = new KeyHomes();
   readonly #ownerOfSlot = Array.from<Peer | undefined>({ length: SLOT_COUNT });
@@ -49,13 +53,15 @@ export class ClusterRouter implements Router {
     }
     this.primaries = routes.filter(({ isPrimary }) => isPrimary);
     this.owners = routes.filter(({ ranges }) => ranges.length > 0);
+    this.nodes = routes.filter(({ isUp }) => isUp);
+    this.self = routes.find(({ isSelf }) => isSelf);
     this.#hasOtherPrimaries = this.owners.length > 0 && routes.some(({ isPrimary, isSelf }) => isPrimary && !isSelf);
   }
 
   route(session: Session, request: Request): Route {
     const { id } = request;
     if (session.modes.asking || this.#door.situations === undefined) return Route.here;
-    if (goesBySlot[id] === 0) return fanOutOf[id] !== undefined && this.#hasOtherPrimaries ? Route.primaries : Route.here;
+    if (goesBySlot[id] === 0) return this.#withoutSlot(session, request);
     const key = singleKeyOf[id]!;
     if (key !== 0) {
       request.slot = keySlot(request.bytes, request.offset(key), request.length(key));
@@ -80,6 +86,15 @@ export class ClusterRouter implements Router {
     if (Number(named) !== slot) return undefined;
     const peer = this.#named.get(endpoint!);
     return peer === undefined ? later : { peer, isAsking: kind === 'ASK' };
+  }
+
+  #withoutSlot(session: Session, request: Request): Route {
+    const { id } = request;
+    if (id !== publishId && fanOutOf[id] === undefined) return Route.here;
+    const isForNodes = id === publishId ? !session.modes.isSilent : isForAllNodes(request);
+    if (isForNodes === undefined) return this.#hasOtherPrimaries ? Route.primaries : Route.here;
+    if (!isForNodes || this.nodes.length < 2 || !hearsCluster(session)) return Route.here;
+    return id === publishId ? Route.subscribers : Route.primaries;
   }
 
   #ofSlot(session: Session, request: Request): Route {

@@ -22,6 +22,14 @@ export const isReadOf = Uint8Array.from(flagsOf, (flags) => ((flags & CommandFla
 /** Holds 1 for each command that runs a script or function. */
 export const isScriptOf = Uint8Array.from(extentOf, (extent) => (extent >= Extent.script ? 1 : 0));
 
+/** Clients share a link for each of these, so that a read waits neither for a write that is paused nor for a script. */
+export const Lane = { read: 0, write: 1, script: 2 } as const;
+export type Lane = (typeof Lane)[keyof typeof Lane];
+
+export function laneOf({ isRead, isScript }: Pick<Command, 'isRead' | 'isScript'>): Lane {
+  return isScript ? Lane.script : isRead ? Lane.read : Lane.write;
+}
+
 /** Describes `bytes`, which are one call of the command with this id. */
 export function commandOf(id: number, bytes: Uint8Array): Command {
   return { bytes, replyCount: 1, isRead: isReadOf[id] === 1, isScript: isScriptOf[id] === 1 };

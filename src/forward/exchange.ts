@@ -15,17 +15,19 @@ import { unblocked } from '../protocol/errors.ts';
 import { slotMoving } from '../protocol/forward-errors.ts';
 import type { Request } from '../protocol/request.ts';
 import type { BlockingCall, BlockingCalls } from './blocking-calls.ts';
-import type { Command } from './command.ts';
+import { type Command, laneOf } from './command.ts';
 import type { Link, Loss } from './link.ts';
 import type { Links } from './links.ts';
 import { errorOf, errorReply, valueOf } from './replies.ts';
 import type { Peer, Redirect, Router } from './router.ts';
 
 export interface ExchangeParts {
-  readonly door: Pick<Door, 'resume' | 'waiting' | 'endAfterDefect'>;
+  readonly door: Pick<Door, 'resume' | 'waiting' | 'endAfterDefect' | 'scripts' | 'services'>;
   readonly router: Router;
   readonly links: Links;
   readonly blockingCalls: BlockingCalls;
+  /** Calls a function later. Returns a function that cancels this. */
+  readonly after: (ms: number, callback: () => void) => () => void;
   readonly delay: (ms: number) => Promise<void>;
   readonly random: Random;
   /** The bytes of commands that still wait for other nodes while their clients are gone. */
@@ -44,6 +46,8 @@ const quickRedirects = 2;
 const pauseMsMax = 100;
 /** The time for which a command is sent again and again while its slot moves. */
 const retryMsMax = 5000;
+/** A node that has been silent for so long is not asked what it adds to a count, and nobody waits longer for its answer. */
+const askedMsMax = 1000;
 
 export class Exchange implements Forwarded {
   readonly session: Session;
@@ -97,6 +101,17 @@ export class Exchange implements Forwarded {
   /** Sends a command to a node, and resolves with its reply. */
   async toPeer(peer: Peer, command: Command): Promise<Buffer> {
     return (await this.#attempt(command)(peer, false)).at(-1)!;
+  }
+
+  /** Has `ask` put a question to each of some nodes. Resolves with the answers that come in time. */
+  async askNodes(peers: readonly Peer[], ask: (link: Link) => Promise<Buffer | undefined>): Promise<Buffer[]> {
+    const answers: Buffer[] = [];
+    const links = peers.map((peer) => this.parts.links.sharedPlain(peer)).filter(({ silentMs }) => silentMs < askedMsMax);
+    const late = Promise.withResolvers<void>();
+    const cancel = this.parts.after(askedMsMax, late.resolve);
+    await Promise.race([late.promise, Promise.all(links.map(async (link) => answers.push(...[await ask(link)].filter((answer) => answer !== undefined))))]);
+    cancel();
+    return [...answers];
   }
 
   /** Sends a command to the owner of a slot, or where `redirect` says, and resolves with its reply. */
@@ -159,7 +174,7 @@ export class Exchange implements Forwarded {
     if (this.blockedBy === undefined) return false;
     this.#unblockError = errorText;
     const results = await Promise.all([...this.#privateLinks].filter(({ clientId }) => clientId !== '').map(({ peer, clientId }) =>
-      this.parts.links.shared(peer, this.session, false).call(encodeRequest('CLIENT', 'UNBLOCK', clientId, errorText === undefined ? 'TIMEOUT' : 'ERROR'), 1)));
+      this.parts.links.sharedPlain(peer).call(encodeRequest('CLIENT', 'UNBLOCK', clientId, errorText === undefined ? 'TIMEOUT' : 'ERROR'), 1)));
     return results.some((result) => Array.isArray(result) && valueOf(result[0]!) === 1);
   }
 
@@ -176,7 +191,7 @@ export class Exchange implements Forwarded {
 
   #attempt(command: Command): Attempt {
     if (this.blockedBy !== undefined) return (peer, isAsking) => this.withPrivateLink(peer, false, (link) => this.#block(link, command, isAsking));
-    return (peer, isAsking) => this.call(this.parts.links.shared(peer, this.session, command.isScript), command, isAsking);
+    return (peer, isAsking) => this.call(this.parts.links.shared(peer, this.session, laneOf(command)), command, isAsking);
   }
 
   async #block(link: Link, command: Command, isAsking: boolean): Promise<Buffer[]> {

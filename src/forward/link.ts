@@ -8,7 +8,7 @@ import * as forwardErrors from '../protocol/forward-errors.ts';
 import { ReplyScanner, Scan } from '../protocol/reply-scanner.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
 import type { BusLink } from '../socket/bus-link.ts';
-import { errorOf } from './replies.ts';
+import { errorOf, MINUS } from './replies.ts';
 import type { Peer } from './router.ts';
 
 export type LinkSocket = Pick<BusLink, 'start' | 'send' | 'endSending' | 'close'>;
@@ -40,6 +40,8 @@ export interface LinkParts {
   readonly connect: (peer: Peer, onConnected: () => void) => LinkSocket;
   /** Calls a function once the sockets that are readable now have been read. */
   readonly soon: (callback: () => void) => void;
+  /** Without it a link does not know how long it has waited. */
+  readonly uptimeMs?: (() => number) | undefined;
   /** Whether a link must not send now. If so, `flush` is called when it may (blocking-calls.ts). */
   readonly holds?: ((address: string, flush: () => void) => boolean) | undefined;
   /** `refusal` is the error with which the handshake has failed, if it has. */
@@ -64,6 +66,10 @@ export class Link {
   quietSeconds = 0;
   /** The id by which the other node knows the connection, if it has been asked. */
   clientId = '';
+  /** The key under which clients share the link; undefined for a private one. */
+  sharedKey: number | string | undefined;
+  /** The digests of the scripts that the other node has been given, each with the generation of this node's store at that time. */
+  readonly scripts = new Map<string, number>();
 
   readonly #parts: LinkParts;
   readonly #sink = new BufferSink();
@@ -79,6 +85,7 @@ export class Link {
   #greetings: Greeting[] = [];
   /** The beginning of a reply that earlier reads have brought. */
   #pieces: Buffer[] = [];
+  #progressMs = 0;
   #isFlushPlanned = false;
   #isEnding = false;
 
@@ -100,6 +107,11 @@ export class Link {
     return this.#sent < this.#tail;
   }
 
+  /** The time for which the other node has owed a reply and sent nothing. */
+  get silentMs(): number {
+    return this.isReady && this.#head === this.#sent ? 0 : (this.#parts.uptimeMs?.() ?? 0) - this.#progressMs;
+  }
+
   /** Whether the link takes further commands. */
   get isOpen(): boolean {
     return !this.isClosed && !this.#isEnding;
@@ -108,6 +120,7 @@ export class Link {
   /** Connects. No waiter hears of a failure before this turn's sockets have been read. */
   open(greetings: Greeting[]): void {
     this.#greetings = greetings;
+    this.#noteProgress();
     if (!this.peer.isUp) return this.#parts.soon(() => this.close());
     try {
       this.#socket = this.#parts.connect(this.peer, () => this.#socket!.send(Buffer.concat(greetings.map(({ words }) => encodeWords(words)))));
@@ -172,13 +185,19 @@ export class Link {
     this.#isFlushPlanned = false;
     if (this.isClosed || (!this.#isEnding && this.#parts.holds?.(this.peer.address, this.#flush) === true)) return;
     const sink = this.#sink;
+    if (this.#head === this.#sent) this.#noteProgress();
     this.#sent = this.#tail;
     if (sink.pendingBytes > 0) this.#socket!.send(sink.pendingBytes > copiedBytesMax ? sink.take() : Buffer.from(sink.peek()));
     sink.clear();
     if (this.#isEnding) this.#socket!.endSending();
   };
 
+  #noteProgress(): void {
+    this.#progressMs = this.#parts.uptimeMs?.() ?? 0;
+  }
+
   #read(chunk: Buffer): void {
+    this.#noteProgress();
     const { length } = chunk;
     for (let start = 0; start < length && !this.isClosed;) {
       const end = this.#scanner.scan(chunk, start, length);
@@ -203,6 +222,7 @@ export class Link {
     const number = this.#numbers[this.#head]!;
     this.#waiters[this.#head++] = undefined;
     this.quietSeconds = 0;
+    if (bytes[start] === MINUS && bytes.toString('latin1', start + 1, start + 9) === 'NOSCRIPT') this.scripts.clear();
     if (this.#head === this.#tail || (this.#head >= compactedCount && this.#head * 2 >= this.#tail)) this.#compact();
     return waiter.onReply(number, bytes, start, end);
   }

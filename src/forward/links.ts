@@ -1,10 +1,15 @@
 /**
  * The links of one front door. Clients share a link to each node if their connections are alike in what changes replies or effects, which
  * is their profile. A command that blocks, a transaction and a watch each have a private link, which is kept for the next one afterwards.
+ *
+ * Replies come in order, so a command that takes long holds up those behind it. A shared link that has stalled is therefore left to them, and
+ * later commands get a new one.
  */
 import type { Logger } from '../base/logger.ts';
 import type { Session } from '../door/clients/session.ts';
-import { type Greeting, Link, type LinkParts } from './link.ts';
+import { encodeRequest } from '../protocol/encode-request.ts';
+import { Lane } from './command.ts';
+import { type Greeting, Link, type LinkParts, noPassword } from './link.ts';
 import { valueOf } from './replies.ts';
 import type { Peer } from './router.ts';
 
@@ -36,6 +41,9 @@ type LinkUser = Pick<Session, 'who'> & { readonly modes: Pick<Session['modes'], 
 /** The node itself. Only the link of a script looks at `who`. */
 const nodeItself = { modes: { resp: 2, db: 0, noTouch: false } } as LinkUser;
 
+const stalledMs = 100;
+const ping = encodeRequest('PING');
+
 export class Links {
   readonly #parts: LinksParts;
   readonly #linkParts: LinkParts;
@@ -44,18 +52,20 @@ export class Links {
 
   constructor(parts: LinksParts) {
     this.#parts = parts;
-    this.#linkParts = { connect: parts.connect, soon: parts.soon, holds: parts.holds, onClose: (link, refusal) => this.#forget(link, refusal) };
+    this.#linkParts = { connect: parts.connect, soon: parts.soon, holds: parts.holds, uptimeMs: parts.uptimeMs, onClose: (link, refusal) => this.#forget(link, refusal) };
   }
 
-  /** Returns the link that the client shares with others. With `isScript` the other node applies the client's own rights. */
-  shared(peer: Peer, session: Session, isScript: boolean): Link {
+  /** Returns the link that the client shares with others. On that for scripts the other node applies the client's own rights. */
+  shared(peer: Peer, session: LinkUser, lane: Lane): Link {
     const { shared } = this.#linksOf(peer);
-    const profile = profileOf(session, isScript);
-    let link = shared.get(profile);
-    if (link === undefined) {
+    const profile = profileOf(session, lane === Lane.script);
+    const key = typeof profile === 'string' ? profile : profile * 3 + lane;
+    let link = shared.get(key);
+    if (link === undefined || (link.isReady && link.silentMs > stalledMs)) {
       link = new Link(this.#linkParts, peer, profile);
-      shared.set(profile, link);
-      this.#open(link, this.#handshake(session, isScript));
+      link.sharedKey = key;
+      shared.set(key, link);
+      this.#open(link, this.#handshake(session, lane === Lane.script));
     }
     return link;
   }
@@ -70,7 +80,7 @@ export class Links {
     }
     const link = new Link(this.#linkParts, peer, profile);
     this.#open(link, [...this.#handshake(session, isScript), {
-      words: ['CLIENT', 'ID'], tolerates: /^NOPERM/, onReply: (reply) => { link.clientId = String(valueOf(reply)); },
+      words: ['CLIENT', 'ID'], tolerates: /^(NOPERM|BUSY)/, onReply: (reply) => { link.clientId = String(valueOf(reply)); },
     }]);
     return link;
   }
@@ -78,6 +88,11 @@ export class Links {
   /** Returns a private link for a command of the node itself. */
   acquirePlain(peer: Peer): Link {
     return this.acquire(peer, nodeItself, false);
+  }
+
+  /** Returns the shared link for the node's own questions. */
+  sharedPlain(peer: Peer): Link {
+    return this.shared(peer, nodeItself, Lane.read);
   }
 
   /** Takes back a private link. One that still waits for a reply is closed, which ends a blocked command. */
@@ -100,13 +115,16 @@ export class Links {
     const { handshakeSecondsMax, idleSecondsMax } = this.#parts.settings();
     for (const link of this.#all) {
       const seconds = ++link.quietSeconds;
-      if (link.isReady ? seconds > idleSecondsMax && this.#isUnused(link) : seconds > handshakeSecondsMax) link.close();
+      const isRetired = link.sharedKey !== undefined && this.#linksOf(link.peer).shared.get(link.sharedKey) !== link;
+      const isDue = link.isIdle && (seconds > idleSecondsMax || (isRetired && seconds > 1));
+      if (link.isReady ? isDue && this.#isUnused(link) : seconds > handshakeSecondsMax) link.close();
+      // A watch has to outlast the other node's `timeout`.
+      else if (link.isReady && isDue) void link.call(ping, 1);
     }
   }
 
   #isUnused(link: Link): boolean {
-    const { shared, unused } = this.#linksOf(link.peer);
-    return link.isIdle && (shared.get(link.profile) === link || unused.get(link.profile)?.has(link) === true);
+    return link.sharedKey !== undefined || this.#linksOf(link.peer).unused.get(link.profile)?.has(link) === true;
   }
 
   #linksOf({ address }: Peer): PeerLinks {
@@ -123,10 +141,10 @@ export class Links {
   #handshake({ modes: { resp, db, noTouch }, who }: LinkUser, isScript: boolean): Greeting[] {
     const { login } = this.#parts.settings();
     const greetings: (Greeting | false)[] = [
-      login.length > 0 && { words: login, tolerates: /without any password/ },
-      // The other node must not forward in its turn. Redis does not know the command, and never forwards.
-      { words: ['CLIENT', 'CAPA', 'redirect'], tolerates: /^ERR unknown subcommand/i },
-      { words: ['CLIENT', 'SETNAME', 'forwarding'], tolerates: /^NOPERM/ },
+      login.length > 0 && { words: login, tolerates: noPassword },
+      // The other node must not forward in its turn, nor apply one client's limits. Redis does not know the command, and never forwards.
+      { words: ['CLIENT', 'CAPA', 'redirect', 'forwarding'], tolerates: /^(ERR unknown subcommand|BUSY)/i },
+      { words: ['CLIENT', 'SETNAME', 'forwarding'], tolerates: /^(NOPERM|BUSY)/ },
       resp === 3 && { words: ['HELLO', '3'] },
       db !== 0 && { words: ['SELECT', String(db)] },
       noTouch && { words: ['CLIENT', 'NO-TOUCH', 'on'], tolerates: /^ERR unknown subcommand/i },
@@ -136,10 +154,10 @@ export class Links {
   }
 
   #forget(link: Link, refusal: string | undefined): void {
-    const { profile, peer } = link;
+    const { profile, sharedKey, peer } = link;
     const links = this.#linksOf(peer);
     this.#all.delete(link);
-    if (links.shared.get(profile) === link) links.shared.delete(profile);
+    if (sharedKey !== undefined && links.shared.get(sharedKey) === link) links.shared.delete(sharedKey);
     if (links.unused.get(profile)?.delete(link) === true && links.unused.get(profile)!.size === 0) links.unused.delete(profile);
     if (refusal === undefined || refusal === links.refusal) return;
     links.refusal = refusal;

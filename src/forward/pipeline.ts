@@ -7,14 +7,16 @@
 import type { Forwarded } from '../door/clients/forwarded.ts';
 import type { Session } from '../door/clients/session.ts';
 import { BufferSink } from '../protocol/buffer-sink.ts';
+import { encodeWords } from '../protocol/encode-request.ts';
 import { slotMoving } from '../protocol/forward-errors.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
-import type { Request } from '../protocol/request.ts';
-import { commandOf, isReadOf, writeRequest } from './command.ts';
+import { Request } from '../protocol/request.ts';
+import { commandOf, isReadOf, wordsOf, writeRequest } from './command.ts';
 import { Exchange, type ExchangeParts, Unanswerable } from './exchange.ts';
 import type { Link, Loss, Waiter } from './link.ts';
-import { errorReply, MINUS } from './replies.ts';
-import type { Redirect } from './router.ts';
+import { contentOf, elementsOf, errorReply, MINUS } from './replies.ts';
+import type { Peer, Redirect } from './router.ts';
+import { evalOf, withScriptText } from './scripts.ts';
 
 /** The size of its commands from which on a pipeline takes no more. */
 const requestBytesMax = 1024 * 1024;
@@ -87,6 +89,12 @@ export class Pipeline implements Forwarded, Waiter {
   takes(id: number, link?: Link): boolean {
     const hasRoom = this.#isSmooth && this.#count < this.#session!.replies.window && this.#requests.pos < requestBytesMax;
     return hasRoom && ((link !== undefined && link === this.#link) || (!this.#hasWrites && isReadOf[id] === 1));
+  }
+
+  /** Returns the link of this pipeline's writes if a further command for a node can follow them there. */
+  linkTo(peer: Peer, profile: Link['profile']): Link | undefined {
+    const link = this.#link;
+    return this.#hasWrites && link?.address === peer.address && link.profile === profile && link.isOpen ? link : undefined;
   }
 
   add(request: Request, link: Link): void {
@@ -198,9 +206,16 @@ export class Pipeline implements Forwarded, Waiter {
       if (state === State.answered) reply = Buffer.from(this.#early.bytes.subarray(replyStart, replyEnd));
       // After ASK the first node lacks all of the command's keys, so what it has executed since was about others.
       else if (!redirect!.isAsking && (lastExecuted.get(slot) ?? -1) > i) reply = errorReply(slotMoving);
-      else reply = await exchange.toOwner(slot, commandOf(id, this.#requests.bytes.subarray(requestStart, requestEnd)), redirect);
+      else reply = await exchange.toOwner(slot, commandOf(id, this.#bytesOf(exchange, id, requestStart, requestEnd)), redirect);
       if (!isSilent) exchange.deliver(reply);
     }
+  }
+
+  /** Returns a command as it is sent again, to a node that may not know its script. */
+  #bytesOf({ session }: Exchange, id: number, start: number, end: number): Uint8Array {
+    const bytes = this.#requests.bytes.subarray(start, end);
+    if (evalOf[id]! < 0) return bytes;
+    return encodeWords(wordsOf(withScriptText(this.#parts.door, session, Request.of(id, elementsOf(Buffer.from(bytes)).map(contentOf)))));
   }
 
   #heldBytes(): number {

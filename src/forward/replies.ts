@@ -24,6 +24,11 @@ export function elementsOf(reply: Buffer): Buffer[] {
   return elements;
 }
 
+/** Returns the bytes of a bulk string. */
+export function contentOf(reply: Buffer): Buffer {
+  return reply.subarray(reply.indexOf(LF) + 1, -2);
+}
+
 /** Returns the value of a reply that consists of integers, strings and arrays, which both protocols write alike. */
 export function valueOf(reply: Buffer): unknown {
   let value: unknown;

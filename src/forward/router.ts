@@ -21,8 +21,10 @@ export const Route = {
   owner: 2,
   /** The command has keys of several slots. */
   slots: 3,
-  /** The command concerns every primary. */
+  /** The command concerns every primary, or every node. */
   primaries: 4,
+  /** The command publishes a message, which the subscribers of all nodes get. */
+  subscribers: 5,
 } as const;
 export type Route = (typeof Route)[keyof typeof Route];
 
@@ -39,6 +41,9 @@ export interface Router {
   readonly primaries: readonly Peer[];
   /** Those of them that have slots. */
   readonly owners: readonly Peer[];
+  /** All nodes that are not known or suspected to have failed, and this one among them. */
+  readonly nodes: readonly Peer[];
+  readonly self: Peer | undefined;
   /** Returns where a command goes, which may be an EXEC with what it carries. Sets the request's slot. */
   route(session: Session, request: Request): Route;
   ownerOf(slot: number): Peer | undefined;

@@ -6,6 +6,8 @@ import { crypto } from '../base/lazy-modules.ts';
 import type { ScriptStore } from '../channel/script-store.ts';
 import { traitsOfText } from '../commands/scripting/rows.ts';
 import { fullNames } from '../commands/table/table.ts';
+import type { Session } from '../door/clients/session.ts';
+import type { Door } from '../door/door.ts';
 import { Request } from '../protocol/request.ts';
 import { wordsOf } from './command.ts';
 
@@ -24,12 +26,14 @@ export function noteScript(store: ScriptStore, request: Request): void {
   store.add(crypto().hash('sha1', Buffer.from(text, 'latin1'), 'hex'), { text, traits: traitsOfText(text) });
 }
 
-/** Returns an EVALSHA as the EVAL of its script, if that is known here, and any other command as it is. */
-export function withScriptText(store: ScriptStore, request: Request): Request {
+/** Returns an EVALSHA as the EVAL of its script, if that is known here and the client may send it. Returns any other command as it is. */
+export function withScriptText({ scripts, services }: Pick<Door, 'scripts' | 'services'>, { who, modes }: Session, request: Request): Request {
   const id = evalOf[request.id]!;
-  const script = id < 0 ? undefined : store.find(request.text(1).toLowerCase());
+  const script = id < 0 ? undefined : scripts.find(request.text(1).toLowerCase());
   if (script === undefined) return request;
-  const whole = Request.of(id, [Buffer.from(fullNames[id]!), Buffer.from(script.text, 'latin1'), ...wordsOf(request).slice(2)]);
+  const words = [Buffer.from(fullNames[id]!), Buffer.from(script.text, 'latin1'), ...wordsOf(request).slice(2)];
+  if (who.isRestricted && services.node.access.judgeCall(who.user, id, words, modes.db) !== '') return request;
+  const whole = Request.of(id, words);
   whole.slot = request.slot;
   return whole;
 }

@@ -3,9 +3,10 @@
  * and EXEC, so the other node executes them atomically. A watch lives on a private link, which the EXEC then uses.
  */
 import { keySlot } from '../base/crc16.ts';
+import { select } from '../commands/connection/connection-state.ts';
 import { echo, ping } from '../commands/connection/ping.ts';
 import { time } from '../commands/server/time.ts';
-import { rows } from '../commands/table/table.ts';
+import { fullNames, rows } from '../commands/table/table.ts';
 import type { RemoteWatch } from '../door/clients/forwarded.ts';
 import type { Session } from '../door/clients/session.ts';
 import { KeyHomes } from '../door/judge/key-homes.ts';
@@ -20,6 +21,7 @@ import { type Exchange, Unanswerable } from './exchange.ts';
 import type { Link } from './link.ts';
 import { type Links, profileOf } from './links.ts';
 import { errorOf, errorReply, isError, written } from './replies.ts';
+import { noteScript, withScriptText } from './scripts.ts';
 
 const multi = encodeRequest('MULTI');
 const exec = encodeRequest('EXEC');
@@ -27,7 +29,7 @@ const unwatch = encodeRequest('UNWATCH');
 
 /** Holds 1 for each command that has the same effect in a transaction on another node, and leaves the link as it is. */
 const mayBeCarried = Uint8Array.from(rows, (row, id) =>
-  (isForDoor[id] === 0 || [ping, echo, time].some((harmless) => harmless === row) ? 1 : 0));
+  (isForDoor[id] === 0 || [ping, echo, time].some((harmless) => harmless === row) || fullNames[id] === 'unwatch' ? 1 : 0));
 
 /** The keys that a client watches on another node, all of one slot. Closing the link breaks the watch. */
 class Watch implements RemoteWatch {
@@ -88,10 +90,14 @@ export async function executeTransaction(exchange: Exchange, transaction: Transa
   const slot = homes.keys.length === 0 ? watch!.slot : homes.slot;
   const aborted = written((reply) => reply.nilArray(), session.modes.resp);
   if (homes.isCrossed || (watch !== undefined && watch.slot !== slot) || !watchesOnly(session, slot)) return errorReply(crossSlot);
-  if (!transaction.commands.every(({ id }) => mayBeCarried[id] === 1)) return errorReply(execRejected(localCommandInTransaction));
+  if (!transaction.commands.every((each) => mayBeCarried[each.id] === 1 || (rows[each.id] === select && each.text(1) === '0'))) return errorReply(execRejected(localCommandInTransaction));
   // A watch on this node says nothing once its slot has begun to move.
   if (session.watchedShards.size > 0) return aborted;
-  const command = commandOf(transaction);
+  const { door } = exchange.parts;
+  const command = commandOf(transaction.commands.map((each) => {
+    noteScript(door.scripts, each);
+    return withScriptText(door, session, each);
+  }));
   if (watch === undefined) {
     return replyOf(await exchange.follow(slot, (peer, isAsking) =>
       exchange.withPrivateLink(peer, command.isScript, (link) => send(exchange, link, command, isAsking))));
@@ -114,7 +120,7 @@ function watchesOnly({ watchedKeys }: Session, slot: number): boolean {
   });
 }
 
-function commandOf({ commands }: Transaction): Command {
+function commandOf(commands: readonly Request[]): Command {
   return {
     bytes: Buffer.concat([multi, written((writer) => { for (const command of commands) writeRequest(writer, command); }), exec]),
     replyCount: commands.length + 2,

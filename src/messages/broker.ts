@@ -21,6 +21,9 @@ export type Deliver<Client> = (client: Client, bytes: Uint8Array, length: number
 /** Takes each message that a client of this node publishes. */
 export type PublishListener = (message: Message) => void;
 
+/** Whether a client is to get a message, by this pattern or by the channel's own name. */
+export type Hears<Client> = (client: Client, pattern: string | undefined) => boolean;
+
 export interface BrokerParts<Client> {
   /** The number of the door. */
   readonly door: number;
@@ -31,6 +34,7 @@ export interface BrokerParts<Client> {
 }
 
 interface Pattern<Client> {
+  readonly name: string;
   readonly bytes: Uint8Array;
   readonly glob: Glob;
   readonly subscribers: Set<Client>;
@@ -46,6 +50,8 @@ export class Broker<Client extends Subscriber = Subscriber> {
   readonly #listeners: PublishListener[] = [];
   /** Clients with subscriptions. */
   clientCount = 0;
+  /** Defined if only some clients get this node's own keyspace events. */
+  hearsOwnEvents: Hears<Subscriber> | undefined;
 
   /** The number of subscriptions by which clients may hear of keys. */
   #eventNameCount = 0;
@@ -88,21 +94,21 @@ export class Broker<Client extends Subscriber = Subscriber> {
     return receivers;
   }
 
-  /** Hands a message to the clients of this door. */
-  deliverHere(message: Message): void {
+  /** Hands a message to the clients of this door, or to some of them. */
+  deliverHere(message: Message, hears?: Hears<Client>): void {
     if (this.clientCount === 0) return;
     const { isSharded, channelBytes, channelAt, channelLength } = message;
     const channels = isSharded ? this.#shardChannels : this.#channels;
     const subscribers = channels.size === 0 ? undefined : channels.get(message.channelName);
     if (subscribers !== undefined) {
       this.#encoder.message(isSharded ? 'smessage' : 'message', undefined, message);
-      this.#tell(subscribers);
+      this.#tell(subscribers, hears, undefined);
     }
     if (isSharded || this.#patterns.size === 0) return;
-    for (const { bytes, glob, subscribers: some } of this.#patterns.values()) {
+    for (const { name, bytes, glob, subscribers: some } of this.#patterns.values()) {
       if (!glob.matches(channelBytes, channelAt, channelLength)) continue;
       this.#encoder.message('pmessage', bytes, message);
-      this.#tell(some);
+      this.#tell(some, hears, name);
     }
   }
 
@@ -165,13 +171,18 @@ export class Broker<Client extends Subscriber = Subscriber> {
     return this.#parts.audience.nameCount(kind);
   }
 
+  /** Returns how many clients of all doors get what is published to a channel. */
+  receiverCount(channel: Uint8Array): number {
+    return countReceivers(this.#parts.audience, false, channel, 0, channel.length);
+  }
+
   subscriberCount(kind: typeof SubscriptionKind.channel | typeof SubscriptionKind.shardChannel, name: Uint8Array): number {
     return this.#parts.audience.count(kind, name, 0, name.length);
   }
 
-  #tell(subscribers: ReadonlySet<Client>): void {
+  #tell(subscribers: ReadonlySet<Client>, hears: Hears<Client> | undefined, pattern: string | undefined): void {
     const { length } = this.#encoder;
-    for (const client of subscribers) this.#deliver(client, this.#encoder.bytesFor(client.modes), length);
+    for (const client of subscribers) if (hears === undefined || hears(client, pattern)) this.#deliver(client, this.#encoder.bytesFor(client.modes), length);
     this.#encoder.clear();
   }
 
@@ -195,7 +206,7 @@ export class Broker<Client extends Subscriber = Subscriber> {
 }
 
 /** The channels of keyspace events begin with two underscores. */
-function mayNameEvents(kind: SubscriptionKind, name: string): boolean {
+export function mayNameEvents(kind: SubscriptionKind, name: string): boolean {
   return kind === SubscriptionKind.pattern ? /^(?:__|_?[*?[\\])/.test(name) : kind === SubscriptionKind.channel && name.startsWith('__');
 }
 
@@ -207,5 +218,5 @@ function found<Value>(table: Map<string, Value>, name: string, make: () => Value
 
 function newPattern<Client>(name: string): Pattern<Client> {
   const bytes = Buffer.from(name, 'latin1');
-  return { bytes, glob: new Glob().of(bytes), subscribers: new Set() };
+  return { name, bytes, glob: new Glob().of(bytes), subscribers: new Set() };
 }

@@ -26,9 +26,12 @@ export class NewsDesk<Client extends Subscriber & TrackedClient> {
 
   constructor(parts: NewsDeskParts<Client>) {
     this.#parts = parts;
-    this.broker = new Broker(parts);
+    const broker = this.broker = new Broker(parts);
     this.tracking = new Tracking(parts);
-    this.notifications = new KeyNotifications(this.broker);
+    this.notifications = new KeyNotifications({
+      get clientCount() { return broker.clientCount; },
+      deliverHere: (message) => broker.deliverHere(message, broker.hearsOwnEvents),
+    });
   }
 
   /** Hands on all that shards tell. Whatever fails with one piece of news, the others reach those who wait for them. */

@@ -15,7 +15,9 @@ import { clusterRoutes } from '../forward/cluster-routes.ts';
 import { Forwarder } from '../forward/forwarder.ts';
 import { GroupForwarder } from '../forward/group/group-forwarder.ts';
 import type { MemberRoute } from '../forward/group/member-route.ts';
-import { PrimaryLinks } from '../forward/group/primary-links.ts';
+import { PrimaryLink } from '../forward/group/primary-link.ts';
+import { PrimaryLinks, type PrimaryLinksParts } from '../forward/group/primary-links.ts';
+import { KeyEvents } from '../forward/key-events.ts';
 import { Links } from '../forward/links.ts';
 import { parseBindAddress } from '../socket/bind-address.ts';
 import { connectToNode, loginWords } from '../socket/node-connection.ts';
@@ -28,6 +30,12 @@ const loopbackOf = new Map([['0.0.0.0', '127.0.0.1'], ['::', '::1']]);
 /** Commands wait for a group's primary for so many times group-timeout, and at least so long. */
 const waitedTimeouts = 5;
 const waitMsMin = 5000;
+
+interface ClusterParts {
+  readonly links: Links;
+  readonly router: ClusterRouter;
+  readonly events: KeyEvents;
+}
 
 /** The forwarding of one front door. It does nothing before its first view. */
 export class DoorForwarding {
@@ -43,7 +51,7 @@ export class DoorForwarding {
   /** Only the main thread has the group. */
   readonly #node: DoorNode & { readonly group?: Group | undefined };
   readonly #soon: (callback: () => void) => void;
-  #cluster: { readonly links: Links; readonly router: ClusterRouter } | undefined;
+  #cluster: ClusterParts | undefined;
   #view: ForwardingView | undefined;
 
   constructor(node: DoorNode, soon: (callback: () => void) => void) {
@@ -52,10 +60,11 @@ export class DoorForwarding {
   }
 
   followCluster(view: ForwardingView): void {
-    const { links, router } = this.#cluster ??= this.#openCluster();
+    const { links, router, events } = this.#cluster ??= this.#openCluster();
     this.#view = view;
     router.follow(view.routes);
     links.keepOnly(view.routes);
+    events.follow(view.routes);
   }
 
   followGroup(given: GroupRoute): void {
@@ -68,23 +77,26 @@ export class DoorForwarding {
 
   everySecond(): void {
     this.#cluster?.links.everySecond();
+    this.#cluster?.events.everySecond();
   }
 
   stop(): void {
     this.#cluster?.links.keepOnly([]);
+    this.#cluster?.events.follow([]);
   }
 
-  #openCluster(): { readonly links: Links; readonly router: ClusterRouter } {
-    const { door, logger } = this.#node;
+  #openCluster(): ClusterParts {
+    const { door, logger, clock } = this.#node;
     const blockingCalls = new BlockingCalls({ sessions: door.sessions, after });
     const router = new ClusterRouter(door);
-    const links = new Links({
-      soon: this.#soon, logger, holds: blockingCalls.holds,
-      settings: () => this.#view!.settings,
-      connect: ({ host, port }, onConnected) => connectToNode(this.#view!.socket, host, port, onConnected),
+    const connect: PrimaryLinksParts['connect'] = ({ host, port }, onConnected) => connectToNode(this.#view!.socket, host, port, onConnected);
+    const links = new Links({ soon: this.#soon, logger, connect, holds: blockingCalls.holds, uptimeMs: () => clock.uptimeMs(), settings: () => this.#view!.settings });
+    const events = new KeyEvents({
+      door, after, login: () => this.#view!.settings.login,
+      open: (peer) => new PrimaryLink(peer.address, (onConnected) => connect(peer, onConnected), this.#soon, () => false),
     });
-    door.forwardBy(new Forwarder({ door, router, links, blockingCalls, delay, random: new Random(systemRandom(4).readUInt32LE()) }));
-    return { links, router };
+    door.forwardBy(new Forwarder({ door, router, links, events, blockingCalls, after, delay, random: new Random(systemRandom(4).readUInt32LE()) }));
+    return { links, router, events };
   }
 
   #openGroup(memberId: string): GroupForwarder {

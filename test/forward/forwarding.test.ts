@@ -1,4 +1,5 @@
 /** Clients that know no cluster, at a node with one front door and at a node with several. Keys `b`, `c` and `a` are on the first, second and third node. */
+import { hash } from 'node:crypto';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { slotOfKey } from '../../src/base/slot-of-key.ts';
@@ -69,6 +70,37 @@ describe.each([['one door', 0, 'b'], ['several doors', 1, 'c']])('a node with %s
     const large = Buffer.alloc(3_000_000, 'xyz');
     const [, first, , second] = await client.pipelineRaw([['SET', 'a', large], ['GET', 'a'], ['GET', local], ['GET', 'a']]);
     expect([first!.includes(large), second!.equals(first!)]).toEqual([true, true]);
+  });
+
+  test('tells a subscriber the events of all nodes, and a client that knows the cluster those of this one', async () => {
+    const [listener, aware] = [await plainClient(entry), await plainClient(entry)];
+    expect(await client.call('CONFIG', 'SET', 'notify-keyspace-events', 'E$')).toBe('OK');
+    await say(aware, 'CLIENT CAPA redirect', 'SUBSCRIBE __keyevent@0__:set');
+    await say(listener, 'SUBSCRIBE __keyevent@0__:set', 'PSUBSCRIBE *:set');
+    await say(client, 'SET a 1', 'SET b 1', 'SET c 1');
+    await client.call('CONFIG', 'SET', 'notify-keyspace-events', '');
+    const heard = await Array.fromAsync({ length: 6 }, async () => (await listener.readReply()).toString().replace(/^.*?(p?message).*(.)\r\n$/s, '$1 $2'));
+    expect(heard.toSorted()).toEqual(['message', 'pmessage'].flatMap((kind) => ['a', 'b', 'c'].map((key) => `${kind} ${key}`)));
+    expect(String(await aware.readReply())).toMatch(new RegExp(`\\n${local}\\r\\n$`));
+    for (const each of [listener, aware]) expect(await say(each, 'PING')).toEqual(['*2 $4 pong $0']);
+    for (const each of [listener, aware]) each.close();
+  });
+
+  test('counts the subscribers of all nodes', async () => {
+    const [channel, pattern] = [`news${index}`, `news${index}*`];
+    const subscribers = await Promise.all(members.map((member) => plainClient(member)));
+    for (const each of subscribers) await say(each, `SUBSCRIBE ${channel}`, `PSUBSCRIBE ${pattern}`);
+    expect(await say(client, `PUBLISH ${channel} a`, `PUBLISH ${channel}x b`, 'GET a', `PUBSUB NUMSUB ${channel} none`, `PUBSUB CHANNELS ${pattern}`)).toEqual([
+      ':6', ':3', '$-1', `*4 $5 ${channel} :3 $4 none :0`, `*1 $5 ${channel}`,
+    ]);
+    for (const each of subscribers) each.close();
+  });
+
+  test('knows a script wherever its keys are, and takes UNWATCH and SELECT 0 into a transaction', async () => {
+    const digest = hash('sha1', `return(${index})`);
+    expect(await say(client, `EVAL return(${index}) 1 ${local === 'b' ? 'c' : 'b'}`, `EVALSHA ${digest} 1 ${local}`, 'MULTI', `EVALSHA ${digest} 1 a`, 'UNWATCH', 'SELECT 0', 'EXEC')).toEqual([
+      `:${index}`, `:${index}`, '+OK', '+QUEUED', '+QUEUED', '+QUEUED', `*3 :${index} +OK +OK`,
+    ]);
   });
 
   test('lets no write take effect before an earlier one for another node', async () => {

@@ -42,6 +42,16 @@ export const pubsub = containerRow('pubsub', {
       complexity: 'O(N) with N channels',
       execute: (call) => countSubscribers(call, SubscriptionKind.channel),
     }),
+    doorRow('patterns', {
+      arity: 2, flags: ['admin', 'loading', 'stale'], isInternal: true,
+      since: '9.0.0', summary: 'Tells a node that forwards the patterns with subscribers.', syntax: 'PUBSUB PATTERNS', complexity: 'O(N) with N patterns',
+      execute: (call) => listChannels(call, SubscriptionKind.pattern),
+    }),
+    doorRow('receivers', {
+      arity: 3, flags: ['admin', 'loading', 'stale'], isInternal: true, inAnyDoor: true,
+      since: '9.0.0', summary: 'Tells a node that forwards how many clients get a message.', syntax: 'PUBSUB RECEIVERS channel', complexity: 'O(N) with N patterns',
+      execute: (call) => call.reply.integer(call.server.messages.receiverCount(call.bytes(2))),
+    }),
     doorRow('shardchannels', {
       arity: -2, flags: ['pubsub', 'loading', 'stale'],
       since: '7.0.0', summary: 'Lists the sharded channels with subscribers.', syntax: 'PUBSUB SHARDCHANNELS [pattern]',
@@ -57,7 +67,7 @@ export const pubsub = containerRow('pubsub', {
   ],
 });
 
-function listChannels(call: DoorCall, kind: ChannelKind): void {
+function listChannels(call: DoorCall, kind: SubscriptionKind): void {
   if (call.argc > 3) return call.fail(errors.subcommandSyntax(call.latin1(1), 'PUBSUB'));
   if (call.argc === 3 && !isSimpleGlob(call.bytes(2), 0, call.length(2))) return call.fail(errors.patternTooComplex);
   const names = [...new Set(call.server.doors.each('channels', kind).flat())];

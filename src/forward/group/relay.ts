@@ -19,7 +19,7 @@ import { becomesReplica } from '../../protocol/replication-errors.ts';
 import type { Request } from '../../protocol/request.ts';
 import type { BlockingCall } from '../blocking-calls.ts';
 import { mayBlock } from '../command.ts';
-import { elementsOf, errorOf, isError, valueOf } from '../replies.ts';
+import { contentOf, elementsOf, errorOf, isError, valueOf } from '../replies.ts';
 import { resumed, timeoutMsOf } from './blocked-commands.ts';
 import { cachingId, prepareId, selectId, trackingId, trackingModeOf, trackingWords } from './places.ts';
 import type { Fate, LinkOwner, PrimaryLink } from './primary-link.ts';
@@ -425,8 +425,7 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
   }
 
   #confirm(change: SubscriptionChange, message: Buffer): void {
-    const name = elementsOf(message)[1]!;
-    noteConfirmed(this.#session, change, name.toString('latin1', name.indexOf('\n') + 1, name.length - 2));
+    noteConfirmed(this.#session, change, contentOf(elementsOf(message)[1]!).toString('latin1'));
     this.isSubscribed = this.#session.subscriptions !== undefined;
     if (--this.#missingCount > 0) return;
     this.#change = undefined;

@@ -1,4 +1,5 @@
 /** A door that forwards to nodes which the test plays, for the orders of events that real nodes show only by chance. */
+import { hash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import type { Logger } from '../../../src/base/logger.ts';
 import { Random } from '../../../src/base/random.ts';
@@ -40,6 +41,7 @@ function forwardingDoor() {
   const { door } = rig;
   const sockets: [string, FakeSocket][] = [];
   const router = new ClusterRouter({ situations: new Uint8Array(16384).fill(SlotOwner.other), scripts: door.scripts, slotInput: ({ modes }, flags) => slotInputOf(modes, flags, false, SlotOwner.other) });
+  const time = { nowMs: 0 };
   const timers = new Set<() => void>();
   const after = (_: number, callback: () => void): (() => void) => {
     timers.add(callback);
@@ -47,7 +49,7 @@ function forwardingDoor() {
   };
   const blockingCalls = new BlockingCalls({ sessions: door.sessions, after });
   const links = new Links({
-    soon: setImmediate, holds: blockingCalls.holds, logger: { warning() {} } as unknown as Logger,
+    soon: setImmediate, uptimeMs: () => time.nowMs, holds: blockingCalls.holds, logger: { warning() {} } as unknown as Logger,
     settings: () => ({ login: [], handshakeSecondsMax: 2, idleSecondsMax: 3 }),
     connect: ({ host }, onConnected) => {
       setImmediate(onConnected);
@@ -55,7 +57,7 @@ function forwardingDoor() {
     },
   });
   router.follow(routes);
-  door.forwardBy(new Forwarder({ door, router, links, blockingCalls, delay: () => Promise.resolve(), random: new Random(1) }));
+  door.forwardBy(new Forwarder({ door, router, links, blockingCalls, after, events: { holds: () => false }, delay: () => Promise.resolve(), random: new Random(1) }));
   const socketOf = (host: string): FakeSocket => sockets.findLast(([name]) => name === host)![1];
   /** Has a node answer, and returns what it was sent before that. */
   const answer = async (host: string, ...replies: string[]): Promise<string[]> => {
@@ -66,7 +68,7 @@ function forwardingDoor() {
     await rig.settle();
     return commands;
   };
-  return { rig, links, timers, sockets, socketOf, answer, client: rig.connect(), greet: (host: string) => answer(host, '+OK', '+OK') };
+  return { rig, time, links, timers, sockets, socketOf, answer, client: rig.connect(), greet: (host: string) => answer(host, '+OK', '+OK') };
 }
 
 describe('a forwarder', () => {
@@ -74,7 +76,7 @@ describe('a forwarder', () => {
     const { client, greet, answer } = forwardingDoor();
     client.send('SET a 1');
     client.sendBytes(Buffer.from('*2\r?$3\r?GET??$1\r\na??'));
-    expect(await greet('high')).toEqual(['CLIENT CAPA redirect', 'CLIENT SETNAME forwarding']);
+    expect(await greet('high')).toEqual(['CLIENT CAPA redirect forwarding', 'CLIENT SETNAME forwarding']);
     expect([await answer('high', '+OK', ':1'), client.received]).toEqual([['SET a 1', 'GET a'], '+OK\r\n:1\r\n']);
   });
 
@@ -99,7 +101,7 @@ describe('a forwarder', () => {
   it.each(['confirms', 'stays silent'])('sends a node nothing more while a client that has gone may be blocked there, until it %s', async (outcome) => {
     const { rig, client, timers, greet, answer, socketOf } = forwardingDoor();
     const worker = rig.connect();
-    client.send('GET a');
+    client.send('INCR a');
     await greet('high');
     await answer('high', ':1');
     const shared = socketOf('high');
@@ -115,6 +117,33 @@ describe('a forwarder', () => {
     else for (const timer of timers) timer();
     await rig.settle();
     expect([blocked.isClosed, shared.take(), timers.size, rig.door.sessions.departures.count]).toEqual([true, ['RPUSH a job'], 0, 0]);
+  });
+
+  it('lets no read wait behind the write of another client, and no write behind one that has stalled', async () => {
+    const { rig, time, client, greet, answer } = forwardingDoor();
+    const [reader, writer] = [rig.connect(), rig.connect()];
+    client.send('SET a 1');
+    await greet('high');
+    reader.send('GET a');
+    await greet('high');
+    expect([await answer('high', ':0'), reader.received]).toEqual([['GET a'], ':0\r\n']);
+    time.nowMs += 1000;
+    writer.send('INCR a');
+    await greet('high');
+    expect([await answer('high', ':1'), writer.received, client.received]).toEqual([['INCR a'], ':1\r\n', '']);
+  });
+
+  it('gives a node the text of a script once, and again after it has forgotten it or a slot has moved', async () => {
+    const { client, greet, answer } = forwardingDoor();
+    const call = `EVALSHA ${hash('sha1', 'return(1)')} 1 a`;
+    client.send('EVAL return(1) 1 b', call, call);
+    await greet('low');
+    await answer('low', ':1');
+    await greet('high');
+    expect(await answer('high', ':1', '-NOSCRIPT No matching script')).toEqual(['eval return(1) 1 a', call]);
+    client.send(call, call);
+    expect(await answer('high', ':1', '-MOVED 15495 low:1')).toEqual(['eval return(1) 1 a', call]);
+    expect(await answer('low', ':1')).toEqual(['eval return(1) 1 a']);
   });
 
   it('gives up on a slot that goes on moving', async () => {
@@ -165,7 +194,7 @@ describe('a forwarder', () => {
     socketOf('high').hooks.onEnd();
     client.send('GET a');
     await rig.settle();
-    expect(socketOf('high').take()[0]).toBe('CLIENT CAPA redirect');
+    expect(socketOf('high').take()[0]).toBe('CLIENT CAPA redirect forwarding');
     expect(socketOf('high').isClosed).toBe(false);
   });
 });
