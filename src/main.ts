@@ -12,6 +12,9 @@ if (words[0] === 'cluster') {
 } else if (words[0] === 'backup') {
   const { runBackupCommand } = await import('./cli/backup-command.ts');
   await runBackupCommand(words.slice(1));
+} else if (words[0] === 'archive' || words[0] === 'restore') {
+  const { runArchiveCommand } = await import('./cli/archive/archive-command.ts');
+  await runArchiveCommand(words);
 } else {
   const commandLine = parseCommandLine(words);
   if (commandLine.action === 'run') {

@@ -3,6 +3,7 @@
  * such as `shards`. Aliases appear in CONFIG GET and CONFIG SET as names of their own, with the same value.
  */
 import type { Option } from './option.ts';
+import { archiveOptions } from './table/archive.ts';
 import { clusterOptions } from './table/cluster.ts';
 import { familyOptions } from './table/families.ts';
 import { groupOptions } from './table/group.ts';
@@ -20,6 +21,7 @@ export const options = {
   ...securityOptions,
   ...allGroupWide(memoryOptions),
   ...persistenceOptions,
+  ...archiveOptions,
   ...clusterOptions,
   ...groupOptions,
   ...observeOptions,

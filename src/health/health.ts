@@ -2,6 +2,7 @@
  * Decides how healthy a node is, for the live page, `/health/ready` and the `status` commands alike. It reads the texts of INFO, CLUSTER INFO
  * and CLUSTER NODES and nothing else, so it works for a Redis or Valkey too.
  */
+import { archiveProblems, archiveStateOf } from './archive-state.ts';
 import { clusterProblems } from './cluster-problems.ts';
 import { groupProblems } from './group-problems.ts';
 import { groupStateOf } from './group-state.ts';
@@ -25,13 +26,14 @@ export interface Health {
   readonly problems: readonly Problem[];
 }
 
-export const healthSections = ['clients', 'memory', 'persistence', 'replication', 'group', 'shards'] as const;
+export const healthSections = ['clients', 'memory', 'persistence', 'replication', 'group', 'archive', 'shards'] as const;
 
 export function healthOf({ info, cluster }: HealthFacts): Health {
   const fields = fieldsOf(info);
-  const group = groupStateOf(fields);
+  const [group, archive] = [groupStateOf(fields), archiveStateOf(fields)];
   const found = [
     ...nodeProblems(fields),
+    ...(archive === undefined ? [] : archiveProblems(archive)),
     ...(group === undefined ? [] : groupProblems(group)),
     ...(cluster === undefined ? [] : clusterProblems(fieldsOf(cluster.info), cluster.nodes)),
   ];

@@ -1,7 +1,10 @@
 /** The figures that INFO and ROLE show about the node's place in replication. */
 import type { ConfigValues } from '../config/options.ts';
+import type { ArchiveFigures } from './info/archive-section.ts';
 
 export interface ReplicationFigures {
+  /** Undefined without archive-url. */
+  readonly archive?: { figures(): ArchiveFigures } | undefined;
   readonly history: { readonly id: string; readonly offset: number; readonly formerId: string; readonly formerEnd: number };
   /** The link to the primary that the node follows; undefined if it follows none. */
   readonly following: FollowingFigures | undefined;

@@ -11,6 +11,8 @@ const spareBlocksMax = 64;
 export class Backlog {
   /** The position behind the last byte. */
   end: number;
+  /** Before this position the end may lie within a command, since a replica adds a long piece in slices. */
+  wholeFrom = 0;
   #blocks: Buffer[] = [];
   readonly #spare: Buffer[] = [];
   /** The position at which the first block begins, and that of the first byte that can still be read. */

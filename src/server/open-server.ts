@@ -18,6 +18,7 @@ import { answerAll, endCommands } from '../door/closing.ts';
 import { ShardPool } from '../door/shards/shard-pool.ts';
 import { ListenError } from '../socket/listen-error.ts';
 import { arenaBytes } from './address-space.ts';
+import { checkArchiveDirectives } from './archive/archive-directives.ts';
 import { doorThreadCount } from './doors/door-count.ts';
 import { followView } from './forwarding.ts';
 import { GroupClients } from './group-clients.ts';
@@ -74,6 +75,7 @@ export async function openServer(
 ): Promise<OpenedServer> {
   const { values } = config;
   checkClusterDirectives(values);
+  checkArchiveDirectives(values);
   const clock = new Clock();
   const logControl = LogControl.create(values.appendfsync);
   const logs = Array.from({ length: values.shards }, () => EffectLog.create(effectLogBytes, logControl));
@@ -112,6 +114,7 @@ export async function openServer(
   onLoading();
   await loading;
   await replication.begin(groupMembership.name || membership.syncName);
+  const archiver = values['archive-url'] === '' || values.witness ? undefined : await (await import('./archive/archiver.ts')).openArchiver(node, replication);
   let groupClients: GroupClients | undefined;
   await groupMembership.start((group) => { groupClients = group.handover = new GroupClients(node, group); });
   if (values['cluster-enabled']) await membership.join();
@@ -140,6 +143,7 @@ export async function openServer(
   return {
     server,
     stopSteps: (isForced) => [
+      ...archiver?.stopSteps.first ?? [],
       ...leavingSteps(server, isForced),
       { name: 'pass the last commands on to the primary', timeoutMs: 5000, run: () => groupClients?.drain() },
       { name: 'sync the append only files', timeoutMs: 60_000, mustSucceed: !isForced, run: () => persistence.sync() },
@@ -156,6 +160,7 @@ export async function openServer(
       { name: 'leave the group', timeoutMs: 100, run: () => groupMembership.node?.stop() },
       { name: 'leave the primary', timeoutMs: 5000, run: () => replication.stop() },
       { name: 'bring the replicas up to date', timeoutMs: values['shutdown-timeout'] * 1000 + 1000, run: () => replication.finish() },
+      ...archiver?.stopSteps.last ?? [],
       { name: 'end what is written in the background', timeoutMs: 10_000, run: () => persistence.endBackgroundWork() },
       { name: 'stop the shards', timeoutMs: 10_000, run: () => node.workers.stop() },
       { name: 'close the append only files', timeoutMs: 60_000, run: () => persistence.stop() },

@@ -8,9 +8,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { RespClient } from '../support/resp-client.ts';
 import type { Reply } from '../support/resp-reply.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 
 /** What a server has to be started with for `useServerParts`, beside an `http-port`. */
-export const directives = { 'shards': '1', 'io-threads': '2', 'save': '' } as const;
+export const directives = { 'shards': '1', 'io-threads': '2', 'save': '', 'archive-url': 'file:///no/such/archive' } as const;
 
 /** The variables with which a program finds no packages of this machine. */
 export const withoutPackages = { NODE_PATH: '' };
@@ -37,6 +38,8 @@ const commandsByPart: Readonly<Record<string, readonly Exchange[]>> = {
   'libraries/snowball-stemmers.cjs': [['FT.SEARCH words run NOCONTENT', [1, 'w:1']]],
   'libraries/double-metaphone.cjs': [['FT.SEARCH words smyth NOCONTENT', [1, 'w:2']]],
   'workers/snapshot.js': [['SAVE', 'OK']],
+  'src/shared/archiver.js': [],
+  'workers/archive.js': [],
   'workers/log.js': [['CONFIG SET appendonly yes', 'OK'], ['SET logged 1', 'OK'], ['WAITAOF 1 0 0', [1, 0]]],
 };
 
@@ -47,6 +50,7 @@ const nodeCheckPart = 'src/node-check.js';
 /** The words of the command `tessera` that load a part. */
 const wordsByPart: Readonly<Record<string, readonly string[]>> = {
   'src/shared/backup-command.js': ['backup', '--help'],
+  'src/shared/archive-command.js': ['archive', '--help'],
   'src/shared/group-command.js': ['group', '--help'],
   'src/shared/cluster-command.js': ['cluster', '--help'],
   'src/shared/fleet-command.js': ['cluster', 'restore', '--help'],
@@ -68,6 +72,8 @@ export async function useServerParts(port: number, httpPort: number): Promise<st
       if (!isDeepStrictEqual(reply, expected)) wrong.push(`${part}: ${JSON.stringify(reply)}`);
     }
   }
+  // Only the archive's thread can find that out.
+  await until('workers/archive.js has answered', async () => String(await client.call('INFO', 'archive')).includes('there is no directory /no/such'));
   client.close();
   for (const [path, name] of [['', 'page.html'], ['page/page.js', 'page.js']]) {
     const text = await (await fetch(`http://127.0.0.1:${httpPort}/${path}`)).text();

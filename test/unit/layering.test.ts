@@ -37,19 +37,20 @@ const mayImport: Record<string, readonly string[]> = {
   observe: ['family-facts', 'messages', 'config', 'protocol', 'effects', 'channel', 'base'],
   cluster: ['replication', 'config', 'protocol', 'base'],
   replication: ['protocol', 'effects', 'channel', 'base'],
+  archive: ['config', 'base'],
   group: ['replication', 'protocol', 'base'],
   socket: ['config', 'protocol', 'channel', 'base'],
   door: ['acl', 'messages', 'shard', 'socket', 'cluster', 'commands', 'keyspace', 'cold', 'structures', 'memory', 'protocol', 'effects', 'channel', 'base'],
   forward: ['door', 'cluster', 'commands', 'messages', 'structures', 'protocol', 'base'],
   http: ['health', 'socket', 'protocol', 'config', 'base'],
   server: [
-    'forward', 'http', 'acl', 'door', 'shard', 'eviction', 'messages', 'socket', 'cluster', 'group', 'replication', 'observe', 'lifecycle', 'persistence', 'commands', 'keyspace', 'cold', 'protocol', 'effects',
+    'archive', 'forward', 'http', 'acl', 'door', 'shard', 'eviction', 'messages', 'socket', 'cluster', 'group', 'replication', 'observe', 'lifecycle', 'persistence', 'commands', 'keyspace', 'cold', 'protocol', 'effects',
     'channel', 'config', 'family-facts', 'base',
   ],
-  cli: ['persistence', 'health', 'config', 'protocol', 'base'],
+  cli: ['archive', 'structures', 'persistence', 'health', 'config', 'protocol', 'base'],
   testing: ['cli', 'config', 'base'],
   main: ['server', 'cli', 'socket', 'lifecycle', 'persistence', 'memory', 'config', 'base'],
-  workers: ['shard', 'persistence', 'server', 'base'],
+  workers: ['archive', 'shard', 'persistence', 'server', 'base'],
 };
 
 /** The folders of which a folder may import types only, mostly the shape of what calls it. */
@@ -66,7 +67,7 @@ const mayKnow: Record<string, readonly string[]> = {
 /** The edges: who may ask for the time, wait, or throw dice. Everything else is given these as values. */
 const edges = [
   'src/base/clock.ts', 'src/base/server-logger.ts', 'src/lifecycle/', 'src/socket/', 'src/http/', 'src/door/closing.ts', 'src/door/client-pause.ts', 'src/door/clients/key-waits.ts', 'src/door/clients/patience.ts',
-  'src/persistence/log-thread.ts', 'src/shard/shard-thread.ts', 'src/server/', 'src/cli/', 'src/testing/', 'src/main.ts', 'src/kept-program.ts', 'workers/',
+  'src/archive/credentials.ts', 'src/archive/s3-store.ts', 'src/persistence/log-thread.ts', 'src/shard/shard-thread.ts', 'src/server/', 'src/cli/', 'src/testing/', 'src/main.ts', 'src/kept-program.ts', 'workers/',
 ];
 
 /** The families whose code another one uses. */

@@ -1,4 +1,5 @@
 /** What the live page shows of the node in this second, beside its charts. Rates are those since the reading before. */
+import { type ArchiveState, archiveStateOf } from '../../health/archive-state.ts';
 import { type GroupState, groupStateOf } from '../../health/group-state.ts';
 import { type Fields, pairsOf, rowsNamed } from '../../health/info-fields.ts';
 import { type Point, pointOf, rateOf, type Reading, redirectKinds, sumOfDatabases } from './history.ts';
@@ -40,6 +41,7 @@ export interface Snapshot {
   readonly primary: { readonly address: string; readonly isUp: boolean } | null;
   readonly replicas: readonly { readonly address: string; readonly isOnline: boolean; readonly behindBytes: number }[];
   readonly group: GroupState | null;
+  readonly archive: ArchiveState | null;
 }
 
 const rowsShown = 8;
@@ -71,6 +73,7 @@ export function snapshotOf(now: Reading, before: Reading): Snapshot {
       behindBytes: Math.max(0, number('master_repl_offset') - Number(row.get('offset'))),
     })),
     group: groupStateOf(fields) ?? null,
+    archive: archiveStateOf(fields) ?? null,
   };
 }
 

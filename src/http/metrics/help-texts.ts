@@ -252,6 +252,13 @@ const tessera = textsOf('tessera_', `
   process_memory_bytes Resident memory outside the shards' arenas, by what it holds.
   throttled_connections_total Connections that were delayed or rejected by a rate limit.
   throttled_commands_total Commands that were delayed or rejected by a rate limit.
+  archive_info Always 1; the label says what the node does with its archive.
+  archive_failing 1 while the archive cannot be used.
+  archive_last_upload_age_seconds Time since this process has last uploaded to the archive; -1 if it has not.
+  archive_lag_seconds Age of the oldest write that the archive lacks; on a standby, the time since it had all of the archive.
+  archive_waiting_bytes Bytes of the replication stream that are not uploaded yet.
+  archive_uploaded_bytes_total Bytes uploaded to the archive.
+  archive_last_snapshot_timestamp_seconds Unix time of the last snapshot in the archive; 0 on a node that uploads nothing.
   group_info The name of the group, and this member's address.
   group_epoch The epoch of the group, which grows with every election.
   group_has_primary 1 while this member knows a primary that serves.

@@ -1,6 +1,7 @@
 /** Turns the text of INFO and CLUSTER INFO into figures with the names and labels of redis_exporter, and into those that only this server has. */
+import { archiveStateOf } from '../../health/archive-state.ts';
 import { type GroupState, groupStateOf } from '../../health/group-state.ts';
-import { fieldsOf, pairsOf } from '../../health/info-fields.ts';
+import { type Fields, fieldsOf, pairsOf } from '../../health/info-fields.ts';
 import { counters, gauges } from './exporter-names.ts';
 import type { Exposition, Labels } from './exposition.ts';
 
@@ -26,6 +27,19 @@ export function* addInfo(metrics: Exposition, text: string, atSeconds: number): 
   }
   const group = groupStateOf(fields);
   if (group !== undefined) addGroup(metrics, group);
+  addArchive(metrics, fields);
+}
+
+function addArchive(metrics: Exposition, fields: Fields): void {
+  const archive = archiveStateOf(fields);
+  if (archive === undefined) return;
+  metrics.add('gauge', 'tessera_archive_info', 1, { state: archive.state });
+  metrics.add('gauge', 'tessera_archive_failing', Number(archive.error !== ''));
+  metrics.add('gauge', 'tessera_archive_last_upload_age_seconds', archive.uploadAgeSeconds ?? -1);
+  metrics.add('gauge', 'tessera_archive_lag_seconds', archive.lagSeconds);
+  metrics.add('gauge', 'tessera_archive_waiting_bytes', numberOf(fields.get('archive_waiting_bytes')));
+  metrics.add('counter', 'tessera_archive_uploaded_bytes_total', numberOf(fields.get('archive_uploaded_bytes')));
+  metrics.add('gauge', 'tessera_archive_last_snapshot_timestamp_seconds', numberOf(fields.get('archive_last_snapshot_time')));
 }
 
 function addGroup(metrics: Exposition, { name, myself, state, epoch, primary, members }: GroupState): void {

@@ -113,7 +113,7 @@ function drawLarge({ largest, keyCount, isDone, ageSeconds }) {
 }
 
 /** @param {{ primary: any, replicas: any[], files: any, savedSecondsAgo?: number | null, group: any }} figures */
-function safetyOf({ primary, replicas, files, savedSecondsAgo, group }) {
+function safetyOf({ primary, replicas, files, savedSecondsAgo, group, archive }) {
   if (roleIn(group) === 'witness') return ['This node is a witness, and holds no data.'];
   const changes = files.changesSince === null ? '' : `; ${counted(files.changesSince, 'change')} since`;
   return [
@@ -121,6 +121,7 @@ function safetyOf({ primary, replicas, files, savedSecondsAgo, group }) {
     files.hasLog && (files.isLogWell ? 'Every write goes into the append-only files.' : 'The append-only files cannot be written.'),
     savedSecondsAgo === null && 'There is no snapshot in the data directory.',
     typeof savedSecondsAgo === 'number' && `The last snapshot is ${longTime(savedSecondsAgo)} old${changes}.`,
+    archive !== null && archiveSentence(archive),
     primary !== null && `This node is a replica of ${primary.address}${primary.isUp ? '' : ', and not connected to it'}.`,
     primary === null && replicas.length === 0 && 'No replica is connected.',
     ...replicas.map(({ address, isOnline, behindBytes }) => {
@@ -128,4 +129,12 @@ function safetyOf({ primary, replicas, files, savedSecondsAgo, group }) {
       return `The replica ${address} ${behindBytes === 0 ? 'has everything' : `has yet to confirm ${size(behindBytes)}`}.`;
     }),
   ].filter((sentence) => sentence !== false);
+}
+
+/** @param {any} archive */
+function archiveSentence({ state, uploadAgeSeconds, lagSeconds }) {
+  if (state === 'standby' || state === 'restoring') return `This node follows the archive, and is ${longTime(lagSeconds)} behind.`;
+  if (state === 'passive') return 'The primary uploads to the archive.';
+  if (uploadAgeSeconds === null) return 'Nothing has been uploaded to the archive since the start.';
+  return `The last upload to the archive was ${longTime(uploadAgeSeconds)} ago${lagSeconds === 0 ? '' : `; it lacks the last ${longTime(lagSeconds)}`}.`;
 }

@@ -6,6 +6,7 @@ import type { Clock } from '../../base/clock.ts';
 import { isPasswordIgnored } from '../../base/ignored-password.ts';
 import { timeSlices } from '../../base/time-slices.ts';
 import { moduleVersions } from '../../families/list.ts';
+import { archiveFields } from './archive-section.ts';
 import { clientFields, clientsTask } from './clients-section.ts';
 import { commandFields, errorFields, latencyFields } from './command-sections.ts';
 import { databaseFields } from './databases-section.ts';
@@ -34,6 +35,10 @@ const sections: readonly Section[] = [
   { title: 'Stats', names: ['stats'], isDefault: true, fields: statsFields },
   { title: 'Replication', names: ['replication'], isDefault: true, fields: replicationFields },
   { title: 'Group', names: ['group'], isDefault: true, isThere: ({ source }) => source.group !== undefined, fields: groupFields },
+  {
+    title: 'Archive', names: ['archive'], isDefault: true, isThere: ({ replication }) => replication.archive !== undefined,
+    fields: ({ replication }) => archiveFields(replication.archive!.figures()),
+  },
   { title: 'CPU', names: ['cpu'], isDefault: true, fields: cpuFields },
   { title: 'Hotkeys', names: ['hotkeys'], isDefault: true, fields: hotKeyFields },
   { title: 'Modules', names: ['modules', 'module_list'], isDefault: true, fields: () => modules },

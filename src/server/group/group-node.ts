@@ -281,6 +281,8 @@ export class GroupNode implements Group {
     const { sync } = this.#replication;
     const { id, epoch, inSync: [, ...inSync] } = member.kept!.roster;
     this.handover?.prepareTerm(epoch);
+    if (member.mayLackWrites && this.#replication.archive?.wantsRestore === true) await this.#replication.archive.healGroup(() => this.#duty === duty);
+    if (this.#duty !== duty) return;
     await this.#replication.lead();
     await this.#keeper.applied();
     const hasBegun = this.#duty === duty && !this.#host.door.pause.has('stop') && await sync.beginTerm({

@@ -176,6 +176,7 @@ export class Follower {
       this.downSinceMs = clock.now();
       this.attempts.current = 0;
     }
+    if (!this.#isStopped) primary.source?.onEnd(error);
     if (!this.#isStopped) logger.warning(`The link to the primary ${primary.host}:${primary.port} ended: ${message}`);
   }
 
@@ -385,6 +386,7 @@ export class Follower {
     try {
       if (!piece.isQuestion) await this.#perform(client, piece, connection);
       history.db = client.db;
+      if (feed.backlog !== undefined) feed.backlog.wholeFrom = history.offset + piece.bytes.length;
       await inSlices(piece.bytes, (slice) => {
         feed.append(slice, 0, slice.length);
         feed.pump();
@@ -420,7 +422,7 @@ export class Follower {
    */
   async #awaitDisk(connection?: PrimaryConnection): Promise<void> {
     const { logControl, door } = this.#parts.host;
-    const isHeldUp = (): boolean => logControl.refusal !== 0 || (connection !== undefined && door.loading);
+    const isHeldUp = (): boolean => logControl.refusal !== 0 || (connection !== undefined && door.loading && this.primary.source?.isAtStart !== true);
     while (isHeldUp()) {
       if (connection?.isOpen === false) throw new Error('the connection was lost while nothing could be saved');
       await delay(diskLookMs, undefined, { signal: this.#stopping.signal });

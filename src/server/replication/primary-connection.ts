@@ -17,6 +17,19 @@ export interface PrimaryAddress {
   readonly overTls?: boolean;
   /** Whether the node only stands by, and does not connect. */
   readonly isIdle?: boolean;
+  /** What stands in for a server, so that `host` and `port` are only shown. */
+  readonly source?: PrimarySource;
+}
+
+/** Something in this process that answers as a primary does (server/archive). */
+export interface PrimarySource {
+  /** Whether it fills the node before clients are served. */
+  readonly isAtStart: boolean;
+  open(): Socket;
+  /** Called when a link to it has ended. */
+  onEnd(error: Error): void;
+  /** Resolves when the node has what the source has, or that takes too long. Called before the node leads. */
+  catchUp(): Promise<void>;
 }
 
 const lineBytesMax = 64 * 1024;
@@ -59,7 +72,7 @@ export class PrimaryConnection {
 
   /** Connects. Throws what is wrong with the certificates. `onBytes` is told how many bytes have come. */
   constructor(
-    values: ConfigValues, { host, port, overTls = values['tls-replication'] }: PrimaryAddress, now: () => number,
+    values: ConfigValues, { host, port, overTls = values['tls-replication'], source: standIn }: PrimaryAddress, now: () => number,
     onBytes: (byteCount: number) => void,
   ) {
     this.#now = now;
@@ -71,7 +84,9 @@ export class PrimaryConnection {
       this.#wake?.();
     }, source);
     const source = values['bind-source-addr'];
-    this.#socket = isIP(source) === 0 ? this.#use(open('')) : this.#use(open(source), () => open(''));
+    this.#isConnected = standIn !== undefined;
+    if (standIn !== undefined) this.#socket = this.#use(standIn.open());
+    else this.#socket = isIP(source) === 0 ? this.#use(open('')) : this.#use(open(source), () => open(''));
   }
 
   /** Reads from `socket`. If it cannot connect from its local address, `again` makes another. */

@@ -23,7 +23,7 @@ import { logDirectory, takeHistory } from './kept-history.ts';
 import { beginAtPlace, type PlaceOptions } from './saved-place.ts';
 import { ShardStream } from './shard-stream.ts';
 import { StreamEnd } from './stream-end.ts';
-import type { StreamReader, StreamSource } from './stream-source.ts';
+import type { ArchivePart, StreamReader, StreamSource } from './stream-source.ts';
 import { type SyncHost, SyncReplication } from './sync-replication.ts';
 import { tellDoor } from './tell-door.ts';
 import { WholeSlots } from './whole-slots.ts';
@@ -62,6 +62,7 @@ export class Replication implements Commands, StreamSource {
   readonly #wholeSlots: WholeSlots;
   readonly sync: SyncReplication;
   readonly end: StreamEnd;
+  archive: ArchivePart | undefined;
 
   constructor(host: Surroundings) {
     this.#host = host;
@@ -175,7 +176,7 @@ export class Replication implements Commands, StreamSource {
     const { backlog } = this.#feed;
     const sizeBytes = this.#host.config.values['repl-backlog-size'];
     return {
-      history: this.history, following: this.#follower, replicas: this.#feed.figures(), failover: this.#failover.state, stopsAtMs: this.end.untilMs, syncs: this.#intake.counts,
+      history: this.history, following: this.#follower, replicas: this.#feed.figures(), failover: this.#failover.state, stopsAtMs: this.end.untilMs, syncs: this.#intake.counts, archive: this.archive,
       backlog: backlog === undefined ? undefined : {
         sizeBytes, firstByte: backlog.start + 1, keptBytes: backlog.end - backlog.start, usedBytes: backlog.usedBytes,
       },
@@ -186,13 +187,23 @@ export class Replication implements Commands, StreamSource {
     return this.#change({ host, port }, { replicaof: { host, port } });
   }
 
-  lead(): Promise<void> {
-    return this.#change(undefined, { replicaof: undefined });
+  async lead(): Promise<void> {
+    const source = this.#follower?.primary.source;
+    if (source !== undefined) await source.catchUp();
+    await this.#change(undefined, { replicaof: undefined });
   }
 
-  /** Neither leads nor connects to a primary. ROLE and INFO name `primary`. */
+  /** Neither leads nor connects to a primary, but follows its `source` if it has one. ROLE and INFO name `primary`. */
   standBy(primary: PrimaryAddress): Promise<void> {
-    return this.#change({ ...primary, isIdle: true }, undefined);
+    return this.#change({ ...primary, isIdle: primary.source === undefined }, undefined);
+  }
+
+  get follower(): Follower | undefined {
+    return this.#follower;
+  }
+
+  get isLeading(): boolean {
+    return !this.isReplica && this.#isSettled && (!this.sync.isOn || this.sync.primary !== undefined);
   }
 
   get isReplica(): boolean {
@@ -323,8 +334,8 @@ export class Replication implements Commands, StreamSource {
   #change(primary: PrimaryAddress | undefined, settings: Pick<ConfigValues, 'replicaof'> | undefined, asksToLead?: FollowerParts['asksToLead']): Promise<void> {
     const former = this.#follower;
     const follower = primary === undefined ? undefined : new Follower({
-      host: this.#host, history: this.history, feed: this.#feed, primary, asksToLead, hasLed: former === undefined, onChange: () => this.#tellDoor(),
-      sync: this.sync.isOn ? this.sync.replica : undefined,
+      host: this.#host, history: this.history, feed: this.#feed, primary, asksToLead, hasLed: former === undefined && primary.source === undefined, onChange: () => this.#tellDoor(),
+      sync: this.sync.isOn && primary.source === undefined ? this.sync.replica : undefined,
     });
     const before = this.#settled;
     Object.assign(this.#host.config.values, settings);

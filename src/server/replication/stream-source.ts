@@ -1,4 +1,5 @@
 /** Gives the stream of all changes to readers that are not replicas. */
+import type { ArchiveFigures } from '../../observe/info/archive-section.ts';
 import type { Backlog } from '../../replication/backlog.ts';
 import type { PlaceOptions } from './saved-place.ts';
 
@@ -9,6 +10,15 @@ export interface StreamReader {
   onProgress(backlog: Backlog): void;
   /** Called when the stream ends. */
   onEnd(): void;
+}
+
+/** The reader that uploads the stream (server/archive), as others use it. */
+export interface ArchivePart {
+  figures(): ArchiveFigures;
+  /** Whether the archive is to be loaded before this node leads. */
+  readonly wantsRestore: boolean;
+  /** Restores the data of a group whose members have none, before this one leads it. It keeps trying while `isElected` holds. */
+  healGroup(isElected: () => boolean): Promise<void>;
 }
 
 export interface StreamSource {

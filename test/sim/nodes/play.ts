@@ -1,7 +1,9 @@
 /** Plays one seed: forms the nodes, runs clients through some episodes of faults, and checks all that has to hold once they are over. */
 import { hash } from 'node:crypto';
+import { environment } from '../platform/platform.ts';
 import type { Realms } from '../platform/realm.ts';
 import { fail } from '../violation.ts';
+import { Archive, outageName } from './archive.ts';
 import { checkBallast, loadBallast } from './ballast.ts';
 import { Client } from './client.ts';
 import { checkCopies, checkLeftovers, checkMoves, checkRestart, readEnds, usedBytesOf } from './end-checks.ts';
@@ -40,14 +42,20 @@ export interface PlayOptions {
 }
 
 const seedMsMax = 20 * patienceMs;
+/** One in so many seeds has an archive. */
+const archivedEvery = 10;
 
 export function play(seed: number, realms: Realms, { topology, faults: wanted, restMs = 0 }: PlayOptions = {}): Outcome {
   const world = new World(seed, realms, topology);
   const { scheduler, plan, trace } = world;
   let checkedCount = 0;
+  const lots = drawLots(world, wanted);
+  if (!plan.isCluster && (wanted?.includes(outageName) ?? seed % archivedEvery === archivedEvery - 1)) world.archive = new Archive(world);
+  if (world.archive !== undefined && wanted === undefined) lots.push(faults.find(({ name }) => name === outageName)!);
+  delete environment['TESSERA_ARCHIVE_MOMENT'];
   world.note('--', JSON.stringify(plan));
   world.spawn((function* () {
-    checkedCount = yield* story(world, drawLots(world, wanted), restMs, new Observations());
+    checkedCount = yield* story(world, lots, restMs, new Observations());
     scheduler.end();
   })());
   scheduler.after(seedMsMax + restMs, () => fail('answered', 'the seed does not come to its end'));
@@ -87,6 +95,7 @@ function* story(world: World, lots: readonly Fault[], restMs: number, observatio
     // The full sync of a later episode would hide a difference.
     world.isHalted = true;
     if (count < plan.episodeCount - 1) yield* checkCopies(world, pairs);
+    if (world.archive !== undefined) yield* world.archive.noteMoment(pairs[0]!.primary);
     world.isHalted = false;
   }
   world.isCalm = true;
@@ -109,6 +118,7 @@ function* story(world: World, lots: readonly Fault[], restMs: number, observatio
   if (!plan.isCluster) yield* checkMoves(pairs[0]!.primary);
   if (plan.topology === 'single') yield* checkRestart(world, pairs[0]!.primary);
   yield* checkLeftovers(world, pairs, emptyBytes);
+  if (world.archive !== undefined) yield* world.archive.checkMoments();
   return checkedCount;
 }
 

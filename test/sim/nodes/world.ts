@@ -5,6 +5,7 @@ import type { Site } from '../platform/process.ts';
 import type { Realms } from '../platform/realm.ts';
 import { Scheduler } from '../platform/scheduler.ts';
 import { fail, type Invariant } from '../violation.ts';
+import type { Archive } from './archive.ts';
 import type { Loss, Operation } from './history.ts';
 import { Node } from './node.ts';
 import { drawPlan, type Plan, type Topology } from './plan.ts';
@@ -37,6 +38,8 @@ export class World implements Site {
   isInEpisode = false;
   /** Whether clients send nothing new, so that copies can be compared. */
   isHalted = false;
+  /** Undefined if the nodes upload nothing. */
+  archive: Archive | undefined;
   readonly #allNodes: Node[] = [];
   #isRepairing = false;
   #rushUntilMs = 0;
@@ -88,6 +91,7 @@ export class World implements Site {
     const node = new Node(this, this.#allNodes.length, isWitness);
     this.#allNodes.push(node);
     this.nodes = [...this.nodes, node];
+    this.archive?.mount();
     return node;
   }
 
@@ -131,6 +135,7 @@ export class World implements Site {
   /** Lets go of all that is large. Realms live on, and a buffer pool or a scratch object in one may still lead here. */
   forget(): void {
     this.operations.length = 0;
+    this.archive = undefined;
     this.scheduler.events.clear();
     this.network.endpoints.clear();
     for (const node of this.#allNodes) node.machine.disk.root.entries.clear();

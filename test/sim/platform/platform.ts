@@ -25,8 +25,11 @@ const ignore = (): undefined => undefined;
 
 const performance = { now: uptimeMs, nodeTiming: { uvMetricsInfo: { loopCount: 0 } } };
 
+/** The variables of all simulated processes. */
+export const environment: Record<string, string> = {};
+
 const simulatedProcess = {
-  platform: 'simulated', arch: 'x64', version: 'v26.0.0', versions: { node: '26.0.0' }, execPath: '/usr/bin/node', env: {}, argv: [],
+  platform: 'simulated', arch: 'x64', version: 'v26.0.0', versions: { node: '26.0.0' }, execPath: '/usr/bin/node', env: environment, argv: [],
   stdout: { isTTY: false, write: ignore },
   stderr: { write: (message: string) => running().process.onLog({ level: 'warning', message, error: undefined }) },
   get pid() { return running().process.pid; },
@@ -76,6 +79,7 @@ const modules: Record<string, unknown> = {
   pino: { pino, destination: () => ({ on: ignore, write: ignore }), stdSerializers: {} },
   os: {
     constants, availableParallelism: () => 4, totalmem: () => memoryBytes, machine: () => 'x86_64', platform: () => 'simulated', release: () => '1', type: () => 'Simulated',
+    hostname: () => running().process.machine.ip,
   },
   v8: { setFlagsFromString: ignore, getHeapStatistics: () => ({ used_heap_size: usedBytes, total_physical_size: usedBytes, external_memory: 0, heap_size_limit: memoryBytes }) },
 

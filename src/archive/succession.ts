@@ -1,0 +1,42 @@
+/** Decides whether a primary may begin the next term of a line. A history is only ever continued by its own data, or after a release. */
+import type { Point, Term } from './line.ts';
+import { timeText } from './objects.ts';
+
+export interface Candidate {
+  /** As in a term's header. */
+  readonly owner: string;
+  readonly epoch: number;
+  readonly historyIds: readonly string[];
+  /** The terms that its directory has begun last. */
+  readonly ownTerms: readonly string[];
+  /**
+   * Where its data is from. `blank`: it began without any. `files`: its own files. `archive`: it has restored itself. `primary`: it has followed
+   * one. `standby`: it has followed the archive. `term`: it has uploaded since.
+   */
+  readonly origin: 'blank' | 'files' | 'archive' | 'primary' | 'standby' | 'term';
+  /** Whether its data has come from the state at the line's newest point. */
+  readonly hasTip: boolean;
+}
+
+export type Decision =
+  /** `stranger`: it has the data, but the server that wrote it may still be running. */
+  | { readonly is: 'successor' | 'stranger' }
+  | { readonly is: 'refused'; readonly reason: string };
+
+export function decideSuccession(me: Candidate, last: Term | undefined, tip: Point | undefined): Decision {
+  if (last === undefined || last.isRelease === true) return { is: 'successor' };
+  const isOwn = me.ownTerms.includes(last.id);
+  if (tip === undefined && (isOwn || me.origin !== 'term')) return { is: 'successor' };
+  const other = `${last.server}, since ${timeText(last.startMs)}`;
+  if (me.origin === 'blank') return refuse(`this server began without data, and the archive has data up to ${timeText(tip!.atMs)} (archive-restore-if-empty loads it)`);
+  if (me.origin === 'archive') return me.hasTip ? { is: 'stranger' } : refuse(`another server still uploads to it (${other})`);
+  if (isOwn) return { is: 'successor' };
+  if (me.owner !== '' && me.owner === last.owner) return me.epoch >= last.epoch ? { is: 'successor' } : refuse(`a later primary has taken it over (${other})`);
+  if (me.origin === 'term') return refuse(`another server has taken it over (${other})`);
+  if (me.origin !== 'files' && me.historyIds.some((id) => last.historyIds.includes(id))) return { is: 'successor' };
+  return me.hasTip ? { is: 'stranger' } : refuse(`it has the history of another server (${other})`);
+}
+
+function refuse(reason: string): Decision {
+  return { is: 'refused', reason };
+}

@@ -1,0 +1,113 @@
+/** Reads the words after `tessera archive` and `tessera restore`. */
+import { resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import type { Environment } from '../../archive/credentials.ts';
+import { endpointForm, isEndpoint, parseArchiveUrl, urlForms } from '../../config/archive-url.ts';
+import { accessOf, accessOptions, inWords, parseAddress } from '../arguments.ts';
+import type { Access, Address } from '../connect.ts';
+import { UsageError } from '../usage.ts';
+
+/** The archive that is meant. What is not given is ''. */
+export interface Place {
+  readonly url: string;
+  readonly endpoint: string;
+  readonly region: string;
+  readonly keyFile: string;
+  readonly usesInstanceMetadata: boolean;
+}
+
+export interface RestoreRequest {
+  readonly place: Place;
+  /** Infinity for the latest moment. */
+  readonly atMs: number;
+  readonly pattern: string | undefined;
+  readonly to: { readonly path: string } | { readonly address: Address; readonly access: Access };
+  readonly replaces: boolean;
+  readonly isDryRun: boolean;
+  readonly allowsMissingSlots: boolean;
+}
+
+const placeHelp = `  --archive-endpoint URL, --archive-region NAME, --archive-key-file FILE, --archive-instance-metadata yes
+                    as the server's directives; keys for a bucket come from the usual variables and files`;
+
+export const archiveUsage = `Usage: tessera archive list URL [--json]
+       tessera archive verify URL
+       tessera archive release URL
+
+URL is a server's archive-url: s3://BUCKET/PATH or file:///PATH.
+
+  list              shows which moments can be restored, the gaps between them, and the size
+  verify            reads and checks every object, and loads the latest moment
+  release           lets a server with other data go on with this archive; earlier moments stay
+${placeHelp}
+
+Exit codes: 0 done, 1 failed, 2 wrong arguments. "tessera restore --help" tells how to restore.`;
+
+export const restoreUsage = `Usage: tessera restore URL [--at TIME] [--match PATTERN] --output FILE
+       tessera restore URL [--at TIME] [--match PATTERN] --into HOST:PORT [--replace] [--dry-run]
+
+Restores the data of one moment from a server's archive-url: s3://BUCKET/PATH or file:///PATH.
+
+  --at TIME         2026-12-27T09:14:03Z, "10 minutes ago", or seconds since 1970; the latest moment by default
+  --match PATTERN   only these keys, as in KEYS, and no functions or indexes
+  --output FILE     writes an RDB file
+  --into HOST:PORT  sends the keys to a server, a member of a group, or a cluster of any size
+  --replace         overwrites keys, functions and indexes that are there, or the file
+  --dry-run         says what would be done, and changes nothing
+  --partial         restores a cluster even if the archive has no data for some slots
+  --user, --pass, --tls, --cacert, --cert, --key, --sni, --insecure
+                    for --into, as redis-cli takes them; REDISCLI_AUTH also gives the password
+${placeHelp}
+
+It needs memory for all data of one server, and room in TMPDIR for its snapshot.
+Exit codes: 0 done, 1 failed, 2 wrong arguments.`;
+
+const [text, flag] = [{ type: 'string', default: '' }, { type: 'boolean', default: false }] as const;
+const placeOptions = { 'archive-endpoint': text, 'archive-region': text, 'archive-key-file': text, 'archive-instance-metadata': { type: 'string', default: 'no' } } as const;
+const unitMs: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
+
+/** Throws UsageError. */
+export function parseArchiveArguments(argv: readonly string[]): { readonly action: 'list' | 'verify' | 'release'; readonly place: Place; readonly asJson: boolean } {
+  const { values, positionals: [action, ...rest] } = inWords(() => parseArgs({ args: [...argv], allowPositionals: true, options: { ...placeOptions, json: flag } }));
+  if (action !== 'list' && action !== 'verify' && action !== 'release') throw new UsageError(action === undefined ? 'what to do is missing' : `there is no '${action}'`);
+  if (values.json && action !== 'list') throw new UsageError('--json is for list');
+  return { action, place: placeOf(values, rest), asJson: values.json };
+}
+
+/** Throws UsageError. */
+export function parseRestoreArguments(argv: readonly string[], environment: Environment, nowMs: number): RestoreRequest {
+  const { values, positionals } = inWords(() => parseArgs({
+    args: [...argv], allowPositionals: true,
+    options: { ...placeOptions, ...accessOptions, at: { type: 'string' }, match: { type: 'string' }, output: text, into: text, replace: flag, 'dry-run': flag, partial: flag },
+  }));
+  const place = placeOf(values, positionals);
+  if ((values.output === '') === (values.into === '')) throw new UsageError('where to? Give one of --output FILE and --into HOST:PORT');
+  return {
+    place, atMs: parseMoment(values.at ?? 'latest', nowMs), pattern: values.match, replaces: values.replace, isDryRun: values['dry-run'], allowsMissingSlots: values.partial,
+    to: values.into === '' ? { path: values.output } : { address: parseAddress(values.into), access: accessOf(values, environment['REDISCLI_AUTH']) },
+  };
+}
+
+/** Throws UsageError. */
+export function parseMoment(words: string, nowMs: number): number {
+  if (words === 'latest') return Infinity;
+  const [, count, unit] = /^(\d{1,9}) ?(s|m|h|d|secs?|mins?|seconds?|minutes?|hours?|days?) ago$/.exec(words) ?? [];
+  if (count !== undefined) return Math.max(0, nowMs - Number(count) * unitMs[unit![0]!]!);
+  const [, day] = /^(\d{4}-\d\d-\d\d)[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:?\d\d)$/.exec(words) ?? [];
+  // Date would take February 30 for a day in March.
+  const atMs = day !== undefined && new Date(day).toJSON()?.startsWith(day) ? Date.parse(words.replace(' ', 'T')) : /^\d{10}$/.test(words) ? Number(words) * 1000 : NaN;
+  if (Number.isNaN(atMs)) throw new UsageError(`'${words}' is no time: write it with its zone, as 2026-12-27T09:14:03Z, or as "10 minutes ago"`);
+  if (atMs > nowMs) throw new UsageError(`${words} is in the future`);
+  return atMs;
+}
+
+function placeOf(values: Readonly<Record<keyof typeof placeOptions, string>>, [url, surplus]: readonly string[]): Place {
+  const { 'archive-endpoint': endpoint, 'archive-region': region, 'archive-key-file': keyFile, 'archive-instance-metadata': metadata } = values;
+  if (url === undefined) throw new UsageError('the URL of the archive is missing');
+  if (surplus !== undefined) throw new UsageError(`'${surplus}' is one word too many`);
+  if (parseArchiveUrl(url) === undefined) throw new UsageError(`the URL is not valid. ${urlForms}`);
+  if (endpoint !== '' && !isEndpoint(endpoint)) throw new UsageError(`--archive-endpoint is not valid. ${endpointForm}`);
+  if (!/^[\w-]*$/.test(region)) throw new UsageError(`'${region}' is no region`);
+  if (metadata !== 'yes' && metadata !== 'no') throw new UsageError('--archive-instance-metadata is yes or no');
+  return { url, endpoint, region, keyFile: keyFile && resolve(keyFile), usesInstanceMetadata: metadata === 'yes' };
+}

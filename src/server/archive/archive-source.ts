@@ -1,0 +1,102 @@
+/** The archive in the place of a primary: up to one point, or on and on as a standby follows it. */
+import type { Socket } from 'node:net';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Catalog } from '../../archive/catalog.ts';
+import type { Point } from '../../archive/line.ts';
+import { mainLine } from '../../archive/objects.ts';
+import { ArchiveError } from '../../archive/store.ts';
+import type { Host } from '../host.ts';
+import type { PrimaryAddress, PrimarySource } from '../replication/primary-connection.ts';
+import { ArchiveLink, type Goal, newTerm } from './archive-link.ts';
+
+/** What is needed of the node. */
+export type SourceHost = Pick<Host, 'clock' | 'config' | 'replication'>;
+
+const lookMs = 20;
+/** A promotion waits this long for what the archive has and the standby has not. */
+const catchUpMsMax = 10_000;
+
+export class ArchiveSource implements PrimarySource {
+  readonly isAtStart: boolean;
+  /** Why the last link has ended; '' once one has sent everything. */
+  failure = '';
+  /** The last point that has been sent, and the uptime at which the archive had no later one. */
+  sent: { readonly point: Point; readonly lookedAtMs: number } | undefined;
+  readonly #host: SourceHost;
+  readonly #catalog: Catalog;
+  readonly #goal: Goal | undefined;
+  /** A replica that is loading only says that its link has gone, and this says why. */
+  #linkError: Error | undefined;
+  #applied: Point | undefined;
+  #lookedAtMs = -Infinity;
+  /** The uptime at which a promotion was asked for. */
+  #hurriedAtMs = -Infinity;
+
+  /** Without a `goal` it follows the archive. */
+  constructor(host: SourceHost, catalog: Catalog, goal?: Goal, isAtStart = false) {
+    this.#host = host;
+    this.#catalog = catalog;
+    this.#goal = goal;
+    this.isAtStart = isAtStart;
+  }
+
+  /** What replication is told to follow. */
+  get primary(): PrimaryAddress {
+    return { host: 'archive', port: 0, source: this };
+  }
+
+  /** Whether all that has been sent is executed. */
+  get isApplied(): boolean {
+    const { following, history } = this.#host.replication.figures();
+    return following?.state === 'connected' && history.offset === this.sent?.point.offset;
+  }
+
+  /** The last point that was found to be executed. */
+  get applied(): Point | undefined {
+    if (this.isApplied) this.#applied = this.sent!.point;
+    return this.#applied;
+  }
+
+  open(): Socket {
+    this.#linkError = undefined;
+    const link = new ArchiveLink({ vault: this.#catalog.vault, next: (reached) => this.#next(reached) });
+    return link.on('error', (error: Error) => { this.#linkError = error; }) as unknown as Socket;
+  }
+
+  onEnd(error: Error): void {
+    const { message } = this.#linkError ?? error;
+    if (message === newTerm) this.#lookedAtMs = -Infinity;
+    else this.failure = message;
+  }
+
+  async catchUp(): Promise<void> {
+    const { clock, config: { values } } = this.#host;
+    const askedAtMs = this.#hurriedAtMs = clock.uptimeMs();
+    Object.assign(values, { 'archive-standby': false });
+    this.failure = '';
+    const isWhole = (): boolean => this.sent !== undefined && this.sent.lookedAtMs >= askedAtMs && this.isApplied;
+    while (!isWhole() && this.failure === '' && clock.uptimeMs() - askedAtMs < catchUpMsMax) await delay(lookMs);
+  }
+
+  async #next(reached: Point | undefined): Promise<Goal> {
+    const { clock, config: { values } } = this.#host;
+    if (reached !== undefined) [this.sent, this.failure] = [{ point: reached, lookedAtMs: this.#lookedAtMs }, ''];
+    const isTime = (): boolean => this.#hurriedAtMs > this.#lookedAtMs || clock.uptimeMs() - this.#lookedAtMs >= values['archive-interval'] * 1000;
+    while (!isTime()) await delay(5 * lookMs);
+    if (this.isApplied) this.#applied = this.sent!.point;
+    this.#lookedAtMs = clock.uptimeMs();
+    const goal = this.#goal ?? await latestIn(this.#catalog, reached);
+    if (goal === undefined) throw new ArchiveError('the archive has no data yet');
+    return goal;
+  }
+}
+
+/** Resolves with the newest point of the archive of a server or a group; undefined if it has none. */
+export async function latestIn(catalog: Catalog, known?: Point): Promise<Goal | undefined> {
+  const line = await catalog.line(mainLine);
+  if (known === undefined) await line.expectNothingLost();
+  const point = await line.tip(known);
+  if (point !== undefined) return { line, point };
+  if ((await catalog.lineNames()).some((name) => name !== mainLine)) throw new ArchiveError('it is the archive of a cluster, which "tessera restore" restores');
+  return undefined;
+}

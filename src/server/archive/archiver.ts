@@ -1,0 +1,309 @@
+/**
+ * The node's part in its archive. While it leads it has a term and uploads; as a standby it follows the archive; as any other replica it only
+ * keeps what it would need to go on. Nothing here is waited for by a client, and a failure is only reported and tried again.
+ */
+import { resolve } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { Catalog } from '../../archive/catalog.ts';
+import { readKeyFile } from '../../archive/key-file.ts';
+import { timeText } from '../../archive/objects.ts';
+import { ArchiveError } from '../../archive/store.ts';
+import type { ConfigValues } from '../../config/options.ts';
+import { systemReason } from '../../config/system-reason.ts';
+import type { ShutdownStep } from '../../lifecycle/shutdown.ts';
+import { StartError } from '../../lifecycle/start-error.ts';
+import type { ArchiveFigures } from '../../observe/info/archive-section.ts';
+import type { Replication } from '../replication/replication.ts';
+import type { ArchivePart } from '../replication/stream-source.ts';
+import type { Goal } from './archive-link.ts';
+import { ArchiveSource, latestIn } from './archive-source.ts';
+import { followSlots } from './shard-slots.ts';
+import { Tape } from './tape.ts';
+import { type ClaimHost, Refusal, TermClaim } from './term-claim.ts';
+import { TermKeeper } from './term-keeper.ts';
+import { Uploader, type UploaderHost } from './uploader.ts';
+import { vaultInThread } from './vault-thread.ts';
+
+/** What is needed of the node. */
+type Surroundings = ClaimHost & UploaderHost;
+
+const lookMs = 100;
+const retryMs = 1000;
+/** A stop waits this long for the last upload. */
+const flushMsMax = 10_000;
+
+/** Called when the data is loaded and replication has begun, before clients are served. Throws StartError. */
+export async function openArchiver(host: Surroundings, replication: Replication): Promise<Archiver> {
+  const archiver = replication.archive = new Archiver(host, replication);
+  await archiver.open();
+  return archiver;
+}
+
+class Archiver implements ArchivePart {
+  /** The first upload is for a primary that is about to hand its role over. The last comes when the stream has ended. */
+  readonly stopSteps: Readonly<Record<'first' | 'last', readonly ShutdownStep[]>> = {
+    first: [{ name: 'upload to the archive', timeoutMs: 2 * flushMsMax, run: () => this.#flush() }],
+    last: [{ name: 'upload the last writes to the archive', timeoutMs: 2 * flushMsMax, run: () => this.#flush() }],
+  };
+  readonly #host: Surroundings;
+  readonly #replication: Replication;
+  readonly #catalog: Catalog;
+  readonly #claim: TermClaim;
+  readonly #tape: Tape;
+  #keeper: TermKeeper | undefined;
+  #source: ArchiveSource | undefined;
+  #isProbed = false;
+  #isRestoring = false;
+  #failure: Error | undefined;
+  #loggedFailure = '';
+  #flushTo = 0;
+  #uploadedBytes = 0;
+  #uploadedAtMs: number | undefined;
+  /** Since when this node has led without having a moment in the archive. */
+  #exposedSinceMs: number | undefined;
+
+  constructor(host: Surroundings, replication: Replication) {
+    const { values } = host.config;
+    this.#host = host;
+    this.#replication = replication;
+    this.#catalog = new Catalog(vaultInThread({
+      url: values['archive-url'], endpoint: values['archive-endpoint'], region: values['archive-region'],
+      usesInstanceMetadata: values['archive-instance-metadata'], secret: secretOf(values),
+    }));
+    this.#claim = new TermClaim(host, replication, this.#catalog);
+    this.#tape = new Tape(host);
+  }
+
+  async open(): Promise<void> {
+    const { config: { values }, cluster } = this.#host;
+    try {
+      if (values['archive-standby']) await this.#follow(new ArchiveSource(this.#host, this.#catalog, await this.#pinnedGoal()));
+      else if (values.group.length === 0 && values.replicaof === undefined && await this.#restore(true)) await this.#replication.lead();
+    } catch (error) {
+      throw new StartError(this.#restoreFailure(error), { cause: error });
+    }
+    if (cluster !== undefined) followSlots(cluster, this.#replication, this.#tape);
+    setInterval(() => this.#watch(), lookMs).unref();
+    void this.#run();
+  }
+
+  async healGroup(isElected: () => boolean): Promise<void> {
+    while (isElected()) {
+      try {
+        await this.#restore(false, isElected);
+        return;
+      } catch (error) {
+        this.#failure = error as Error;
+        this.#host.logger.warning(this.#restoreFailure(error));
+        await delay(this.#host.config.values['archive-interval'] * 1000);
+      }
+    }
+  }
+
+  get wantsRestore(): boolean {
+    const claim = this.#claim;
+    return claim.isPartial || (this.#host.config.values['archive-restore-if-empty'] && claim.origin === 'blank' && !claim.hasKeys);
+  }
+
+  /** Uploads what is committed, unless the archive fails. */
+  async #flush(): Promise<void> {
+    const { clock, logger } = this.#host;
+    const endMs = clock.uptimeMs() + flushMsMax;
+    if (!this.#isLeading()) return;
+    await this.#replication.settle();
+    this.#flushTo = Math.min(this.#replication.history.offset, this.#commitOffset());
+    const isDone = (): boolean => this.#keeper?.uploader.isGrounded === true && this.#keeper.uploader.offset >= this.#flushTo;
+    const mayCome = (): boolean => this.#failure === undefined && this.#isLeading() && (!this.#isClosing || this.#keeper !== undefined);
+    while (!isDone() && mayCome() && clock.uptimeMs() < endMs) await delay(lookMs / 10);
+    if (this.#isClosing && !isDone()) logger.warning('The last writes are not in the archive');
+    this.#flushTo = 0;
+  }
+
+  /** Once the node's last commands are executed, no term or snapshot is begun, which would open the stream again. */
+  get #isClosing(): boolean {
+    return this.#host.door.pause.has('stop');
+  }
+
+  figures(): ArchiveFigures {
+    const { clock, config: { values } } = this.#host;
+    const [keeper, source, error] = [this.#keeper, this.#source, this.#error];
+    const uploader = keeper?.uploader.isOver === false ? keeper.uploader : undefined;
+    const sinceMs = this.#exposedSinceMs ?? uploader?.waitingSinceMs();
+    const standbyLagMs = clock.uptimeMs() - (source?.sent?.lookedAtMs ?? 0);
+    return {
+      url: values['archive-url'], state: this.#state(), error, uploadedBytes: this.#uploadedBytes,
+      uploadAgeMs: this.#uploadedAtMs === undefined ? undefined : clock.uptimeMs() - this.#uploadedAtMs,
+      lagMs: source !== undefined ? standbyLagMs : sinceMs === undefined ? 0 : clock.now() - sinceMs,
+      intervalMs: values['archive-interval'] * 1000,
+      waitingBytes: uploader === undefined ? 0 : this.#replication.history.offset - uploader.offset,
+      snapshotAtMs: keeper?.snapshot?.atMs,
+      following: source && { momentMs: source.applied?.atMs ?? 0, errorCount: this.#replication.follower?.errorCount ?? 0 },
+    };
+  }
+
+  get #error(): string {
+    return this.#source?.failure || this.#failure?.message || this.#keeper?.snapshotFailure || '';
+  }
+
+  #state(): ArchiveFigures['state'] {
+    if (this.#isRestoring) return 'restoring';
+    if (this.#source !== undefined) return 'standby';
+    if (this.#error !== '') return this.#failure instanceof Refusal ? 'refused' : 'failing';
+    if (!this.#isLeading()) return 'passive';
+    return this.#keeper?.uploader.isGrounded === true ? 'uploading' : 'starting';
+  }
+
+  /** `tessera restore` has a server of its own load one moment of a line, which it names in this variable. */
+  async #pinnedGoal(): Promise<Goal | undefined> {
+    const [name, atMs] = process.env['TESSERA_ARCHIVE_MOMENT']?.split(' ') ?? [];
+    if (name === undefined) return undefined;
+    const line = await this.#catalog.line(name);
+    const found = await line.find(Number(atMs));
+    if (found === undefined || found.gapUntilMs !== undefined) throw new ArchiveError(`it does not have the moment ${timeText(Number(atMs))}`);
+    return { line, point: found.point };
+  }
+
+  async #follow(source: ArchiveSource): Promise<void> {
+    this.#source = source;
+    await this.#replication.standBy(source.primary);
+  }
+
+  /** Resolves with whether the archive was loaded. The node is still its replica then. */
+  async #restore(isAtStart: boolean, isWanted = (): boolean => true): Promise<boolean> {
+    const { config: { values }, logger } = this.#host;
+    if (!this.wantsRestore) return false;
+    const goal = await latestIn(this.#catalog);
+    if (goal === undefined && this.#claim.isPartial) throw new ArchiveError('it has no data, and the files here are those of a restore that was interrupted');
+    if (goal === undefined || !isWanted()) return false;
+    logger.notice(`This server has no data, and restores ${values['archive-url']} as of ${timeText(goal.point.atMs)}`);
+    this.#claim.noteRestoring();
+    const source = new ArchiveSource(this.#host, this.#catalog, goal, isAtStart);
+    this.#isRestoring = true;
+    try {
+      await this.#follow(source);
+      while (!source.isApplied && source.failure === '' && isWanted()) await delay(lookMs / 10);
+      if (!isWanted()) return false;
+      const { failure } = source;
+      await this.#replication.standBy({ host: 'archive', port: 0 });
+      if (failure !== '') throw new ArchiveError(failure);
+      await this.#host.persistence.sync();
+    } finally {
+      [this.#isRestoring, this.#source] = [false, undefined];
+    }
+    this.#claim.noteOrigin('archive', [goal.line.terms.at(-1)!.id]);
+    this.#failure = undefined;
+    logger.notice('The archive is restored');
+    return true;
+  }
+
+  #restoreFailure(error: unknown): string {
+    return `Can't restore the archive ${this.#host.config.values['archive-url']}: ${systemReason(error)}`;
+  }
+
+  /** Follows the node's role, and logs changes of the error. It waits for nothing. */
+  #watch(): void {
+    const { clock, config: { values }, logger } = this.#host;
+    const { follower } = this.#replication;
+    if (this.#source !== undefined && !this.#isRestoring && follower?.primary.source !== this.#source) {
+      if (this.#source.sent !== undefined) this.#claim.noteOrigin('standby');
+      this.#source = undefined;
+      Object.assign(values, { 'archive-standby': false });
+    }
+    if (follower?.isConnected === true && !this.#isRestoring) this.#claim.noteOrigin(this.#source === undefined ? 'primary' : 'standby');
+    const uploader = this.#keeper?.uploader;
+    if (uploader?.isOver === true) {
+      if (uploader.isOverrun) logger.warning('More than archive-buffer-size waits for the archive, which will have a gap and go on with a new snapshot');
+      this.#exposedSinceMs ??= uploader.waitingSinceMs();
+      uploader.end();
+      this.#keeper = undefined;
+    }
+    this.#exposedSinceMs = !this.#isLeading() || this.#keeper?.uploader.isGrounded === true ? undefined : this.#exposedSinceMs ?? clock.now();
+    this.#tape.trim();
+    const error = this.#source === undefined && !this.wantsRestore ? this.#error : this.#loggedFailure;
+    if (error === this.#loggedFailure) return;
+    this.#loggedFailure = error;
+    const advice = this.#failure instanceof Refusal ? '. If this server\'s data is the one that counts, run "tessera archive release"' : '';
+    if (error === '') logger.notice(`The archive ${values['archive-url']} works again`);
+    else logger.warning(`Can't upload to the archive ${values['archive-url']}: ${error}${advice}`);
+  }
+
+  async #run(): Promise<void> {
+    for (;;) {
+      let pauseMs = lookMs;
+      try {
+        if (await this.#step() || this.#flushTo > 0) pauseMs = 1;
+        if (!this.wantsRestore || this.#isLeading()) this.#failure = undefined;
+      } catch (error) {
+        this.#failure = error as Error;
+        pauseMs = error instanceof Refusal ? this.#host.config.values['archive-interval'] * 1000 : retryMs;
+      }
+      await delay(pauseMs, undefined, { ref: false });
+    }
+  }
+
+  /** Resolves with whether there may be more to do at once. */
+  async #step(): Promise<boolean> {
+    if (this.#source !== undefined) return false;
+    if (!this.#isProbed) await this.#probe();
+    this.#watch();
+    if (this.#keeper === undefined && this.#isLeading() && !this.#isClosing) await this.#beginTerm();
+    return this.#keeper?.uploader.isOver === false && await this.#keeper.step(this.#flushTo, !this.#isClosing);
+  }
+
+  /** Finds a wrong bucket, key or right now, and not when a replica has to take over. */
+  async #probe(): Promise<void> {
+    const { vault } = this.#catalog;
+    const known = (await vault.list({ prefix: 'terms/' })).findLast(({ name }) => !name.endsWith('.part'));
+    if (known !== undefined) await vault.get(known.name);
+    await vault.put('terms/probe.part', {});
+    await vault.remove('terms/probe.part').catch(({ message }: Error) => this.#host.logger.warning(`Old objects of the archive will stay: ${message}`));
+    this.#isProbed = true;
+  }
+
+  async #beginTerm(): Promise<void> {
+    const { config: { values }, logger } = this.#host;
+    const [tape, { history }] = [this.#tape, this.#replication];
+    await this.#replication.atMoment(() => undefined, () => undefined);
+    const [{ id }, { backlog }, { lineName }] = [history, tape, this.#claim];
+    const isLeading = (): boolean => this.#isLeading() && history.id === id && tape.backlog === backlog && this.#claim.lineName === lineName;
+    const claimed = backlog === undefined ? undefined : await this.#claim.claim(tape, isLeading);
+    if (claimed === undefined) await delay(2 * lookMs);
+    if (claimed === undefined || !isLeading()) return;
+    const { term, header: { base }, tip } = claimed;
+    tape.earliestMs = tip === undefined ? 0 : tip.atMs + 1;
+    const uploader = new Uploader({
+      host: this.#host, vault: this.#catalog.vault, tape, term, isLeading, isGrounded: base !== undefined,
+      start: { offset: base?.offset ?? history.offset, atMs: base?.atMs ?? tape.now(), slots: base === undefined ? tape.slots : undefined },
+      commitOffset: () => this.#commitOffset(),
+      onUploaded: (byteCount) => {
+        this.#uploadedBytes += byteCount;
+        this.#uploadedAtMs = this.#host.clock.uptimeMs();
+      },
+    });
+    const url = values['archive-url'];
+    if (tip === undefined) logger.notice(`Beginning the archive ${url} with a snapshot`);
+    else if (base === undefined) logger.warning(`The archive ${url} has a gap after ${timeText(tip.atMs)}, and goes on with a snapshot of the data here`);
+    else logger.notice(`The archive ${url} goes on from ${timeText(tip.atMs)}`);
+    this.#keeper = await TermKeeper.open(this.#host, this.#catalog, uploader, claimed);
+  }
+
+  /** A node that is no part of a cluster yet, and may become a replica, begins no line. */
+  #isLeading(): boolean {
+    const { cluster, door } = this.#host;
+    const isMember = cluster === undefined || this.#claim.origin === 'term' || this.#tape.slots?.owned !== '' || cluster.table.health.up;
+    return this.#replication.isLeading && isMember && (!door.loading || this.#keeper !== undefined);
+  }
+
+  #commitOffset(): number {
+    const { sync } = this.#replication;
+    return sync.isOn ? sync.primary?.replicatedOffset ?? -1 : Infinity;
+  }
+}
+
+function secretOf({ dir, 'archive-key-file': path }: ConfigValues): Uint8Array | undefined {
+  try {
+    return readKeyFile(path && resolve(dir, path));
+  } catch (error) {
+    throw new StartError(`Can't use the archive: ${(error as Error).message}`, { cause: error });
+  }
+}

@@ -1,0 +1,103 @@
+/** The archives of groups and clusters. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { afterEach, expect, test } from 'vitest';
+import { slotOfKey } from '../../src/base/slot-of-key.ts';
+import { ask, killMembers, nameOf, settled, startMembers } from '../group/members.ts';
+import { isLong } from '../support/long-run.ts';
+import type { Server } from '../support/server.ts';
+import { connect, startTessera } from '../support/start-server.ts';
+import { until } from '../support/until.ts';
+import { makeBucket } from './buckets.ts';
+import { digestOf, infoOf, inState, momentNow, restoreTo, tessera, uploaded } from './support.ts';
+
+afterEach(killMembers);
+
+test('a group goes on after a failover without a gap or a snapshot, and a new group loads the archive', async () => {
+  const bucket = await makeBucket();
+  const config = { ...bucket.config, 'archive-restore-if-empty': 'yes', 'archive-interval': '3' };
+  const [first, ...others] = await startMembers(config, { witness: 'yes' });
+  await ask(first, 'SET', 'early', 1);
+  await uploaded(first);
+  for (let i = 0; i < 10; i++) await ask(first, 'INCR', 'n');
+  await first.kill();
+  const [second] = await settled(others) as [Server];
+  await ask(second, 'INCR', 'n');
+  await uploaded(second);
+  expect(JSON.parse((await tessera('archive', 'list', ...bucket.words, '--json')).text).lines).toMatchObject([{ spans: [{ snapshots: 1, server: nameOf(second) }] }]);
+  await killMembers();
+  const [healed, replica] = await startMembers(config, { witness: 'yes' });
+  expect(await ask(healed, 'MGET', 'early', 'n')).toEqual(['1', '11']);
+  expect(await digestOf(replica)).toBe(await digestOf(healed));
+  await inState(healed, 'uploading');
+});
+
+test.runIf(isLong)('a write that is not committed is not uploaded', async () => {
+  const bucket = await makeBucket();
+  const [primary, replica] = await startMembers({ ...bucket.config, 'group-timeout': '600000' });
+  await uploaded(primary);
+  const before = (await infoOf(primary)).get('archive_uploaded_bytes');
+  process.kill(replica.pid, 'SIGSTOP');
+  const reply = (await connect(primary)).call('SET', 'a', 1);
+  await until('the write has waited for two intervals', async () => Number((await infoOf(primary)).get('archive_lag_seconds')) >= 2);
+  expect((await infoOf(primary)).get('archive_uploaded_bytes')).toBe(before);
+  process.kill(replica.pid, 'SIGCONT');
+  expect(await reply).toBe('OK');
+  await uploaded(primary);
+});
+
+test.runIf(isLong)('each slot of a cluster has the data of its owner, also while it moves', async () => {
+  const bucket = await makeBucket();
+  const [one, two] = await startCluster(2, bucket.config) as [Server, Server];
+  const [oneId, twoId] = [String(await ask(one, 'CLUSTER', 'MYID')), String(await ask(two, 'CLUSTER', 'MYID'))];
+  const [slot, otherSlot] = [slotOfKey(Buffer.from('b')), slotOfKey(Buffer.from('c'))];
+  await ask(one, 'MSET', '{b}1', 1, '{b}2', 2);
+  await ask(one, 'MSET', '{c}1', 1, '{c}2', 2);
+  await ask(two, 'SET', '{a}1', 1);
+  await ask(two, 'FUNCTION', 'LOAD', "#!lua name=shop\nredis.register_function('one', function() return 1 end)");
+  await Promise.all([uploaded(one), uploaded(two)]);
+  const moments = [];
+  await ask(two, 'CLUSTER', 'SETSLOT', slot, 'IMPORTING', oneId);
+  await ask(one, 'CLUSTER', 'SETSLOT', slot, 'MIGRATING', twoId);
+  for (const key of ['{b}1', '{b}2']) {
+    expect(await ask(one, 'MIGRATE', '127.0.0.1', two.address.port, key, 0, 5000)).toBe('OK');
+    moments.push(await momentNow());
+  }
+  for (const node of [two, one]) {
+    await ask(node, 'CLUSTER', 'SETSLOT', slot, 'NODE', twoId);
+    moments.push(await momentNow());
+  }
+  expect(await ask(one, 'CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', otherSlot, otherSlot, 'NODE', twoId)).toBe('OK');
+  moments.push(await momentNow());
+  await until('the slot has moved', async () => await ask(one, 'DBSIZE') === 0);
+  moments.push(await momentNow());
+  await ask(two, 'DEL', '{c}2');
+  await delay(200);
+  await Promise.all([uploaded(one), uploaded(two)]);
+  const reader = await startTessera({ shards: 1 });
+  for (const moment of moments) {
+    await restoreTo(reader, bucket, '--at', moment);
+    expect((await ask(reader, 'KEYS', '*') as string[]).toSorted()).toEqual(['{a}1', '{b}1', '{b}2', '{c}1', '{c}2']);
+  }
+  await Promise.all([one.kill(), two.kill(), reader.kill()]);
+
+  const target = await startCluster(3, bucket.config);
+  expect((await inState(target[0]!, 'refused')).get('archive_error')).toContain('another cluster');
+  expect((await tessera('restore', ...bucket.words, '--into', nameOf(target[0]!))).text).toContain('Restored 4 keys.');
+  expect(await Promise.all(target.map((node) => ask(node, 'DBSIZE')))).toEqual([2, 1, 1]);
+  expect(await Promise.all(target.map((node) => ask(node, 'FCALL', 'one', 0)))).toEqual([1, 1, 1]);
+  await tessera('archive', 'release', ...bucket.words);
+  await Promise.all(target.map(uploaded));
+  expect((await tessera('archive', 'verify', ...bucket.words)).text).toContain('4 keys, 1 function library');
+  await Promise.all(target.map((node) => node.kill()));
+});
+
+async function startCluster(count: number, config: Readonly<Record<string, string>>): Promise<Server[]> {
+  const nodes = await Promise.all(Array.from({ length: count }, () => startTessera({ shards: 1, config: { ...config, 'cluster-enabled': 'yes' } })));
+  const [, busPort] = await ask(nodes[0]!, 'CONFIG', 'GET', 'cluster-port') as string[];
+  for (const [i, node] of nodes.entries()) {
+    await ask(node, 'CLUSTER', 'ADDSLOTSRANGE', Math.round((i * 16384) / count), Math.round(((i + 1) * 16384) / count) - 1);
+    if (i > 0) await ask(node, 'CLUSTER', 'MEET', '127.0.0.1', nodes[0]!.address.port, busPort!);
+  }
+  for (const node of nodes) await until('the cluster is up', async () => String(await ask(node, 'CLUSTER', 'INFO')).includes('cluster_state:ok'));
+  return nodes;
+}

@@ -1,0 +1,62 @@
+/** What the tests of archives do with servers and commands. */
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { parseInfo } from '../../src/cli/replies.ts';
+import { ask } from '../group/members.ts';
+import type { Server } from '../support/server.ts';
+import { until } from '../support/until.ts';
+import type { Bucket } from './buckets.ts';
+
+const launcher = new URL('../../src/launch.sh', import.meta.url).pathname;
+
+export interface Outcome {
+  readonly code: number;
+  /** Standard output and standard error. */
+  readonly text: string;
+}
+
+export function tessera(...words: readonly string[]): Promise<Outcome> {
+  return new Promise((resolve) => {
+    execFile('sh', [launcher, ...words], (error, stdout, stderr) => resolve({ code: Number(error?.code ?? 0), text: stdout + stderr }));
+  });
+}
+
+export async function infoOf(server: Server): Promise<ReadonlyMap<string, string>> {
+  return parseInfo(await ask(server, 'INFO', 'archive', 'replication') as string);
+}
+
+export async function inState(server: Server, state: string): Promise<ReadonlyMap<string, string>> {
+  return await until(`the archive is ${state}`, async () => {
+    const info = await infoOf(server);
+    return info.get('archive_state') === state && info;
+  }).catch((error: Error) => { throw new Error(`${error.message}\n${server.log}`); });
+}
+
+/** Waits until the archive has all writes. What may be left are a few pings. */
+export async function uploaded(server: Server): Promise<void> {
+  const pingBytes = 14;
+  await until('all is uploaded', async () => {
+    const waitingBytes = Number((await inState(server, 'uploading')).get('archive_waiting_bytes'));
+    return waitingBytes === 0 || waitingBytes === pingBytes;
+  });
+}
+
+/** Resolves with a moment that lies behind all writes so far, and before all that come. Marks are a tenth of a second apart. */
+export async function momentNow(): Promise<string> {
+  const atMs = Math.ceil((Date.now() + 30) / 100) * 100;
+  await delay(atMs + 10 - Date.now());
+  return new Date(atMs).toISOString();
+}
+
+/** Restores into a file, has `reader` load that, and resolves with what the command has said. Rejects with that if it fails. */
+export async function restoreTo(reader: Server, bucket: Pick<Bucket, 'words'>, ...words: readonly string[]): Promise<string> {
+  const { code, text } = await tessera('restore', ...bucket.words, '--output', join(reader.dir, 'dump.rdb'), '--replace', ...words);
+  if (code !== 0) throw new Error(text);
+  await ask(reader, 'DEBUG', 'RELOAD', 'NOSAVE');
+  return text;
+}
+
+export async function digestOf(server: Server): Promise<string> {
+  return String(await ask(server, 'DEBUG', 'DIGEST'));
+}

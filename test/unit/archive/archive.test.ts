@@ -1,0 +1,168 @@
+/** Archives that are made by hand in memory: which moments they give, what retention leaves of them, and who may go on with them. */
+import { describe, expect, it } from 'vitest';
+import { Catalog } from '../../../src/archive/catalog.ts';
+import type { Point, Term } from '../../../src/archive/line.ts';
+import { chooseMoment, Part } from '../../../src/archive/moment.ts';
+import { type Base, nextTerm, partName, segmentName, type Slots, snapshotName } from '../../../src/archive/objects.ts';
+import { vaultOn } from '../../../src/archive/open-vault.ts';
+import { readSnapshot, readStream } from '../../../src/archive/playback.ts';
+import { deleteBefore, oldestNeeded } from '../../../src/archive/retention.ts';
+import { seal, unseal } from '../../../src/archive/seal.ts';
+import { isInRange } from '../../../src/archive/store.ts';
+import { type Candidate, decideSuccession } from '../../../src/archive/succession.ts';
+import { parseMoment } from '../../../src/cli/archive/archive-arguments.ts';
+import { parseArchiveUrl } from '../../../src/config/archive-url.ts';
+
+/** The data is a text, to which each write adds a letter. The write that ends at offset n is made at the time 10 n. */
+class Fake {
+  readonly objects = new Map<string, Buffer>();
+  readonly vault = vaultOn({
+    put: async (name, bytes) => void this.objects.set(name, Buffer.from(bytes)),
+    get: async (name) => this.objects.get(name),
+    list: async (range) => [...this.objects.keys()].filter((name) => isInRange(name, range)).toSorted().map((name) => ({ name, bytes: 0 })),
+    remove: async (name) => void this.objects.delete(name),
+  }, undefined);
+  #last: string | undefined;
+
+  async term(line = 'main', base?: Omit<Base, 'atMs' | 'source'>): Promise<string> {
+    const term = this.#last = nextTerm(line, this.#last, '00000000');
+    await this.vault.put(`terms/${term}`, { startMs: 0, base: base && { ...base, atMs: base.offset * 10, source: '' } });
+    return term;
+  }
+
+  async snapshot(term: string, data: string, slots?: Slots): Promise<void> {
+    const name = snapshotName(term, data.length, data.length * 10);
+    await this.vault.put(partName(name, 0), {}, Buffer.from(data));
+    await this.vault.put(name, { partCount: 1, bytes: data.length, slots });
+  }
+
+  async writes(term: string, from: number, letters: string, slots?: Slots): Promise<void> {
+    const marks = Array.from(letters, (_, i) => ({ offset: from + i + 1, atMs: (from + i + 1) * 10, slots }));
+    await this.vault.put(segmentName(term, { from, to: from + letters.length, atMs: marks.at(-1)!.atMs }), { marks, isGrounded: true }, Buffer.from(letters));
+  }
+
+  async moment(atMs: number) {
+    const catalog = new Catalog(this.vault);
+    return await chooseMoment(await Promise.all((await catalog.lineNames()).map((name) => catalog.line(name))), atMs);
+  }
+
+  /** Resolves with the data of a moment, or with the error. */
+  async at(atMs: number): Promise<string> {
+    try {
+      const { line, point } = (await this.moment(atMs)).shares[0]!;
+      const snapshot = line.snapshotOf(point);
+      const pieces = [...await Array.fromAsync((await readSnapshot(this.vault, snapshot)).pieces), ...await Array.fromAsync(await readStream(this.vault, line, snapshot, point))];
+      return Buffer.concat(pieces).toString();
+    } catch (error) {
+      return `! ${(error as Error).message}`;
+    }
+  }
+}
+
+const data = 'abcdefghijklmnopqrst';
+const moments = [...Array.from({ length: 21 }, (_, i) => i * 10 + 5 * (i % 2)), Infinity];
+const truthAt = (atMs: number): string => (atMs < 20 ? 'the archive begins' : atMs > 140 && atMs < 170 ? 'is in a gap' : data.slice(0, atMs / 10));
+
+/** A failover at offset 8, after which the former primary uploads on; a repeated upload; a second snapshot; and a crash that leaves a gap. */
+async function story(): Promise<Fake> {
+  const fake = new Fake();
+  const first = await fake.term();
+  await fake.snapshot(first, 'ab');
+  for (const [from, letters] of [[1, 'bcd'], [4, 'ef'], [4, 'efgh'], [8, 'XYZ']] as const) await fake.writes(first, from, letters);
+  const second = await fake.term('main', { term: first, offset: 8, isSeamless: true });
+  await fake.writes(second, 8, 'ijk');
+  await fake.snapshot(second, data.slice(0, 10));
+  await fake.writes(second, 11, 'lmn');
+  const third = await fake.term();
+  await fake.snapshot(third, data.slice(0, 17));
+  await fake.writes(third, 17, 'r');
+  await fake.writes(await fake.term('main', { term: third, offset: 18, isSeamless: true }), 18, 'st');
+  return fake;
+}
+
+describe('a line', () => {
+  it('gives each moment, and refuses those that it lacks', async () => {
+    const fake = await story();
+    for (const atMs of moments) {
+      const [found, truth] = [await fake.at(atMs), truthAt(atMs)];
+      expect(data.startsWith(truth) ? found : found.includes(truth) && truth, `at ${atMs}`).toBe(truth);
+    }
+  });
+
+  it('never gives wrong data when an object is missing, unless that is its very last', async () => {
+    const fake = await story();
+    const wrong: string[] = [];
+    for (const [name, bytes] of [...fake.objects].slice(0, -1)) {
+      fake.objects.delete(name);
+      for (const atMs of moments) {
+        const found = await fake.at(atMs);
+        if (!found.startsWith('!') && found !== data.slice(0, atMs / 10)) wrong.push(`without ${name} at ${atMs}: ${found}`);
+      }
+      fake.objects.set(name, bytes);
+    }
+    expect(wrong).toEqual([]);
+  });
+
+  it.each([[10, 0], [90, 0], [100, 7], [150, 7], [190, 12]])('keeps all moments from %i on and what is not its own, and deletes %i objects', async (sinceMs, count) => {
+    const fake = await story();
+    const promised = moments.filter((atMs) => atMs >= sinceMs);
+    const before = await Promise.all(promised.map((atMs) => fake.at(atMs)));
+    fake.objects.set('changes/main-0', Buffer.alloc(0));
+    const oldest = oldestNeeded(await new Catalog(fake.vault).line('main'), sinceMs);
+    expect(oldest === undefined ? 0 : await deleteBefore(fake.vault, 'main', oldest)).toBe(count);
+    expect(await Promise.all(promised.map((atMs) => fake.at(atMs)))).toEqual(before);
+    expect(fake.objects.has('changes/main-0')).toBe(true);
+  });
+});
+
+it('the latest moment of a cluster is one at which both ends of a move are there', async () => {
+  const fake = new Fake();
+  const none = { importing: '', migrating: '' };
+  const [source, destination] = [await fake.term('a'.repeat(40)), await fake.term('b'.repeat(40))];
+  await fake.snapshot(source, 'a', { ...none, owned: '0-99' });
+  await fake.snapshot(destination, 'a', { ...none, owned: '100-16383' });
+  await fake.writes(source, 1, 'bcde', { ...none, owned: '0-99', migrating: '99-99' });
+  await fake.writes(destination, 1, 'bc', { ...none, owned: '100-16383', importing: '99-99' });
+  const partsOf = (): Promise<unknown[]> => fake.moment(Infinity).then(({ atMs, shares }) => [atMs, ...shares.map(({ parts }) => parts[99]).toSorted()]);
+  expect(await partsOf()).toEqual([30, Part.leaving, Part.arriving]);
+  await fake.writes(source, 5, 'f', { ...none, owned: '0-98' });
+  expect(await partsOf()).toEqual([30, Part.leaving, Part.arriving]);
+  await fake.writes(destination, 3, 'd', { ...none, owned: '99-16383' });
+  expect(await partsOf()).toEqual([60, Part.nothing, Part.whole]);
+});
+
+it.each<[Partial<Candidate>, Partial<Term>, string]>([
+  [{ origin: 'blank', owner: 'group', epoch: 9 }, {}, 'refused'],
+  [{ origin: 'blank' }, { isRelease: true }, 'successor'],
+  [{ ownTerms: ['last'] }, {}, 'successor'],
+  [{ ownTerms: ['earlier'], historyIds: ['new', 'old'] }, {}, 'refused'],
+  [{ owner: 'group', epoch: 6 }, {}, 'successor'],
+  [{ owner: 'group', epoch: 4, origin: 'primary', historyIds: ['old'], hasTip: true }, {}, 'refused'],
+  [{ origin: 'primary', historyIds: ['new', 'old'] }, {}, 'successor'],
+  [{ origin: 'primary', historyIds: ['new', 'other'] }, {}, 'refused'],
+  [{ origin: 'term', historyIds: ['old'], hasTip: true }, {}, 'refused'],
+  [{ origin: 'archive', ownTerms: ['last'], hasTip: true }, {}, 'stranger'],
+  [{ origin: 'archive', ownTerms: ['last'] }, {}, 'refused'],
+])('a primary with %j after a term with %j is %s', (me, last, decision) => {
+  const term = { id: 'last', owner: 'group', epoch: 5, historyIds: ['old'], startMs: 0, ...last } as Term;
+  expect(decideSuccession({ owner: '', epoch: 0, historyIds: [], ownTerms: [], origin: 'files', hasTip: false, ...me }, term, { atMs: 0 } as Point).is).toBe(decision);
+});
+
+it.each([['plain', undefined], ['encrypted', Buffer.alloc(32, 7)]])('every changed byte and every cut of an object is noticed: %s', (_, secret) => {
+  const bytes = seal('a/b', { header: { n: 1 }, body: Buffer.from('the body') }, secret);
+  expect(unseal('a/b', bytes, secret)).toEqual({ header: { n: 1, name: 'a/b' }, body: Buffer.from('the body') });
+  expect(bytes.includes('the body')).toBe(secret === undefined);
+  expect(() => unseal('a/c', bytes, secret)).toThrow('the object a/c has the content of a/b');
+  for (let at = 0; at < bytes.length; at++) {
+    for (const harmed of [Buffer.from(bytes.with(at, bytes[at]! ^ 1)), bytes.subarray(0, at)]) expect(() => unseal('a/b', harmed, secret)).toThrow(/^the object a\/b /);
+  }
+});
+
+it('times and URLs are read, or refused', () => {
+  const nowMs = Date.UTC(2026, 11, 27, 10);
+  const times = ['10 minutes ago', '2h ago', '2026-12-27 10:30:00+01:00', String(nowMs / 1000 - 5)];
+  expect(times.map((text) => (nowMs - parseMoment(text, nowMs)) / 1000)).toEqual([600, 7200, 1800, 5]);
+  for (const text of ['2026-12-27T09:00:00', '2026-02-30T00:00:00Z', '2026-13-01T00:00:00Z', '2027-01-01T00:00:00Z', '1 month ago']) expect(() => parseMoment(text, nowMs)).toThrow(text);
+  expect(parseArchiveUrl('s3://bucket/a/b/')).toEqual({ kind: 's3', bucket: 'bucket', prefix: 'a/b/' });
+  expect(['s3://key:secret@bucket/a', 's3://bucket/../a', 'file://relative', 'file:///', '/path'].map(parseArchiveUrl)).toEqual(Array.from({ length: 5 }));
+});
