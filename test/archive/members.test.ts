@@ -12,7 +12,7 @@ import { digestOf, infoOf, inState, momentNow, restoreTo, tessera, uploaded } fr
 
 afterEach(killMembers);
 
-test('a group goes on after a failover without a gap or a snapshot, and a new group loads the archive', async () => {
+test.runIf(isLong)('a group goes on after a failover without a gap or a snapshot, and a new group loads the archive', async () => {
   const bucket = await makeBucket();
   const config = { ...bucket.config, 'archive-restore-if-empty': 'yes', 'archive-interval': '3' };
   const [first, ...others] = await startMembers(config, { witness: 'yes' });

@@ -64,7 +64,7 @@ test('the moment before a FLUSHALL comes back, with functions, indexes and expir
   await healed.stop();
 });
 
-test('an empty server leaves the archive alone until it is released, and a standby takes over with one command', async () => {
+test.runIf(isLong)('an empty server leaves the archive alone until it is released, and a standby takes over with one command', async () => {
   const bucket = await makeBucket();
   const first = await start(bucket);
   await ask(first, 'SET', 'a', 1);

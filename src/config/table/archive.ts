@@ -1,11 +1,11 @@
 /** The options for continuous backup. */
 import { durationForm, endpointForm, isEndpoint, parseArchiveUrl, parseDuration, urlForms } from '../archive-url.ts';
 import { int64Max, integer, memory, text, yesNo } from '../kinds.ts';
-import { atStart } from './traits.ts';
+import { allGroupWide, atStart } from './traits.ts';
 
 const duration = { check: (value: string) => (parseDuration(value) === undefined ? durationForm : undefined) };
 
-export const archiveOptions = {
+export const archiveOptions = allGroupWide({
   'archive-url': text('', { ...atStart, check: (url) => (url === '' || parseArchiveUrl(url) !== undefined ? undefined : urlForms) }),
   'archive-endpoint': text('', { ...atStart, check: (url) => (url === '' || isEndpoint(url) ? undefined : endpointForm) }),
   'archive-region': text('', { ...atStart, check: (name) => (/^[\w-]*$/.test(name) ? undefined : 'A region has letters, digits, hyphens and underscores only') }),
@@ -17,4 +17,4 @@ export const archiveOptions = {
   'archive-buffer-size': memory(256 * 2 ** 20, 2 ** 20, int64Max),
   'archive-restore-if-empty': yesNo(false, atStart),
   'archive-standby': yesNo(false, atStart),
-};
+});

@@ -6,7 +6,7 @@ import { resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Catalog } from '../../archive/catalog.ts';
 import { readKeyFile } from '../../archive/key-file.ts';
-import { timeText } from '../../archive/objects.ts';
+import { parseTerm, timeText } from '../../archive/objects.ts';
 import { ArchiveError } from '../../archive/store.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import { systemReason } from '../../config/system-reason.ts';
@@ -253,7 +253,7 @@ class Archiver implements ArchivePart {
   /** Finds a wrong bucket, key or right now, and not when a replica has to take over. */
   async #probe(): Promise<void> {
     const { vault } = this.#catalog;
-    const known = (await vault.list({ prefix: 'terms/' })).findLast(({ name }) => !name.endsWith('.part'));
+    const known = (await vault.list({ prefix: 'terms/' })).findLast(({ name }) => parseTerm(name) !== undefined);
     if (known !== undefined) await vault.get(known.name);
     await vault.put('terms/probe.part', {});
     await vault.remove('terms/probe.part').catch(({ message }: Error) => this.#host.logger.warning(`Old objects of the archive will stay: ${message}`));
@@ -281,6 +281,7 @@ class Archiver implements ArchivePart {
       },
     });
     const url = values['archive-url'];
+    if (claimed.isBehind) logger.warning(`The data here is older than the archive's. "tessera restore --at ${timeText(tip!.atMs)}" has the writes that it lacks`);
     if (tip === undefined) logger.notice(`Beginning the archive ${url} with a snapshot`);
     else if (base === undefined) logger.warning(`The archive ${url} has a gap after ${timeText(tip.atMs)}, and goes on with a snapshot of the data here`);
     else logger.notice(`The archive ${url} goes on from ${timeText(tip.atMs)}`);

@@ -26,6 +26,8 @@ export interface Claimed {
   /** The line as it was before, and its newest point. */
   readonly line: Line;
   readonly tip: Point | undefined;
+  /** Whether the node's data is known to be an earlier state of that point, as that of an old snapshot is. */
+  readonly isBehind: boolean;
 }
 
 export class TermClaim {
@@ -101,7 +103,8 @@ export class TermClaim {
     this.#keep();
     await this.#catalog.vault.put(`terms/${term}`, header);
     this.noteOrigin('term', [term]);
-    return { term, header, line, tip };
+    const isBehind = tip !== undefined && !me.hasTip && line.chainOf(tip.term).some(({ historyIds }) => me.historyIds.includes(historyIds[0]!));
+    return { term, header, line, tip, isBehind };
   }
 
   #candidate(tip: Point | undefined): Candidate {
