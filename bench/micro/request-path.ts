@@ -89,6 +89,7 @@ const loads: Readonly<Record<string, Load>> = {
   PING: { request: () => ['EXISTS', 'none'] },
   GET: { request: () => ['GET', any('key:')], before: () => range(keyCount, (i) => ['SET', `key:${String(i).padStart(12, '0')}`, value]) },
   SET: { request: () => ['SET', any('key:'), value] },
+  MGET_10: { request: () => ['MGET', ...Array.from({ length: 10 }, () => any('key:'))], before: () => loads['GET']!.before!() },
   TRANSACTION: { request: nextOfTransaction },
   INCR: { request: () => ['INCR', any('counter:')] },
   LPUSH: { request: () => ['LPUSH', 'mylist', 'xxx'] },

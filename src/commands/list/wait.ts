@@ -4,7 +4,7 @@ import * as errors from '../../protocol/errors.ts';
 import { readTimeout } from '../call/timeout.ts';
 import { readPopCount } from '../call/pop-count.ts';
 import { popOrWait } from '../call/pop-or-wait.ts';
-import type { ShardCommand } from '../table/command.ts';
+import { type ShardCommand, usualQuickArgc } from '../table/command.ts';
 import { countedKeys, keysBeforeTimeout } from '../table/key-specs.ts';
 import { findList, readSide } from './elements.ts';
 import { popOne, popWithKey } from './pop.ts';
@@ -44,7 +44,7 @@ function row(name: string, summary: string, isLeft: boolean): ShardCommand {
   return shardRow(name, {
     arity: -3, flags: ['write', 'blocking'], keys: keysBeforeTimeout('RW access delete'),
     since: '2.0.0', summary, syntax: `${name.toUpperCase()} key [key ...] timeout`, complexity: 'O(N) with N keys',
-    quickArgc: 4,
+    quickArgc: usualQuickArgc,
     mayWait: () => true,
     execute(call) {
       const timeoutAt = call.argc - 1;

@@ -35,6 +35,8 @@ export const placeOf = Uint8Array.from(rows, (row) =>
   'subcommands' in row ? Place.container : row.place === 'door' ? Place.door : row.place === 'shard' ? Place.shard : Place.everyShard);
 /** The index of the only key's argument, or 0 when keys must be looked for by the key specs, or more is to be done first. */
 export const singleKeyOf = Uint8Array.from(rows, singleKey);
+/** The distance between the keys of each command that has keys from argument 1 to its end, as MGET and MSET have; else 0. */
+export const keyStepOf = Uint8Array.from(rows, keyStep);
 /** The index of the first key's argument, or 0 when it must be looked for: where an effect has its key. */
 export const firstKeyOf = Uint8Array.from(rows, firstKey);
 /** Holds 1 for each command whose arguments have a slot without being keys. */
@@ -100,6 +102,11 @@ function singleKey(row: CommandRow): number {
   return row.keys.length === 1 && spec !== undefined && !spec.flags.includes('not_key') && 'lastKey' in spec.find && spec.find.lastKey === 0
     ? firstKey(row)
     : 0;
+}
+
+function keyStep(row: CommandRow): number {
+  const find = row.keys.length === 1 && firstKey(row) === 1 && !('sessionArgument' in row) ? row.keys[0]!.find : undefined;
+  return find !== undefined && 'lastKey' in find && find.lastKey === -1 && find.limit <= 1 ? find.step : 0;
 }
 
 function firstKey({ keys: [spec] }: CommandRow): number {

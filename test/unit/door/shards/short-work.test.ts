@@ -32,6 +32,14 @@ describe('a door', () => {
     expect(await executes(rig, `EVAL "return 1" 2 ${a} ${b}`)).toBe(false);
   });
 
+  it('executes what applications send with keys that have no hash tag', async () => {
+    const rig = new DoorRig(4, { doorsExecute: true });
+    const keys = ten.replace(/\d/g, 'key$&');
+    for (const line of [`MSET ${keys.replace(/\S+/g, '$& v')}`, `MGET ${keys}`, `EXISTS ${keys}`, `DEL ${keys}`]) expect([line, await executes(rig, line)]).toEqual([line, true]);
+    expect(await executes(rig, 'MULTI', `SADD ${rig.keyOf(0)} low`, `LPUSH ${rig.keyOf(3)} job`, 'EXEC')).toBe(true);
+    expect(await executes(rig, `BRPOP ${rig.keyOf(1)} ${rig.keyOf(2)} ${rig.keyOf(3)} 2`)).toBe(true);
+  });
+
   it('leaves a part to the worker that reads many elements in all', async () => {
     const rig = new DoorRig(1, { doorsExecute: true });
     await executes(rig, `RPUSH list ${`${ten} `.repeat(2000)}`, 'XADD stream 1-1 a b');
