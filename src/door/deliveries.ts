@@ -19,8 +19,8 @@ import type { Session } from './clients/session.ts';
 import type { Sessions } from './clients/sessions.ts';
 import type { DoorServices } from './door-services.ts';
 import { type Batch, Progress } from './shards/batch.ts';
+import { nobody } from './shards/part-replies.ts';
 import { isMidway, Verdict } from './shards/reply-gate.ts';
-import { nobody, type Receiver, ReplyGather } from './shards/reply-gather.ts';
 import type { ShardMessage } from './shards/reply-rings.ts';
 import type { ShardLinks } from './shards/shard-links.ts';
 
@@ -39,7 +39,6 @@ export interface DeliveryParts {
 export class Deliveries {
   readonly #parts: DeliveryParts;
   readonly #news = new NewsReader();
-  readonly #gather = new ReplyGather();
   /** Messages from `#horizon` on have to wait for shards or replicas, and all from `#stop` on for the files. */
   #horizon = Infinity;
   #stop = Infinity;
@@ -183,7 +182,7 @@ export class Deliveries {
       if (isAsked && known !== undefined && known.replies.heldBack > 0) continue;
       if (batch.hasNews && isAsked && session !== undefined) this.#deliverMessages(batch.place, session.replies.firstRun);
       let progress = this.#deliverTo(batch, client, isAsked ? session : undefined, isUnsaved);
-      for (; progress === Progress.cut; progress = this.#deliver(batch, client, nobody, false)) {
+      for (; progress === Progress.cut; progress = batch.deliver(client, nobody, false)) {
         if (session !== undefined && isAsked) this.#cutOff(session);
         batch.skip(client);
       }
@@ -196,23 +195,16 @@ export class Deliveries {
   }
 
   #deliverTo(batch: Batch, client: number, session: Session | undefined, isUnsaved: boolean): Progress {
-    if (session === undefined || session.connection.isClosed) return this.#deliver(batch, client, nobody, false);
+    if (session === undefined || session.connection.isClosed) return batch.deliver(client, nobody, false);
     try {
-      const progress = this.#deliver(batch, client, session.replies, isUnsaved);
+      const progress = batch.deliver(client, session.replies, isUnsaved);
       session.replies.setMidway(progress === Progress.midway);
       this.#parts.agenda.touch(session);
       return progress;
     } catch (error) {
       this.#parts.defects.ofReply(session, error);
-      return this.#deliver(batch, client, nobody, false);
+      return batch.deliver(client, nobody, false);
     }
-  }
-
-  #deliver(batch: Batch, client: number, receiver: Receiver, isUnsaved: boolean): Progress {
-    this.#gather.begin(receiver);
-    const progress = batch.deliver(client, this.#gather, isUnsaved);
-    this.#gather.flush();
-    return progress;
   }
 
   /** Ends a client's part in a batch. */
@@ -221,9 +213,7 @@ export class Deliveries {
     try {
       session.replies.leave();
       if (progress === Progress.blocked) {
-        this.#gather.begin({ append: (bytes, offset, length) => keyWaits.onWait(session, parseInteger(bytes, offset + 1, length - 3)) });
-        batch.deliverTimeout(client, this.#gather);
-        this.#gather.flush();
+        batch.deliverTimeout(client, { append: (bytes, offset, length) => keyWaits.onWait(session, parseInteger(bytes, offset + 1, length - 3)) });
       }
       if (sessions.at(session.index) === session) agenda.touch(session);
     } catch (error) {

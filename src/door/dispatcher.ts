@@ -75,17 +75,15 @@ export class Dispatcher {
 
   /** Executes commands from `bytes[start, end)`; returns where the first unexecuted byte is. */
   dispatch(session: Session, bytes: Uint8Array, start: number, end: number): number {
-    const { parser, connection: { input } } = session;
+    const { parser } = session;
     const { request } = parser;
-    const inputBytes = input.bytes;
     let at = start;
     this.#begin(session);
     if (!session.isOrdinary) session.judgeOrdinary();
     if (!session.isOrdinary && !session.who.authenticated) parser.authenticated = !this.#parts.services.authenticationRequired();
     const throttle = this.#parts.throttle.concerns(session) ? this.#parts.throttle : undefined;
     const prefetch = this.#parts.prefetch.concerns(session) ? this.#parts.prefetch : undefined;
-    // A large command takes the input's memory along if it lies there, and nothing is to be read in that any more.
-    while (at < end && input.bytes === inputBytes && this.mayExecute(session) && throttle?.holds(session) !== true) {
+    while (at < end && this.mayExecute(session) && throttle?.holds(session) !== true) {
       if (prefetch?.holds(session, bytes, at, end) === true) break;
       const status = parser.parseNext(bytes, at, end);
       if (status === ParseStatus.Incomplete) break;

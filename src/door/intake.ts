@@ -30,12 +30,9 @@ export class Intake {
   /** Executes what it may of the input. */
   goOn(session: Session): void {
     const { input } = session.connection;
-    while (input.length > 0 && this.#dispatcher.mayExecute(session)) {
-      const { bytes, length } = input;
-      const at = this.#dispatcher.dispatch(session, bytes, input.start, input.end);
-      // A large command takes the memory in which it lies along, and with it what was executed before.
-      if (input.bytes !== bytes) continue;
-      input.consume(at);
+    while (input.length >= (session.parser.neededBytes || 1) && this.#dispatcher.mayExecute(session)) {
+      const { length } = input;
+      input.consume(this.#dispatcher.dispatch(session, input.bytes, input.start, input.end));
       if (input.length === length) return;
     }
   }

@@ -193,10 +193,9 @@ export class Send {
     const wait = this.#openRun(request, shards[0]!, shards.length > 1 ? shards : undefined, writesOf[request.id]! | Trait.slow, context | (RequestFlag.big << 20));
     if (wait !== Wait.nothing) return wait;
     const big = toBigRequest(request, session.connection.input);
-    this.#batch!.onlyShard = noShard;
     this.#batch!.lent = big.bytes.buffer as SharedArrayBuffer;
     this.links.postBig(shards[0]!, big);
-    this.closeRun();
+    this.endPipeline();
     session.replies.commands++;
     session.commandCount++;
     return wait;

@@ -6,6 +6,7 @@
  *
  * A wake-up from a worker or the log thread starts a turn of its own.
  */
+import { callAt } from '../base/clock.ts';
 import type { Control } from '../channel/control.ts';
 import { Figure } from '../channel/door-figures.ts';
 import { Counter, type ShardStats } from '../channel/shard-stats.ts';
@@ -28,6 +29,9 @@ import type { Upkeep } from './upkeep.ts';
 
 /** The most bytes that are read of a client whose shards have work enough. */
 const maxWaitingInputBytes = 64 * 1024;
+/** A client with so many bytes of large replies to read has its next commands put off, unless it has taken nothing for so long. */
+const pacedBytes = 2 * 1024 * 1024;
+const stalledAfterMs = 100;
 
 export interface TurnParts {
   readonly agenda: Agenda;
@@ -60,6 +64,8 @@ export class Turn {
   readonly #dispatcher: Dispatcher;
   readonly #stats: ShardStats;
   readonly #figures: Float64Array;
+  /** The clients at which the door is going to look whether they still read. */
+  readonly #watched = new Set<Session>();
   #isPlanned = false;
   #isRunning = false;
   #putsRepliesFirst = false;
@@ -219,9 +225,27 @@ export class Turn {
     else if (session.wait.keys !== undefined) this.#parts.keyWaits.goOn(session);
     this.#write(session);
     session.replies.beginTurn();
+    if (session.replies.areLarge || session.replies.isPaced) this.#pace(session);
     this.#retry(session);
     this.#intake.goOn(session);
     return this.#settle(session);
+  }
+
+  /** Keeps large replies from piling up while their client reads them. One that writes all its commands first is not kept waiting. */
+  #pace(session: Session): void {
+    const { connection: { input, output }, replies } = session;
+    const { takenBytes } = output;
+    // Only an output that keeps something back tells when the client has read.
+    const isBehind = output.pendingBytes > pacedBytes && !output.isEmpty;
+    replies.isPaced = isBehind && replies.isSettled && input.length > 0 && takenBytes !== replies.stalledAtBytes && !session.listens;
+    if (!replies.isPaced || this.#watched.has(session)) return;
+    const { clock } = this.#parts.services.node;
+    this.#watched.add(session);
+    callAt(clock, clock.now() + stalledAfterMs, () => {
+      this.#watched.delete(session);
+      replies.stalledAtBytes = takenBytes;
+      this.#resume(session);
+    });
   }
 
   /** Executes the command with which the client waits, if it may. */

@@ -2,13 +2,14 @@
  * The bytes of a connection that could not be executed yet: a part of a command, or whole commands that wait.
  *
  * A connection needs no such memory while its commands arrive completely and are executed at once. A command that is announced as
- * large gets a growable SharedArrayBuffer of its size, which takes real memory only for the bytes that have arrived. The shard is
- * given that same memory.
+ * large gets a growable SharedArrayBuffer of its size, which takes real memory only for the bytes that have arrived. The shard
+ * borrows that same memory, so nothing in it is ever written over.
  */
 import { copyBytes } from '../base/copy-bytes.ts';
 import { giveMemoryBack, giveSharedMemoryBack, ownBytes, takeMemory, takeSharedMemory } from './input-memory.ts';
 
 const growthBytes = 1024 * 1024;
+const pipelineBytes = 8 * 1024 * 1024;
 const nothing = new Uint8Array(0);
 
 export class InputBuffer {
@@ -19,6 +20,10 @@ export class InputBuffer {
 
   get length(): number {
     return this.end - this.start;
+  }
+
+  get isShared(): boolean {
+    return this.#shared !== undefined;
   }
 
   /** The size of the memory in bytes. */
@@ -41,30 +46,16 @@ export class InputBuffer {
 
   /** Drops everything before `position`. The memory is given back when nothing is left. */
   consume(position: number): void {
+    const hasMoved = position > this.start;
     this.start = position;
     if (this.start === this.end) this.clear();
+    else if (hasMoved && this.#shared !== undefined && this.length <= ownBytes) this.#moveTo(takeMemory(ownBytes));
   }
 
   clear(): void {
     this.start = 0;
     this.end = 0;
     if (this.#shared !== undefined || this.bytes.length > ownBytes) this.#replace(nothing);
-  }
-
-  /**
-   * Hands over the shared memory if the bytes are in it, or returns undefined. The new owner has to call `giveSharedMemoryBack`.
-   * The buffer keeps the bytes behind `position`.
-   */
-  takeShared(position: number): Uint8Array | undefined {
-    if (this.#shared === undefined) return undefined;
-    const taken = this.bytes;
-    const rest = taken.slice(position, this.end);
-    this.#shared = undefined;
-    this.bytes = nothing;
-    this.start = 0;
-    this.end = 0;
-    if (rest.length > 0) this.append(rest, 0, rest.length, 0, Infinity);
-    return taken;
   }
 
   #replace(memory: Uint8Array): void {
@@ -76,14 +67,15 @@ export class InputBuffer {
 
   #ensureSmall(total: number, finalBytes: number): void {
     if (this.end + total - this.length <= this.bytes.length) return;
-    this.#moveTo(total <= this.bytes.length ? this.bytes : takeMemory(finalBytes));
+    this.#moveTo(total <= this.bytes.length && this.#shared === undefined ? this.bytes : takeMemory(finalBytes));
   }
 
   #ensureShared(total: number, expectedBytes: number): void {
     const shared = this.#shared;
     if (shared === undefined || shared.maxByteLength - this.start < expectedBytes) {
-      // A command of many arguments shows its length only bit by bit. The memory doubles, so that the command is not copied for each.
-      const fresh = takeSharedMemory(committed(total, expectedBytes), shared === undefined ? expectedBytes : Math.max(expectedBytes, this.length * 2));
+      // A command of many arguments shows its length only bit by bit. The memory doubles, so that the command is not copied for each,
+      // and has room for further commands of a pipeline.
+      const fresh = takeSharedMemory(committed(total, expectedBytes), shared === undefined ? expectedBytes : Math.max(expectedBytes, this.length * 2 + pipelineBytes));
       this.#moveTo(new Uint8Array(fresh, 0, fresh.byteLength));
       this.#shared = fresh;
     } else if (this.start + total > this.bytes.length) {
@@ -97,7 +89,7 @@ export class InputBuffer {
     if (target === this.bytes) {
       target.copyWithin(0, this.start, this.end);
     } else {
-      target.set(this.bytes.subarray(this.start, this.end));
+      copyBytes(target, 0, this.bytes, this.start, this.length);
       this.#replace(target);
     }
     this.end -= this.start;

@@ -64,6 +64,7 @@ class Shelf<T extends { readonly byteLength: number }> {
   }
 }
 
+const loans = new WeakMap<SharedArrayBuffer, number>();
 const own = new Shelf<Uint8Array>((memory) => noteGarbage(memory.length));
 const shared = new Shelf<SharedArrayBuffer>((memory) => {
   memoryReturn()?.(memory, 0, memory.byteLength);
@@ -89,9 +90,16 @@ export function takeSharedMemory(committedBytes: number, bytes: number): SharedA
   return memory;
 }
 
-/** Takes back what came from `takeSharedMemory`. No thread may use it any more. */
+/** Notes that such memory has one more user, who has to give it back too. */
+export function lendSharedMemory(memory: SharedArrayBuffer): void {
+  loans.set(memory, (loans.get(memory) ?? 0) + 1);
+}
+
+/** Takes back what came from `takeSharedMemory`, once all its users have called this. */
 export function giveSharedMemoryBack(memory: SharedArrayBuffer): void {
-  shared.put(memory.maxByteLength, memory);
+  const count = loans.get(memory) ?? 0;
+  if (count === 0) shared.put(memory.maxByteLength, memory);
+  else loans.set(memory, count - 1);
 }
 
 /** Drops the free memory that has not been needed for a while. Called once a second. */

@@ -84,6 +84,14 @@ test('large values of many clients do not mix, whatever memory they share on the
   }));
 });
 
+test('large values of one pipeline arrive whole, with small commands between them', async () => {
+  const random = new Random(seed);
+  const values = Array.from({ length: 40 }, (_, i) => String(i % 10).repeat(random.below(3) === 0 ? 10 : maxRingCommandBytes + random.below(600_000)));
+  await client.pipeline(values.map((value, i) => ['SET', `large${i}`, value]));
+  const found = await client.pipeline(values.map((_, i) => ['GET', `large${i}`]));
+  expect(found.map((value, i) => value === values[i])).not.toContain(false);
+});
+
 test('the largest commands that go through a ring find room wherever it begins anew', async () => {
   const random = new Random(seed);
   const keys = Array.from({ length: maxRingArguments - 2 }, () => 'a');

@@ -4,7 +4,7 @@
  */
 import { copyOf } from '../../base/copy-bytes.ts';
 import type { Batch } from '../shards/batch.ts';
-import { nobody, type Receiver } from '../shards/reply-gather.ts';
+import { nobody, type Receiver } from '../shards/part-replies.ts';
 import type { Forwarded } from './forwarded.ts';
 
 /** The most bytes with which the door itself may answer in one turn, before the client's further commands are put off. */
@@ -34,6 +34,9 @@ export class Replies implements Receiver {
   /** How many batches in a row the client's next command has waited for a shard that may be slow, and whether it does so in this one. */
   shardWaits = 0;
   waitsForShard = false;
+  /** Whether further commands wait while the client reads large replies, and how much it had taken when it was last seen not to read. */
+  isPaced = false;
+  stalledAtBytes = -1;
   /** The commands that other nodes have yet to answer. */
   forwarded: Forwarded | undefined;
 
@@ -70,7 +73,11 @@ export class Replies implements Receiver {
   /** Whether a further command may be taken up, beside `unsent` ones that are not counted yet. */
   admits(unsent: number): boolean {
     const hasRoom = this.batch === undefined ? this.#trailing === undefined : this.batch.current === this.#position && this.commands + unsent < this.window;
-    return hasRoom && this.#localBytes < maxLocalBytes;
+    return hasRoom && this.#localBytes < maxLocalBytes && !this.isPaced;
+  }
+
+  get areLarge(): boolean {
+    return this.window < initialWindow;
   }
 
   /** Whether the door has answered so much in this turn that the rest is for the next one. */

@@ -9,8 +9,7 @@ import { empty } from '../../base/empty.ts';
 import { withRoom } from '../../base/with-room.ts';
 import { RunEnd, Trait } from '../../channel/records.ts';
 import type { PartBuilder } from './part-builder.ts';
-import type { PartReplies } from './part-replies.ts';
-import type { ReplyGather } from './reply-gather.ts';
+import type { PartReplies, Receiver } from './part-replies.ts';
 
 /** The values of `onlyShard` that are no shard. */
 export const [anyShard, noShard] = [-1, -2];
@@ -167,7 +166,7 @@ export class Batch {
   }
 
   /** Gives a client its replies, as far as they have come. With `isUnsaved` that to a write is not given. */
-  deliver(client: number, receiver: ReplyGather, isUnsaved: boolean): Progress {
+  deliver(client: number, receiver: Receiver, isUnsaved: boolean): Progress {
     const segments = this.#segments;
     const next = client * clientWords + 1;
     const end = this.#clients[next + 1]!;
@@ -189,7 +188,7 @@ export class Batch {
   }
 
   /** Delivers the reply that stands in the place of a blocked client's. */
-  deliverTimeout(client: number, receiver: ReplyGather): void {
+  deliverTimeout(client: number, receiver: Receiver): void {
     const at = this.#clients[client * clientWords + 1]!;
     this.replies[this.#segments[at]!]!.deliver(this.#segments[at + 1]!, 0, receiver);
   }
@@ -237,7 +236,7 @@ export class Batch {
     if (this.#local.length > 64 * 1024) this.#local = new Uint8Array(0);
   }
 
-  #deliverPiece(client: number, part: PartReplies, run: number, receiver: ReplyGather): Progress {
+  #deliverPiece(client: number, part: PartReplies, run: number, receiver: Receiver): Progress {
     const bytes = part.bytesOf(run);
     if (bytes === 0) return Progress.waiting;
     part.deliver(run, this.#delivered[client]!, receiver);

@@ -1,19 +1,18 @@
 /** A command that is too large for a ring goes to its worker in shared memory of its own. */
+import { copyBytes } from '../../base/copy-bytes.ts';
 import type { BigRequest } from '../../channel/records.ts';
 import type { Request } from '../../protocol/request.ts';
 import type { InputBuffer } from '../../socket/input-buffer.ts';
-import { takeSharedMemory } from '../../socket/input-memory.ts';
+import { lendSharedMemory, takeSharedMemory } from '../../socket/input-memory.ts';
 
-/** Takes the memory in which the command lies from the client's input if that is shared, and else copies it. What is behind the command stays there. */
+/** Borrows the memory of the client's input if the command lies there and it is shared, and else copies the command. The caller gives the memory back. */
 export function toBigRequest({ id, slot, bytes, at, args, argc, next }: Request, input: InputBuffer): BigRequest {
   const index = new Int32Array(new SharedArrayBuffer((3 + argc * 2) * 4));
-  let base = at;
-  let home = bytes === input.bytes ? input.takeShared(next) : undefined;
-  if (home === undefined) {
-    home = new Uint8Array(takeSharedMemory(next - at, next - at), 0, next - at);
-    home.set(bytes.subarray(at, next));
-    base = 0;
-  }
+  const isLent = bytes === input.bytes && input.isShared;
+  const home = isLent ? bytes : new Uint8Array(takeSharedMemory(next - at, next - at), 0, next - at);
+  const base = isLent ? at : 0;
+  if (isLent) lendSharedMemory(bytes.buffer as SharedArrayBuffer);
+  else copyBytes(home, 0, bytes, at, next - at);
   index[0] = id;
   index[1] = slot;
   index[2] = argc;

@@ -7,7 +7,12 @@ import { empty } from '../../base/empty.ts';
 import { withRoom } from '../../base/with-room.ts';
 import { replyWord, runEndBits } from '../../channel/records.ts';
 import type { Ring } from '../../channel/ring.ts';
-import type { ReplyGather } from './reply-gather.ts';
+
+export interface Receiver {
+  append(source: Uint8Array, offset: number, length: number): void;
+}
+
+export const nobody: Receiver = { append: () => undefined };
 
 const noBytes = new Uint8Array(0);
 
@@ -19,21 +24,18 @@ class Chunk {
   end = 0;
   /** The number of its bytes that have not been delivered. */
   left = 0;
-  /** The view of the ring, as long as the bytes are there. */
-  ring: DataView | undefined;
+  isInRing = false;
 
-  deliver(from: number, to: number, receiver: ReplyGather): void {
-    const offset = (this.offset + from - this.start) | 0;
-    if (this.ring === undefined) receiver.append(this.bytes, offset, (to - from) | 0);
-    else receiver.gather(this.bytes, this.ring, offset, (to - from) | 0);
+  deliver(from: number, to: number, receiver: Receiver): void {
+    receiver.append(this.bytes, (this.offset + from - this.start) | 0, (to - from) | 0);
     this.left -= to - from;
   }
 
   keep(): void {
-    if (this.ring === undefined) return;
+    if (!this.isInRing) return;
     this.bytes = this.left === 0 ? noBytes : copyOf(this.bytes, this.offset, this.offset + this.end - this.start);
     this.offset = 0;
-    this.ring = undefined;
+    this.isInRing = false;
   }
 }
 
@@ -60,7 +62,7 @@ export class PartReplies {
   readonly #older: Chunk[] = [];
 
   /** Takes the reply record at `index`, which has to stay in its ring until `keep` is called. */
-  take({ i32, u8, view }: Ring, index: number): void {
+  take({ i32, u8 }: Ring, index: number): void {
     const start = this.#newest.end;
     const length = i32[index + replyWord.payloadBytes]!;
     const count = i32[index + replyWord.ends]!;
@@ -74,7 +76,7 @@ export class PartReplies {
     chunk.start = start;
     chunk.end = start + length;
     chunk.left = length;
-    chunk.ring = view;
+    chunk.isInRing = true;
     if (this.endCount + count > this.#ends.length) this.#grow(this.endCount + count);
     for (let i = 0, at = (chunk.offset + length + 3) >> 2; i < count; i++, at++) {
       this.#ends[this.endCount] = start + (i32[at]! >> runEndBits);
@@ -95,7 +97,7 @@ export class PartReplies {
   }
 
   /** Delivers what has come of a run that has begun, but for its first `skipped` bytes. */
-  deliver(run: number, skipped: number, receiver: ReplyGather): void {
+  deliver(run: number, skipped: number, receiver: Receiver): void {
     let from = this.#startOf(run) + skipped;
     const to = this.#endOf(run);
     const older = this.#older;
@@ -112,13 +114,13 @@ export class PartReplies {
   /** Copies what is still in the ring and has not been delivered. */
   keep(): void {
     this.#newest.keep();
-    for (let i = this.#older.length - 1; i >= 0 && this.#older[i]!.ring !== undefined; i--) this.#older[i]!.keep();
+    for (let i = this.#older.length - 1; i >= 0 && this.#older[i]!.isInRing; i--) this.#older[i]!.keep();
   }
 
   clear(): void {
     this.roomBytes = this.endCount = this.#newest.end = this.#newest.left = 0;
     this.isAnswered = this.awaitsNews = this.hasBegun = this.isInspected = false;
-    this.#newest.ring = undefined;
+    this.#newest.isInRing = false;
     this.#newest.bytes = noBytes;
     empty(this.#older);
   }

@@ -312,7 +312,7 @@ export class Wire implements ConnectionWire {
     attempts.length = 0;
   }
 
-  /** Has replies sent. Returns whether a client has more to be sent after that, or is to be closed. */
+  /** Has replies sent. Returns whether a client has more to be sent after that, is to be closed, or has an owner who waits for that. */
   #send(): boolean {
     const connections = this.#willSend;
     this.#willSend = this.#attempts;
@@ -328,7 +328,7 @@ export class Wire implements ConnectionWire {
       this.#driver.send(connection.position, connection.socket, piece);
       if (piece.isPatient) continue;
       connections[kept++] = connection;
-      hasMore ||= !output.isEmpty || connection.isFinishing;
+      hasMore ||= !output.isEmpty || connection.isFinishing || connection.isBehind;
     }
     connections.length = kept;
     return hasMore;

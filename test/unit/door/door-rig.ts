@@ -163,6 +163,14 @@ export class RigClient {
     this.#socket.resume();
   }
 
+  /** Takes the write that waits, if there is one. From here on the client takes no other unasked. */
+  readSlowly(): void {
+    const { finishWrite } = this.#socket;
+    this.#socket.isSlow = true;
+    this.#socket.finishWrite = undefined;
+    finishWrite?.();
+  }
+
   disconnect(): void {
     this.#socket.destroy();
   }
@@ -179,6 +187,8 @@ export class RigClient {
 
 class RigSocket extends Duplex {
   received = '';
+  isSlow = false;
+  finishWrite: (() => void) | undefined;
   readonly remoteAddress = '127.0.0.1';
   readonly remotePort = 50_000;
   readonly localAddress = '127.0.0.1';
@@ -188,7 +198,8 @@ class RigSocket extends Duplex {
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, done: () => void): void {
     this.received += chunk.toString('latin1');
-    done();
+    if (this.isSlow) this.finishWrite = done;
+    else done();
   }
 
   destroySoon(): void {

@@ -6,7 +6,6 @@ import type { ShardStats } from '../../../src/channel/shard-stats.ts';
 import type { ColdFiles } from '../../../src/cold/cold-files.ts';
 import { lookup } from '../../../src/commands/table/table.ts';
 import type { Batch } from '../../../src/door/shards/batch.ts';
-import { ReplyGather } from '../../../src/door/shards/reply-gather.ts';
 import type { EffectLog } from '../../../src/effects/effect-log.ts';
 import type { Keyspace } from '../../../src/keyspace/keyspace.ts';
 import { Request } from '../../../src/protocol/request.ts';
@@ -111,10 +110,7 @@ function isAnswered({ batch }: Sent): boolean {
 function replyTo({ connection, run, batch, index }: Sent): RigReply {
   const part = batch.replies[0]!;
   let text = '';
-  const gather = new ReplyGather();
-  gather.begin({ append: (bytes, offset, length) => { text += Buffer.from(bytes.buffer, bytes.byteOffset + offset, length).toString('latin1'); } });
-  part.deliver(index, 0, gather);
-  gather.flush();
+  part.deliver(index, 0, { append: (bytes, offset, length) => { text += Buffer.from(bytes.buffer, bytes.byteOffset + offset, length).toString('latin1'); } });
   batch.finish(index);
   return { connection, run, text, wrote: (part.flagsOf(index) & RunEnd.wrote) !== 0, isCut: (part.flagsOf(index) & RunEnd.cut) !== 0 };
 }

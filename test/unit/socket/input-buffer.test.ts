@@ -1,14 +1,17 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { InputBuffer } from '../../../src/socket/input-buffer.ts';
-import { dropUnusedMemory, giveSharedMemoryBack } from '../../../src/socket/input-memory.ts';
+import { dropUnusedMemory, giveSharedMemoryBack, lendSharedMemory } from '../../../src/socket/input-memory.ts';
 
 const content = (buffer: InputBuffer): Buffer => Buffer.from(buffer.bytes.slice(buffer.start, buffer.end));
 
 function memoryOfLargeCommand(): SharedArrayBuffer {
   const buffer = new InputBuffer();
   buffer.append(Buffer.alloc(3000), 0, 3000, 3000, 500);
-  return buffer.takeShared(buffer.end)!.buffer as SharedArrayBuffer;
+  const memory = buffer.bytes.buffer as SharedArrayBuffer;
+  lendSharedMemory(memory);
+  buffer.clear();
+  return memory;
 }
 
 describe('InputBuffer', () => {
@@ -32,13 +35,17 @@ describe('InputBuffer', () => {
     expect(buffer.bytes[buffer.end - 1]).toBe(7);
   });
 
-  it('gives its shared memory away and keeps what lies behind the command', () => {
+  it.each([4, 20_000])('writes nothing over a command that a shard has borrowed, with %i bytes behind it', (restBytes) => {
     const buffer = new InputBuffer();
-    const bytes = Buffer.from(`${'a'.repeat(1000)}rest`);
-    buffer.append(bytes, 0, bytes.length, 1000, 500);
-    const taken = buffer.takeShared(buffer.start + 1000)!;
-    expect(Buffer.from(taken.slice(0, 1000)).toString()).toBe('a'.repeat(1000));
-    expect(content(buffer).toString()).toBe('rest');
+    const bytes = Buffer.from('a'.repeat(100_000) + 'b'.repeat(restBytes));
+    buffer.append(bytes, 0, bytes.length, 100_000, 500);
+    const lent = buffer.bytes;
+    lendSharedMemory(lent.buffer as SharedArrayBuffer);
+    buffer.consume(100_000);
+    expect(buffer.isShared).toBe(restBytes > 4);
+    buffer.append(Buffer.alloc(50_000, 'c'), 0, 50_000, 0, Infinity);
+    expect(Buffer.from(lent.slice(0, 100_000)).toString()).toBe('a'.repeat(100_000));
+    expect(content(buffer).toString()).toBe('b'.repeat(restBytes) + 'c'.repeat(50_000));
   });
 
   it('takes shared memory again that a shard has done with, and only that', () => {
@@ -72,7 +79,7 @@ describe('InputBuffer', () => {
   it('has no shared memory to give away for small commands', () => {
     const buffer = new InputBuffer();
     buffer.append(Buffer.from('GET a'), 0, 5, 0, 500);
-    expect(buffer.takeShared(5)).toBeUndefined();
+    expect(buffer.isShared).toBe(false);
   });
 
   it('keeps the bytes of every connection in order through any appends and consumptions', () => {
