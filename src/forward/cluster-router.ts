@@ -25,6 +25,9 @@ const goesBySlot = Uint8Array.from(rows, (row, id) => {
   return (placeOf[id] === Place.shard || 'isCarried' in row) && (row.keys.length > 0 || id === execId) ? 1 : 0;
 });
 
+/** The argument that is each command's only key, or its sharded channel; else 0. */
+const slotArgumentOf = Uint8Array.from(rows, (row, id) => ('isCarried' in row ? 1 : singleKeyOf[id]!));
+
 const publishId = fullNames.indexOf('publish');
 const later: Redirect = { peer: undefined, isAsking: false };
 
@@ -62,7 +65,7 @@ export class ClusterRouter implements Router {
     const { id } = request;
     if (session.modes.asking || this.#door.situations === undefined) return Route.here;
     if (goesBySlot[id] === 0) return this.#withoutSlot(session, request);
-    const key = singleKeyOf[id]!;
+    const key = slotArgumentOf[id]!;
     if (key !== 0) {
       request.slot = keySlot(request.bytes, request.offset(key), request.length(key));
       return this.#ofSlot(session, request);

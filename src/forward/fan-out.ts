@@ -13,6 +13,7 @@ import { unreachable } from '../protocol/forward-errors.ts';
 import type { Request } from '../protocol/request.ts';
 import { commandOf, wordsOf } from './command.ts';
 import { allReplies, type Exchange } from './exchange.ts';
+import { allEvents } from './key-events.ts';
 import { arrayOf, elementsOf, errorOf, errorReply, isError, sumOf, valueOf, written } from './replies.ts';
 
 type FanOut = (exchange: Exchange, request: Request) => Promise<Buffer>;
@@ -42,7 +43,7 @@ const forNodes = new Map<string, FanOut>([
   ['pubsub|shardchannels', fromNodes(unionOf)],
   ['pubsub|numsub', fromNodes(countsOf)],
   ['pubsub|shardnumsub', fromNodes(countsOf)],
-  ['pubsub|numpat', fromNodes((replies) => written((reply) => reply.integer(elementsOf(unionOf(replies)).length)), ['PUBSUB', 'PATTERNS'])],
+  ['pubsub|numpat', fromNodes((replies) => written((reply) => reply.integer(elementsOf(unionOf(replies)).filter((name) => valueOf(name) !== allEvents).length)), ['PUBSUB', 'PATTERNS'])],
   ['script|kill', fromNodes(killOutcome, undefined, true)],
   ['function|kill', fromNodes(killOutcome, undefined, true)],
   ['config|set', toAll(([first]) => first!, 'nodes')],

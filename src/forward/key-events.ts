@@ -61,6 +61,7 @@ export class KeyEvents {
     const kind = kindOf[request.id] as Kind | -1;
     if (kind === -1 || !hearsCluster(session)) return false;
     const names = Array.from({ length: request.argc - 1 }, (_, i) => request.text(i + 1)).filter((name) => mayNameEvents(kind, name)).map(remoteName);
+    session.modes.staysInDoor ||= names.length > 0;
     const fresh = names.filter((name) => !this.#names[kind].has(name));
     for (const name of fresh) for (const link of this.#links.values()) send(link, commandOf[kind], name);
     for (const name of names) this.#names[kind].set(name, 0);
@@ -132,9 +133,11 @@ export function hearsCluster({ modes, who }: Session): boolean {
   return !modes.redirects && !modes.readonlyMode && !who.isInternal;
 }
 
-/** A pattern that matches other channels too would have all that is published sent once more. */
+/** Stands on the primaries for patterns that match other channels too, which would have all that is published sent once more. */
+export const allEvents = '_[_]*';
+
 function remoteName(name: string): string {
-  return name.startsWith('__') ? name : '__*';
+  return name.startsWith('__') ? name : allEvents;
 }
 
 function send(link: PrimaryLink, command: string, name: string): void {

@@ -70,7 +70,7 @@ export abstract class DoorDuties {
     this.guard = new Guard(node, { ...guard, onDenial: (denial) => report({ kind: 'denial', denial }) });
     this.forwarding = new DoorForwarding(node, soon);
     this.figures = new ClientFigures(node, news);
-    this.tasks = { ...makeTasks(node, { news, forwarding: this.forwarding, ...(disconnectPrimary && { disconnectPrimary }) }), ...this.forwarding.tasks };
+    this.tasks = makeTasks(node, { news, forwarding: this.forwarding, ...(disconnectPrimary && { disconnectPrimary }) });
     this.forgetters = [
       (session) => news.broker.leave(session),
       (session) => news.tracking.leave(session),

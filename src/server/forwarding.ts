@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { Random } from '../base/random.ts';
 import { systemRandom } from '../base/system-random.ts';
 import type { ClusterNode } from '../cluster/cluster-node.ts';
-import type { MemberTasks } from '../commands/call/doors.ts';
+import type { DoorTasks } from '../commands/call/doors.ts';
 import type { Group } from '../commands/call/group.ts';
 import type { Config } from '../config/config.ts';
 import type { ConfigValues } from '../config/options.ts';
@@ -14,14 +14,13 @@ import { ClusterRouter } from '../forward/cluster-router.ts';
 import { clusterRoutes } from '../forward/cluster-routes.ts';
 import { Forwarder } from '../forward/forwarder.ts';
 import { GroupForwarder } from '../forward/group/group-forwarder.ts';
-import type { MemberRoute } from '../forward/group/member-route.ts';
 import { PrimaryLink } from '../forward/group/primary-link.ts';
 import { PrimaryLinks, type PrimaryLinksParts } from '../forward/group/primary-links.ts';
 import { KeyEvents } from '../forward/key-events.ts';
 import { Links } from '../forward/links.ts';
 import { parseBindAddress } from '../socket/bind-address.ts';
 import { connectToNode, loginWords } from '../socket/node-connection.ts';
-import type { DoorNode } from './doors/door-node.ts';
+import type { DoorNode, ForwardingTasks } from './doors/door-node.ts';
 
 const otherOptions = ['masterauth', 'masteruser', 'requirepass', 'timeout', 'cluster-node-timeout', 'bind', 'port', 'tls-port'] as const;
 const idleSecondsMax = 30;
@@ -39,15 +38,19 @@ interface ClusterParts {
 
 /** The forwarding of one front door. It does nothing before its first view. */
 export class DoorForwarding {
-  readonly tasks: MemberTasks = {
-    isForwarding: () => this.group?.isForwarding === true,
-    openEndedStreams: () => this.group?.openEndedStreams() ?? [],
-    awaitMoved: async () => await this.group?.listeners.awaitMoved(),
-    bindClient: async (id) => await this.group?.bindClient(id) ?? false,
+  readonly tasks: ForwardingTasks & Pick<DoorTasks, 'askMembers' | 'bindClient'> = {
+    followCluster: (view) => this.#followCluster(view),
+    followGroup: (route) => this.#followGroup(route),
+    stopForwarding: () => this.#stop(),
+    forwardedCount: () => (this.#node.door.waiting.for(Wait.primary).size > 0 ? Number.NaN : this.#group?.sentCount ?? 0),
+    isForwarding: () => this.#group?.isForwarding === true,
+    openEndedStreams: () => this.#group?.openEndedStreams() ?? [],
+    awaitMoved: async () => await this.#group?.listeners.awaitMoved(),
+    bindClient: async (id) => await this.#group?.bindClient(id) ?? false,
     askMembers: async (words, address) => (await this.#node.group?.askOthers(words, address))?.map((reply) => reply.toString('latin1')) ?? [],
   };
-  group: GroupForwarder | undefined;
-  #route: MemberRoute | undefined;
+  #group: GroupForwarder | undefined;
+  #route: GroupRoute | undefined;
   /** Only the main thread has the group. */
   readonly #node: DoorNode & { readonly group?: Group | undefined };
   readonly #soon: (callback: () => void) => void;
@@ -59,7 +62,7 @@ export class DoorForwarding {
     this.#soon = soon;
   }
 
-  followCluster(view: ForwardingView): void {
+  #followCluster(view: ForwardingView): void {
     const { links, router, events } = this.#cluster ??= this.#openCluster();
     this.#view = view;
     router.follow(view.routes);
@@ -67,12 +70,12 @@ export class DoorForwarding {
     events.follow(view.routes);
   }
 
-  followGroup(given: GroupRoute): void {
+  #followGroup(route: GroupRoute): void {
     const { door } = this.#node;
-    const route = this.#route = given as MemberRoute;
+    this.#route = route;
     door.leadsGroup = route.isPrimary;
     door.awaitsListeners = route.isPrimary && route.handover !== 'none';
-    (this.group ??= this.#openGroup(route.memberId)).follow(route);
+    (this.#group ??= this.#openGroup(route.memberId)).follow(route);
   }
 
   everySecond(): void {
@@ -80,7 +83,7 @@ export class DoorForwarding {
     this.#cluster?.events.everySecond();
   }
 
-  stop(): void {
+  #stop(): void {
     this.#cluster?.links.keepOnly([]);
     this.#cluster?.events.follow([]);
   }

@@ -7,10 +7,8 @@
  *   none      the successor has asked each member for that, or the time for it is over
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { ofMember } from '../commands/call/doors.ts';
 import type { GroupView, Handover, MemberView } from '../commands/call/group.ts';
-import type { Standing } from '../door/threads/forwarding-view.ts';
-import type { MemberRoute } from '../forward/group/member-route.ts';
+import type { GroupRoute, Standing } from '../door/threads/forwarding-view.ts';
 import { Message } from '../messages/message.ts';
 import { encodeRequest } from '../protocol/encode-request.ts';
 import { memberStops, primaryUnreachable } from '../protocol/forward-errors.ts';
@@ -37,9 +35,9 @@ export class GroupClients implements Handover {
   #announced: MemberView | undefined;
   #prepared = '';
   #changeCount = 0;
-  #route: MemberRoute | undefined;
-  #announcements: MemberRoute['announcements'] = [];
-  #streamEnds: MemberRoute['streamEnds'] = new Map();
+  #route: GroupRoute | undefined;
+  #announcements: GroupRoute['announcements'] = [];
+  #streamEnds: GroupRoute['streamEnds'] = new Map();
   /** The handover that is under way: the epoch that ends with it, and whether this member is the successor, and has asked the others. */
   #handover: { readonly epoch: number; readonly cancel: () => void; isSuccessor: boolean; hasAsked: boolean } | undefined;
 
@@ -80,7 +78,7 @@ export class GroupClients implements Handover {
 
   async noteStreamEnds(): Promise<void> {
     const { door, doors } = this.#host;
-    const streams = [...new Set(ofMember(doors).each('openEndedStreams').flat())];
+    const streams = [...new Set(doors.each('openEndedStreams').flat())];
     if (streams.length === 0) return;
     const client = new InternalClient(door, { keepsErrors: true });
     const replies = await client.executeAll(Buffer.concat(streams.flatMap((stream) => [
@@ -98,7 +96,7 @@ export class GroupClients implements Handover {
     const { state, epoch: own } = this.#group.view();
     if (state !== 'following' || own !== epoch) return;
     this.#beginHandover(epoch);
-    await this.#until(() => !ofMember(this.#host.doors).each('isForwarding').includes(true));
+    await this.#until(() => !this.#host.doors.each('isForwarding').includes(true));
   }
 
   prepareTerm(epoch: number): void {
@@ -111,7 +109,7 @@ export class GroupClients implements Handover {
     const handover = this.#handover;
     if (handover?.epoch !== epoch - 1) return;
     await this.#until(() => this.#route!.handover !== 'holding');
-    await ofMember(this.#host.doors).ask('awaitMoved');
+    await this.#host.doors.ask('awaitMoved');
     if (this.#handover === handover) this.#endHandover();
   }
 
@@ -138,7 +136,7 @@ export class GroupClients implements Handover {
   async #gather(epoch: number): Promise<void> {
     const handover = this.#handover!;
     handover.hasAsked = true;
-    const own = Promise.race([ofMember(this.#host.doors).ask('awaitMoved'), delay(this.#stepMs(), undefined, { ref: false })]);
+    const own = Promise.race([this.#host.doors.ask('awaitMoved'), delay(this.#stepMs(), undefined, { ref: false })]);
     await Promise.all([own, this.#group.calls.askOthers(['GROUP', 'HANDOVER', 'END', String(epoch)], this.#stepMs())]);
     if (this.#handover === handover) this.#endHandover();
   }
@@ -155,7 +153,7 @@ export class GroupClients implements Handover {
     this.#host.doors.each('followGroup', this.#route);
   }
 
-  #stepOf({ epoch, primary }: GroupView, standing: Standing): MemberRoute['handover'] {
+  #stepOf({ epoch, primary }: GroupView, standing: Standing): GroupRoute['handover'] {
     const handover = this.#handover;
     if (handover === undefined || standing.kind === 'failing') return 'none';
     if (standing.kind === 'waiting' || epoch === handover.epoch) return 'holding';

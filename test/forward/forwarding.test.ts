@@ -90,8 +90,8 @@ describe.each([['one door', 0, 'b'], ['several doors', 1, 'c']])('a node with %s
     const [channel, pattern] = [`news${index}`, `news${index}*`];
     const subscribers = await Promise.all(members.map((member) => plainClient(member)));
     for (const each of subscribers) await say(each, `SUBSCRIBE ${channel}`, `PSUBSCRIBE ${pattern}`);
-    expect(await say(client, `PUBLISH ${channel} a`, `PUBLISH ${channel}x b`, 'GET a', `PUBSUB NUMSUB ${channel} none`, `PUBSUB CHANNELS ${pattern}`)).toEqual([
-      ':6', ':3', '$-1', `*4 $5 ${channel} :3 $4 none :0`, `*1 $5 ${channel}`,
+    expect(await say(client, `PUBLISH ${channel} a`, `PUBLISH ${channel}x b`, 'GET a', `PUBSUB NUMSUB ${channel} none`, `PUBSUB CHANNELS ${pattern}`, 'SPUBLISH a m')).toEqual([
+      ':6', ':3', '$-1', `*4 $5 ${channel} :3 $4 none :0`, `*1 $5 ${channel}`, ':0',
     ]);
     for (const each of subscribers) each.close();
   });

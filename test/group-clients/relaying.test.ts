@@ -241,7 +241,7 @@ test('a member shows its subscribers, its caching clients, and the commands that
   await say(client, 'SET a 1', 'CLIENT TRACKING on BCAST', 'SUBSCRIBE news');
   while (!(await next(monitor)).endsWith('"SET" "a" "1"'));
   expect(await client.call('CLIENT', 'INFO').then(JSON.stringify)).toMatch(/flags=PtB .* sub=1 /);
-  await until('INFO shows them', async () => /cmdstat_set:calls=1,/.test(String(await ask(witness!, 'INFO', 'clients', 'commandstats'))));
+  await until('INFO shows them', async () => /tracking_clients:1\s+pubsub_clients:1[^]*cmdstat_set:calls=1,/.test(String(await ask(witness!, 'INFO', 'clients', 'commandstats'))));
 });
 
 test('a script is killed through any member', async () => {

@@ -31,24 +31,10 @@ export interface DoorTasks {
   claimTarget(name: ClientName): number;
   /** Has the door that `guest.mode` names keep the keys of another door's client (messages/tracking.ts). */
   takeGuest(guest: Guest, target: ClientName, hasMoved: boolean): void;
-}
-
-/** What doors do for a member of a group (server/forwarding.ts). */
-export interface MemberTasks {
   /** Has the other members of the group, or the one at an address, execute a command. Only the main thread's door does, and resolves with the replies as Latin-1 texts. */
   askMembers(words: readonly Uint8Array[], address?: string): Promise<string[]>;
   /** Makes a client known to the group's primary, as the target of invalidations. Resolves with whether this door has such a client. */
   bindClient(id: number): Promise<boolean>;
-  /** Whether a command that does not block is under way to the primary. */
-  isForwarding(): boolean;
-  /** Returns the streams at whose ends clients wait, each as its database, a blank and its key. */
-  openEndedStreams(): string[];
-  /** Resolves when subscribers and caching clients listen at the next primary, or are closed. */
-  awaitMoved(): Promise<void>;
-}
-
-export function ofMember(doors: Pick<Doors, 'count'>): Doors<MemberTasks> {
-  return doors as Doors<MemberTasks>;
 }
 
 type Task = (...args: never[]) => unknown;

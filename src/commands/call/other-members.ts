@@ -1,5 +1,4 @@
 /** Commands that name a client or a script, which may be at any member of a group. */
-import { ofMember } from './doors.ts';
 import type { DoorCall } from './door-call.ts';
 import { wordsOf } from './group-change.ts';
 
@@ -9,7 +8,7 @@ export function hasOtherMembers({ server: { config }, session }: DoorCall): bool
 
 /** Has the other members execute the command, or `words`, each by itself. Resolves with their replies, one character a byte. */
 export async function askOtherMembers(call: DoorCall, words = wordsOf(call)): Promise<string[]> {
-  return hasOtherMembers(call) ? (await ofMember(call.server.doors).ask('askMembers', words)).flat() : [];
+  return hasOtherMembers(call) ? (await call.server.doors.ask('askMembers', words)).flat() : [];
 }
 
 /** Returns the sum of the replies that are integers. */

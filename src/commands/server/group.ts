@@ -1,5 +1,4 @@
 /** GROUP: the members of a group, and who leads it. */
-import { ofMember } from '../call/doors.ts';
 import { wordBytes } from '../../protocol/ascii.ts';
 import { loading, notInteger, syntax } from '../../protocol/errors.ts';
 import * as errors from '../../protocol/group-errors.ts';
@@ -27,7 +26,7 @@ export const group = containerRow('group', {
     doorRow('bind', {
       arity: 3, flags: betweenMembers, isInternal: true,
       since, summary: 'Makes a client of a member known to the primary, which is to send it invalidations.', syntax: 'GROUP BIND client-id',
-      execute: async (call) => call.reply.integer(Number((await ofMember(call.server.doors).ask('bindClient', call.int(2))).includes(true))),
+      execute: async (call) => call.reply.integer(Number((await call.server.doors.ask('bindClient', call.int(2))).includes(true))),
     }),
     doorRow('failover', {
       arity: -2, flags: changing,

@@ -18,6 +18,8 @@ export class Modes {
   isRelayed = false;
   /** Whether the connection carries the commands of many clients of another node, which applies their limits. */
   isShared = false;
+  /** Whether the client's door has something for it on other nodes, so that it cannot move to another door. */
+  staysInDoor = false;
   tracking: TrackingMode<TrackedClient> | undefined;
   /** Whether the client has been named as the one who is told of others' keys. */
   isRedirectTarget = false;

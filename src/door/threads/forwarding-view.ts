@@ -18,6 +18,16 @@ export interface GroupRoute {
   readonly reachable: ReadonlySet<string>;
   /** What tells this member's clients from those of others. */
   readonly memberId: string;
+  /** The login with the group's key, if the primary accepts one. */
+  readonly login: readonly string[] | undefined;
+  /** Whether the primary is of a release that takes part in handovers. */
+  readonly isPrimaryRecent: boolean;
+  /** The step of a planned handover (server/group-clients.ts). */
+  readonly handover: 'none' | 'holding' | 'moving';
+  /** What a Sentinel would publish about this primary. */
+  readonly announcements: readonly (readonly [channel: string, text: string])[];
+  /** On a primary that hands its role over, the last ids of the streams at whose ends clients wait. */
+  readonly streamEnds: ReadonlyMap<string, string>;
 }
 
 /** The directives that decide how links are opened. */

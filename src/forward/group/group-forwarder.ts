@@ -5,7 +5,6 @@
  * Commands cannot circle between members that disagree. A link is accepted only by a member that is the primary at that moment, so a command
  * takes a further hop only if the primary has changed once more.
  */
-import { ofMember } from '../../commands/call/doors.ts';
 import { CommandFlag, type ShardCommand } from '../../commands/table/command.ts';
 import { execId, rows } from '../../commands/table/table.ts';
 import { subscriptionChangeOf } from '../../door/clients/remote-subscriptions.ts';
@@ -13,7 +12,7 @@ import type { Session } from '../../door/clients/session.ts';
 import { Wait } from '../../door/clients/wait.ts';
 import type { Door } from '../../door/door.ts';
 import type { Forwarding } from '../../door/forwarding.ts';
-import type { Standing } from '../../door/threads/forwarding-view.ts';
+import type { GroupRoute, Standing } from '../../door/threads/forwarding-view.ts';
 import { localCommandInTransaction, mixedSubscriptions, notPrimary, redirect } from '../../protocol/forward-errors.ts';
 import { becomesReplica } from '../../protocol/replication-errors.ts';
 import type { Request } from '../../protocol/request.ts';
@@ -22,8 +21,7 @@ import { written } from '../replies.ts';
 import { noteScript } from '../scripts.ts';
 import { openEndedKeys, resumed } from './blocked-commands.ts';
 import { Listeners } from './listeners.ts';
-import type { MemberRoute } from './member-route.ts';
-import { hearsOnlySentinel, isForPrimary, isRedirected, isReplicaRead, namesSentinelChannels, trackingId, trackingModeOf, travelsInTransaction } from './places.ts';
+import { countsSubscribers, hearsOnlySentinel, isForPrimary, isRedirected, isReplicaRead, namesSentinelChannels, trackingId, trackingModeOf, travelsInTransaction } from './places.ts';
 import { closeBehindReplies, Relay, type RelayParts } from './relay.ts';
 
 export interface GroupForwarderParts extends Pick<RelayParts, 'links' | 'memberId'> {
@@ -42,7 +40,7 @@ export class GroupForwarder implements Forwarding {
   readonly listenerCounts = { subscribers: 0, trackers: 0 };
   readonly listeners: Listeners;
   readonly #parts: GroupForwarderParts & RelayParts;
-  #route: MemberRoute | undefined;
+  #route: GroupRoute | undefined;
   #standing: Standing = { kind: 'waiting', error: notPrimary };
   /** For clients that redirect invalidations: whether the primary knows the one to whom; false while that is under way. */
   readonly #targets = new WeakMap<Session, boolean>();
@@ -65,7 +63,7 @@ export class GroupForwarder implements Forwarding {
     return this.#parts.links.parts.blockingCalls.awaitClosed();
   }
 
-  follow(route: MemberRoute): void {
+  follow(route: GroupRoute): void {
     const { door, links } = this.#parts;
     const { standing } = route;
     const hasLed = this.#standing.kind === 'leading' || this.#route === undefined;
@@ -98,6 +96,8 @@ export class GroupForwarder implements Forwarding {
   takes(session: Session, request: Request): boolean {
     if (session.relay?.isMoving === true && !session.wait.isAlone) return true;
     if (request.id === execId) return this.#takesTransaction(session);
+    // Some subscribers have yet to arrive here.
+    if (countsSubscribers[request.id] === 1 && this.#parts.door.awaitsListeners && !session.wait.isAlone) return true;
     if (!this.takesAllData || isForPrimary[request.id] === 0 || session.who.isInternal || session.wait.isAlone) return false;
     const relay = session.relay as Relay | undefined;
     if (subscriptionChangeOf[request.id] !== undefined) {
@@ -208,35 +208,23 @@ export class GroupForwarder implements Forwarding {
     if (known !== undefined) return known && this.#targets.delete(session);
     const { door } = this.#parts;
     this.#targets.set(session, false);
-    void ofMember(door.services.node.doors).ask('bindClient', id).catch(() => {}).then(() => {
+    void door.services.node.doors.ask('bindClient', id).catch(() => {}).then(() => {
       this.#targets.set(session, true);
       return door.waiting.over(Wait.primary);
     });
     return false;
   }
 
-  /** Whether the primary knows this door's client with an id. If not, it is told. */
-  bindTarget(id: number): boolean {
-    const target = this.#parts.door.sessions.byName({ id, member: undefined, isOwn: true });
-    if (target === undefined) return false;
-    const relay = this.#relayOf(target);
-    if (relay.isReady && !relay.isOutdated) return (relay.isTarget = true);
-    if (this.#standing.kind === 'following' && target.replies.forwarded === undefined && !relay.isMoving) relay.prepare();
-    return false;
-  }
-
-  /** The scripts that this node knows, among them those that it has passed on. */
-  get scripts(): { readonly texts: readonly string[] } {
-    return { texts: this.#parts.door.scripts.texts() };
-  }
-
   /** Makes this door's client with an id known to the primary. Resolves with whether there is one, and that has been done in time. */
   async bindClient(id: number): Promise<boolean> {
     const { door, links: { parts: { after, uptimeMs, waitMsMax } } } = this.#parts;
     const target = door.sessions.byName({ id, member: undefined, isOwn: true });
+    if (target !== undefined) target.modes.staysInDoor = true;
     const endMs = uptimeMs() + waitMsMax;
     while (target?.connection.isClosed === false && this.#standing.kind !== 'leading' && uptimeMs() < endMs) {
-      if (this.bindTarget(id)) return true;
+      const relay = this.#relayOf(target);
+      if (relay.isReady && !relay.isOutdated) return (relay.isTarget = true);
+      if (this.#standing.kind === 'following' && target.replies.forwarded === undefined && !relay.isMoving) relay.prepare();
       await new Promise<void>((resolve) => { after(1, resolve); });
     }
     return false;

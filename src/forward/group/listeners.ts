@@ -9,6 +9,7 @@ import type { Client } from '../../commands/call/client.ts';
 import { DoorCall } from '../../commands/call/door-call.ts';
 import { track } from '../../commands/connection/client-tracking.ts';
 import type { Session } from '../../door/clients/session.ts';
+import type { GroupRoute } from '../../door/threads/forwarding-view.ts';
 import { Message } from '../../messages/message.ts';
 import { MessageEncoder } from '../../messages/message-encoder.ts';
 import { SubscriptionKind, Subscriptions } from '../../messages/subscriptions.ts';
@@ -16,14 +17,13 @@ import { BufferSink } from '../../protocol/buffer-sink.ts';
 import { ReplyWriter } from '../../protocol/reply-writer.ts';
 import { Request } from '../../protocol/request.ts';
 import { Glob } from '../../structures/glob.ts';
-import type { MemberRoute } from './member-route.ts';
 import { hearsOnlySentinel, trackingId, trackingWords } from './places.ts';
 import { closeBehindReplies, type Relay, type RelayParts } from './relay.ts';
 
 type Parts = Pick<RelayParts, 'door' | 'links'>;
 
 export class Listeners {
-  route: MemberRoute | undefined;
+  route: GroupRoute | undefined;
   readonly #parts: Parts;
   readonly #moves = new Set<Promise<void>>();
   /** The clients that are closed once they have been told of the new primary. */
@@ -69,7 +69,7 @@ export class Listeners {
     const { door, links: { parts: { after, waitMsMax } } } = this.#parts;
     const subscriptions = this.#leaveThisNode(session, relay);
     relay.leave();
-    relay.isMoving = true;
+    relay.isMoving = session.modes.staysInDoor = true;
     if (subscriptions === undefined || namesOf(subscriptions, '+switch-master').length === 0) return closeBehindReplies(door, session);
     this.#stranded.set(session, subscriptions);
     return void after(waitMsMax, () => this.#stranded.delete(session) && closeBehindReplies(door, session));

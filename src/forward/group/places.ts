@@ -33,6 +33,8 @@ export const travelsInTransaction = Uint8Array.from(rows, (row, id) => {
 /** Holds 1 for each command that a replica answers from its own data after READONLY. Scripts are loaded on the primary alone. */
 export const isReplicaRead = Uint8Array.from(fullNames, (name, id) => Number(has(id, CommandFlag.readonly) && !name.startsWith('eval')));
 
+export const countsSubscribers = Uint8Array.from(fullNames, (name) => Number(name.startsWith('pubsub|')));
+
 /** Whether a SUBSCRIBE or one of its kind names only channels of Sentinel, for which each member speaks itself. */
 export function namesSentinelChannels(request: Request): boolean {
   for (let i = 1; i < request.argc; i++) if (request.length(i) > 32 || !isSentinelChannel(request.text(i))) return false;

@@ -6,7 +6,6 @@
  * No command is sent before the primary has accepted the link, and none is sent twice. When the link ends, the client is closed if a command is
  * unanswered or the primary has kept something for it (listeners.ts). Otherwise its next command opens another link.
  */
-import { ofMember } from '../../commands/call/doors.ts';
 import type { Forwarded, RemoteWatch, SessionRelay } from '../../door/clients/forwarded.ts';
 import { noteConfirmed, type SubscriptionChange, subscriptionChangeOf } from '../../door/clients/remote-subscriptions.ts';
 import type { Session } from '../../door/clients/session.ts';
@@ -297,7 +296,7 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
     const link = this.#link;
     if (this.blockedBy === undefined || link === undefined || this.#isOutdated(link)) return false;
     const words = ['CLIENT', 'UNBLOCK', String(link.clientId), error === undefined ? 'TIMEOUT' : 'ERROR'].map((word) => Buffer.from(word));
-    return (await ofMember(this.#parts.door.services.node.doors).ask('askMembers', words, link.address)).flat().includes(':1\r\n');
+    return (await this.#parts.door.services.node.doors.ask('askMembers', words, link.address)).flat().includes(':1\r\n');
   }
 
   onEnd(): void {

@@ -12,7 +12,7 @@ import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { StreamHandle } from '../../shard/stream-output.ts';
 
 /** The tasks of commands, and those of the node itself (door-tasks.ts). */
-export interface NodeTasks extends DoorTasks {
+export interface NodeTasks extends DoorTasks, ForwardingTasks {
   confirm(): void;
   /** Whether some command that the door has taken up is not answered yet. */
   isAnswering(): boolean;
@@ -34,10 +34,20 @@ export interface NodeTasks extends DoorTasks {
   resetThrottled(): void;
   /** Returns the clients that count for maxmemory-clients. */
   clientSizes(): { readonly id: number; readonly bytes: number; readonly noEvict: boolean }[];
+}
+
+/** What doors do that pass commands on to other nodes (server/forwarding.ts). */
+export interface ForwardingTasks {
   followCluster(view: ForwardingView): void;
   followGroup(route: GroupRoute): void;
   /** Returns a number that changes with each command for the group's primary; NaN while some wait for one. */
   forwardedCount(): number;
+  /** Whether a command that does not block is under way to the primary. */
+  isForwarding(): boolean;
+  /** Returns the streams at whose ends clients wait, each as its database, a blank and its key. */
+  openEndedStreams(): string[];
+  /** Resolves when subscribers and caching clients listen at the next primary, or are closed. */
+  awaitMoved(): Promise<void>;
   stopForwarding(): void;
 }
 

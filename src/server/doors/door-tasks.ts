@@ -4,7 +4,6 @@ import type { ClientFilter } from '../../commands/call/doors.ts';
 import { matchesFilter } from '../../commands/connection/client-filter.ts';
 import { clientBytes, clientLine } from '../../commands/connection/client-line.ts';
 import type { Session } from '../../door/clients/session.ts';
-import { Wait } from '../../door/clients/wait.ts';
 import { closeAll, isAnswering } from '../../door/closing.ts';
 import type { NewsDesk } from '../../messages/news-desk.ts';
 import type { DoorForwarding } from '../forwarding.ts';
@@ -73,10 +72,7 @@ export function makeTasks(node: DoorNode, { news: { broker, tracking }, forwardi
     throttled: () => node.door.throttle.throttled().map(({ kind, name, connectionCount, commandCount }) => ({ kind, name, connectionCount, commandCount })),
     resetThrottled: () => node.door.throttle.resetCounts(),
     clientSizes: () => [...node.door.sessions].filter(countsForLimit).map((session) => ({ id: session.id, bytes: clientBytes(session), noEvict: session.modes.noEvict })),
-    followCluster: (view) => forwarding.followCluster(view),
-    followGroup: (route) => forwarding.followGroup(route),
-    forwardedCount: () => (node.door.waiting.for(Wait.primary).size > 0 ? Number.NaN : forwarding.group?.sentCount ?? 0),
-    stopForwarding: () => forwarding.stop(),
+    ...forwarding.tasks,
   };
 }
 

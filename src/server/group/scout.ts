@@ -1,6 +1,6 @@
 /** Looks for the primary while this member loads its data and takes no part in its group yet, so that it can pass commands on meanwhile. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { MemberRoute } from '../../forward/group/member-route.ts';
+import type { GroupRoute } from '../../door/threads/forwarding-view.ts';
 import { addressOf, addressText, type Status } from '../../group/status.ts';
 import { loading } from '../../protocol/errors.ts';
 import type { Host } from '../host.ts';
@@ -30,7 +30,7 @@ export function scout(host: Surroundings, { me, members, key, logins }: Scouted)
       const primary = statuses.filter(({ role, list }) => role === 'leading' && list.includes(me)).toSorted((a, b) => b.kept!.epoch - a.kept!.epoch)[0];
       search.hasFound ||= primary !== undefined;
       if (search.isOver || !search.hasFound) continue;
-      const route: MemberRoute = {
+      const route: GroupRoute = {
         standing: primary === undefined ? { kind: 'waiting', error: loading } : { kind: 'following', primary: { ...addressOf(primary.name), address: addressText(primary.name), isUp: true } },
         login: keyLogin(primary, key), isPrimaryRecent: primary?.wantsSettings !== undefined, isPrimary: false, memberId: host.runId,
         reachable: new Set(statuses.map(({ name }) => addressText(name))), handover: 'none', announcements: [], streamEnds: new Map(),
