@@ -21,26 +21,42 @@ export interface Mode {
   readonly bursts: boolean;
 }
 
+/** Several nodes that stand for one server. The first has the data, and each connection goes to the one that `pick` returns. */
+export interface Nodes {
+  readonly all: readonly Server[];
+  readonly pick: () => Server;
+  /** The answers wanted. A message from another node may come behind the end of its step, and is waited for. */
+  readonly expected?: readonly Buffer[];
+}
+
 /** A command that nobody has: it is answered by its name, before authentication too. */
 const SENTINEL = 'this-is-the-end-of-the-raw-step';
 const SCAN_CALLS_MAX = 10_000;
 
 /** Returns the answers of the case's steps, in order. */
-export async function performCase(server: Server, script: Script, performed: Case, mode: Mode): Promise<Buffer[]> {
-  const operate: Operate = (work) => operateServer(server, script, work);
+export async function performCase(server: Server | Nodes, script: Script, performed: Case, mode: Mode): Promise<Buffer[]> {
+  const nodes: Nodes = 'all' in server ? server : { all: [server], pick: () => server };
+  const operate: Operate = async (work, count = nodes.all.length) => {
+    for (const node of nodes.all.slice(0, count)) await operateServer(node, script, work);
+  };
   // Where a script says how much time passes, no other does.
   const isTimed = performed.steps.some(({ kind }) => kind === 'sleep');
   await operate(async (operator) => {
     await emptyServer(operator, script);
     if (isTimed) await freeze(operator);
   });
-  const clients = new Clients(server, mode);
+  const clients = new Clients(nodes, mode);
   try {
     const answers: Buffer[] = [];
     while (answers.length < performed.steps.length) {
       const burst = takeBurst(performed.steps, answers.length, mode.bursts);
       const client = await clients.named(burst[0]!.client);
-      answers.push(...(burst.length > 1 ? await sendBurst(client, burst) : [await performStep(client, burst[0]!, operate)]));
+      // What a node tells of its own state is asked of the one that has the data.
+      if (nodes.all.length > 1 && burst[0]!.kind === 'until') await operate(async (operator) => void answers.push(await performStep(operator, burst[0]!, operate)), 1);
+      else answers.push(...(burst.length > 1 ? await sendBurst(client, burst) : [await performStep(client, burst[0]!, operate)]));
+      const last = answers.length - 1;
+      const awaitedBytes = burst[0]!.kind === 'all' && burst[0]!.words.length === 0 ? nodes.expected?.[last]?.length ?? 0 : 0;
+      while (answers[last]!.length < awaitedBytes) answers[last] = Buffer.concat([answers[last]!, await readAnswer(client, burst[0]!)]);
       if (burst[0]!.kind === 'close') clients.forget(burst[0]!.client);
     }
     return answers;
@@ -51,19 +67,19 @@ export async function performCase(server: Server, script: Script, performed: Cas
 }
 
 class Clients {
-  readonly #server: Server;
+  readonly #nodes: Nodes;
   readonly #mode: Mode;
   readonly #open = new Map<string, RespClient>();
 
-  constructor(server: Server, mode: Mode) {
-    this.#server = server;
+  constructor(nodes: Nodes, mode: Mode) {
+    this.#nodes = nodes;
     this.#mode = mode;
   }
 
   async named(name: string): Promise<RespClient> {
     let client = this.#open.get(name);
     if (client === undefined) {
-      client = await connect(this.#server, this.#mode.transport);
+      client = await connect(this.#nodes.pick(), this.#mode.transport);
       this.#open.set(name, client);
       if (this.#mode.protocol === 3) await client.call('HELLO', 3);
     }
@@ -80,8 +96,8 @@ class Clients {
   }
 }
 
-/** Does something to the server over a connection of its own, apart from those of the case. */
-type Operate = (work: (operator: RespClient) => Promise<void>) => Promise<void>;
+/** Does something to the server, or to the first `count` nodes, over a connection of its own, apart from those of the case. */
+type Operate = (work: (operator: RespClient) => Promise<void>, count?: number) => Promise<void>;
 
 async function operateServer(server: Server, script: Script, work: (operator: RespClient) => Promise<void>): Promise<void> {
   const operator = await connect(server);
