@@ -8,7 +8,7 @@ const [valueBytes, count] = [100_000, 200];
 async function open() {
   const rig = new DoorRig(1, { doorsExecute: true });
   const client = rig.connect();
-  client.send(`SETRANGE k ${valueBytes - 1} x`);
+  rig.connect().send(`SETRANGE k ${valueBytes - 1} x`);
   await rig.drain();
   client.readSlowly();
   client.send(...Array.from({ length: count }, () => 'GET k'));
