@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { encodeCommand } from '../../test/support/resp-client.ts';
 import type { Server } from '../../test/support/server.ts';
-import { type Contestant, withServers } from '../support/contestants.ts';
+import { type Contestant, tesseraFor, withServers } from '../support/contestants.ts';
 import { processorSeconds } from '../support/processor-time.ts';
 import { grouped, type Report, round, spread, times } from '../support/report.ts';
-import { medianRatio } from '../support/statistics.ts';
+import { median, medianRatio } from '../support/statistics.ts';
 import { benchmark, byTurns, compare, type Effort } from '../support/workloads.ts';
 import { doJobs } from './queues.ts';
 
@@ -32,6 +32,20 @@ export async function measureLargeHost(contestants: readonly Contestant[], folde
     `${row.name}, ${row.unit}`, ...row.values.map((values) => spread(values, values[0]! < 1000 ? round : grouped)), times(ratioOf(row)),
   ]));
   for (const row of rows) report.figure(row.name, round(ratioOf(row)));
+  if ('memory at rest'.includes(effort.only)) await measureRest(effort, report);
+}
+
+async function measureRest({ rounds, hurry }: Effort, report: Report): Promise<void> {
+  const coreCounts = [2, 4, 16];
+  const sizes = coreCounts.map((): number[] => []);
+  for (let turn = 0; turn < Math.min(3, rounds); turn++) {
+    await withServers(coreCounts.map(tesseraFor), {}, async (servers) => {
+      await sleep(restMs / hurry);
+      for (const [i, server] of servers.entries()) sizes[i]!.push(server.residentBytes() / 2 ** 20);
+    });
+  }
+  report.table(['', ...coreCounts.map((count) => `${count} cores`)], [['memory at rest, MB', ...sizes.map((values) => spread(values))]]);
+  for (const [i, count] of coreCounts.entries()) report.figure(`MB at rest, ${count} cores`, grouped(median(sizes[i]!)));
 }
 
 function ratioOf({ values: [small, large] }: Row): number {
@@ -42,11 +56,9 @@ async function lightRows(contestants: readonly Contestant[], { rounds, hurry, on
   const name = '50 clients that send 5,000 GETs a second';
   if (!name.includes(only)) return [];
   return await withServers(contestants, {}, async (servers) => {
-    await sleep(restMs / hurry);
-    const sizes = servers.map((server) => [server.residentBytes() / 2 ** 20]);
     await Promise.all(servers.map((server) => sendLightLoad(server, lightWarmUpMs / hurry)));
     const costs = await byTurns(servers, rounds, (server) => sendLightLoad(server, lightRoundMs / hurry));
-    return [{ name: 'memory at rest', unit: 'MB', values: sizes }, { name, unit: 'CPU µs a request', values: costs }];
+    return [{ name, unit: 'CPU µs a request', values: costs }];
   });
 }
 

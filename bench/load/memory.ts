@@ -1,7 +1,7 @@
 /** Measures the memory of the whole process as the kernel counts it, and that of a key and of an element as the server does. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Server } from '../../test/support/server.ts';
-import { type Contestant, tessera, withClient, withServers } from '../support/contestants.ts';
+import { type Contestant, withClient, withServers } from '../support/contestants.ts';
 import { collections, send } from '../support/data-set.ts';
 import { info } from '../support/info.ts';
 import { loadKeys } from '../support/loader.ts';
@@ -29,13 +29,9 @@ async function measureKeys(contestants: readonly Contestant[], keyCount: number,
   const steps = ['empty', ...loads.map(({ count, valueBytes }) => `+ ${grouped(count)} values of ${valueBytes} bytes`)];
   /** By step, contestant and round. */
   const used = steps.map(() => contestants.map((): Used[] => []));
-  const threaded = tessera(4, 4);
-  const threadedMb: number[] = [];
   for (let turn = 0; turn < rounds; turn++) {
-    await withServers([...contestants, threaded], {}, async (all) => {
-      const servers = all.slice(0, -1);
+    await withServers(contestants, {}, async (servers) => {
       await delay(afterStartMs / hurry);
-      threadedMb.push(all.at(-1)!.residentBytes() / mb);
       for (const [step, load] of [undefined, ...loads].entries()) {
         if (load !== undefined) await Promise.all(servers.map(({ address }) => loadKeys(address.port, load.count, load.valueBytes, load.first)));
         await delay(afterLoadMs / hurry);
@@ -48,7 +44,6 @@ async function measureKeys(contestants: readonly Contestant[], keyCount: number,
   const perKey = (at: number, field: keyof Used): number[][] =>
     used[at + 1]!.map((own, i) => own.map((after, turn) => (after[field] - used[at]![i]![turn]![field]) / loads[at]!.count));
   report.table(['the whole process, resident MB', ...names], steps.map((step, at) => [step, ...resident[at]!.map((values) => spread(values))]));
-  report.remark(`${threaded.name}, empty: ${spread(threadedMb)} MB.`);
   report.chart({ title: 'Resident memory of the whole process in MB (less is better)', series: names, groups: steps.map((name, at) => ({ name, values: resident[at]! })) });
   report.table(['bytes per key', ...names], loads.flatMap(({ valueBytes }, at) => ([['used_memory', 'countedBytes'], ['resident', 'residentBytes']] as const)
     .map(([name, field]) => [`value of ${valueBytes} bytes, ${name}`, ...perKey(at, field).map((values) => spread(values))])));
@@ -57,7 +52,6 @@ async function measureKeys(contestants: readonly Contestant[], keyCount: number,
     report.figure(`empty, ${kind}`, grouped(median(resident[0]![i]!)));
     report.figure(`full, ${kind}`, grouped(median(resident.at(-1)![i]!)));
   }
-  report.figure('empty, 4 cores', grouped(median(threadedMb)));
 }
 
 async function measureElements(contestants: readonly Contestant[], count: number, report: Report): Promise<void> {

@@ -20,6 +20,7 @@ import { ListenError } from '../socket/listen-error.ts';
 import { arenaBytes } from './address-space.ts';
 import { checkArchiveDirectives } from './archive/archive-directives.ts';
 import { doorThreadCount } from './doors/door-count.ts';
+import { samplePeriodMs } from './threads/thread-rule.ts';
 import { followView } from './forwarding.ts';
 import { GroupClients } from './group-clients.ts';
 import { HttpPort } from './http-port.ts';
@@ -33,8 +34,6 @@ import { followSettings } from './settings.ts';
 
 /** The size of each shard's log of effects that are not written yet. A shard waits when it is full. */
 const effectLogBytes = 64 * 1024 * 1024;
-/** How often the figures are sampled that INFO calls instantaneous, and the peaks. */
-const samplingPeriodMs = 100;
 /** The time beyond shutdown-timeout that a busy machine may need to notice that it is over. */
 const spareMs = 10_000;
 /** How long an election may take when a replica is to have the slots, with some time to spare. */
@@ -139,7 +138,8 @@ export async function openServer(
     services.tick();
     node.observer.sample(clock.now());
     eviction.check();
-  }, samplingPeriodMs);
+    threads.tick();
+  }, samplePeriodMs);
   return {
     server,
     stopSteps: (isForced) => [

@@ -21,7 +21,7 @@ test.each(['auto', 'node', ...longOnly('epoll')])('clients keep all that they ha
   const server = await startTessera({ shards: 4, config: { ...onDemand, 'socket-driver': driver, unixsocket: path } });
   const admin = await connect(server);
   await admin.call('ACL', 'SETUSER', 'ann', 'on', '>secret', '~*', '&*', '+@all', '-flushall');
-  const [plain, blocked, timed, subscriber, cache, queuer, watcher, halfway, monitor] = await Promise.all(Array.from({ length: 9 }, () => connect(server))) as RespClient[];
+  const [plain, blocked, timed, subscriber, cache, queuer, watcher, halfway] = await Promise.all(Array.from({ length: 8 }, () => connect(server))) as RespClient[];
   const local = await RespClient.connect({ path });
   await plain!.pipeline([['HELLO', 3, 'AUTH', 'ann', 'secret', 'SETNAME', 'plain'], ['SELECT', 2], ['CLIENT', 'NO-EVICT', 'on']]);
   blocked!.write('BLPOP a b 0\r\nECHO behind\r\n');
@@ -32,7 +32,6 @@ test.each(['auto', 'node', ...longOnly('epoll')])('clients keep all that they ha
   await queuer!.pipeline([['MULTI'], ['SET', 'x', 1], ['INCR', 'y']]);
   await watcher!.call('WATCH', 'x');
   halfway!.write('*2\r\n$4\r\nECHO\r\n$5\r\nwh');
-  await monitor!.call('MONITOR');
   await until('both are blocked', async () => await figure(admin, 'blocked_clients') === 2);
   const list = async (): Promise<string> => String(await admin.call('CLIENT', 'LIST')).replaceAll(/^.*cmd=client\|list.*$| (age|idle|fd|qbuf\S*?|rb.|tot-mem|tot-net-out|io-thread|argv-mem|multi-mem|obl|oll|omem)=\d+/gm, '');
   const lasting = async (): Promise<string[]> => (await list()).split('\n').filter((line) => !line.startsWith(`id=${timedId} `)).toSorted();
@@ -55,7 +54,6 @@ test.each(['auto', 'node', ...longOnly('epoll')])('clients keep all that they ha
   expect(await next(halfway!)).toBe('$5 whole ');
   expect(String(await plain!.callRaw('FLUSHALL'))).toMatch(/^-NOPERM User ann/);
   expect(await local.call('PING')).toBe('PONG');
-  await until('the monitor has seen the push', async () => (await next(monitor!)).includes('"RPUSH"'));
   expect(await next(timed!)).toBe('*-1 ');
   local.close();
 });

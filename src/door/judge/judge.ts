@@ -29,9 +29,9 @@ import { Outcome, Verdict } from './outcome.ts';
 /** Holds 1 for each command that a client of RESP2 may send while it is subscribed to something. */
 const mayFollowSubscription = Uint8Array.from(rows, (row) => ('inSubscription' in row ? 1 : 0));
 
-/** Holds 1 for each command, except those that the door executes and that change neither data nor the node. */
+/** Holds 1 for each command, except those that the door executes and that neither publish nor change data or the node. */
 const isAboutData = Uint8Array.from(rows, (_, id) =>
-  placeOf[id] === Place.shard || placeOf[id] === Place.everyShard || (flagsOf[id]! & (CommandFlag.write | CommandFlag.admin)) !== 0 ? 1 : 0);
+  placeOf[id] === Place.shard || placeOf[id] === Place.everyShard || goesToShard[id] === 1 || (flagsOf[id]! & (CommandFlag.write | CommandFlag.admin)) !== 0 ? 1 : 0);
 
 /** Holds 1 for each command with which a member of a group opens a link, and the number of them that it may need. */
 const opensLink = Uint8Array.from(fullNames, (name) => Number(['auth', 'group|tell', 'client|relay', 'replconf'].includes(name)));

@@ -226,17 +226,21 @@ const tessera = textsOf('tessera_', `
   shard_narrow_scripts Always 0; kept for existing dashboards.
   shard_widened_scripts Always 0; kept for existing dashboards.
   shard_ops_per_sec Recent commands a second of a shard.
-  shard_busy_percent Share of the last second in which a shard's thread worked.
+  shard_busy_percent Share of the last second in which a worker worked for a shard.
   shard_request_ring_bytes Requests that wait for a shard.
   shard_reply_ring_bytes Replies of a shard that wait for the main thread.
   shard_ring_capacity_bytes Capacity of a shard's request queue.
-  shard_heap_used_bytes JavaScript heap of a shard's thread.
-  shard_heap_resident_bytes Resident memory of the JavaScript heap of a shard's thread, used or not.
-  shard_buffer_bytes Buffers that only a shard's thread has.
-  shard_gc_count Garbage collections of a shard's thread.
-  shard_gc_pause_max_ms Longest garbage collection of a shard's thread.
-  shard_gc_pause_total_ms Time that a shard's thread has spent on garbage collection.
+  shard_heap_used_bytes JavaScript heap of the worker of a shard's number.
+  shard_heap_resident_bytes Resident memory of the JavaScript heap of the worker of a shard's number, used or not.
+  shard_buffer_bytes Buffers that only the worker of a shard's number has.
+  shard_gc_count Garbage collections of the worker of a shard's number.
+  shard_gc_pause_max_ms Longest garbage collection of the worker of a shard's number.
+  shard_gc_pause_total_ms Time that the worker of a shard's number has spent on garbage collection.
   thread_clients Clients of the main thread (door) or another front door.
+  running_doors Front doors that run.
+  running_workers Workers that run.
+  moved_clients_total Times that a client has moved to another front door.
+  thread_running 1 if a front door runs.
   thread_busy_percent Share of the last second in which a thread worked.
   thread_heap_used_bytes JavaScript heap of a thread.
   thread_heap_resident_bytes Resident memory of a thread's JavaScript heap, used or not.

@@ -77,7 +77,9 @@ const rows: readonly (readonly [RegExp, (metrics: Exposition, name: string, valu
     (metrics, name, value, fields) => metrics.add('gauge', `redis_${name}`, numberOf(value), primaryOf(fields)),
   ],
   [/^shard(\d+)$/, (metrics, shard, value) => addEach(metrics, 'tessera_shard', value, { shard })],
-  [/^(sockets\d+|door)$/, (metrics, thread, value) => addEach(metrics, 'tessera_thread', value, { thread })],
+  [/^(sockets\d+|worker\d+|door)$/, (metrics, thread, value) => addEach(metrics, 'tessera_thread', value, { thread })],
+  [/^running_(doors|workers)$/, (metrics, name, value) => metrics.add('gauge', `tessera_running_${name}`, numberOf(value))],
+  [/^moved_clients()$/, (metrics, _, value) => metrics.add('counter', 'tessera_moved_clients_total', numberOf(value))],
   [/^mem_process_(.+)/, (metrics, part, value) => metrics.add('gauge', 'tessera_process_memory_bytes', numberOf(value), { part })],
   [/^throttled_(connections|commands)$/, (metrics, name, value) => metrics.add('counter', `tessera_throttled_${name}_total`, numberOf(value))],
 ];

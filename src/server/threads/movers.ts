@@ -18,7 +18,7 @@ import type { DirectConnection } from '../../socket/direct-connection.ts';
 import type { WireConnection } from '../../socket/wire/wire-connection.ts';
 import type { ThreadServices } from '../doors/thread-services.ts';
 
-/** `waiting`: some clients are not ready yet. `listening`: some are, and need the shards to be held. */
+/** `waiting`: some clients are not ready yet. `listening`: some of those need the shards to be held. */
 export type MoveOutcome = 'done' | 'waiting' | 'listening';
 
 export type MovedClient = ReturnType<typeof stateOf> & { readonly socket: ReturnType<MovableConnection['release']>; readonly trackedKeys: readonly string[] };
@@ -81,8 +81,9 @@ export class Movers {
   releaseMovers(port: MessagePort, isStill: boolean): { readonly positions: number[]; readonly outcome: MoveOutcome } {
     const { door, services: { news, main } } = this.#parts;
     const takesListeners = this.isDrained() && isStill;
+    for (const session of this.#held) if (session.connection.isClosed) this.#held.delete(session);
     const ready = [...this.#held].filter((session) => this.#isMovable(session) && isReady(session) && !main.isCalling(session));
-    const leaving = ready.filter((session) => takesListeners || (!session.listens && session.wait.keys === undefined));
+    const leaving = ready.filter((session) => takesListeners || !needsStillShards(session));
     const keys = news.tracking.takeKeys(leaving);
     const clients = leaving.map((session): MovedClient => {
       const client = { ...stateOf(session), trackedKeys: keys.get(session.id) ?? [], socket: (session.connection as MovableConnection).release() };
@@ -95,7 +96,7 @@ export class Movers {
       return client;
     });
     port.postMessage(clients, clients.flatMap(({ socket }) => (typeof socket === 'number' ? [] : [socket as unknown as MessagePort])));
-    return { positions: leaving.map(({ index }) => index), outcome: this.#held.size === 0 ? 'done' : ready.length > leaving.length ? 'listening' : 'waiting' };
+    return { positions: leaving.map(({ index }) => index), outcome: this.#held.size === 0 ? 'done' : [...this.#held].some(needsStillShards) ? 'listening' : 'waiting' };
   }
 
   adoptMovers(port: MessagePort): void {
@@ -113,7 +114,8 @@ export class Movers {
     const { connection, who, modes, transaction, listens: isListener } = session;
     const isLeaving = connection.isClosed || session.closing || session.ended || session.failure !== undefined;
     const isLarge = Math.max(connection.input.length, connection.output.pendingBytes, transaction?.byteLength ?? 0) > bytesMax;
-    const hasTies = modes.isRedirectTarget || modes.fieldsets !== undefined || session.remoteWatch !== undefined || (session.relay !== undefined && (session.relay.isBound || isListener)) ||
+    // Other doors would show a monitor nothing while it is in no door.
+    const hasTies = modes.isMonitor || modes.isRedirectTarget || modes.fieldsets !== undefined || session.remoteWatch !== undefined || (session.relay !== undefined && (session.relay.isBound || isListener)) ||
       (modes.tracking !== undefined && (modes.tracking.redirectId !== 0 || this.#parts.services.news.tracking.keyCount > trackedKeysMax));
     return connection.kind !== 'tls' && session.isListed && !who.isInternal && !isLeaving && !isLarge && !hasTies;
   }
@@ -134,7 +136,6 @@ export class Movers {
     if (client.watchedShards.length > 0) session.watchShards(client.watchedShards);
     for (const key of client.watchedKeys) session.watch(key);
     for (const [kind, name] of client.subscriptions) broker.subscribe(session, kind, name);
-    if (modes.isMonitor) door.monitors.add(session);
     if (client.tracking !== undefined) tracking.adopt(session, client.tracking, client.trackedKeys);
     if (transaction !== undefined) {
       session.beginTransaction();
@@ -146,6 +147,10 @@ export class Movers {
     door.keyWaits.begin(session, requestOf(keyWait.request), keyWait.shards, keyWait.run, keyWait.isSilent);
     door.keyWaits.onWait(session, keyWait.untilMs && Math.max(1, keyWait.untilMs - door.clock.now()));
   }
+}
+
+function needsStillShards({ listens, wait }: Session): boolean {
+  return listens || wait.keys !== undefined;
 }
 
 /** Whether the client has all its replies, but for that of a command which waits for keys. */

@@ -33,7 +33,7 @@ export class ThreadKeeper {
   #workerPercents: readonly number[] = [];
   #sampleCount = 0;
   #isChanging = false;
-  #timer: NodeJS.Timeout | undefined;
+  #isStopped = false;
 
   constructor(host: Surroundings, doors: DoorThreads, workers: Workers) {
     this.#host = host;
@@ -64,13 +64,11 @@ export class ThreadKeeper {
     };
     await follow();
     config.onChange(['io-threads-always-active'], follow);
-    this.#timer = setInterval(() => this.#tick(), samplePeriodMs);
   }
 
   /** Resolves when no thread starts or ends any more, and no client moves. */
   async stop(): Promise<void> {
-    clearInterval(this.#timer);
-    this.#timer = undefined;
+    this.#isStopped = true;
     await this.#changes.use(() => Promise.resolve());
   }
 
@@ -83,7 +81,8 @@ export class ThreadKeeper {
     return this.movedCount - before;
   }
 
-  #tick(): void {
+  /** Has to be called each `samplePeriodMs`. */
+  tick(): void {
     const { config: { values }, pool: { control: { definitions } }, onFault } = this.#host;
     const load = this.#measure();
     const isSecond = ++this.#sampleCount % samplesPerSecond === 0;
@@ -132,7 +131,7 @@ export class ThreadKeeper {
   async #change(count: number, moves: readonly Move[], activeMs: number): Promise<void> {
     const doors = this.#doors;
     const before = doors.active.length;
-    if (this.#timer === undefined || before === 0) return;
+    if (this.#isStopped || before === 0) return;
     await doors.use(count);
     if (doors.active.length !== before) this.#host.logger.verbose(`Front doors: ${doors.active.length} in the place of ${before}`);
     const { active } = doors;
@@ -145,7 +144,7 @@ export class ThreadKeeper {
 
   /** Moves a share of a door's clients. Those that are not ready in time stay. */
   async #move(from: DoorLink, to: () => DoorLink, share: number, activeMs: number): Promise<void> {
-    for (let left = from.now('chooseMovers', [share, activeMs]) as number; left > 0 && this.#timer !== undefined; left -= movedMax) {
+    for (let left = from.now('chooseMovers', [share, activeMs]) as number; left > 0 && !this.#isStopped; left -= movedMax) {
       from.now('holdMovers', [movedMax]);
       const target = to();
       for (let waitedMs = 0, outcome = 'waiting'; outcome !== 'done' && waitedMs < (outcome === 'listening' ? 2 : 1) * movingMs; waitedMs++) {
