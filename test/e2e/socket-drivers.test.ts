@@ -111,7 +111,7 @@ describe.each([
   test.runIf(threadCount > 0)('tells in INFO how busy each thread is', async () => {
     const client = await connect(server);
     const shards = String(await client.call('INFO', 'shards'));
-    expect([...shards.matchAll(/^(\w+):.*\bbusy_percent=(\d+)/gm)].map(([, name]) => name)).toEqual(['shard0', 'shard1', 'sockets0', 'sockets1', 'door']);
+    expect([...shards.matchAll(/^(\w+):.*\bbusy_percent=(\d+)/gm)].map(([, name]) => name)).toEqual(['shard0', 'shard1', 'sockets0', 'sockets1', 'door', 'worker0', 'worker1']);
     expect([...shards.matchAll(/^sockets\d:clients=(\d+)/gm)].reduce((sum, [, count]) => sum + Number(count), 0)).toBeGreaterThan(0);
     expect(String(await client.call('INFO', 'server'))).toContain('io_threads_active:1\r\n');
     client.close();
