@@ -112,7 +112,7 @@ function drawLarge({ largest, keyCount, isDone, ageSeconds }) {
   return [table(['Key…', 'Type>', 'Memory>'], rows), note(source)];
 }
 
-/** @param {{ primary: any, replicas: any[], files: any, savedSecondsAgo?: number | null, group: any }} figures */
+/** @param {{ primary: any, replicas: any[], files: any, savedSecondsAgo?: number | null, group: any, archive?: any }} figures */
 function safetyOf({ primary, replicas, files, savedSecondsAgo, group, archive }) {
   if (roleIn(group) === 'witness') return ['This node is a witness, and holds no data.'];
   const changes = files.changesSince === null ? '' : `; ${counted(files.changesSince, 'change')} since`;
