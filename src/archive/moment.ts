@@ -81,10 +81,15 @@ function shareOut(shares: readonly Share[]): number[] {
     const owners = views.filter(({ owned }) => owned[slot] === 1);
     // A source may not have heard yet that its destination has taken the slot.
     const owner = owners.find(({ migrating }) => migrating[slot] === 0) ?? owners[0];
-    if (owner === undefined) missing.push(slot);
-    else owner.parts[slot] = owner.migrating[slot] === 1 ? Part.leaving : Part.whole;
-    if (owner?.migrating[slot] !== 1) continue;
-    for (const view of views) if (view !== owner && view.importing[slot] === 1) view.parts[slot] = Part.arriving;
+    if (owner === undefined) {
+      missing.push(slot);
+      continue;
+    }
+    // Replicas do not know of moves, so after a failover only one end may tell of it.
+    const importers = views.filter(({ importing }) => importing[slot] === 1).filter((view) => view !== owner);
+    const destinations = importers.length === 0 && owner.migrating[slot] === 1 ? views.filter(({ owned }) => owned[slot] === 0) : importers;
+    owner.parts[slot] = destinations.length > 0 ? Part.leaving : Part.whole;
+    for (const { parts } of destinations) parts[slot] = Part.arriving;
   }
   return missing;
 }

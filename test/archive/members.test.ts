@@ -91,6 +91,29 @@ test.runIf(isLong)('each slot of a cluster has the data of its owner, also while
   await Promise.all(target.map((node) => node.kill()));
 });
 
+test.runIf(isLong)('a shard goes on after a failover without a gap or a snapshot', async () => {
+  const bucket = await makeBucket();
+  const config = { ...bucket.config, 'archive-interval': '10' };
+  const [primary] = await startCluster(1, config) as [Server];
+  const replica = await startTessera({ shards: 1, config: { ...config, 'cluster-enabled': 'yes' } });
+  const [id, [, busPort]] = [String(await ask(primary, 'CLUSTER', 'MYID')), await ask(primary, 'CONFIG', 'GET', 'cluster-port') as string[]];
+  await ask(replica, 'CLUSTER', 'MEET', '127.0.0.1', primary.address.port, busPort!);
+  await until('it follows', async () => await ask(replica, 'CLUSTER', 'REPLICATE', id) === 'OK');
+  await until('it has the data', async () => (await infoOf(replica)).get('master_link_status') === 'up');
+  await inState(primary, 'uploading');
+  await (await connect(primary)).pipeline([['INCR', 'n'], ['INCR', 'n'], ['WAIT', 1, 0]]);
+  const moment = await momentNow();
+  await primary.kill();
+  await ask(replica, 'CLUSTER', 'FAILOVER', 'TAKEOVER');
+  await until('it takes writes', async () => await ask(replica, 'INCR', 'n') === 3);
+  await inState(replica, 'uploading');
+  await replica.stop();
+  const reader = await startTessera({ shards: 1 });
+  await restoreTo(reader, bucket, '--at', moment);
+  expect([await ask(reader, 'GET', 'n'), replica.log.includes('goes on from')]).toEqual(['2', true]);
+  await reader.kill();
+});
+
 async function startCluster(count: number, config: Readonly<Record<string, string>>): Promise<Server[]> {
   const nodes = await Promise.all(Array.from({ length: count }, () => startTessera({ shards: 1, config: { ...config, 'cluster-enabled': 'yes' } })));
   const [, busPort] = await ask(nodes[0]!, 'CONFIG', 'GET', 'cluster-port') as string[];

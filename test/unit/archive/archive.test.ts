@@ -131,6 +131,13 @@ it('the latest moment of a cluster is one at which both ends of a move are there
   expect(await partsOf()).toEqual([60, Part.nothing, Part.whole]);
 });
 
+it.each([['99-99', ''], ['', '99-99']])('a moving slot is taken from both ends if only one tells of it: %j, %j', async (migrating, importing) => {
+  const fake = new Fake();
+  await fake.snapshot(await fake.term('a'.repeat(40)), 'a', { owned: '0-99', importing: '', migrating });
+  await fake.snapshot(await fake.term('b'.repeat(40)), 'a', { owned: '100-16383', importing, migrating: '' });
+  expect((await fake.moment(10)).shares.map(({ parts }) => parts[99])).toEqual([Part.leaving, Part.arriving]);
+});
+
 it.each<[Partial<Candidate>, Partial<Term>, string]>([
   [{ origin: 'blank', owner: 'group', epoch: 9 }, {}, 'refused'],
   [{ origin: 'blank' }, { isRelease: true }, 'successor'],
