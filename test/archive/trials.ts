@@ -3,7 +3,7 @@
  *
  *   cost      the primary's CPU time a SET at -P 16, with an archive and with a replica, in N rounds by turns
  *   kills     N times kill -9 and a new directory under load: how much is lost
- *   moments   a group with failovers, rewrites and outages of the bucket: N moments are restored and compared
+ *   moments   a group with failovers, rewrites and outages of the bucket: N moments are restored and compared, each fifth through a file
  *   size      N keys and 3.6 times as many writes: the time and memory of a restore
  */
 import { execFile } from 'node:child_process';
@@ -54,7 +54,7 @@ async function kills(): Promise<boolean> {
   const losses: number[] = [];
   let [acknowledged, killedMs] = [new Map<number, number>(), 0];
   for (let round = 0; round <= count; round++) {
-    const server = await startTessera({ shards: 2, config: { ...bucket.config, 'archive-restore-if-empty': 'yes' } });
+    const server = await startTessera({ shards: 2, config: { ...bucket.config, 'archive-restore-if-empty': 'yes' }, asOperatorsDo: false });
     const [a, b] = (await ask(server, 'MGET', 'a', 'b') as string[]).map(Number);
     if (a !== b) throw new Error(`a transaction is there in part: ${a} and ${b}`);
     // The age of the first write that was lost. If that is of an earlier process, far too much is.
@@ -101,12 +101,23 @@ async function moments(): Promise<boolean> {
   await uploaded(members[0]!);
   await Promise.all(members.map((member) => member.kill()));
   const reader = await startTessera({ shards: 1 });
-  for (const [moment, digest] of recorded) {
-    const failure = await restoreTo(reader, bucket, '--at', moment).then(() => '', ({ message }: Error) => message);
-    note(failure.includes('is in a gap') ? 'refused as in a gap' : failure || (await digestOf(reader) === digest ? 'equal' : `WRONG at ${moment}`));
+  const { lines: [{ spans }] } = JSON.parse((await tessera('archive', 'list', ...bucket.words, '--json')).text) as { lines: [{ spans: { from: string; to: string }[] }] };
+  for (const [i, [moment, digest]] of recorded.entries()) {
+    const restoring = i % 5 === 0 ? restoreTo(reader, bucket, '--at', moment).then(() => digestOf(reader)) : digestOfStandby(moment);
+    const found = await restoring.catch(({ message }: Error) => message);
+    const isRefused = /is in a gap|does not have the moment/.test(found) && !spans.some(({ from, to }) => from <= moment && moment <= to);
+    note(found === digest ? 'equal' : isRefused ? 'refused as in a gap' : `WRONG at ${moment}: ${found}`);
   }
   console.log(Object.fromEntries(tally), (await tessera('archive', 'list', ...bucket.words)).text);
   return (tally.get('equal') ?? 0) + (tally.get('refused as in a gap') ?? 0) === count;
+}
+
+/** Does what `tessera restore` does before it writes its file, in a third of the time. */
+async function digestOfStandby(moment: string): Promise<string> {
+  process.env['TESSERA_ARCHIVE_MOMENT'] = `main ${Date.parse(moment)}`;
+  const standby = await startTessera({ shards: 1, asOperatorsDo: false, config: { ...bucket.config, 'archive-standby': 'yes' } });
+  await until('the moment is reached', async () => (await infoOf(standby)).get('archive_standby_time') !== '0');
+  return await digestOf(standby).finally(() => standby.kill());
 }
 
 function drawWrites(): Word[][] {
