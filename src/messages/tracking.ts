@@ -313,14 +313,14 @@ export class Tracking<Client extends TrackedClient> {
     this.#noteInterest();
   }
 
-  /** `keys` undefined: all. RESP2 can tell those alone who have subscribed to something, of what another client has read. */
+  /** `keys` undefined: all. RESP2 can tell those alone who have subscribed to something, and to whom a client redirects. */
   #tell(client: Client, keys: readonly string[] | undefined): void {
     const target = (client.modes.tracking!.redirect ?? client) as Client;
     if (target.connection.isClosed) {
       this.noteBroken(client);
     } else if (target.modes.resp === 3) {
       this.#push(target, this.#writer.push(keys));
-    } else if (target !== client && target.subscriptions !== undefined) {
+    } else if (client.modes.tracking!.redirect !== undefined && target.subscriptions !== undefined) {
       this.#push(target, this.#writer.message(keys));
     }
   }

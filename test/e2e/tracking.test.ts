@@ -30,6 +30,15 @@ async function next(client: RespClient): Promise<Reply> {
   return decodeReply(await client.readReply() as Buffer);
 }
 
+test('a client of RESP2 may redirect to itself', async () => {
+  const [news, writer] = [await open(2), await open(2)];
+  expect(await news.call('CLIENT', 'TRACKING', 'on', 'REDIRECT', Number(await news.call('CLIENT', 'ID')), 'BCAST')).toBe('OK');
+  await news.call('SUBSCRIBE', '__redis__:invalidate');
+  await writer.call('SET', 'key', 1);
+  expect(await next(news)).toEqual(['message', '__redis__:invalidate', ['key']]);
+  news.close();
+});
+
 test('a client of RESP2 has another one told, and learns when that has gone', async () => {
   const [news, cache, writer] = [await open(2), await open(2), await open(2)];
   const id = Number(await news.call('CLIENT', 'ID'));
