@@ -15,6 +15,9 @@ if (words[0] === 'cluster') {
 } else if (words[0] === 'archive' || words[0] === 'restore') {
   const { runArchiveCommand } = await import('./cli/archive/archive-command.ts');
   await runArchiveCommand(words);
+} else if (words[0] === 'check' || words[0] === 'import' || words[0] === 'compare') {
+  const { runMoveCommand } = await import('./cli/move/move-command.ts');
+  await runMoveCommand(words[0], words.slice(1));
 } else {
   const commandLine = parseCommandLine(words);
   if (commandLine.action === 'run') {

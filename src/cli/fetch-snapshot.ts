@@ -29,7 +29,7 @@ const silenceMsMax = 60_000;
 const lineBytesMax = 4096;
 
 /** The node has answered with an error. */
-class Refusal extends CommandError {}
+export class Refusal extends CommandError {}
 
 /** Resolves with the size and checksum of the file. An earlier file at `path` is only replaced when the new one is complete. */
 export async function fetchSnapshot(request: SnapshotRequest): Promise<{ readonly bytes: number; readonly sha256: string }> {
@@ -98,7 +98,7 @@ async function* snapshotPieces({ from, access, signal, nodeId }: Omit<SnapshotRe
 }
 
 /** Reads what a node sends: first lines, then the file. */
-class Source {
+export class Source {
   readonly #socket: Socket;
   readonly #chunks: AsyncIterator<Buffer>;
   #rest: Buffer = Buffer.alloc(0);
@@ -118,6 +118,10 @@ class Source {
       // Empty lines are only signs of life.
       if (line !== '') return line;
     }
+  }
+
+  send(bytes: Buffer): void {
+    this.#socket.write(bytes);
   }
 
   async chunk(): Promise<Buffer> {

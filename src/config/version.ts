@@ -20,6 +20,7 @@ export const usageText = `Usage: tessera [/path/to/cluster.conf] [options] [-]
        tessera cluster --help (create, inspect, grow, back up and restart clusters)
        tessera group --help (create, inspect and change groups that fail over)
        tessera backup --help (write a node's data into a file)
+       tessera check|import|compare --help (move data in from other servers, and verify the copy)
        tessera archive --help (list and verify a continuous backup)
        tessera restore --help (restore any moment of one)
 

@@ -51,6 +51,7 @@ const nodeCheckPart = 'src/node-check.js';
 const wordsByPart: Readonly<Record<string, readonly string[]>> = {
   'src/shared/backup-command.js': ['backup', '--help'],
   'src/shared/archive-command.js': ['archive', '--help'],
+  'src/shared/move-command.js': ['import', '--help'],
   'src/shared/group-command.js': ['group', '--help'],
   'src/shared/cluster-command.js': ['cluster', '--help'],
   'src/shared/fleet-command.js': ['cluster', 'restore', '--help'],

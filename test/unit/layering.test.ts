@@ -47,7 +47,7 @@ const mayImport: Record<string, readonly string[]> = {
     'archive', 'forward', 'http', 'acl', 'door', 'shard', 'eviction', 'messages', 'socket', 'cluster', 'group', 'replication', 'observe', 'lifecycle', 'persistence', 'commands', 'keyspace', 'cold', 'protocol', 'effects',
     'channel', 'config', 'family-facts', 'base',
   ],
-  cli: ['archive', 'structures', 'persistence', 'health', 'config', 'protocol', 'base'],
+  cli: ['archive', 'commands', 'family-facts', 'structures', 'persistence', 'health', 'config', 'protocol', 'base'],
   testing: ['cli', 'config', 'base'],
   main: ['server', 'cli', 'socket', 'lifecycle', 'persistence', 'memory', 'config', 'base'],
   workers: ['archive', 'shard', 'persistence', 'server', 'base'],

@@ -26,6 +26,9 @@ const shortCountMax = 2 ** 14;
 const exactHighMax = 2 ** 21;
 const Form = { text: 0, integer: 1, compressed: 2 } as const;
 
+/** The part of NewString that takes a key and its value. */
+type StringTaker = { [Name in 'under' | 'of']: (...words: Parameters<NewString[Name]>) => void };
+
 export class PlainString {
   /** Milliseconds since 1970; 0 for none. */
   expiresAt = 0;
@@ -59,7 +62,7 @@ export class PlainString {
   }
 
   /** Fills in key, value and expiry of `string`. Throws BadFormatError. */
-  into(string: NewString, bytes: Uint8Array): void {
+  into(string: StringTaker, bytes: Uint8Array): void {
     const expiry = this.expiresAt === 0 ? 'none' : this.expiresAt;
     if (this.#form === Form.text) {
       string.under(bytes, this.keyAt, this.keyBytes);

@@ -1,0 +1,170 @@
+/** `tessera import`: makes sure that the target may be written, and does one run after another (copy-run.ts) until one has ended well. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { pairsOf } from '../../health/info-fields.ts';
+import { formatCount, plural } from '../amounts.ts';
+import type { Terminal } from '../terminal.ts';
+import { CommandError } from '../usage.ts';
+import { CopyRun } from './copy-run.ts';
+import { type Copied, Definitions } from './definitions.ts';
+import type { ImportRequest } from './move-arguments.ts';
+import { durationText, Progress } from './progress.ts';
+import { Side, StartOver, watched } from './side.ts';
+import { spoolingSink } from './spool.ts';
+
+/** The least time between two rounds of changes. */
+const roundMs = 100;
+/** The target has caught up once a round takes less than this, and clients can switch once no round has found a change for as long. */
+const settledMs = 1000;
+/** The pause before another run. */
+const againMs = 1000;
+const statusMs = 5000;
+const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+
+export class Import {
+  readonly #request: ImportRequest;
+  readonly #progress: Progress;
+  readonly #copied: Copied = { libraries: new Map(), indexes: new Map() };
+  /** The target's databases that hold keys of this import alone, and may be emptied for another run. */
+  readonly #ownDatabases = new Set<number>();
+  /** This rejects when the import is to end at once. */
+  readonly #abort = Promise.withResolvers<never>();
+  #isFollowing = false;
+  #isToEnd = false;
+  #evictionsBefore = 0;
+
+  constructor(request: ImportRequest, terminal: Terminal) {
+    this.#request = request;
+    this.#progress = new Progress(terminal);
+  }
+
+  /** Throws CommandError. */
+  async run(): Promise<boolean> {
+    const { patienceMs } = this.#request;
+    const onBreak = (text: string): void => this.#progress.say(text);
+    let source = await Side.open(this.#request.source, { patienceMs, onBreak, openSink: spoolingSink });
+    let target: Side | undefined;
+    void watched(this.#abort.promise);
+    for (const name of signals) process.on(name, () => this.#interrupt());
+    try {
+      target = await Side.open(this.#request.target, { patienceMs, onBreak, followsFailover: true });
+      this.#progress.say(`From ${source.name} (${source.description}) into ${target.name} (${target.description})`);
+      for (;;) {
+        const reason = await this.#runOnce(source, target);
+        if (reason === undefined) return true;
+        await sleep(againMs);
+        const runId = source.info.get('run_id');
+        [source, target] = await Promise.race([Promise.all([source.reopen(), target.reopen()]), this.#abort.promise]);
+        if (source.databases.size === 0 && source.info.get('run_id') !== runId) throw new CommandError(`${source.name} has restarted without keys, so the target is left as it is`);
+        this.#progress.say(`Copying everything again, since ${reason}. Clients must not switch yet.`);
+        if (this.#request.existingKeys === 'merge') this.#progress.note('with --merge, keys that the source has lost meanwhile stay in the target');
+      }
+    } finally {
+      source.close();
+      target?.close();
+    }
+  }
+
+  /** Resolves with the reason if another run is needed. */
+  async #runOnce(source: Side, target: Side): Promise<string | undefined> {
+    const [request, progress] = [this.#request, this.#progress];
+    const databases = request.databases ?? new Map([...source.databases.size === 0 ? [0] : source.databases.keys()].map((db) => [db, db]));
+    const definitions = new Definitions({ source, target, databases, progress, copied: this.#copied, replaces: request.existingKeys !== 'refuse' });
+    const run = new CopyRun({ request, source, target, databases, definitions, progress });
+    const work = async (): Promise<void> => {
+      const startMs = performance.now();
+      await this.#prepare(source, target, databases);
+      await run.copyAll();
+      const copied = `Copied ${plural(run.keyCount, 'key')} in ${durationText(performance.now() - startMs)}, by ${run.way}.`;
+      if (request.follows) progress.say(copied);
+      const ending = request.follows ? await this.#follow(run, source) : copied;
+      const evicted = await evictionsIn(target, databases) - this.#evictionsBefore;
+      if (evicted > 0) progress.note(`${target.name} has evicted ${plural(evicted, 'key')} meanwhile, so it does not have all: raise its limit of memory unless it is a cache`);
+      progress.succeed(ending);
+    };
+    try {
+      return await Promise.race([watched(work()), this.#abort.promise]).then(() => undefined);
+    } catch (error) {
+      if (error instanceof StartOver && !this.#isToEnd) return error.message;
+      throw error;
+    } finally {
+      this.#isFollowing = false;
+      await run.close();
+    }
+  }
+
+  async #prepare(source: Side, target: Side, databases: ReadonlyMap<number, number>): Promise<void> {
+    const { existingKeys } = this.#request;
+    refuseUnfit(source, target, databases);
+    for (const [db, { keys }] of source.databases) if (!databases.has(db)) this.#progress.note(`database ${db} of ${source.name} is left out, with ${plural(keys, 'key')}`);
+    for (const db of databases.values()) {
+      if (await target.use(target.nodes[0]!, 0, (link) => link.ask([['SELECT', String(db)], ['SELECT', '0']])).then(([reply]) => db !== 0 && reply !== 'OK')) {
+        throw new CommandError(`${target.name} has no database ${db}, or this user may not use it`);
+      }
+      const keys = target.databases.get(db)?.keys ?? 0;
+      if (keys === 0 || existingKeys !== 'refuse' || this.#ownDatabases.has(db)) continue;
+      throw new CommandError(`database ${db} of ${target.name} has ${plural(keys, 'key')}: choose another with --db, keep them with --merge, or remove them with --flush`);
+    }
+    for (const db of existingKeys === 'merge' ? [] : new Set([...databases.values(), ...this.#ownDatabases])) {
+      if (target.databases.has(db) || this.#ownDatabases.has(db)) for (const node of target.nodes) await target.call(node, db, 'FLUSHDB', 'ASYNC');
+      this.#ownDatabases.add(db);
+    }
+    this.#evictionsBefore = await evictionsIn(target, databases);
+  }
+
+  /** Copies changes until it is told to end. Resolves with the last words. */
+  async #follow(run: CopyRun, source: Side): Promise<string> {
+    const progress = this.#progress;
+    // The target has all that the source had at `copiedMs`.
+    let [copiedMs, changedMs, changes, told] = [performance.now(), performance.now(), 0, ''];
+    let isEnding = false;
+    const timer = setInterval(() => {
+      const lagMs = performance.now() - copiedMs;
+      if (told !== 'quiet' || lagMs > statusMs) progress.say(`  Lag ${durationText(lagMs)}, ${formatCount(changes * 1000 / statusMs)} changes a second, ${run.backlog} waiting`);
+      changes = 0;
+    }, statusMs);
+    this.#isFollowing = true;
+    try {
+      for (; ; await sleep(Math.max(0, copiedMs + roundMs - performance.now()))) {
+        // One more round follows the first after Ctrl-C, since a server with several threads may tell of a write after it has answered that.
+        const [startMs, isLast] = [performance.now(), isEnding];
+        isEnding = this.#isToEnd;
+        const count = await run.catchUp();
+        [copiedMs, changes] = [startMs, changes + count];
+        if (count > 0) changedMs = performance.now();
+        const quietMs = startMs - changedMs;
+        if (isLast || quietMs >= this.#request.quietMs) {
+          return quietMs >= settledMs ? `The target has all of ${source.name}, which has not changed for ${durationText(quietMs)}.`
+            : `The target has all that ${source.name} had just now. It was still changing: what is written there from now on is not copied.`;
+        }
+        const state = quietMs >= settledMs ? 'quiet' : performance.now() - startMs < settledMs && count > 0 ? 'near' : told;
+        if (state === told) continue;
+        told = state;
+        progress.say(state === 'quiet' ? `In sync, and ${source.name} is not changing: clients can switch. End this with Ctrl-C first.`
+          : `Caught up, and ${source.name} is still changing. To switch, stop the clients that write to it.`);
+      }
+    } finally {
+      clearInterval(timer);
+    }
+  }
+
+  #interrupt(): void {
+    if (!this.#isFollowing || this.#isToEnd) this.#abort.reject(new CommandError('interrupted: the target has only a part of the data, and --flush begins anew'));
+    else this.#progress.say('Copying the last changes. Another Ctrl-C ends at once.');
+    this.#isToEnd = true;
+  }
+}
+
+function refuseUnfit(source: Side, target: Side, databases: ReadonlyMap<number, number>): void {
+  if (!target.info.has('tessera_version')) throw new CommandError(`${target.name} is no Tessera: the source comes first, and then the target`);
+  if (target.info.get('role') === 'slave') throw new CommandError(`${target.name} is a replica: name its primary, ${target.info.get('master_host')}:${target.info.get('master_port')}`);
+  if (source.majorVersion < 6) throw new CommandError(`${source.name} is ${source.description}, and this needs 6 or newer: "tessera --replicaof" takes the data of older ones`);
+  const beyond = target.kind === 'cluster' ? [...databases].find(([, db]) => db !== 0) : undefined;
+  if (beyond !== undefined) throw new CommandError(`${target.name} is a cluster, which has only database 0: say --db ${beyond[0]}:0`);
+  const isSame = source.nodes.some(({ info }) => target.nodes.some((node) => node.info.get('run_id') === info.get('run_id')));
+  if (isSame && [...databases.values()].some((db) => databases.has(db))) throw new CommandError('the source and the target are the same');
+}
+
+async function evictionsIn(target: Side, databases: ReadonlyMap<number, number>): Promise<number> {
+  const lines = (await target.infos('databases')).flatMap((info) => [...databases.values()].map((db) => info.get(`database_${db}`) ?? ''));
+  return lines.reduce((sum, line) => sum + Number(pairsOf(line).get('evictions') ?? 0), 0);
+}

@@ -1,0 +1,295 @@
+/**
+ * One side of a move: a server, a group or a cluster. It knows which nodes have the data, keeps a link to each of their databases, and tries
+ * again when a link breaks.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { keySlot, SLOT_COUNT } from '../../base/crc16.ts';
+import { groupStateOf } from '../../health/group-state.ts';
+import { type Fields, fieldsOf, pairsOf } from '../../health/info-fields.ts';
+import { parseAddress } from '../arguments.ts';
+import { addressText } from '../cluster-view.ts';
+import { type Access, type Address, memberAccess } from '../connect.ts';
+import { CommandError } from '../usage.ts';
+import { Link, LinkError, Refusal } from './link.ts';
+import type { Endpoint } from './move-arguments.ts';
+import { commandText, type Sink, type Value } from './resp-reader.ts';
+
+/** What has been done so far cannot be built on. The message says why. */
+export class StartOver extends Error {}
+
+export interface Node {
+  address: Address;
+  access: Access;
+  /** INFO, as it was when the side was opened. */
+  readonly info: Fields;
+  /** In a cluster, the first and the last slot of each of its ranges. */
+  readonly slots: readonly (readonly [number, number])[];
+}
+
+interface Layout {
+  readonly kind: 'server' | 'group' | 'cluster';
+  readonly nodes: readonly Node[];
+  /** The other addresses at which the side can be asked. */
+  readonly members: readonly Address[];
+}
+
+export interface SideOptions {
+  /** How long the side may be out of reach. */
+  readonly patienceMs: number;
+  /** Whether another member of a group may take the place of its primary. Cursors and offsets do not outlive that. */
+  readonly followsFailover?: boolean;
+  readonly openSink?: (byteLength: number) => Sink;
+  readonly onBreak?: (text: string) => void;
+}
+
+export interface KeyCounts {
+  readonly keys: number;
+  readonly expires: number;
+}
+
+const retryMs = 200;
+
+export class Side {
+  readonly name: string;
+  readonly kind: Layout['kind'];
+  readonly nodes: readonly Node[];
+  readonly #endpoint: Endpoint;
+  readonly #options: SideOptions;
+  readonly #members: readonly Address[];
+  readonly #owners = new Uint16Array(SLOT_COUNT);
+  readonly #links = new Map<Node, Map<number, Promise<Link>>>();
+  #isClosed = false;
+
+  private constructor(endpoint: Endpoint, options: SideOptions, { kind, nodes, members }: Layout) {
+    this.name = endpoint.name;
+    this.kind = kind;
+    this.nodes = nodes;
+    this.#endpoint = endpoint;
+    this.#options = options;
+    this.#members = members;
+    for (const [index, node] of nodes.entries()) {
+      this.#links.set(node, new Map());
+      for (const [first, last] of node.slots) this.#owners.fill(index, first, last + 1);
+    }
+  }
+
+  /** Throws CommandError. */
+  static async open(endpoint: Endpoint, options: SideOptions): Promise<Side> {
+    try {
+      return new Side(endpoint, options, await layoutAt(endpoint.address, endpoint.access));
+    } catch (error) {
+      if (!(error instanceof LinkError || error instanceof Refusal)) throw error;
+      throw new CommandError(`cannot use ${endpoint.name}: ${adviceOn(error.message, endpoint)}`, { cause: error });
+    }
+  }
+
+  /** Closes this side, and resolves with one that has its nodes as they are now. */
+  async reopen(): Promise<Side> {
+    this.close();
+    return new Side(this.#endpoint, this.#options, await this.#patiently(() => this.#layout(), () => Promise.resolve()));
+  }
+
+  /** The INFO of the first node. */
+  get info(): Fields {
+    return this.nodes[0]!.info;
+  }
+
+  get majorVersion(): number {
+    return Number.parseInt(this.info.get('redis_version') ?? '', 10);
+  }
+
+  /** Such as `Valkey 9.0.1, a cluster with 3 primaries`. */
+  get description(): string {
+    const { info } = this;
+    const product = ['Tessera', 'Valkey', 'Redis'].find((name) => info.has(`${name.toLowerCase()}_version`)) ?? 'Redis';
+    const kind = { server: '', group: ', a group', cluster: `, a cluster with ${this.nodes.length} ${this.nodes.length === 1 ? 'primary' : 'primaries'}` }[this.kind];
+    return `${product} ${info.get(`${product.toLowerCase()}_version`) ?? 'of an unknown version'}${kind}`;
+  }
+
+  /** The keys of each database that had some when the side was opened. */
+  get databases(): Map<number, KeyCounts> {
+    return keyCountsOf(this.nodes.map(({ info }) => info));
+  }
+
+  nodeOfSlot(slot: number): Node {
+    return this.nodes[this.#owners[slot]!]!;
+  }
+
+  nodeOf(key: string): Node {
+    return this.nodes.length === 1 ? this.nodes[0]! : this.nodeOfSlot(keySlot(Buffer.from(key, 'latin1'), 0, key.length));
+  }
+
+  /** Resolves with what `work` does, which is called again with a new link for as long as links break. Throws CommandError or StartOver. */
+  use<T>(node: Node, db: number, work: (link: Link) => Promise<T>): Promise<T> {
+    return this.retrying(async () => await work(await this.#link(node, db)));
+  }
+
+  /** Calls `work` again for as long as it rejects with LinkError. */
+  retrying<T>(work: () => Promise<T>): Promise<T> {
+    return this.#patiently(work, () => this.#compareLayout());
+  }
+
+  call(node: Node, db: number, ...words: readonly string[]): Promise<Value> {
+    return this.use(node, db, (link) => link.call(...words));
+  }
+
+  /** Resolves with undefined in the place of an error reply. */
+  tryCall(node: Node, db: number, ...words: readonly string[]): Promise<Value | undefined> {
+    return this.use(node, db, (link) => link.tryCall(...words));
+  }
+
+  /** Sends a command with each key to its node. Resolves with the replies in the order of the keys, errors among them. */
+  async askEach(db: number, command: string, keys: readonly string[]): Promise<Value[]> {
+    const ask = (node: Node, some: readonly string[]): Promise<Value[]> =>
+      this.use(node, db, (link) => link.send(some.map((key) => commandText([command, key])).join(''), some.length));
+    if (this.nodes.length === 1) return await ask(this.nodes[0]!, keys);
+    const replies = Array.from<Value>({ length: keys.length });
+    await Promise.all([...Map.groupBy(keys.keys(), (at) => this.nodeOf(keys[at]!))].map(async ([node, places]) => {
+      for (const [i, reply] of (await ask(node, places.map((at) => keys[at]!))).entries()) replies[places[i]!] = reply;
+    }));
+    return replies;
+  }
+
+  /** Resolves with the INFO of each node. */
+  infos(...sections: readonly string[]): Promise<Fields[]> {
+    return Promise.all(this.nodes.map((node) => this.infoOf(node, ...sections)));
+  }
+
+  async infoOf(node: Node, ...sections: readonly string[]): Promise<Fields> {
+    // Redis 6 takes one section at a time.
+    return fieldsOf((await Promise.all(sections.map((section) => this.call(node, 0, 'INFO', section) as Promise<string>))).join(''));
+  }
+
+  /** Yields all keys of a database, some of them twice. The next ones are fetched meanwhile. */
+  async *scan(db: number, count = 1000): AsyncGenerator<string[]> {
+    for (const node of this.nodes) {
+      const from = (cursor: string): Promise<Value> => watched(this.call(node, db, 'SCAN', cursor, 'COUNT', String(count)));
+      for (let next: Promise<Value> | undefined = from('0'); next !== undefined;) {
+        const [cursor, keys] = await next as [string, string[]];
+        next = cursor === '0' ? undefined : from(cursor);
+        if (keys.some((key) => typeof key !== 'string')) throw new CommandError(`${this.name} has a key whose name is longer than 4 MB`);
+        if (keys.length > 0) yield keys;
+      }
+    }
+  }
+
+  /** Throws StartOver if the data is no longer with the same processes. */
+  async checkLayout(): Promise<void> {
+    await this.retrying(async () => {
+      if (this.kind === 'cluster') await this.#compareLayout();
+      else await (await this.#link(this.nodes[0]!, 0)).tryCall('PING');
+    });
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const links of this.#links.values()) for (const link of links.values()) link.then((open) => open.close(), () => undefined);
+  }
+
+  async #link(node: Node, db: number): Promise<Link> {
+    const links = this.#links.get(node)!;
+    for (;;) {
+      if (this.#isClosed) throw new CommandError(`the links to ${this.name} are closed`);
+      const known = links.get(db);
+      if (known === undefined) {
+        const fresh = Link.open(node.address, node.access, db, this.#options.openSink);
+        links.set(db, fresh);
+        return await fresh;
+      }
+      const link = await known.catch(() => undefined);
+      if (link?.isOpen === true) return link;
+      // A link that has broken while it was idle may stand for a restart too.
+      if (links.get(db) === known) await this.#compareLayout();
+      if (links.get(db) === known) links.delete(db);
+    }
+  }
+
+  async #patiently<T>(work: () => Promise<T>, beforeRetry: () => Promise<void>): Promise<T> {
+    for (let endMs: number | undefined; ; await sleep(retryMs)) {
+      try {
+        if (endMs !== undefined) await beforeRetry();
+        return await work();
+      } catch (error) {
+        if (error instanceof Refusal) throw new CommandError(`${this.name} says: ${error.message}`, { cause: error });
+        if (!(error instanceof LinkError) || (this.#isClosed && error.message === 'closed')) throw error;
+        if (endMs === undefined) this.#options.onBreak?.(`${this.name}: ${error.message}; trying again`);
+        endMs ??= performance.now() + this.#options.patienceMs;
+        if (performance.now() > endMs) throw new CommandError(`${this.name} has not served for ${this.#options.patienceMs / 1000} s: ${error.message}`, { cause: error });
+      }
+    }
+  }
+
+  async #compareLayout(): Promise<void> {
+    const { nodes } = await this.#layout();
+    if (this.kind === 'group' && this.#options.followsFailover === true) Object.assign(this.nodes[0]!, { address: nodes[0]!.address, access: nodes[0]!.access });
+    else if (signatureOf(nodes) !== signatureOf(this.nodes)) throw new StartOver(`${this.name} has restarted, failed over or moved slots`);
+  }
+
+  async #layout(): Promise<Layout> {
+    const { address, access } = this.#endpoint;
+    let attempt = layoutAt(address, access);
+    for (const member of this.#members) attempt = attempt.catch(() => layoutAt(member, memberAccess(access)));
+    return await attempt;
+  }
+}
+
+/** Returns a promise that may be awaited much later, or never, without its failure ending the process. */
+export function watched<T>(promise: Promise<T>): Promise<T> {
+  promise.catch(() => undefined);
+  return promise;
+}
+
+/** Adds up the lines such as `db0:keys=1,expires=0` of some nodes. */
+export function keyCountsOf(infos: readonly Fields[]): Map<number, KeyCounts> {
+  const counts = new Map<number, KeyCounts>();
+  for (const [name, line] of infos.flatMap((info) => [...info]).filter(([field]) => /^db\d+$/.test(field))) {
+    const [db, row] = [Number(name.slice(2)), pairsOf(line)];
+    const { keys = 0, expires = 0 } = counts.get(db) ?? {};
+    if (Number(row.get('keys')) > 0) counts.set(db, { keys: keys + Number(row.get('keys')), expires: expires + Number(row.get('expires')) });
+  }
+  return counts;
+}
+
+async function layoutAt(address: Address, access: Access): Promise<Layout> {
+  const { info, ranges } = await lookAt(address, access);
+  const nodeAt = async (at: Address, slots: Node['slots']): Promise<Node> =>
+    ({ address: at, access: memberAccess(access), slots, info: (await lookAt(at, memberAccess(access), false)).info });
+  const group = groupStateOf(info);
+  if (group !== undefined) {
+    if (group.primary === null) throw new LinkError('the group has no primary');
+    const primary = group.primary === group.myself ? { address, access, info, slots: [] } : await nodeAt(parseAddress(group.primary), []);
+    return { kind: 'group', nodes: [primary], members: group.members.map((member) => parseAddress(member.address)) };
+  }
+  if (ranges === undefined) return { kind: 'server', nodes: [{ address, access, info, slots: [] }], members: [] };
+  if (ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0) !== SLOT_COUNT) throw new LinkError('some slots of the cluster have no owner');
+  // A node that does not know its own address leaves it out.
+  const hostOf = (host: string | null): string => host || ('host' in address ? address.host : '127.0.0.1');
+  const byOwner = Map.groupBy(ranges.toSorted(([a], [b]) => a - b), ([, , [host, port]]) => addressText(hostOf(host), port));
+  const nodes = await Promise.all([...byOwner].map(([owner, own]) => nodeAt(parseAddress(owner), own.map(([first, last]) => [first, last]))));
+  return { kind: 'cluster', nodes, members: nodes.map((node) => node.address) };
+}
+
+type SlotRow = readonly [first: number, last: number, owner: readonly [host: string | null, port: number]];
+
+async function lookAt(address: Address, access: Access, asksForSlots = true): Promise<{ info: Fields; ranges: readonly SlotRow[] | undefined }> {
+  const link = await Link.open(address, access, 0);
+  try {
+    const info = fieldsOf(await link.call('INFO') as string);
+    if (info.get('loading') === '1') throw new LinkError('it is loading its data');
+    return { info, ranges: asksForSlots && info.get('cluster_enabled') === '1' ? await link.call('CLUSTER', 'SLOTS') as readonly SlotRow[] : undefined };
+  } finally {
+    link.close();
+  }
+}
+
+function signatureOf(nodes: readonly Node[]): string {
+  return nodes.map(({ info, slots }) => `${info.get('run_id')} ${slots.join()}`).join();
+}
+
+function adviceOn(reason: string, { access }: Endpoint): string {
+  if (reason.startsWith('NOAUTH')) return 'it wants a password: redis://:PASSWORD@HOST:PORT, or redis://USER:PASSWORD@HOST:PORT';
+  if (reason.includes('certificate required')) return "it wants a client's certificate: add --cert and --key";
+  if (/self.signed|unable to (?:verify|get)/i.test(reason)) return `${reason}; name its authority with --cacert`;
+  if (access.tls === undefined) return /connection (was closed|reset)/i.test(reason) ? `${reason}; if the port speaks TLS, write rediss://` : reason;
+  return /nothing came|wrong version/.test(reason) ? `${reason}; if the port does not speak TLS, write redis://` : reason;
+}

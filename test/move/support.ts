@@ -1,0 +1,69 @@
+/** Data for moves, and the commands as a person runs them. */
+import { expect } from 'vitest';
+import { type Outcome, runProgram } from '../e2e/cluster-command.ts';
+import type { RespClient, Word } from '../support/resp-client.ts';
+import { ReplyError } from '../support/resp-reply.ts';
+import type { Server } from '../support/server.ts';
+import { until } from '../support/until.ts';
+
+export const farMs = 4_000_000_000_000;
+/** A user who may do what hosted services allow. */
+export const hostedUser = ['ACL', 'SETUSER', 'hosted', 'on', '>s@cret', '~*', '&*', '+@all', '-psync', '-sync', '-config'];
+
+export const times = <T>(count: number, make: (i: number) => T): T[] => Array.from({ length: count }, (_, i) => make(i));
+
+export function urlOf({ address }: Server, path = '', login = ''): string {
+  return `redis://${login}127.0.0.1:${address.port}${path}`;
+}
+
+export const hostedUrlOf = (server: Server, path = ''): string => urlOf(server, path, 'hosted:s%40cret@');
+
+/** Runs commands none of which may fail. A line is split at its blanks. */
+export async function run(client: RespClient, commands: readonly (string | readonly Word[])[]): Promise<void> {
+  const replies = await client.pipeline(commands.map((command) => (typeof command === 'string' ? command.split(' ') : command)));
+  expect(replies.filter((reply) => reply instanceof ReplyError)).toEqual([]);
+}
+
+/** Keys of each core type, in their small and large forms. */
+export function coreKeys(): (string | Word[])[] {
+  const many = times(1200, (i) => `member${i}`);
+  return [
+    ...times(300, (i) => `SET plain:${i} ${i % 2 === 0 ? i : 'text'.repeat(i)}`), ...times(20, (i) => ['SET', `timed:${i}`, 'v', 'PX', 10_000_000]),
+    ['SET', Uint8Array.of(0xff, 0, 0x1b, 0x0a), Uint8Array.of(0xfe, 0x0d, 0x0a)], ['SET', 'empty', ''], 'PFADD counted a b c',
+    'RPUSH list a b c', ['RPUSH', 'long-list', ...many], 'SADD set 1 2 3', ['SADD', 'long-set', ...many], 'HSET hash a 1 b 2', ['HSET', 'long-hash', ...many],
+    'ZADD zset 0.1 a 1e100 b -inf c', ['ZADD', 'long-zset', ...many.flatMap((member, i) => [i / 7, member])], `PEXPIREAT long-zset ${farMs}`,
+    ...['stream', 'read-stream'].flatMap((key) => [...times(3, (i) => `XADD ${key} ${i + 1}-0 n ${i}`), `XGROUP CREATE ${key} workers 0`, `XREADGROUP GROUP workers w COUNT 2 STREAMS ${key} >`]),
+  ];
+}
+
+export async function expectEqual(...urls: readonly string[]): Promise<void> {
+  expect(await runProgram(['compare', ...urls])).toMatchObject({ code: 0, output: expect.stringContaining('Equal'), errors: '' });
+}
+
+/** `tessera import --follow`, while it runs. */
+export class Following {
+  output = '';
+  readonly #outcome: Promise<Outcome>;
+  #interrupt = (): void => undefined;
+
+  constructor(words: readonly string[]) {
+    this.#outcome = runProgram(['import', '--follow', ...words], (output, interrupt) => {
+      [this.output, this.#interrupt] = [output, interrupt];
+    });
+  }
+
+  /** Resolves once the output has the form. */
+  async says(form: RegExp): Promise<void> {
+    let ended: Outcome | undefined;
+    void this.#outcome.then((outcome) => { ended = outcome; });
+    await until(`the import says ${form}`, () => form.test(this.output) || ended !== undefined);
+    expect(`${this.output}${ended?.errors ?? ''}`).toMatch(form);
+  }
+
+  /** Ends it as Ctrl-C does, once it follows. */
+  async end(): Promise<void> {
+    await this.says(/(?:Caught up|In sync)(?![^]*again, since)/);
+    this.#interrupt();
+    expect(await this.#outcome).toMatchObject({ code: 0, output: expect.stringContaining('The target has all'), errors: '' });
+  }
+}
