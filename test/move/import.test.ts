@@ -132,6 +132,7 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
     await run(from, ['HSET sliding b 2', 'PEXPIRE sliding 1000000']);
     await following.says(/clients can switch/);
     await expectEqual(urlOf(source), urlOf(target));
+    expect(await to.pipeline([['SELECT', 0], ['HLEN', 'sliding']])).toEqual(['OK', 2]);
     await run(from, ['FLUSHDB', 'SET only v']);
     await following.says(/everything again/);
     await following.end();

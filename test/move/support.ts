@@ -1,5 +1,5 @@
 /** Data for moves, and the commands as a person runs them. */
-import { expect } from 'vitest';
+import { assert, expect } from 'vitest';
 import { type Outcome, runProgram } from '../e2e/cluster-command.ts';
 import type { RespClient, Word } from '../support/resp-client.ts';
 import { ReplyError } from '../support/resp-reply.ts';
@@ -44,26 +44,31 @@ export async function expectEqual(...urls: readonly string[]): Promise<void> {
 export class Following {
   output = '';
   readonly #outcome: Promise<Outcome>;
+  /** What it has complained of, once it has ended. */
+  #errors: string | undefined;
   #interrupt = (): void => undefined;
 
   constructor(words: readonly string[]) {
     this.#outcome = runProgram(['import', '--follow', ...words], (output, interrupt) => {
       [this.output, this.#interrupt] = [output, interrupt];
+    }).then((outcome) => {
+      this.#errors = outcome.errors;
+      return outcome;
     });
   }
 
   /** Resolves once the output has the form. */
   async says(form: RegExp): Promise<void> {
-    let ended: Outcome | undefined;
-    void this.#outcome.then((outcome) => { ended = outcome; });
-    await until(`the import says ${form}`, () => form.test(this.output) || ended !== undefined);
-    expect(`${this.output}${ended?.errors ?? ''}`).toMatch(form);
+    await until(`the import says ${form}`, () => form.test(this.output) || this.#errors !== undefined);
+    assert.match(`${this.output}${this.#errors ?? ''}`, form);
   }
 
   /** Ends it as Ctrl-C does, once it follows. */
   async end(): Promise<void> {
     await this.says(/(?:Caught up|In sync)(?![^]*again, since)/);
     this.#interrupt();
-    expect(await this.#outcome).toMatchObject({ code: 0, output: expect.stringContaining('The target has all'), errors: '' });
+    const { code, output, errors } = await this.#outcome;
+    assert.deepEqual({ code, errors }, { code: 0, errors: '' });
+    assert.include(output, 'The target has all');
   }
 }

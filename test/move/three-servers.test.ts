@@ -87,6 +87,7 @@ describe.runIf(isLong && hasRedis())('from redis-server', () => {
     await following.says(/Lag/);
     await stop();
     await following.end();
+    expect(following.output).not.toContain('everything again');
     await expectEqual(...urls);
     await Promise.all([old.stop(), fresh.stop()]);
   });
