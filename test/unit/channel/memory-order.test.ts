@@ -6,6 +6,7 @@ import { readSources } from '../source-tree.ts';
 /** The plain floats in what threads share, and why the order in which they are seen does not matter. */
 const plainFloats: Record<string, string> = {
   'src/channel/control.ts': 'settings reach a thread by the ring or message that follows their change',
+  'src/channel/database-limits.ts': 'a limit is a setting, and depends on no other word',
   'src/channel/door-figures.ts': 'figures',
   'src/channel/heaviest-keys.ts': 'figures',
   'src/channel/hot-keys.ts': 'figures',
@@ -14,6 +15,7 @@ const plainFloats: Record<string, string> = {
   'src/channel/ring.ts': 'the tail hands records over',
   'src/channel/sequence.ts': 'the lock of the sequence or of a shard hands places over',
   'src/channel/shard-locks.ts': 'the time since which a shard is busy is a hint',
+  'src/channel/shard-owners.ts': 'the times of steps are figures, and hints at which worker to choose',
   'src/channel/shard-stats.ts': 'figures',
   'src/effects/effect-log.ts': 'the end of the file belongs to whoever keeps the files',
   'src/effects/stream-log.ts': 'the count of marks hands them over',

@@ -103,7 +103,7 @@ export class DoorRig {
     const services = this.#services(node as unknown as Node, links.door);
     const door = new Door({ links, control, stats, clock, limits: defaultRequestLimits(), services, soon });
     const news = { broker: undefined, tracking: undefined } as unknown as TaskParts['news'];
-    const tasks = makeTasks(node as unknown as DoorNode, { news } as TaskParts);
+    const tasks = makeTasks(node as unknown as DoorNode, { news, forwarding: {} } as TaskParts);
     Object.assign(node, { door, doors: { count: 1, ask: async (name: string, ...args: unknown[]) => [await perform(tasks, name, args)] } });
     return door;
   }
