@@ -126,12 +126,13 @@ export class AccessControl implements Access {
     return !this.defaultUser.isOn || !this.defaultUser.needsNoPassword;
   }
 
-  /** Gives the default user the password of requirepass; '' means that none is needed. */
-  setDefaultPassword(password: string): void {
+  /** Gives the default user the password of requirepass, and a second one beside it; '' as the first means that none is needed. */
+  setDefaultPassword(password: string, second = ''): void {
     const changed = new User(defaultName, true);
     changed.become(this.defaultUser);
     changed.apply(password === '' ? 'nopass' : 'resetpass', true);
     if (password !== '') changed.apply(`>${password}`, true);
+    if (password !== '' && second !== '') changed.apply(`>${second}`, true);
     this.#exchange([changed], []);
   }
 

@@ -21,12 +21,13 @@ import { CommandError } from './usage.ts';
 export async function createNodes(kind: Kind, plan: LocalPlan, places: readonly Place[], { say, paint }: Terminal, settle: Settle): Promise<void> {
   const { dir, tls } = plan;
   checkDirectory(dir);
-  const { bind, requirepass, masterauth, 'http-port': baseHttpPort, 'tls-http': isHttps } = checkDirectives(['bind 127.0.0.1', ...plan.directives]);
+  const { bind, requirepass, masterauth, 'requirepass-file': passwordFile, 'http-port': baseHttpPort, 'tls-http': isHttps } = checkDirectives(['bind 127.0.0.1', ...plan.directives]);
   const host = hostOf(bind);
   const ports = places.map((place, index) => ({ ...place, httpPort: baseHttpPort === 0 ? undefined : baseHttpPort + index }));
   if (baseHttpPort + places.length - 1 > portMax) throw new CommandError(`http-port is at most ${portMax - places.length + 1}: each node needs one`);
   // Replicas have to log in at their primaries, and each node may become a replica.
-  const directives = requirepass === '' || masterauth !== '' ? plan.directives : [...plan.directives, `masterauth ${quoteIfNeeded(requirepass)}`];
+  const login = passwordFile === '' ? `masterauth ${quoteIfNeeded(requirepass)}` : `masterauth-file ${quoteIfNeeded(passwordFile)}`;
+  const directives = requirepass === '' || masterauth !== '' ? plan.directives : [...plan.directives, login];
   checkReadable(tls);
   await checkPorts(kind, host, ports);
   const shardCount = plan.shardCount ?? Math.max(1, Math.floor(thisHost().cores / places.length));

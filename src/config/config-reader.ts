@@ -29,6 +29,8 @@ export class ReadState {
   readonly places = new Map<string, Place>();
   /** The reasons why directives that were given have no effect, by the names of the directives. */
   readonly ignored = new Map<string, string>();
+  /** The files that `include` has read. */
+  readonly included = new Set<string>();
   readonly renames = new CommandRenames();
   readonly userLines: UserLine[] = [];
   /** The directory from which relative paths start. */
@@ -43,6 +45,7 @@ export class ReadState {
 /** Reads a file that must exist; `path` is relative to the state's directory. */
 export function readConfigFile(path: string, state: ReadState, depth = 0): void {
   const absolutePath = resolve(state.directory, path);
+  if (depth > 0) state.included.add(absolutePath);
   let content: Buffer;
   try {
     content = readFileSync(absolutePath);

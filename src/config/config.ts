@@ -19,6 +19,7 @@ import type { Option } from './option.ts';
 import { defaultValues, findOption, isSensitive, options, optionsByName } from './options.ts';
 import type { ConfigValues, NamedOption, OptionName } from './options.ts';
 import { replaceFile } from './replace-file.ts';
+import { readSecret, SecretFileError, secretPaths } from './secret-files.ts';
 import { systemReason } from './system-reason.ts';
 import { opensWhatIsClosed, plainPassword } from './user-lines.ts';
 import type { UserLine, WrittenUser } from './user-lines.ts';
@@ -52,6 +53,13 @@ interface Origin {
   readonly startDirectory?: string;
   readonly commandNames?: ReadonlyMap<string, string>;
   readonly userLines?: readonly UserLine[];
+  readonly included?: Included;
+}
+
+/** What included files have that CONFIG REWRITE must not copy: secrets with their values, and users and roles as `KIND NAME`. */
+interface Included {
+  readonly secrets: readonly (readonly [OptionName, unknown])[];
+  readonly users: readonly string[];
 }
 
 export class Config {
@@ -71,18 +79,20 @@ export class Config {
   /** Called with what the log should say about a CONFIG SET. */
   onIgnored: (text: string) => void = () => {};
   readonly #startDirectory: string;
+  readonly #included: Included;
   readonly #hooks: { readonly names: readonly OptionName[]; readonly hook: ChangeHook }[] = [];
   #settled: Promise<void> = Promise.resolve();
 
   constructor(
     values: ConfigValues = defaultValues(),
-    { filePath, startDirectory = process.cwd(), commandNames = new Map(), userLines = [] }: Origin = {},
+    { filePath, startDirectory = process.cwd(), commandNames = new Map(), userLines = [], included = { secrets: [], users: [] } }: Origin = {},
   ) {
     this.values = values;
     this.filePath = filePath;
     this.commandNames = commandNames;
     this.userLines = userLines;
     this.#startDirectory = startDirectory;
+    this.#included = included;
   }
 
   /** Reads the file, then standard input, then the options of the command line. Throws ConfigFileError. */
@@ -96,7 +106,7 @@ export class Config {
     const values = completeValues(state);
     checkLogFile(values);
     return {
-      config: new Config(values, { filePath, startDirectory, commandNames: state.renames.changed, userLines: state.userLines }),
+      config: new Config(values, { filePath, startDirectory, commandNames: state.renames.changed, userLines: state.userLines, included: includedIn(state) }),
       warnings: ignoredTexts(state),
     };
   }
@@ -154,16 +164,28 @@ export class Config {
    * more at the end.
    */
   #rewritten(content: string): string {
-    const text = rewriteConfigText(content, this.values, this.users());
+    // Included files may have changed since the start, so what they had then counts as well as what they have now.
+    const included = [this.#included, includedIn(this.#read(content).state)];
+    const secrets = included.flatMap((some) => some.secrets).filter(([name, value]) => isSame(name, value, this.values[name])).map(([name]) => name);
+    const unwritten = new Set<OptionName>([...secrets, ...secretPaths(this.values).keys()]);
+    const values = { ...this.values, ...Object.fromEntries([...unwritten].map((name) => [name, options[name].fallback])) };
+    const users = this.users().filter(({ kind, name }) => !included.some((some) => some.users.includes(`${kind} ${name}`)));
+    const text = rewriteConfigText(content, values, users);
+    const { state, isWhole } = this.#read(text);
+    const names = (Object.keys(options) as OptionName[]).filter((name) => !unwritten.has(name) && !isSame(name, state.values[name], values[name]));
+    return isWhole ? appendOptions(text, names, values) : text;
+  }
+
+  /** Reads a text of the configuration file as far as it can be read. */
+  #read(text: string): { readonly state: ReadState; readonly isWhole: boolean } {
     const state = new ReadState(defaultValues(), this.#startDirectory);
     try {
       readConfigText(this.filePath!, text, state);
+      return { state, isWhole: true };
     } catch (error) {
-      if (error instanceof ConfigFileError) return text;
+      if (error instanceof ConfigFileError) return { state, isWhole: false };
       throw error;
     }
-    const names = Object.keys(options) as OptionName[];
-    return appendOptions(text, names.filter((name) => !isSame(name, state.values[name], this.values[name])), this.values);
   }
 
   async #set(pairs: readonly (readonly [string, string])[], setter: Setter): Promise<void> {
@@ -265,12 +287,26 @@ function isSame(name: OptionName, one: unknown, other: unknown): boolean {
   return format(one) === format(other);
 }
 
+function includedIn({ values, places, userLines, included }: ReadState): Included {
+  const users = userLines.filter(({ place }) => included.has(place.source));
+  const names = [...places].filter(([name, { source }]) => isSensitive(name) && included.has(source)).map(([name]) => name as OptionName);
+  // The plain password of the default user is also the value of requirepass.
+  const passwords = users.filter(({ kind, name }) => kind === 'user' && name === 'default').map((line) => ['requirepass', plainPassword(line) ?? ''] as const);
+  const secrets = [...names.map((name) => [name, values[name]] as const), ...passwords];
+  return { secrets: secrets.filter(([, value]) => value !== ''), users: users.map(({ kind, name }) => `${kind} ${name}`) };
+}
+
 /** Returns the complete values once every directive has been read. Throws ConfigFileError for conflicts that only show then. */
 function completeValues({ values: read, userLines, places }: ReadState): ConfigValues {
   const defaultUser = userLines.find(({ kind, name }) => kind === 'user' && name === 'default');
   const password = defaultUser === undefined ? undefined : plainPassword(defaultUser);
   if (password !== undefined && !places.has('requirepass')) read['requirepass'] = password;
   const values = read as unknown as ConfigValues;
+  try {
+    for (const [name, path] of secretPaths(values)) read[name] = readSecret(name, path);
+  } catch (error) {
+    throw error instanceof SecretFileError ? fatal(error.message) : error;
+  }
   if (places.has('cores')) for (const [name, count] of Object.entries(usualCounts(values.cores))) if (!places.has(name)) read[name] = count;
   if (defaultUser !== undefined && opensWhatIsClosed(defaultUser, values.requirepass)) {
     throw fatal('the line lets everybody in, but requirepass is set: remove one of them', defaultUser.place);

@@ -70,13 +70,16 @@ export class Guard {
   /** Reads the users and roles from the configuration or the ACL file. Throws StartError. */
   open(config: Config): void {
     const { access } = this;
-    access.setDefaultPassword(byteText(config.values.requirepass));
-    config.onChange(['requirepass'], ({ requirepass }) => access.setDefaultPassword(byteText(requirepass)));
+    const setPasswords = (): void => access.setDefaultPassword(byteText(config.values.requirepass), byteText(config.values['requirepass-second']));
+    setPasswords();
+    config.onChange(['requirepass', 'requirepass-second'], setPasswords);
     config.users = () => (access.hasFile ? [] : [...access.roles().map(writtenRole), ...access.listedUsers().map((user) => this.#written(user))]);
     const refusal = access.hasFile ? access.load() : undefined;
     if (refusal !== undefined) throw new StartError(refusal);
     // Roles come first: a user's line may stand before those of the user's roles.
     for (const kind of ['role', 'user']) for (const line of config.userLines) if (line.kind === kind) this.#add(line);
+    // A line for the default user may have the password of an earlier day.
+    if (config.values['requirepass-file'] !== '' && !access.hasFile) setPasswords();
   }
 
   /** Makes a new client the first user that its certificate names and that is on. If there is none, the client stays who it is. */
@@ -103,8 +106,8 @@ export class Guard {
    */
   #written({ name, line }: User): WrittenUser {
     const usual = ordinaryUser('default');
-    const { requirepass } = this.#host.config.values;
-    if (requirepass !== '') usual.apply(`>${byteText(requirepass)}`, true);
+    const { requirepass, 'requirepass-second': second } = this.#host.config.values;
+    if (requirepass !== '') for (const password of [requirepass, second || requirepass]) usual.apply(`>${byteText(password)}`, true);
     return { kind: 'user', name: fromBytes(name), line: quoted(line), isNeeded: line !== usual.line };
   }
 

@@ -29,6 +29,7 @@ import { CertificateWatch } from './certificate-watch.ts';
 import { ClientEviction } from './client-eviction.ts';
 import { checkClusterDirectives } from './cluster-directives.ts';
 import { listenToBell, openWire } from './open-wire.ts';
+import { SecretWatch } from './secret-watch.ts';
 import { makeServer, type Server } from './server.ts';
 import { followSettings } from './settings.ts';
 
@@ -92,6 +93,7 @@ export async function openServer(
   listenToBell(wire, node);
   followSettings(server, logger);
   services.guard.open(config);
+  const secrets = new SecretWatch(node, groupMembership);
   await groupMembership.recall();
   await limitClients(config, openFilesMax(), logger);
   door.loading = true;
@@ -132,6 +134,7 @@ export async function openServer(
     replication.everySecond(nowMs);
     services.everySecond(nowMs);
     void certificates.everySecond();
+    void secrets.everySecond();
   }, 1000);
   const eviction = new ClientEviction(node);
   const sampling = setInterval(() => {

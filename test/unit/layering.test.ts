@@ -187,8 +187,8 @@ describe('the platform', () => {
 });
 
 describe('configuration', () => {
-  /** The options that the configuration itself acts on, since they guard CONFIG SET. */
-  const inside = ['enable-protected-configs'];
+  /** The options that the configuration itself acts on, since they guard CONFIG SET or name files with secrets. */
+  const inside = ['enable-protected-configs', 'requirepass-second-file', 'masterauth-file', 'tls-key-file-pass-file', 'tls-client-key-file-pass-file'];
   const readers = sources.filter(({ path }) => !path.startsWith('src/config/'));
   const isRead = (name: string): boolean => readers.some(({ text, code }) =>
     (name.includes('-') ? text.includes(`'${name}'`) : new RegExp(`\\b${name}\\b`).test(code)));

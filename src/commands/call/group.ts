@@ -27,7 +27,7 @@ export interface Group {
    * Changes the group's users or directives: by `execute` if this member is the primary, and else by sending that `words`. Resolves with
    * the reply, or with nothing if that of `execute` holds.
    */
-  changeSettings(by: Client, words: Words, execute: () => Promise<void>): Promise<Buffer | undefined>;
+  changeSettings(by: Client | undefined, words: Words, execute: () => Promise<void>): Promise<Buffer | undefined>;
   view(): GroupView;
   /**
    * Calls back when `state` or `primary` of the view, or the login at the primary, has changed: before the member gives up its role, and after it is ready to serve as the

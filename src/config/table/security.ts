@@ -6,6 +6,12 @@ const whoMay = ['no', 'yes', 'local'] as const;
 
 export const securityOptions = {
   requirepass: text('', { ...groupWide, sensitive: true, takesBytes: true }),
+  'requirepass-second': text('', { ...groupWide, sensitive: true, takesBytes: true }),
+  'requirepass-file': text('', atStart),
+  'requirepass-second-file': text('', atStart),
+  'masterauth-file': text('', atStart),
+  'tls-key-file-pass-file': text('', atStart),
+  'tls-client-key-file-pass-file': text('', atStart),
   'enable-protected-configs': oneOf('no', whoMay, atStart),
   'enable-debug-command': oneOf('no', whoMay, atStart),
   'enable-module-command': oneOf('no', whoMay, atStart),

@@ -123,7 +123,7 @@ export class GroupNode implements Group {
     return this.calls.askOthers(words, askedMsMax, address);
   }
 
-  changeSettings(by: Client, words: Words, execute: () => Promise<void>): Promise<Buffer | undefined> {
+  changeSettings(by: Client | undefined, words: Words, execute: () => Promise<void>): Promise<Buffer | undefined> {
     return this.#keeper.change(by, words, execute);
   }
 

@@ -60,16 +60,17 @@ export class SettingsKeeper {
     return this.#changes.use(() => this.#apply());
   }
 
-  async change(by: Client, words: Words, execute: () => Promise<void>): Promise<Buffer | undefined> {
+  /** `by` is undefined for a change that this member makes by itself. */
+  async change(by: Client | undefined, words: Words, execute: () => Promise<void>): Promise<Buffer | undefined> {
     const { clock, config: { values } } = this.#host;
     const { settings, group, calls } = this.#parts;
     const endMs = clock.uptimeMs() + waitMsMaxOf(values);
-    settings.callers.add(by);
+    if (by !== undefined) settings.callers.add(by);
     try {
       for (; ; await delay(retryMs)) {
         const { state, primary, trouble } = group.view();
         if (state === 'no-majority' || clock.uptimeMs() > endMs) return errorReply(trouble || errors.notLinked(primary!.name));
-        if (state !== 'leading' && by.who.isMember) return errorReply(errors.notLeading);
+        if (state !== 'leading' && by?.who.isMember === true) return errorReply(errors.notLeading);
         if (primary === undefined) continue;
         const reply = state === 'leading' ? await this.#changes.use(() => this.#changeHere(execute)) : await calls.call(primary.name, words, waitMsMaxOf(values));
         if (reply === undefined || reply instanceof Uint8Array) {
@@ -79,7 +80,7 @@ export class SettingsKeeper {
         }
       }
     } finally {
-      settings.callers.delete(by);
+      if (by !== undefined) settings.callers.delete(by);
     }
   }
 

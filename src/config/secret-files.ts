@@ -1,0 +1,48 @@
+/** Reads secrets from the files that the `…-file` directives name. */
+import { readFileSync, statSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { fromBytes } from '../base/text-file.ts';
+import type { ConfigValues } from './options.ts';
+import { systemReason } from './system-reason.ts';
+
+/** The directives whose values can come from files, and the directives that name those. */
+export const secretFiles = {
+  requirepass: 'requirepass-file',
+  'requirepass-second': 'requirepass-second-file',
+  masterauth: 'masterauth-file',
+  'tls-key-file-pass': 'tls-key-file-pass-file',
+  'tls-client-key-file-pass': 'tls-client-key-file-pass-file',
+} as const;
+
+export type SecretName = keyof typeof secretFiles;
+
+const secretBytesMax = 16_384;
+
+export class SecretFileError extends Error {
+  override readonly name = 'SecretFileError';
+}
+
+/** Returns the paths of the files that are named. */
+export function secretPaths(values: ConfigValues): Map<SecretName, string> {
+  const names = (Object.keys(secretFiles) as SecretName[]).filter((name) => values[secretFiles[name]] !== '');
+  return new Map(names.map((name) => [name, resolve(values.dir, values[secretFiles[name]])]));
+}
+
+/** Returns the file's only line. Throws SecretFileError, also for an empty file, which must not let everybody in. Only a second password may be absent. */
+export function readSecret(name: SecretName, path: string): string {
+  const isOptional = name === 'requirepass-second';
+  const refusal = (reason: string): Error => new SecretFileError(`${secretFiles[name]} ${path} cannot be used: ${reason}`);
+  let content: string | undefined;
+  try {
+    const facts = statSync(path);
+    if (facts.isFile() && facts.size <= secretBytesMax) content = readFileSync(path, 'latin1');
+  } catch (error) {
+    if (isOptional && (error as NodeJS.ErrnoException).code === 'ENOENT') return '';
+    throw refusal(systemReason(error));
+  }
+  if (content === undefined) throw refusal(`it is no regular file of at most ${secretBytesMax} bytes`);
+  const line = content.replace(/[\r\n]+$/, '');
+  if (line.includes('\n')) throw refusal('it has more than one line');
+  if (line === '' && !isOptional) throw refusal('it is empty');
+  return fromBytes(line);
+}

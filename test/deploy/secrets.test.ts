@@ -1,0 +1,58 @@
+/** Passwords that change in their files while servers run. */
+import { utimesSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, expect, test } from 'vitest';
+import { claimPorts, killMembers, restart, startMember } from '../group/members.ts';
+import { isLong } from '../support/long-run.ts';
+import { RespClient } from '../support/resp-client.ts';
+import type { Server } from '../support/server.ts';
+import { startTessera } from '../support/start-server.ts';
+import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
+
+afterEach(killMembers);
+
+function fileWith(text: string): string {
+  const path = join(makeTempDir(), 'password');
+  writeFileSync(path, text);
+  return path;
+}
+
+async function writes(server: Server, password: string): Promise<boolean> {
+  const client = await RespClient.connect(server.address);
+  const replies = await client.pipelineRaw([['AUTH', password], ['SET', 'key', 'value']]).finally(() => client.close());
+  return replies.join('') === '+OK\r\n+OK\r\n';
+}
+
+test('a server takes new passwords from its files, and keeps them when a file is emptied', async () => {
+  const [first, second] = [fileWith('old\n'), fileWith('')];
+  const server = await startTessera({ shards: 1, config: { 'requirepass-file': first, 'requirepass-second-file': second } });
+  expect(await writes(server, 'old')).toBe(true);
+  writeFileSync(first, 'new\n');
+  writeFileSync(second, 'next\n');
+  await until('the new password counts', () => writes(server, 'new'));
+  writeFileSync(first, '');
+  await until('the server has noticed', () => server.log.includes('it is empty'));
+  expect(await Promise.all(['old', 'new', 'next'].map((password) => writes(server, password)))).toEqual([false, true, true]);
+  await server.kill();
+});
+
+test.runIf(isLong)("one member's file changes the group's password, an old file takes nothing back, and one that changed during a stop counts", async () => {
+  const ports = await claimPorts(3);
+  const files = ports.map(() => fileWith('old'));
+  let servers = await Promise.all(ports.map((port, i) => startMember(port, ports, { 'requirepass-file': files[i]!, appendonly: 'yes' }, { shards: 1 })));
+  const allTake = (password: string): Promise<unknown> => until(`all take ${password}`, async () => !(await Promise.all(servers.map((server) => writes(server, password)))).includes(false));
+  await allTake('old');
+  await servers[2]!.kill();
+  utimesSync(files[2]!, 1, 1);
+  writeFileSync(files[1]!, 'new');
+  await until('the others have it', () => writes(servers[0]!, 'new'));
+  servers[2] = await restart(servers[2]!);
+  await allTake('new');
+  expect(await writes(servers[2]!, 'old')).toBe(false);
+
+  await Promise.all(servers.map((server) => server.kill()));
+  for (const file of files) writeFileSync(file, 'newest');
+  servers = await Promise.all(servers.map((server) => restart(server)));
+  await allTake('newest');
+});

@@ -1,0 +1,31 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { directoryWith, loadText, local, messageOf } from './support.ts';
+
+test('a file takes the place of the directive, and a second password may be missing', () => {
+  const dir = directoryWith({ password: 'open sesame\r\n' });
+  const { config } = loadText(`dir ${dir}\nrequirepass-file password\nrequirepass other\nrequirepass-second-file absent\nmasterauth-file ${dir}/password`);
+  expect(config.values).toMatchObject({ requirepass: 'open sesame', 'requirepass-second': '', masterauth: 'open sesame' });
+});
+
+test.each([['empty', 'it is empty'], ['two', 'it has more than one line'], ['absent', 'No such file'], ['.', 'it is no regular file']])('the file %s stops the start', (name, reason) => {
+  const path = join(directoryWith({ empty: '\n', two: 'a\nb' }), name);
+  expect(messageOf(() => loadText(`requirepass-file ${path}`))).toContain(`requirepass-file ${path} cannot be used: ${reason}`);
+});
+
+test('CONFIG REWRITE copies no secret and no user out of other files, also after those have changed', async () => {
+  const dir = directoryWith({ password: 'secret-1', 'more.conf': 'masterauth secret-2\nuser app on >secret-3' });
+  const { config, path } = loadText(`requirepass-file ${dir}/password\ninclude ${dir}/more.conf\n`);
+  const rewritten = (): string => {
+    config.rewrite();
+    return readFileSync(path, 'utf8');
+  };
+  config.users = () => [{ kind: 'user', name: 'app', line: 'user app on #secret-3', isNeeded: true }];
+  writeFileSync(`${dir}/more.conf`, 'masterauth secret-4');
+  expect(rewritten()).not.toContain('secret-');
+  await config.configSet([['masterauth', 'secret-4'], ['requirepass', 'secret-5']], local);
+  expect(rewritten()).not.toContain('secret-');
+  await config.configSet([['masterauth', 'given']], local);
+  expect(rewritten()).toContain('masterauth "given"');
+});
