@@ -15,6 +15,7 @@ export interface BusCounts {
 export interface FormingInfo {
   readonly status: string;
   readonly plan: string | undefined;
+  readonly zone?: string;
 }
 
 export function clusterInfoText(table: SlotTable, counts: BusCounts, forming?: FormingInfo, inSyncIds?: readonly string[]): string {
@@ -36,6 +37,7 @@ export function clusterInfoText(table: SlotTable, counts: BusCounts, forming?: F
     ...(inSyncIds === undefined ? [] : [`cluster_in_sync:${inSyncIds.join()}`]),
     ...(forming === undefined ? [] : [`cluster_forming_status:${forming.status}`]),
     ...(forming?.plan === undefined ? [] : [`cluster_forming_plan:${forming.plan}`]),
+    ...(forming?.plan === undefined || !forming.zone ? [] : [`cluster_forming_zone:${forming.zone}`]),
     '',
   ].join('\r\n');
 }

@@ -31,6 +31,7 @@ export class Forming {
     this.#formation = new Formation({
       shape: { primaries: values['cluster-primaries'], replicas: values['cluster-replicas'] },
       view: this.#view(), hasKeys: host.pool.keyCount(0) > 0, isWitness: values.witness, silenceMsMax: values['cluster-node-timeout'],
+      zone: encodeURIComponent(values['availability-zone']),
     });
     node.forming = this.#formation;
     node.onChange(() => this.#formation.observe(this.#view()));

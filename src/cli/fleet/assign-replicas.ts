@@ -12,7 +12,7 @@ export interface Assignment {
 }
 
 export function chooseAssignments(primaries: readonly Member[], replicas: readonly (Member & PlacedReplica)[]): Assignment[] {
-  return [...planReplicas(primaries, replicas)].map(([replicaId, primaryId]) =>
+  return [...planReplicas(primaries.map(zoned), replicas.map(zoned))].map(([replicaId, primaryId]) =>
     ({ replica: replicas.find(({ id }) => id === replicaId)!, primary: primaries.find(({ id }) => id === primaryId)! }));
 }
 
@@ -37,11 +37,24 @@ export async function assignReplicas(fleet: Fleet, assignments: readonly Assignm
   });
 }
 
-/** Tells of replicas that would be lost together with their primaries. A cluster on one host gets no such note. */
+/** Tells of replicas that would be lost together with their primaries. A cluster on one host, or in one zone, gets no such note. */
 export function noteSharedHosts(fleet: Fleet, members: readonly Member[]): void {
-  if (new Set(members.map(({ host }) => host)).size === 1) return;
+  noteShared(fleet, members, ({ host }) => host, 'on another host');
+  noteShared(fleet, members.filter((member) => zoneOf(member) !== ''), zoneOf, 'in another zone');
+}
+
+function zoned<Node extends Member>(node: Node): Node & { readonly zone: string } {
+  return { ...node, zone: zoneOf(node) };
+}
+
+function zoneOf({ info }: Member): string {
+  return info.get('availability_zone') ?? '';
+}
+
+function noteShared(fleet: Fleet, members: readonly Member[], placeOf: (member: Member) => string, elsewhere: string): void {
+  if (new Set(members.map(placeOf)).size === 1) return;
   for (const primary of members.filter(isPrimary)) {
     const replicas = members.filter((member) => answers(member) && member.primaryId === primary.id);
-    if (replicas.length > 0 && replicas.every(({ host }) => host === primary.host)) fleet.report.note(`${primary.name} has no replica on another host`);
+    if (replicas.length > 0 && replicas.every((replica) => placeOf(replica) === placeOf(primary))) fleet.report.note(`${primary.name} has no replica ${elsewhere}`);
   }
 }

@@ -15,7 +15,7 @@ on running, empty. NODE is HOST:PORT, or the beginning of an id. A node without 
 `,
   rebalance: `CLUSTER [--by memory|load|keys|slots]
 
-Moves slots until the primaries are even, and gives replicas to primaries on other hosts.
+Moves slots until the primaries are even, and gives replicas to primaries on other hosts and in other zones.
 
       --by WHAT        memory (the default), load (CPU time of commands), keys or slots
       --threshold N    leave primaries alone that are within N percent of their share (2; 10 for load)

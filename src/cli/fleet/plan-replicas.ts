@@ -1,10 +1,12 @@
 /**
  * Decides which replica follows which primary: each primary gets about as many as the others, and nodes with the same data are on
- * different hosts where that can be. A replica changes only if that improves something, since it costs a full sync. It is pure.
+ * different hosts and in different zones where that can be. A replica changes only if that improves something, since it costs a full sync. It is pure.
  */
 export interface Placed {
   readonly id: string;
   readonly host: string;
+  /** Its availability zone, if it has one. */
+  readonly zone?: string | undefined;
 }
 
 export interface PlacedReplica extends Placed {
@@ -14,8 +16,8 @@ export interface PlacedReplica extends Placed {
   readonly isFixed?: boolean;
 }
 
-/** Uneven numbers weigh more than any sharing of hosts, and a host shared with the primary more than one shared among replicas. */
-const costs = { count: 1e6, besidePrimary: 1e3, besideReplica: 1 };
+/** Uneven numbers weigh more than any sharing, a host more than a zone, and one shared with the primary more than one shared among replicas. */
+const costs = { count: 1e12, besidePrimary: 1e9, inPrimarysZone: 1e6, besideReplica: 1e3, inReplicasZone: 1 };
 
 /** Returns the new primary of each replica that changes, by their ids. */
 export function planReplicas(primaries: readonly Placed[], replicas: readonly PlacedReplica[]): Map<string, string> {
@@ -55,5 +57,7 @@ function improve(groups: Map<Placed, PlacedReplica[]>): boolean {
 function costOf(primary: Placed, group: readonly Placed[]): number {
   const besidePrimary = group.filter(({ host }) => host === primary.host).length;
   const besideReplica = group.length - new Set(group.map(({ host }) => host)).size;
-  return costs.count * group.length ** 2 + costs.besidePrimary * besidePrimary + costs.besideReplica * besideReplica;
+  const zones = group.map(({ zone }) => zone).filter(Boolean);
+  const zoneCost = costs.inPrimarysZone * zones.filter((zone) => zone === primary.zone).length + costs.inReplicasZone * (zones.length - new Set(zones).size);
+  return costs.count * group.length ** 2 + costs.besidePrimary * besidePrimary + costs.besideReplica * besideReplica + zoneCost;
 }

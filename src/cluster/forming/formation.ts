@@ -25,6 +25,8 @@ export interface FormationParts {
   readonly view: View;
   readonly hasKeys: boolean;
   readonly isWitness?: boolean;
+  /** The node's availability zone, without blanks; '' if it has none. */
+  readonly zone?: string;
   /** The time after which a member that does not answer is left out. */
   readonly silenceMsMax: number;
 }
@@ -42,6 +44,7 @@ const formed = 'formed';
 export class Formation {
   /** What the node waits for, as a sentence for the log and CLUSTER INFO. */
   status = 'asking the seeds';
+  readonly zone: string;
   readonly #shape: Shape;
   readonly #silenceMsMax: number;
   readonly #isWitness: boolean;
@@ -51,7 +54,8 @@ export class Formation {
   readonly #mayHaveRole: Set<string>;
   readonly #silentSinceMs = new Map<string, number>();
 
-  constructor({ shape, view, hasKeys, isWitness = false, silenceMsMax }: FormationParts) {
+  constructor({ shape, view, hasKeys, isWitness = false, zone = '', silenceMsMax }: FormationParts) {
+    this.zone = zone;
     this.#isWitness = isWitness;
     this.#shape = shape;
     this.#silenceMsMax = silenceMsMax;
@@ -142,7 +146,7 @@ export class Formation {
   /** Takes this node's next step by the plan if all propose it, or else proposes the plan that follows from the reports. */
   #agree(view: View, reports: readonly Report[], nowMs: number): Action[] {
     const shape = this.#shape;
-    const members = [view, ...reports].map(({ me }) => me);
+    const members = [{ ...view.me, zone: this.zone }, ...reports.map(({ me }) => me)];
     const ids = members.map(({ id }) => id).toSorted().join();
     const proposal = this.#proposal;
     if (proposal?.ids === ids && reports.every(({ plan }) => plan === proposal.digest) && fits(proposal.plan, shape, members)) {

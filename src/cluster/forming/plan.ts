@@ -12,6 +12,9 @@ export interface Shape {
 /** For each range of slots the ids of its primary and then of its replicas. */
 export type Plan = readonly (readonly string[])[];
 
+/** A shared zone weighs more than any number of shared hosts, and nearness to other primaries more than any to nodes without a role. */
+const weights = { zone: 1e3, primary: 1e7 };
+
 export function nodeCountOf({ primaries, replicas }: Shape): number {
   return primaries * (1 + replicas);
 }
@@ -23,8 +26,8 @@ export function rangeOf({ primaries }: Shape, index: number): Range {
 }
 
 /**
- * Returns a plan that keeps the roles which nodes have taken already; undefined if there is none. Primaries are spread over the hosts, and the
- * nodes of a shard are on different hosts as far as possible. Nodes with the same ip count as one host.
+ * Returns a plan that keeps the roles which nodes have taken already; undefined if there is none. Primaries are spread over zones and hosts, and the
+ * nodes of a shard are in different zones and on different hosts as far as possible. Nodes with the same ip count as one host.
  */
 export function makePlan(shape: Shape, given: readonly Member[]): Plan | undefined {
   const members = given.toSorted((a, b) => (a.id < b.id ? -1 : 1));
@@ -35,7 +38,7 @@ export function makePlan(shape: Shape, given: readonly Member[]): Plan | undefin
   const shards: Member[][] = [];
   for (const owner of owners) {
     // A node that has replicas has to be a primary.
-    const primary = owner ?? takeLeast(free, (node) => (followersOf(node).length > 0 ? -Infinity : onHost(chosen, node) * members.length - onHost(free, node)));
+    const primary = owner ?? takeLeast(free, (node) => (followersOf(node).length > 0 ? -Infinity : nearness(chosen, node) * weights.primary - nearness(free, node)));
     if (primary === undefined) return undefined;
     if (owner === undefined) chosen.push(primary);
     shards.push([primary, ...followersOf(primary)]);
@@ -43,9 +46,9 @@ export function makePlan(shape: Shape, given: readonly Member[]): Plan | undefin
   const movable = new Set(free);
   for (const shard of shards) {
     if (shard.length + free.length <= shape.replicas) return undefined;
-    while (shard.length <= shape.replicas) shard.push(takeLeast(free, (node) => onHost(shard, node))!);
+    while (shard.length <= shape.replicas) shard.push(takeLeast(free, (node) => nearness(shard, node))!);
   }
-  spreadOverHosts(shards, movable);
+  spreadReplicas(shards, movable);
   const plan = shards.map((shard) => shard.map(({ id }) => id));
   return fits(plan, shape, members) ? plan : undefined;
 }
@@ -64,9 +67,10 @@ function owns({ ranges }: Member, { start, end }: Range): boolean {
   return ranges.length === 1 && ranges[0]!.start === start && ranges[0]!.end === end;
 }
 
-/** Returns how many of the nodes, apart from `node` itself, are on its host. */
-function onHost(nodes: readonly Member[], node: Member): number {
-  return nodes.filter((other) => other !== node && other.ip === node.ip).length;
+/** Weighs the nodes, apart from `node` itself, that are in its zone or on its host. */
+function nearness(nodes: readonly Member[], node: Member): number {
+  const others = nodes.filter((other) => other !== node);
+  return weights.zone * others.filter(({ zone }) => Boolean(zone) && zone === node.zone).length + others.filter(({ ip }) => ip === node.ip).length;
 }
 
 /** Removes and returns the first node with the least cost. */
@@ -75,10 +79,10 @@ function takeLeast(nodes: Member[], costOf: (node: Member) => number): Member | 
   return nodes.splice(costs.indexOf(Math.min(...costs)), 1)[0];
 }
 
-/** Has replicas change places for as long as that leaves fewer nodes of a shard on the same host. */
-function spreadOverHosts(shards: readonly Member[][], movable: ReadonlySet<Member>): void {
+/** Has replicas change places for as long as that leaves fewer nodes of a shard in the same zone or on the same host. */
+function spreadReplicas(shards: readonly Member[][], movable: ReadonlySet<Member>): void {
   const places = shards.flatMap((shard) => shard.flatMap((node, i) => (movable.has(node) ? [{ shard, i }] : [])));
-  const cost = ({ shard, i }: (typeof places)[number]): number => onHost(shard, shard[i]!);
+  const cost = ({ shard, i }: (typeof places)[number]): number => nearness(shard, shard[i]!);
   for (let isBetter = true; isBetter;) {
     isBetter = false;
     for (const one of places.filter((place) => cost(place) > 0)) {

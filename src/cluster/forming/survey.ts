@@ -15,6 +15,8 @@ export interface Member {
   readonly ranges: readonly Range[];
   /** Whether the bus reaches the member. */
   readonly isHeard: boolean;
+  /** Its availability zone, which only the node itself tells. */
+  readonly zone?: string | undefined;
 }
 
 /** The cluster as one node sees it. */
@@ -62,7 +64,9 @@ export function reportOf(address: Address, info: string, nodes: string): Report 
   const lines = nodes.split('\n').filter((line) => line.split(' ')[2]?.includes('handshake') !== true);
   const state = parseNodesConf([...lines, 'vars currentEpoch 0 lastVoteEpoch 0'].join('\n'), 0, '');
   const isWitness = /^cluster_witnesses:(.*)/m.exec(info)?.[1]!.includes(state.myId) === true;
-  return { ...viewOf(state, false, 0), address, plan: /^cluster_forming_plan:(\w*)/m.exec(info)?.[1], isWitness };
+  const { me, members } = viewOf(state, false, 0);
+  const zone = /^cluster_forming_zone:(\S+)/m.exec(info)?.[1];
+  return { me: { ...me, zone }, members, address, plan: /^cluster_forming_plan:(\w*)/m.exec(info)?.[1], isWitness };
 }
 
 export function hasSlots({ members }: View): boolean {

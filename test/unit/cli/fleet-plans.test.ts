@@ -94,6 +94,12 @@ function place(primaries: string, replicas: string): Record<string, string> {
 }
 
 describe('the plan for replicas', () => {
+  it('takes replicas out of the zones of their primaries', () => {
+    const primaries = ['a', 'b'].map((zone) => ({ id: zone, host: `${zone}1`, zone }));
+    const replicas = ['a', 'b'].map((zone) => ({ id: `in ${zone}`, host: `${zone}2`, zone, primaryId: zone }));
+    expect(Object.fromEntries(planReplicas(primaries, replicas))).toEqual({ 'in a': 'b', 'in b': 'a' });
+  });
+
   it('leaves alone what is well placed, or cannot be placed better', () => {
     expect(place('a1 b2 c3', 'x2a y3b z1c')).toEqual({});
     expect(place('a1 b1 c1', 'x1a y1b z1c')).toEqual({});
