@@ -2,6 +2,8 @@
 FROM node:26-trixie-slim AS build
 WORKDIR /build
 COPY . .
+# The commit that `tessera --version` tells. Without it that is a digest of the sources.
+ARG TESSERA_COMMIT
 RUN npm ci --ignore-scripts && node build.ts && sh container/install.sh /image
 
 FROM debian:trixie-slim

@@ -32,6 +32,14 @@ const notePackages = {
   },
 };
 
+/** Puts the commit into the program. */
+const stampCommit = {
+  name: 'stamp commit',
+  transform(code: string, path: string): { code: string; map: null } | undefined {
+    return path === `${root}/src/config/version.ts` ? { code: code.replace("'unbuilt'", JSON.stringify(commitName())), map: null } : undefined;
+  },
+};
+
 if (!isFresh()) {
   const bundler = await findBundler();
   if (bundler !== undefined) await bundle(bundler);
@@ -44,6 +52,21 @@ function isFresh(): boolean {
   const builtMs = statSync(`${dist}/src/main.js`, { throwIfNoEntry: false })?.mtimeMs ?? 0;
   const sources = ['src', 'workers'].flatMap((folder) => readdirSync(`${root}/${folder}`, { recursive: true, encoding: 'utf8' }).map((path) => `${folder}/${path}`));
   return ['package.json', 'build.ts', 'src', 'workers', ...sources].every((path) => statSync(`${root}/${path}`).mtimeMs < builtMs);
+}
+
+/** Returns TESSERA_COMMIT, or else git's. Sources that are no commit get a digest, so that different programs never have the same name. */
+function commitName(): string {
+  const given = process.env['TESSERA_COMMIT'] ?? '';
+  if (!/^[\w.-]*$/.test(given)) throw new Error(`TESSERA_COMMIT is no commit: ${given}`);
+  if (given !== '') return given.slice(0, 8);
+  const inputs = ['src', 'workers', 'build.ts', 'package.json', 'package-lock.json'];
+  // A folder within another project's repository is not at that one's commit.
+  const git = (...words: string[]): string => (existsSync(`${root}/.git`) ? spawnSync('git', words, { cwd: root, encoding: 'utf8' }).stdout?.trim() ?? '' : '');
+  const commit = git('rev-parse', '--verify', '--quiet', 'HEAD').slice(0, 8);
+  if (commit !== '' && git('--no-optional-locks', 'status', '--porcelain', '--', ...inputs) === '') return commit;
+  const files = globSync([...inputs, '{src,workers}/**'], { cwd: root }).filter((path) => statSync(`${root}/${path}`).isFile()).toSorted();
+  const digest = shortHash(Buffer.concat(files.flatMap((path) => [Buffer.from(path), readFileSync(`${root}/${path}`)]))).slice(0, 8);
+  return `${commit || 'source'}.${digest}`;
 }
 
 /** Undefined where npm has installed no tools of development: the source tree runs as it is. */
@@ -68,7 +91,7 @@ async function bundle({ rolldown }: typeof import('rolldown')): Promise<void> {
     platform: 'node',
     external: [/^node:/, '@napi-rs/nice'],
     transform: { define: { __dirname: 'import.meta.dirname' } },
-    plugins: [notePackages],
+    plugins: [notePackages, stampCommit],
   });
   const { output } = await build.write({ dir: next, format: 'esm', entryFileNames: '[name].js', chunkFileNames: 'src/shared/[name].js', comments: false, sourcemap: 'hidden' });
   await bundleLibrary(rolldown);
@@ -159,7 +182,7 @@ async function writeProgram(rolldown: typeof import('rolldown').rolldown, entry:
     transform: { define: {
       __dirname: 'moduleDirectory', 'import.meta.dirname': 'moduleDirectory', 'import.meta.url': 'moduleUrl', quickShardEntry: "'../quick-shard.js'",
     } },
-    plugins: [{ name: 'all at once', transform: importAtOnce }],
+    plugins: [stampCommit, { name: 'all at once', transform: importAtOnce }],
   });
   const { output: [{ code }] } = await program.generate({ format: 'esm', codeSplitting: false, comments: false });
   const body = takeBuiltins(takeLateLibraries(code, 'src/shared')).replaceAll('import.meta.url', 'moduleUrl')

@@ -1,7 +1,9 @@
 /** The program: answers --version and --help at once, looks after a cluster or a group, fetches a backup, else reads the configuration and serves. */
 import { parseCommandLine } from './config/command-line.ts';
+import { suggestion } from './config/nearest-name.ts';
 import { usageText, versionText } from './config/version.ts';
 
+const commands = ['cluster', 'group', 'backup', 'archive', 'restore', 'check', 'import', 'compare'];
 const words = process.argv.slice(2);
 if (words[0] === 'cluster') {
   const { runClusterCommand } = await import('./cli/cluster-command.ts');
@@ -18,6 +20,9 @@ if (words[0] === 'cluster') {
 } else if (words[0] === 'check' || words[0] === 'import' || words[0] === 'compare') {
   const { runMoveCommand } = await import('./cli/move/move-command.ts');
   await runMoveCommand(words[0], words.slice(1));
+} else if (isMistyped(words[0] ?? '')) {
+  process.stderr.write(`tessera: '${words[0]}' is neither a command nor a file${suggestion(words[0]!, commands)}\n`);
+  process.exitCode = 1;
 } else {
   const commandLine = parseCommandLine(words);
   if (commandLine.action === 'run') {
@@ -26,4 +31,8 @@ if (words[0] === 'cluster') {
   } else {
     process.stdout.write(commandLine.action === 'version' ? `${versionText()}\n` : usageText);
   }
+}
+
+function isMistyped(word: string): boolean {
+  return /^[a-z]+$/.test(word) && suggestion(word, commands) !== '' && !process.getBuiltinModule('node:fs').existsSync(word);
 }

@@ -4,6 +4,7 @@
  */
 import { parseArgs } from 'node:util';
 import { parseCommandLine } from '../config/command-line.ts';
+import { suggestion } from '../config/nearest-name.ts';
 import type { Access, Address } from './connect.ts';
 import { UsageError } from './usage.ts';
 
@@ -66,18 +67,19 @@ export const nodeCountMax = 100;
 export const busPortOffset = 10_000;
 export const portMax = 65_535;
 const shardCountMax = 128;
+const actions = ['create', 'status', 'start', 'stop', 'add', 'remove', 'backup', 'restore', 'restart', 'help'];
 
 /** Reads `argv`, the words after `tessera cluster`. Throws UsageError. */
 export function parseClusterArguments(argv: readonly string[], environment: Environment): ClusterRequest {
-  return parseDirAction(argv, (action, words, directives) => {
+  return parseDirAction(argv, ['rebalance'], (action, words, directives) => {
     if (action === 'create') return parseCreate(words, directives);
     return action === 'status' ? parseStatus(words, environment) : undefined;
   });
 }
 
-/** Reads `help`, `start` and `stop`, and leaves other actions to `parseOther`, which returns undefined for those that it does not know. */
+/** Reads `help`, `start` and `stop`, and leaves other actions to `parseOther`, which returns undefined for those that it does not know. `ownActions` are those that only a cluster, or only a group, has. */
 export function parseDirAction<Request>(
-  argv: readonly string[], parseOther: (action: string, words: readonly string[], directives: readonly string[]) => Request | undefined,
+  argv: readonly string[], ownActions: readonly string[], parseOther: (action: string, words: readonly string[], directives: readonly string[]) => Request | undefined,
 ): Request | DirRequest {
   const [action, ...rest] = argv;
   const end = rest.includes('--') ? rest.indexOf('--') : rest.length;
@@ -87,7 +89,7 @@ export function parseDirAction<Request>(
   if (action !== 'create' && end < rest.length) throw new UsageError(`directives after -- are for create, not for ${action}`);
   if (action === 'start' || action === 'stop') return { action, dir: parseDir(action, words) };
   const request = parseOther(action, words, directives);
-  if (request === undefined) throw new UsageError(`there is no '${action}'`);
+  if (request === undefined) throw new UsageError(`there is no '${action}'${suggestion(action, [...actions, ...ownActions])}`);
   return request;
 }
 

@@ -16,7 +16,7 @@ export interface ThreadFigures {
 }
 
 export interface NodeFigures {
-  /** The name and version of the server, such as `Tessera 0.1.0` or `redis 7.0.15`. */
+  /** The name and version of the server, such as `Tessera 0.1.0+1a2b3c4d` with the commit, or `redis 7.0.15`. */
   readonly server: string;
   readonly processId: number;
   readonly uptimeS: number;
@@ -79,7 +79,7 @@ function threadsOf(info: ReadonlyMap<string, string>): { readonly threads?: Thre
 function serverName(info: ReadonlyMap<string, string>): string {
   for (const [name, field] of [['Tessera', 'tessera_version'], ['valkey', 'valkey_version'], ['redis', 'redis_version']] as const) {
     const version = info.get(field);
-    if (version !== undefined) return `${name} ${version}`;
+    if (version !== undefined) return `${name} ${version}${info.has('tessera_commit') ? `+${info.get('tessera_commit')}` : ''}`;
   }
   return 'unknown';
 }

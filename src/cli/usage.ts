@@ -66,6 +66,8 @@ export const groupUsage = `Usage: tessera group create --dir DIR [--members 3] [
        tessera group start --dir DIR
        tessera group add | remove HOST:PORT MEMBER:PORT
        tessera group failover HOST:PORT [MEMBER:PORT]
+       tessera group backup | restore HOST:PORT FILE
+       tessera group restart HOST:PORT
 
 A group is one primary and its replicas, which elect a new primary and lose no acknowledged write.
 HOST:PORT is any of its members; --dir DIR or --socket PATH can stand in its place.
@@ -79,6 +81,10 @@ status    draws who leads, who is in sync, and the lag. Exit code 0: it is healt
 add       makes a server a member. Start it first, with a --group that names all members and itself.
 remove    takes a member out, also one that is gone.
 failover  has the primary hand its role to the member, or to any that is in sync.
+backup    saves all keys, functions and indexes of the primary into an RDB file.
+restore   loads an RDB file, or the directory of a cluster's backup, while the group serves clients.
+restart   stops one member after the other, the primary last, and waits until its supervisor has started it again
+          and it is in sync. The members of --dir need no supervisor. After an interruption, run it again.
 
 Options of create:
   -d, --dir DIR        directory of the group; it must be empty, or not there yet
@@ -89,8 +95,15 @@ Options of create:
       --tls            clients and members talk over TLS alone, with certificates that you have:
                        --tls-cert-file FILE --tls-key-file FILE --tls-ca-cert-file FILE
 
-Options of status, add, remove and failover:
-      --json           status for programs
+Options of backup, restore and restart:
+      --replace        backup: replace FILE once the new one is complete; restore: overwrite keys that the group has too
+      --keep           restore: leave keys that the group has too. Without one of these two the group has to be empty
+      --start-over     restart: also the members that an interrupted run has restarted
+      --timeout N      restart: give up after waiting N seconds for a member (300)
+      --dry-run        show the plan, and change nothing
+
+Options of all that take HOST:PORT:
+      --json           for programs: status, backup, restore and restart
       --user NAME, -a, --pass PASSWORD (or REDISCLI_AUTH in the environment)
       --tls, --cacert FILE, --cert FILE, --key FILE, --sni NAME, --insecure
 `;

@@ -15,6 +15,12 @@ export function nearestName(mistyped: string, names: Iterable<string>): string |
   return nearest;
 }
 
+/** Returns a question to put behind an error; '' if no name is near. */
+export function suggestion(mistyped: string, names: Iterable<string>): string {
+  const nearest = nearestName(mistyped, names);
+  return nearest === undefined ? '' : `; did you mean '${nearest}'?`;
+}
+
 /** Counts the letters to add, remove, replace, or exchange with the next one, that make one text of the other. */
 function countEdits(from: string, to: string): number {
   let earlier: number[] = [];

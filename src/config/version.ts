@@ -3,6 +3,9 @@
 /** The program's version, the same as in package.json. */
 export const tesseraVersion = '0.1.0';
 
+/** The commit that the program was built from, which build.ts puts here. */
+export const tesseraCommit = 'unbuilt';
+
 /**
  * The version that clients are told (HELLO, INFO redis_version), because many look at it to know which commands
  * there are. It is the version whose answers count here, and that tests compare with. Our own version stands beside it.
@@ -10,7 +13,7 @@ export const tesseraVersion = '0.1.0';
 export const redisVersion = '8.6.3';
 
 export function versionText(): string {
-  return `Tessera server v=${tesseraVersion} node=${process.version} bits=64`;
+  return `Tessera server v=${tesseraVersion} sha=${tesseraCommit} node=${process.version} bits=64`;
 }
 
 export const usageText = `Usage: tessera [/path/to/cluster.conf] [options] [-]

@@ -1,7 +1,10 @@
 /** `tessera group`, as a person uses it: create, status, failover, stop and start. */
+import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { withClient } from '../../src/cli/connect.ts';
 import { claimPortRow } from '../support/free-port.ts';
+import { isLong } from '../support/long-run.ts';
+import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
 import { newRoot, type Outcome, processesIn, runProgram } from './cluster-command.ts';
 
@@ -25,8 +28,14 @@ test('a group is made by one command, fails over, and has its data after a stop 
   expect(await call('SET', 'job', '1')).toBe('OK');
 
   const replica = /(\S+) +replica +in sync/.exec(created.output)![1]!;
-  expect(await group('failover', `127.0.0.1:${port + 2}`, replica, '-a', 'open sesame')).toMatchObject({ code: 0, errors: '', output: expect.stringMatching(`${replica} +primary +leads`) });
+  expect(await group('failover', `127.0.0.1:${port + 2}`, replica, '-a', 'open sesame')).toMatchObject({ code: 0, errors: '', output: expect.stringMatching(`Group ok[^]*${replica} +primary +leads`) });
   expect(await runProgram(['cluster', 'stop', dir])).toMatchObject({ code: 1, errors: `tessera cluster: ${dir} holds a group: use "tessera group"\n` });
+
+  const file = join(makeTempDir(), 'backup.rdb');
+  expect(await group('backup', '--dir', dir, file)).toMatchObject({ code: 0, errors: '' });
+  expect(await call('SET', 'job', '2')).toBe('OK');
+  expect(await group('restore', '--dir', dir, file)).toMatchObject({ code: 1, errors: expect.stringContaining('tessera group restore: the group has 1 key') });
+  expect(await group('restore', '--dir', dir, file, '--replace')).toMatchObject({ code: 0, output: expect.stringContaining('Restored 1 key.') });
 
   expect(await group('stop', dir)).toMatchObject({ code: 0, errors: '' });
   expect(processesIn(dir)).toEqual([]);
@@ -37,4 +46,9 @@ test('a group is made by one command, fails over, and has its data after a stop 
   expect(await call('GET', 'job')).toBe('1');
   const status = await group('status', '--dir', dir, '--json');
   expect(JSON.parse(status.output)).toMatchObject({ isWell: status.code === 0, members: [{ figures: { keys: 1 } }, { figures: { keys: 1 } }, { role: 'witness' }] });
+});
+
+test.runIf(isLong)('a restart takes the members one by one, the primary last', async () => {
+  expect(await group('restart', '--dir', dir)).toMatchObject({ code: 0, output: expect.stringMatching(/3\. restart the primary [^]*Restarted all members/) });
+  expect(JSON.parse((await group('status', '--dir', dir, '--json')).output)).toMatchObject({ isWell: true, members: [{ figures: { keys: 1 } }, { figures: { keys: 1 } }, {}] });
 });

@@ -53,6 +53,7 @@ const wordsByPart: Readonly<Record<string, readonly string[]>> = {
   'src/shared/archive-command.js': ['archive', '--help'],
   'src/shared/move-command.js': ['import', '--help'],
   'src/shared/group-command.js': ['group', '--help'],
+  'src/shared/operate-group.js': ['group', 'restart', '--socket', '/dev/null', '--json'],
   'src/shared/cluster-command.js': ['cluster', '--help'],
   'src/shared/fleet-command.js': ['cluster', 'restore', '--help'],
 };
@@ -90,7 +91,7 @@ export function useCommandParts(command: string, root: string, takenPort: number
     const { stdout, stderr } = spawnSync(program!, words, { encoding: 'utf8', env: { ...process.env, ...withoutPackages } });
     if (!expected.test(stdout)) wrong.push(`${part}: ${stdout}${stderr}`);
   };
-  for (const [part, words] of Object.entries(wordsByPart)) use(part, [command, ...words], new RegExp(`^Usage: tessera ${words[0]} `));
+  for (const [part, words] of Object.entries(wordsByPart)) use(part, [command, ...words], new RegExp(words.includes('--json') ? `^\\{"command":"${words[1]}"` : `^Usage: tessera ${words[0]} `));
   use(nodeCheckPart, [process.execPath, `${root}/dist/${nodeCheckPart}`], /^(all|some)\n$/);
   // `script` gives the server a terminal. The server logs that its port is taken, and ends.
   const start = `${command} --bind 127.0.0.1 --port ${takenPort} --shards 1 --io-threads 1 --save '' --dir ${makeTempDir('terminal')}`;

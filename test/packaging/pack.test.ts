@@ -52,7 +52,7 @@ describe('the packed package', () => {
   });
 
   it('tells its version and its usage', () => {
-    expect(run(command, '--version')).toMatch(new RegExp(`^Tessera server v=${version} node=v\\d+\\.\\d+\\.\\d+ bits=64\n$`));
+    expect(run(command, '--version')).toMatch(new RegExp(`^Tessera server v=${version} sha=(?!unbuilt)[\\w.-]+ node=v\\d+\\.\\d+\\.\\d+ bits=64\n$`));
     expect(run(command, '--help')).toContain('Usage: tessera [/path/to/cluster.conf]');
   });
 

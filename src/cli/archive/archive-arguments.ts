@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { Environment } from '../../archive/credentials.ts';
 import { endpointForm, isEndpoint, parseArchiveUrl, urlForms } from '../../config/archive-url.ts';
+import { suggestion } from '../../config/nearest-name.ts';
 import { accessOf, accessOptions, inWords, parseAddress } from '../arguments.ts';
 import type { Access, Address } from '../connect.ts';
 import { UsageError } from '../usage.ts';
@@ -69,7 +70,7 @@ const unitMs: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_
 /** Throws UsageError. */
 export function parseArchiveArguments(argv: readonly string[]): { readonly action: 'list' | 'verify' | 'release'; readonly place: Place; readonly asJson: boolean } {
   const { values, positionals: [action, ...rest] } = inWords(() => parseArgs({ args: [...argv], allowPositionals: true, options: { ...placeOptions, json: flag } }));
-  if (action !== 'list' && action !== 'verify' && action !== 'release') throw new UsageError(action === undefined ? 'what to do is missing' : `there is no '${action}'`);
+  if (action !== 'list' && action !== 'verify' && action !== 'release') throw new UsageError(action === undefined ? 'what to do is missing' : `there is no '${action}'${suggestion(action, ['list', 'verify', 'release'])}`);
   if (values.json && action !== 'list') throw new UsageError('--json is for list');
   return { action, place: placeOf(values, rest), asJson: values.json };
 }

@@ -27,11 +27,13 @@ const heartbeatMs = 2000;
 
 export class Report {
   readonly #terminal: Terminal;
+  readonly #kind: string;
   readonly #asJson: boolean;
   readonly #document: { command: FleetAction; isDryRun: boolean; plan: readonly Step[]; notes: string[] };
   #lastLineMs = performance.now();
 
-  constructor(terminal: Terminal, command: FleetAction, { asJson, isDryRun }: { readonly asJson: boolean; readonly isDryRun: boolean }) {
+  constructor(terminal: Terminal, command: FleetAction, { asJson, isDryRun }: { readonly asJson: boolean; readonly isDryRun: boolean }, kind = 'cluster') {
+    this.#kind = kind;
     this.#terminal = terminal;
     this.#asJson = asJson;
     this.#document = { command, isDryRun, plan: [], notes: [] };
@@ -68,7 +70,7 @@ export class Report {
 
   fail(error: string): void {
     if (this.#asJson) this.#print({ isOk: false, error });
-    this.#terminal.complain(`tessera cluster ${this.#document.command}: ${error}`);
+    this.#terminal.complain(`tessera ${this.#kind} ${this.#document.command}: ${error}`);
   }
 
   #print(outcome: object): void {

@@ -8,7 +8,9 @@ import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { makeDirectory } from '../../base/make-directory.ts';
 import type { Environment } from '../arguments.ts';
+import { reasonOf } from '../reason.ts';
 import type { HostPort } from './fleet-arguments.ts';
+import type { Report } from './report.ts';
 
 export interface Journal {
   readonly runIds: Readonly<Record<string, string>>;
@@ -33,6 +35,14 @@ export function readJournal(path: string, isPrimariesFirst: boolean): Journal | 
     return { runIds: { ...journal.runIds }, primaryIds: [...journal.primaryIds], isPrimariesFirst };
   } catch {
     return undefined;
+  }
+}
+
+export function keepJournal(report: Report, path: string, journal: Journal): void {
+  try {
+    writeJournal(path, journal);
+  } catch (error) {
+    report.note(`cannot write ${path}: ${reasonOf(error)}. After an interruption all nodes would be restarted again`);
   }
 }
 

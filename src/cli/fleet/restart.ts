@@ -22,8 +22,7 @@ import type { Member } from './members.ts';
 import { refuseOpenSlots } from './move-by-key.ts';
 import { untilNoneMigrates } from './move-slots.ts';
 import type { Plan, Step } from './report.ts';
-import { readJournal, writeJournal } from './restart-journal.ts';
-import type { Journal } from './restart-journal.ts';
+import { keepJournal, readJournal } from './restart-journal.ts';
 
 export interface RestartSetting {
   readonly addresses: readonly HostPort[];
@@ -56,7 +55,7 @@ export async function planRestart(fleet: Fleet, task: RestartTask, setting: Rest
     steps: nodes.map((node) => stepOf(members, node, task, isDue(node))),
     async run() {
       for (const [at, node] of nodes.entries()) {
-        keepJournal(fleet, setting.journalPath, journal);
+        keepJournal(fleet.report, setting.journalPath, journal);
         if (isDue(node)) await restartNode(fleet, node, task, setting.localNodes);
         if (wasPrimary(node) && !task.isPrimariesFirst) await promote(fleet, node);
         fleet.report.progress(`Done with ${at + 1} of ${plural(nodes.length, 'node')}`);
@@ -136,14 +135,6 @@ function stepOf(members: readonly Member[], node: Member, { isPrimariesFirst }: 
   return { step: 'restart', node: name, server, heir, text: `restart ${name} (${server})${hasSlots(node) ? how : ''}` };
 }
 
-function keepJournal(fleet: Fleet, path: string, journal: Journal): void {
-  try {
-    writeJournal(path, journal);
-  } catch (error) {
-    fleet.report.note(`cannot write ${path}: ${reasonOf(error)}. After an interruption all nodes would be restarted again`);
-  }
-}
-
 async function restartNode(fleet: Fleet, planned: Member, task: RestartTask, localNodes: readonly LocalNode[]): Promise<void> {
   const members = await fleet.until((seen) => findObstacle(seen, task));
   const before = memberOf(members, planned);
@@ -210,7 +201,7 @@ async function findLocal(localNodes: readonly LocalNode[], member: Member): Prom
 }
 
 /** Starts the node of the directory that a killed run has stopped. */
-async function startStopped({ timeoutMs }: Fleet, localNodes: readonly LocalNode[]): Promise<void> {
+export async function startStopped({ timeoutMs }: Pick<Fleet, 'timeoutMs'>, localNodes: readonly LocalNode[]): Promise<void> {
   for (const local of localNodes) {
     const state = await stateOfNode(local);
     if (state.is === 'stopped' || state.is === 'silent') await startLocal(local, state.is === 'silent' ? state.pid : undefined, timeoutMs);
@@ -218,7 +209,7 @@ async function startStopped({ timeoutMs }: Fleet, localNodes: readonly LocalNode
 }
 
 /** Starts a node once its former process has ended. A signal does not interrupt this, since nobody else would start it. */
-async function startLocal(local: LocalNode, formerPid: number | undefined, timeoutMs: number): Promise<void> {
+export async function startLocal(local: LocalNode, formerPid: number | undefined, timeoutMs: number): Promise<void> {
   if (formerPid !== undefined && !await untilGone(formerPid, timeoutMs)) throw nodeFailure(local, `still runs after ${timeoutMs / 1000} s`);
   const launcher = new Launcher();
   try {

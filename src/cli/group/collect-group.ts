@@ -6,9 +6,10 @@ import { type Seed, seedName } from '../collect-cluster.ts';
 import { type Access, type Address, isErrorReply, memberAccess } from '../connect.ts';
 import { readLocalNodes } from '../local-nodes.ts';
 import { figuresOf, type NodeFigures } from '../node-figures.ts';
-import { firstContactReason, reasonOf } from '../reason.ts';
+import { firstContactReason, reasonOf, wrongPassword } from '../reason.ts';
 import { CommandError } from '../usage.ts';
 import { type Answer, askGroup, NoMemberError } from './ask-group.ts';
+import { differencesFrom } from './differences.ts';
 
 export interface GroupStatus extends Pick<GroupState, 'name' | 'epoch' | 'primary'> {
   /** Whether there is a primary and nothing needs to be repaired. */
@@ -17,16 +18,24 @@ export interface GroupStatus extends Pick<GroupState, 'name' | 'epoch' | 'primar
   readonly seenBy: string;
   readonly members: readonly MemberStatus[];
   readonly problems: readonly string[];
+  /** Where members differ in their versions or settings. */
+  readonly differences: readonly string[];
 }
 
 export interface MemberStatus extends GroupMember {
   /** Null if the member has not answered this command. */
   readonly figures: NodeFigures | null;
+  /** What tells its process from earlier ones; null like `figures`. */
+  readonly runId: string | null;
 }
 
 /** The member that has answered first, and how it was reached. */
 export interface Contact extends Seed {
   readonly answer: Answer;
+}
+
+export interface Primary extends Seed {
+  readonly name: string;
 }
 
 /** Returns whom to ask first. A login that the user gives takes precedence over those in a directory's files. */
@@ -52,6 +61,18 @@ export function wayTo(member: string, { address, access, answer }: Contact): rea
   return member === answer.group.myself ? [address, access] : [parseAddress(member), memberAccess(access)];
 }
 
+/** Throws CommandError if the group has no primary. */
+export async function findPrimary(seeds: readonly Seed[]): Promise<Primary> {
+  return primaryOf(await contact(seeds));
+}
+
+export function primaryOf(first: Contact): Primary {
+  const { primary, error } = first.answer.group;
+  if (primary === null) throw new CommandError(`the group has no primary: ${error}`);
+  const [address, access] = wayTo(primary, first);
+  return { name: primary, address, access };
+}
+
 export async function collectGroup(seeds: readonly Seed[]): Promise<GroupStatus> {
   const first = await contact(seeds);
   const answers = new Map(await Promise.all(first.answer.group.members.map(async ({ address }) =>
@@ -70,17 +91,18 @@ export function statusOf(first: Answer, answers: ReadonlyMap<string, Answer | st
     ...seen.health.problems.filter(({ scope }) => scope === 'group').map(problemText),
     ...members.flatMap(({ address, isReachable }) => {
       const answer = answers.get(address) ?? 'it has just joined';
-      if (typeof answer === 'string') return isReachable ? [`${address} cannot be asked from here: ${answer}`] : [];
+      if (typeof answer === 'string') return isReachable || answer.startsWith(wrongPassword) ? [`${address} cannot be asked from here: ${answer}`] : [];
+      if (/WRONGPASS|NOAUTH/.test(answer.group.error)) return [`${address} cannot log in at other members: ${wrongPassword}. Give all the same requirepass and masterauth`];
       // What it says of the group only matters if it serves no clients although there is a primary.
       const own = answer.health.problems.filter(({ scope, level }) => level !== 'advice' && (scope === 'node' || (level === 'down' && primary !== null)));
       return own.map(({ summary }) => `${address}: ${summary}`);
     }),
   ];
   return {
-    name, isWell: problems.length === 0, epoch, primary, seenBy: myself, problems,
+    name, isWell: problems.length === 0, epoch, primary, seenBy: myself, problems, differences: differencesFrom(seen, answered),
     members: members.map((member) => {
       const answer = answers.get(member.address);
-      return { ...member, figures: typeof answer === 'object' ? figuresOf(answer.info) : null };
+      return typeof answer === 'object' ? { ...member, figures: figuresOf(answer.info), runId: answer.info.get('run_id') ?? '' } : { ...member, figures: null, runId: null };
     }),
   };
 }

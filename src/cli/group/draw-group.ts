@@ -13,7 +13,8 @@ const columns: readonly Column[] = [
 
 export function drawGroup(status: GroupStatus, { width, paint }: Pick<Terminal, 'width' | 'paint'>): string[] {
   const rows = status.members.toSorted((a, b) => roles.indexOf(a.role) - roles.indexOf(b.role)).map(rowOf);
-  return [paintParts(headLine(status), paint), '', ...tableLines(columns, rows, width, paint), ...problemLines(status.problems, paint)];
+  const notes = status.differences.length === 0 ? [] : ['', ...status.differences.map((text) => `  Note: ${text}`)];
+  return [paintParts(headLine(status), paint), '', ...tableLines(columns, rows, width, paint), ...problemLines(status.problems, paint), ...notes];
 }
 
 function headLine({ name, isWell, primary, members, epoch }: GroupStatus): Part[] {

@@ -4,6 +4,7 @@ import {
   createOptions, type Environment, integer, inWords, type LocalPlan, localPlanOf, parseAddress, parseDirAction, portMax, sourceOf, sourceOptions, type StatusRequest,
 } from '../arguments.ts';
 import { UsageError } from '../usage.ts';
+import { type OperateRequest, parseOperate } from './operate-arguments.ts';
 
 export interface CreateGroupRequest extends LocalPlan {
   readonly action: 'create';
@@ -26,13 +27,15 @@ export type GroupRequest =
   | CreateGroupRequest
   | (Source & { readonly action: 'status'; readonly asJson: boolean })
   | ChangeRequest
+  | OperateRequest
   | { readonly action: 'start' | 'stop'; readonly dir: string };
 
 /** Reads `argv`, the words after `tessera group`. Throws UsageError. */
 export function parseGroupArguments(argv: readonly string[], environment: Environment): GroupRequest {
-  return parseDirAction(argv, (action, words, directives) => {
+  return parseDirAction(argv, ['failover'], (action, words, directives) => {
     if (action === 'create') return parseCreate(words, directives);
     if (action === 'status') return parseStatus(words, environment);
+    if (action === 'backup' || action === 'restore' || action === 'restart') return parseOperate(action, words, environment);
     return action === 'add' || action === 'remove' || action === 'failover' ? parseChange(action, words, environment) : undefined;
   });
 }

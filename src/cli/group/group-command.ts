@@ -1,14 +1,19 @@
 /** Runs `tessera group …`. Exit codes: 0 all is well, 1 the command failed or the group is not well, 2 wrong arguments. */
+import { setTimeout as delay } from 'node:timers/promises';
 import { withClient } from '../connect.ts';
 import { reasonOf } from '../reason.ts';
 import { runCommand } from '../run-command.ts';
 import { stopNodes } from '../stop-nodes.ts';
 import type { Terminal } from '../terminal.ts';
 import { CommandError, groupUsage } from '../usage.ts';
-import { collectGroup, contact, seedsOf, wayTo } from './collect-group.ts';
+import { collectGroup, contact, primaryOf, seedsOf, wayTo } from './collect-group.ts';
 import { drawGroup } from './draw-group.ts';
 import { type ChangeRequest, parseGroupArguments } from './group-arguments.ts';
 import { createGroup, startGroup } from './local-group.ts';
+
+/** How long the members get to follow a new primary before the group is drawn as it is. */
+const settlingMsMax = 10_000;
+const askAgainMs = 100;
 
 /** Runs the command. `argv` has the words after `tessera group`. */
 export async function runGroupCommand(argv: readonly string[]): Promise<void> {
@@ -18,6 +23,11 @@ export async function runGroupCommand(argv: readonly string[]): Promise<void> {
       const status = await collectGroup(seedsOf(request));
       for (const line of request.asJson ? [JSON.stringify(status, undefined, 2)] : drawGroup(status, terminal)) terminal.say(line);
       return status.isWell;
+    }
+    if (request.action === 'operate') {
+      // These commands read RDB files, which the others need no code for.
+      const { operateGroup } = await import('./operate-group.ts');
+      return await operateGroup(request, terminal);
     }
     if (request.action === 'help') terminal.say(groupUsage.trimEnd());
     else if (request.action === 'create') await createGroup(request, terminal);
@@ -31,14 +41,16 @@ export async function runGroupCommand(argv: readonly string[]): Promise<void> {
 /** Sends GROUP ADD, REMOVE or FAILOVER to the primary, and draws the group as it is afterwards. */
 async function changeGroup(request: ChangeRequest, terminal: Terminal): Promise<void> {
   const first = await contact(seedsOf(request));
-  const { primary, error, members } = first.answer.group;
-  if (primary === null) throw new CommandError(`the group has no primary: ${error}`);
+  const { members } = first.answer.group;
+  const { name: primary, address, access } = primaryOf(first);
   const words = ['GROUP', request.action.toUpperCase(), ...(request.member === undefined ? [] : [request.member])];
-  const [address, access] = wayTo(primary, first);
   await withClient(address, { ...access, silenceMsMax: 0 }, (client) => client.call(...words)).catch((failure: unknown) => {
     throw new CommandError(`${words.join(' ')} on ${primary}: ${reasonOf(failure)}`, { cause: failure });
   });
   const staying = members.filter((member) => request.action !== 'remove' || member.address !== request.member).map((member) => wayTo(member.address, first));
-  const status = await collectGroup(staying.map(([where, how]) => ({ address: where, access: how })));
+  const seeds = staying.map(([where, how]) => ({ address: where, access: how }));
+  const endMs = performance.now() + (members.every(({ isReachable }) => isReachable) ? settlingMsMax : 0);
+  let status = await collectGroup(seeds);
+  while (request.action === 'failover' && !status.isWell && performance.now() < endMs) status = await delay(askAgainMs).then(() => collectGroup(seeds));
   for (const line of drawGroup(status, terminal)) terminal.say(line);
 }

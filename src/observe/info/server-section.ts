@@ -1,7 +1,7 @@
 /** Writes the sections `server`, `cpu` and `cluster` of INFO, which are about the node itself. */
 import { machine, platform, release, type } from 'node:os';
 import type { ConfigValues } from '../../config/options.ts';
-import { tesseraVersion } from '../../config/version.ts';
+import { tesseraCommit, tesseraVersion } from '../../config/version.ts';
 import type { Field, InfoContext } from './section.ts';
 
 const secondsPerDay = 86_400;
@@ -13,6 +13,7 @@ export function serverFields({ source, replication: { stopsAtMs }, nowMs }: Info
   return [
     ['redis_version', source.version],
     ['tessera_version', tesseraVersion],
+    ['tessera_commit', tesseraCommit],
     ['node_version', process.versions.node],
     ['redis_mode', values['cluster-enabled'] ? 'cluster' : 'standalone'],
     ['server_mode', values['cluster-enabled'] ? 'cluster' : 'standalone'],

@@ -63,6 +63,27 @@ test('a group that is well is drawn as its primary sees it', () => {
   ]);
 });
 
+const settings = (policy: string, requirepass: string): Map<string, string> => new Map(Object.entries({ 'maxmemory-policy': policy, requirepass }));
+
+test('other versions and settings are named without their secrets, and are no problem', () => {
+  expect(statusWith({
+    'a:1': { ...answerOf('a:1'), settings: settings('noeviction', 'one') }, 'b:1': { ...answerOf('b:1', 'tessera_commit:1a2b3c4d'), settings: settings('allkeys-lru', 'two') },
+  })).toMatchObject({
+    isWell: true,
+    differences: ['b:1 runs Tessera 0.1.0+1a2b3c4d, and a:1 Tessera 0.1.0', 'b:1 differs from a:1 in maxmemory-policy "allkeys-lru" (not "noeviction"), requirepass'],
+  });
+});
+
+test('a member that is away because of its password is named for that', () => {
+  const primary = answerOf('a:1', 'member2:address=b:1,role=replica,reachable=0,in_sync=0');
+  expect(statusWith({ 'a:1': primary, 'b:1': 'wrong password (WRONGPASS)' }).problems).toContain('b:1 cannot be asked from here: wrong password (WRONGPASS)');
+  expect(statusWith({ 'a:1': primary, 'b:1': answerOf('b:1', 'group_error:MASTERDOWN a:1 (WRONGPASS invalid)') }).problems.join()).toContain('b:1 cannot log in at other members: wrong password');
+});
+
+test('a mistyped action gets a suggestion', () => {
+  expect(() => parse('failvoer a:1')).toThrow("there is no 'failvoer'; did you mean 'failover'?");
+});
+
 test('a member that has died in sync is not counted as a copy', () => {
   const status = statusWith({ 'a:1': answerOf('a:1', 'member2:address=b:1,role=replica,reachable=0,in_sync=1') });
   expect(drawGroup(status, { width: 100, paint: (_, text) => text })[0]).toBe('● Group degraded · shop · 3 members · 1 of 2 copies in sync · epoch 2');

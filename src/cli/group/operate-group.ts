@@ -1,0 +1,88 @@
+/** Runs `tessera group backup`, `restore` and `restart`: makes the plan, shows it, and carries it out. */
+import { existsSync } from 'node:fs';
+import { formatAmount, plural } from '../amounts.ts';
+import { ServerSink } from '../archive/server-sink.ts';
+import { fetchSnapshot } from '../fetch-snapshot.ts';
+import { type Contents, eachKey, readBackup, survey } from '../fleet/backup-files.ts';
+import type { BackupTask, RestoreTask } from '../fleet/fleet-arguments.ts';
+import { type Plan, Report } from '../fleet/report.ts';
+import { interruptible, interruption } from '../interrupt.ts';
+import { figuresOf } from '../node-figures.ts';
+import { reasonOf } from '../reason.ts';
+import type { Terminal } from '../terminal.ts';
+import { CommandError, failureText } from '../usage.ts';
+import { askGroup } from './ask-group.ts';
+import { findPrimary, type Primary, seedsOf } from './collect-group.ts';
+import type { OperateRequest } from './operate-arguments.ts';
+import { planRestart } from './restart-group.ts';
+
+/** Resolves with whether the command has succeeded. */
+export async function operateGroup(request: OperateRequest, terminal: Terminal): Promise<boolean> {
+  const report = new Report(terminal, request.task.action, request, 'group');
+  try {
+    report.succeed(await interruptible(async (signal) => {
+      const plan = await makePlan(request, report, signal);
+      report.plan(plan.steps);
+      return request.isDryRun ? { text: 'Dry run: nothing was changed.' } : await plan.run();
+    }, interruption(`run the same command again${request.task.action === 'restore' ? ' with --keep' : ''} to finish it`)));
+    return true;
+  } catch (error) {
+    report.fail(failureText(error));
+    return false;
+  }
+}
+
+async function makePlan(request: OperateRequest, report: Report, signal: AbortSignal): Promise<Plan> {
+  const { task } = request;
+  if (task.action === 'restart') return await planRestart({ ...request, startsOver: task.startsOver, report, signal });
+  const primary = await findPrimary(seedsOf(request));
+  return task.action === 'backup' ? planBackup(task, primary, signal) : await planRestore(task, primary, report, signal);
+}
+
+function planBackup({ path, replaces }: BackupTask, { name, address, access }: Primary, signal: AbortSignal): Plan {
+  if (!replaces && existsSync(path)) throw new CommandError(`${path} is there already: --replace overwrites it once the new backup is complete`);
+  return {
+    steps: [{ step: 'save', node: name, file: path, text: `save a snapshot of ${name} into ${path}` }],
+    async run() {
+      const { bytes, sha256 } = await fetchSnapshot({ from: address, access, path, signal }).catch((error: unknown) => {
+        throw error instanceof CommandError ? error : new CommandError(`${name}: ${reasonOf(error)}`, { cause: error });
+      });
+      return { text: `Saved ${formatAmount(bytes)} into ${path}.`, bytes, sha256 };
+    },
+  };
+}
+
+async function planRestore({ path, existingKeys }: RestoreTask, { address, access }: Primary, report: Report, signal: AbortSignal): Promise<Plan> {
+  report.progress(`Checking ${path}`);
+  const { directory, parts } = await readBackup(path);
+  const contents: Contents[] = [];
+  for (const part of parts) contents.push(await survey(directory, part, signal, false));
+  const keyCount = figuresOf((await askGroup(address, access)).info).keys;
+  if (keyCount > 0 && existingKeys === 'refuse') {
+    throw new CommandError(`the group has ${plural(keyCount, 'key')}: say with --keep or --replace what becomes of those that the backup has too`);
+  }
+  for (const what of contents.flatMap(({ leftOut }) => leftOut)) report.note(`the backup holds data of the module ${what}, which is left out`);
+  return {
+    steps: parts.map(({ file }, at) => ({ step: 'load', file, keys: contents[at]!.keys, text: `load ${plural(contents[at]!.keys, 'key')} of ${file}` })),
+    async run() {
+      const sink = await ServerSink.open({ address, access, replaces: existingKeys === 'replace', isDryRun: false });
+      try {
+        // All parts of a cluster's backup have the same indexes.
+        await sink.define(contents.flatMap(({ functions }) => functions), [...contents[0]?.definitions ?? []]);
+        for (const part of parts) {
+          await eachKey(directory, part, (key) => {
+            signal.throwIfAborted();
+            return sink.add(key);
+          });
+        }
+        await sink.flush();
+      } finally {
+        sink.close();
+      }
+      const { sent: restored, there: kept } = sink.counts;
+      const expired = contents.reduce((sum, { keys }) => sum + keys, 0) - restored - kept;
+      const rest = `${kept > 0 ? `; ${kept} were there already` : ''}${expired > 0 ? `; ${expired} have expired` : ''}`;
+      return { text: `Restored ${plural(restored, 'key')}${rest}.`, restored, kept, expired };
+    },
+  };
+}

@@ -1,0 +1,96 @@
+/**
+ * `tessera group restart`: restarts one member after the other, each while all are well. The primary comes last, so that after an upgrade no
+ * older version has to follow a newer one, and it hands its role over as it stops.
+ */
+import { rmSync } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
+import { plural } from '../amounts.ts';
+import { addressText } from '../cluster-view.ts';
+import type { Seed } from '../collect-cluster.ts';
+import { isErrorReply, withClient } from '../connect.ts';
+import type { Plan, Report } from '../fleet/report.ts';
+import { journalPath, keepJournal, readJournal } from '../fleet/restart-journal.ts';
+import { startLocal, startStopped } from '../fleet/restart.ts';
+import { type LocalNode, readLocalNodes } from '../local-nodes.ts';
+import { reasonOf } from '../reason.ts';
+import { CommandError } from '../usage.ts';
+import { collectGroup, contact, type GroupStatus, type MemberStatus, seedsOf, wayTo } from './collect-group.ts';
+import type { OperateRequest } from './operate-arguments.ts';
+
+interface Restart extends OperateRequest {
+  readonly startsOver: boolean;
+  readonly report: Report;
+  readonly signal: AbortSignal;
+}
+
+const askAgainMs = 200;
+
+export async function planRestart(restart: Restart): Promise<Plan> {
+  const { from, report, isDryRun, startsOver } = restart;
+  const localNodes = 'dir' in from ? readLocalNodes(from.dir, 'group') : [];
+  const named = seedsOf(restart);
+  const path = journalPath(named.map(({ address }) => ('socketPath' in address ? { host: address.socketPath, port: 0 } : { host: address.host, port: address.port })), process.env);
+  const earlier = startsOver ? undefined : readJournal(path, false);
+  const isResumed = earlier !== undefined && !isDryRun;
+  if (isResumed) await startStopped(restart, localNodes);
+  const status = isResumed ? await untilWell(restart, named) : await collectGroup(named);
+  if (!status.isWell) throw new CommandError(`all members have to be well before one is stopped:\n    ${status.problems.join('\n    ')}`);
+  if (!status.members.some(({ condition }) => condition === 'in sync')) throw new CommandError('no replica is in sync, so none could take over from the primary');
+  const first = await contact(named);
+  const seeds = new Map(status.members.map(({ address: name }) => {
+    const [address, access] = wayTo(name, first);
+    return [name, { address, access }];
+  }));
+  const runIds = { ...Object.fromEntries(status.members.map(({ address, runId }) => [address, runId ?? ''])), ...earlier?.runIds };
+  const due = status.members.filter(({ address, runId }) => runIds[address] === runId).toSorted((a, b) => Number(a.role === 'primary') - Number(b.role === 'primary'));
+  if (due.length < status.members.length) report.note(`this continues an interrupted restart, with ${plural(due.length, 'member')} left; --start-over restarts all`);
+  return {
+    steps: due.map(({ address, role, figures }) => ({ step: 'restart', node: address, server: figures?.server, text: `restart the ${role} ${address} (${figures?.server})` })),
+    async run() {
+      let now = status;
+      for (const member of due) {
+        keepJournal(report, path, { runIds, primaryIds: [], isPrimariesFirst: false });
+        const local = localNodes.find(({ host, port }) => addressText(host, port) === member.address);
+        now = await restartMember(restart, member, seeds, local);
+      }
+      rmSync(path, { force: true });
+      const versions = [...new Set(now.members.map(({ figures }) => figures!.server))];
+      return { text: `Restarted all members; they run ${versions.join(' and ')}. The primary is ${now.primary}.`, versions };
+    },
+  };
+}
+
+async function restartMember(restart: Restart, { address: name, runId, figures }: MemberStatus, seeds: ReadonlyMap<string, Seed>, local: LocalNode | undefined): Promise<GroupStatus> {
+  const { report, signal, timeoutMs } = restart;
+  const { address, access } = seeds.get(name)!;
+  await untilWell(restart, [...seeds.values()]);
+  signal.throwIfAborted();
+  await withClient(address, { ...access, silenceMsMax: timeoutMs }, async (client) => {
+    if (!(await client.text('INFO', 'group')).includes(`group_myself:${name}\r`)) throw new CommandError(`another member answers in the place of ${name}: name a member, and no load balancer`);
+    await client.call('SHUTDOWN').catch((error: unknown) => {
+      // A member that stops closes the connection instead of answering.
+      if (isErrorReply(error)) throw new CommandError(`${name} does not stop: ${reasonOf(error)}`, { cause: error });
+    });
+  });
+  report.progress(`Stopped ${name}`);
+  if (local !== undefined) await startLocal(local, figures!.processId, timeoutMs);
+  const after = await untilWell(restart, [...seeds.values()], ({ members }) => {
+    const now = members.find((member) => member.address === name)?.runId;
+    if (now === runId) return `${name} is still stopping`;
+    return now === null ? `${name} is not back yet${local === undefined ? '; its supervisor has to start it also after exit code 0' : ''}` : undefined;
+  });
+  report.progress(`${name} is back`);
+  return after;
+}
+
+/** Waits until the group is well and `findMore` finds nothing. The time does not count while a member loads data. */
+async function untilWell({ report, signal, timeoutMs }: Restart, seeds: readonly Seed[], findMore?: (status: GroupStatus) => string | undefined): Promise<GroupStatus> {
+  for (let sinceMs = performance.now(); ; await delay(askAgainMs, undefined, { signal })) {
+    const status = await collectGroup(seeds).catch(reasonOf);
+    const obstacle = typeof status === 'string' ? status : findMore?.(status) ?? status.problems[0];
+    if (obstacle === undefined) return status as GroupStatus;
+    if (typeof status !== 'string' && status.members.some(({ figures }) => figures?.isLoading === true)) sinceMs = performance.now();
+    if (performance.now() - sinceMs > timeoutMs) throw new CommandError(`gave up after ${timeoutMs / 1000} s: ${obstacle}`);
+    report.heartbeat(`Waiting: ${obstacle}`);
+  }
+}
