@@ -25,6 +25,8 @@ export interface GroupMember {
   readonly isReachable: boolean;
   /** Whether it has every acknowledged write, and so can be elected. */
   readonly isInSync: boolean;
+  /** False with `sync-eligible no`, and while it stops or its disk fails. */
+  readonly isEligible: boolean;
   /** False while its disk fails to take its votes, and its data. */
   readonly canVote: boolean;
   readonly canWrite: boolean;
@@ -40,7 +42,7 @@ export function groupStateOf(info: Fields): GroupState | undefined {
     name: text('name'), myself: text('myself'), state: text('state'), error: text('error'), epoch: Number(text('epoch')), primary: text('primary') || null,
     members: rowsNamed(info, /^member\d+$/).map((row) => ({
       address: row.get('address')!, role: row.get('role')!, condition: conditionOf(row, text('primary')),
-      canVote: row.get('can_vote') !== '0', canWrite: row.get('can_write') !== '0',
+      isEligible: row.get('eligible') !== '0', canVote: row.get('can_vote') !== '0', canWrite: row.get('can_write') !== '0',
       isReachable: row.get('reachable') === '1', isInSync: row.get('in_sync') === '1', lagBytes: row.has('lag_bytes') ? Number(row.get('lag_bytes')) : null,
     })),
   };

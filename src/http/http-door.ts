@@ -21,11 +21,15 @@ import { LivePage } from './live/page.ts';
 import { answerPageCommands } from './live/page-commands.ts';
 import { isBeyondOtherSites, refusalOfSite } from './other-sites.ts';
 import { awaitTurn } from './pipelining.ts';
-import { whyNotInSync, whyNotReady } from './readiness.ts';
+import { whyNotInSync, whyNotReady, whyNotStop } from './readiness.ts';
 import { makeRequestServer } from './request-server.ts';
 import { sendText } from './send-body.ts';
 
 const methods = ['GET', 'HEAD', 'POST', 'PUT'];
+/** The health checks. Each resolves with why it fails, or with ''. */
+const checks = new Map<string, (host: HttpHost, query: string) => Promise<string>>([
+  ['/health/ready', (host, query) => whyNotReady(host, new URLSearchParams(query).has('primary'))], ['/health/in-sync', whyNotInSync], ['/health/may-stop', whyNotStop],
+]);
 const defectLine = "An internal error ended a request over HTTP. Please report this line as a bug";
 const missingHeader = 'ERR commands need a header such as Authorization: Bearer PASSWORD, with any word if there is no password';
 
@@ -107,8 +111,8 @@ export class HttpDoor {
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const [path, query] = splitUrl(request.url!);
     if (path === '/health/live') answerText(response, 'ok\n');
-    else if (path === '/health/ready' || path === '/health/in-sync') {
-      const reason = await (path === '/health/in-sync' ? whyNotInSync(this.#host) : whyNotReady(this.#host, new URLSearchParams(query).has('primary')));
+    else if (checks.has(path)) {
+      const reason = await checks.get(path)!(this.#host, query);
       answerText(response, `${reason || 'ok'}\n`, reason === '' ? 200 : 503);
     } else if (path === '/metrics') {
       await this.#asClient(request, (client) => this.#sendMetrics(client, response));

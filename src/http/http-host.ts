@@ -5,6 +5,7 @@ import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Config } from '../config/config.ts';
 import type { Door } from '../door/door.ts';
+import type { Events } from './live/events.ts';
 import type { History } from './live/history.ts';
 
 /** A command with its arguments. */
@@ -42,6 +43,7 @@ export interface HttpHost {
   /** Tells the largest keys. They are searched for while `look` is called every second. */
   readonly largeKeys: { look(): KeyReport };
   readonly history: Pick<History, 'points'>;
+  readonly events: Pick<Events, 'recent'>;
   /** Opens a connection to the port for clients of a member of the cluster. Throws if there is no such member. */
   connectToMember(id: string): Socket;
 }

@@ -17,7 +17,7 @@ import { isIP } from 'node:net';
 const privateNames = /^[^.]+$|\.(?:localhost|internal|cluster\.local)$/;
 
 /** The paths to which other sites may link. */
-const linkable = /^\/(?:metrics|health\/live|health\/ready|health\/in-sync)?(?:\?|$)/;
+const linkable = /^\/(?:metrics|health\/live|health\/ready|health\/in-sync|health\/may-stop)?(?:\?|$)/;
 
 const strangeName = 'ERR a user without a password is only answered by the address of the server or a private name. Set requirepass, or a password for the user, to use others';
 

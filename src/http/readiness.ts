@@ -3,6 +3,7 @@
  * question asks for the link too.
  */
 import { findLag, type HealthFacts, healthOf, healthSections } from '../health/health.ts';
+import { reasonToStay } from '../health/reason-to-stay.ts';
 import type { HttpHost } from './http-host.ts';
 
 /** Resolves with why the node is not ready for clients; '' if it is. */
@@ -14,6 +15,11 @@ export async function whyNotReady(host: HttpHost, needsPrimary: boolean): Promis
 /** Resolves with why the node is not ready, or lacks data that it should have; '' if the next node of a rolling restart can be stopped. */
 export async function whyNotInSync(host: HttpHost): Promise<string> {
   return findLag(await healthFacts(host, healthSections))?.summary ?? '';
+}
+
+/** Resolves with why the node should not be stopped yet; '' if it may. */
+export async function whyNotStop(host: HttpHost): Promise<string> {
+  return reasonToStay(await healthFacts(host, ['replication', 'group']));
 }
 
 /** Asks for what decides the node's health, with these sections of INFO. None of it waits for a shard. */

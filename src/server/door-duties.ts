@@ -9,7 +9,7 @@ import type { Client } from '../commands/call/client.ts';
 import type { DoorCall } from '../commands/call/door-call.ts';
 import { channelSlot } from '../commands/pubsub/shard-channels.ts';
 import { CommandFlag } from '../commands/table/row-facts.ts';
-import { flagsOf } from '../commands/table/table.ts';
+import { flagsOf, fullNames } from '../commands/table/table.ts';
 import type { Session } from '../door/clients/session.ts';
 import { slotInputOf } from '../door/slot-decision.ts';
 import { canFree } from '../eviction/freeing.ts';
@@ -25,6 +25,9 @@ import { type DoorNode, type NodeTasks, tellDoors } from './doors/door-node.ts';
 import { makeTasks } from './doors/door-tasks.ts';
 import { DoorForwarding } from './forwarding.ts';
 import { type DenialReport, Guard, type GuardParts } from './guard.ts';
+
+/** What the members of a group tell each other all the time, which is no load of clients. */
+const heartbeatId = fullNames.indexOf('group|tell');
 
 export interface DutyParts {
   /** The number of the door. */
@@ -129,7 +132,7 @@ export abstract class DoorDuties {
   }
 
   onDoorCommand(session: Session, call: DoorCall, us: number): void {
-    if (session.who.isInternal && !session.who.isPrimary) return;
+    if ((session.who.isInternal && !session.who.isPrimary) || call.id === heartbeatId) return;
     this.#node.door.monitors.noteDoorCommand(session, call);
     this.countCall(call, us);
   }

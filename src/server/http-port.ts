@@ -1,13 +1,15 @@
 /**
  * Listens on `http-port`, at each address of `bind`. What answers there (src/http) takes time to load, so that happens with the first
- * connection. Only the history for the live page's charts is recorded from the start.
+ * connection. Only the live page's history and events are recorded from the start.
  */
 import { createServer, type Server as Listener, type Socket } from 'node:net';
 import type { TlsOptions } from 'node:tls';
 import type { AccessControl } from '../acl/access-control.ts';
+import { NodeFlag } from '../cluster/node-info.ts';
 import type { ConfigValues } from '../config/options.ts';
 import type { HttpDoor } from '../http/http-door.ts';
 import type { Words } from '../http/http-host.ts';
+import { Events, eventSections } from '../http/live/events.ts';
 import { History, historyPeriodMs, historySections } from '../http/live/history.ts';
 import { encodeRequest } from '../protocol/encode-request.ts';
 import { beginListening } from '../socket/accept.ts';
@@ -25,11 +27,14 @@ import { RecentHotKeys } from './recent-hot-keys.ts';
 /** What is needed of the node. */
 type Surroundings = HotKeyHost & Pick<Host, 'config' | 'clock' | 'door' | 'logger' | 'observer' | 'cluster'>;
 
+const eventPeriodMs = 1000;
+
 export class HttpPort {
   readonly #host: Surroundings;
   readonly #access: AccessControl;
   readonly #history = new History();
-  #recorder: NodeJS.Timeout | undefined;
+  readonly #events = new Events();
+  #recorders: readonly NodeJS.Timeout[] = [];
   #door: Promise<HttpDoor> | undefined;
   #open: readonly Listener[] = [];
   /** What it listens with now. */
@@ -82,12 +87,22 @@ export class HttpPort {
       }
     }
     this.#values = values;
-    if (port !== 0) this.#recorder = setInterval(() => this.#record(), historyPeriodMs).unref();
+    // A server that is alone has no events that a slow look would miss.
+    const periodMs = values.group.length > 0 || values['cluster-enabled'] ? eventPeriodMs : historyPeriodMs;
+    if (port !== 0) this.#recorders = [setInterval(() => this.#record(), historyPeriodMs).unref(), setInterval(() => this.#findEvents(), periodMs).unref()];
   }
 
   #record(): void {
     const { observer, clock } = this.#host;
     this.#history.record(observer.info(historySections, clock.now()), clock.uptimeMs());
+  }
+
+  #findEvents(): void {
+    const { observer, clock, cluster } = this.#host;
+    const members = [...cluster?.table.state.nodes.values() ?? []].filter(({ flags }) => (flags & NodeFlag.handshake) === 0).map(({ id, ip, port, tlsPort, flags, primaryId }) => ({
+      id, address: `${ip}:${port || tlsPort}`, isReplica: primaryId !== '', isFailing: (flags & (NodeFlag.maybeFailed | NodeFlag.failed)) !== 0,
+    }));
+    this.#events.record(observer.info(eventSections, clock.now()), members, clock.now());
   }
 
   async #take(socket: Socket, tls: TlsOptions | undefined): Promise<void> {
@@ -108,7 +123,7 @@ export class HttpPort {
     const { HttpDoor: Door } = await import('../http/http-door.ts');
     const { config, logger, clock, door } = this.#host;
     return new Door({
-      config, logger, clock, door, access: this.#access, history: this.#history,
+      config, logger, clock, door, access: this.#access, history: this.#history, events: this.#events,
       hotKeys: new RecentHotKeys(this.#host), largeKeys: new LargeKeys(this.#host),
       ask: (...commands) => this.#ask(commands), connectToMember: (id) => this.#connectToMember(id),
     });
@@ -131,7 +146,7 @@ export class HttpPort {
   }
 
   #shut(): void {
-    clearInterval(this.#recorder);
+    this.#recorders.forEach(clearInterval);
     // A listener that is closed keeps its connections.
     for (const listener of this.#open) listener.close();
     this.#open = [];

@@ -8,6 +8,7 @@ import { healthOf, healthSections, worstFirst } from '../../health/health.ts';
 import { fieldsOf } from '../../health/info-fields.ts';
 import { type Member, membersOf } from '../../health/members.ts';
 import type { Problem } from '../../health/problem.ts';
+import { findSingleCopy } from '../../health/single-copy.ts';
 import type { Login } from '../credentials.ts';
 import type { HttpHost, Words } from '../http-host.ts';
 import { healthFacts } from '../readiness.ts';
@@ -145,13 +146,13 @@ export class Collector {
     const hasKeys = !door.loading && !config.values.witness;
     return {
       parts: {
-        figures: { ...snapshot, savedSecondsAgo },
+        figures: { ...snapshot, savedSecondsAgo, events: this.#host.events.recent },
         latencies: latenciesSince(now.buckets, before.buckets),
         slow: slowCommandsOf(slow),
         hot: hasKeys ? hotKeys.look() : null,
         keys: hasKeys ? largeKeys.look() : null,
       },
-      problems: healthOf(facts).problems,
+      problems: worstFirst([...healthOf(facts).problems, ...findSingleCopy(facts)]),
       load: { ...loadOf(reading.fields), commandsPerSecond: snapshot.point.commands },
       members: facts.cluster === undefined ? undefined : membersOf(facts.cluster.nodes),
       migrations: migrationsOf(migrations),

@@ -267,6 +267,15 @@ const tessera = textsOf('tessera_', `
   group_epoch The epoch of the group, which grows with every election.
   group_has_primary 1 while this member knows a primary that serves.
   group_has_majority 1 while this member reaches a majority.
+  group_copies On the primary, the members that have every acknowledged write, with itself.
+  group_member_eligible 0 for a member with sync-eligible no, and while it stops or its disk fails. Witnesses are left out.
+  cluster_copies On a primary of a synchronous cluster, the nodes that have every acknowledged write, with itself.
+  cluster_in_sync 1 if this node has every acknowledged write of its shard.
+  cluster_sync_eligible The directive sync-eligible.
+  disk_free_bytes Room for the server on the file system of dir.
+  disk_size_bytes Size of the file system of dir.
+  config_save_points The number of rules in the directive save.
+  cold_keys Keys whose values are on disk.
   group_member_primary 1 for the member that serves as the primary.
   group_member_reachable 1 if a member answers this one.
   group_member_in_sync 1 if a member has every acknowledged write. Witnesses are left out.

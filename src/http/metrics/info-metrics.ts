@@ -19,7 +19,7 @@ export function* addInfo(metrics: Exposition, text: string, atSeconds: number): 
   metrics.add('gauge', 'redis_latest_fork_seconds', numberOf(fields.get('latest_fork_usec')) / 1e6);
   const labels = [
     'role', 'redis_version', 'redis_build_id', 'redis_mode', 'os', 'maxmemory_policy', 'tcp_port', 'run_id', 'process_id', 'master_replid',
-    'tessera_version',
+    'tessera_version', 'tessera_commit',
   ];
   metrics.add('gauge', 'redis_instance_info', 1, Object.fromEntries(labels.map((label) => [label, fields.get(label) ?? ''])));
   if (fields.get('role') === 'slave') {
@@ -47,10 +47,12 @@ function addGroup(metrics: Exposition, { name, myself, state, epoch, primary, me
   metrics.add('gauge', 'tessera_group_epoch', epoch);
   metrics.add('gauge', 'tessera_group_has_primary', Number(primary !== null));
   metrics.add('gauge', 'tessera_group_has_majority', Number(state !== 'no-majority'));
-  for (const { address: member, role, isReachable, isInSync, canVote, canWrite, lagBytes } of members) {
+  if (state === 'leading') metrics.add('gauge', 'tessera_group_copies', members.filter(({ isInSync }) => isInSync).length);
+  for (const { address: member, role, isReachable, isInSync, isEligible, canVote, canWrite, lagBytes } of members) {
     metrics.add('gauge', 'tessera_group_member_primary', Number(member === primary), { member });
     metrics.add('gauge', 'tessera_group_member_reachable', Number(isReachable), { member });
     if (role !== 'witness') metrics.add('gauge', 'tessera_group_member_in_sync', Number(isInSync), { member });
+    if (role !== 'witness') metrics.add('gauge', 'tessera_group_member_eligible', Number(isEligible), { member });
     if (isReachable) metrics.add('gauge', 'tessera_group_member_can_vote', Number(canVote), { member });
     if (isReachable && role !== 'witness') metrics.add('gauge', 'tessera_group_member_can_write', Number(canWrite), { member });
     if (lagBytes !== null) metrics.add('gauge', 'tessera_group_member_lag_bytes', lagBytes, { member });
@@ -81,6 +83,7 @@ const rows: readonly (readonly [RegExp, (metrics: Exposition, name: string, valu
   [/^running_(doors|workers)$/, (metrics, name, value) => metrics.add('gauge', `tessera_running_${name}`, numberOf(value))],
   [/^moved_clients()$/, (metrics, _, value) => metrics.add('counter', 'tessera_moved_clients_total', numberOf(value))],
   [/^mem_process_(.+)/, (metrics, part, value) => metrics.add('gauge', 'tessera_process_memory_bytes', numberOf(value), { part })],
+  [/^(cold_keys)$/, (metrics, name, value) => metrics.add('gauge', `tessera_${name}`, numberOf(value))],
   [/^throttled_(connections|commands)$/, (metrics, name, value) => metrics.add('counter', `tessera_throttled_${name}_total`, numberOf(value))],
 ];
 

@@ -12,6 +12,7 @@ import { valueOf } from '../replies.ts';
 import { allowedOf } from '../rights.ts';
 import { Exposition } from './exposition.ts';
 import { addClusterInfo, addInfo } from './info-metrics.ts';
+import { addClusterSync, addDisk } from './safety-metrics.ts';
 
 /** The number of slots whose figures are told, those with the most keys first. All 16384 would be too much for a scrape. */
 const slotsShown = '16';
@@ -41,6 +42,7 @@ export async function scrape(host: HttpHost, client: HttpClient): Promise<string
   for (const _ of addInfo(metrics, String(info), host.clock.now() / 1000)) await pause();
   addEmptyDatabases(metrics, values['cluster-enabled'] ? 1 : values.databases);
   addConfig(metrics, values);
+  await addDisk(metrics, values.dir);
   addSlowLog(metrics, replyTo(lengthOfSlowLog), replyTo(latestSlowCommand));
   for (const [event, at, ms] of rowsOf(replyTo(latencySpikes))) {
     metrics.add('gauge', 'redis_latency_spike_last', Number(at), { event_name: String(event) });
@@ -50,6 +52,9 @@ export async function scrape(host: HttpHost, client: HttpClient): Promise<string
   addHistograms(metrics, replyTo(latencies), String(info));
   const clusterInfo = replyTo(cluster);
   if (clusterInfo instanceof Uint8Array) addClusterInfo(metrics, String(clusterInfo));
+  if (clusterInfo instanceof Uint8Array && values['sync-replication'] === 'yes') {
+    addClusterSync(metrics, String(clusterInfo), String((await host.ask(['CLUSTER', 'NODES']))[0]), values['sync-eligible']);
+  }
   for (const [slot, figures] of rowsOf(replyTo(fullestSlots))) {
     for (const [name, figure] of namedOf(figures)) {
       metrics.add('gauge', `tessera_slot_${name}`, Number(figure), { slot: String(slot) });
@@ -70,6 +75,7 @@ function addEmptyDatabases(metrics: Exposition, databaseCount: number): void {
 function addConfig(metrics: Exposition, values: ConfigValues): void {
   metrics.add('gauge', 'redis_config_maxclients', values.maxclients);
   metrics.add('gauge', 'redis_config_maxmemory', values.maxmemory);
+  metrics.add('gauge', 'tessera_config_save_points', values.save.length);
   metrics.add('gauge', 'redis_config_io_threads', values['io-threads']);
   metrics.add('gauge', 'redis_config_repl_backlog_size', values['repl-backlog-size']);
   for (const [name, { hardBytes, softBytes, softSeconds }] of Object.entries(values['client-output-buffer-limit'])) {

@@ -64,6 +64,34 @@ export class Chart {
 }
 
 /**
+ * Returns a line through the samples of a time series, between the least and the greatest of them.
+ * @param {{ atMs: number, value: number }[]} samples in the order of time
+ */
+export function seriesChart(samples) {
+  const [startMs = 0, endMs = 0] = [samples[0]?.atMs, samples.at(-1)?.atMs];
+  const values = samples.map(({ value }) => value);
+  const [least, greatest] = [Math.min(...values), Math.max(...values)];
+  const [plot, line] = [document.createElementNS(namespace, 'svg'), document.createElementNS(namespace, 'path')];
+  const points = samples.map(({ atMs, value }) => [1000 * (atMs - startMs) / (endMs - startMs || 1), least === greatest ? 50 : 100 * (greatest - value) / (greatest - least)]);
+  plot.setAttribute('viewBox', '0 0 1000 100');
+  plot.setAttribute('preserveAspectRatio', 'none');
+  line.setAttribute('class', 'line');
+  line.setAttribute('d', `M${points.map((point) => point.map((place) => place.toFixed(1))).join('L')}h0`);
+  plot.append(line);
+  const [top, bottom] = [greatest, least].map((value) => value.toLocaleString('en', { notation: 'compact', maximumSignificantDigits: 3 }));
+  return make('div', { class: 'chart series', role: 'img', 'aria-label': `From ${bottom} to ${top}` },
+    axis('value-axis', [top, bottom]), plot, axis('time-axis', [startMs, endMs].map((ms) => new Date(ms).toLocaleString())));
+}
+
+/**
+ * @param {string} name
+ * @param {unknown[]} texts
+ */
+function axis(name, texts) {
+  return make('div', { class: name }, ...texts.map((text) => make('span', {}, String(text))));
+}
+
+/**
  * Returns a bar that is filled up to a share between 0 and 1.
  * @param {number} share
  * @param {boolean} warns whether a high share is shown as one

@@ -16,7 +16,8 @@ export async function showKey(key, frame) {
   const { db, name } = key;
   const title = make('h2', { tabindex: -1 }, exact(name));
   const place = make('div', {}, title);
-  const hadFocus = byId('value').contains(document.activeElement);
+  // Whoever comes by a link gets the focus before the key's buttons. In the search and the list it stays, and Tab leads here.
+  const takesFocus = !byId('search').contains(document.activeElement) && !byId('found').contains(document.activeElement);
   const waiting = note('Loading …');
   byId('value').replaceChildren(waiting);
   const reload = () => {
@@ -48,7 +49,7 @@ export async function showKey(key, frame) {
   // Another key may have been chosen meanwhile.
   if (!waiting.isConnected) return;
   waiting.replaceWith(place);
-  if (hadFocus) title.focus();
+  if (takesFocus) title.focus();
   // On a narrow screen the value stands below the list.
   title.scrollIntoView({ block: 'nearest' });
 }

@@ -28,6 +28,7 @@ export function showOverview(frame) {
     errors: figures && drawErrors(figures.errors),
     hot: hot && drawHot(hot),
     large: keys && drawLarge(keys),
+    events: figures && drawEvents(figures.events),
     slow: slow && drawSlow(slow),
     safety: figures && safetyOf(figures).map((sentence) => make('p', {}, sentence)),
   };
@@ -95,6 +96,12 @@ function drawSlow(commands) {
     const when = at.toDateString() === new Date().toDateString() ? at.toLocaleTimeString() : at.toLocaleDateString();
     return [make('time', { title: at.toLocaleString() }, when), shortTime(us), make('span', { title: line.textContent ?? '' }, line)];
   }))];
+}
+
+/** @param {{ atMs: number, text: string }[]} events */
+function drawEvents(events) {
+  if (events.length === 0) return [note('None since this node has started.')];
+  return [table(['When', 'What'], events.map(({ atMs, text }) => [make('time', {}, new Date(atMs).toLocaleString()), text]))];
 }
 
 /** @param {any[]} keys */

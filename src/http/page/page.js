@@ -3,6 +3,7 @@ import { showClients } from './clients.js';
 import { prepareConsole, showConsole } from './console.js';
 import { byId, make, show } from './elements.js';
 import { roleIn } from './group.js';
+import { showIndexes } from './indexes.js';
 import { prepareKeys, showKeys } from './keys.js';
 import { keepFrame } from './live.js';
 import { showOverview } from './overview.js';
@@ -13,7 +14,7 @@ import { longTime } from './units.js';
 /** @typedef {{ level: string, summary: string, detail: string }} Problem as in health/problem.ts */
 
 /** @type {Record<string, () => unknown>} What opens each view. */
-const views = { overview: () => undefined, keys: showKeys, clients: showClients, console: showConsole };
+const views = { overview: () => undefined, keys: showKeys, clients: showClients, console: showConsole, indexes: showIndexes };
 
 /** How long nothing may come before the page says so. A stream may end at any time, and browsers then open another. */
 const silenceMs = 4000;
@@ -78,7 +79,7 @@ function changeView() {
 }
 
 /**
- * 1 to 4 choose a view, and / the search for keys.
+ * 1 to 5 choose a view, and / the search for keys.
  * @param {KeyboardEvent} event
  */
 function takeShortcut(event) {

@@ -1,5 +1,6 @@
 /** Reads and draws the value of a key, for each type. */
 import { bytesOf } from './bytes.js';
+import { seriesChart } from './charts.js';
 import { button, failure, make, note, table } from './elements.js';
 import { call, follow } from './redis.js';
 import { size } from './units.js';
@@ -17,6 +18,8 @@ const pageLength = 100;
 const vectorsAtOnce = 20;
 /** A larger value that can only be read whole is not read until the user says so. */
 const wholeBytesMax = 1024 * 1024;
+/** A time series with more samples is drawn by the means of this many spans. */
+const chartPointsMax = 400;
 const quantiles = ['0', '0.01', '0.25', '0.5', '0.75', '0.9', '0.99', '0.999', '1'];
 
 /** @type {Record<string, (value: Value) => Promise<Node[]>>} */
@@ -77,7 +80,11 @@ const readers = {
         next: found.length < pageLength || oldest === 0n ? undefined : oldest - 1n,
       };
     });
-    return [factTable(info), ...samples];
+    const [first = 0n, last = 0n] = ['firstTimestamp', 'lastTimestamp'].map((wanted) => pairsOf(info).find(([name]) => String(name) === wanted)?.[1]);
+    const means = total > chartPointsMax ? ['AGGREGATION', 'avg', (BigInt(last) - BigInt(first)) / BigInt(chartPointsMax) + 1n] : [];
+    const points = /** @type {[bigint, string][]} */ (await ask('TS.RANGE', '-', '+', ...means).catch(() => []))
+      .map(([atMs, amount]) => ({ atMs: Number(atMs), value: Number(String(amount)) })).filter(({ value }) => Number.isFinite(value));
+    return [...(points.length > 1 ? [seriesChart(points)] : []), factTable(info), ...samples];
   },
 
   'MBbloom--': async (value) => [factTable(await value.ask('BF.INFO')), lookUp(value, 'BF.EXISTS', membership)],

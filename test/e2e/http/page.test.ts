@@ -191,6 +191,27 @@ describe.runIf(chromium !== undefined)('in a browser of the size of a phone', ()
     expect(page.complaints).toEqual([]);
   });
 
+  test('a time series has a chart, and the buttons of a key that a link opens are one Tab away', async () => {
+    await pageCommands(server.httpPort, Array.from({ length: 500 }, (_, i) => `TS.ADD heat ${1000 * i} ${i - 100}`), { db: 2 });
+    await page.evaluate('document.activeElement.blur()');
+    await go('#keys?db=2&key=heat');
+    // The line goes through the means of two samples.
+    await shows('#value .series', '399 -99.5');
+    await page.press('Tab');
+    expect(await page.evaluate('document.activeElement.textContent')).toBe('Reload');
+  });
+
+  test('search indexes and events are shown', async () => {
+    await pageCommands(server.httpPort, ['FT.CREATE goods PREFIX 1 good: SCHEMA title TEXT price AS cost NUMERIC SORTABLE']);
+    await go('#indexes');
+    await shows('#indexes', 'HASH good: 0');
+    await shows('#indexes', 'cost price NUMERIC SORTABLE');
+    await pageCommands(server.httpPort, ['FT.DROPINDEX goods', 'SAVE']);
+    await go('#overview');
+    await shows('#events', 'A snapshot was saved.');
+    expect(await page.evaluate('document.querySelector("#events time").textContent')).toMatch(/\d:\d\d/);
+  });
+
   test('the keyboard is enough for the tree of keys', async () => {
     await server.command('MSET', 'user:1', 'a', 'user:2', 'b', 'used', 'c');
     await server.command('EXPIRE', 'user:2', '7200');

@@ -63,7 +63,7 @@ test('all viewers share what is asked, each gets the history once, and without o
   const replies: Record<string, unknown> = { INFO: Buffer.from('role:master'), ACL: Buffer.from('OK') };
   const hotKeys = { look: () => [], end: vi.fn<() => void>() };
   const host = {
-    hotKeys, largeKeys: { look: () => ({}) }, history: { points: [] }, door: { loading: false },
+    hotKeys, largeKeys: { look: () => ({}) }, history: { points: [] }, events: { recent: [] }, door: { loading: false },
     config: { values: { 'cluster-enabled': false, dir: '.', dbfilename: 'none.rdb' } }, clock: { now: () => Date.now(), uptimeMs: () => performance.now() },
     ask: async (...commands: string[][]) => {
       asked.push(...commands.map(([name]) => name!));

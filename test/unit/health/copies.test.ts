@@ -1,0 +1,34 @@
+/** What is said about the copies of the data: whether a node may stop, whether writes have one copy, and the events of the live page. */
+import { expect, test } from 'vitest';
+import { reasonToStay } from '../../../src/health/reason-to-stay.ts';
+import { findSingleCopy } from '../../../src/health/single-copy.ts';
+import { Events } from '../../../src/http/live/events.ts';
+
+const states = { inSync: 'reachable=1,in_sync=1,lag_bytes=0', behind: 'reachable=1,in_sync=0', away: 'reachable=0,in_sync=0', asynchronous: 'reachable=1,eligible=0,in_sync=0' };
+
+function groupInfo(myself: string, replica: keyof typeof states, ...more: string[]): string {
+  return [
+    'group_state:leading', `group_myself:${myself}`, 'group_primary:a', 'group_epoch:1', 'member0:address=a,role=primary,reachable=1,in_sync=1',
+    `member1:address=b,role=replica,${states[replica]}`, 'member2:address=c,role=witness,reachable=1,in_sync=0', ...more,
+  ].join('\r\n');
+}
+
+test.each([
+  ['a', 'inSync', false, false], ['a', 'behind', true, true], ['b', 'behind', false, true], ['c', 'behind', false, true], ['a', 'away', false, true], ['a', 'asynchronous', false, true],
+] as const)('the member %s, while the replica b is %s: has to stay %s, one copy %s', (myself, replica, stays, isSingle) => {
+  const info = groupInfo(myself, replica);
+  expect([reasonToStay({ info }) !== '', findSingleCopy({ info }).length > 0]).toEqual([stays, isSingle]);
+});
+
+test.each([['online', 'a,b', false], ['online', 'a', true], ['send_bulk', 'a,c', true]])("a cluster's primary with a replica that is %s and the roster %s has to stay: %s", (state, ids, stays) => {
+  expect(reasonToStay({ info: `slave0:ip=b,port=1,state=${state}`, cluster: { info: `cluster_in_sync:${ids}\r\n`, nodes: '' } }) !== '').toBe(stays);
+});
+
+test('events tell what has changed, the newest first', () => {
+  const events = new Events();
+  const infos = [groupInfo('a', 'inSync'), groupInfo('a', 'away'), groupInfo('a', 'away'), groupInfo('a', 'inSync', 'group_epoch:2', 'rdb_saves:1')];
+  for (const [atMs, info] of infos.entries()) events.record(info, [], atMs);
+  expect(events.recent.map(({ atMs, text }) => `${atMs} ${text}`)).toEqual([
+    '3 a was elected primary, in epoch 2.', '3 b is in sync.', '3 b answers again.', '3 A snapshot was saved.', '1 b is no longer in sync.', '1 b stopped answering.',
+  ]);
+});
