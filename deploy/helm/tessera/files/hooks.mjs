@@ -1,0 +1,42 @@
+/**
+ * What a pod does beside its server, over the HTTP port.
+ *
+ *   before-stop      waits until no other member needs this one to catch up
+ *   share-settings   makes the chart's directives those of the group, which otherwise keeps the values that it was formed with
+ */
+import { readFileSync } from 'node:fs';
+import { text } from 'node:stream/consumers';
+import { setTimeout as delay } from 'node:timers/promises';
+
+const { scheme, passwordFile, settings } = JSON.parse(readFileSync(new URL('hooks.json', `file://${process.argv[1]}`), 'utf8'));
+const { request } = await import(`node:${scheme}`);
+/** The time that proxies get to take the pod out of the Service. */
+const drainMs = 3000;
+const retryMs = 500;
+/** Errors that no later try can mend. Such a directive is a member's own, and in force by its file. */
+const isOwn = /immutable|protected config|Unknown option/;
+
+await (process.argv[2] === 'before-stop' ? beforeStop() : shareSettings());
+
+async function beforeStop() {
+  await delay(drainMs);
+  while ((await ask('/health/may-stop')).status === 503) await delay(retryMs);
+}
+
+async function shareSettings() {
+  while ((await ask('/health/in-sync')).status !== 200) await delay(retryMs);
+  for (const [name, lines] of Map.groupBy(settings, ([directive]) => directive)) {
+    const value = lines.map(([, words]) => words.replace(/^"(.*)"$/, '$1')).join(' ');
+    let answer;
+    while ((answer = await ask('/', ['CONFIG', 'SET', name, value])).status !== 200 && !/CONFIG SET|unknown command|NOPERM/.test(answer.body)) await delay(retryMs);
+    if (answer.status !== 200 && !isOwn.test(answer.body)) console.error(`The group has not taken ${name}: ${answer.body}`);
+  }
+}
+
+/** Resolves with the status 0 if the server does not answer. The certificate is not checked, since the server is in this pod. */
+function ask(path, command) {
+  const login = command && { method: 'POST', auth: `default:${readFileSync(passwordFile, 'utf8').replace(/\r?\n$/, '')}`, headers: { 'Content-Type': 'application/json' } };
+  return new Promise((resolve, reject) => {
+    request({ host: '127.0.0.1', port: 8080, path, agent: false, rejectUnauthorized: false, ...login }, resolve).on('error', reject).end(command && JSON.stringify(command));
+  }).then(async (response) => ({ status: response.statusCode, body: await text(response) })).catch(() => ({ status: 0, body: '' }));
+}

@@ -1,0 +1,66 @@
+{{/* The name of the StatefulSet and the Service. It leaves room for the suffixes that Kubernetes adds. */}}
+{{- define "tessera.name" -}}
+{{ ternary .Release.Name (printf "%s-tessera" .Release.Name) (contains "tessera" .Release.Name) | trunc 50 | trimSuffix "-" }}
+{{- end }}
+
+{{/* The name that stands for all pods. Each pod's own name is below it. */}}
+{{- define "tessera.domain" -}}
+{{ include "tessera.name" . }}-pods.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{- define "tessera.selector" -}}
+app.kubernetes.io/name: tessera
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "tessera.labels" -}}
+{{ include "tessera.selector" . }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- end }}
+
+{{- define "tessera.secret" -}}
+{{ .Values.auth.existingSecret | default (include "tessera.name" .) }}
+{{- end }}
+
+{{- define "tessera.podCount" -}}
+{{- if eq .Values.mode "single" }}1
+{{- else if eq .Values.mode "group" }}{{ .Values.group.members }}
+{{- else }}{{ add (mul .Values.cluster.primaries (add1 .Values.cluster.replicas)) (ternary 1 0 .Values.witness) }}
+{{- end }}
+{{- end }}
+
+{{- define "tessera.httpScheme" -}}
+{{ if and .Values.tls.existingSecret (not .Values.tls.requireClientCertificates) }}https{{ else }}http{{ end }}
+{{- end }}
+
+{{/* The command `tessera` in pod 0, and the options with which it reaches the pods. */}}
+{{- define "tessera.cli" -}}
+kubectl exec -n {{ .Release.Namespace }} {{ include "tessera.name" . }}-0 -- sh /etc/tessera/cli.sh
+{{- end }}
+
+{{/* maxmemory in MiB. The process takes 256 with one shard, 50 for each further thread, and the archive's buffer. */}}
+{{- define "tessera.maxmemory" -}}
+{{- $limit := .Values.resources.limits.memory }}
+{{- $units := dict "M" 1e6 "G" 1e9 "T" 1e12 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
+{{- $limitMiB := divf (mulf (regexFind "^[0-9.]+" $limit) (get $units (regexFind "[A-Za-z]+$" $limit))) 1048576 | floor | int }}
+{{- $cores := int .Values.cores }}
+{{- $ownMiB := add 256 (mul 50 (sub (ternary (mul 2 $cores) $cores (ge $cores 4)) 1)) (ternary 256 0 (ne .Values.archive.url "")) }}
+{{- if lt $limitMiB (add $ownMiB 64) }}
+{{- fail (printf "resources.limits.memory has to be at least %dMi, since with cores=%d the process itself may take %dMi" (add $ownMiB 64) $cores $ownMiB) }}
+{{- end }}
+{{- div (mul (sub $limitMiB $ownMiB) .Values.maxmemoryPercent) 100 }}
+{{- end }}
+
+{{/* The directives that may differ between upgrades, as a JSON list of names and values. YAML reads yes and no as booleans, and large integers as floats. */}}
+{{- define "tessera.settings" -}}
+{{- $settings := list }}
+{{- range $name, $given := merge (deepCopy .Values.config) (omit (dict "maxmemory" (printf "%smb" (include "tessera.maxmemory" .))) (ternary "maxmemory" "" (hasKey .Values.config "maxmemory"))) }}
+{{- range $value := ternary $given (list $given) (kindIs "slice" $given) }}
+{{- $text := toString $value }}
+{{- if kindIs "bool" $value }}{{ $text = ternary "yes" "no" $value }}{{ else if kindIs "float64" $value }}{{ $text = toJson $value }}{{ end }}
+{{- $settings = append $settings (list $name $text) }}
+{{- end }}
+{{- end }}
+{{- toJson $settings }}
+{{- end }}

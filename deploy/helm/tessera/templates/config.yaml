@@ -1,0 +1,89 @@
+{{- $name := include "tessera.name" . }}
+{{- $domain := include "tessera.domain" . }}
+{{- $values := .Values -}}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}
+  namespace: {{ .Release.Namespace }}
+  labels: {{- include "tessera.labels" . | nindent 4 }}
+data:
+  tessera.conf: |
+    dir /data
+    appendonly yes
+    cores {{ $values.cores }}
+    http-port 8080
+    requirepass-file /secrets/auth/{{ $values.auth.passwordKey }}
+    requirepass-second-file /secrets/auth/{{ $values.auth.secondPasswordKey }}
+    {{- if $values.tls.existingSecret }}
+    port 0
+    tls-port 6379
+    tls-cert-file /secrets/tls/tls.crt
+    tls-key-file /secrets/tls/tls.key
+    tls-ca-cert-file /secrets/tls/ca.crt
+    tls-auth-clients {{ ternary "yes" "no" $values.tls.requireClientCertificates }}
+    tls-http {{ ternary "no" "yes" $values.tls.requireClientCertificates }}
+    tls-replication yes
+    tls-cluster yes
+    tls-auto-reload-interval 10
+    {{- else }}
+    port 6379
+    {{- end }}
+    {{- if eq $values.mode "group" }}
+    {{- range until (int $values.group.members) }}
+    group {{ $name }}-{{ . }}.{{ $domain }}:6379
+    {{- end }}
+    {{- else if eq $values.mode "cluster" }}
+    cluster-enabled yes
+    cluster-seeds {{ $domain }}:6379
+    cluster-primaries {{ $values.cluster.primaries }}
+    cluster-replicas {{ $values.cluster.replicas }}
+    cluster-forward {{ ternary "yes" "no" $values.cluster.forward }}
+    cluster-preferred-endpoint-type {{ if $values.tls.existingSecret }}hostname{{ else }}ip{{ end }}
+    cluster-node-timeout 5000
+    masterauth-file /secrets/auth/{{ $values.auth.passwordKey }}
+    {{- if gt (int $values.cluster.replicas) 0 }}
+    sync-replication yes
+    shutdown-on-sigterm failover
+    {{- end }}
+    {{- end }}
+    {{- with $values.archive }}
+    {{- if .url }}
+    archive-url {{ .url | quote }}
+    archive-endpoint {{ .endpoint | quote }}
+    archive-region {{ .region | quote }}
+    archive-retention {{ .retention }}
+    archive-restore-if-empty {{ ternary "yes" "no" .restoreIfEmpty }}
+    {{- if .keySecret }}
+    archive-key-file /secrets/archive/key
+    {{- end }}
+    {{- end }}
+    {{- end }}
+    {{- range include "tessera.settings" . | fromJsonArray }}
+    {{ first . }} {{ last . | default "\"\"" }}
+    {{- end }}
+  start.sh: |
+    set -- /etc/tessera/tessera.conf
+    {{- if eq $values.mode "group" }}
+    set -- "$@" --replica-announce-ip "$POD_NAME.{{ $domain }}" --availability-zone "$ZONE"
+    # A rollout ends with pod 0, so by then all pods have the limits that the settings are made for.
+    [ "$POD_NAME" != {{ $name }}-0 ] || node /etc/tessera/hooks.mjs share-settings &
+    {{- else if eq $values.mode "cluster" }}
+    # Where Kubernetes does not tell pods their zones, a primary and its replicas are at least kept on different hosts.
+    set -- "$@" --cluster-announce-hostname "$POD_NAME.{{ $domain }}" --availability-zone "${ZONE:-$NODE_NAME}"
+    {{- end }}
+    {{- if $values.witness }}
+    [ "$POD_NAME" != {{ $name }}-0 ] || set -- "$@" --witness yes
+    {{- end }}
+    exec tessera "$@"
+  cli.sh: |
+    # Runs `tessera WORDS`, or with `redis-cli` as the first word that program, with this release's password and certificates.
+    REDISCLI_AUTH=$(cat /secrets/auth/{{ $values.auth.passwordKey }})
+    export REDISCLI_AUTH
+    tls='{{ if $values.tls.existingSecret }}--tls --cacert /secrets/tls/ca.crt --cert /secrets/tls/tls.crt --key /secrets/tls/tls.key{{ end }}'
+    if [ "$1" = redis-cli ]; then shift; exec redis-cli $tls "$@"; fi
+    exec tessera "$@" $tls${tls:+ --sni $POD_NAME.{{ $domain }}}
+  hooks.json: |
+    {{ dict "scheme" (include "tessera.httpScheme" .) "passwordFile" (printf "/secrets/auth/%s" $values.auth.passwordKey) "settings" (include "tessera.settings" . | fromJsonArray) | toJson }}
+  hooks.mjs: |
+    {{- .Files.Get "files/hooks.mjs" | nindent 4 }}

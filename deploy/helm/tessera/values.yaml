@@ -1,0 +1,123 @@
+# single: one pod. group: a primary and replicas that fail over, and are one plain server to clients. cluster: slots over several primaries.
+# It cannot change after the install.
+mode: group
+
+image:
+  repository: tessera
+  # The chart's appVersion by default.
+  tag: ''
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+group:
+  # 3 or 5, with the witness if there is one.
+  members: 3
+
+cluster:
+  primaries: 3
+  # The replicas of each primary.
+  replicas: 1
+  # Whether every node answers for all keys, for clients without cluster support.
+  forward: false
+
+# Whether pod 0 only votes, and holds no data. In a cluster it is one more pod, which one or two primaries need to fail over.
+witness: false
+
+auth:
+  # A Secret with the password. Without one the chart generates a password at the install, and keeps it at upgrades.
+  existingSecret: ''
+  passwordKey: password
+  # While the Secret has this key, its password is accepted too.
+  secondPasswordKey: second-password
+
+tls:
+  # A Secret with tls.crt, tls.key and ca.crt, which turns TLS on. Pods show the certificate to each other as clients too.
+  existingSecret: ''
+  # The kubelet has no certificate, so with this the HTTP port stays without TLS.
+  requireClientCertificates: false
+
+# The cores that a pod plans its threads for. From 4 on it has a shard and a front door for each.
+cores: 2
+
+resources:
+  requests:
+    cpu: 500m
+  limits:
+    # maxmemory follows from it. The request is the same unless you set one.
+    memory: 2Gi
+
+# The share that maxmemory gets of what the process itself leaves of the memory limit. The rest is for clients' buffers and fragmentation.
+maxmemoryPercent: 75
+
+persistence:
+  # Without it the files last as long as their pod.
+  enabled: true
+  size: 8Gi
+  storageClass: ''
+
+archive:
+  # s3://BUCKET/PATH turns continuous backup on.
+  url: ''
+  endpoint: ''
+  region: ''
+  retention: 7d
+  # Whether a single server or a group that has lost all volumes loads the archive.
+  restoreIfEmpty: false
+  # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. A web identity needs serviceAccount.annotations instead.
+  credentialsSecret: ''
+  # A Secret whose entry `key` encrypts the archive.
+  keySecret: ''
+
+# More directives of cluster.conf, such as `maxmemory-policy: allkeys-lru`. A list gives a line for each element.
+config: {}
+
+service:
+  type: ClusterIP
+  port: 6379
+  annotations: {}
+
+serviceAccount:
+  annotations: {}
+
+# required: no two pods share a host, or no zone has two pods more than another. preferred: as far as the scheduler can.
+spread:
+  hosts: preferred
+  zones: preferred
+
+disruptionBudget:
+  enabled: true
+
+networkPolicy:
+  enabled: false
+  # Who may reach the port for clients, and the HTTP port, as `from` of a NetworkPolicy. An empty list admits nobody.
+  clients:
+    - podSelector: {}
+  monitoring:
+    - podSelector: {}
+
+serviceMonitor:
+  enabled: false
+  interval: 15s
+  labels: {}
+
+# How long a pod that is to stop may wait for others to catch up, and save its data.
+terminationGracePeriodSeconds: 3600
+clusterDomain: cluster.local
+# null for a field leaves it to the platform, as OpenShift needs for the three numbers.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 999
+  runAsGroup: 999
+  fsGroup: 999
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
+podAnnotations: {}
+podLabels: {}
+nodeSelector: {}
+tolerations: []
+affinity: {}
+priorityClassName: ''
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []

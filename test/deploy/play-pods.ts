@@ -1,0 +1,137 @@
+/** Takes a release through its life while a client writes: `play-pods.ts group | witness-tls | cluster`. pods.test.ts gives it a network of its own. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
+import { Client } from '../../src/cli/connect.ts';
+import { certificates } from '../support/certificates.ts';
+import { until } from '../support/until.ts';
+import { StatefulSet } from './stateful-set.ts';
+
+const pauseMsMax = 3000;
+const [, , kind] = process.argv;
+const hasTls = kind === 'witness-tls';
+const settings = ['auth.existingSecret=auth', ...(hasTls ? ['witness=true', 'tls.existingSecret=tls'] : []), ...(kind === 'cluster' ? ['mode=cluster', 'cluster.forward=true'] : [])];
+const set = new StatefulSet();
+const acknowledged: string[] = [];
+let password = 'first';
+let [lastWriteMs, longestPauseMs] = [0, 0];
+
+try {
+  await play();
+} catch (error) {
+  for (const { plan, log } of set.pods) console.error(`== ${plan.name}\n${log.slice(-2500)}`);
+  console.error(error);
+  process.exitCode = 1;
+}
+process.exit();
+
+async function play(): Promise<void> {
+  set.write('auth', { password });
+  if (hasTls) {
+    const { certFile, keyFile, caFile } = certificates();
+    set.write('tls', { 'tls.crt': readFileSync(certFile, 'utf8'), 'tls.key': readFileSync(keyFile, 'utf8'), 'ca.crt': readFileSync(caFile, 'utf8') });
+  }
+  await set.apply(...settings);
+  void write();
+  if (kind === 'cluster') assert.deepEqual(await primariesBesideReplicas(), []);
+  await step('rolling upgrade', async () => {
+    await set.apply(...settings, 'resources.limits.memory=1Gi', 'config.maxmemory-policy=volatile-lru');
+    for (const ordinal of set.pods.keys()) assert.match(await ask(ordinal, 'INFO', 'memory'), /maxmemory:564133888\r[^]*maxmemory_policy:volatile-lru/);
+  });
+  await step('deleted primary', async () => await set.replace(await findPrimary(), 'deleted'));
+  await step('rotated password', rotate);
+  if (kind === 'cluster') return await changeCluster();
+  return await step('killed primary with a lost volume', async () => await set.replace(await findPrimary(), 'killed', true));
+}
+
+/** Goes through the three steps of docs/deployment.md. */
+async function rotate(): Promise<void> {
+  const allHave = (name: string, value: string): Promise<unknown> => until(`all have ${name}`, async () =>
+    (await Promise.all(set.pods.map((_, ordinal) => ask(ordinal, 'CONFIG', 'GET', name)))).every((reply) => reply === `${name},${value}`));
+  set.write('auth', { 'second-password': 'next' });
+  await allHave('requirepass-second', 'next');
+  password = 'next';
+  set.write('auth', { password, 'second-password': 'first' });
+  await allHave('requirepass', 'next');
+  set.write('auth', { 'second-password': '' });
+  await allHave('requirepass-second', '');
+}
+
+/** Runs the commands of docs/deployment.md for a lost volume, and those with which the chart refuses to scale. */
+async function changeCluster(): Promise<void> {
+  await step('lost volume', async () => {
+    const id = await ask(4, 'CLUSTER', 'MYID');
+    await set.replace(4, 'deleted', true);
+    await cluster('remove', id);
+    await cluster('add', '--replica', addressOf(4));
+  });
+  await step('scaled up', async () => {
+    await set.scale(8);
+    await cluster('add', addressOf(6), '--replica', addressOf(7));
+    await cluster('rebalance');
+    assert.match(await cluster('status'), /4 primaries, 4 replicas/);
+  });
+  await step('scaled down', async () => {
+    await cluster('remove', addressOf(6), addressOf(7));
+    await set.scale(6);
+    await cluster('rebalance');
+    assert.match(await cluster('status'), /3 primaries, 3 replicas/);
+  });
+}
+
+function cluster(action: string, ...words: string[]): Promise<string> {
+  return set.pods[0]!.exec('sh', '/etc/tessera/cli.sh', 'cluster', action, 'localhost:6379', ...words);
+}
+
+async function step(name: string, act: () => Promise<void>): Promise<void> {
+  longestPauseMs = 0;
+  await act();
+  const keys = [...acknowledged];
+  await until('writes go on', () => acknowledged.length > keys.length);
+  const client = await connect(set.endpoints[0]!.plan.ip);
+  const found = await client.pipeline(keys.map((key) => ['EXISTS', key])).finally(() => client.close());
+  const lost = keys.filter((_, at) => (found[at] as PromiseFulfilledResult<unknown>).value !== 1);
+  console.log(`${name}: ${keys.length} acknowledged, ${lost.length} lost, longest pause ${Math.round(longestPauseMs)} ms`);
+  assert.deepEqual(lost, []);
+  assert.ok(longestPauseMs <= pauseMsMax);
+}
+
+/** Writes new keys through the Service, and connects anew after each failure. */
+async function write(): Promise<void> {
+  lastWriteMs = performance.now();
+  for (let [count, turn] = [0, 0]; ; await delay(20)) {
+    const { endpoints } = set;
+    const client = endpoints.length === 0 ? undefined : await connect(endpoints[turn++ % endpoints.length]!.plan.ip).catch(() => undefined);
+    while (await client?.call('SET', `key:${++count}`, 'value').catch(() => undefined) !== undefined) {
+      acknowledged.push(`key:${count}`);
+      longestPauseMs = Math.max(longestPauseMs, performance.now() - lastWriteMs);
+      lastWriteMs = performance.now();
+      await delay(20);
+    }
+    client?.close();
+  }
+}
+
+async function primariesBesideReplicas(): Promise<string[]> {
+  const lines = (await ask(0, 'CLUSTER', 'NODES')).trim().split('\n').map((line) => line.split(' '));
+  const zones = new Map(lines.map(([id, address]) => [id, set.pods.find(({ plan }) => address!.startsWith(`${plan.ip}:`))!.plan.zone]));
+  return lines.filter(([id, , , primaryId]) => zones.get(id) === zones.get(primaryId)).map(([id]) => id!);
+}
+
+async function findPrimary(): Promise<number> {
+  return (await Promise.all(set.pods.map((_, ordinal) => ask(ordinal, 'INFO', 'replication')))).findIndex((info) => info.includes('role:master'));
+}
+
+function addressOf(ordinal: number): string {
+  return `shop-tessera-${ordinal}.shop-tessera-pods:6379`;
+}
+
+async function ask(ordinal: number, ...words: string[]): Promise<string> {
+  const client = await connect(set.pods[ordinal]!.plan.ip);
+  return String(await client.call(...words).finally(() => client.close()));
+}
+
+function connect(host: string): Promise<Client> {
+  const tls = { insecure: true, certFile: undefined, keyFile: undefined, caFile: undefined, serverName: undefined };
+  return Client.connect({ host, port: 6379 }, { login: { user: undefined, password }, silenceMsMax: 10_000, ...(hasTls && { tls }) });
+}
