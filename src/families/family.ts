@@ -24,6 +24,8 @@ export interface Family {
 export interface IndexFacts extends ModuleType {
   /** The commands that change definitions, as they are logged. */
   readonly effects: readonly string[];
+  /** The id of the dictionaries for spelling, which are kept among the definitions. */
+  readonly dictionaries: ModuleType;
 }
 
 export interface BuiltInModule {
@@ -65,6 +67,8 @@ export interface CommandGroup {
 /** A row of the command table without its handler. commands/table/command.ts describes the fields. */
 export interface FamilyRow extends Omit<RowBase, 'name' | 'acl' | 'keys' | 'text'>, Omit<CommandText, 'group' | 'complexity'> {
   readonly complexity?: string;
+  /** The ACL categories beyond that of its group and those that follow from flags. */
+  readonly acl?: readonly string[];
   /** The flags of the one key, which is argument 1, or whole specifications. Without `keys` the command has none. */
   readonly keys?: string | readonly KeySpec[];
   /** With `door` the main thread executes the command, which scripts cannot call. Its handler is among the `doorHandlers`. */

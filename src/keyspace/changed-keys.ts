@@ -3,7 +3,7 @@
  * key here, so it cannot fail because of an index. The shard's worker takes the keys out.
  *
  *   root words 20 to 23  a table of the records    24 the first record    25 the last    26 whether any key may have changed
- *   record               a keyed record: word 1 the next record, word 2 the slot, word 3 the length of the key
+ *   record               a keyed record: word 1 the next record, word 2 the slot, words 4 and 5 the order of the last write, word 6 the length of the key
  */
 import { type Arena, ArenaFullError, Purpose } from '../memory/arena.ts';
 import { chargeTo, nobody } from '../memory/payer.ts';
@@ -13,7 +13,8 @@ import type { Table } from '../structures/table.ts';
 
 const RootWord = { table: 20, first: 24, last: 25, all: 26 } as const;
 const Word = { next: 1, slot: 2 } as const;
-const headerWords = 4;
+const orderGranule = 2;
+const headerWords = 7;
 
 export class ChangedKeys {
   readonly #arena: Arena;
@@ -41,16 +42,21 @@ export class ChangedKeys {
     return this.#arena.i32[record * 2 + Word.slot]!;
   }
 
+  /** Returns a number that is greater for later writes, also for those of other shards. */
+  orderOf(record: number): number {
+    return this.#arena.f64[record + orderGranule]!;
+  }
+
   has(key: Uint8Array, offset: number, length: number): boolean {
     return this.first !== 0 && this.#table.find(this.#root + RootWord.table, this.#hash.hash(key, offset, length), key, offset, length) !== 0;
   }
 
-  add(slot: number, key: Uint8Array, offset: number, length: number): void {
+  add(slot: number, key: Uint8Array, offset: number, length: number, order: number): void {
     const arena = this.#arena;
     const root = this.#root;
     const hash = this.#hash.hash(key, offset, length);
-    if (this.#table.find(root + RootWord.table, hash, key, offset, length) !== 0) return;
-    let record = 0;
+    let record = this.#table.find(root + RootWord.table, hash, key, offset, length);
+    if (record !== 0) return void (arena.f64[record + orderGranule] = order);
     const former = chargeTo(nobody);
     try {
       record = arena.alloc(headerWords * 4 + length, Purpose.index);
@@ -68,6 +74,7 @@ export class ChangedKeys {
     const last = i32[root + RootWord.last]!;
     i32[record * 2 + Word.next] = 0;
     i32[record * 2 + Word.slot] = slot;
+    arena.f64[record + orderGranule] = order;
     i32[last === 0 ? root + RootWord.first : last * 2 + Word.next] = record;
     i32[root + RootWord.last] = record;
   }

@@ -22,12 +22,12 @@ export class EffectReaders {
   readonly #indexReader: EffectReader;
 
   /** `held`: the keyspaces in which whole databases may change. */
-  constructor(parts: ReaderParts, news: NewsWriter, held: () => readonly Keyspace[]) {
+  constructor(parts: ReaderParts, news: NewsWriter, held: () => readonly Keyspace[], runOrder: () => number) {
     this.#parts = parts;
     this.#watchReader = watchReader(parts.keyspaces);
     this.#waitReader = waitReader(parts.keyspaces, held);
     this.#keyNews = new KeyNews(news, parts.control);
-    this.#indexReader = indexReader(parts.keyspaces, parts.control.definitions);
+    this.#indexReader = indexReader(parts.keyspaces, parts.control.definitions, runOrder);
   }
 
   /** The effects into which commands over these shards write: they lead to `log`, past everybody who wants to read them. */

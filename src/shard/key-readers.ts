@@ -38,11 +38,14 @@ export function waitReader(keyspaces: readonly Keyspace[], held: () => readonly 
   };
 }
 
-/** Notes the keys that indexes cover (keyspace/changed-keys.ts). */
-export function indexReader(keyspaces: readonly Keyspace[], definitions: DefinitionStore): EffectReader {
+/** Notes the keys that indexes cover (keyspace/changed-keys.ts). `runOrder` is greater for each later run of any shard. */
+export function indexReader(keyspaces: readonly Keyspace[], definitions: DefinitionStore, runOrder: () => number): EffectReader {
+  let order = 0;
   return {
     change(_event, { db, slot, bytes, offset, length }): undefined {
-      if (db === 0 && definitions.covers(bytes, offset, length)) keyspaces[slot % keyspaces.length]!.changedKeys.add(slot, bytes, offset, length);
+      if (db !== 0 || !definitions.covers(bytes, offset, length)) return;
+      order = Math.max(runOrder(), order * (1 + Number.EPSILON));
+      keyspaces[slot % keyspaces.length]!.changedKeys.add(slot, bytes, offset, length, order);
     },
     // The keyspace notes that by itself, since loads change databases without effects.
     changeDatabases() {},

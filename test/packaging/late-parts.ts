@@ -37,6 +37,11 @@ const commandsByPart: Readonly<Record<string, readonly Exchange[]>> = {
   'src/families/search/code.js': [['FT.CREATE words PREFIX 1 w: SCHEMA text TEXT PHONETIC dm:en', 'OK'], ['HSET w:1 text running', 1], ['HSET w:2 text smith', 1]],
   'libraries/snowball-stemmers.cjs': [['FT.SEARCH words run NOCONTENT', [1, 'w:1']]],
   'libraries/double-metaphone.cjs': [['FT.SEARCH words smyth NOCONTENT', [1, 'w:2']]],
+  'libraries/@orama/stemmers/greek.cjs': [['FT.SEARCH words absent LANGUAGE greek', [0]]],
+  'libraries/@orama/stemmers/indonesian.cjs': [['FT.SEARCH words absent LANGUAGE indonesian', [0]]],
+  'libraries/jsts/dist/jsts.min.js.cjs': [
+    ['FT.CREATE places PREFIX 1 p: SCHEMA at GEOSHAPE FLAT', 'OK'], ['FT.SEARCH places @at:[WITHIN$area] PARAMS 2 area POINT(1\t1) DIALECT 2', [0]],
+  ],
   'workers/snapshot.js': [['SAVE', 'OK']],
   'src/shared/archiver.js': [],
   'workers/archive.js': [],

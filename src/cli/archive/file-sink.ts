@@ -42,9 +42,7 @@ export class FileSink implements Sink {
       out.byte(Opcode.functions);
       out.blob(source, 0, source.length);
     }
-    if (definitions.length === 0) return;
-    out.byte(Opcode.moduleData);
-    writeDefinitions(out, definitions);
+    if (definitions.length > 0) writeDefinitions(out, Opcode.moduleData, definitions);
   }
 
   add({ db, key, expiresAt, isBlessed, payload }: RdbKey): undefined {

@@ -5,21 +5,28 @@ import { ignoring } from './fleet.ts';
 import type { Fleet } from './fleet.ts';
 import type { Member } from './members.ts';
 
+/** An index, or a dictionary for spelling. */
 export interface Index {
   /** The name for people. */
   readonly name: string;
-  /** The arguments of FT.CREATE, of which the first is the name. */
+  /** The arguments of FT.CREATE, of which the first is the name. A dictionary has none. */
   readonly words: readonly Buffer[];
   readonly aliases: readonly Buffer[];
+  /** The commands that add its synonyms or its words. */
+  readonly additions: readonly (readonly [string, ...Buffer[]])[];
 }
 
 /** Returns each index once. A file that was written just before an FT.ALTER has fewer fields than the others, so the longest definition counts. */
 export function indexesOf(definitions: Contents['definitions']): Index[] {
-  const all = definitions.map((definition) => {
-    const [words, ...aliases] = commandsOfDefinitions([definition], '').map((command) => command.slice(1).map((word) => Buffer.from(word, 'latin1')));
-    return { name: words![0]!.toString(), words: words!, aliases: aliases.map(([alias]) => alias!) };
+  const all = definitions.map((definition): Index => {
+    const commands = commandsOfDefinitions([definition], '').map(([name, ...words]) => [name!.slice(1), ...words.map((word) => Buffer.from(word, 'latin1'))] as const);
+    const argumentsOf = (part: string): Buffer[][] => commands.filter(([name]) => name.includes(part)).map(([, ...words]) => words);
+    return {
+      name: commands[0]![1]!.toString(), words: argumentsOf('CREATE')[0] ?? [], aliases: argumentsOf('ALIAS').map(([alias]) => alias!),
+      additions: commands.filter(([name]) => !/CREATE|ALIAS/.test(name)),
+    };
   });
-  const byName = new Map(all.toSorted((a, b) => a.words.length - b.words.length).map((index) => [index.words[0]!.toString('latin1'), index]));
+  const byName = new Map(all.toSorted((a, b) => a.words.length - b.words.length).map((index) => [index.words[0]?.toString('latin1') ?? `\0${index.name}`, index]));
   return [...byName.values()];
 }
 
@@ -32,8 +39,10 @@ export async function createIndexes(fleet: Fleet, node: Member, indexes: readonl
   }
   let count = 0;
   for (const index of indexes) {
-    if (await create(fleet, node, index, replaces)) count++;
-    else fleet.report.note(`the cluster has an index ${index.name} already, which stays as it is`);
+    const isTaken = index.words.length === 0 || await create(fleet, node, index, replaces);
+    if (!isTaken) fleet.report.note(`the cluster has an index ${index.name} already, which stays as it is`);
+    else if (index.words.length > 0) count++;
+    for (const [name, ...words] of isTaken ? index.additions : []) await fleet.call(node, name, ...words);
     for (const alias of index.aliases) {
       await fleet.call(node, replaces ? 'FT.ALIASUPDATE' : 'FT.ALIASADD', alias, index.words[0]!).catch(ignoring(/Alias already exists/));
     }

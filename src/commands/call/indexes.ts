@@ -32,6 +32,8 @@ export interface ShardIndexes {
 /** The part of a family's code that the server and the shards call. persistence/rdb/index-definitions.ts has the rest. */
 export interface IndexCode {
   openShard(parts: ShardIndexesParts): ShardIndexes;
+  /** Returns the fields of INFO's section. */
+  infoFields(control: Control): [name: string, value: string | number][];
   /** Is called on the main thread while there are indexes. */
   everySecond(indexes: Indexes): Promise<void>;
 }

@@ -11,10 +11,10 @@ export const familyCommands: readonly CommandRow[] = families.flatMap((family) =
 
 function rowsOf(family: Family, { group, aclCategory, rows }: CommandGroup): CommandRow[] {
   const { shardRow, doorRow, containerRow } = familyOf(group, [aclCategory]);
-  const row = (name: string, { place, isWeighed, ...facts }: FamilyRow, handlerName: string): ShardCommand | DoorCommand => (place === 'door'
-    ? doorRow(name, { ...facts, isNotForScripts: true, execute: lazyHandler(family, 'doorHandlers', handlerName) })
+  const row = (name: string, { place, isWeighed, acl = [], ...facts }: FamilyRow, handlerName: string): ShardCommand | DoorCommand => (place === 'door'
+    ? doorRow(name, { ...facts, acl: [aclCategory, ...acl], isNotForScripts: true, execute: lazyHandler(family, 'doorHandlers', handlerName) })
     : shardRow(name, {
-      ...facts, ...(place && { place }), ...(isWeighed && { weigh: lazyHandler<Call, number>(family, 'weights', handlerName) }),
+      ...facts, acl: [aclCategory, ...acl], ...(place && { place }), ...(isWeighed && { weigh: lazyHandler<Call, number>(family, 'weights', handlerName) }),
       execute: lazyHandler(family, 'handlers', handlerName),
     }));
   return Object.entries(rows).map(([name, { subcommands, ...facts }]) => (subcommands === undefined ? row(name, facts, name) : containerRow(name, {

@@ -1,28 +1,39 @@
 /** The handlers of the search commands, and what the server and the shards call for indexes. */
 import type { DoorHandler, FamilyCode } from '../family-code.ts';
 import { definitionHandlers, maintainDefinitions } from './cluster/definitions.ts';
+import { configHandlers } from './config-command.ts';
 import { commandsOf, effectHandlers } from './definitions/effects.ts';
-import { readDefinitions, writeDefinitions } from './definitions/rdb-codec.ts';
+import { readDefinitions, readDictionaries, versionFor, writeDefinitions, writeDictionaries } from './definitions/rdb-codec.ts';
+import { search } from './family.ts';
 import { definitionEffects } from './index-rows.ts';
 import { infoHandlers } from './info.ts';
 import { queryHandlers } from './query-handlers.ts';
-import type { IndexDefinition } from './schema.ts';
+import { type Definition, indexesIn, isDictionary } from './schema.ts';
 import { SearchError } from './search-error.ts';
 import { Scheduler } from './shard/scheduler.ts';
+import { suggestionHandlers } from './suggestions/commands.ts';
+import { SuggestionKind } from './suggestions/suggestion-kind.ts';
+import { infoFields } from './usage.ts';
 
-const doorHandlers: Record<string, DoorHandler> = { ...definitionHandlers, ...infoHandlers, ...queryHandlers };
+const doorHandlers: Record<string, DoorHandler> = { ...configHandlers, ...definitionHandlers, ...infoHandlers, ...queryHandlers };
 
 export const code: FamilyCode = {
-  handlers: effectHandlers,
+  handlers: { ...effectHandlers, ...suggestionHandlers },
   doorHandlers: Object.fromEntries(Object.entries(doorHandlers).map(([name, handler]) => [name, guarded(handler)])),
-  kinds: {},
+  kinds: { trietype0: ({ arena }) => new SuggestionKind(arena) },
   indexes: {
     openShard: (parts) => new Scheduler(parts),
     everySecond: maintainDefinitions,
-    write: (writer, definitions) => writeDefinitions(writer, definitions as readonly IndexDefinition[]),
-    read: readDefinitions,
+    infoFields,
+    write(definitions, begin) {
+      const [indexes, dictionaries] = [indexesIn(definitions), (definitions as readonly object[]).filter(isDictionary)];
+      const { name, dictionaries: other } = search.indexes!;
+      if (indexes.length > 0) begin(name, versionFor(indexes), (writer) => writeDefinitions(writer, indexes));
+      if (dictionaries.length > 0) begin(other.name, other.versions.written, (writer) => writeDictionaries(writer, dictionaries));
+    },
+    read: (name, reader, onLeftOut) => (name === search.indexes!.name ? readDefinitions(reader, onLeftOut) : readDictionaries(reader)),
     versionCommand: (version) => [definitionEffects.setVersion, version],
-    commandsOf: (definition) => commandsOf(definition as IndexDefinition),
+    commandsOf: (definition) => commandsOf(definition as Definition),
   },
 };
 

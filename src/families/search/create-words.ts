@@ -1,5 +1,5 @@
 /** Spells a definition out as arguments, with every default, so that each server reads the same from them. */
-import type { Field, IndexDefinition } from './schema.ts';
+import type { Field, IndexDefinition, VectorField } from './schema.ts';
 
 /** Returns the arguments of FT.CREATE behind the command's name. Aliases are not among them. */
 export function createWords(definition: IndexDefinition): string[] {
@@ -27,9 +27,18 @@ function isCommon(flag: string): boolean {
 function optionsOf(field: Field): string[] {
   if (field.type === 'TEXT') return pairsOf({ WEIGHT: field.weight, PHONETIC: field.phonetic });
   if (field.type === 'TAG') return ['SEPARATOR', field.separator || '\0'];
+  if (field.type === 'GEOSHAPE') return [field.isFlat ? 'FLAT' : 'SPHERICAL'];
   if (field.type !== 'VECTOR') return [];
-  const graph = field.algorithm === 'HNSW' ? { M: field.m, EF_CONSTRUCTION: field.efConstruction, EF_RUNTIME: field.efRuntime, EPSILON: field.epsilon } : {};
+  const graph = field.algorithm === 'HNSW' ? { M: field.m, EF_CONSTRUCTION: field.efConstruction, EF_RUNTIME: field.efRuntime, EPSILON: field.epsilon }
+    : field.algorithm === 'FLAT' ? {} : vamanaOptions(field);
   return [field.algorithm, ...counted(pairsOf({ TYPE: field.elementType, DIM: field.dimension, DISTANCE_METRIC: field.metric, ...graph }))];
+}
+
+function vamanaOptions({ m, efConstruction, efRuntime, compression }: VectorField): Record<string, string | number | undefined> {
+  return {
+    GRAPH_MAX_DEGREE: m * 2, CONSTRUCTION_WINDOW_SIZE: efConstruction, SEARCH_WINDOW_SIZE: efRuntime,
+    COMPRESSION: compression?.name, TRAINING_THRESHOLD: compression?.trainingThreshold, REDUCE: compression?.reducedDimension || undefined,
+  };
 }
 
 function counted(words: readonly string[]): string[] {

@@ -1,5 +1,5 @@
 /**
- * FT.CREATE, FT.ALTER, FT.DROPINDEX and aliases. The main thread checks one change at a time, and then has the shards execute the
+ * FT.CREATE, FT.ALTER, FT.DROPINDEX, aliases, synonyms and dictionaries. The main thread checks one change at a time, and then has the shards execute the
  * command that is logged for it (definitions/effects.ts).
  */
 import { isDefect } from '../../base/assert.ts';
@@ -47,6 +47,14 @@ const changes: Readonly<Record<string, Change>> = {
     expectRights(withAlias(node, alias!), writer);
     await execute(node, [[definitionEffects.deleteAlias, alias!]]);
   },
+  async 'ft.synupdate'(node, [name, ...words], writer) {
+    const definition = definitionNamed(definitionsOf(node), name!);
+    if (definition === undefined) throw noSuchIndex(name!);
+    expectRights(definition, writer);
+    await execute(node, [[definitionEffects.addSynonyms, definition.name, ...words]]);
+  },
+  'ft.dictadd': (node, words) => execute(node, [[definitionEffects.addWords, ...words]]),
+  'ft.dictdel': (node, words) => execute(node, [[definitionEffects.deleteWords, ...words]]),
 };
 
 export const changeCommands: readonly string[] = Object.keys(changes);
@@ -93,7 +101,7 @@ async function drop(node: SearchNode, name: string, deletesDocuments: boolean | 
 
 /** Deletes a page of keys at a time, so others are served in between. */
 async function deleteDocuments(node: SearchNode, { name }: IndexDefinition): Promise<void> {
-  const sources = openHits(node, { index: name, query: { kind: 'all' }, order: 'age', load: [] });
+  const sources = openHits(node, { index: name, query: { kind: 'all' }, order: 'age', load: [], expansionsMax: 0 });
   try {
     for (const source of sources) {
       for (let isLast = false; !isLast;) {
@@ -114,7 +122,7 @@ async function execute({ indexes }: SearchNode, commands: readonly (readonly str
 }
 
 /** Only a user who may write all keys of an index changes it, since its documents can be deleted with it. */
-function expectRights(definition: IndexDefinition | undefined, writer: string | undefined): void {
+export function expectRights(definition: IndexDefinition | undefined, writer: string | undefined): void {
   if (definition?.prefixes.some((prefix) => !coversPrefix(writer, prefix)) === true) throw new SearchError(noKeyPermission);
 }
 

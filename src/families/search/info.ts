@@ -1,13 +1,15 @@
-/** FT.INFO, FT._LIST and FT.TAGVALS. */
+/** FT.INFO, and the commands that list what indexes and dictionaries have. */
 import { formatDouble } from '../../base/format-double.ts';
 import type { DoorCall } from '../../commands/call/door-call.ts';
 import type { ReplyWriter } from '../../protocol/reply-writer.ts';
 import type { DoorHandler } from '../family-code.ts';
-import { allDefinitions } from './cluster/definitions.ts';
+import { allDefinitions, dictionaryWords, resolveIndex } from './cluster/definitions.ts';
 import { indexFigures, tagValues } from './cluster/figures.ts';
 import { giveWay, readerOf, useOf } from './node.ts';
+import { cursorsPerIndexMax } from './query/limits.ts';
 import type { Failures, IndexFigures } from './questions.ts';
-import type { Field, IndexDefinition } from './schema.ts';
+import type { Field, IndexDefinition, VectorField } from './schema.ts';
+import { dialectFigures, usageOf } from './usage.ts';
 
 /** A string is a status, and a number an integer. A list of pairs is a map in RESP3. */
 type Value = string | number | ((reply: ReplyWriter) => void);
@@ -25,19 +27,29 @@ export const infoHandlers: Readonly<Record<string, DoorHandler>> = {
     call.reply.set(definitions.length);
     for (const { name } of definitions) call.reply.simple(name);
   },
-  async 'ft.tagvals'(call) {
-    const values = await tagValues(call);
-    call.reply.set(values.length);
-    for (const [i, value] of values.entries()) {
-      call.reply.bulkLatin1(value);
-      if (i % valuesPerTurn === valuesPerTurn - 1) await giveWay();
-    }
+  'ft.tagvals': async (call) => writeSet(call.reply, await tagValues(call)),
+  'ft.dictdump': async (call) => writeSet(call.reply, await dictionaryWords(call, call.latin1(1))),
+  'ft.aliaslist': async (call) => writeSet(call.reply, (await resolveIndex(call, call.latin1(1))).aliases),
+  async 'ft.syndump'(call) {
+    const { synonyms = [] } = await resolveIndex(call, call.latin1(1));
+    call.reply.map(synonyms.length);
+    for (const [word, groups] of synonyms) for (const value of [bulk(word), list(groups.map(bulk))]) write(call.reply, value);
   },
 };
+
+async function writeSet(reply: ReplyWriter, values: readonly string[]): Promise<void> {
+  reply.set(values.length);
+  for (const [i, value] of values.entries()) {
+    reply.bulkLatin1(value);
+    if (i % valuesPerTurn === valuesPerTurn - 1) await giveWay();
+  }
+}
 
 function replyInfo(call: DoorCall, definition: IndexDefinition, figures: IndexFigures): void {
   const { fields, stopWords } = definition;
   const { documentCount, recordCount, usedBytes, vectorBytes, failures } = figures;
+  const usage = usageOf(call.server.indexes.control);
+  const cursors = usage.cursors();
   // The reason and the key of a failure may tell what the user is not allowed to read.
   const errors = (some: readonly Failures[]): Pairs => errorPairs(some, readerOf(call) === undefined);
   write(call.reply, map({
@@ -63,12 +75,20 @@ function replyInfo(call: DoorCall, definition: IndexDefinition, figures: IndexFi
     bytes_per_record_avg: double(recordCount === 0 ? NaN : (usedBytes - vectorBytes) / recordCount),
     ...zeros('offsets_per_term_avg', 'offset_bits_per_record_avg'),
     hash_indexing_failures: countOf(failures),
+    total_indexing_time: double(figures.indexingMs || 0),
     indexing: figures.scannedShares < figures.shardCount ? 1 : 0,
     percent_indexed: double(figures.scannedShares / figures.shardCount),
     unlinked_vectors: figures.unlinkedCount,
     unsaved_vectors: figures.unsavedCount,
     restored_vectors: figures.restoredCount,
     number_of_uses: useOf(call.server, definition).count,
+    // A document is removed with its key, so there is no garbage to collect.
+    cleaning: 0,
+    gc_stats: map(zeros('bytes_collected', 'total_ms_run', 'total_cycles', 'average_cycle_time_ms', 'last_run_time_ms', 'gc_numeric_trees_missed', 'gc_blocks_denied')),
+    cursor_stats: map({
+      global_idle: cursors.length, global_total: cursors.length, index_capacity: cursorsPerIndexMax, index_total: cursors.filter((name) => name === definition.name).length,
+    }),
+    dialect_stats: map(Object.fromEntries(dialectFigures(usage.dialects.get(definition.id) ?? 0))),
     stopwords_list: stopWords && list(stopWords.map(bulk)),
     'Index Errors': map({ ...errors(failures), 'background indexing status': 'OK' }),
     'field statistics': list(fields.map(({ path, name }) =>
@@ -99,9 +119,17 @@ function attribute(field: Field): Value {
 function settingsOf(field: Field): Pairs {
   if (field.type === 'TEXT') return { WEIGHT: double(field.weight) };
   if (field.type === 'TAG') return { SEPARATOR: field.separator };
+  if (field.type === 'GEOSHAPE') return { coord_system: field.isFlat ? 'FLAT' : 'SPHERICAL' };
   if (field.type !== 'VECTOR') return {};
-  const graph = field.algorithm === 'HNSW' ? { M: field.m, ef_construction: field.efConstruction } : {};
+  const graph = field.algorithm === 'HNSW' ? { M: field.m, ef_construction: field.efConstruction } : field.algorithm === 'FLAT' ? {} : vamanaSettings(field);
   return { algorithm: field.algorithm, data_type: field.elementType, dim: field.dimension, distance_metric: field.metric, ...graph };
+}
+
+function vamanaSettings({ m, efConstruction, compression }: VectorField): Pairs {
+  return {
+    graph_max_degree: m * 2, construction_window_size: efConstruction, compression: compression?.name ?? 'NO_COMPRESSION',
+    reduced_dim: compression?.reducedDimension || undefined, training_threshold: compression?.trainingThreshold,
+  };
 }
 
 function write(reply: ReplyWriter, value: Value): void {

@@ -4,8 +4,8 @@ import type { Indexes } from '../../commands/call/indexes.ts';
 import { noVersion, parseVersion, type Version } from './definitions/version.ts';
 import { cancelledBy } from './query/watch-client.ts';
 import type { HitPage, HitSource, SearchRequest, Statistics } from './query-tree.ts';
-import type { Answer, Questions } from './questions.ts';
-import { definitionNamed, type IndexDefinition } from './schema.ts';
+import type { Answer, Questions, Time } from './questions.ts';
+import { definitionNamed, type Dictionary, type IndexDefinition, indexesIn, isDictionary } from './schema.ts';
 import { noSuchIndex, SearchError } from './search-error.ts';
 import { mergeStatistics, needsStatistics } from './statistics.ts';
 
@@ -18,8 +18,7 @@ export interface SearchNode {
 export interface HitOptions {
   /** Without them this node's own count. */
   readonly statistics?: Statistics | undefined;
-  /** A time of the node's clock. What is left until then limits each shard's work; waiting for an index to be built does not count. */
-  readonly deadlineMs?: number | undefined;
+  readonly time?: Time;
 }
 
 export interface Use {
@@ -29,11 +28,16 @@ export interface Use {
 
 /** The uses of each node's indexes, by their ids. */
 const uses = new WeakMap<Indexes, Map<number, Use>>();
+const noLimit: Time = { timeoutMs: Infinity, waitMs: Infinity, isLenient: false };
 let searchCount = 0;
 let questionCount = 0;
 
 export function definitionsOf({ indexes }: SearchNode): readonly IndexDefinition[] {
-  return indexes.control.definitions.all as readonly IndexDefinition[];
+  return indexesIn(indexes.control.definitions.all);
+}
+
+export function dictionariesOf({ indexes }: SearchNode): readonly Dictionary[] {
+  return (indexes.control.definitions.all as readonly object[]).filter(isDictionary);
 }
 
 export function versionOf({ indexes }: SearchNode): Version {
@@ -72,19 +76,20 @@ export function giveWay(): Promise<void> {
   return new Promise((resolve) => { setImmediate(resolve); });
 }
 
-export async function survey(node: SearchNode, request: SearchRequest, { deadlineMs }: HitOptions = {}): Promise<Statistics> {
-  return mergeStatistics(await askAll(node, 'survey', { request, timeoutMs: timeLeft(node, deadlineMs) }));
+export async function survey(node: SearchNode, request: SearchRequest, { time = noLimit }: HitOptions = {}): Promise<Statistics> {
+  return mergeStatistics(await askAll(node, 'survey', { request, ...time }), request);
 }
 
 /** Starts a search on all shards. Returns a source for each. */
 export function openHits(node: SearchNode, request: SearchRequest, options: HitOptions = {}): HitSource[] {
   const { shardCount } = node.indexes.control;
-  const timeoutMs = timeLeft(node, options.deadlineMs);
+  const { time = noLimit } = options;
+  const waitsUntilMs = node.indexes.clock.now() + time.waitMs;
   const search = ++searchCount;
   const isSurveyed = options.statistics === undefined && shardCount > 1 && needsStatistics(request);
   const surveyed = isSurveyed ? survey(node, request, options) : Promise.resolve(options.statistics);
   return Array.from({ length: shardCount }, (_, shard) =>
-    new ShardHits(node, shard, search, surveyed.then((statistics) => ask(node, shard, 'search', { search, request, statistics, timeoutMs }))));
+    new ShardHits(node, shard, search, surveyed.then((statistics) => ask(node, shard, 'search', { search, request, statistics, ...time, waitMs: waitsUntilMs - node.indexes.clock.now() }))));
 }
 
 export function askAll<Kind extends keyof Questions>(node: SearchNode, kind: Kind, question: Questions[Kind][0]): Promise<Questions[Kind][1][]> {
@@ -99,10 +104,6 @@ async function ask<Kind extends keyof Questions>(node: SearchNode, shard: number
   if ('value' in answer) return answer.value as Questions[Kind][1];
   signal?.throwIfAborted();
   throw 'refusal' in answer ? new SearchError(answer.refusal) : answer.defect;
-}
-
-function timeLeft({ indexes }: SearchNode, deadlineMs = Infinity): number {
-  return deadlineMs - indexes.clock.now();
 }
 
 class ShardHits implements HitSource {

@@ -1,14 +1,8 @@
-/** The rows of the commands that query indexes, and of those of Redis's module that are left out. */
+/** The rows of the commands that query indexes. */
 import type { FamilyRow } from '../family.ts';
 
 const reads = { place: 'door', flags: ['readonly'], since: '1.0.0' } as const;
 const shared = '[VERBATIM] [TIMEOUT timeout] [SCORER scorer] [PARAMS count name value [name value ...]] [DIALECT dialect]';
-
-/** They exist so that the error says what is missing. */
-export const unsupportedCommands = [
-  'ft.config', 'ft.dictadd', 'ft.dictdel', 'ft.dictdump', 'ft.hybrid', 'ft.profile', 'ft.spellcheck', 'ft.sugadd', 'ft.sugdel', 'ft.sugget', 'ft.suglen', 'ft.syndump',
-  'ft.synupdate',
-];
 
 export const queryRows: Record<string, FamilyRow> = {
   'ft.search': {
@@ -29,5 +23,17 @@ export const queryRows: Record<string, FamilyRow> = {
   'ft.explain': { ...reads, arity: -3, summary: 'Returns how a query is understood.', syntax: 'FT.EXPLAIN index query [DIALECT dialect]' },
   'ft.explaincli': { ...reads, arity: -3, summary: 'Returns how a query is understood, line by line.', syntax: 'FT.EXPLAINCLI index query [DIALECT dialect]' },
   '_ft.peer': { ...reads, flags: ['admin'], arity: 3, summary: 'Answers another node of the cluster about indexes. For nodes only.', syntax: '_FT.PEER kind question' },
-  ...Object.fromEntries(unsupportedCommands.map((name) => [name, { ...reads, arity: -1, summary: 'Is not supported.', syntax: name.toUpperCase() }])),
+  'ft.hybrid': {
+    ...reads, arity: -7, since: '8.4.0', complexity: 'O(N) with N matches', summary: 'Searches by words and by a vector, and makes one ranking of both.',
+    syntax: 'FT.HYBRID index SEARCH query [SCORER scorer] VSIM field vector [option [option ...]] [COMBINE <RRF | LINEAR> count [setting [setting ...]]] '
+      + '[step [step ...]] [TIMEOUT timeout] [PARAMS count name value [name value ...]]',
+  },
+  'ft.profile': {
+    ...reads, arity: -5, since: '2.2.0', complexity: 'O(N) with N matches', summary: 'Runs a query, and tells where its time went.',
+    syntax: 'FT.PROFILE index <SEARCH | AGGREGATE | HYBRID> [LIMITED] QUERY query [option [option ...]]',
+  },
+  'ft.spellcheck': {
+    ...reads, arity: -3, since: '1.4.0', complexity: 'O(N) with N terms', summary: 'Suggests corrections for the words of a query that no document has.',
+    syntax: 'FT.SPELLCHECK index query [DISTANCE distance] [TERMS <INCLUDE | EXCLUDE> dictionary] [DIALECT dialect]',
+  },
 };

@@ -1,5 +1,5 @@
 /** What the main thread asks a shard's worker, and what that answers. */
-import type { HitPage, SearchRequest, Statistics } from './query-tree.ts';
+import type { HitPage, SearchRequest, Statistics, TimeLimit } from './query-tree.ts';
 
 export interface IndexFigures {
   readonly documentCount: number;
@@ -19,6 +19,7 @@ export interface IndexFigures {
   readonly scannedShares: number;
   /** When a document was last added, by the node's clock. */
   readonly addedAtMs: number;
+  readonly indexingMs: number;
   /** The documents that could not be indexed, by the name of the field that was the reason. */
   readonly failures: readonly Failures[];
 }
@@ -30,10 +31,15 @@ export interface Failures {
   readonly key: string;
 }
 
+/** `timeoutMs` limits the shard's work on the question, and `waitMs` its wait for the index. Infinity stands for no limit. */
+export interface Time extends Pick<TimeLimit, 'timeoutMs' | 'isLenient'> {
+  readonly waitMs: number;
+}
+
 export interface Questions {
-  survey: [question: { readonly request: SearchRequest; readonly timeoutMs: number }, answer: Statistics];
+  survey: [question: { readonly request: SearchRequest } & Time, answer: Statistics];
   /** `search` is a number under which the further pages are asked for. */
-  search: [question: { readonly search: number; readonly request: SearchRequest; readonly statistics: Statistics | undefined; readonly timeoutMs: number }, answer: HitPage];
+  search: [question: { readonly search: number; readonly request: SearchRequest; readonly statistics: Statistics | undefined } & Time, answer: HitPage];
   page: [question: { readonly search: number }, answer: HitPage];
   close: [question: { readonly search: number }, answer: undefined];
   /** Has the question of the same id refused, unless it has been answered. */

@@ -25,7 +25,22 @@ export interface IndexDefinition {
   readonly options: readonly IndexOption[];
   readonly fields: readonly Field[];
   readonly aliases: readonly string[];
+  /** Each word with the ids of its groups. Absent if there are none. */
+  readonly synonyms?: Synonyms;
 }
+
+export type Synonyms = readonly (readonly [word: string, groups: readonly string[]])[];
+
+/** The words for FT.SPELLCHECK. They are stored, logged and agreed on together with the definitions of indexes. */
+export interface Dictionary {
+  readonly name: string;
+  readonly id: number;
+  readonly prefixes: readonly [];
+  /** Sorted, and at least one. */
+  readonly words: readonly string[];
+}
+
+export type Definition = IndexDefinition | Dictionary;
 
 export type IndexOption = 'NOOFFSETS' | 'NOHL' | 'NOFIELDS' | 'NOFREQS' | 'MAXTEXTFIELDS' | 'SKIPINITIALSCAN';
 
@@ -56,9 +71,15 @@ export interface PlainField extends FieldBase {
   readonly type: 'NUMERIC' | 'GEO';
 }
 
+export interface ShapeField extends FieldBase {
+  readonly type: 'GEOSHAPE';
+  readonly isFlat: boolean;
+}
+
 export interface VectorField extends FieldBase {
   readonly type: 'VECTOR';
-  readonly algorithm: 'FLAT' | 'HNSW';
+  /** SVS-VAMANA is served by HNSW. Its degree is twice `m`, and its windows are `efConstruction` and `efRuntime`. */
+  readonly algorithm: 'FLAT' | 'HNSW' | 'SVS-VAMANA';
   readonly elementType: ElementType;
   readonly dimension: number;
   readonly metric: 'L2' | 'IP' | 'COSINE';
@@ -66,9 +87,15 @@ export interface VectorField extends FieldBase {
   readonly efConstruction: number;
   readonly efRuntime: number;
   readonly epsilon: number;
+  /** What SVS-VAMANA was asked for. It is only stored and shown. */
+  readonly compression?: { readonly name: Compression; readonly trainingThreshold: number; readonly reducedDimension: number };
 }
 
-export type Field = TextField | TagField | PlainField | VectorField;
+/** The compressions of SVS-VAMANA, with their numbers in RDB files. */
+export const compressions = { GlobalSQ8: 1, LVQ4: 4, LVQ8: 8, LVQ4x4: 0x404, LVQ4x8: 0x804, LeanVec4x8: 0x10804, LeanVec8x8: 0x10808 } as const;
+export type Compression = keyof typeof compressions;
+
+export type Field = TextField | TagField | PlainField | ShapeField | VectorField;
 
 export const elementBytes = { FLOAT32: 4, FLOAT64: 8, BFLOAT16: 2, FLOAT16: 2, INT8: 1, UINT8: 1 } as const;
 export type ElementType = keyof typeof elementBytes;
@@ -80,4 +107,16 @@ export function fieldNamed({ fields }: IndexDefinition, name: string): Field | u
 /** Finds an index by its name, or else by an alias. */
 export function definitionNamed(definitions: readonly IndexDefinition[], name: string): IndexDefinition | undefined {
   return definitions.find((each) => each.name === name) ?? definitions.find(({ aliases }) => aliases.includes(name));
+}
+
+export function isDictionary(definition: object): definition is Dictionary {
+  return 'words' in definition;
+}
+
+export function indexesIn(stored: readonly object[]): IndexDefinition[] {
+  return stored.filter((each) => !isDictionary(each)) as IndexDefinition[];
+}
+
+export function dictionaryNamed(stored: readonly object[], name: string): Dictionary | undefined {
+  return stored.filter(isDictionary).find((each) => each.name === name);
 }

@@ -1,8 +1,6 @@
 /** The statistics that make scores and expansions the same however documents are spread over shards and nodes. */
 import type { Query, SearchRequest, Statistics } from './query-tree.ts';
-
-/** A prefix, a pattern or a fuzzy word stands for the first so many terms that match it, as in Redis. */
-export const expansionsMax = 200;
+import { expansionsCut } from './search-error.ts';
 
 export type TermQuery = Extract<Query, { kind: 'text' | 'tag' }>;
 
@@ -18,24 +16,26 @@ export function isTermQuery(query: Query): query is TermQuery {
 
 /** Whether a shard's answer depends on the documents of others. */
 export function needsStatistics({ query, scorer }: SearchRequest): boolean {
-  const isScored = scorer !== undefined && scorer !== 'DISMAX' && scorer !== 'DOCSCORE';
+  const isScored = scorer !== undefined && scorer !== 'DISMAX' && scorer !== 'DOCSCORE' && scorer !== 'HAMMING';
   return nodesOf(query).some((node) => (isTermQuery(node) ? isScored || node.match.how !== 'exact' : isScored && node.kind === 'all'));
 }
 
 /** Adds up the statistics of one request, of which there is at least one. */
-export function mergeStatistics(parts: readonly Statistics[]): Statistics {
+export function mergeStatistics(parts: readonly Statistics[], { expansionsMax }: SearchRequest): Statistics {
+  const warnings = new Set(parts.flatMap((part) => part.warnings ?? []));
   const terms = parts[0]!.terms.map((_, node) => {
     const counts = new Map<string, number>();
     for (const part of parts) for (const [term, count] of part.terms[node]!) counts.set(term, (counts.get(term) ?? 0) + count);
-    return firstTerms([...counts]);
+    if (counts.size > expansionsMax) warnings.add(expansionsCut);
+    return firstTerms([...counts], expansionsMax);
   });
   return {
     documentCount: parts.reduce((sum, { documentCount }) => sum + documentCount, 0),
     totalLength: parts.reduce((sum, { totalLength }) => sum + totalLength, 0),
-    terms,
+    terms, warnings: [...warnings],
   };
 }
 
-export function firstTerms(terms: readonly (readonly [string, number])[]): (readonly [string, number])[] {
-  return terms.toSorted(([a], [b]) => (a < b ? -1 : 1)).slice(0, expansionsMax);
+export function firstTerms(terms: readonly (readonly [string, number])[], count: number): (readonly [string, number])[] {
+  return terms.toSorted(([a], [b]) => (a < b ? -1 : 1)).slice(0, count);
 }

@@ -9,9 +9,10 @@ import type { RdbWriter } from './rdb-writer.ts';
 
 /** The part of a family's code that files need. */
 export interface DefinitionCodec {
-  write(writer: ModuleWriter, definitions: readonly StoredDefinition[]): void;
+  /** Calls `begin` for the data of each module id. */
+  write(definitions: readonly StoredDefinition[], begin: (name: string, version: number, fill: (writer: ModuleWriter) => void) => void): void;
   /** Returns definitions with the id 0. `onLeftOut` is told what cannot be taken over. Throws BadFormatError. */
-  read(reader: ModuleReader, onLeftOut: (what: string) => void): StoredDefinition[];
+  read(name: string, reader: ModuleReader, onLeftOut: (what: string) => void): StoredDefinition[];
   /** Returns the commands that make a definition again. */
   commandsOf(definition: StoredDefinition): (readonly string[])[];
   versionCommand(version: string): readonly string[];
@@ -25,7 +26,7 @@ const beforeKeys = 1;
 
 export function isDefinitionsId(id: bigint): boolean {
   const version = moduleVersion(id);
-  return moduleName(id) === indexFacts?.name && version >= indexFacts.versions.oldest && version <= indexFacts.versions.newest;
+  return [indexFacts, indexFacts?.dictionaries].some((facts) => moduleName(id) === facts?.name && version >= facts.versions.oldest && version <= facts.versions.newest);
 }
 
 /** Whether an effect changes definitions. Each shard's log has it, and the first one's is replayed. */
@@ -33,19 +34,22 @@ export function isDefinitionEffect(name: string): boolean {
   return indexFacts?.effects.includes(name) === true;
 }
 
-/** Writes what follows the opcode of a module's data. */
-export function writeDefinitions(writer: RdbWriter, definitions: readonly StoredDefinition[]): void {
-  const items = new ModuleWriter(writer);
-  writer.count64(moduleId(indexFacts!.name, indexFacts!.versions.written));
-  items.unsigned(beforeKeys);
-  loadIndexCode<DefinitionCodec>().write(items, definitions);
-  writer.count(0);
+/** Writes data of modules, each behind `opcode`. */
+export function writeDefinitions(writer: RdbWriter, opcode: number, definitions: readonly StoredDefinition[]): void {
+  loadIndexCode<DefinitionCodec>().write(definitions, (name, version, fill) => {
+    const items = new ModuleWriter(writer);
+    writer.byte(opcode);
+    writer.count64(moduleId(name, version));
+    items.unsigned(beforeKeys);
+    fill(items);
+    writer.count(0);
+  });
 }
 
 /** Reads what follows the module's id. */
 export function readDefinitions(reader: RdbReader, id: bigint, onLeftOut: (what: string) => void): StoredDefinition[] {
   const items = new ModuleReader(reader, moduleVersion(id));
-  return items.unsigned() === beforeKeys ? loadIndexCode<DefinitionCodec>().read(items, onLeftOut) : [];
+  return items.unsigned() === beforeKeys ? loadIndexCode<DefinitionCodec>().read(moduleName(id), items, onLeftOut) : [];
 }
 
 export function commandsOfDefinitions(definitions: readonly StoredDefinition[], version: string): (readonly string[])[] {

@@ -25,9 +25,7 @@ export function writeIndexes(writer: PieceWriter, { all: definitions, version }:
     writer.byte(Opcode.auxiliary);
     for (const text of [versionFact, version]) writer.string(Buffer.from(text, 'latin1'), 0, text.length);
   }
-  if (definitions.length === 0) return;
-  writer.byte(Opcode.moduleData);
-  writeDefinitions(writer, definitions);
+  if (definitions.length > 0) writeDefinitions(writer, Opcode.moduleData, definitions);
 }
 
 export function writeRecord(writer: PieceWriter, keyspace: Keyspace, entry: number, notes: UseNotes): void {

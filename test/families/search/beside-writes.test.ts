@@ -22,6 +22,7 @@ class Rig {
   readonly bench = new CommandBench({ shards: 1 });
   readonly keyspace = this.bench.keyspaces[0]!;
   readonly scheduler: Scheduler;
+  #writeCount = 0;
 
   constructor(count: number) {
     let uptimeMs = 0;
@@ -35,7 +36,7 @@ class Rig {
 
   write(name: string, key: string, ...rest: (string | Buffer)[]): void {
     this.bench.run([name, key, ...rest]);
-    this.keyspace.changedKeys.add(keySlot(Buffer.from(key), 0, key.length), Buffer.from(key), 0, key.length);
+    this.keyspace.changedKeys.add(keySlot(Buffer.from(key), 0, key.length), Buffer.from(key), 0, key.length, ++this.#writeCount);
   }
 
   settle(): void {

@@ -64,10 +64,8 @@ const indexOf = (name: string, field: readonly number[]) => [name, 0x53, 1, 'f',
 
 // Each field has its type, flags and place among the sortable ones, and then what its type keeps.
 test.each([
-  ['SVS-VAMANA', [16, 0, -1, 16, 2, 3, 1024, 0, 4, 0, 0, 0, 32, 200, 0, 10, 0.01]],
   ['TYPE', [16, 0, -1, 16, 0, 77, 4, 0, 0]],
   ['DISTANCE_METRIC', [16, 0, -1, 16, 0, 0, 4, 77, 0]],
-  ['GEOSHAPE', [32, 0, -1, 1]],
 ])('an index that cannot be built for its %s is left out alone', (reason, oddField) => {
   const numeric = [2, 0, -1];
   const rdb = new RdbWriter();

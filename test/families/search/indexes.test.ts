@@ -33,9 +33,8 @@ afterAll(async () => {
 });
 
 test.each([
-  ['SCHEMA g GEOSHAPE', 'GEOSHAPE fields are not supported: `g`'],
-  ['LANGUAGE chinese SCHEMA t TEXT', 'Invalid language: chinese is not supported'],
-  ['SCHEMA v VECTOR SVS-VAMANA 0', 'The vector algorithm SVS-VAMANA is not supported: use HNSW or FLAT'],
+  ['LANGUAGE yiddish SCHEMA t TEXT', 'Invalid language: yiddish is not supported'],
+  ['SCHEMA v VECTOR SVS-VAMANA 0', 'Missing mandatory parameter: cannot create SVS-VAMANA index without specifying TYPE argument'],
   ['SCHEMA v VECTOR FLAT 6 TYPE FLOAT32 DIM 99999999 DISTANCE_METRIC L2', 'Bad arguments for vector similarity FLAT index `DIM`: Value is outside acceptable bounds'],
   ['PREFIX 9 a SCHEMA t TEXT', 'Bad arguments for PREFIX: Expected an argument, but none provided'],
   ['ON JSON SCHEMA $[ TEXT', "Invalid JSONPath '$[' in attribute '$['"],
@@ -134,7 +133,7 @@ test('an index counts as used memory, follows eviction, and gives all memory bac
 
 test('definitions are written to RDB files as Redis writes them', async () => {
   await loadRecordedFile(server, 'redis-8.0-search');
-  expect(server.log).toContain('the synonyms of the index odd');
+  expect(await call('FT.SYNDUMP odd')).not.toEqual([]);
   await call('CONFIG SET rdbcompression no');
   await call('SAVE');
   // The indexes `hash` and `json` follow each other, from the first one's name to the end of the module's data.

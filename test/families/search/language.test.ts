@@ -140,6 +140,6 @@ describe('the work of a query', () => {
     let nowMs = 0;
     const clock = { uptimeMs: () => nowMs += 0.5 };
     expect(await new Work(clock).sort(items, (a, b) => a[0] - b[0])).toEqual(items.toSorted((a, b) => a[0] - b[0]));
-    await expect(new Work(clock, 5).sort(items, (a, b) => a[0] - b[0])).rejects.toThrow('Timeout limit was reached');
+    await expect(new Work(clock, { timeoutMs: 5, countsWaits: true, isLenient: false }).sort(items, (a, b) => a[0] - b[0])).rejects.toThrow('Timeout limit was reached');
   });
 });

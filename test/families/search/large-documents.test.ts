@@ -30,7 +30,7 @@ test(`a text has the same terms in pieces as in one, and a step makes few of the
   const { index } = indexOf(hash);
   const changesOf = () => {
     const changes = [];
-    for (let steps = index.update(key, 0), before = index.terms.count, isDone = false; !isDone; before = index.terms.count) {
+    for (let steps = index.update(key, 0, 0), before = index.terms.count, isDone = false; !isDone; before = index.terms.count) {
       isDone = steps.next().done!;
       changes.push(Math.abs(index.terms.count - before));
       hash.clear();
@@ -53,7 +53,7 @@ test('an arena that is full at any step keeps the document out, and nothing of i
   for (; ; failures++) {
     let left = failures;
     keyspace.assureRoom = () => { if (left-- <= 0) throw new ArenaFullError(1); };
-    Array.from(index.update(key, 0));
+    Array.from(index.update(key, 0, 0));
     if (index.documentCount === 1) break;
     expect([index.terms.count, index.numbers.count(index.columns[0]!.list), index.figures.failures[0]!.count]).toEqual([0, 0, failures + 1]);
   }

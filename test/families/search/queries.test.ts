@@ -98,13 +98,13 @@ describe('one node', () => {
 
   test('ends a query that needs too much memory or time with an error', async () => {
     const growth = ['APPLY', `"${'x'.repeat(10_000)}"`, 'AS', 's', 'APPLY', `format("${'%s'.repeat(10)}"${',@s'.repeat(10)})`, 'AS', 's'];
-    expect(errorOf(await run(single, 'FT.AGGREGATE i *', ...growth))).toMatch(/^Query needs more than 256 MB/);
+    expect(errorOf(await run(single, 'FT.AGGREGATE i * TIMEOUT 0', ...growth))).toMatch(/^Query needs more than 256 MB/);
+    await run(single, 'CONFIG SET search-on-timeout fail');
     expect(errorOf(await run(single, 'FT.AGGREGATE i * TIMEOUT 1 APPLY', `${'1+'.repeat(5000)}1`))).toBe('Timeout limit was reached');
+    await run(single, 'CONFIG SET search-on-timeout return');
   });
 
-  test('says what is left out', async () => {
-    expect(errorOf(await run(single, 'FT.SUGADD s word 1'))).toBe('ERR FT.SUGADD is not supported');
-    expect(errorOf(await run(single, 'FT.SEARCH i * SUMMARIZE'))).toBe('SUMMARIZE is not supported');
+  test('refuses a question of another node that has the wrong shape', async () => {
     expect(errorOf(await run(single, '_FT.PEER open {"words":1}'))).toBe('ERR syntax error');
   });
 });

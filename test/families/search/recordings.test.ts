@@ -8,7 +8,6 @@ import { readScenes, replayScenes, type Step } from '../replay.ts';
 
 /** The replies that differ on purpose, with what we answer. */
 const exceptions: readonly (readonly [command: RegExp, reply: RegExp])[] = [
-  [/ EXPLAINSCORE\b/, /^-EXPLAINSCORE is not supported/],
   // LangChain writes no parentheses around a filter.
   [/ @tags:\{hat\} @price:\[0 20\] => \[KNN .* DIALECT 2$/, /^[*%][^]*d:2\r/],
   // Libraries look for these texts.
@@ -27,7 +26,7 @@ test.each([2, 3] as const)('answers as Redis does in RESP%i', async (protocol) =
   const excepted: Step[] = [];
   const counted = (step: Step, reply: string): boolean => isExcepted(step, reply) && excepted.push(step) > 0;
   expect(await replayScenes(server, readScenes('redis-8.0-search').map(withWaitForScan), { protocol, comparable, isExcepted: counted })).toEqual([]);
-  expect(excepted.length).toBe(9);
+  expect(excepted.length).toBe(7);
 });
 
 test('stems English words as Redis does', () => {

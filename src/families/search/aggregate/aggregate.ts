@@ -3,13 +3,15 @@ import type { DoorCall } from '../../../commands/call/door-call.ts';
 import type { Node } from '../../../commands/call/node.ts';
 import { resolveIndex } from '../cluster/definitions.ts';
 import { findHits } from '../cluster/hits.ts';
+import type { Variant } from '../cluster/messages.ts';
 import { readerOf, type SearchNode } from '../node.ts';
 import { Arguments, argumentsOf } from '../query/arguments.ts';
 import { cursorsPerIndexMax } from '../query/limits.ts';
 import { Parked, perNode } from '../query/parked.ts';
+import type { Answer } from '../query/results-reply.ts';
 import type { CursorSettings } from '../query/search-plan.ts';
 import { SearchError } from '../search-error.ts';
-import { planAggregation } from './aggregate-plan.ts';
+import { usageOf } from '../usage.ts';
 import { Aggregation } from './aggregation.ts';
 
 interface Cursor extends CursorSettings {
@@ -19,18 +21,30 @@ interface Cursor extends CursorSettings {
   close(): void;
 }
 
-const cursorsOf = perNode(({ clock }: Node) => new Parked<Cursor>(clock));
+const cursorsOf = perNode(({ clock, indexes }: Node) => {
+  const cursors = new Parked<Cursor>(clock);
+  usageOf(indexes.control).cursors = () => cursors.items.map(({ index }) => index);
+  return cursors;
+});
 
-export async function aggregate(call: DoorCall, node: SearchNode): Promise<void> {
-  const { plan, source, work } = await findHits(call, node, 'aggregate', planAggregation);
+/** `words` are the query and its options. */
+export async function aggregate(call: DoorCall, node: SearchNode, words: readonly string[], variant?: Variant): Promise<Answer> {
+  const { plan, source, work } = await findHits(call, node, 'aggregate', words, ({ cursor }) => {
+    if (cursor !== undefined && variant !== undefined) throw new SearchError('FT.PROFILE does not support cursor');
+    return variant;
+  });
   const aggregation = new Aggregation(plan, source, work);
-  if (plan.cursor === undefined) return aggregation.write(call.reply, await aggregation.read(Infinity));
+  if (plan.cursor === undefined) {
+    const rows = await aggregation.read(Infinity);
+    return { work, write: () => aggregation.write(call.reply, rows) };
+  }
   const { index } = plan.request;
   if (cursorsOf(call.server).items.filter((cursor) => cursor.index === index).length >= cursorsPerIndexMax) {
     aggregation.close();
     throw new SearchError(`INDEX_CURSOR_LIMIT of ${cursorsPerIndexMax} has been reached for an index`);
   }
-  return replyWithCursor(call, { ...plan.cursor, aggregation, index, owner: ownerOf(call), close: () => aggregation.close() });
+  const cursor = { ...plan.cursor, aggregation, index, owner: ownerOf(call), close: () => aggregation.close() };
+  return { work, write: () => replyWithCursor(call, cursor) };
 }
 
 export async function readCursor(call: DoorCall): Promise<void> {

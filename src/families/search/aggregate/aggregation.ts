@@ -1,9 +1,10 @@
 /** A running aggregation, whose rows are read at once or through a cursor. */
 import type { ReplyWriter } from '../../../protocol/reply-writer.ts';
-import { toText, type Value } from '../expression/values.ts';
+import { jsonTexts, maps, toText, type Value } from '../expression/values.ts';
 import { addContent, endResult, label, writeResults } from '../query/results-reply.ts';
 import type { Work } from '../query/work.ts';
 import type { HitSource } from '../query-tree.ts';
+import { timeoutReached } from '../search-error.ts';
 import type { AggregatePlan } from './aggregate-plan.ts';
 import { type Batches, type Row, rowBytes } from './row.ts';
 import type { Run } from './steps.ts';
@@ -24,14 +25,15 @@ export class Aggregation {
     this.#output = plan.steps.reduce((input, step) => step(input, this.#run), this.#rowsOfHits());
   }
 
-  /** Returns the next `count` rows, or the rest. Closes the aggregation after its last row and after an error. */
+  /** Returns the next `count` rows, the rest, or those that a cursor has had time for. Closes the aggregation after its last row and after an error. */
   async read(count: number): Promise<Row[]> {
     const { work } = this.#run;
     const rows: Row[] = [];
     let bytes = 0;
-    work.restart(this.#plan.timeoutMs);
+    work.restart(this.#plan.time.timeoutMs);
+    const isShort = (): boolean => work.isOver && this.#plan.cursor !== undefined && rows.length > 0;
     try {
-      while (rows.length < count && !this.isDone) {
+      while (rows.length < count && !this.isDone && !isShort()) {
         if (this.#pending.length === 0) this.#pending = (await this.#output.next()).value ?? this.close() ?? [];
         for (const row of this.#pending.splice(0, count - rows.length)) {
           const added = rowBytes(row);
@@ -46,6 +48,10 @@ export class Aggregation {
     }
     work.release(bytes);
     return rows;
+  }
+
+  get total(): number {
+    return this.#run.total;
   }
 
   write(reply: ReplyWriter, rows: readonly Row[]): Promise<void> {
@@ -65,20 +71,26 @@ export class Aggregation {
       this.#run.total = total;
       yield hits.map((hit) => this.#plan.properties.rowOf(hit));
       if (isLast) return;
+      if (this.#run.work.isOver && this.#plan.cursor === undefined) return void this.#run.work.warnings.add(timeoutReached);
     }
   }
 
-  #writeRow(reply: ReplyWriter, { values, content }: Row): void {
+  /** Writes the properties of a row as a map. */
+  writeFields(reply: ReplyWriter, { values, content }: Row): void {
     const fields = new Map<string, Value>();
     for (const [name, position] of this.#plan.properties.positions) if (values[position] !== undefined) fields.set(name, values[position]);
     addContent(fields, content);
-    if (reply.resp === 3) reply.map(2);
-    label(reply, 'extra_attributes');
     reply.map(fields.size);
     for (const [name, value] of fields) {
       reply.bulkLatin1(name);
       writeValue(reply, value);
     }
+  }
+
+  #writeRow(reply: ReplyWriter, row: Row): void {
+    if (reply.resp === 3) reply.map(2);
+    label(reply, 'extra_attributes');
+    this.writeFields(reply, row);
     endResult(reply);
   }
 }
@@ -86,6 +98,8 @@ export class Aggregation {
 function writeValue(reply: ReplyWriter, value: Value): void {
   if (value === null) return reply.nil();
   if (typeof value !== 'object') return reply.bulkLatin1(toText(value));
-  reply.array(value.length);
+  if (jsonTexts.has(value)) return reply.bulkLatin1(jsonTexts.get(value)!);
+  if (maps.has(value)) reply.map(value.length / 2);
+  else reply.array(value.length);
   return value.forEach((element) => writeValue(reply, element));
 }

@@ -1,11 +1,14 @@
 /** The functions behind REDUCE. Those that count distinct values or find quantiles are exact. */
 import { Random } from '../../../base/random.ts';
-import { compareForSorting, identityOf, toNumber, type Value } from '../expression/values.ts';
+import { compareForSorting, identityOf, maps, toNumber, type Value } from '../expression/values.ts';
+import type { Fold } from '../query-tree.ts';
 import { Arguments, badArguments } from '../query/arguments.ts';
+import { resultsMax } from '../query/limits.ts';
 import { readNumber } from '../query/numbers.ts';
+import { addContent } from '../query/results-reply.ts';
 import { bytesOf, type Work } from '../query/work.ts';
 import { SearchError } from '../search-error.ts';
-import type { Row } from './row.ts';
+import { defaultSortedCount, type Row, rowBytes, rowComparison, type SortKey, sortKeysOf } from './row.ts';
 
 /** The state of one reducer for one group. */
 export interface Accumulator {
@@ -15,24 +18,33 @@ export interface Accumulator {
 
 export type Reducer = (work: Work) => Accumulator;
 
+export interface Lookup {
+  positionOf(name: string): number;
+  /** Returns the names of all properties that rows have. */
+  names(): string[];
+}
+
 interface ReducerArguments {
   readonly name: string;
   readonly words: Arguments;
   /** Reads the name of a property, and returns its position in rows. */
   readonly property: () => number;
+  readonly properties: Lookup;
 }
 
+/** The reducers for which shards can fold their matches. */
+export const foldingReducers: readonly string[] = ['COUNT', 'SUM', 'AVG', 'MIN', 'MAX'];
 const sampleSizeMax = 1000;
 
 const reducers = new Map<string, (args: ReducerArguments) => Reducer>(Object.entries({
   COUNT: () => () => {
     let count = 0;
-    return { add: () => { count++; }, result: () => count };
+    return { add: ({ partial }) => { count += partial?.count ?? 1; }, result: () => count };
   },
-  SUM: folding(0, (sum, value) => sum + value, (sum, count) => (count === 0 ? NaN : sum)),
-  AVG: folding(0, (sum, value) => sum + value, (sum, count) => sum / count),
-  MIN: folding(Infinity, Math.min, (least) => least),
-  MAX: folding(-Infinity, Math.max, (greatest) => greatest),
+  SUM: folding('sum', 0, (sum, value) => sum + value, (sum, count) => (count === 0 ? NaN : sum)),
+  AVG: folding('sum', 0, (sum, value) => sum + value, (sum, count) => sum / count),
+  MIN: folding('min', Infinity, Math.min, (least) => least),
+  MAX: folding('max', -Infinity, Math.max, (greatest) => greatest),
   STDDEV: standardDeviation,
   QUANTILE: quantile,
   COUNT_DISTINCT: distinct((values) => values.size),
@@ -40,22 +52,29 @@ const reducers = new Map<string, (args: ReducerArguments) => Reducer>(Object.ent
   TOLIST: distinct((values) => [...values.values()]),
   FIRST_VALUE: firstValue,
   RANDOM_SAMPLE: randomSample,
+  COLLECT: collect,
 }));
 
-export function reducerOf(name: string, list: readonly string[], positionOf: (property: string) => number): Reducer {
+export function reducerOf(name: string, list: readonly string[], properties: Lookup): Reducer {
   const make = reducers.get(name.toUpperCase());
   if (make === undefined) throw new SearchError(`No such reducer: ${name.slice(0, 128)}`);
   const words = new Arguments(list);
-  const reducer = make({ name, words, property: () => positionOf(words.text(name)) });
+  const reducer = make({ name, words, properties, property: () => properties.positionOf(words.text(name)) });
   return words.isAtEnd ? reducer : badArguments(name, 'Too many arguments');
 }
 
-function folding(initial: number, fold: (folded: number, value: number) => number, finish: (folded: number, count: number) => number) {
+function folding(part: keyof Fold, initial: number, fold: (folded: number, value: number) => number, finish: (folded: number, count: number) => number) {
   return ({ property }: ReducerArguments): Reducer => {
     const position = property();
     return () => {
       let [folded, count] = [initial, 0];
-      return { add: eachNumber(position, (value) => { [folded, count] = [fold(folded, value), count + 1]; }), result: () => finish(folded, count) };
+      const addEach = eachNumber(position, (value) => { [folded, count] = [fold(folded, value), count + 1]; });
+      const add = (row: Row): void => {
+        const partial = row.partial?.folds[position];
+        if (partial) [folded, count] = [fold(folded, partial[part]), count + partial.count];
+        else addEach(row);
+      };
+      return { add, result: () => finish(folded, count) };
     };
   };
 }
@@ -141,6 +160,47 @@ function randomSample({ name, words, property }: ReducerArguments): Reducer {
       sample[at] = value;
     };
     return { add, result: () => sample };
+  };
+}
+
+/** Keeps some properties of each row as a map: `FIELDS <* | count name ...> [DISTINCT] [SORTBY count name [ASC | DESC] ...] [LIMIT offset count]`. */
+function collect({ name, words, properties }: ReducerArguments): Reducer {
+  let [names, keys, isDistinct]: [string[] | undefined, SortKey[], boolean] = [undefined, [], false];
+  let [hasContent, window]: [boolean, { offset: number; count: number } | undefined] = [false, undefined];
+  while (!words.isAtEnd) {
+    if (words.accept('FIELDS')) [hasContent, names] = words.accept('*') ? [true, properties.names()] : [false, words.list('FIELDS')];
+    else if (words.accept('DISTINCT')) isDistinct = true;
+    else if (words.accept('SORTBY')) keys = sortKeysOf(words.list('SORTBY')).map((key) => ({ ...key, position: properties.positionOf(key.name) }));
+    else if (words.accept('LIMIT')) window = words.window(resultsMax);
+    else badArguments(name, `Unknown argument \`${words.text(name).slice(0, 128)}\``);
+  }
+  if (names === undefined || (names.length === 0 && !hasContent)) badArguments(name, 'FIELDS is required');
+  const columns = names.map((each) => [each.replace(/^@/, ''), properties.positionOf(each)] as const);
+  const { offset, count } = window ?? { offset: 0, count: keys.length > 0 ? defaultSortedCount : Infinity };
+  const entryOf = ({ values, content }: Row): Value[] => {
+    const entry = new Map(columns.flatMap(([column, position]) => (values[position] === undefined ? [] : [[column, values[position]]])));
+    addContent(entry, hasContent ? content : []);
+    return [...entry].flat();
+  };
+  return (work) => {
+    const rows: Row[] = [];
+    const add = (row: Row): void => {
+      if (keys.length === 0 && !isDistinct && rows.length === offset + count) return;
+      work.hold(rowBytes(row));
+      rows.push(row);
+    };
+    const result = async (): Promise<Value> => {
+      const entries = new Map<string | number, Value[]>();
+      for (const row of keys.length === 0 ? rows : await work.sort(rows, rowComparison(keys))) {
+        if (entries.size === offset + count) break;
+        const entry = entryOf(row);
+        maps.add(entry);
+        entries.set(isDistinct ? identityOf(entry) : entries.size, entry);
+        if (work.isDue) await work.pause();
+      }
+      return [...entries.values()].slice(offset);
+    };
+    return { add, result };
   };
 }
 

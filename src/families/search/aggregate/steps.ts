@@ -1,9 +1,10 @@
 /** The steps of an aggregation. Each pulls batches of rows from the one before it, so a cursor computes no more than is read. */
 import type { Expression } from '../expression/compile.ts';
-import { compareForSorting, identityOf, isTrue, type Value } from '../expression/values.ts';
+import { identityOf, isTrue, type Value } from '../expression/values.ts';
+import { compareAges } from '../query/merge.ts';
 import { bytesOf, type Work } from '../query/work.ts';
 import type { Accumulator, Reducer } from './reducers.ts';
-import { type Batches, batchRowsMax, type Row, rowBytes } from './row.ts';
+import { type Batches, batchRowsMax, defaultSortedCount, type Row, rowBytes, rowComparison, type SortKey } from './row.ts';
 
 export interface Run {
   readonly work: Work;
@@ -15,13 +16,11 @@ export type Step = (input: Batches, run: Run) => Batches;
 
 /** A SORTBY, a LIMIT, or both if one follows the other. */
 export interface Arrangement {
-  keys?: readonly { readonly position: number; readonly isDescending: boolean }[];
+  keys?: readonly SortKey[];
   offset: number;
   count?: number;
 }
 
-/** The number of rows that SORTBY keeps without MAX or LIMIT. */
-const defaultSortedCount = 10;
 const accumulatorBytes = 300;
 
 export function applying(expression: Expression<Row>, position: number): Step {
@@ -65,26 +64,28 @@ export function arranging(arrangement: Arrangement): Step {
 export function grouping(positions: readonly number[], reducers: readonly Reducer[]): Step {
   return async function* group(input, run) {
     const { work } = run;
-    const groups = new Map<string, { readonly key: Value[]; readonly accumulators: Accumulator[] }>();
+    const groups = new Map<string, { readonly key: Value[]; readonly accumulators: Accumulator[]; origin: Row['origin'] }>();
     for await (const rows of input) {
       for (const row of rows) {
         for (const key of combinations(positions.map((position) => row.values[position] ?? null))) {
           const identity = identityOf(key);
           if (!groups.has(identity)) {
             work.hold(2 * bytesOf(key) + accumulatorBytes * reducers.length);
-            groups.set(identity, { key, accumulators: reducers.map((reducer) => reducer(work)) });
+            groups.set(identity, { key, accumulators: reducers.map((reducer) => reducer(work)), origin: row.origin });
           }
-          for (const accumulator of groups.get(identity)!.accumulators) accumulator.add(row);
+          const found = groups.get(identity)!;
+          if (row.origin !== undefined && compareAges(row.origin, found.origin!) < 0) found.origin = row.origin;
+          for (const accumulator of found.accumulators) accumulator.add(row);
           if (work.isDue) await work.pause();
         }
       }
     }
     run.total = groups.size;
     let rows: Row[] = [];
-    for (const { key, accumulators } of groups.values()) {
+    for (const { key, accumulators, origin } of groups.values()) {
       for (const accumulator of accumulators) key.push(await accumulator.result());
       if (work.isDue) await work.pause();
-      if (rows.push({ values: key }) < batchRowsMax) continue;
+      if (rows.push({ values: key, origin }) < batchRowsMax) continue;
       yield rows;
       rows = [];
     }
@@ -102,13 +103,7 @@ async function* windowOf(input: Batches, offset: number, count: number): Batches
 
 /** Keeps the first `count` rows. It sorts and cuts whenever it has twice as many. */
 async function* sorted(input: Batches, keys: NonNullable<Arrangement['keys']>, count: number, work: Work): Batches {
-  const compare = (a: Row, b: Row): number => {
-    for (const { position, isDescending } of keys) {
-      const order = compareForSorting(a.values[position], b.values[position], isDescending);
-      if (order !== 0) return order;
-    }
-    return 0;
-  };
+  const compare = rowComparison(keys);
   let kept: Row[] = [];
   const cut = async (): Promise<void> => {
     kept = await work.sort(kept, compare);

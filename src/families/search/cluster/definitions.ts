@@ -13,12 +13,12 @@ import type { Primary } from '../../../commands/call/peers.ts';
 import type { DoorHandler } from '../../family-code.ts';
 import { changeCommands, changeLocally, dropIfIdle, idleMsOf, isIdle, setVersion } from '../definition-commands.ts';
 import { after, type Changes, includes, isEmpty } from '../definitions/version.ts';
-import { definitionsOf, findIndex, readerOf, type SearchNode, useOf, versionOf } from '../node.ts';
+import { definitionsOf, dictionariesOf, findIndex, readerOf, type SearchNode, useOf, versionOf } from '../node.ts';
 import { argumentsOf } from '../query/arguments.ts';
 import { perNode } from '../query/parked.ts';
-import { definitionNamed, type IndexDefinition } from '../schema.ts';
+import { type Definition, definitionNamed, dictionaryNamed, type IndexDefinition, indexesIn } from '../schema.ts';
 import { noSuchIndex, SearchError } from '../search-error.ts';
-import { agreedDefinitions, type Holding, repairsOf, restoredNames } from './agreement.ts';
+import { agreedDefinitions, heldBy, type Holding, repairsOf, restoredNames } from './agreement.ts';
 import { allOf, type Answerer, asking, FormerPrimary, isAlone, type Messages, needsPeers, selfOf } from './messages.ts';
 
 interface Holder extends Holding {
@@ -28,8 +28,8 @@ interface Holder extends Holding {
 /** `agreed` and `requested` describe the primaries and the definitions with which this node last made an agreement, and last asked for one. */
 const stateOf = perNode<Indexes, { turns: OneAtATime; agreed: string; requested: string }>(() => ({ turns: new OneAtATime(), agreed: '', requested: '' }));
 
-export const definitionAnswerers: { [Of in 'holding' | 'apply' | 'version' | 'idle' | 'agree']: Answerer<Of> } = {
-  holding: async (node) => ({ hasSlots: selfOf(node).ranges.length > 0, definitions: definitionsOf(node), version: versionOf(node) }),
+export const definitionAnswerers: { [Of in 'holding' | 'apply' | 'version' | 'idle' | 'agree' | 'dictionary']: Answerer<Of> } = {
+  holding: async (node) => ({ hasSlots: selfOf(node).ranges.length > 0, definitions: definitionsOf(node), dictionaries: dictionariesOf(node), version: versionOf(node) }),
   async apply(node, { words, writer }) {
     await changeLocally(node, words, writer);
     return null;
@@ -42,6 +42,7 @@ export const definitionAnswerers: { [Of in 'holding' | 'apply' | 'version' | 'id
     const definition = definitionsOf(node).find(({ name }) => name === index);
     return definition === undefined ? Infinity : idleMsOf(node, definition);
   },
+  dictionary: async (node, { name }) => dictionaryNamed(dictionariesOf(node), name)?.words ?? [],
   agree: (node, question) => stateOf(node.indexes).turns.use(() => lead(node, question)),
 };
 
@@ -49,15 +50,32 @@ const askHolding = asking('holding', definitionAnswerers.holding);
 const askApply = asking('apply', definitionAnswerers.apply);
 const askVersion = asking('version', definitionAnswerers.version);
 const askIdle = asking('idle', definitionAnswerers.idle);
+const askDictionary = asking('dictionary', definitionAnswerers.dictionary);
 const askAgree = asking('agree', definitionAnswerers.agree);
 
 export const definitionHandlers: Readonly<Record<string, DoorHandler>> = Object.fromEntries(changeCommands.map((name) => [name, async (call: DoorCall) => {
   if (name === 'ft.create' && call.session.modes.db !== 0) throw new SearchError('Cannot create index on db != 0');
   const { server } = call;
   const [words, writer] = [[name, ...argumentsOf(call, 1)], readerOf(call, 'write')];
+  const count = name.startsWith('ft.dict') ? await changedWordCount(call, words) : undefined;
   await (needsPeers(call) ? agree(server, { change: { words, writer } }) : changeLocally(server, words, writer).then(() => advanceAlone(server)));
-  call.reply.ok();
+  if (count === undefined) call.reply.ok();
+  else call.reply.integer(count);
 }]));
+
+/** Returns the words of a dictionary, even if only other nodes have it so far. */
+export async function dictionaryWords(call: DoorCall, name: string): Promise<readonly string[]> {
+  const { server } = call;
+  const own = dictionaryNamed(dictionariesOf(server), name);
+  if (own !== undefined || !needsPeers(call)) return own?.words ?? [];
+  await agree(server, {});
+  return askDictionary(server, server.indexes.peers.primaries[0]!, { name });
+}
+
+async function changedWordCount(call: DoorCall, [command, name, ...words]: readonly string[]): Promise<number> {
+  const known = new Set(await dictionaryWords(call, name!));
+  return new Set(words.filter((word) => known.has(word) === (command === 'ft.dictdel'))).size;
+}
 
 /** Finds an index by its name or an alias, even if only other nodes have it so far. */
 export async function resolveIndex(call: DoorCall, name: string): Promise<IndexDefinition> {
@@ -154,7 +172,7 @@ async function lead(node: SearchNode, { change, idleIndex, unlessAgreed }: Messa
     await advance();
   }
   state.agreed = situationOf(primaries, changes);
-  return wanted === undefined ? agreed : [];
+  return wanted === undefined ? indexesIn(agreed) : [];
 }
 
 /** Returns a primary with what it holds, or nothing if it is none any more. */
@@ -168,9 +186,10 @@ async function holderAt(node: SearchNode, primary: Primary): Promise<Holder[]> {
 }
 
 /** Returns whether anything was amiss. An index is marked as restored before it is there. */
-async function repair(node: SearchNode, { primary, definitions, version }: Holder, agreed: readonly IndexDefinition[], restored: readonly string[]): Promise<boolean> {
+async function repair(node: SearchNode, holder: Holder, agreed: readonly Definition[], restored: readonly string[]): Promise<boolean> {
+  const { primary, version } = holder;
   if (restored.some((name) => !version.restored.includes(name))) await askVersion(node, primary, { ...version, restored });
-  const repairs = repairsOf(definitions, agreed);
+  const repairs = repairsOf(heldBy(holder), agreed);
   for (const words of repairs) await askApply(node, primary, { words });
   return repairs.length > 0;
 }

@@ -62,6 +62,7 @@ function addFigures(parts: readonly IndexFigures[]): IndexFigures {
     documentCount: sum('documentCount'), addedCount: sum('addedCount'), termCount: sum('termCount'), recordCount: sum('recordCount'),
     usedBytes: sum('usedBytes'), vectorBytes: sum('vectorBytes'), unlinkedCount: sum('unlinkedCount'),
     restoredCount: sum('restoredCount'), unsavedCount: sum('unsavedCount'), shardCount: sum('shardCount'),
+    indexingMs: sum('indexingMs'),
     scannedShares: sum('scannedShares'), addedAtMs: Math.max(...parts.map(({ addedAtMs }) => addedAtMs)), failures: parts.flatMap(({ failures }) => failures),
   };
 }

@@ -2,17 +2,20 @@
 import type { DoorCall } from '../../../commands/call/door-call.ts';
 import type { Indexes } from '../../../commands/call/indexes.ts';
 import { planAggregation } from '../aggregate/aggregate-plan.ts';
+import { planHybrid } from '../aggregate/hybrid-plan.ts';
 import { findIndex, type HitOptions, openHits, readerOf, type SearchNode, survey } from '../node.ts';
-import { argumentsOf } from '../query/arguments.ts';
 import { mergeHits } from '../query/merge.ts';
 import { Parked, perNode } from '../query/parked.ts';
 import { type Plan, planSearch } from '../query/search-plan.ts';
+import { planSpellCheck } from '../query/spell-plan.ts';
 import { Work } from '../query/work.ts';
-import type { HitPage, HitSource, SearchRequest } from '../query-tree.ts';
+import type { HitPage, HitSource, SearchRequest, Statistics } from '../query-tree.ts';
 import type { IndexDefinition } from '../schema.ts';
-import { SearchError } from '../search-error.ts';
+import { isTimeout, SearchError, timeoutReached } from '../search-error.ts';
+import { type Settings, settingsOf } from '../settings.ts';
 import { mergeStatistics, needsStatistics } from '../statistics.ts';
-import { allOf, type Answerer, asking, type Messages, needsPeers, type QueryPart } from './messages.ts';
+import { noteDialect } from '../usage.ts';
+import { allOf, type Answerer, asking, type Messages, needsPeers, type QueryPart, type Variant } from './messages.ts';
 import { checkSlots, doPart, overPrimaries, type Target } from './parts.ts';
 
 export interface Found<Of extends Plan> {
@@ -27,7 +30,19 @@ interface Served extends HitSource {
   readonly part: QueryPart;
 }
 
-const planners = { search: planSearch, aggregate: planAggregation };
+type Planner<Of> = (index: IndexDefinition, words: readonly string[], settings: Settings) => Of;
+type Asked = Pick<QueryPart, 'command' | 'words' | 'settings' | 'variant'>;
+
+export const planners = {
+  search: planSearch,
+  aggregate: planAggregation,
+  'hybrid-text': (index, words, settings) => planHybrid(index, words, settings, 'text'),
+  'hybrid-vector': (index, words, settings) => planHybrid(index, words, settings, 'vector'),
+  spellcheck: planSpellCheck,
+} satisfies Record<QueryPart['command'], Planner<Plan>>;
+
+type PlanOf<Command extends QueryPart['command']> = ReturnType<(typeof planners)[Command]>;
+
 /** A node closes what it has opened, so this only ends the searches of nodes that have failed. */
 const servedIdleMsMax = 3_600_000;
 /** A node gets so much longer than the query's timeout, to report the timeout itself. */
@@ -37,19 +52,20 @@ const servedBy = perNode(({ clock }: Indexes) => new Parked<Served>(clock));
 
 export const hitAnswerers: { [Of in 'survey' | 'open' | 'next' | 'close']: Answerer<Of> } = {
   survey: (node, part) => doPart(node, part, (index) => {
-    const plan = planners[part.command](index, part.words);
-    return survey(node, requestOf(plan, part.reader), deadlineOf(node, plan));
+    const plan = planners[part.command](index, part.words, part.settings ?? settingsOf(node.indexes.control));
+    return survey(node, requestOf(plan, part.reader, part.variant), timeOf(plan));
   }),
   open: (node, part) => doPart(node, part, async (index) => {
-    const plan = planners[part.command](index, part.words);
-    const request = requestOf(plan, part.reader);
-    const work = new Work(node.indexes.clock, 0, node.signal);
-    const source = mergeHits(openHits(node, request, { ...deadlineOf(node, plan), statistics: part.statistics }), request, work);
+    const plan = planners[part.command](index, part.words, part.settings ?? settingsOf(node.indexes.control));
+    const request = requestOf(plan, part.reader, part.variant);
+    const work = new Work(node.indexes.clock, { ...plan.time, timeoutMs: 0 }, node.signal);
+    const source = mergeHits(openHits(node, request, { ...timeOf(plan), statistics: part.statistics }), request, work);
     const close = (): void => {
       source.close();
       work.end();
     };
-    return servePage(node, { part, next: () => source.next(), close });
+    const next = async (): Promise<HitPage> => ({ ...await source.next(), warnings: [...work.warnings], profiles: work.profiles.splice(0) });
+    return servePage(node, { part, next, close });
   }),
   async next(node, { id }) {
     const served = servedBy(node.indexes).take(id);
@@ -67,29 +83,54 @@ const askOpen = asking('open', hitAnswerers.open);
 const askNext = asking('next', hitAnswerers.next);
 const askClose = asking('close', hitAnswerers.close);
 
-/** Starts the query of FT.SEARCH or FT.AGGREGATE. */
-export async function findHits<Of extends Plan>(
-  call: DoorCall, node: SearchNode, command: QueryPart['command'], planOf: (index: IndexDefinition, words: string[]) => Of,
-): Promise<Found<Of>> {
-  const words = argumentsOf(call, 2);
-  const found = (plan: Of, sources: readonly HitSource[]): Found<Of> => {
-    const work = new Work(node.indexes.clock, plan.timeoutMs, node.signal);
+/** Starts a query on the index in the first argument. `words` are the query and its options. */
+export async function findHits<Command extends QueryPart['command']>(
+  call: DoorCall, node: SearchNode, command: Command, words: readonly string[], variantOf: (plan: PlanOf<Command>) => Variant | undefined = () => undefined,
+): Promise<Found<PlanOf<Command>>> {
+  return withPlan(call, node, { command, words }, async (plan, asked, targets) => {
+    const variant = variantOf(plan);
+    const sources = targets === undefined ? openHits(node, requestOf(plan, readerOf(call), variant), timeOf(plan)) : await openOnAll(node, targets, plan, { ...asked, variant });
+    const work = new Work(node.indexes.clock, plan.time, node.signal);
     return { plan, work, source: mergeHits(sources, plan.request, work) };
-  };
-  if (!needsPeers(call)) {
-    const plan = planOf(findIndex(node, call.latin1(1)), words);
-    return found(plan, openHits(node, requestOf(plan, readerOf(call)), deadlineOf(node, plan)));
-  }
-  return overPrimaries(call, async (index, targets) => {
-    const plan = planOf(index, words);
-    return found(plan, await openOnAll(node, targets, plan, { command, words }));
   });
 }
 
-async function openOnAll(node: SearchNode, targets: readonly Target[], plan: Plan, query: Pick<QueryPart, 'command' | 'words'>): Promise<HitSource[]> {
-  const timeoutMs = plan.timeoutMs === 0 ? 0 : plan.timeoutMs + graceMs;
-  const surveys = needsStatistics(plan.request) ? targets.map(({ primary, part }) => askSurvey(node, primary, { ...part, ...query }, timeoutMs)) : undefined;
-  const statistics = surveys && mergeStatistics(await allOf(surveys));
+/** Returns the terms that the words of a query stand for. */
+export function findTerms<Command extends QueryPart['command']>(
+  call: DoorCall, node: SearchNode, command: Command, words: readonly string[],
+): Promise<{ plan: PlanOf<Command>; statistics: Statistics }> {
+  return withPlan(call, node, { command, words }, async (plan, asked, targets) =>
+    ({ plan, statistics: await (targets === undefined ? survey(node, plan.request, timeOf(plan)) : surveyAll(node, targets, plan, asked)) }));
+}
+
+/** `use` gets no targets if this node has all keys. */
+function withPlan<Command extends QueryPart['command'], Result>(
+  call: DoorCall, node: SearchNode, { command, words }: { command: Command; words: readonly string[] },
+  use: (plan: PlanOf<Command>, asked: Asked, targets?: readonly Target[]) => Promise<Result>,
+): Promise<Result> {
+  const { control } = node.indexes;
+  const settings = settingsOf(control);
+  const planned = (index: IndexDefinition, targets?: readonly Target[]): Promise<Result> => {
+    const plan = planners[command](index, words, settings) as PlanOf<Command>;
+    noteDialect(control, index.id, plan.dialect);
+    return use(plan, { command, words, settings }, targets);
+  };
+  return needsPeers(call) ? overPrimaries(call, planned) : planned(findIndex(node, call.latin1(1)));
+}
+
+async function surveyAll(node: SearchNode, targets: readonly Target[], plan: Plan, query: Asked): Promise<Statistics> {
+  return mergeStatistics(await allOf(targets.map(({ primary, part }) => askSurvey(node, primary, { ...part, ...query }, patienceOf(plan)))), plan.request);
+}
+
+async function openOnAll(node: SearchNode, targets: readonly Target[], plan: Plan, query: Asked): Promise<HitSource[]> {
+  const timeoutMs = patienceOf(plan);
+  let statistics: Statistics | undefined;
+  try {
+    if (needsStatistics(plan.request)) statistics = await surveyAll(node, targets, plan, query);
+  } catch (error) {
+    if (!plan.time.isLenient || !isTimeout(error)) throw error;
+    return [{ next: async () => ({ total: 0, hits: [], isLast: true, warnings: [timeoutReached] }), close() {} }];
+  }
   const sources: HitSource[] = [];
   try {
     await allOf(targets.map(async ({ primary, part }, i) => {
@@ -130,11 +171,17 @@ async function servePage(node: SearchNode, served: Served, id?: number): Promise
   }
 }
 
-function requestOf({ request }: Plan, reader: string | undefined): SearchRequest {
-  return reader === undefined ? request : { ...request, reader };
+function requestOf({ request }: Plan, reader: string | undefined, { isBare, keys, profile }: Variant = {}): SearchRequest {
+  const bare = isBare === true && { load: [], loadsContent: false, loadsPayload: false, explainsScores: false };
+  return { ...request, ...bare, ...(keys && { keys }), ...(profile && { profile }), ...(reader !== undefined && { reader }) };
 }
 
-/** The shards' part of a cursor lasts as long as the client takes to read it. */
-function deadlineOf({ indexes }: SearchNode, { timeoutMs, cursor }: Plan): HitOptions {
-  return timeoutMs === 0 || cursor !== undefined ? {} : { deadlineMs: indexes.clock.now() + timeoutMs };
+/** A cursor has all matches, however long a shard takes to find them. */
+function timeOf({ time: { timeoutMs, countsWaits, isLenient }, cursor }: Plan): HitOptions {
+  return { time: { timeoutMs: (cursor === undefined && timeoutMs) || Infinity, waitMs: (countsWaits && timeoutMs) || Infinity, isLenient } };
+}
+
+/** Returns how long another node may take, 0 for no limit. It may first wait for its index, and then work. */
+function patienceOf({ time: { timeoutMs, countsWaits } }: Plan): number {
+  return countsWaits && timeoutMs > 0 ? 2 * timeoutMs + graceMs : 0;
 }

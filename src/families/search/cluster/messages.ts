@@ -6,10 +6,11 @@ import type { DoorCall } from '../../../commands/call/door-call.ts';
 import type { Primary } from '../../../commands/call/peers.ts';
 import type { Version } from '../definitions/version.ts';
 import type { SearchNode } from '../node.ts';
-import type { HitPage, Statistics } from '../query-tree.ts';
+import type { HitPage, SearchRequest, Statistics } from '../query-tree.ts';
 import type { IndexFigures } from '../questions.ts';
-import type { IndexDefinition } from '../schema.ts';
+import type { Dictionary, IndexDefinition } from '../schema.ts';
 import { SearchError } from '../search-error.ts';
+import type { Settings } from '../settings.ts';
 import type { Holding } from './agreement.ts';
 
 /** A question about a node's keys, with what the asking node takes for granted. */
@@ -25,11 +26,17 @@ export interface Part {
 }
 
 export interface QueryPart extends Part {
-  readonly command: 'search' | 'aggregate';
+  readonly command: 'search' | 'aggregate' | 'hybrid-text' | 'hybrid-vector' | 'spellcheck';
+  /** Earlier releases send neither. */
+  readonly settings?: Settings | undefined;
+  readonly variant?: Variant | undefined;
   /** The query and its options. */
   readonly words: readonly string[];
   readonly statistics?: Statistics | undefined;
 }
+
+/** What is asked beyond the client's words. With `isBare` no values are read. */
+export type Variant = Pick<SearchRequest, 'keys' | 'profile'> & { readonly isBare?: boolean };
 
 export interface Change {
   /** The command with its name. */
@@ -46,6 +53,8 @@ export interface Messages {
   idle: [{ readonly index: string }, number];
   /** Only for the first primary. It drops `idleIndex` if that is idle on all, and does nothing if the same primaries have agreed on `unlessAgreed`. */
   agree: [{ readonly change?: Change; readonly idleIndex?: string; readonly unlessAgreed?: Version }, readonly IndexDefinition[]];
+  /** Only for the first primary, after an agreement. */
+  dictionary: [{ readonly name: string }, Dictionary['words']];
   figures: [Part, IndexFigures];
   tags: [Part & { readonly field: string }, readonly string[]];
   survey: [QueryPart, Statistics];

@@ -5,9 +5,10 @@ import { isVersion } from '../definitions/version.ts';
 import { readerOf, type SearchNode } from '../node.ts';
 import { whileConnected } from '../query/watch-client.ts';
 import { SearchError } from '../search-error.ts';
+import { isSettings } from '../settings.ts';
 import { definitionAnswerers } from './definitions.ts';
 import { figureAnswerers } from './figures.ts';
-import { hitAnswerers } from './hits.ts';
+import { hitAnswerers, planners } from './hits.ts';
 import { type Answerer, encode, type Kind, type Messages } from './messages.ts';
 
 type Check = (value: unknown) => boolean;
@@ -28,12 +29,13 @@ const isChange = shaped({
   writer: optional(isPatterns),
 });
 const isQueryPart = shaped({
-  ...part, command: (value) => value === 'search' || value === 'aggregate', words: listOf(isText, 1),
+  ...part, command: (value) => Object.hasOwn(planners, String(value)), words: listOf(isText, 1), settings: optional(isSettings),
+  variant: optional(shaped({ keys: optional(listOf(isText)), profile: optional(isText) })),
   statistics: optional(shaped({ documentCount: isNumber, totalLength: isNumber, terms: listOf(listOf(shaped({ 0: isText, 1: isNumber }))) })),
 });
 
 const shapes: Readonly<Record<Kind, Check>> = {
-  holding: shaped({}), apply: isChange, version: isVersion, idle: shaped({ index: isText }),
+  holding: shaped({}), apply: isChange, version: isVersion, idle: shaped({ index: isText }), dictionary: shaped({ name: isText }),
   agree: shaped({ change: optional(isChange), unlessAgreed: optional(isVersion) }), figures: shaped(part), tags: shaped({ ...part, field: isText }),
   survey: isQueryPart, open: isQueryPart, next: shaped({ id: isNumber }), close: shaped({ id: isNumber }),
 };

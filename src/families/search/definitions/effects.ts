@@ -7,15 +7,17 @@ import { emitCommands } from '../../../persistence/rdb/index-definitions.ts';
 import type { Handler } from '../../family-code.ts';
 import { createWords } from '../create-words.ts';
 import { definitionEffects } from '../index-rows.ts';
-import { definitionNamed, fieldNamed, type IndexDefinition } from '../schema.ts';
+import { argumentsMax } from '../query/limits.ts';
+import { type Definition, definitionNamed, type Dictionary, dictionaryNamed, fieldNamed, type IndexDefinition, indexesIn, isDictionary } from '../schema.ts';
 import { noKeyPermission, SearchError } from '../search-error.ts';
+import { groupsOf, withGroup } from '../text/synonyms.ts';
+import { lowerCase } from '../text/words.ts';
 import { parseAlter, parseCreate, withFields } from './parse.ts';
 import { readSerialized } from './rdb-codec.ts';
 import { parseVersion } from './version.ts';
 
-type Definitions = readonly IndexDefinition[];
 /** Returns the definitions after the change, which are the same array if nothing changes. */
-type Change = (before: Definitions, words: readonly string[], call: Call) => Definitions;
+type Change<Of = IndexDefinition> = (before: readonly Of[], words: readonly string[], call: Call) => readonly Of[];
 
 const create: Change = (before, words, call) => {
   const definition = parseCreate(words);
@@ -54,6 +56,24 @@ const deleteAlias: Change = (before, [alias]) => {
   return owner === undefined ? before : before.with(before.indexOf(owner), { ...owner, aliases: owner.aliases.filter((each) => each !== alias) });
 };
 
+/** Unless told not to, the index is built again, so that the keys which it has are found by the new synonyms. */
+const addSynonyms: Change = (before, [name, group, ...words]) => {
+  const old = definitionNamed(before, name!);
+  const skipsScan = words[0]!.toUpperCase() === 'SKIPINITIALSCAN';
+  const known = old?.synonyms ?? [];
+  const synonyms = withGroup(known, group!, words.slice(skipsScan ? 1 : 0).map(lowerCase));
+  if (old === undefined || synonyms === known) return before;
+  return before.with(before.indexOf(old), skipsScan ? { ...old, synonyms } : { ...withInitialScan(old), synonyms, id: 0 });
+};
+
+const changingWords = (isAdded: boolean): Change<Dictionary> => (before, [name, ...given]) => {
+  const old = dictionaryNamed(before, name!);
+  const all = new Set(old?.words);
+  for (const word of given) all[isAdded ? 'add' : 'delete'](word);
+  if (all.size === (old?.words.length ?? 0)) return before;
+  return [...before.filter((each) => each !== old), ...(all.size === 0 ? [] : [{ name: name!, id: 0, prefixes: [] as const, words: [...all].toSorted() }])];
+};
+
 const handlers: Record<string, Handler> = {
   [definitionEffects.create]: handlerOf(create, (words) => [[definitionEffects.create, ...words]]),
   '_FT._RESTOREIFNX': handlerOf(restore, (_, after) => commandsOf(after.at(-1)!)),
@@ -70,6 +90,9 @@ export const effectHandlers: Readonly<Record<string, Handler>> = {
     (before, words, call) => addAlias(deleteAlias(before, words, call), words, call),
     (words) => [[definitionEffects.deleteAlias, words[0]!], [definitionEffects.addAlias, ...words]],
   ),
+  '_ft.synupdate': handlerOf(addSynonyms, (words) => [[definitionEffects.addSynonyms, ...words]]),
+  '_ft.dictadd': anyHandlerOf(ofKind(changingWords(true), (all) => all.filter(isDictionary)), (words) => [[definitionEffects.addWords, ...words]]),
+  '_ft.dictdel': anyHandlerOf(ofKind(changingWords(false), (all) => all.filter(isDictionary)), (words) => [[definitionEffects.deleteWords, ...words]]),
   '_ft._setversion': handlerOf(
     (before, [version]) => {
       if (parseVersion(version!) === undefined) throw new SearchError('ERR syntax error');
@@ -80,12 +103,20 @@ export const effectHandlers: Readonly<Record<string, Handler>> = {
   ),
 };
 
-/** Returns the commands that make an index again from all of its keys. */
-export function commandsOf(definition: IndexDefinition): string[][] {
+/** Returns the commands that make a dictionary again, or an index from all of its keys. */
+export function commandsOf(definition: Definition): string[][] {
+  if (isDictionary(definition)) return inPieces([definitionEffects.addWords, definition.name], definition.words);
   return [
     [definitionEffects.create, ...createWords(withInitialScan(definition))],
     ...definition.aliases.map((alias) => [definitionEffects.addAlias, alias, definition.name]),
+    ...groupsOf(definition.synonyms).flatMap(([group, words]) => inPieces([definitionEffects.addSynonyms, definition.name, group], words)),
   ];
+}
+
+/** Returns commands with the same head, none of which has more arguments than a client may send. */
+export function inPieces(head: readonly string[], words: readonly string[]): string[][] {
+  const size = argumentsMax - head.length;
+  return Array.from({ length: Math.ceil(words.length / size) }, (_, i) => [...head, ...words.slice(i * size, (i + 1) * size)]);
 }
 
 function withInitialScan(definition: IndexDefinition): IndexDefinition {
@@ -96,13 +127,30 @@ function dropEffects([name]: readonly string[]): string[][] {
   return [[definitionEffects.drop, name!, '_FORCEKEEPDOCS']];
 }
 
-function handlerOf(change: Change, effectsOf: (words: readonly string[], after: Definitions) => string[][], versionOf?: (words: readonly string[]) => string | undefined): Handler {
+type EffectsOf = (words: readonly string[], after: readonly Definition[]) => string[][];
+type VersionOf = (words: readonly string[]) => string | undefined;
+
+/** Makes of a change of the definitions that `select` gives one of all. Those come last. */
+function ofKind<Of extends Definition>(change: Change<Of>, select: (all: readonly Definition[]) => readonly Of[]): Change<Definition> {
+  return (all, words, call) => {
+    const before = select(all);
+    const after = change(before, words, call);
+    const selected = new Set<Definition>(before);
+    return after === before ? all : [...all.filter((each) => !selected.has(each)), ...after];
+  };
+}
+
+function handlerOf(change: Change, effectsOf: EffectsOf, versionOf?: VersionOf): Handler {
+  return anyHandlerOf(ofKind(change, indexesIn), effectsOf, versionOf);
+}
+
+function anyHandlerOf(change: Change<Definition>, effectsOf: EffectsOf, versionOf?: VersionOf): Handler {
   return (call) => {
     const { definitions, userRules } = call.control;
     // A user with restrictions has to send FT.CREATE and its kind, which check their rights.
     if (call.news !== undefined && userRules.userOfClient[call.connection] !== 0) return call.fail(noKeyPermission);
     const words = Array.from({ length: call.argc - 1 }, (_, i) => call.latin1(i + 1));
-    const before = definitions.all as Definitions;
+    const before = definitions.all as readonly Definition[];
     try {
       const after = change(before, words, call);
       if (after === before) return call.reply.ok();
@@ -113,7 +161,7 @@ function handlerOf(change: Change, effectsOf: (words: readonly string[], after: 
     }
     call.effects.changeFunctions?.();
     call.effects.beginTransaction();
-    emitCommands(call.effects, effectsOf(words, definitions.all as Definitions));
+    emitCommands(call.effects, effectsOf(words, definitions.all as readonly Definition[]));
     call.effects.endTransaction();
     call.changes++;
     // The next commands of a transaction have to note their keys for a first index.

@@ -6,7 +6,7 @@ import { parseDouble } from '../../../base/parse-double.ts';
 import { JsonError } from '../../json/errors.ts';
 import { compilePath } from '../../json/path/compile.ts';
 import { dimensionMax } from '../../vector-set/graph/vector-form.ts';
-import { elementBytes, type ElementType, type Field, type FieldFlag, type IndexDefinition, type IndexOption, type VectorField } from '../schema.ts';
+import { type Compression, compressions, elementBytes, type ElementType, type Field, type FieldFlag, type IndexDefinition, type IndexOption, type VectorField } from '../schema.ts';
 import { SearchError } from '../search-error.ts';
 import { languages, lowerCase } from '../text/words.ts';
 import { compileFilter } from '../expression/compile.ts';
@@ -16,6 +16,7 @@ export const fieldCountMax = 1024;
 const definitionBytesMax = 2 ** 20;
 
 type Writable<T> = { -readonly [Name in keyof T]: T[Name] };
+type AskedCompression = Partial<Writable<NonNullable<VectorField['compression']>>>;
 type Draft = Writable<IndexDefinition>;
 
 const plainOptions: readonly IndexOption[] = ['NOFREQS', 'NOFIELDS', 'NOOFFSETS', 'NOHL', 'MAXTEXTFIELDS', 'SKIPINITIALSCAN'];
@@ -28,6 +29,7 @@ const flagsOfType: Readonly<Record<Field['type'], readonly FieldFlag[]>> = {
   TAG: ['CASESENSITIVE', 'SORTABLE', 'UNF', 'NOINDEX', 'WITHSUFFIXTRIE', 'INDEXEMPTY', 'INDEXMISSING'],
   NUMERIC: commonFlags,
   GEO: commonFlags,
+  GEOSHAPE: ['NOINDEX', 'INDEXMISSING'],
   VECTOR: ['INDEXMISSING'],
 };
 
@@ -124,11 +126,11 @@ function parseField(words: Words, keyType: IndexDefinition['keyType']): Field {
   const name = words.skips('AS') ? words.take('AS') : path;
   if (words.isOver) throw new SearchError(`Field \`${name}\` does not have a type`);
   const type = words.take('').toUpperCase();
-  if (type === 'GEOSHAPE') throw new SearchError(`GEOSHAPE fields are not supported: \`${name}\``);
   if (!isType(type)) throw new SearchError(`Invalid field type for field \`${name}\``);
   if (keyType === 'JSON') expectPath(path, name);
   const base = { path, name, flags: [] };
   let field: Field = type === 'VECTOR' ? { ...base, ...parseVector(words) }
+    : type === 'GEOSHAPE' ? { ...base, type, isFlat: !words.skips('SPHERICAL') && words.skips('FLAT') }
     : type === 'TEXT' ? { ...base, type, weight: 1 } : type === 'TAG' ? { ...base, type, separator: keyType === 'JSON' ? '' : ',' } : { ...base, type };
   const flags = new Set<string>();
   for (;;) {
@@ -176,10 +178,11 @@ function parseSeparator(words: Words): string {
 
 function parseVector(outer: Words): Omit<VectorField, 'path' | 'name' | 'flags'> {
   const algorithm = outer.take('vector similarity algorithm').toUpperCase();
-  if (algorithm === 'SVS-VAMANA') throw new SearchError('The vector algorithm SVS-VAMANA is not supported: use HNSW or FLAT');
-  if (algorithm !== 'FLAT' && algorithm !== 'HNSW') throw badArgument('vector similarity algorithm', 'Unknown argument');
+  if (algorithm !== 'FLAT' && algorithm !== 'HNSW' && algorithm !== 'SVS-VAMANA') throw badArgument('vector similarity algorithm', 'Unknown argument');
   const words = new Words(outer.list('vector similarity number of parameters'));
   const found: Partial<Writable<VectorField>> = {};
+  const compression: AskedCompression = {};
+  const isVamana = algorithm === 'SVS-VAMANA';
   while (!words.isOver) {
     const word = words.take('');
     const name = word.toUpperCase();
@@ -192,7 +195,13 @@ function parseVector(outer: Words): Omit<VectorField, 'path' | 'name' | 'flags'>
     else if (isGraph && name === 'M') found.m = words.integer(what, 1);
     else if (isGraph && name === 'EF_CONSTRUCTION') found.efConstruction = words.integer(what, 1);
     else if (isGraph && name === 'EF_RUNTIME') found.efRuntime = words.integer(what, 1);
-    else if (isGraph && name === 'EPSILON') found.epsilon = numberOf(words.take(what));
+    else if (algorithm !== 'FLAT' && name === 'EPSILON') found.epsilon = numberOf(words.take(what));
+    else if (isVamana && name === 'GRAPH_MAX_DEGREE') found.m = words.integer(what, 1) / 2;
+    else if (isVamana && name === 'CONSTRUCTION_WINDOW_SIZE') found.efConstruction = words.integer(what, 1);
+    else if (isVamana && name === 'SEARCH_WINDOW_SIZE') found.efRuntime = words.integer(what, 1);
+    else if (isVamana && name === 'COMPRESSION') compression.name = words.choice(what, Object.keys(compressions) as Compression[]);
+    else if (isVamana && name === 'TRAINING_THRESHOLD') compression.trainingThreshold = words.integer(what, trainingThresholdMin);
+    else if (isVamana && name === 'REDUCE') compression.reducedDimension = words.integer(what, 1);
     else throw new SearchError(`Bad arguments for algorithm ${algorithm}: ${word}`);
     if (found.epsilon !== undefined && !(found.epsilon > 0 && found.epsilon < Infinity)) throw badArgument(what, notConvertible);
   }
@@ -200,10 +209,18 @@ function parseVector(outer: Words): Omit<VectorField, 'path' | 'name' | 'flags'>
     throw new SearchError(`Missing mandatory parameter: cannot create ${algorithm} index without specifying ${name} argument`);
   };
   const { elementType = missing('TYPE'), dimension = missing('DIM'), metric = missing('DISTANCE_METRIC') } = found;
-  return { ...usualGraph, ...found, epsilon: usualGraph.epsilon, type: 'VECTOR', algorithm, elementType, dimension, metric };
+  if (isVamana && elementType !== 'FLOAT32' && elementType !== 'FLOAT16') throw new SearchError('Not supported data type is given. Expected: FLOAT16, FLOAT32');
+  return { ...usualGraph, ...found, ...compressionOf(compression), epsilon: usualGraph.epsilon, type: 'VECTOR', algorithm, elementType, dimension, metric };
+}
+
+function compressionOf({ name, trainingThreshold, reducedDimension = 0 }: AskedCompression): Pick<VectorField, 'compression'> {
+  if (name === undefined && trainingThreshold !== undefined) throw new SearchError('TRAINING_THRESHOLD is irrelevant when compression was not requested');
+  if (reducedDimension > 0 && name?.startsWith('LeanVec') !== true) throw new SearchError('REDUCE is irrelevant when compression is not of type LeanVec');
+  return name === undefined ? {} : { compression: { name, trainingThreshold: trainingThreshold ?? 10 * trainingThresholdMin, reducedDimension } };
 }
 
 export const usualGraph = { m: 16, efConstruction: 200, efRuntime: 10, epsilon: 0.01 } as const;
+export const trainingThresholdMin = 1024;
 const notConvertible = 'Could not convert argument to expected type';
 
 function badArgument(what: string, reason: string): SearchError {
@@ -242,9 +259,10 @@ class Words {
   }
 
   choice<Choice extends string>(what: string, choices: readonly Choice[]): Choice {
-    const word = this.take(what).toUpperCase() as Choice;
-    if (!choices.includes(word)) throw badArgument(what, 'Unknown argument');
-    return word;
+    const word = this.take(what).toUpperCase();
+    const choice = choices.find((each) => each.toUpperCase() === word);
+    if (choice === undefined) throw badArgument(what, 'Unknown argument');
+    return choice;
   }
 
   /** Takes a count and so many words. */

@@ -1,15 +1,15 @@
 /**
- * Definitions as Redis's search module keeps them in RDB files. Version 24 is written, which every Redis 8 reads. Names end with a zero
- * byte. An index that needs what is not supported here is left out with a warning, since the keys matter more.
+ * Definitions as Redis's search module keeps them in RDB files. Version 24 is written, which every Redis 8 reads, or 25 for SVS-VAMANA.
+ * Names end with a zero byte. An index that needs what is not supported here is left out with a warning, since the keys matter more.
  */
 import { BadFormatError, expectFormat } from '../../../persistence/rdb/bad-format.ts';
 import { ModuleReader, type ModuleWriter } from '../../../persistence/rdb/module-items.ts';
 import { RdbReader } from '../../../persistence/rdb/rdb-reader.ts';
 import { createWords } from '../create-words.ts';
 import { search } from '../family.ts';
-import { elementBytes, type ElementType, type Field, type IndexDefinition, type IndexOption, type VectorField } from '../schema.ts';
+import { type Compression, compressions, type Dictionary, elementBytes, type ElementType, type Field, type IndexDefinition, type IndexOption, type VectorField } from '../schema.ts';
 import { SearchError } from '../search-error.ts';
-import { orderedFlags, parseCreate, usualGraph } from './parse.ts';
+import { orderedFlags, parseCreate, trainingThresholdMin, usualGraph } from './parse.ts';
 
 const IndexBit = { stopWords: 0x8, wide: 0x80, synonyms: 0x100, temporary: 0x200, phonetic: 0x400, alias: 0x4000, vectors: 0x8000, suffixes: 0x10000, nonEmpty: 0x80000 } as const;
 /** The bits that an index has unless it has the option. */
@@ -27,17 +27,41 @@ const languages = (
 /** What Redis writes for the capacity and the block size of vector indexes, and for the timeout of an index without one. */
 const usualCapacity = 1024;
 const noTimeoutMs = -1000n;
-/** An SVS-VAMANA field has its compression, the degree of its graph, its reduced dimension and two window sizes, and then its epsilon. */
-const svsNumberCount = 5;
+/** The first version that has SVS-VAMANA, and no capacities. */
+const vamanaVersion = 25;
+const Coordinates = { spherical: 1, flat: 0 } as const;
+
+export function versionFor(definitions: readonly IndexDefinition[]): number {
+  const hasVamana = definitions.some(({ fields }) => fields.some((field) => field.type === 'VECTOR' && field.algorithm === 'SVS-VAMANA'));
+  return hasVamana ? vamanaVersion : search.indexes!.versions.written;
+}
+
+export function writeDictionaries(writer: ModuleWriter, dictionaries: readonly Dictionary[]): void {
+  writer.unsigned(dictionaries.length);
+  for (const { name, words } of dictionaries) {
+    writeName(writer, name);
+    writeList(writer, words, (_, word) => {
+      writeName(writer, word);
+      writer.double(1);
+    });
+  }
+}
+
+export function readDictionaries(reader: ModuleReader): Dictionary[] {
+  const readWord = (): string => [readName(reader), reader.double()][0] as string;
+  return readList(reader, (): Dictionary => ({ name: readName(reader), id: 0, prefixes: [], words: [...new Set(readList(reader, readWord))].toSorted() }))
+    .filter(({ words }) => words.length > 0);
+}
 
 export function writeDefinitions(writer: ModuleWriter, definitions: readonly IndexDefinition[]): void {
+  const version = versionFor(definitions);
   writer.unsigned(definitions.length);
   for (const definition of definitions) {
-    const { fields, stopWords, temporarySeconds } = definition;
+    const { fields, stopWords, synonyms, temporarySeconds } = definition;
     writeName(writer, definition.name);
     writer.unsigned(bitsOfIndex(definition));
     writer.unsigned(fields.length);
-    for (const field of fields) writeField(writer, field, fields);
+    for (const field of fields) writeField(writer, field, fields, version);
     writeName(writer, definition.keyType);
     writeList(writer, definition.prefixes, writeName);
     for (const name of [definition.filter, definition.languageField, definition.scoreField, definition.payloadField]) writeOptional(writer, name);
@@ -45,6 +69,11 @@ export function writeDefinitions(writer: ModuleWriter, definitions: readonly Ind
     writer.unsigned(languages.indexOf(definition.language));
     writer.unsigned(0);
     if (stopWords !== undefined) writeList(writer, stopWords, writeText);
+    if (synonyms !== undefined) writer.unsigned(synonyms.length);
+    for (const [word, groups] of synonyms ?? []) {
+      writeName(writer, word);
+      writeList(writer, groups, writeName);
+    }
     writer.unsigned64(temporarySeconds === undefined ? noTimeoutMs : BigInt(temporarySeconds) * 1000n);
     writeList(writer, definition.aliases, writeName);
   }
@@ -55,7 +84,7 @@ export function readDefinitions(reader: ModuleReader, onLeftOut: (what: string) 
   for (let left = reader.countOf(1); left > 0; left--) {
     const name = readName(reader);
     try {
-      definitions.push(validated(readIndex(reader, name, onLeftOut)));
+      definitions.push(validated(readIndex(reader, name)));
     } catch (error) {
       if (!(error instanceof SearchError || error instanceof BadFormatError)) throw error;
       onLeftOut(error instanceof SearchError ? `the index ${name}: ${error.message}` : `${left} of its indexes, from ${name} on, which cannot be read`);
@@ -65,13 +94,13 @@ export function readDefinitions(reader: ModuleReader, onLeftOut: (what: string) 
   return definitions;
 }
 
-/** Reads one definition that stands alone, without its synonyms. A character is a byte. Throws SearchError. */
+/** Reads one definition that stands alone. A character is a byte. Throws SearchError. */
 export function readSerialized(payload: string, version: number): IndexDefinition {
   const { oldest, newest } = search.indexes!.versions;
   if (!Number.isInteger(version) || version < oldest || version > newest) throw new SearchError(`ERR Only the versions ${oldest} to ${newest} of a schema can be read`);
   const reader = new ModuleReader(new RdbReader(Buffer.from(payload, 'latin1'), 0, payload.length), version);
   try {
-    return validated(readIndex(reader, readName(reader), () => undefined));
+    return validated(readIndex(reader, readName(reader)));
   } catch (error) {
     throw error instanceof BadFormatError ? new SearchError('ERR The schema cannot be read') : error;
   }
@@ -79,12 +108,13 @@ export function readSerialized(payload: string, version: number): IndexDefinitio
 
 /** The parser holds what a valid definition is. */
 function validated(definition: IndexDefinition): IndexDefinition {
-  return { ...parseCreate(createWords(definition)), aliases: definition.aliases };
+  return { ...parseCreate(createWords(definition)), aliases: definition.aliases, ...(definition.synonyms && { synonyms: definition.synonyms }) };
 }
 
-function bitsOfIndex({ fields, options, stopWords, temporarySeconds }: IndexDefinition): number {
+function bitsOfIndex({ fields, options, stopWords, synonyms, temporarySeconds }: IndexDefinition): number {
   const has: Partial<Record<keyof typeof IndexBit, boolean>> = {
     stopWords: stopWords !== undefined,
+    synonyms: synonyms !== undefined,
     wide: options.includes('MAXTEXTFIELDS'),
     temporary: temporarySeconds !== undefined,
     phonetic: fields.some((field) => 'phonetic' in field),
@@ -97,7 +127,7 @@ function bitsOfIndex({ fields, options, stopWords, temporarySeconds }: IndexDefi
   return bitsWhere(IndexBit, (name) => has[name] === true) | bitsWhere(storedBits, isStored);
 }
 
-function writeField(writer: ModuleWriter, field: Field, fields: readonly Field[]): void {
+function writeField(writer: ModuleWriter, field: Field, fields: readonly Field[], version: number): void {
   const flags: readonly string[] = field.flags;
   writeName(writer, field.name);
   writeOptional(writer, field.path === field.name ? undefined : field.path);
@@ -110,16 +140,29 @@ function writeField(writer: ModuleWriter, field: Field, fields: readonly Field[]
   } else if (field.type === 'TAG') {
     writer.unsigned(TagBit.usual | (flags.includes('CASESENSITIVE') ? TagBit.caseSensitive : 0));
     writeText(writer, field.separator || '\0');
+  } else if (field.type === 'GEOSHAPE') {
+    writer.unsigned(field.isFlat ? Coordinates.flat : Coordinates.spherical);
   } else if (field.type === 'VECTOR') {
-    const isMulti = /\*|\.\./.test(field.path) && field.path.startsWith('$');
-    const shape = [elementTypes.indexOf(field.elementType), field.dimension, metrics.indexOf(field.metric), Number(isMulti), usualCapacity];
-    const numbers = field.algorithm === 'FLAT' ? [Algorithm.flat, ...shape, usualCapacity]
-      : [Algorithm.tiered, Algorithm.hnsw, 0, ...shape, field.m, field.efConstruction, field.efRuntime];
-    for (const number of [field.dimension * elementBytes[field.elementType], ...numbers]) writer.unsigned(number);
+    writeVector(writer, field, version);
   }
 }
 
-function readIndex(reader: ModuleReader, name: string, onLeftOut: (what: string) => void): IndexDefinition {
+function writeVector(writer: ModuleWriter, field: VectorField, version: number): void {
+  const { algorithm, m, efConstruction, efRuntime, compression } = field;
+  const isMulti = /\*|\.\./.test(field.path) && field.path.startsWith('$');
+  const capacity = version < vamanaVersion ? [usualCapacity] : [];
+  const shape = [elementTypes.indexOf(field.elementType), field.dimension, metrics.indexOf(field.metric), Number(isMulti), ...capacity];
+  const numbers = algorithm === 'FLAT' ? [Algorithm.flat, ...shape, ...capacity]
+    : algorithm === 'HNSW' ? [Algorithm.tiered, Algorithm.hnsw, 0, ...shape, m, efConstruction, efRuntime]
+      : [
+        Algorithm.tiered, Algorithm.svs, compression?.trainingThreshold ?? trainingThresholdMin, ...shape,
+        compression === undefined ? 0 : compressions[compression.name], m * 2, efConstruction, compression?.reducedDimension ?? 0, efRuntime,
+      ];
+  for (const number of [field.dimension * elementBytes[field.elementType], ...numbers]) writer.unsigned(number);
+  if (algorithm !== 'FLAT' && version >= vamanaVersion) writer.double(field.epsilon);
+}
+
+function readIndex(reader: ModuleReader, name: string): IndexDefinition {
   const bits = reader.unsigned();
   const fields = readList(reader, readField);
   const keyType = readName(reader) as IndexDefinition['keyType'];
@@ -129,17 +172,13 @@ function readIndex(reader: ModuleReader, name: string, onLeftOut: (what: string)
   const language = languages[reader.unsigned()] ?? 'unknown';
   if (reader.version >= 24) reader.unsigned();
   const stopWords = (bits & IndexBit.stopWords) === 0 ? {} : { stopWords: readList(reader, readText) };
-  if ((bits & IndexBit.synonyms) !== 0) {
-    readList(reader, () => [readName(reader), readList(reader, readName)]);
-    onLeftOut(`the synonyms of the index ${name}`);
-  }
+  const synonyms = (bits & IndexBit.synonyms) === 0 ? {} : { synonyms: readList(reader, () => [readName(reader), readList(reader, readName)] as const) };
   const timeoutMs = Number(reader.unsigned64());
   const temporary = (bits & IndexBit.temporary) === 0 ? {} : { temporarySeconds: Math.ceil(timeoutMs / 1000) };
   const options: IndexOption[] = [...namesIn(storedBits, ~bits), ...((bits & IndexBit.wide) === 0 ? [] : ['MAXTEXTFIELDS' as const])];
-  return { name, id: 0, keyType, prefixes, ...named, score, language, ...stopWords, ...temporary, options, fields, aliases: readList(reader, readName) };
+  return { name, id: 0, keyType, prefixes, ...named, score, language, ...stopWords, ...synonyms, ...temporary, options, fields, aliases: readList(reader, readName) };
 }
 
-/** A GEOSHAPE field keeps its type, which the parser refuses. */
 function readField(reader: ModuleReader): Field {
   const name = readName(reader);
   const path = readOptional(reader) ?? name;
@@ -147,12 +186,9 @@ function readField(reader: ModuleReader): Field {
   const given = new Set<string>(namesIn(flagBits, reader.unsigned()));
   reader.unsigned64();
   expectFormat(type !== undefined, 'a field has a type');
-  if (type === 'GEOSHAPE') {
-    reader.unsigned();
-    return { name, path, type: type as 'GEO', flags: [] };
-  }
   if (type === 'TAG' && (reader.unsigned() & TagBit.caseSensitive) !== 0) given.add('CASESENSITIVE');
   const base = { name, path, flags: orderedFlags(type, given, 'HASH') };
+  if (type === 'GEOSHAPE') return { ...base, type, isFlat: reader.unsigned() === Coordinates.flat };
   if (type === 'TAG') return { ...base, type, separator: readName(reader) };
   if (type === 'VECTOR') return { ...base, type, ...readVector(reader) };
   if (type !== 'TEXT') return { ...base, type };
@@ -162,16 +198,20 @@ function readField(reader: ModuleReader): Field {
 
 /** What is not supported is read to its end all the same, so that the next index is found. It keeps a name that the parser refuses. */
 function readVector(reader: ModuleReader): Omit<VectorField, 'name' | 'path' | 'type' | 'flags'> {
-  const hasCapacity = reader.version < 25;
+  const hasCapacity = reader.version < vamanaVersion;
   reader.unsigned();
-  let algorithm = reader.unsigned();
-  if (algorithm === Algorithm.tiered) [algorithm] = [reader.unsigned(), reader.unsigned()];
+  let [algorithm, threshold] = [reader.unsigned(), 0];
+  if (algorithm === Algorithm.tiered) [algorithm, threshold] = [reader.unsigned(), reader.unsigned()];
   const [elementType = 'unknown', dimension, metric = 'unknown'] = [elementTypes[reader.unsigned()], reader.unsigned(), metrics[reader.unsigned()], reader.unsigned()];
   const shape = { ...usualGraph, elementType: elementType as ElementType, dimension, metric: metric as 'L2' };
   if (algorithm === Algorithm.svs) {
-    for (let i = 0; i < svsNumberCount; i++) reader.unsigned64();
-    reader.double();
-    return { ...shape, algorithm: 'SVS-VAMANA' as 'FLAT' };
+    const [code, degree, efConstruction, reduced, efRuntime] = [reader.unsigned(), reader.unsigned(), reader.unsigned(), reader.unsigned(), reader.unsigned(), reader.double()];
+    const name = (Object.keys(compressions) as Compression[]).find((each) => compressions[each] === code);
+    const compression = name && { name, trainingThreshold: Math.max(threshold, trainingThresholdMin), reducedDimension: name.startsWith('LeanVec') ? reduced : 0 };
+    return {
+      ...shape, algorithm: 'SVS-VAMANA', m: degree / 2 || shape.m, efConstruction: efConstruction || shape.efConstruction, efRuntime: efRuntime || shape.efRuntime,
+      ...(compression && { compression }),
+    };
   }
   expectFormat(algorithm <= Algorithm.hnsw, 'a vector field is of a kind that is known');
   if (hasCapacity) reader.unsigned64();

@@ -4,6 +4,10 @@ import { SearchError } from '../search-error.ts';
 
 export type Value = number | string | null | readonly Value[];
 
+/** Lists that a reply shows otherwise: all matches of a JSON path as their text, and names and values by turns as a map. */
+export const jsonTexts = new WeakMap<readonly Value[], string>();
+export const maps = new WeakSet<readonly Value[]>();
+
 /** Returns undefined for what is no number. An empty string is 0, as for C's `strtod`. */
 export function toNumber(value: Value | undefined): number | undefined {
   if (typeof value === 'number') return value;

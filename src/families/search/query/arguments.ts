@@ -1,7 +1,7 @@
 /** Walks through the arguments of a command, which have one character a byte. */
 import type { DoorCall } from '../../../commands/call/door-call.ts';
 import { SearchError } from '../search-error.ts';
-import { argumentsMax, resultsMax } from './limits.ts';
+import { argumentsMax } from './limits.ts';
 import { readCount } from './numbers.ts';
 
 export class Arguments {
@@ -43,7 +43,7 @@ export class Arguments {
   }
 
   /** Reads what is behind LIMIT. */
-  window(): { offset: number; count: number } {
+  window(resultsMax: number): { offset: number; count: number } {
     const [offset, count] = [readCount(this.#words[this.position++] ?? ''), readCount(this.#words[this.position++] ?? '')];
     if (Number.isNaN(offset + count)) throw new SearchError('LIMIT needs two numeric arguments');
     if (count > resultsMax) throw new SearchError(`LIMIT exceeds maximum of ${resultsMax}`);

@@ -47,6 +47,7 @@ function leafOf(node: Syntax): string {
   switch (node.kind) {
     case 'range': return `NUMERIC {${printFixed(node.min)} ${node.excludesMin ? '<' : '<='} @${node.field} ${node.excludesMax ? '<' : '<='} ${printFixed(node.max)}}`;
     case 'circle': return `GEO ${node.field}:{${printFixed(node.longitude)},${printFixed(node.latitude)} --> ${printFixed(node.radius)} ${node.unit}}`;
+    case 'shape': return `GEOSHAPE{${node.relation} @${node.field}}`;
     case 'missing': return `ISMISSING{${node.field}}`;
     case 'vector-range': {
       const yields = node.as === undefined ? '' : `, yields distance as \`${node.as}\``;

@@ -1,6 +1,7 @@
 /** Parses what a query says about one field that is not TEXT: tags, ranges, comparisons, circles and `ismissing`. */
 import type { Field } from '../schema.ts';
 import { SearchError } from '../search-error.ts';
+import { parseShape } from '../shapes.ts';
 import { type Bound, circleOf, rangeOf } from './filters.ts';
 import { errorAt, type Token } from './lexer.ts';
 import { numberOf, type QueryReader } from './query-reader.ts';
@@ -10,7 +11,7 @@ import { vectorRange } from './vector-clauses.ts';
 const none: Syntax = { kind: 'none' };
 const lowest: Bound = { value: -Infinity, isExcluded: false };
 const highest: Bound = { value: Infinity, isExcluded: false };
-const shapePredicates = ['WITHIN', 'CONTAINS', 'INTERSECTS', 'DISJOINT'];
+const shapePredicates = ['WITHIN', 'CONTAINS', 'INTERSECTS', 'DISJOINT'] as const;
 
 /** Parses `{a | b}`. */
 export function tagClause(reader: QueryReader, name: Token): Syntax {
@@ -26,15 +27,20 @@ export function tagClause(reader: QueryReader, name: Token): Syntax {
   return { kind: 'tags', field: field.name, tags };
 }
 
-/** Parses `[min max]`, `[value]`, `[longitude latitude radius unit]` or `[VECTOR_RANGE radius $vector]`. */
+/** Parses `[min max]`, `[value]`, `[longitude latitude radius unit]`, `[WITHIN $shape]` or `[VECTOR_RANGE radius $vector]`. */
 export function bracketClause(reader: QueryReader, name: Token): Syntax {
   reader.expect('[');
   reader.countTerms();
   if (reader.is('word') && !reader.isFirstDialect) {
     if (reader.isAtKeyword('VECTOR_RANGE')) return vectorRange(reader, name);
-    if (shapePredicates.some((predicate) => reader.isAtKeyword(predicate))) throw new SearchError('GEOSHAPE queries are not supported');
+    const relation = shapePredicates.find((predicate) => reader.isAtKeyword(predicate));
     reader.next();
-    reader.fail();
+    if (relation === undefined) reader.fail();
+    const field = reader.field(name, 'GEOSHAPE')!;
+    const shape = parseShape(reader.parameter(reader.expect('parameter').text), field.isFlat);
+    reader.scanned('');
+    reader.expect(']');
+    return { kind: 'shape', field: field.name, relation, shape };
   }
   const first = bound(reader);
   const second = reader.is(']') && !reader.isFirstDialect && !first.isExcluded ? first : bound(reader);

@@ -9,9 +9,11 @@ export const wordsMax = 1000;
 /** Prefixes, suffixes, wildcards, fuzzy words and vector ranges, each of which may scan a dictionary or a field. */
 export const scansMax = 100;
 export const patternBytesMax = 256;
+/** The terms that all patterns and fuzzy words of a query stand for in one shard. */
+export const expandedTermsMax = 100_000;
 /** The nesting of a query or an expression. */
 export const depthMax = 128;
-/** The offset and the count of LIMIT, and the count of KNN. */
+/** The count of KNN, and the window of FT.HYBRID. */
 export const resultsMax = 1_000_000;
 export const argumentsMax = 20_000;
 /** The names behind RETURN, and the properties of an aggregation. */

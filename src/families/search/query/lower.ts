@@ -2,6 +2,7 @@
 import type { Query, TermMatch } from '../query-tree.ts';
 import type { IndexDefinition, TextField } from '../schema.ts';
 import { SearchError } from '../search-error.ts';
+import { synonymTerms } from '../text/synonyms.ts';
 import { phoneticTerms, stemOf } from '../text/words.ts';
 import { type Attributes, metersPerUnit, type Range, type Syntax } from './syntax.ts';
 
@@ -10,6 +11,9 @@ export interface Scope extends Omit<Attributes, 'weight'> {
   readonly index: IndexDefinition;
   readonly language: string;
   readonly isVerbatim: boolean;
+  readonly affixBytesMin: number;
+  /** The one kind of expansion that EXPANDER has asked for. */
+  readonly expander?: string;
 }
 
 export interface Expansion {
@@ -23,7 +27,6 @@ type ExpandedFields = Readonly<Record<'stemmed' | 'phonetic', Expansion['fields'
 
 const expandedFields = new WeakMap<object, ExpandedFields>();
 const none: Query = { kind: 'none' };
-const affixBytesMin = 2;
 
 export function lower(node: Syntax, outer: Scope): Query {
   const scope = scopeOf(node, outer);
@@ -45,11 +48,13 @@ export function scopeOf({ fields, isPhonetic }: Syntax, outer: Scope): Scope {
 export function expansionsOf({ match: { text }, isExpandable }: Text, scope: Scope): Expansion[] {
   if (isExpandable !== true || scope.isVerbatim) return [];
   const { stemmed, phonetic } = expandedFieldsOf(scope);
+  const expands = (expander: string): boolean => (scope.expander ?? expander) === expander;
   if (scope.isPhonetic === true && phonetic?.length === 0) throw new SearchError('field does not support phonetics');
-  const stem = stemmed?.length === 0 ? undefined : stemOf(text, scope.language);
+  const stem = stemmed?.length === 0 || !expands('SBSTEM') ? undefined : stemOf(text, scope.language);
   return [
     ...(stem === undefined ? [] : stem === text ? [`+${stem}`] : [`+${stem}`, stem]).map((term) => ({ term, fields: stemmed })),
-    ...(scope.isPhonetic === false || phonetic?.length === 0 ? [] : phoneticTerms(text)).map((term) => ({ term, fields: phonetic })),
+    ...(scope.isPhonetic === false || phonetic?.length === 0 || !expands('PHONETIC') ? [] : phoneticTerms(text)).map((term) => ({ term, fields: phonetic })),
+    ...(expands('SYNONYM') ? synonymTerms(scope.index.synonyms, text) : []).map((term) => ({ term, fields: scope.fields })),
   ];
 }
 
@@ -81,7 +86,7 @@ function lowerUnweighted(node: Exclude<Syntax, Text>, scope: Scope): Query {
     case 'optional':
       return { kind: node.kind, child: lower(node.child, scope) };
     case 'tags':
-      return anyOf(node.tags.filter(({ match }) => !isTooShort(match)).map(({ match }) => ({ kind: 'tag', field: node.field, match })));
+      return anyOf(node.tags.filter(({ match }) => !isTooShort(match, scope)).map(({ match }) => ({ kind: 'tag', field: node.field, match })));
     case 'range':
       return lowerRange(node);
     case 'circle':
@@ -95,7 +100,7 @@ function lowerUnweighted(node: Exclude<Syntax, Text>, scope: Scope): Query {
 function lowerText(node: Text, scope: Scope): Query {
   const { match, weight } = node;
   const { fields } = scope;
-  if (fields?.length === 0 || isTooShort(match)) return none;
+  if (fields?.length === 0 || isTooShort(match, scope)) return none;
   return anyOf([
     { kind: 'text', match, ...(fields && { fields }), ...(weight !== undefined && { weight }) },
     ...expansionsOf(node, scope).map(({ term, fields: some }): Query => ({ kind: 'text', match: { how: 'exact', text: term }, ...(some && { fields: some }) })),
@@ -110,7 +115,7 @@ function lowerRange({ field, min, max, excludesMin, excludesMax }: Range): Query
   return { kind: 'range', field, ...from, ...to };
 }
 
-function isTooShort({ how, text }: TermMatch): boolean {
+function isTooShort({ how, text }: TermMatch, { affixBytesMin }: Scope): boolean {
   return (how === 'prefix' || how === 'suffix' || how === 'infix') && text.length < affixBytesMin;
 }
 

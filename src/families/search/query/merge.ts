@@ -1,5 +1,6 @@
 /** Merges the hits of shards, or of nodes, into one source. */
 import type { Hit, HitPage, HitSource, Nearest, SearchRequest } from '../query-tree.ts';
+import { isTimeout, timeoutReached } from '../search-error.ts';
 import { bytesOf, type Work } from './work.ts';
 
 interface Input {
@@ -8,7 +9,7 @@ interface Input {
   at: number;
 }
 
-type Ranked = Pick<Hit, 'age' | 'score' | 'sortKey'>;
+type Ranked = Pick<Hit, 'key' | 'age' | 'score' | 'sortKey'>;
 
 const pageHitsMax = 1000;
 const pageBytesMax = 1024 * 1024;
@@ -44,7 +45,7 @@ class MergedHits implements HitSource {
     for (let bytes = 0; this.#remaining > 0 && hits.length < pageHitsMax && bytes < pageBytesMax; this.#remaining--) {
       let best: Input | undefined;
       for (const input of inputs) {
-        while (input.at === input.page.hits.length && !input.page.isLast) [input.page, input.at] = [await input.source.next(), 0];
+        while (input.at === input.page.hits.length && !input.page.isLast) [input.page, input.at] = [await this.#pageOf(input.source), 0];
         if (input.at < input.page.hits.length && (best === undefined || this.#compare(input.page.hits[input.at]!, best.page.hits[best.at]!) < 0)) best = input;
       }
       if (best === undefined) return { total: totalOf(inputs), hits, isLast: true };
@@ -60,8 +61,20 @@ class MergedHits implements HitSource {
     for (const [i, source] of this.#sources.entries()) if (this.#inputs?.[i]!.page.isLast !== true) source.close();
   }
 
+  /** A source whose time was over before it had found anything has no hits for a lenient query. */
+  async #pageOf(source: HitSource): Promise<HitPage> {
+    const { time, warnings, profiles } = this.#work;
+    const page = await source.next().catch((error: unknown): HitPage => {
+      if (!time.isLenient || !isTimeout(error)) throw error;
+      return { total: 0, hits: [], isLast: true, warnings: [timeoutReached] };
+    });
+    for (const warning of page.warnings ?? []) warnings.add(warning);
+    profiles.push(...page.profiles ?? []);
+    return page;
+  }
+
   async #open(): Promise<Input[]> {
-    const pages = await Promise.all(this.#sources.map((source) => source.next()));
+    const pages = await Promise.all(this.#sources.map((source) => this.#pageOf(source)));
     return pages.map((page, i) => ({ source: this.#sources[i]!, page, at: 0 }));
   }
 }
@@ -103,7 +116,7 @@ class NearestHits implements HitSource {
       ({ isLast } = page);
     }
     if (hits.length <= count) return hits;
-    const byDistance = await this.#work.sort([...hits.keys()], (a, b) => hits[a]!.distances![as]! - hits[b]!.distances![as]! || hits[a]!.age - hits[b]!.age);
+    const byDistance = await this.#work.sort([...hits.keys()], (a, b) => hits[a]!.distances![as]! - hits[b]!.distances![as]! || compareAges(hits[a]!, hits[b]!));
     const isFar = new Uint8Array(hits.length);
     for (const i of byDistance.slice(count)) {
       isFar[i] = 1;
@@ -119,12 +132,17 @@ function totalOf(inputs: readonly Input[]): number {
 }
 
 export function comparisonFor(order: SearchRequest['order']): (a: Ranked, b: Ranked) => number {
-  if (order === 'age') return (a, b) => a.age - b.age;
-  if (order === 'score') return (a, b) => b.score - a.score || a.age - b.age;
+  if (order === 'age') return compareAges;
+  if (order === 'score') return (a, b) => b.score - a.score || compareAges(a, b);
   const sign = order.isDescending ? -1 : 1;
-  return ({ sortKey: a, age }, { sortKey: b, age: otherAge }) => {
-    if (a === b) return age - otherAge;
+  return (first, second) => {
+    const [a, b] = [first.sortKey, second.sortKey];
+    if (a === b) return compareAges(first, second);
     if (a === undefined || b === undefined) return a === undefined ? 1 : -1;
     return a < b ? -sign : sign;
   };
+}
+
+export function compareAges(a: Pick<Hit, 'key' | 'age'>, b: Pick<Hit, 'key' | 'age'>): number {
+  return a.age - b.age || (a.key < b.key ? -1 : Number(a.key > b.key));
 }

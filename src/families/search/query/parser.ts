@@ -12,7 +12,7 @@
 import type { TermMatch } from '../query-tree.ts';
 import type { IndexDefinition } from '../schema.ts';
 import { SearchError } from '../search-error.ts';
-import { lowerCase, wordsOf } from '../text/words.ts';
+import { lowerCase, segmentsOf, wordsOf } from '../text/words.ts';
 import { attributeList, isAtAttributes, meaningOf } from './attributes.ts';
 import { bracketClause, comparisonClause, missingClause, requireIndexEmpty, tagClause } from './field-clauses.ts';
 import type { Token } from './lexer.ts';
@@ -136,12 +136,12 @@ class Parser {
     if (reader.is('%')) return this.#fuzzy();
     if (reader.is('quoted')) {
       const { text } = reader.next();
-      return text === '' ? this.#term({ how: 'exact', text }) : this.#phrase(wordsOf(text, reader.stopWords));
+      return text === '' ? this.#term({ how: 'exact', text }) : this.#phrase(wordsOf(text, reader.stopWords, reader.language));
     }
     if (reader.isFirstDialect && reader.accept('"')) {
       const words = [lowerCase(reader.plainTerm())];
       while (!reader.accept('"')) words.push(lowerCase(reader.plainTerm()));
-      return this.#phrase(words.filter((word) => !reader.stopWords.has(word)));
+      return this.#phrase(words.flatMap((word) => this.#partsOf(word)));
     }
     const words = [this.#word()];
     while (reader.isFirstDialect && reader.isAtPlainTerm()) words.push(this.#word());
@@ -153,9 +153,17 @@ class Parser {
     const isNumber = reader.is('number');
     const text = lowerCase(reader.plainTerm());
     reader.countTerms();
-    if (reader.stopWords.has(text)) return undefined;
-    reader.countWord();
-    return { kind: 'text', match: { how: 'exact', text }, isExpandable: !isNumber && text !== '' };
+    return joined('and', this.#partsOf(text).map((word) => {
+      reader.countWord();
+      return { kind: 'text', match: { how: 'exact', text: word }, isExpandable: !isNumber && word !== '' };
+    }));
+  }
+
+  /** Returns the words of a term other than stop words, which are several only in Chinese. */
+  #partsOf(term: string): string[] {
+    const { language, stopWords } = this.#reader;
+    const words = language === 'chinese' ? segmentsOf(term).filter(({ isWord }) => isWord).map(({ text }) => text) : [term];
+    return words.filter((word) => !stopWords.has(word));
   }
 
   #phrase(words: readonly string[]): Part {

@@ -1,7 +1,9 @@
 /** The options that FT.SEARCH, FT.AGGREGATE and FT.EXPLAIN share, and the query that follows from them. */
-import type { Query, Scorer } from '../query-tree.ts';
+import { dialectMax, scorers } from '../directives.ts';
+import type { Query, Scorer, SearchRequest, TimeLimit } from '../query-tree.ts';
 import { fieldNamed, type IndexDefinition } from '../schema.ts';
 import { SearchError } from '../search-error.ts';
+import type { Settings } from '../settings.ts';
 import { languages } from '../text/words.ts';
 import { type Arguments, badArguments } from './arguments.ts';
 import { type Bound, circleOf, rangeOf } from './filters.ts';
@@ -15,33 +17,48 @@ export interface CompiledQuery extends ParsedQuery {
   readonly scope: Scope;
 }
 
-const scorers: readonly string[] = ['BM25STD', 'BM25', 'TFIDF', 'TFIDF.DOCNORM', 'DISMAX', 'DOCSCORE'] satisfies Scorer[];
-const unsupported = ['HIGHLIGHT', 'SUMMARIZE', 'EXPLAINSCORE', 'EXPANDER', 'PAYLOAD'];
-const dialectMax = 4;
+const expanders = ['SBSTEM', 'PHONETIC', 'SYNONYM'];
 
 export class QueryOptions {
-  dialect = 1;
+  dialect: number;
   readonly parameters = new Map<string, string>();
   keepsStopWords = false;
-  scorer: Scorer = 'BM25STD';
-  /** 0 stands for no limit. */
-  timeoutMs = 0;
+  scorer: Scorer;
+  explainsScores = false;
+  time: TimeLimit;
+  readonly #settings: Settings;
+  #payload: string | undefined;
   readonly #index: IndexDefinition;
   readonly #filters: Syntax[] = [];
   #scope: Scope;
   #keys: readonly string[] | undefined;
 
-  constructor(index: IndexDefinition) {
+  constructor(index: IndexDefinition, settings: Settings) {
+    this.dialect = settings.dialect;
+    this.scorer = scorers[settings.scorer]!;
+    this.time = { timeoutMs: settings.timeoutMs, countsWaits: false, isLenient: settings.failsOnTimeout === 0 };
+    this.#settings = settings;
     this.#index = index;
-    this.#scope = { index, language: index.language, isVerbatim: false };
+    this.#scope = { index, language: index.language, isVerbatim: false, affixBytesMin: settings.affixBytesMin };
+  }
+
+  get language(): string {
+    return this.#scope.language;
+  }
+
+  /** Returns what every request of the query has. */
+  requestOf(query: Query, isScored: boolean): Pick<SearchRequest, 'index' | 'query' | 'expansionsMax' | 'scorer' | 'tanhFactor' | 'payload' | 'explainsScores'> {
+    const { expansionsMax, tanhFactor } = this.#settings;
+    const scoring = { scorer: this.scorer, tanhFactor, explainsScores: this.explainsScores, ...(this.#payload !== undefined && { payload: this.#payload }) };
+    return { index: this.#index.name, query, expansionsMax, ...(isScored && scoring) };
   }
 
   /** Reads one option, or throws if there is none that it knows. */
   read(words: Arguments): void {
-    if (unsupported.includes(words.peek())) throw new SearchError(`${words.peek()} is not supported`);
     if (words.accept('DIALECT')) this.dialect = dialectOf(words);
     else if (words.accept('PARAMS')) this.#readParameters(words.list('PARAMS'));
-    else if (words.accept('TIMEOUT')) this.timeoutMs = words.count('TIMEOUT');
+    else if (words.accept('TIMEOUT')) this.time = { ...this.time, timeoutMs: words.count('TIMEOUT'), countsWaits: true };
+    else if (words.accept('PAYLOAD')) this.#payload = words.text('PAYLOAD');
     else if (words.accept('SCORER')) this.scorer = scorerOf(words.text('SCORER'));
     else if (words.accept('NOSTOPWORDS')) this.keepsStopWords = true;
     else if (words.accept('INKEYS')) this.#keys = words.list('INKEYS');
@@ -60,15 +77,20 @@ export class QueryOptions {
     return { ...parsed, scope, query: parts.length === 1 ? parts[0]! : { kind: 'and', children: parts } };
   }
 
-  /** Dialects 3 and 4 differ from 2 in how they return values of JSON documents. */
-  requireDialectForValues(): void {
-    if (this.dialect > 2 && this.#index.keyType === 'JSON') throw new SearchError(`DIALECT ${this.dialect} is not supported for aggregations of JSON documents, use DIALECT 2`);
+  /** Whether a JSON path gives all of its matches. */
+  get loadsAllMatches(): boolean {
+    return this.dialect > 2 && this.#index.keyType === 'JSON';
   }
 
   #readScope(words: Arguments): Partial<Scope> {
     if (words.accept('VERBATIM')) return { isVerbatim: true };
     if (words.accept('INORDER')) return { isInOrder: true };
     if (words.accept('SLOP')) return { slop: words.accept('-1') ? -1 : words.count('SLOP') };
+    if (words.accept('EXPANDER')) {
+      // Redis takes the usual expansions for a name that it does not know.
+      const expander = words.text('EXPANDER').toUpperCase();
+      return expanders.includes(expander) ? { expander } : {};
+    }
     if (words.accept('INFIELDS')) {
       const names = new Set(words.list('INFIELDS'));
       return names.size === 0 ? {} : { fields: this.#index.fields.filter(({ name, type }) => type === 'TEXT' && names.has(name)).map(({ name }) => name) };
@@ -108,8 +130,8 @@ function dialectOf(words: Arguments): number {
   return dialect;
 }
 
-function scorerOf(name: string): Scorer {
-  if (!scorers.includes(name)) throw new SearchError(`No such scorer ${name.slice(0, 128)}`);
+export function scorerOf(name: string): Scorer {
+  if (!scorers.includes(name as Scorer)) throw new SearchError(`No such scorer ${name.slice(0, 128)}`);
   return name as Scorer;
 }
 

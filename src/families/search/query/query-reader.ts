@@ -11,6 +11,7 @@ export interface QuerySettings {
   readonly dialect: number;
   readonly parameters: ReadonlyMap<string, string>;
   readonly keepsStopWords: boolean;
+  readonly language?: string;
 }
 
 const defaultStopWordSet: ReadonlySet<string> = new Set(defaultStopWords);
@@ -19,6 +20,7 @@ export class QueryReader extends Lexer {
   readonly index: IndexDefinition;
   readonly isFirstDialect: boolean;
   readonly stopWords: ReadonlySet<string>;
+  readonly language: string;
   readonly distances: string[] = [];
   readonly #parameters: ReadonlyMap<string, string>;
   #bytes: number;
@@ -26,9 +28,10 @@ export class QueryReader extends Lexer {
   #words = 0;
   #scans = 0;
 
-  constructor(query: string, index: IndexDefinition, { dialect, parameters, keepsStopWords }: QuerySettings) {
+  constructor(query: string, index: IndexDefinition, { dialect, parameters, keepsStopWords, language = index.language }: QuerySettings) {
     super(query.length > queryBytesMax ? tooLong() : query, dialect, (name) => fieldNamed(index, name) !== undefined);
     this.index = index;
+    this.language = language;
     this.isFirstDialect = dialect === 1;
     this.stopWords = keepsStopWords || index.stopWords !== undefined ? new Set(keepsStopWords ? [] : index.stopWords) : defaultStopWordSet;
     this.#parameters = parameters;

@@ -2,6 +2,13 @@
 import type { ReplyWriter } from '../../../protocol/reply-writer.ts';
 import type { Work } from './work.ts';
 
+/** A query that is ready to be written. Only one with a cursor may still fail, before it has written anything. */
+export interface Answer {
+  readonly work: Work;
+  /** Has to be called. */
+  write(): Promise<void>;
+}
+
 export interface Results<Result> {
   readonly total: number;
   readonly results: readonly Result[];
@@ -34,7 +41,12 @@ export async function writeResults<Result>(reply: ReplyWriter, { total, results,
   reply.simple('total_results');
   reply.integer(total);
   reply.simple('warning');
-  reply.array(0);
+  writeWarnings(reply, work);
+}
+
+export function writeWarnings(reply: ReplyWriter, { warnings }: Work): void {
+  reply.array(warnings.size);
+  for (const warning of warnings) reply.simple(warning);
 }
 
 /** Writes the key of a result's member, which RESP2 does not have. */

@@ -3,35 +3,63 @@ import { formatGeneral17 } from '../../../base/format-general.ts';
 import type { DoorCall } from '../../../commands/call/door-call.ts';
 import type { ReplyWriter } from '../../../protocol/reply-writer.ts';
 import { resolveIndex } from '../cluster/definitions.ts';
-import { findHits } from '../cluster/hits.ts';
+import { findHits, type Found } from '../cluster/hits.ts';
+import type { Variant } from '../cluster/messages.ts';
 import type { SearchNode } from '../node.ts';
-import type { Hit } from '../query-tree.ts';
+import type { Explanation, Hit } from '../query-tree.ts';
+import { timeoutReached } from '../search-error.ts';
+import { settingsOf } from '../settings.ts';
 import { argumentsOf } from './arguments.ts';
 import { explain } from './explain.ts';
 import { hitBytes } from './merge.ts';
 import { printNumber } from './numbers.ts';
-import { addContent, endResult, label, writeResults } from './results-reply.ts';
+import { addContent, type Answer, endResult, label, writeResults } from './results-reply.ts';
 import { planSearch, type SearchPlan } from './search-plan.ts';
 
-export async function search(call: DoorCall, node: SearchNode): Promise<void> {
-  const { plan, source, work } = await findHits(call, node, 'search', planSearch);
-  const results: Hit[] = [];
-  let total = 0;
+/** From this offset on a page is found in two rounds, so that the values of the hits before it are not read. */
+const farOffset = 256;
+const farCountMax = 1000;
+
+/** `words` are the query and its options. */
+export async function search(call: DoorCall, node: SearchNode, words: readonly string[], variant?: Variant): Promise<Answer> {
+  const isFar = ({ offset, count, hasFields, request }: SearchPlan): boolean =>
+    variant === undefined && offset >= farOffset && count > 0 && count <= farCountMax && hasFields && request.nearest === undefined;
+  const found = await findHits(call, node, 'search', words, (plan) => (isFar(plan) ? { isBare: true } : variant));
+  const { plan, work } = found;
   try {
-    for (let skipped = 0, isLast = false; !isLast;) {
-      const page = await source.next();
-      for (const hit of page.hits) {
-        if (skipped++ < plan.offset || results.length === plan.count) continue;
+    const page = await take(found, (_, place) => place >= plan.offset);
+    const keys = new Set(page.results.map(({ key }) => key));
+    if (isFar(plan) && keys.size > 0) {
+      const again = await findHits(call, node, 'search', words, () => ({ keys: [...keys] }));
+      // A node of an earlier release sends all hits.
+      page.results = (await take(again, ({ key }) => keys.has(key)).finally(() => again.work.end())).results;
+      for (const warning of again.work.warnings) work.warnings.add(warning);
+    }
+    const elementsEach = 1 + [plan.hasScores, plan.hasPayloads, plan.hasSortKeys, plan.hasFields].filter(Boolean).length;
+    const results = { ...page, elementsEach, write: (hit: Hit) => writeHit(call.reply, hit, plan, elementsEach) };
+    return { work, write: () => writeResults(call.reply, results, work).finally(() => work.end()) };
+  } catch (error) {
+    work.end();
+    throw error;
+  }
+}
+
+/** Returns the first hits that are wanted, and closes the source. */
+async function take({ plan, source, work }: Found<SearchPlan>, isWanted: (hit: Hit, place: number) => boolean): Promise<{ total: number; results: Hit[] }> {
+  const results: Hit[] = [];
+  try {
+    for (let place = 0; ;) {
+      const { total, hits, isLast } = await source.next();
+      for (const hit of hits) {
+        if (!isWanted(hit, place++) || results.length === plan.count) continue;
         work.hold(hitBytes(hit));
         results.push(hit);
       }
-      ({ total, isLast } = page);
+      if (!isLast && work.isOver) work.warnings.add(timeoutReached);
+      if (isLast || work.isOver) return { total, results };
     }
-    const elementsEach = 1 + [plan.hasScores, plan.hasPayloads, plan.hasSortKeys, plan.hasFields].filter(Boolean).length;
-    await writeResults(call.reply, { total, results, elementsEach, write: (hit) => writeHit(call.reply, hit, plan, elementsEach) }, work);
   } finally {
     source.close();
-    work.end();
   }
 }
 
@@ -47,7 +75,7 @@ export async function explainAsLines(call: DoorCall): Promise<void> {
 
 async function explanationOf(call: DoorCall): Promise<string> {
   const [name, ...words] = argumentsOf(call, 1);
-  const { compiled } = planSearch(await resolveIndex(call, name!), words);
+  const { compiled } = planSearch(await resolveIndex(call, name!), words, settingsOf(call.server.indexes.control));
   return explain(compiled, compiled.scope);
 }
 
@@ -56,7 +84,9 @@ function writeHit(reply: ReplyWriter, hit: Hit, plan: SearchPlan, elementCount: 
   writeMember(reply, 'id', hit.key);
   if (plan.hasScores) {
     label(reply, 'score');
+    if (hit.explanation !== undefined) reply.array(2);
     reply.double(hit.score);
+    if (hit.explanation !== undefined) writeExplanation(reply, hit.explanation);
   }
   if (plan.hasPayloads) writeMember(reply, 'payload', hit.payload);
   if (plan.hasSortKeys) writeMember(reply, 'sortkey', sortKeyOf(hit));
@@ -70,6 +100,14 @@ function writeHit(reply: ReplyWriter, hit: Hit, plan: SearchPlan, elementCount: 
     }
   }
   endResult(reply);
+}
+
+function writeExplanation(reply: ReplyWriter, explanation: Explanation): void {
+  if (typeof explanation === 'string') return reply.simple(explanation);
+  reply.array(2);
+  reply.simple(explanation[0]);
+  reply.array(explanation[1].length);
+  return explanation[1].forEach((part) => writeExplanation(reply, part));
 }
 
 function writeMember(reply: ReplyWriter, name: string, value: string | undefined): void {

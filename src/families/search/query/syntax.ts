@@ -1,5 +1,5 @@
 /** A query as it was written, with its parameters filled in. FT.EXPLAIN prints it, and lower.ts makes of it what shards evaluate. */
-import type { Nearest, TermMatch, VectorRange } from '../query-tree.ts';
+import type { Nearest, ShapeQuery, TermMatch, VectorRange } from '../query-tree.ts';
 
 export type Syntax = Attributes & (
   | { readonly kind: 'all' | 'none' }
@@ -11,6 +11,7 @@ export type Syntax = Attributes & (
   | Range
   | Circle
   | { readonly kind: 'missing'; readonly field: string }
+  | ShapeQuery
   | VectorRange
 );
 

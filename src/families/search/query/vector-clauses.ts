@@ -47,17 +47,22 @@ export function vectorRange(reader: QueryReader, name: Token): VectorRange {
   return range;
 }
 
-/** BATCH_SIZE and SHARD_K_RATIO only tune Redis's search, and have no effect. */
-function nearestOption([name, value]: Attribute): Partial<Nearest> {
+/** BATCH_SIZE, SHARD_K_RATIO, SEARCH_BUFFER_CAPACITY and USE_SEARCH_HISTORY only tune Redis's search, and have no effect. */
+export function nearestOption([name, value]: Attribute): Partial<Nearest> {
   switch (name) {
     case 'as':
     case 'yield_distance_as':
       return { as: value };
     case 'ef_runtime':
+    case 'search_window_size':
       return { efRuntime: Math.min(requirePositive(readCount(value)), resultsMax) };
     case 'hybrid_policy':
       if (!/^(adhoc_bf|batches)$/i.test(value)) throw new SearchError(`${problem} parameters: invalid hybrid policy was given`);
       return { isExact: value.toLowerCase() === 'adhoc_bf' };
+    case 'use_search_history':
+      if (!/^(on|off|auto)$/i.test(value)) throw new SearchError(`${problem} parameters: Invalid value was given`);
+      return {};
+    case 'search_buffer_capacity':
     case 'batch_size':
     case 'shard_k_ratio':
       requirePositive(readNumber(value));
@@ -72,8 +77,11 @@ function requirePositive(value: number): number {
   return value;
 }
 
-function vectorOf(reader: QueryReader, { dimension, elementType }: VectorField): string {
-  const vector = reader.blob(reader.expect('parameter').text);
+function vectorOf(reader: QueryReader, field: VectorField): string {
+  return checkedVector(reader.blob(reader.expect('parameter').text), field);
+}
+
+export function checkedVector(vector: string, { dimension, elementType }: VectorField): string {
   const bytes = dimension * elementBytes[elementType];
   if (vector.length !== bytes) throw new SearchError(`${problem} query: query vector blob size (${vector.length}) does not match index's expected size (${bytes}).`);
   return vector;

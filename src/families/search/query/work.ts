@@ -1,12 +1,14 @@
 /** The share of the main thread that one query may take: it gives way to other clients, ends at its timeout, and holds bounded memory. */
 import type { Clock } from '../../../base/clock.ts';
 import { giveWay } from '../node.ts';
-import { SearchError } from '../search-error.ts';
+import type { Profile, TimeLimit } from '../query-tree.ts';
+import { SearchError, timeoutReached } from '../search-error.ts';
 import { heldBytesMax, nodeHeldBytesMax, smallHeldBytes } from './limits.ts';
 import { perNode } from './parked.ts';
 
 const stepMs = 1;
 const sortedAtOnce = 512;
+const noLimit: TimeLimit = { timeoutMs: 0, countsWaits: false, isLenient: false };
 
 /** Each node has a clock of its own. */
 const memoryOf = perNode<object, { heldBytes: number }>(() => ({ heldBytes: 0 }));
@@ -14,26 +16,34 @@ const memoryOf = perNode<object, { heldBytes: number }>(() => ({ heldBytes: 0 })
 export class Work {
   /** Ends the query at its next pause. */
   signal: AbortSignal | undefined;
+  /** Whether the time of a lenient query is over. It then takes no more hits. */
+  isOver = false;
+  /** What the sources of hits have told. */
+  readonly warnings = new Set<string>();
+  readonly profiles: Profile[] = [];
+  readonly time: TimeLimit;
   /** Is the query's own once it has ended. */
   #memory: { heldBytes: number };
   readonly #clock: Pick<Clock, 'uptimeMs'>;
   #stepEndMs = 0;
   #timeoutMs = 0;
-  #deadlineMs = Infinity;
+  #beganMs = 0;
+  #stepCount = 0;
   #heldBytes = 0;
 
-  constructor(clock: Pick<Clock, 'uptimeMs'>, timeoutMs = 0, signal?: AbortSignal) {
+  constructor(clock: Pick<Clock, 'uptimeMs'>, time: TimeLimit = noLimit, signal?: AbortSignal) {
+    this.time = time;
     this.signal = signal;
     this.#clock = clock;
     this.#memory = memoryOf(clock);
-    this.restart(timeoutMs);
+    this.restart(time.timeoutMs);
   }
 
-  /** Sets a new timeout, 0 for none. It runs from the first step on, so the wait for an index to be built does not count. */
+  /** Sets a new timeout, 0 for none. It runs from the first step on, and counts only steps unless it `countsWaits`. */
   restart(timeoutMs: number): void {
     this.#timeoutMs = timeoutMs;
-    this.#deadlineMs = Infinity;
-    this.#stepEndMs = 0;
+    this.isOver = false;
+    this.#stepEndMs = this.#stepCount = 0;
   }
 
   /** Whether the caller has to await `pause` before it goes on. */
@@ -41,7 +51,7 @@ export class Work {
     const nowMs = this.#clock.uptimeMs();
     if (this.#stepEndMs !== 0) return nowMs >= this.#stepEndMs;
     this.#stepEndMs = nowMs + stepMs;
-    if (this.#timeoutMs > 0) this.#deadlineMs = nowMs + this.#timeoutMs;
+    this.#beganMs = nowMs;
     return false;
   }
 
@@ -54,7 +64,10 @@ export class Work {
     await giveWay();
     this.signal?.throwIfAborted();
     const nowMs = this.#clock.uptimeMs();
-    if (nowMs > this.#deadlineMs) throw new SearchError('Timeout limit was reached');
+    if (this.#timeoutMs > 0 && (this.time.countsWaits ? nowMs - this.#beganMs : ++this.#stepCount * stepMs) > this.#timeoutMs) {
+      if (!this.time.isLenient) throw new SearchError(timeoutReached);
+      this.isOver = true;
+    }
     this.#stepEndMs = nowMs + stepMs;
   }
 

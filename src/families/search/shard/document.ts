@@ -5,19 +5,20 @@
  *   header      a keyed record: word 1 the granules before the body, 2 the slot, 3 the weighted number of words, 4 the words before the
  *               terms, 5 the number of terms, 6 the length of the key; then the key
  *   body        doubles: `Fact`; for each column the number of values up to its end; the values. A column is a NUMERIC field, a GEO
- *               field with longitude and latitude by turns, or a VECTOR field with the addresses of nodes
+ *               field with longitude and latitude by turns, a GEOSHAPE field (shapes.ts), or a VECTOR field with the addresses of nodes
  *   terms       sorted by address, 3 words each: the term, its weighted frequency, and the number of positions up to its end
  *   positions   a word each: the position above the number of the field
  */
+import { compareBytes } from '../../../base/compare-bytes.ts';
 import type { Arena } from '../../../memory/arena.ts';
 import { latin1 } from '../../../protocol/ascii.ts';
 import { keyLengthOf } from '../../../structures/keyed-record.ts';
 
 export const DocumentWord = { body: 1, slot: 2, length: 3, terms: 4, termCount: 5 } as const;
 export const documentHeaderWords = 7;
-/** `expiresMs` is when the key or one of its fields expires, or Infinity. */
-export const Fact = { age: 0, score: 1, expiresMs: 2 } as const;
-export const factCount = 3;
+/** `serial` tells a document from earlier ones of its key. `expiresMs` is when the key or one of its fields expires, or Infinity. */
+export const Fact = { age: 0, score: 1, expiresMs: 2, serial: 3 } as const;
+export const factCount = 4;
 export const TermEntry = { term: 0, frequency: 1, positionsEnd: 2, words: 3 } as const;
 export const fieldBits = 10;
 export const positionMax: number = 2 ** (31 - fieldBits) - 1;
@@ -39,6 +40,10 @@ export class Documents {
     return this.arena.f64[document + this.word(document, DocumentWord.body) + fact]!;
   }
 
+  setFact(document: number, fact: number, value: number): void {
+    this.arena.f64[document + this.word(document, DocumentWord.body) + fact] = value;
+  }
+
   keyOffset(document: number): number {
     return document * 8 + documentHeaderWords * 4;
   }
@@ -49,6 +54,10 @@ export class Documents {
 
   key(document: number): string {
     return latin1(this.arena.u8, this.keyOffset(document), this.keyLength(document));
+  }
+
+  compareKeys(a: number, b: number): number {
+    return compareBytes(this.arena.u8, this.keyOffset(a), this.keyLength(a), this.arena.u8, this.keyOffset(b), this.keyLength(b));
   }
 
   /** Returns the Float64 index of the first value of a column. Its values end where those of the next begin. */

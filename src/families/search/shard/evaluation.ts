@@ -1,16 +1,20 @@
-/** Evaluates a request on one index, which does not change meanwhile. The outcome names keys, and holds no address. */
+/** Evaluates a request on one index, as its reader sees it. The outcome names keys, and holds no address. */
+import type { Clock } from '../../../base/clock.ts';
 import { type Control, Setting } from '../../../channel/control.ts';
-import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { Glob } from '../../../structures/glob.ts';
 import type { SearchRequest, Statistics } from '../query-tree.ts';
+import { isTimeout, timeoutReached } from '../search-error.ts';
 import { nodesOf } from '../statistics.ts';
 import { DocumentWord, Fact } from './document.ts';
 import { fieldNumber, surveyIndex, withOwnTerms } from './expansion.ts';
 import { type Found, foundOf, rankingByNumber, rankingByText, sortTextOf } from './found.ts';
+import { Groups } from './groups.ts';
 import { Highlighter } from './highlighter.ts';
-import { among, end, type Matcher } from './matchers.ts';
+import { among, end, type Matcher, passed } from './matchers.ts';
 import { Plan } from './plan.ts';
+import { Profiler } from './profiler.ts';
 import { type Match, Ranking, sortedMatchesMax } from './ranking.ts';
+import type { Reader } from './readers.ts';
 import { Recheck } from './recheck.ts';
 import { pageHits, Results } from './results.ts';
 import type { ShardIndex } from './shard-index.ts';
@@ -18,10 +22,21 @@ import type { Source } from './source.ts';
 import type { Steps } from './steps.ts';
 import { tagGroup } from './terms.ts';
 import type { Upkeep } from './upkeep.ts';
+import type { VectorFilter } from './vector-search.ts';
+
+/** The scheduler throws a timeout into a search that has no time left. */
+export interface Budget {
+  leftMs: number;
+  readonly isLenient: boolean;
+  /** Whether the search has stopped waiting for its index, or looking for matches. */
+  isShort: boolean;
+}
 
 export interface EvaluationParts {
   readonly index: ShardIndex;
-  readonly keyspace: Keyspace;
+  readonly reader: Reader;
+  readonly budget: Budget;
+  readonly clock: Clock;
   readonly source: Source;
   readonly upkeep: Upkeep;
   readonly control: Control;
@@ -34,56 +49,126 @@ const nodesPerStep = 256;
 const spareMatches = 16;
 
 export function* evaluate(parts: EvaluationParts, request: SearchRequest, statistics: Statistics | undefined): Steps<Results> {
-  const { index } = parts;
-  const { documents } = index;
-  const { query, nearest, order, limit = Infinity } = request;
+  const { index, reader, budget } = parts;
+  const { query, nearest, order } = request;
+  const profiler = request.profile && new Profiler(parts.clock, request);
   const negated = new Set(nodesOf(query).filter(({ kind }) => kind === 'not').flatMap(nodesOf));
-  const surveyed = yield* (statistics === undefined ? surveyIndex(index, query) : withOwnTerms(index, query, statistics, negated));
-  const plan = new Plan(index, request, surveyed);
-  const root = yield* plan.matcherOf(query);
-  const isVisible = visibilityOf(parts, request.reader);
-  const stride = Math.ceil(nodesPerStep / nodesOf(query).length);
-  let matches: Matcher = root;
+  const surveyed = yield* (statistics === undefined ? surveyIndex(index, request) : withOwnTerms(index, request, statistics, negated));
+  profiler?.endPhase();
+  const plan = new Plan(index, request, surveyed, { reader, profiler });
+  const root = yield* plan.build();
+  profiler?.endPhase();
+  const filter = { matcher: request.keys === undefined ? root : within(root, plan.documentsOf(request.keys)), isVisible: visibilityOf(parts, request.reader), stride: strideOf(request) };
   let farthest = Infinity;
   if (nearest !== undefined) {
-    const distances = yield* plan.vectorSearch(nearest.field, nearest.vector).nearest(nearest, { matcher: root, isVisible, stride });
+    const distances = yield* plan.vectorSearch(nearest.field, nearest.vector).nearest(nearest, filter);
     plan.distances.set(nearest.as, (document) => distances.get(document));
-    matches = among(distances);
+    filter.matcher = among(distances);
     if (distances.size === nearest.count) farthest = distances.values().reduce((a, b) => Math.max(a, b), -Infinity);
   }
   const sortText = sortTextOf(index.definition, plan, order);
-  const rankOf = sortText === undefined ? rankingByNumber(index, plan, order) : rankingByText(parts, sortText);
   const readsKeys = request.load.length > 0 || request.loadsContent === true || request.loadsPayload === true || sortText !== undefined;
   const recheck = readsKeys ? new Recheck(parts.upkeep, { index, request, statistics: surveyed, sortText, farthest }) : undefined;
-  const results = new Results(index.definition, request, request.highlight && new Highlighter(index.definition, request.highlight, query, surveyed), recheck);
-  const toFound = (each: Match): Found => foundOf(index, plan, order, each);
-  // Who wants all matches by age gets them a page at a time, each in order, and no worker holds them all on its heap.
-  const isPaged = order === 'age' && limit === Infinity;
-  const kept = readsKeys && limit + spareMatches < sortedMatchesMax ? limit + spareMatches : limit;
-  const ranking = new Ranking(kept, order === 'score' || (typeof order === 'object' && order.isDescending));
-  const match: Match = { document: 0, age: 0, score: 0, rank: 0 };
-  for (let document = matches.next(), left = stride; document !== end; document = matches.next()) {
-    if (document > 0 && isVisible(document)) {
-      results.total++;
-      if (limit > 0) {
-        match.document = document;
-        match.age = documents.fact(document, Fact.age);
-        match.score = plan.scoring.ofDocument(documents, root, document);
-        match.rank = order === 'score' ? match.score : rankOf(document);
-        ranking.offer(match);
-      }
-      if (isPaged && results.total % pageHits === 0) results.addBehind(takeLast(ranking).map(toFound));
-    }
-    if (--left > 0) continue;
-    left = stride;
-    yield;
+  const highlighter = (request.highlight ?? request.summary) && new Highlighter(index.definition, request, surveyed);
+  const results = new Results(index.definition, request, highlighter, recheck);
+  const collector = new Collector(parts, plan, results, { readsKeys, rankOf: sortText === undefined ? rankingByNumber(index, plan, order) : rankingByText(parts, sortText) });
+  try {
+    while (collector.addSome(filter)) yield;
+  } catch (error) {
+    if (!budget.isLenient || !isTimeout(error)) throw error;
+    budget.isShort = true;
   }
-  for (let page = takeLast(ranking); page.length > 0; page = takeLast(ranking)) {
-    if (isPaged) results.addBehind(page.map(toFound));
-    else results.addBefore(page.map(toFound));
-    yield;
-  }
+  if (budget.isLenient) budget.leftMs = Infinity;
+  profiler?.endPhase();
+  yield* collector.finish();
+  const warnings = warningsOf(surveyed, budget);
+  results.notes = { ...(warnings.length > 0 && { warnings }), ...(profiler && { profiles: [profiler.report(results.total, warnings)] }) };
   return results;
+}
+
+export function warningsOf({ warnings = [] }: Statistics, { isShort }: Budget): readonly string[] {
+  return isShort && !warnings.includes(timeoutReached) ? [...warnings, timeoutReached] : warnings;
+}
+
+/** Takes matches in any order, and gives them to the results in theirs. */
+class Collector {
+  readonly #parts: EvaluationParts;
+  readonly #plan: Plan;
+  readonly #results: Results;
+  readonly #rankOf: (document: number) => Match['rank'];
+  readonly #ranking: Ranking;
+  readonly #groups: Groups | undefined;
+  /** Who wants all matches by age gets them a page at a time, each in order, and no worker holds them all on its heap. */
+  readonly #isPaged: boolean;
+  readonly #match: Match = { document: 0, age: 0, score: 0, rank: 0 };
+  #rankedCount = 0;
+
+  constructor(parts: EvaluationParts, plan: Plan, results: Results, { readsKeys, rankOf }: { readsKeys: boolean; rankOf: (document: number) => Match['rank'] }) {
+    const { order, limit = Infinity, grouping } = plan.request;
+    const kept = readsKeys && limit + spareMatches < sortedMatchesMax ? limit + spareMatches : limit;
+    this.#parts = parts;
+    this.#plan = plan;
+    this.#results = results;
+    this.#rankOf = rankOf;
+    this.#ranking = new Ranking(parts.index.documents, kept, order === 'score' || (typeof order === 'object' && order.isDescending));
+    this.#groups = grouping && new Groups(parts.index, parts.source, plan.request);
+    this.#isPaged = order === 'age' && limit === Infinity;
+  }
+
+  /** Looks at some candidates. Returns whether there are more. */
+  addSome({ matcher, isVisible, stride }: VectorFilter): boolean {
+    const { index, upkeep } = this.#parts;
+    for (let left = stride; left > 0; left--) {
+      const document = matcher.next();
+      if (document === end) return false;
+      if (document === passed || !isVisible(document)) continue;
+      this.#results.total++;
+      if (this.#groups !== undefined && upkeep.isUnchanged(index, document) && this.#groups.add(document, upkeep.nowMs)) continue;
+      if (this.#plan.request.limit !== 0) this.#rank(document);
+    }
+    return true;
+  }
+
+  *finish(): Steps {
+    for (let page = this.#takeLast(); page.length > 0; page = this.#takeLast()) {
+      if (this.#isPaged) this.#results.addBehind(page);
+      else this.#results.addBefore(page);
+      yield;
+    }
+    for (const groups = this.#groups?.all() ?? []; groups.length > 0; yield) this.#results.addBefore(groups.splice(-pageHits));
+  }
+
+  #rank(document: number): void {
+    const [match, plan] = [this.#match, this.#plan];
+    match.document = document;
+    match.age = this.#parts.index.documents.fact(document, Fact.age);
+    match.score = plan.scoring.ofDocument(plan.root, document);
+    match.rank = plan.request.order === 'score' ? match.score : this.#rankOf(document);
+    this.#ranking.offer(match);
+    if (this.#isPaged && ++this.#rankedCount % pageHits === 0) this.#results.addBehind(this.#takeLast());
+  }
+
+  /** Takes a page from the end of the ranking, and returns it in order. */
+  #takeLast(): Found[] {
+    const page: Found[] = [];
+    for (let match; page.length < pageHits && (match = this.#ranking.pop()) !== undefined;) page.push(foundOf(this.#parts.index, this.#plan, match));
+    return page.toReversed();
+  }
+}
+
+/** A shape may take long to compare, so each gets a step. */
+function strideOf({ query }: SearchRequest): number {
+  const nodes = nodesOf(query);
+  return nodes.some(({ kind }) => kind === 'shape') ? 1 : Math.ceil(nodesPerStep / nodes.length);
+}
+
+function within(root: Matcher, documents: ReadonlySet<number>): Matcher {
+  const listed = among(documents);
+  const next = (): number => {
+    const document = listed.next();
+    return document === end || root.has(document) ? document : passed;
+  };
+  return { ...listed, next, has: (document) => listed.has(document) && root.has(document) };
 }
 
 /** Returns the values of a TAG field that a document has which the reader may see. */
@@ -91,11 +176,12 @@ export function* tagsOf(parts: EvaluationParts, field: string, reader: string | 
   const { terms, definition } = parts.index;
   const isVisible = visibilityOf(parts, reader);
   const tags: string[] = [];
-  for (const term of terms.withPrefix(tagGroup(fieldNumber(definition, field, 'TAG')), '')) {
-    if (term === 0) continue;
+  for (const walk = terms.walk(tagGroup(fieldNumber(definition, field, 'TAG'))); !walk.isOver;) {
+    const term = walk.next();
     const cursor = terms.documentsOf(term);
     let document = cursor.take();
     for (; document !== 0 && !isVisible(document); document = cursor.take()) yield;
+    cursor.close();
     if (document !== 0) tags.push(terms.textOf(term));
     yield;
   }
@@ -103,16 +189,9 @@ export function* tagsOf(parts: EvaluationParts, field: string, reader: string | 
 }
 
 /** A key is not found while its slot is hidden by a migration, nor by a user who may not read it. */
-function visibilityOf({ index: { documents }, control }: EvaluationParts, reader: string | undefined): (document: number) => boolean {
+function visibilityOf({ index: { documents }, control, reader: search }: EvaluationParts, reader: string | undefined): (document: number) => boolean {
   const globs = reader === undefined ? undefined : (JSON.parse(reader) as string[]).map((pattern) => new Glob().of(Buffer.from(pattern, 'latin1')));
   const hidden = control.settings[Setting.hiddenSlots] === 0 ? undefined : Array.from(control.slotMarks, (_, slot) => control.isHidden(slot));
-  return (document) => hidden?.[documents.word(document, DocumentWord.slot)] !== true
+  return (document) => search.sees(document) && hidden?.[documents.word(document, DocumentWord.slot)] !== true
     && (globs === undefined || globs.some((glob) => glob.matches(documents.arena.u8, documents.keyOffset(document), documents.keyLength(document))));
-}
-
-/** Takes a page from the end of a ranking, and returns it in order. */
-function takeLast(ranking: Ranking): Match[] {
-  const page: Match[] = [];
-  for (let match; page.length < pageHits && (match = ranking.pop()) !== undefined;) page.push(match);
-  return page.toReversed();
 }

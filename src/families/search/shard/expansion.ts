@@ -1,35 +1,43 @@
 /** Finds the terms that the words and patterns of a query stand for in one shard. */
 import { isUtf8 } from 'node:buffer';
 import { Glob } from '../../../structures/glob.ts';
-import type { Query, Statistics, TermMatch } from '../query-tree.ts';
+import type { Query, SearchRequest, Statistics, TermMatch } from '../query-tree.ts';
+import { expandedTermsMax } from '../query/limits.ts';
 import type { Field, IndexDefinition } from '../schema.ts';
-import { SearchError } from '../search-error.ts';
-import { expansionsMax, firstTerms, isTermQuery, nodesOf, type TermQuery } from '../statistics.ts';
+import { expansionsCut, SearchError } from '../search-error.ts';
+import { firstTerms, isTermQuery, nodesOf, type TermQuery } from '../statistics.ts';
+import { Edits } from '../text/edits.ts';
 import { lowerCase } from '../text/words.ts';
 import type { ShardIndex } from './shard-index.ts';
 import type { Steps } from './steps.ts';
-import { tagGroup, textGroup } from './terms.ts';
+import { pairBits, tagGroup, textGroup } from './terms.ts';
 
 const termsPerStep = 16;
 const [star, backslash] = [0x2a, 0x5c];
 
-export function* surveyIndex(index: ShardIndex, query: Query): Steps<Statistics> {
+export function* surveyIndex(index: ShardIndex, { query, expansionsMax }: SearchRequest): Steps<Statistics> {
   const terms: Statistics['terms'][number][] = [];
-  for (const node of nodesOf(query).filter(isTermQuery)) terms.push(yield* expand(index, node));
-  return { documentCount: index.documentCount, totalLength: index.totalLength, terms };
+  let [count, isCut] = [0, false];
+  for (const node of nodesOf(query).filter(isTermQuery)) {
+    const found = yield* expand(index, node, Math.min(expansionsMax, expandedTermsMax) + 1);
+    if ((count += found.length) > expandedTermsMax) throw new SearchError(`The patterns of a query stand for more than ${expandedTermsMax} terms`);
+    isCut ||= found.length > expansionsMax;
+    terms.push(found.slice(0, expansionsMax));
+  }
+  return { documentCount: index.documentCount, totalLength: index.totalLength, terms, warnings: isCut ? [expansionsCut] : [] };
 }
 
 /**
  * Adds to statistics the terms of an index that have come about since they were gathered, for the patterns among `nodes`. Without them a
  * negated pattern would let through the documents that have such a term.
  */
-export function* withOwnTerms(index: ShardIndex, query: Query, statistics: Statistics, nodes: ReadonlySet<Query>): Steps<Statistics> {
+export function* withOwnTerms(index: ShardIndex, { query, expansionsMax }: SearchRequest, statistics: Statistics, nodes: ReadonlySet<Query>): Steps<Statistics> {
   const terms = [...statistics.terms];
   for (const [i, node] of nodesOf(query).filter(isTermQuery).entries()) {
     if (node.match.how === 'exact' || !nodes.has(node)) continue;
     const known = new Map(terms[i]);
     const last = known.size < expansionsMax ? undefined : terms[i]!.at(-1)![0];
-    terms[i] = [...known, ...(yield* expand(index, node)).filter(([text]) => !known.has(text) && (last === undefined || text < last))];
+    terms[i] = [...known, ...(yield* expand(index, node, Math.min(expansionsMax, expandedTermsMax))).filter(([text]) => !known.has(text) && (last === undefined || text < last))];
   }
   return { ...statistics, terms };
 }
@@ -45,7 +53,8 @@ export function groupOf({ definition }: ShardIndex, node: TermQuery): number {
   return node.kind === 'text' ? textGroup : tagGroup(fieldNumber(definition, node.field, 'TAG'));
 }
 
-function* expand(index: ShardIndex, node: TermQuery): Steps<(readonly [string, number])[]> {
+/** Returns the first `count` terms that match. */
+function* expand(index: ShardIndex, node: TermQuery, count: number): Steps<(readonly [string, number])[]> {
   const { terms, definition } = index;
   const group = groupOf(index, node);
   const keepsCase = node.kind === 'text' || definition.fields[fieldNumber(definition, node.field)]!.flags.includes('CASESENSITIVE');
@@ -54,48 +63,45 @@ function* expand(index: ShardIndex, node: TermQuery): Steps<(readonly [string, n
     const term = terms.find(group, text);
     return [[text, term === 0 ? 0 : terms.documentCount(term)]];
   }
-  const { prefix, matches } = testOf({ ...node.match, text });
+  const { prefix = '', pairs, matches, edits } = testOf({ ...node.match, text });
   let found: (readonly [string, number])[] = [];
-  let seen = 0;
-  for (const term of terms.withPrefix(group, prefix)) {
-    if (term === 0 && found.length >= expansionsMax) break;
-    if (term === 0) continue;
-    const own = terms.textOf(term);
-    if (matches(own)) found.push([own, terms.documentCount(term)]);
-    if (found.length === 2 * expansionsMax) found = firstTerms(found);
-    if (++seen % termsPerStep === 0) yield;
+  for (let walk = terms.walk(group, prefix, pairs), seen = 1; !walk.isOver; seen++) {
+    const term = walk.next();
+    if (term !== 0) {
+      if (found.length >= count && walk.isGreater) break;
+      const own = terms.textOf(term);
+      if (matches(own)) {
+        if (terms.documentCount(term) > 0 && found.push([own, terms.documentCount(term)]) === 2 * count) found = firstTerms(found, count);
+      } else if (edits !== undefined) {
+        if (edits.nextCandidate === undefined) break;
+        walk.skipTo(edits.nextCandidate);
+      }
+    }
+    if (seen % termsPerStep === 0) yield;
   }
-  return firstTerms(found);
+  return firstTerms(found, count);
 }
 
-/** All terms that match begin with `prefix`. */
-function testOf(match: TermMatch): { readonly prefix: string; readonly matches: (term: string) => boolean } {
+/** All terms that match begin with `prefix`, and have the `pairBits` of `pairs`. */
+function testOf(match: TermMatch): { readonly prefix?: string; readonly pairs?: number; readonly edits?: Edits; readonly matches: (term: string) => boolean } {
   const { text } = match;
   if (match.how === 'fuzzy') {
-    const wanted = charactersOf(text);
-    return { prefix: '', matches: (term) => isWithin(wanted, charactersOf(term), match.distance) };
+    const edits = new Edits(text, match.distance);
+    return { edits, matches: (term) => edits.of(term) >= 0 };
   }
   if (match.how === 'wildcard') {
-    return { prefix: /^[^*?\\]*/.exec(text)![0], matches: wildcardTest(charactersOf(text)) };
+    const parts = text.split(/[*?\\]/);
+    return { prefix: parts[0]!, pairs: parts.reduce((all, part) => all | pairBits(part), 0), matches: wildcardTest(charactersOf(text)) };
   }
   if (match.how === 'prefix') return { prefix: text, matches: (term) => term.startsWith(text) };
-  return { prefix: '', matches: match.how === 'suffix' ? (term) => term.endsWith(text) : (term) => term.includes(text) };
+  return match.how === 'suffix' ? { pairs: pairBits(`${text}\0`), matches: (term) => term.endsWith(text) } : { pairs: pairBits(text), matches: (term) => term.includes(text) };
 }
 
-/** Edits and `?` count characters, not bytes. */
+/** `?` counts characters, not bytes. */
 function charactersOf(text: string): ArrayLike<string> {
   if (!/[\x80-\xff]/.test(text)) return text;
   const bytes = Buffer.from(text, 'latin1');
   return isUtf8(bytes) ? [...bytes.toString()] : text;
-}
-
-/** Whether the Levenshtein distance is at most `edits`, which is 3 at most. */
-function isWithin(a: ArrayLike<string>, b: ArrayLike<string>, edits: number, fromA = 0, fromB = 0): boolean {
-  if (Math.abs(a.length - fromA - b.length + fromB) > edits) return false;
-  let [i, j] = [fromA, fromB];
-  for (; i < a.length && j < b.length && a[i] === b[j]; j++) i++;
-  if (i === a.length || j === b.length) return true;
-  return edits > 0 && (isWithin(a, b, edits - 1, i + 1, j + 1) || isWithin(a, b, edits - 1, i + 1, j) || isWithin(a, b, edits - 1, i, j + 1));
 }
 
 /** Makes a glob of a pattern. Each of its characters becomes a byte of its own, in terms too, and all other characters become 0. */

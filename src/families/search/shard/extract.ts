@@ -5,9 +5,11 @@ import { latitudeMax, longitudeMax } from '../../../structures/geo/geohash.ts';
 import { JsonError } from '../../json/errors.ts';
 import { compileFilter } from '../expression/compile.ts';
 import { numberOf } from '../definitions/parse.ts';
-import { elementBytes, type Field, type IndexDefinition, type TagField, type TextField, type VectorField } from '../schema.ts';
+import { elementBytes, type Field, type IndexDefinition, type Synonyms, type TagField, type TextField, type VectorField } from '../schema.ts';
 import { SearchError } from '../search-error.ts';
-import { defaultStopWords, languageOf, lowerCase, phoneticTerms, separatorAt, stemTerm, wordsOf } from '../text/words.ts';
+import { parseShape } from '../shapes.ts';
+import { synonymTerms } from '../text/synonyms.ts';
+import { clauseEnd, defaultStopWords, languageOf, lowerCase, phoneticTerms, separatorAt, stemTerm, wordsOf } from '../text/words.ts';
 import { fieldBits, positionMax } from './document.ts';
 import { type Item, Place, type Source } from './source.ts';
 import type { Steps } from './steps.ts';
@@ -49,6 +51,7 @@ export class Extract {
   vectorBytes = 0;
   position = 0;
   language = '';
+  synonyms: Synonyms | undefined;
 
   add(group: number, text: string, position: number, weight: number): void {
     this.groups.push(group);
@@ -95,6 +98,7 @@ export class Extractor {
     const ownScore = this.#scorePlace === undefined ? NaN : numberOf(this.#source.text(this.#scorePlace) ?? '');
     extract.language = this.#languagePlace === undefined ? language : languageOf(this.#source.text(this.#languagePlace), language);
     extract.score = Number.isFinite(ownScore) ? ownScore : score;
+    extract.synonyms = this.#definition.synonyms;
     extract.expiresMs = this.#source.expiresMs;
     for (let number = 0; number < fields.length; number++) {
       const field = fields[number]!;
@@ -103,7 +107,7 @@ export class Extractor {
         for (const { byteLength } of extract.vectors[number] ?? []) extract.vectorBytes += 2 * byteLength + linkBytes;
         if (!isThere && field.flags.includes('INDEXMISSING')) extract.add(missingGroup(number), '', -1, 0);
       } catch (error) {
-        if (!(error instanceof BadValue || error instanceof JsonError)) throw error;
+        if (!(error instanceof BadValue || error instanceof JsonError || error instanceof SearchError)) throw error;
         throw Object.assign(new BadValue(error.message), { field: field.name });
       }
     }
@@ -117,15 +121,20 @@ export class Extractor {
       for (let i = 0; i < texts.length; i++) {
         const text = texts[i]!;
         if (field.type === 'TEXT' && i > 0) extract.position += valueGap - 1;
-        for (let from = 0, to = 0; from <= text.length; from = to + 1) {
+        for (let from = 0, to = 0, separator = 0, isCut = false; from <= text.length; from = isCut ? to : to + 1) {
           if (bytes >= pieceBytes) {
             bytes = 0;
             yield;
           }
-          to = text.length - from <= pieceBytes ? text.length : pieceEnd(field, text, from + pieceBytes);
+          if (!isCut || from + pieceBytes > separator) separator = text.length - from <= pieceBytes ? text.length : pieceEnd(field, text, from + pieceBytes);
+          to = separator;
+          // Chinese has few separators.
+          const end = field.type === 'TEXT' && extract.language === 'chinese' && to - from > pieceBytes ? clauseEnd(text, from + pieceBytes, to) : to;
+          isCut = end < to;
+          to = end;
           bytes += to - from + 1;
           if (field.type === 'TAG') addTags(extract, field, number, text.slice(from, to));
-          else addWords(extract, field, number, text === '' && field.flags.includes('INDEXEMPTY') ? [''] : wordsOf(text.slice(from, to), this.#stopWords));
+          else addWords(extract, field, number, text === '' && field.flags.includes('INDEXEMPTY') ? [''] : wordsOf(text.slice(from, to), this.#stopWords, extract.language));
         }
       }
     }
@@ -180,6 +189,8 @@ export class Extractor {
 }
 
 function addTexts(extract: Extract, field: Field, number: number, texts: readonly string[]): void {
+  if (field.type === 'GEOSHAPE' && texts.length > 1) throw new BadValue('GEOSHAPE fields can only contain one shape');
+  if (field.type === 'GEOSHAPE' && texts.length === 1 && !field.flags.includes('NOINDEX')) extract.numbers[number] = parseShape(texts[0]!, field.isFlat);
   if (field.type === 'GEO') extract.numbers[number] = texts.flatMap(coordinatesOf);
   if ((field.type === 'TEXT' || field.type === 'TAG') && !field.flags.includes('NOINDEX')) extract.unsplit.push({ field, number, texts });
 }
@@ -205,6 +216,7 @@ function addWords(extract: Extract, field: TextField, number: number, words: rea
     extract.add(textGroup, word, position, weight);
     const stem = isStemmed ? stemTerm(word, extract.language) : undefined;
     if (stem !== undefined) extract.add(textGroup, stem, position, stemWeight);
+    if (extract.synonyms !== undefined) for (const group of synonymTerms(extract.synonyms, word)) extract.add(textGroup, group, position, stemWeight);
     if (field.phonetic !== undefined) for (const code of phoneticTerms(word)) extract.add(textGroup, code, position, stemWeight);
   }
   extract.length += words.length * weight;

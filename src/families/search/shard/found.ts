@@ -1,29 +1,34 @@
 /** What is kept of a match until its values are read, and what it is sorted by. */
-import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import type { Hit, SearchRequest } from '../query-tree.ts';
 import type { IndexDefinition } from '../schema.ts';
 import { lowerCase } from '../text/words.ts';
-import { DocumentWord } from './document.ts';
+import { DocumentWord, Fact } from './document.ts';
 import { fieldNumber } from './expansion.ts';
 import type { Plan } from './plan.ts';
 import type { Match } from './ranking.ts';
 import type { ShardIndex } from './shard-index.ts';
 import { Place, type Source } from './source.ts';
 
-export interface Found extends Pick<Hit, 'key' | 'age' | 'score' | 'sortKey' | 'distances'> {
+export interface Found {
+  /** Has no values yet, unless it is a group. */
+  readonly hit: Hit;
   readonly slot: number;
+  readonly serial: number;
 }
 
-type Order = SearchRequest['order'];
+const noValues: Hit['values'] = [];
+
+type Order =  SearchRequest['order'];
 /** Returns the text by which the key that a source has open is sorted. */
 export type SortText = (source: Source) => string | undefined;
 
-export function foundOf({ documents }: ShardIndex, plan: Plan, order: Order, { document, age, score, rank }: Match): Found {
-  return {
-    key: documents.key(document), slot: documents.word(document, DocumentWord.slot), age, score,
-    ...(typeof order === 'object' && rank !== undefined && { sortKey: rank }),
-    ...(plan.distances.size > 0 && { distances: distancesOf(plan, document) }),
-  };
+export function foundOf({ documents }: ShardIndex, plan: Plan, { document, age, score, rank }: Match): Found {
+  const { order, explainsScores } = plan.request;
+  const hit: { -readonly [Name in keyof Hit]: Hit[Name] } = { key: documents.key(document), age, score, values: noValues };
+  if (typeof order === 'object' && rank !== undefined) hit.sortKey = rank;
+  if (plan.distances.size > 0) hit.distances = distancesOf(plan, document);
+  if (explainsScores === true) hit.explanation = plan.scoring.explainDocument(plan.root, document);
+  return { hit, slot: documents.word(document, DocumentWord.slot), serial: documents.fact(document, Fact.serial) };
 }
 
 /** Returns undefined unless the order is by text, which is read from the key whether or not its field is SORTABLE. */
@@ -39,14 +44,8 @@ export function sortTextOf(definition: IndexDefinition, plan: Plan, order: Order
   };
 }
 
-export function rankingByText(
-  { index: { documents, definition }, keyspace, source, nowMs }: { index: ShardIndex; keyspace: Keyspace; source: Source; nowMs: number }, sortText: SortText,
-): (document: number) => Match['rank'] {
-  return (document) => {
-    const slot = documents.word(document, DocumentWord.slot);
-    const entry = keyspace.find(0, slot, documents.arena.u8, documents.keyOffset(document), documents.keyLength(document));
-    return source.open(definition.keyType, slot, entry, nowMs) ? sortText(source) : undefined;
-  };
+export function rankingByText({ index, source, nowMs }: { index: ShardIndex; source: Source; nowMs: number }, sortText: SortText): (document: number) => Match['rank'] {
+  return (document) => (index.openKey(document, nowMs) ? sortText(source) : undefined);
 }
 
 /** Distances are in the plan, and numbers in the document. */

@@ -2,6 +2,7 @@
  * A query as a tree of matchers over one index. Each can both list its documents and test a given one, so an intersection lists only
  * its smallest part and tests the others. The cost of a search then follows that part, and not the size of the index.
  */
+import type { Explanation } from '../query-tree.ts';
 import { DocumentWord, fieldBits, TermEntry } from './document.ts';
 import type { Interval } from './number-lists.ts';
 import type { Scoring } from './scoring.ts';
@@ -25,6 +26,8 @@ export interface Matcher {
   has(document: number): boolean;
   /** The score of a document that matches. */
   score(document: number): number;
+  /** Tells how the score comes about. Only what scores has this. */
+  explain?(document: number, weight: number): Explanation;
   /** The positions of the words by which a document matches, in order. Only what is made of words has this. */
   positions?(document: number): number[];
   readonly children?: readonly Matcher[];
@@ -89,6 +92,14 @@ export class TermMatcher implements Matcher {
     const rarity = this.#choice.rarities[this.#find(document)]!;
     const { documents } = this.#index;
     return this.#scoring.ofTerm(rarity, documents.arena.i32[this.#entry + TermEntry.frequency]! || 1, documents.word(document, DocumentWord.length));
+  }
+
+  explain(document: number, weight: number): Explanation {
+    const place = this.#find(document);
+    const { documents, terms } = this.#index;
+    return this.#scoring.explainTerm(terms.textOf(this.#choice.terms[place]!), weight, {
+      rarity: this.#choice.rarities[place]!, counted: documents.arena.i32[this.#entry + TermEntry.frequency]! || 1, length: documents.word(document, DocumentWord.length),
+    });
   }
 
   positions(document: number): number[] {
@@ -160,8 +171,11 @@ export class ValueMatcher implements Matcher {
       cursor.seek();
       numbers.at(max, 2 ** 31 - 1);
       behind.seek();
-      if (cursor.at === behind.at) continue;
-      this.#stretches.push(new Stretch(cursor, behind.at));
+      if (cursor.at === behind.at) {
+        cursor.close();
+        continue;
+      }
+      this.#stretches.push(new Stretch(cursor, behind.copy()));
       this.estimate += Math.ceil(behind.rank - cursor.rank);
     }
   }
@@ -170,7 +184,7 @@ export class ValueMatcher implements Matcher {
     const stretch = this.#stretches[this.#stretches.length - 1];
     if (stretch === undefined) return end;
     const { numbers } = this.#index;
-    const entry = stretch.next(sieve);
+    const entry = stretch.isOver ? 0 : stretch.next(sieve);
     if (stretch.isOver) this.#stretches.pop();
     if (entry === 0) return passed;
     const document = numbers.arena.i32[entry + 2]!;
@@ -226,6 +240,7 @@ export function weighted(inner: Matcher, weight: number): Matcher {
     score: (document) => weight * inner.score(document),
     ...(inner.positions && { positions: (document) => inner.positions!(document) }),
     ...(inner.children && { children: inner.children }),
+    ...(inner.explain && { explain: (document, outer) => inner.explain!(document, outer * weight) }),
   };
 }
 
@@ -244,9 +259,11 @@ export class Intersection implements Matcher {
   readonly children: readonly Matcher[];
   readonly #bySize: readonly Matcher[];
   readonly #nearness: Nearness | undefined;
+  readonly #scoring: Scoring;
   #sieve: Sieve | undefined;
 
-  constructor(children: readonly Matcher[], nearness: Nearness | undefined) {
+  constructor(children: readonly Matcher[], nearness: Nearness | undefined, scoring: Scoring) {
+    this.#scoring = scoring;
     this.children = children;
     this.#bySize = children.toSorted((a, b) => a.estimate - b.estimate);
     this.estimate = this.#bySize[0]!.estimate;
@@ -280,6 +297,10 @@ export class Intersection implements Matcher {
     return sum;
   }
 
+  explain(document: number, weight: number): Explanation {
+    return this.#scoring.explainGroup(this, document, weight);
+  }
+
   positions(document: number): number[] {
     return inOrder(positionsOfEach(this.children, document).flat());
   }
@@ -297,14 +318,13 @@ export class Union implements Matcher {
   readonly estimate: number = 0;
   readonly children: readonly Matcher[];
   readonly fill: Matcher['fill'];
-  readonly #takesBest: boolean;
+  readonly #scoring: Scoring;
   #listed = 0;
 
-  /** With `takesBest` the score is that of the best child, and not the sum. */
-  constructor(children: readonly Matcher[], takesBest: boolean) {
+  constructor(children: readonly Matcher[], scoring: Scoring) {
     this.estimate = children.reduce((sum, { estimate }) => sum + estimate, 0);
     this.children = children;
-    this.#takesBest = takesBest;
+    this.#scoring = scoring;
     this.fill = children.some(({ fill }) => fill === undefined) ? undefined : function* (sieve) {
       for (const child of children) yield* child.fill!(sieve);
     };
@@ -328,9 +348,13 @@ export class Union implements Matcher {
     let all = 0;
     for (let i = 0; i < this.children.length; i++) {
       const score = this.children[i]!.has(document) ? this.children[i]!.score(document) : 0;
-      all = this.#takesBest ? Math.max(all, score) : all + score;
+      all = this.#scoring.takesBest ? Math.max(all, score) : all + score;
     }
     return all;
+  }
+
+  explain(document: number, weight: number): Explanation {
+    return this.#scoring.explainGroup(this, document, weight);
   }
 
   positions(document: number): number[] {

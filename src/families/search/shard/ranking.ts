@@ -1,5 +1,6 @@
 /** Keeps the first matches of a search in its order: a binary heap with the last of them on top. */
 import { SearchError } from '../search-error.ts';
+import type { Documents } from './document.ts';
 
 export interface Match {
   document: number;
@@ -14,10 +15,12 @@ export const sortedMatchesMax = 2_000_000;
 
 export class Ranking {
   readonly #heap: Match[] = [];
+  readonly #documents: Documents;
   readonly #limit: number;
   readonly #isDescending: boolean;
 
-  constructor(limit: number, isDescending: boolean) {
+  constructor(documents: Documents, limit: number, isDescending: boolean) {
+    this.#documents = documents;
     this.#limit = limit;
     this.#isDescending = isDescending;
   }
@@ -56,7 +59,7 @@ export class Ranking {
   }
 
   #isBefore(a: Match, b: Match): boolean {
-    if (a.rank === b.rank) return a.age < b.age;
+    if (a.rank === b.rank) return a.age === b.age ? this.#documents.compareKeys(a.document, b.document) < 0 : a.age < b.age;
     if (a.rank === undefined || b.rank === undefined) return b.rank === undefined;
     return this.#isDescending ? a.rank > b.rank : a.rank < b.rank;
   }

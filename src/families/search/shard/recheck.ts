@@ -33,15 +33,15 @@ export class Recheck {
   }
 
   /** Whether a key still holds what the search has found. */
-  isCurrent(key: Key, { age }: Found): boolean {
-    return this.#upkeep.isCurrent(this.#searched.index, key, age);
+  isCurrent(key: Key, { serial }: Found): boolean {
+    return this.#upkeep.isCurrent(this.#searched.index, key, serial);
   }
 
   /** Returns what the search would find of the key that the source has open, or undefined if that is no match. Only the first step reads the key. */
-  *match(key: Key, { age }: Found, source: Source): Steps<Found | undefined> {
+  *match(key: Key, { hit: { age } }: Found, source: Source): Steps<Found | undefined> {
     const text = this.#searched.sortText?.(source);
     const index = this.#upkeep.newIndex(this.#searched.index.definition);
-    const [update, freeing] = [index.update(key, this.#upkeep.nowMs), index.free()];
+    const [update, freeing] = [index.update(key, this.#upkeep.nowMs, age), index.free()];
     try {
       while (update.next().done !== true) yield;
       const found = yield* this.#matchIn(index, age, text);
@@ -58,15 +58,15 @@ export class Recheck {
     const { query, nearest, order } = request;
     const document = index.all().take();
     if (document === 0) return undefined;
-    const plan = new Plan(index, request, yield* withOwnTerms(index, query, statistics, new Set(nodesOf(query))));
-    const root = yield* plan.matcherOf(query);
+    const plan = new Plan(index, request, yield* withOwnTerms(index, request, statistics, new Set(nodesOf(query))));
+    const root = yield* plan.build();
     if (!root.has(document)) return undefined;
     if (nearest !== undefined) {
       const distance = plan.vectorSearch(nearest.field, nearest.vector).distanceOf(document);
       if (distance === undefined || distance > farthest) return undefined;
       plan.distances.set(nearest.as, () => distance);
     }
-    const score = plan.scoring.ofDocument(index.documents, root, document);
-    return foundOf(index, plan, order, { document, age, score, rank: sortText === undefined ? rankingByNumber(index, plan, order)(document) : text });
+    const score = plan.scoring.ofDocument(root, document);
+    return foundOf(index, plan, { document, age, score, rank: sortText === undefined ? rankingByNumber(index, plan, order)(document) : text });
   }
 }

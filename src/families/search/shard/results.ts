@@ -25,6 +25,8 @@ const [movedHitsMax, movedBytesMax] = [1024, 16 * 2 ** 20];
 
 export class Results {
   total = 0;
+  /** Goes with the first page. */
+  notes: Pick<HitPage, 'warnings' | 'profiles'> = {};
   readonly #definition: IndexDefinition;
   readonly #request: SearchRequest;
   readonly #paths: readonly string[];
@@ -69,13 +71,13 @@ export class Results {
     let isSorted = true;
     for (let taken = 1, bytes = 0; taken <= pageHits && bytes < pageBytes && hits.length < this.#wanted && !this.#isOver; taken++) {
       const found = this.#takeFound();
-      const hit = found && (this.#recheck === undefined ? bareHit(found) : yield* this.#read(found, keyspace, source, time.nowMs));
+      const hit = found && (this.#recheck === undefined || found.hit.partial !== undefined ? found.hit : yield* this.#read(found, keyspace, source, time.nowMs));
       const count = hits.length;
       if (hit === undefined) this.total -= found === undefined ? 0 : 1;
-      else if (this.#compare(hit, found!) === 0) hits.push(hit);
+      else if (this.#compare(hit, found!.hit) === 0) hits.push(hit);
       else this.#move(hit);
       // The moved hits whose place has come join the page. Behind the last match, they do so one by one.
-      while (this.#moved.length > 0 && (found === undefined ? hits.length === count : this.#compare(this.#moved[0]!, found) < 0)) {
+      while (this.#moved.length > 0 && (found === undefined ? hits.length === count : this.#compare(this.#moved[0]!, found.hit) < 0)) {
         hits.push(this.#moved.shift()!);
         this.#movedBytes -= hitBytes(hits.at(-1)!);
         isSorted = false;
@@ -86,7 +88,9 @@ export class Results {
     const sent = (isSorted ? hits : hits.toSorted(this.#compare)).slice(0, this.#wanted);
     this.#wanted -= sent.length;
     this.#lastSent = sent.at(-1) ?? this.#lastSent;
-    return { total: this.total, hits: sent, isLast: this.#wanted === 0 || this.#isOver };
+    const page = { total: this.total, hits: sent, isLast: this.#wanted === 0 || this.#isOver, ...this.notes };
+    this.notes = {};
+    return page;
   }
 
   get #isOver(): boolean {
@@ -115,13 +119,13 @@ export class Results {
   /** Returns undefined if the key no longer matches. All that is read of it is read in the first step. */
   *#read(found: Found, keyspace: Keyspace, source: Source, nowMs: number): Steps<Hit | undefined> {
     const { keyType, languageField, language: usual } = this.#definition;
-    const key = { slot: found.slot, bytes: Buffer.from(found.key, 'latin1'), offset: 0, length: found.key.length };
+    const key = { slot: found.slot, bytes: Buffer.from(found.hit.key, 'latin1'), offset: 0, length: found.hit.key.length };
     if (!source.open(keyType, key.slot, keyspace.find(0, key.slot, key.bytes, 0, key.length), nowMs)) return undefined;
     const loaded = this.#load(source);
     const language = this.#highlighter && languageOf(languageField && source.text(new Place(languageField)), usual);
     const current = this.#recheck!.isCurrent(key, found) ? found : yield* this.#recheck!.match(key, found, source);
     if (current === undefined) return undefined;
-    const hit = { ...bareHit(current), ...loaded };
+    const hit = { ...current.hit, ...loaded };
     return language === undefined ? hit : yield* this.#highlighted(hit, this.#highlighter!, language);
   }
 
@@ -148,8 +152,4 @@ export class Results {
     if (keyType === 'JSON' || (languageField ?? scoreField ?? payloadField) === undefined) return content;
     return content.filter((_, i) => ![languageField, scoreField, payloadField].includes(content[i & ~1]));
   }
-}
-
-function bareHit({ slot: _slot, ...found }: Found): Hit {
-  return { ...found, values: [] };
 }

@@ -3,8 +3,7 @@
  *
  *   asked -> waiting, until the keys that had changed before it are applied and its index is built -> reading, by turns with others -> answered
  *
- * An index with readers does not change. That cannot starve the upkeep: a question that comes behind a change waits for it, so the readers
- * end. Graphs get a piece of each step in which their index has no readers.
+ * Changes go on beside the readings (readers.ts), so a slow one holds up nobody. Graphs get a piece of each step in which their index has no readers.
  */
 import { ColdReadError } from '../../../cold/cold-files.ts';
 import type { ShardIndexes, ShardIndexesParts } from '../../../commands/call/indexes.ts';
@@ -12,9 +11,10 @@ import { ArenaFullError } from '../../../memory/arena.ts';
 import { oom, unreadableValue } from '../../../protocol/errors.ts';
 import type { HitPage } from '../query-tree.ts';
 import type { Answer, Question } from '../questions.ts';
-import { noSuchIndex, SearchError } from '../search-error.ts';
-import { evaluate, tagsOf } from './evaluation.ts';
+import { noSuchIndex, SearchError, timeoutReached } from '../search-error.ts';
+import { type Budget, evaluate, type EvaluationParts, tagsOf, warningsOf } from './evaluation.ts';
 import { surveyIndex } from './expansion.ts';
+import type { Reader } from './readers.ts';
 import type { Results } from './results.ts';
 import type { ShardIndex } from './shard-index.ts';
 import { Source } from './source.ts';
@@ -29,11 +29,16 @@ interface Asked {
   readonly askedMs: number;
 }
 
+type Query = Extract<Question, { kind: 'survey' | 'search' | 'tags' }>;
+
 interface Reading {
   readonly id: number;
   readonly answer: Asked['answer'];
   readonly steps: Steps<unknown>;
-  leftMs: number;
+  readonly budget: Budget;
+  /** Is there as long as the index is read. */
+  view?: { readonly index: ShardIndex; readonly reader: Reader } | undefined;
+  isCancelled?: true;
 }
 
 const [upkeepMs, readingMs, tidyingMs] = [0.4, 0.6, 0.5];
@@ -41,6 +46,7 @@ const [upkeepMs, readingMs, tidyingMs] = [0.4, 0.6, 0.5];
 const figuresWaitMs = 250;
 /** The clock is read once for so many pieces of upkeep. */
 const piecesPerReading = 4;
+const cancelled = 'The search has been cancelled';
 
 export class Scheduler implements ShardIndexes {
   readonly #parts: ShardIndexesParts;
@@ -69,7 +75,9 @@ export class Scheduler implements ShardIndexes {
     const upkeep = this.#upkeep;
     upkeep.nowMs = this.#parts.clock.now();
     upkeep.follow();
+    const fromMs = this.#parts.clock.uptimeMs();
     const isBusy = this.#keepUp();
+    if (isBusy) upkeep.charge(this.#parts.clock.uptimeMs() - fromMs);
     if (this.#waiting.length > 0) this.#waiting = this.#waiting.filter((asked) => !this.#admit(asked));
     const hadReadings = this.#readings.length > 0;
     this.#read();
@@ -91,11 +99,11 @@ export class Scheduler implements ShardIndexes {
     return this.#duties.map((piece) => this.#repeat(upkeepMs, piecesPerReading, piece)).includes(true);
   }
 
-  /** A reading ends as if its time were over. Questions about open results are let through, so that those are freed. */
+  /** Questions about open results are let through, so that those are freed. */
   #cancel(id: number): void {
-    for (const reading of this.#readings) if (reading.id === id) reading.leftMs = 0;
+    for (const reading of this.#readings) if (reading.id === id) reading.isCancelled = true;
     const at = this.#waiting.findIndex(({ question }) => question.id === id && question.kind !== 'close' && question.kind !== 'page');
-    if (at >= 0) this.#waiting.splice(at, 1)[0]!.answer({ refusal: 'The search has been cancelled' });
+    if (at >= 0) this.#waiting.splice(at, 1)[0]!.answer({ refusal: cancelled });
   }
 
   /** Does pieces of work for about so long, and at least one. Returns whether there may be more. */
@@ -108,39 +116,55 @@ export class Scheduler implements ShardIndexes {
 
   /** Begins to answer a question, unless it has to wait. */
   #admit({ question, answer, ticket, askedMs }: Asked): boolean {
-    const begin = (steps: Steps<unknown>): true => {
-      this.#readings.push({ id: question.id, answer, steps, leftMs: 'timeoutMs' in question ? question.timeoutMs : Infinity });
-      return true;
-    };
-    if (question.kind === 'page') return begin(this.#page(question.search));
+    const { timeoutMs = Infinity, waitMs = Infinity, isLenient = false } = 'request' in question ? question : {};
+    const budget = { leftMs: timeoutMs, isLenient, isShort: false };
+    if (question.kind === 'page') return this.#readings.push({ id: question.id, answer, budget, steps: this.#page(question.search) }) > 0;
     if (question.kind === 'close') {
       this.#results.delete(question.search);
       answer({ value: undefined });
       return true;
     }
-    if (this.#upkeep.appliedCount < ticket || this.#upkeep.isUpdating) return false;
+    const upkeep = this.#upkeep;
     const name = 'request' in question ? question.request.index : question.index;
-    const index = this.#upkeep.indexNamed(name);
-    const isBehind = index !== undefined && (index.scannedShare < 1 || index.expiredBy(askedMs) !== 0);
-    if (isBehind && (question.kind !== 'figures' || this.#upkeep.nowMs < askedMs + figuresWaitMs)) return false;
+    const index = upkeep.indexNamed(name);
+    const isBuilt = index === undefined || (index.scannedShare === 1 && index.expiredBy(askedMs) === 0);
+    if (upkeep.appliedCount < ticket || upkeep.isUpdating || !(isBuilt || (question.kind === 'figures' && upkeep.nowMs >= askedMs + figuresWaitMs))) {
+      if (upkeep.nowMs < askedMs + waitMs) return false;
+      budget.isShort = upkeep.appliedCount < ticket || !isBuilt || upkeep.isChanging(index!);
+    }
     if (index === undefined) answer({ refusal: noSuchIndex(name).message });
     else if (question.kind === 'figures') answer({ value: index.figures });
-    else begin(started(this.#answer(question, index)));
+    else if (budget.isShort && !isLenient) answer({ refusal: timeoutReached });
+    else this.#begin(question, answer, index, budget);
     return true;
   }
 
-  *#answer(question: Extract<Question, { kind: 'survey' | 'search' | 'tags' }>, index: ShardIndex): Steps<unknown> {
-    const { keyspace, control } = this.#parts;
-    const parts = { index, keyspace, control, source: this.#source, upkeep: this.#upkeep, nowMs: this.#upkeep.nowMs };
+  #begin(question: Query, answer: Asked['answer'], index: ShardIndex, budget: Budget): void {
+    const { control, clock } = this.#parts;
+    const reader = index.readers.open(clock.uptimeMs());
+    const parts = { index, reader, budget, control, clock, source: this.#source, upkeep: this.#upkeep, nowMs: this.#upkeep.nowMs };
+    const steps = this.#answer(question, parts, () => {
+      index.readers.close(reader);
+      reading.view = undefined;
+    });
+    const reading: Reading = { id: question.id, answer, budget, steps, view: { index, reader } };
+    // The first yield is within the block that closes the reader.
+    steps.next();
+    this.#readings.push(reading);
+  }
+
+  *#answer(question: Query, parts: EvaluationParts, closeReader: () => void): Steps<unknown> {
     let results: Results;
-    index.readers++;
     try {
       yield;
-      if (question.kind === 'survey') return yield* surveyIndex(index, question.request.query);
       if (question.kind === 'tags') return yield* tagsOf(parts, question.field, question.reader);
+      if (question.kind === 'survey') {
+        const statistics = yield* surveyIndex(parts.index, question.request);
+        return { ...statistics, warnings: warningsOf(statistics, parts.budget) };
+      }
       results = yield* evaluate(parts, question.request, question.statistics);
     } finally {
-      index.readers--;
+      closeReader();
     }
     this.#results.set(question.search, results);
     return yield* this.#page(question.search);
@@ -158,32 +182,31 @@ export class Scheduler implements ShardIndexes {
   /** Goes on with the readings by turns. */
   #read(): void {
     const { clock } = this.#parts;
-    for (let nowMs = clock.uptimeMs(), endMs = nowMs + readingMs; this.#readings.length > 0 && nowMs < endMs;) {
+    for (let nowMs = clock.uptimeMs(), endMs = nowMs + readingMs, pausedCount = 0; this.#readings.length > pausedCount && nowMs < endMs;) {
       const reading = this.#readings.shift()!;
-      const answer = goOn(reading);
+      const isPaused = reading.view !== undefined && this.#upkeep.isChanging(reading.view.index);
+      pausedCount = isPaused ? pausedCount + 1 : 0;
+      const answer = isPaused ? undefined : goOn(reading);
       const fromMs = nowMs;
       nowMs = clock.uptimeMs();
-      reading.leftMs -= nowMs - fromMs;
+      reading.budget.leftMs -= nowMs - fromMs;
       if (answer === undefined) this.#readings.push(reading);
       else reading.answer(answer);
     }
   }
 }
 
-/** Runs steps up to their first yield, so that a reader counts from its admission on. */
-function started(steps: Steps<unknown>): Steps<unknown> {
-  steps.next();
-  return steps;
-}
-
 /** A reading changes no index, so whatever fails in it harms nothing else. */
-function goOn({ steps, leftMs }: Reading): Answer | undefined {
+function goOn({ steps, budget, view, isCancelled }: Reading): Answer | undefined {
+  view?.reader.enter();
   try {
-    const { done, value } = leftMs > 0 ? steps.next() : steps.throw(new SearchError('Timeout limit was reached'));
+    const { done, value } = budget.leftMs > 0 && !isCancelled ? steps.next() : steps.throw(new SearchError(isCancelled ? cancelled : timeoutReached));
     return done === true ? { value } : undefined;
   } catch (error) {
     if (error instanceof SearchError) return { refusal: error.message };
     if (error instanceof ColdReadError) return { refusal: unreadableValue };
     return error instanceof ArenaFullError ? { refusal: oom } : { defect: error };
+  } finally {
+    view?.reader.leave();
   }
 }

@@ -1,7 +1,7 @@
 /**
  * One index over the keys of one shard. All that grows with the keys is in the arena; this object has the addresses and some counts,
- * and belongs to the shard's worker. An index does not change while it has readers, so a search in many steps sees one state.
- * A large document is indexed in many steps too, during which the index has neither readers nor another update.
+ * and belongs to the shard's worker. A search in many steps sees one state of it (readers.ts).
+ * A large document is indexed in many steps too, during which searches of the index pause and there is no other update.
  */
 import { InvariantError } from '../../../base/assert.ts';
 import { hasPrefix } from '../../../channel/definition-store.ts';
@@ -14,8 +14,9 @@ import type { IndexDefinition } from '../schema.ts';
 import { documentHeaderWords, Documents, DocumentWord, Fact, factCount, TermEntry } from './document.ts';
 import { BadValue, type Extract, Extractor } from './extract.ts';
 import { NumberLists, valueOfPoint } from './number-lists.ts';
+import { Readers } from './readers.ts';
 import { Cursor, listRootWords, SortedLists } from './sorted-lists.ts';
-import type { Source } from './source.ts';
+import { Place, type Source } from './source.ts';
 import { inSteps, sortInSteps, type Steps } from './steps.ts';
 import { Terms, termsRootWords, TermWord } from './terms.ts';
 import { VectorIndex, vectorRootWords, type VectorTools } from './vector-index.ts';
@@ -48,23 +49,26 @@ const RootWord = { table: 0, all: 4, expiring: 4 + listRootWords, terms: 4 + 2 *
 /** More than lists, tables and new pages of the arena can take in one step. */
 export const spareBytes: number = 16 * 2 ** 20;
 const frequencyMax = 2 ** 31 - 1;
+const purgedAtOnce = 64;
 /** So many entries of lists, or so many words of a document's record, are written between two yields. */
 const [entriesPerStep, wordsPerStep] = [64, 2048];
 
 export class ShardIndex {
-  readonly definition: IndexDefinition;
+  definition: IndexDefinition;
   readonly documents: Documents;
   readonly terms: Terms;
   readonly numbers: NumberLists;
   readonly columns: readonly Column[];
-  /** The number of searches that are under way. */
-  readers = 0;
+  readonly readers = new Readers();
+  /** False once the index has been dropped or is made anew, from when on it gets no changes. */
+  isKept = true;
+  indexingMs = 0;
   /** The part of the keys that the first scan has passed. */
   scannedShare = 0;
   totalLength = 0;
   readonly #keyspace: Keyspace;
   readonly #source: Source;
-  readonly #extractor: Extractor;
+  #extractor: Extractor;
   readonly #lists: SortedLists;
   readonly #root: number = 0;
   readonly #failures = new Map<string, Failures>();
@@ -82,12 +86,12 @@ export class ShardIndex {
     arena.i32.fill(0, root, root + rootWords);
     this.definition = definition;
     this.documents = new Documents(arena, columnFields.length);
-    this.terms = new Terms(keyspace, root + RootWord.terms);
+    this.terms = new Terms(keyspace, root + RootWord.terms, this.readers);
     this.numbers = new NumberLists(arena);
     this.columns = columnFields.map(([field, facts], number) => {
       const own = root + RootWord.columns + number * vectorRootWords;
       const vectors = facts.type === 'VECTOR' ? new VectorIndex(vectorTools, definition.name, facts, own) : undefined;
-      return { number, field, isGeo: facts.type === 'GEO', vectors, list: vectors !== undefined || facts.flags.includes('NOINDEX') ? 0 : own };
+      return { number, field, isGeo: facts.type === 'GEO', vectors, list: vectors !== undefined || facts.type === 'GEOSHAPE' || facts.flags.includes('NOINDEX') ? 0 : own };
     });
     this.#keyspace = keyspace;
     this.#source = source;
@@ -97,7 +101,7 @@ export class ShardIndex {
   }
 
   get documentCount(): number {
-    return this.#lists.count(this.#root + RootWord.all);
+    return this.#lists.count(this.#root + RootWord.all) - this.readers.removed.size;
   }
 
   get figures(): IndexFigures {
@@ -107,7 +111,7 @@ export class ShardIndex {
       documentCount: this.documentCount, addedCount: this.#addedCount, termCount: this.terms.count, recordCount: this.#recordCount,
       usedBytes: this.#usedBytes + vectorBytes, vectorBytes, unlinkedCount: sum(({ unlinkedCount }) => unlinkedCount),
       restoredCount: sum(({ restoredCount }) => restoredCount), unsavedCount: sum(({ unsavedCount }) => unsavedCount),
-      shardCount: 1, scannedShares: this.scannedShare, addedAtMs: this.#addedAtMs, failures: [...this.#failures.values()],
+      shardCount: 1, scannedShares: this.scannedShare, addedAtMs: this.#addedAtMs, indexingMs: this.indexingMs, failures: [...this.#failures.values()],
     };
   }
 
@@ -131,15 +135,35 @@ export class ShardIndex {
     return this.#keyspace.table.find(this.#root + RootWord.table, this.#keyspace.hashOf(bytes, offset, length), bytes, offset, length);
   }
 
+  /** Has the source open the key of a document. Returns false if that is none any more. */
+  openKey(document: number, nowMs: number): boolean {
+    const { documents } = this;
+    const slot = documents.word(document, DocumentWord.slot);
+    return this.#source.open(this.definition.keyType, slot, this.#keyspace.find(0, slot, documents.arena.u8, documents.keyOffset(document), documents.keyLength(document)), nowMs);
+  }
+
+  payloadOf(document: number): string | null {
+    const { payloadField } = this.definition;
+    return payloadField !== undefined && this.openKey(document, 0) ? this.#source.text(new Place(payloadField)) : null;
+  }
+
+  /** Takes a definition that differs only in what concerns later documents, or none. */
+  adopt(definition: IndexDefinition): void {
+    this.definition = definition;
+    this.#extractor = new Extractor(definition, this.#source);
+  }
+
   /** Makes the index agree with what a key that it covers holds at the first step. */
-  *update(key: Key, nowMs: number): Steps {
-    const { arena } = this.#keyspace;
-    for (const steps = this.#update(key, nowMs); ; yield) {
-      const bytesBefore = arena.usedBytesOf(Purpose.index);
-      const { done } = steps.next();
-      this.#usedBytes += arena.usedBytesOf(Purpose.index) - bytesBefore;
-      if (done === true) return;
-    }
+  update(key: Key, nowMs: number, age: number): Steps {
+    return this.#change(this.#update(key, nowMs, age));
+  }
+
+  /** Returns the work of removing some of what has stayed for searches that have ended, if there is any. */
+  purge(): Steps | undefined {
+    const { readers } = this;
+    if (readers.removed.size + readers.emptiedTerms.size === 0) return undefined;
+    const [documents, terms] = [readers.seenByAll(readers.removed, purgedAtOnce), readers.seenByAll(readers.emptiedTerms, purgedAtOnce)];
+    return documents.length + terms.length === 0 ? undefined : this.#change(this.#purge(documents, terms));
   }
 
   *free(): Steps {
@@ -147,7 +171,8 @@ export class ShardIndex {
     const root = this.#root;
     const cursor = this.all();
     for (let document = cursor.take(); document !== 0; document = cursor.take()) {
-      table.remove(root + RootWord.table, this.#keyspace.hashOf(arena.u8, this.documents.keyOffset(document), this.documents.keyLength(document)), document);
+      const hash = this.#keyspace.hashOf(arena.u8, this.documents.keyOffset(document), this.documents.keyLength(document));
+      if (!this.readers.removed.has(document)) table.remove(root + RootWord.table, hash, document);
       this.#removeVectors(document);
       arena.free(document, Purpose.index);
       yield;
@@ -162,7 +187,26 @@ export class ShardIndex {
     arena.free(root / 2, Purpose.index);
   }
 
-  *#update(key: Key, nowMs: number): Steps {
+  *#change(steps: Steps): Steps {
+    const { arena } = this.#keyspace;
+    for (; ; yield) {
+      const bytesBefore = arena.usedBytesOf(Purpose.index);
+      this.readers.park();
+      const { done } = steps.next();
+      this.#usedBytes += arena.usedBytesOf(Purpose.index) - bytesBefore;
+      if (done === true) return;
+    }
+  }
+
+  *#purge(documents: readonly number[], terms: readonly number[]): Steps {
+    for (const term of terms) this.terms.dropIfEmpty(term);
+    for (const document of documents) {
+      this.readers.removed.delete(document);
+      yield yield* this.#unlist(document);
+    }
+  }
+
+  *#update(key: Key, nowMs: number, age: number): Steps {
     const { table } = this.#keyspace;
     const extract = yield* this.#read(key, nowMs);
     const hash = this.#keyspace.hashOf(key.bytes, key.offset, key.length);
@@ -171,6 +215,7 @@ export class ShardIndex {
     // The new document comes first, so that it can keep terms and vectors of the old one.
     const fresh = extract === undefined ? 0 : yield* this.#add(key, extract, old);
     if (fresh === 0 && old === 0) return;
+    if (fresh !== 0) this.documents.setFact(fresh, Fact.age, age);
     if (old === 0) table.insert(root, hash, fresh);
     else if (fresh === 0) table.remove(root, hash, old);
     else table.replace(root, hash, old, fresh);
@@ -255,7 +300,7 @@ export class ShardIndex {
     i32[document * 2 + DocumentWord.length] = Math.min(extract.length, frequencyMax);
     i32[document * 2 + DocumentWord.terms] = termsAt;
     i32[document * 2 + DocumentWord.termCount] = termCount;
-    f64[document + body + Fact.age] = ++this.#addedCount;
+    f64[document + body + Fact.serial] = ++this.#addedCount;
     f64[document + body + Fact.score] = extract.score;
     f64[document + body + Fact.expiresMs] = extract.expiresMs;
     for (let column = 0, ends = document + body + factCount, count = 0; column < counts.length; column++) {
@@ -302,23 +347,28 @@ export class ShardIndex {
     const { documents } = this;
     for (const { field, number, vectors } of this.columns) {
       if (vectors === undefined) continue;
-      const nodes = vectors.nodesFor(extract.vectors[field] ?? [], key, old === 0 ? [] : this.#valuesOf(old, number));
+      const nodes = vectors.nodesFor(extract.vectors[field] ?? [], key, old === 0 || !this.readers.isEmpty ? [] : this.#valuesOf(old, number));
       this.#keyspace.arena.f64.set(nodes, documents.valuesAt(document, number));
       for (const node of nodes) vectors.setDocument(node, document);
     }
     this.#lists.of(document).add(this.#root + RootWord.all);
+    this.readers.note(this.readers.added, document);
     if (extract.expiresMs !== Infinity) this.numbers.at(extract.expiresMs, document).add(this.#root + RootWord.expiring);
     this.totalLength += documents.word(document, DocumentWord.length);
     this.#recordCount += documents.word(document, DocumentWord.termCount);
   }
 
-  #remove(document: number): Steps {
-    const { documents } = this;
-    this.#removeVectors(document);
-    this.#lists.of(document).remove(this.#root + RootWord.all);
+  *#remove(document: number): Steps {
+    const { documents, readers } = this;
     this.numbers.at(documents.fact(document, Fact.expiresMs), document).remove(this.#root + RootWord.expiring);
     this.totalLength -= documents.word(document, DocumentWord.length);
     this.#recordCount -= documents.word(document, DocumentWord.termCount);
+    if (!readers.note(readers.removed, document)) yield* this.#unlist(document);
+  }
+
+  #unlist(document: number): Steps {
+    this.#removeVectors(document);
+    this.#lists.of(document).remove(this.#root + RootWord.all);
     return this.#discard(document);
   }
 

@@ -197,7 +197,15 @@ export class SortedLists {
   }
 }
 
-/** A position in a list that does not change meanwhile. */
+/** Gets each cursor that is made. */
+let notedCursors: Cursor[] | undefined;
+
+/** Has the cursors that are made from now on added to a list, so that all those of a search can be parked. */
+export function noteCursors(list: Cursor[] | undefined): void {
+  notedCursors = list;
+}
+
+/** A position in a list, which changes only while the cursor is parked. */
 export class Cursor {
   readonly lists: SortedLists;
   /** The Int32 index of the entry at the position, 0 behind the last; and the one behind the entries of its chunk. */
@@ -206,12 +214,14 @@ export class Cursor {
   readonly #root: number = 0;
   #index = 0;
   #chunk = 0;
+  #parkedAt: Int32Array | undefined;
 
   /** Begins at the first entry. */
   constructor(lists: SortedLists, root: number) {
     this.lists = lists;
     this.#root = root;
     this.#enter(0);
+    notedCursors?.push(this);
   }
 
   /** About the number of entries before the position. */
@@ -219,6 +229,25 @@ export class Cursor {
     const count = this.lists.count(this.#root);
     const first = this.#chunk + 1;
     return this.at === 0 ? count : (this.#index + (this.at - first) / (this.chunkEnd - first)) * count / this.lists.chunkCount(this.#root);
+  }
+
+  park(): void {
+    if (this.at !== 0) this.#parkedAt = this.lists.arena.i32.slice(this.at, this.at + this.lists.width);
+  }
+
+  /** Goes to the entry at which it was parked, or to the next if that has gone. */
+  unpark(): void {
+    if (this.#parkedAt === undefined) return;
+    this.lists.entry.set(this.#parkedAt);
+    this.#parkedAt = undefined;
+    this.#enter(0);
+    this.seek();
+  }
+
+  /** Goes behind the last entry. */
+  close(): void {
+    this.at = 0;
+    if (notedCursors?.at(-1) === this) notedCursors.pop();
   }
 
   copy(): Cursor {

@@ -7,16 +7,16 @@ const chunksPerStep = 32;
 
 export class Stretch {
   readonly #cursor: Cursor;
-  /** The Int32 index of the first entry behind the stretch; 0 if it goes to the end of the list. */
-  readonly #behind: number = 0;
+  /** Is at the first entry behind the stretch. Without it the stretch goes to the end of the list. */
+  readonly #behind: Cursor | undefined;
 
-  constructor(cursor: Cursor, behind = 0) {
+  constructor(cursor: Cursor, behind?: Cursor) {
     this.#cursor = cursor;
     this.#behind = behind;
   }
 
   get isOver(): boolean {
-    return this.#cursor.at === this.#behind;
+    return this.#cursor.at === (this.#behind?.at ?? 0);
   }
 
   /** Returns the Int32 index of the next entry whose document may be in the sieve, or 0 if the rest of a chunk has none. */
@@ -45,6 +45,7 @@ export class Stretch {
 
   #endInChunk(): number {
     const { at, chunkEnd } = this.#cursor;
-    return this.#behind > at && this.#behind < chunkEnd ? this.#behind : chunkEnd;
+    const behind = this.#behind?.at ?? 0;
+    return behind > at && behind < chunkEnd ? behind : chunkEnd;
   }
 }

@@ -9,6 +9,7 @@ import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { Purpose } from '../../../memory/arena.ts';
 import { latin1 } from '../../../protocol/ascii.ts';
 import { keyLengthOf, writeKeyedHead } from '../../../structures/keyed-record.ts';
+import type { Readers } from './readers.ts';
 import { Cursor, listRootWords, SortedLists } from './sorted-lists.ts';
 import type { Steps } from './steps.ts';
 
@@ -19,8 +20,9 @@ export const missingGroup = (field: number): number => 2 + field * 2;
 export const TermWord = { documents: 1, scratch: 4 } as const;
 const headerWords = 6;
 const groupBytes = 2;
-/** An entry of the sorted list: the group, the first bytes of the text in two words, and the term. */
-const sortedWidth = 4;
+/** An entry of the sorted list: the group, the first bytes of the text in two words, the `pairBits` of the text, and the term. */
+const SortedWord = { group: 0, head: 1, pairs: 3, term: 4 } as const;
+const sortedWidth = 5;
 const sortedBytes = 8;
 const tableWords = 4;
 export const termsRootWords: number = tableWords + listRootWords;
@@ -34,8 +36,10 @@ export class Terms {
   readonly #table: number = 0;
   readonly #sortedRoot: number = 0;
   readonly #sorted: SortedLists;
+  readonly #readers: Readers;
 
-  constructor(keyspace: Keyspace, root: number) {
+  constructor(keyspace: Keyspace, root: number, readers: Readers) {
+    this.#readers = readers;
     this.lists = new SortedLists(keyspace.arena, 1);
     this.#keyspace = keyspace;
     this.#table = root;
@@ -82,9 +86,14 @@ export class Terms {
     this.lists.of(document).add(term * 2 + TermWord.documents);
   }
 
-  /** A term goes with its last document. */
+  /** A term goes with its last document, or after the searches that may know it. */
   removeDocument(term: number, document: number): void {
     this.lists.of(document).remove(term * 2 + TermWord.documents);
+    if (this.documentCount(term) === 0 && !this.#readers.note(this.#readers.emptiedTerms, term)) this.#drop(term);
+  }
+
+  dropIfEmpty(term: number): void {
+    this.#readers.emptiedTerms.delete(term);
     if (this.documentCount(term) === 0) this.#drop(term);
   }
 
@@ -93,25 +102,17 @@ export class Terms {
     return latin1(u8, term * 8 + headerWords * 4 + groupBytes, keyLengthOf(i32, term) - groupBytes);
   }
 
-  /**
-   * Returns the terms of a group whose text may begin with `prefix`, sorted by their first bytes. Between those that differ there, it
-   * gives 0: all later ones are greater than all earlier ones.
-   */
-  *withPrefix(group: number, prefix: string): Generator<number, void, void> {
-    const { arena } = this.#keyspace;
-    const sorted = this.#sorted;
-    const start = prefix.slice(0, sortedBytes);
-    const end = new Cursor(sorted, this.#sortedRoot);
-    this.#sortedEntry(key, 0, setKey(group, start.padEnd(sortedBytes, '\xff')), 2 ** 31 - 1);
+  /** Returns a walk through the terms of a group whose text may begin with `prefix`, and may have some `pairBits`. */
+  walk(group: number, prefix = '', pairs = 0): TermWalk {
+    const seek = (cursor: Cursor, text: string): Cursor => {
+      this.#sortedEntry(key, 0, setKey(group, text), 0).entry[SortedWord.pairs] = -(2 ** 31);
+      cursor.seek();
+      return cursor;
+    };
+    const end = new Cursor(this.#sorted, this.#sortedRoot);
+    this.#sortedEntry(key, 0, setKey(group, prefix.padEnd(sortedBytes, '\xff')), 0).entry.fill(2 ** 31 - 1, SortedWord.pairs);
     end.seek();
-    const cursor = new Cursor(sorted, this.#sortedRoot);
-    this.#sortedEntry(key, 0, setKey(group, start), 0);
-    cursor.seek();
-    for (let last = 0; cursor.at !== end.at; last = cursor.at, cursor.next()) {
-      const { i32 } = arena;
-      if (last !== 0 && (i32[last + 1] !== i32[cursor.at + 1] || i32[last + 2] !== i32[cursor.at + 2])) yield 0;
-      yield i32[cursor.at + 3]!;
-    }
+    return new TermWalk(seek(new Cursor(this.#sorted, this.#sortedRoot), prefix), end, pairs, seek);
   }
 
   *free(): Steps {
@@ -128,6 +129,7 @@ export class Terms {
 
   #drop(term: number): void {
     const { arena, table } = this.#keyspace;
+    this.#readers.emptiedTerms.delete(term);
     const [offset, length] = [term * 8 + headerWords * 4, keyLengthOf(arena.i32, term)];
     this.#sortedEntry(arena.u8, offset, length, term).remove(this.#sortedRoot);
     table.remove(this.#table, this.#keyspace.hashOf(arena.u8, offset, length), term);
@@ -136,15 +138,71 @@ export class Terms {
 
   #sortedEntry(bytes: Uint8Array, offset: number, length: number, term: number): SortedLists {
     const { entry } = this.#sorted;
-    entry[0] = (bytes[offset]! << 8) | bytes[offset + 1]!;
+    entry[SortedWord.group] = (bytes[offset]! << 8) | bytes[offset + 1]!;
     for (let word = 1, at = groupBytes; word <= 2; word++) {
       let bits = 0;
       for (let i = 0; i < 4; i++, at++) bits = (bits << 8) | (at < length ? bytes[offset + at]! : 0);
       entry[word] = bits ^ (1 << 31);
     }
-    entry[3] = term;
+    let pairs = 0;
+    for (let at = offset + groupBytes, end = offset + length; at < end; at++) pairs |= pairBit(bytes[at]!, at + 1 < end ? bytes[at + 1]! : 0);
+    entry[SortedWord.pairs] = pairs;
+    entry[SortedWord.term] = term;
     return this.#sorted;
   }
+}
+
+/** Goes through terms in the order of their first bytes. */
+export class TermWalk {
+  /** Whether the last term differs in its first bytes from the one before, so that it and all later ones are greater than all earlier ones. */
+  isGreater = false;
+  readonly #cursor: Cursor;
+  readonly #end: Cursor;
+  readonly #pairs: number;
+  readonly #seek: (cursor: Cursor, text: string) => void;
+  readonly #head = new Int32Array(2);
+
+  constructor(cursor: Cursor, end: Cursor, pairs: number, seek: (cursor: Cursor, text: string) => void) {
+    this.#cursor = cursor;
+    this.#end = end;
+    this.#pairs = pairs;
+    this.#seek = seek;
+  }
+
+  get isOver(): boolean {
+    return this.#cursor.at === this.#end.at;
+  }
+
+  /** Returns the next term, or 0 if the rest of a chunk has none. */
+  next(): number {
+    const [cursor, pairs, head] = [this.#cursor, this.#pairs, this.#head];
+    const { i32 } = cursor.lists.arena;
+    const end = this.#end.at > cursor.at && this.#end.at < cursor.chunkEnd ? this.#end.at : cursor.chunkEnd;
+    let { at } = cursor;
+    while (at < end && (i32[at + SortedWord.pairs]! & pairs) !== pairs) at += sortedWidth;
+    cursor.moveTo(Math.min(at + sortedWidth, end));
+    if (at === end) return 0;
+    this.isGreater = head[0] !== i32[at + SortedWord.head] || head[1] !== i32[at + SortedWord.head + 1];
+    head[0] = i32[at + SortedWord.head]!;
+    head[1] = i32[at + SortedWord.head + 1]!;
+    return i32[at + SortedWord.term]!;
+  }
+
+  /** Passes over terms that are less than a text, as far as their first bytes tell. The walk has no prefix. */
+  skipTo(text: string): void {
+    this.#seek(this.#cursor, text);
+  }
+}
+
+/** Returns a bit for each pair of neighbouring bytes. A term has those of all its parts, and one for its last byte with a zero behind it. */
+export function pairBits(text: string): number {
+  let pairs = 0;
+  for (let i = 1; i < text.length; i++) pairs |= pairBit(text.charCodeAt(i - 1), text.charCodeAt(i));
+  return pairs;
+}
+
+function pairBit(first: number, second: number): number {
+  return 1 << (Math.imul((first << 8) | second, 0x2c1b_3c6d) >>> 27);
 }
 
 /** Puts a term's key into `key`, and returns its length. */

@@ -1,6 +1,6 @@
 /**
  * Keeps a shard's indexes in line with the definitions and with the keys: applies changed keys, scans the keys that were there before an
- * index, works on vector graphs, and frees what was dropped. Each method does one small piece, and leaves indexes with readers alone.
+ * index, works on vector graphs, and frees what was dropped. Each method does one small piece.
  * One key is indexed at a time, which takes many pieces if it is large.
  */
 import { copyOf } from '../../../base/copy-bytes.ts';
@@ -10,7 +10,7 @@ import { slotCount } from '../../../keyspace/keyspace.ts';
 import { AddressList } from '../../../structures/address-list.ts';
 import { keyLengthOf, keyOffsetOf } from '../../../structures/keyed-record.ts';
 import { scanEnd } from '../../../structures/scan-end.ts';
-import type { IndexDefinition } from '../schema.ts';
+import { type IndexDefinition, indexesIn } from '../schema.ts';
 import { DocumentWord, Fact } from './document.ts';
 import { GraphKeeper, removeUnusedFiles } from './graph-keeper.ts';
 import { type Key, ShardIndex, spareBytes } from './shard-index.ts';
@@ -27,6 +27,8 @@ interface Kept {
 
 /** The files of graphs stay so long after their index has gone, since applications drop an index and make it again. */
 const unusedFilesMs = 60_000;
+/** A change waits so long for a search, since beside one it costs more: the old document stays for a while, and its vectors are linked anew. */
+const patienceMs = 10;
 
 export class Upkeep {
   /** The number of changed keys that have been taken so far. The last may still be being indexed. */
@@ -39,6 +41,10 @@ export class Upkeep {
   /** The rest of the work on the key that is being indexed. */
   #update: Steps | undefined;
   #updatedSlot = 0;
+  #updated: readonly ShardIndex[] = [];
+  #stored: unknown;
+  /** Indexes that are being built take turns. */
+  #turn = 0;
   #definitions: readonly IndexDefinition[] = [];
   #kept: Kept[] = [];
   readonly #dropped: { readonly index: ShardIndex; readonly freeing: Steps }[] = [];
@@ -55,15 +61,32 @@ export class Upkeep {
     return this.#update !== undefined;
   }
 
+  /** Whether the searches of an index have to pause. */
+  isChanging(index: ShardIndex): boolean {
+    return this.isUpdating && this.#updated.includes(index);
+  }
+
+  /** Counts time for the indexes that were last worked on. */
+  charge(spentMs: number): void {
+    for (const index of this.#updated) index.indexingMs += spentMs / this.#updated.length;
+  }
+
+  /** Whether the key of a document that a search sees still holds what the document says. */
+  isUnchanged(index: ShardIndex, document: number): boolean {
+    const { documents, readers } = index;
+    return index.isKept && !readers.removed.has(document) && documents.fact(document, Fact.expiresMs) > this.nowMs
+      && !this.#parts.keyspace.changedKeys.has(documents.arena.u8, documents.keyOffset(document), documents.keyLength(document));
+  }
+
   indexNamed(name: string): ShardIndex | undefined {
     return this.#kept.find(({ index }) => index.definition.name === name)?.index;
   }
 
-  /** Whether an index still has a key as the document of this age, and the key has not changed since. In doubt it has. */
-  isCurrent(index: ShardIndex, { slot, bytes, offset, length }: Key, age: number): boolean {
-    if (this.indexNamed(index.definition.name) !== index || (this.isUpdating && this.#updatedSlot === slot)) return false;
+  /** Whether an index still has a key as the document with this serial number, and the key has not changed since. In doubt it has. */
+  isCurrent(index: ShardIndex, { slot, bytes, offset, length }: Key, serial: number): boolean {
+    if (!index.isKept || (this.isUpdating && this.#updatedSlot === slot)) return false;
     const document = this.#parts.keyspace.changedKeys.has(bytes, offset, length) ? 0 : index.find(bytes, offset, length);
-    return document !== 0 && index.documents.fact(document, Fact.age) === age && index.documents.fact(document, Fact.expiresMs) > this.nowMs;
+    return document !== 0 && index.documents.fact(document, Fact.serial) === serial && index.documents.fact(document, Fact.expiresMs) > this.nowMs;
   }
 
   /** Returns an empty index, which whoever asks for it has to keep up and to free. Throws ArenaFullError. */
@@ -74,24 +97,29 @@ export class Upkeep {
   /** Makes and drops indexes as the definitions say, and begins them anew if any key may have changed. */
   follow(): void {
     const { keyspace, control, clock } = this.#parts;
-    const definitions = control.definitions.all as readonly IndexDefinition[];
+    const stored = control.definitions.all;
+    this.#turn++;
     const isOutdated = keyspace.changedKeys.takeAll();
     if (clock.uptimeMs() > this.#tidyAtMs) {
       this.#tidyAtMs = Infinity;
       removeUnusedFiles(this.#parts, this.#kept.flatMap(({ graphs }) => graphs));
     }
-    if (definitions === this.#definitions && !isOutdated && definitions.length === this.#kept.length) return;
+    if (stored === this.#stored && !isOutdated && this.#definitions.length === this.#kept.length) return;
+    const definitions = indexesIn(stored);
     const before = new Map(this.#kept.map((kept) => [kept.index.definition.id, kept]));
     this.#kept = definitions.flatMap((definition) => {
       const old = before.get(definition.id);
       if (old === undefined || isOutdated) return this.#make(definition, old === undefined && definition.options.includes('SKIPINITIALSCAN'));
       before.delete(definition.id);
+      old.index.adopt(definition);
       return old;
     });
     for (const { index, graphs } of before.values()) {
       for (const graph of graphs) graph.close();
+      index.isKept = false;
       this.#dropped.push({ index, freeing: index.free() });
     }
+    this.#stored = stored;
     this.#definitions = definitions;
     this.#tidyAtMs = clock.uptimeMs() + unusedFilesMs;
   }
@@ -103,7 +131,7 @@ export class Upkeep {
     return true;
   }
 
-  /** Applies the oldest changed key. Returns false if there is none, or it has to wait for readers. */
+  /** Applies the oldest changed key. Returns false if there is none, or it waits for a search that has just begun. */
   applyChange(): boolean {
     if (this.resume()) return true;
     const { arena, changedKeys } = this.#parts.keyspace;
@@ -111,43 +139,57 @@ export class Upkeep {
     if (record === 0) return false;
     const key = { slot: changedKeys.slotOf(record), bytes: arena.u8, offset: keyOffsetOf(arena.i32, record), length: keyLengthOf(arena.i32, record) };
     const indexes = this.#kept.map(({ index }) => index).filter((index) => index.covers(key));
-    if (indexes.some(({ readers }) => readers > 0)) return false;
-    this.#begin(indexes, key);
+    if (indexes.some((index) => this.#isHeld(index))) return false;
+    this.#begin(indexes, key, changedKeys.orderOf(record));
     // The key is noted again if it changes while it is being indexed.
     changedKeys.removeFirst();
     this.appliedCount++;
     return true;
   }
 
-  /** Takes out a key or a field that has expired, without waiting until the shard removes it, or else goes on with a scan. Returns false if there is nothing to do. */
+  /** Takes out a key or a field that has expired, without waiting until the shard removes it, or what searches no longer see, or else goes on with a scan. Returns false if there is nothing to do. */
   catchUp(): boolean {
     if (this.resume()) return true;
     for (const { index } of this.#kept) {
-      const document = index.readers > 0 ? 0 : index.expiredBy(this.nowMs);
+      this.#update = index.purge();
+      if (this.#update !== undefined) {
+        this.#updated = [index];
+        return true;
+      }
+      const document = this.#isHeld(index) ? 0 : index.expiredBy(this.nowMs);
       if (document === 0) continue;
       const { documents } = index;
       const key = { slot: documents.word(document, DocumentWord.slot), bytes: documents.arena.u8, offset: documents.keyOffset(document), length: documents.keyLength(document) };
-      return this.#begin([index], key);
+      return this.#begin([index], key, documents.fact(document, Fact.age));
     }
-    const unfinished = this.#kept.find(({ index }) => index.scannedShare < 1);
-    const key = unfinished?.scan.next().value;
-    return key === undefined ? unfinished !== undefined : this.#begin([unfinished!.index], key);
+    for (let i = 0; i < this.#kept.length; i++) {
+      const { index, scan } = this.#kept[(this.#turn + i) % this.#kept.length]!;
+      if (index.scannedShare === 1) continue;
+      const key = scan.next().value;
+      return key === undefined || this.#begin([index], key, 0);
+    }
+    return false;
   }
 
   /** Does work that no search waits for. Returns false if there is none. */
   tidy(): boolean {
     if (this.isUpdating) return false;
-    const dropped = this.#dropped.findIndex(({ index }) => index.readers === 0);
+    const dropped = this.#dropped.findIndex(({ index }) => index.readers.isEmpty);
     if (dropped >= 0) {
       if (this.#dropped[dropped]!.freeing.next().done === true) this.#dropped.splice(dropped, 1);
       return true;
     }
-    return this.#kept.some(({ index, graphs }) => index.readers === 0 && index.scannedShare === 1 && graphs.length > 0 && this.#hasRoom() && graphs.some((graph) => graph.work()));
+    return this.#kept.some(({ index, graphs }) => index.readers.isEmpty && index.scannedShare === 1 && graphs.length > 0 && this.#hasRoom() && graphs.some((graph) => graph.work()));
   }
 
-  #begin(indexes: readonly ShardIndex[], key: Key): true {
+  #isHeld({ readers }: ShardIndex): boolean {
+    return !readers.isEmpty && this.#parts.clock.uptimeMs() < readers.lastBeganMs + patienceMs;
+  }
+
+  #begin(indexes: readonly ShardIndex[], key: Key, age: number): true {
+    this.#updated = indexes;
     this.#updatedSlot = key.slot;
-    this.#update = updateAll(indexes, detached(key), this.nowMs);
+    this.#update = indexes.length === 1 ? indexes[0]!.update(detached(key), this.nowMs, age) : updateAll(indexes, detached(key), this.nowMs, age);
     this.resume();
     return true;
   }
@@ -156,7 +198,7 @@ export class Upkeep {
   #make(definition: IndexDefinition, skipsScan: boolean): Kept[] {
     if (!this.#hasRoom()) return [];
     const index = this.newIndex(definition);
-    const graphs = index.columns.flatMap(({ vectors }) => (vectors?.field.algorithm === 'HNSW' ? new GraphKeeper(vectors, this.#parts) : []));
+    const graphs = index.columns.flatMap(({ vectors }) => (vectors !== undefined && vectors.field.algorithm !== 'FLAT' ? new GraphKeeper(vectors, this.#parts) : []));
     if (skipsScan) index.scannedShare = 1;
     return [{ index, graphs, scan: this.#scan(index) }];
   }
@@ -189,8 +231,8 @@ export class Upkeep {
   }
 }
 
-function* updateAll(indexes: readonly ShardIndex[], key: Key, nowMs: number): Steps {
-  for (const index of indexes) yield* index.update(key, nowMs);
+function* updateAll(indexes: readonly ShardIndex[], key: Key, nowMs: number, age: number): Steps {
+  for (const index of indexes) yield* index.update(key, nowMs, age);
 }
 
 function detached({ slot, bytes, offset, length }: Key): Key {

@@ -89,8 +89,8 @@ export class VectorIndex {
     this.field = field;
     this.graphRoot = root + RootWord.graph;
     this.exactForm = field.metric === 'L2' ? VectorForm.points : VectorForm.floats;
-    this.graphForm = field.algorithm === 'HNSW' && field.metric === 'COSINE' && field.dimension >= quantizedDimensionMin ? VectorForm.bytes : this.exactForm;
-    this.degree = Math.min(degreeMax, Math.max(degreeMin, field.m));
+    this.graphForm = field.algorithm !== 'FLAT' && field.metric === 'COSINE' && field.dimension >= quantizedDimensionMin ? VectorForm.bytes : this.exactForm;
+    this.degree = Math.min(degreeMax, Math.max(degreeMin, Math.ceil(field.m)));
     this.identity = JSON.stringify([indexName, field.name, field.metric, field.dimension, this.degree, field.efConstruction]);
     this.#arena = arena;
     this.#lists = new SortedLists(arena, 1);

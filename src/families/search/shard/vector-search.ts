@@ -84,10 +84,10 @@ export class VectorSearch {
   }
 
   /** Returns the documents within a radius, or undefined if it is cheaper to compare each. */
-  *withinByGraph(radius: number): Steps<Map<number, number> | undefined> {
+  *withinByGraph(radius: number, isSeen: (document: number) => boolean): Steps<Map<number, number> | undefined> {
     const vectors = this.#vectors;
     for (let effort = Math.max(firstRangeEffort, vectors.field.efRuntime); effort * comparedPerKept + vectors.unlinkedCount < vectors.linkedCount; effort *= 4) {
-      const nodes = yield* this.#byGraph(effort, effort, () => true, Infinity);
+      const nodes = yield* this.#byGraph(effort, effort, isSeen, Infinity);
       const found = yield* this.#exactly(nodes!, effort);
       const within = new Map([...found].filter(([, distance]) => distance <= radius));
       // The walk has looked far enough if half of what it has kept lies outside.
@@ -154,7 +154,7 @@ export class VectorSearch {
 
   /** Returns the nearest `count` of the documents of some nodes. Ties go to the older document. */
   *#exactly(nodes: readonly number[], count: number): Steps<Map<number, number>> {
-    const ranking = new Ranking(count, false);
+    const ranking = new Ranking(this.#documents, count, false);
     const seen = new Set<number>();
     for (const node of nodes) {
       const document = this.#vectors.documentOf(node);

@@ -4,12 +4,14 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { createRequire } from 'node:module';
+import { stemEnglish } from './english.ts';
 
 export const defaultStopWords: readonly string[] =
   'a is the an and are as at be but by for if in into it no not of on or such that their then there these they this to was will with'.split(' ');
 
 export const languages: readonly string[] = (
-  'arabic armenian basque catalan danish dutch english finnish french german hungarian irish italian norwegian portuguese romanian russian spanish swedish tamil turkish'
+  'arabic armenian basque catalan chinese danish dutch english finnish french german greek hungarian indonesian irish italian norwegian portuguese romanian '
+  + 'russian spanish swedish tamil turkish'
 ).split(' ');
 
 interface Stemmer {
@@ -21,14 +23,18 @@ const stemmedBytesMin = 4;
 const analyzedBytesMax = 64;
 const cachedStemsMax = 50_000;
 const phoneticBytesMin = 3;
+const clauseBytesMax = 1024;
 
 /** A word ends at ASCII punctuation other than `_`, at a blank and at a control character, unless a backslash escapes it. */
 const wordPattern = /(?:[\w\x80-\xff]|\\[^])[\w\x80-\xff]*/g;
 const plainWordPattern = /[\w\x80-\xff]+/g;
 const separatorPattern = /(?<!\\)[^\w\x80-\xff\\]/g;
+const digitLast = /^\w*\d$/;
+const plainLetters = /^[a-z]+$/;
 const beyondAscii = /[\x80-\xff]/;
 
 const stemmers = new Map<string, { readonly stemmer: Stemmer; readonly stems: Map<string, string> }>();
+let segmenter: Intl.Segmenter | undefined;
 let metaphone: typeof import('double-metaphone') | undefined;
 
 /** Returns the language that a document names, if it is known. */
@@ -38,10 +44,28 @@ export function languageOf(named: string | null | undefined, usual: string): str
 }
 
 /** Returns the words of a document in order: unescaped, in lower case, and without the stop words. */
-export function wordsOf(text: string, stopWords: ReadonlySet<string>): string[] {
+export function wordsOf(text: string, stopWords: ReadonlySet<string>, language = ''): string[] {
   const lowered = lowerCase(text);
   const words = lowered.includes('\\') ? escapedWordsOf(lowered) : lowered.match(plainWordPattern) ?? [];
-  return words.filter((word) => !stopWords.has(word));
+  return (language === 'chinese' ? words.flatMap(segmentsOf).filter(({ isWord }) => isWord).map((segment) => segment.text) : words).filter((word) => !stopWords.has(word));
+}
+
+/** Splits what has no separator into the words of Chinese and the marks between them. */
+export function segmentsOf(text: string): { text: string; isWord: boolean }[] {
+  const bytes = Buffer.from(text, 'latin1');
+  if (!beyondAscii.test(text) || !isUtf8(bytes)) return [{ text, isWord: true }];
+  segmenter ??= new Intl.Segmenter('zh', { granularity: 'word' });
+  return Array.from(segmenter.segment(bytes.toString()), ({ segment, isWordLike }) => ({ text: Buffer.from(segment).toString('latin1'), isWord: isWordLike === true }));
+}
+
+/** Returns the place behind the next mark that ends a clause of Chinese, or else that of a character that is not far, if that is before `to`. */
+export function clauseEnd(text: string, from: number, to: number): number {
+  const near = text.slice(from, Math.min(to, from + clauseBytesMax));
+  const mark = near.search(/\xe3\x80[\x80-\x82]|\xef\xbc[\x81\x8c\x9a\x9b\x9f]/);
+  if (mark >= 0) return from + mark + 3;
+  let end = from + near.length;
+  while (end < to && end < from + near.length + 3 && (text.charCodeAt(end) & 0xc0) === 0x80) end++;
+  return end;
 }
 
 /** Returns the place of a character from `from` on that is in no word, or the length of the text. */
@@ -67,7 +91,9 @@ export function stemTerm(word: string, language: string): string | undefined {
 
 /** Returns the word itself in a language that has no stemmer. */
 export function stemOf(word: string, language: string): string {
-  if (word.length > analyzedBytesMax) return word;
+  if (word.length > analyzedBytesMax || language === 'chinese') return word;
+  if (language === 'english' && plainLetters.test(word)) return stemEnglish(word);
+  if (language === 'english' && digitLast.test(word)) return word;
   const entry = stemmers.get(language) ?? loadStemmer(language);
   if (entry === undefined) return word;
   let stem = entry.stems.get(word);
@@ -112,7 +138,13 @@ function changeCase(text: string, change: (characters: string) => string): strin
 
 function loadStemmer(language: string): ReturnType<typeof stemmers.get> {
   if (!languages.includes(language)) return undefined;
-  const library = createRequire(import.meta.url)('snowball-stemmers') as { newStemmer(language: string): Stemmer };
-  stemmers.set(language, { stemmer: library.newStemmer(language), stems: new Map() });
+  stemmers.set(language, { stemmer: stemmerOf(language), stems: new Map() });
   return stemmers.get(language);
+}
+
+function stemmerOf(language: string): Stemmer {
+  type Single = { stemmer: Stemmer['stem'] };
+  if (language === 'greek') return { stem: (createRequire(import.meta.url)('@orama/stemmers/greek') as Single).stemmer };
+  if (language === 'indonesian') return { stem: (createRequire(import.meta.url)('@orama/stemmers/indonesian') as Single).stemmer };
+  return (createRequire(import.meta.url)('snowball-stemmers') as { newStemmer(language: string): Stemmer }).newStemmer(language);
 }

@@ -1,0 +1,47 @@
+/** Counts the queries of a node, for FT.INFO and for the section of INFO. */
+import type { Control } from '../../channel/control.ts';
+import { dialectMax } from './directives.ts';
+import { perNode } from './query/parked.ts';
+import { type Field, indexesIn } from './schema.ts';
+import { settingsOf } from './settings.ts';
+
+export const usageOf = perNode<Control, Usage>(() => ({ queryCount: 0, queryMs: 0, dialects: new Map(), cursors: () => [] }));
+
+interface Usage {
+  queryCount: number;
+  queryMs: number;
+  /** A bit for each dialect that has been used, by the id of the index. */
+  readonly dialects: Map<number, number>;
+  /** Returns the name of the index of each cursor that waits for its next read. */
+  cursors: () => string[];
+}
+
+export function noteDialect(control: Control, id: number, dialect: number): void {
+  const { dialects } = usageOf(control);
+  if (!dialects.has(id)) for (const old of dialects.keys()) if (!control.definitions.all.some((each) => each.id === old)) dialects.delete(old);
+  dialects.set(id, (dialects.get(id) ?? 0) | (1 << dialect));
+}
+
+export function dialectFigures(bits: number): [string, number][] {
+  return Array.from({ length: dialectMax }, (_, i) => [`dialect_${i + 1}`, (bits >> (i + 1)) & 1]);
+}
+
+export function infoFields(control: Control): [string, string | number][] {
+  const indexes = indexesIn(control.definitions.all);
+  const { queryCount, queryMs, dialects, cursors } = usageOf(control);
+  const settings = settingsOf(control);
+  const fields = Map.groupBy(indexes.flatMap((index) => index.fields), ({ type }) => type);
+  return Object.entries({
+    number_of_indexes: indexes.length,
+    ...Object.fromEntries([...fields].map(([type, some]) => [`fields_${type.toLowerCase()}`, fieldCounts(type, some)])),
+    total_queries_processed: queryCount, total_query_execution_time_ms: Math.round(queryMs), global_idle_user: cursors().length, global_total_user: cursors().length,
+    ...Object.fromEntries(dialectFigures(indexes.reduce((bits, { id }) => bits | (dialects.get(id) ?? 0), 0))),
+    minimal_term_prefix: settings.affixBytesMin, maximal_prefix_expansions: settings.expansionsMax, query_timeout_ms: settings.timeoutMs,
+    timeout_policy: settings.failsOnTimeout === 1 ? 'fail' : 'return', max_search_results: settings.searchResultsMax, max_aggregate_results: settings.aggregateResultsMax,
+  }).map(([name, value]) => [`search_${name}`, value]);
+}
+
+function fieldCounts(type: string, fields: readonly Field[]): string {
+  const flagged = (['Sortable', 'NoIndex'] as const).map((name) => [name, fields.filter(({ flags }) => flags.some((flag) => flag === name.toUpperCase())).length] as const);
+  return [[type[0] + type.slice(1).toLowerCase(), fields.length] as const, ...flagged].filter(([, count]) => count > 0).map((pair) => pair.join('=')).join();
+}
