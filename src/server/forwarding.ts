@@ -74,7 +74,8 @@ export class DoorForwarding {
     const { door } = this.#node;
     this.#route = route;
     door.leadsGroup = route.isPrimary;
-    door.awaitsListeners = route.isPrimary && route.handover !== 'none';
+    // A primary that hands its role over still has all listeners. Its successor holds while it loads scripts.
+    door.awaitsListeners = route.isPrimary && (route.handover === 'moving' || (route.handover === 'holding' && route.standing.kind !== 'leading'));
     (this.#group ??= this.#openGroup(route.memberId)).follow(route);
   }
 

@@ -82,6 +82,16 @@ test('subscribers of all members miss no message, and those that listen to Senti
   for (const client of watchers.flat()) expect(await next(client)).toContain(`$14 +switch-master $${text.length} ${text}`);
 });
 
+test('subscribers are counted rightly throughout a handover', async () => {
+  await openEach('SUBSCRIBE counted');
+  const run = { isOver: false };
+  const counters = [...await openEach('PING'), ...await openEach('PING')].map(async (client) => {
+    do expect(await say(client, 'PUBSUB NUMSUB counted')).toEqual(['*2 $7 counted :3']);
+    while (!run.isOver);
+  });
+  await Promise.all([...counters, handOver().finally(() => { run.isOver = true; })]);
+});
+
 test('caching clients of all members forget everything, and are told of changes again', async () => {
   const clients = await openEach('HELLO 3', 'CLIENT TRACKING on', 'GET cached');
   const listeners = await openEach('PING');
