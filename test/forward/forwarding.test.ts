@@ -15,7 +15,7 @@ let httpPort: number;
 
 beforeAll(async () => {
   httpPort = await claimPort();
-  members = await Promise.all([startMember({ 'http-port': String(httpPort) }), startMember({ 'io-threads': '2' }), startMember()]);
+  members = await Promise.all([startMember({ 'http-port': String(httpPort) }), startMember({ 'io-threads': '3' }), startMember()]);
   third = members[2]!;
   await join(members);
 });
@@ -84,6 +84,17 @@ describe.each([['one door', 0, 'b'], ['several doors', 1, 'c']])('a node with %s
     expect(String(await aware.readReply())).toMatch(new RegExp(`\\n${local}\\r\\n$`));
     for (const each of [listener, aware]) expect(await say(each, 'PING')).toEqual(['*2 $4 pong $0']);
     for (const each of [listener, aware]) each.close();
+  });
+
+  test.runIf(index === 1)('keeps a subscriber to events in the door that has subscribed for it', async () => {
+    const listeners = await Promise.all(keysOf(4).map(() => plainClient(entry)));
+    await client.call('CONFIG', 'SET', 'notify-keyspace-events', 'K$');
+    for (const [i, listener] of listeners.entries()) await say(listener, `SUBSCRIBE __keyspace@0__:{a}${i}`);
+    await succeed(entry.own, 'DEBUG', 'THREADS', 1, 1);
+    await say(client, 'MSET {a}0 1 {a}1 1 {a}2 1 {a}3 1', 'CONFIG SET notify-keyspace-events ');
+    for (const listener of listeners) expect(String(await listener.readReply())).toMatch(/\nset\r\n$/);
+    for (const listener of listeners) listener.close();
+    await succeed(entry.own, 'DEBUG', 'THREADS', 2, 1);
   });
 
   test('counts the subscribers of all nodes', async () => {

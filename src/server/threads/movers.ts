@@ -115,7 +115,8 @@ export class Movers {
     const isLeaving = connection.isClosed || session.closing || session.ended || session.failure !== undefined;
     const isLarge = Math.max(connection.input.length, connection.output.pendingBytes, transaction?.byteLength ?? 0) > bytesMax;
     // Other doors would show a monitor nothing while it is in no door.
-    const hasTies = modes.isMonitor || modes.isRedirectTarget || modes.fieldsets !== undefined || session.remoteWatch !== undefined || (session.relay !== undefined && (session.relay.isBound || isListener)) ||
+    const hasTies = modes.isMonitor || modes.isRedirectTarget || modes.staysInDoor || modes.fieldsets !== undefined || session.remoteWatch !== undefined ||
+      (session.relay !== undefined && (session.relay.isBound || isListener)) ||
       (modes.tracking !== undefined && (modes.tracking.redirectId !== 0 || this.#parts.services.news.tracking.keyCount > trackedKeysMax));
     return connection.kind !== 'tls' && session.isListed && !who.isInternal && !isLeaving && !isLarge && !hasTies;
   }
