@@ -33,6 +33,7 @@ const argumentsOf: Readonly<Record<string, string>> = {
   'ft.create': 'i schema t text', 'ft.alter': 'i schema add n numeric', 'ft.dropindex': 'none', 'ft.drop': 'none', 'ft.aliasadd': 'a i', 'ft.aliasupdate': 'a i',
   'ft.aliasdel': 'a', 'ft.info': 'i', 'ft.tagvals': 'i t', 'ft.search': 'i word', 'ft.aggregate': 'i *', 'ft.explain': 'i word', 'ft.explaincli': 'i word',
   '_ft.peer': 'x y', 'ft.cursor read': 'i 1', 'ft.cursor del': 'i 1', 'group|add': '127.0.0.1:1', 'group|remove': '127.0.0.1:1',
+  'group|bind': '1', 'group|handover': 'begin 1', 'group|users': 'x', 'pubsub|receivers': 'x',
 };
 
 /** All but the one that ends the process. */

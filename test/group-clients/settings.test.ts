@@ -49,7 +49,8 @@ test('a change through any member holds on all, also on one that was down while 
   const back = await restart(witness);
   await until('the witness has the password', async () => (await sayAt(back, 'AUTH new', 'GET a'))[1] === '$1 1' && (await sayAt(back, 'GET a'))[0]!.startsWith('-NOAUTH'));
   await until('the key is replaced', () => [primary, replica, back].every((server) => !Object.values(settingsOf(server)!).includes(key)));
-  expect(await sayAt(primary, `AUTH (member) ${String(key)}`)).toEqual([expect.stringMatching(/^-WRONGPASS/)]);
+  // A member stores settings before it puts them in force.
+  await until('the former key is refused', async () => (await sayAt(primary, `AUTH (member) ${String(key)}`))[0]!.startsWith('-WRONGPASS'));
   expect(await sayAt(replica, 'AUTH new', 'INCR a')).toEqual(['+OK', ':2']);
   expect(statSync(fileOf(primary)).mode & 0o077).toBe(0);
 });

@@ -4,7 +4,7 @@ import type { Session } from '../../../src/door/clients/session.ts';
 import { ClientLimits } from '../../../src/server/client-limits.ts';
 
 test('a client at its output limit is counted and logged once', () => {
-  const session = { connection: { isClosed: false, output: { pendingBytes: 200 } }, replies: { earlyBytes: 0 }, who: {}, isListed: true, noteTaken: () => {} } as unknown as Session;
+  const session = { connection: { isClosed: false, output: { pendingBytes: 200 } }, replies: { earlyBytes: 0 }, who: {}, modes: {}, isListed: true, noteTaken: () => {} } as unknown as Session;
   const events: string[] = [];
   const limits = new ClientLimits({
     config: { values: { timeout: 0, 'client-output-buffer-limit': { normal: { hardBytes: 100, softBytes: 0, softSeconds: 0 } } } },
