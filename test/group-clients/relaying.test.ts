@@ -151,6 +151,12 @@ describe.each([['replica', 1], ['witness', 2]])('a %s', (_, index) => {
     expect(await next(listener)).toBe('*3 $7 message $20 __redis__:invalidate *1 $1 a');
   });
 
+  test('ends CLIENT CACHING with a command that it answers itself', async () => {
+    await say(client, 'HELLO 3', 'CLIENT TRACKING on OPTOUT', 'CLIENT CACHING no', 'GET a', 'CLIENT CACHING no', 'PING', 'GET b');
+    await say(direct, 'SET a 1', 'SET b 1');
+    expect(await next(client)).toBe('>2 $10 invalidate *1 $1 b');
+  });
+
   test('gives a client its own rights, also within scripts', async () => {
     await ask(entry, 'ACL', 'SETUSER', 'app', 'reset', 'on', '>pw', '~app:*', '+get', '+set', '+eval', '+select');
     const app = await logIn(entry, 'app', 'pw');

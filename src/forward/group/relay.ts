@@ -53,6 +53,7 @@ const requestBytesMax = 1024 * 1024;
 /** Replies are not read while the client has yet to take so many bytes. */
 const pendingBytesMax = 1024 * 1024;
 const multi = encodeRequest('MULTI');
+const ping = encodeRequest('PING');
 const subscribing = [['SUBSCRIBE', SubscriptionKind.channel], ['PSUBSCRIBE', SubscriptionKind.pattern], ['SSUBSCRIBE', SubscriptionKind.shardChannel]] as const;
 const confirmation = /^[*>]3\r\n\$\d+\r\n[ps]?(?:un)?subscribe\r\n/;
 
@@ -82,6 +83,8 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
   #missingCount = 0;
   #isSubscribed = false;
   #isTracking = false;
+  /** Whether the last command on the link was CLIENT CACHING. */
+  #isCachingSwitched = false;
   /** Is told whether the step of a move that is under way has succeeded. */
   #onStep: ((hasSucceeded: boolean) => void) | undefined;
   /** The blocking command that goes on at the next primary. */
@@ -200,6 +203,7 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
       if (names.length > 0 && !await call([word, ...names])) return false;
     }
     if (this.#link === undefined || !await this.#step(() => this.prepare(true))) return false;
+    this.#isCachingSwitched = isCachingSwitched;
     return !isCachingSwitched || await call(['CLIENT', 'CACHING', tracking?.option === 'optin' ? 'yes' : 'no']);
   }
 
@@ -218,6 +222,7 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
       session.closing = true;
       return;
     }
+    this.#endCaching(link);
     if (request.id === prepareId) this.isPinned = true;
     if (leavesWatches) this.#watch = session.remoteWatch ??= new Watch(link);
     const isWatched = blocks || request.id === trackingId || request.id === cachingId;
@@ -238,6 +243,7 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
   sendTransaction(commands: readonly Request[], exec: Request): void {
     const link = this.#link!;
     const { isSilent } = this.#session.modes;
+    this.#endCaching(link);
     link.send(multi, 'drop');
     for (const command of commands) {
       if (command.id === prepareId || command.id === trackingId) this.isPinned = true;
@@ -406,10 +412,16 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
         modes.tracking = trackingModeOf(request, modes.tracking);
         this.isTracking = modes.tracking !== undefined;
       } else if (error === undefined && request.id === cachingId) {
-        modes.isCachingSwitched = modes.hasPassingMode = true;
+        modes.isCachingSwitched = modes.hasPassingMode = this.#isCachingSwitched = true;
       }
       if (!isSilent && this.#resumed === undefined) this.onReplyBytes(reply, 0, reply.length, true);
     };
+  }
+
+  /** CLIENT CACHING holds for one command. If the member has answered that one itself, the primary gets another in its place. */
+  #endCaching(link: PrimaryLink): void {
+    if (this.#isCachingSwitched && !this.#session.modes.isCachingSwitched) link.send(ping, 'drop');
+    this.#isCachingSwitched = false;
   }
 
   #begin(link: PrimaryLink, request: Request, fate: Fate): void {
