@@ -120,6 +120,15 @@ test('blocked clients of all members go on waiting, and a reader of a stream mis
   for (const client of readers) expect(await next(client)).toBe('*1 *2 $6 stream *1 *2 $3 2-1 *2 $1 f $3 new');
 });
 
+test('WAIT answers at a handover, with the replicas that have the write', async () => {
+  const clients = await openEach('INCR waited');
+  const [primary] = await settled(servers);
+  for (const client of clients) client.write('WAIT 5 0\r\n');
+  await until('all wait', async () => await blockedCount(primary!) === 3);
+  await handOver();
+  for (const client of clients) expect([await next(client), ...await say(client, 'EXISTS waited')]).toEqual([':1', ':1']);
+});
+
 test('a client is closed whose command may have been executed by a primary that has died', async () => {
   const [primary] = await settled(servers);
   const client = await open(servers[2]!);

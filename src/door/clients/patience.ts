@@ -45,6 +45,12 @@ export class Patience {
     }
   }
 
+  /** Ends all waiting as if the time were over. Returns how many clients have yet to be answered. */
+  endAll(): number {
+    for (const end of this.#ends.values()) end('late');
+    return this.#ends.size;
+  }
+
   /** Ends the waiting of a client. Returns false if it does not wait for anything of this kind. */
   end(session: Session, outcome: Outcome): boolean {
     this.#ends.get(session)?.(outcome);

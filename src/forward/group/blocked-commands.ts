@@ -8,14 +8,17 @@ import { wordsOf } from '../command.ts';
 
 const xreadId = fullNames.indexOf('xread');
 
-/** The argument that is each command's timeout in seconds: -1 for the last one, and 0 if it has none or names it by BLOCK. */
-const secondsAt = Int8Array.from(rows, ({ text: { syntax } }) => {
+/** The argument that is each command's timeout: -1 for the last one, and 0 if it has none or names it by BLOCK. */
+const timeoutPlace = Int8Array.from(rows, ({ text: { syntax } }) => {
   const words = syntax.replaceAll(/<[^>]*>/g, 'choice').split(' ');
   return words.at(-1) === 'timeout' ? -1 : Math.max(0, words.indexOf('timeout'));
 });
 
+/** The milliseconds in a unit of each command's timeout. */
+const unitMs = Uint16Array.from(fullNames, (name, id) => (timeoutPlace[id] === 0 || name.startsWith('wait') ? 1 : 1000));
+
 export function timeoutMsOf(request: Request): number {
-  return Number(request.text(timeoutAt(request))) * (secondsAt[request.id] === 0 ? 1 : 1000);
+  return Number(request.text(timeoutAt(request))) * unitMs[request.id]!;
 }
 
 /** Returns the keys of the streams whose ends a command asks for. */
@@ -30,12 +33,12 @@ export function resumed(request: Request, leftMs: number, ends: readonly string[
   if (open.length !== ends.length) return undefined;
   for (const [i, [, idAt]] of open.entries()) words[idAt] = Buffer.from(ends[i]!);
   const wholeMs = Math.max(1, Math.ceil(leftMs));
-  if (Number.isSafeInteger(wholeMs)) words[timeoutAt(request)] = Buffer.from(String(secondsAt[request.id] === 0 ? wholeMs : wholeMs / 1000));
+  if (Number.isSafeInteger(wholeMs)) words[timeoutAt(request)] = Buffer.from(String(wholeMs / unitMs[request.id]!));
   return Request.of(request.id, words);
 }
 
 function timeoutAt(request: Request): number {
-  const at = secondsAt[request.id]!;
+  const at = timeoutPlace[request.id]!;
   return at === 0 ? optionAt(request, 'BLOCK') + 1 : (at + request.argc) % request.argc;
 }
 

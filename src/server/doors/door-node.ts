@@ -20,6 +20,8 @@ export interface NodeTasks extends DoorTasks, ForwardingTasks {
   closeAll(): Promise<void>;
   /** Ends the waits of all blocked clients with an error. */
   stopWaits(error: string): void;
+  /** Has WAIT and WAITAOF answer with their counts so far. Returns how many have yet to do so. */
+  endTimedWaits(): number;
   /** Returns how many of the keys are in database 0. Only the main thread's door looks. */
   countPresent(keys: readonly Uint8Array[]): Promise<number> | number;
   showLines(lines: string): void;

@@ -66,6 +66,7 @@ export function makeTasks(node: DoorNode, { news: { broker, tracking }, forwardi
     isAnswering: () => isAnswering(node.door),
     closeAll: () => closeAll(node.door),
     stopWaits: (error) => node.door.keyWaits.stopAll(error),
+    endTimedWaits: () => node.door.local.patience.endAll(),
     countPresent: (keys) => (node.door.links.door === 0 ? runInternally(node.door, 'EXISTS', ...keys).then(Number) : 0),
     showLines: (lines) => node.door.monitors.deliver(Buffer.from(lines, 'latin1')),
     watchedKeys: () => Array.from(node.door.sessions.watchers, ({ watchedKeys }) => watchedKeys).filter(({ size }) => size > 0),

@@ -156,7 +156,8 @@ export class GroupChanges {
     await group.handover!.announce();
     door.pause.begin('failover', Infinity, true);
     try {
-      await this.#until(() => !doors.each('isAnswering').includes(true) && (sync.primary?.lags()[successor] ?? 0) === 0, 1);
+      // WAIT answers while the replicas that it counts are still connected.
+      await this.#until(() => (sync.primary?.lags()[successor] ?? 0) === 0 && doors.each('endTimedWaits').every((count) => count === 0) && !doors.each('isAnswering').includes(true), 1);
       await group.handover!.noteStreamEnds();
       if (member.role !== 'leading') return errors.primaryChanged;
       member.resign(successor);

@@ -16,7 +16,7 @@ it('knows every command that waits for keys', () => {
   expect(lines.map((line) => line.split(' ')[0]).toSorted()).toEqual(fullNames.filter((_, id) => 'mayWait' in rows[id]!).toSorted());
 });
 
-it.each(lines)('gives %s the rest of its timeout', (line) => {
+it.each([...lines, 'wait 1 (5000)', 'waitaof 1 1 (5000)'])('gives %s the rest of its timeout', (line) => {
   expect(timeoutMsOf(requestOf(line))).toBe(5000);
   expect(lineOf(resumed(requestOf(line), 1250, []))).toBe(line.replace('(5)', '1.25').replace('(5000)', '1250'));
 });
