@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { chargeTo, nobody } from '../../../src/memory/payer.ts';
 import { CommandBench } from './command-bench.ts';
 import { play } from './play.ts';
 
@@ -40,6 +41,7 @@ test('replayed effects give the same dataset, whatever the number of shards', ()
 
 test('memory that is not given back is noticed', () => {
   const bench = new CommandBench();
+  chargeTo(nobody);
   bench.keyspaces[0]!.arena.alloc(64, 2);
   expect(() => bench.checkAndFlush()).toThrow('64 bytes are');
 });
