@@ -76,6 +76,13 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
     expect([await to.call('FCALL', 'one', 0), await from.call('CONFIG', 'GET', 'notify-keyspace-events')]).toEqual([2, ['notify-keyspace-events', '']]);
   });
 
+  test.runIf(isLong && kind === 'tessera')('reading keys for a move does not count as using them', async () => {
+    await run(from, ['FLUSHALL', ['RESTORE', 'idle', 0, (await from.callRaw('DUMP', 'empty')).subarray('$12\r\n'.length, -2), 'IDLETIME', 5000]]);
+    expect(await runProgram(['import', urlOf(source), urlOf(target), '--scan'])).toMatchObject({ code: 0 });
+    await expectEqual(urlOf(source), urlOf(target));
+    expect(await from.call('OBJECT', 'IDLETIME', 'idle')).toBeGreaterThan(4000);
+  });
+
   test('compare names each difference that is planted in a copy', async () => {
     expect(await runProgram(['import', urlOf(source, '/0'), urlOf(target, '/1')])).toMatchObject({ code: 0 });
     const planted = {
@@ -128,9 +135,12 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
   test.runIf(isLong)('a key whose life is extended outlives a slow import, and FLUSHDB is followed', async () => {
     await run(from, ['HSET sliding a 1', 'PEXPIRE sliding 2500']);
     const following = new Following([urlOf(source), urlOf(target), '--rate', '100']);
-    await following.says(/keys, .* left/);
+    await until('the snapshot has been taken', async () => {
+      await run(from, ['PEXPIRE sliding 2500']);
+      return String(await to.call('INFO', 'keyspace')).includes('db0:');
+    });
     await run(from, ['HSET sliding b 2', 'PEXPIRE sliding 1000000']);
-    await following.says(/clients can switch/);
+    await following.says(/keys, .* left[^]*clients can switch/);
     await expectEqual(urlOf(source), urlOf(target));
     expect(await to.pipeline([['SELECT', 0], ['HLEN', 'sliding']])).toEqual(['OK', 2]);
     await run(from, ['FLUSHDB', 'SET only v']);

@@ -55,7 +55,8 @@ export class Link {
     const link = new Link(openSocket(address, access).setTimeout(connectMsMax), openSink);
     try {
       for (const words of loginOf(access)) await link.call(...words);
-      await link.ask([['CLIENT', 'SETNAME', clientName]]);
+      // Reading every key would otherwise make a cache forget which ones are in use. Servers before Redis 7.2 refuse NO-TOUCH.
+      await link.ask([['CLIENT', 'SETNAME', clientName], ['CLIENT', 'NO-TOUCH', 'ON']]);
       if (db !== 0) await link.call('SELECT', String(db));
     } catch (error) {
       link.close();
