@@ -16,7 +16,7 @@ const value = 'x'.repeat(100);
 const missReplyBytes = '$-1\r\n'.length;
 const policy = { 'maxmemory-policy': 'allkeys-lru' };
 
-interface CacheUse {
+export interface CacheUse {
   readonly hitPercent: number;
   readonly keptCount: number;
 }
@@ -43,7 +43,7 @@ export async function measureHitRate(contestants: readonly Contestant[], effort:
   });
 }
 
-async function useCache(client: RespClient, draw: () => number, readCount: number): Promise<CacheUse> {
+export async function useCache(client: RespClient, draw: () => number, readCount: number): Promise<CacheUse> {
   let hits = 0;
   for (let reads = 0; reads < readCount; reads += readsOfBatch) {
     const keys = Array.from({ length: readsOfBatch }, () => `key:${draw()}`);

@@ -8,6 +8,7 @@ import { measureBusyShards } from './busy-shards.ts';
 import { measureCold } from './cold.ts';
 import { measureComplexity } from './complexity.ts';
 import { measureCores } from './cores.ts';
+import { measureDatabases } from './databases.ts';
 import { measureDisturbances } from './disturbances.ts';
 import { measureFailover } from './failover.ts';
 import { measureFleet } from './fleet.ts';
@@ -15,6 +16,7 @@ import { measureForwarding } from './forwarding.ts';
 import { measureGroup } from './group.ts';
 import { measureHeap } from './heap.ts';
 import { measureHitRate } from './hit-rate.ts';
+import { measureImport } from './importing.ts';
 import { measureJson } from './json.ts';
 import { measureLargeHost } from './large-host.ts';
 import { measureMemory } from './memory.ts';
@@ -88,12 +90,14 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
       // There are two shards, so that COPY and RENAME go from one to the other.
       await measureWholeValues(withRedis(subject(2)), [10_000, 100_000, 1_000_000].map((count) => size(count)), rounds(3), commands, report);
     },
+    databases: (report) => measureDatabases(subject(4), effort(15), report),
     disturbances: (report) => measureDisturbances(tessera(4, 2), size(10_000), effort(9), report),
     fleet: (report) => measureFleet(withRedis(tessera(1)).filter(({ kind }) => (values['fleet-of'] ?? 'tessera').split(',').includes(kind)), {
       nodeCount: Math.max(6, size(30, values['fleet-nodes'])), nodeTimeoutsMs: (values['fleet-timeouts'] ?? '5000').split(',').map(Number), restSeconds: size(20),
     }, report),
     forwarding: (report) => measureForwarding(subject(1), rounds(5), size(2_000_000, values.requests), report),
     heap: (report) => measureHeap(tessera(2), size(5_000_000, values.keys), report),
+    import: (report) => measureImport(withRedis(subject()), size(1_000_000, values.keys), rounds(5), report),
     'large-host': (report) => measureLargeHost([tessera(1, 1), tesseraFor(Number(values.cores ?? 16))], values['queues-from'] ?? '.', effort(5), report),
     ramp: (report) => measureRamp(tesseraFor(Number(values.cores ?? 16)), effort(1), report),
     migration: (report) => measureMigration(withRedis(subject(1)), size(1_000_000, values.keys), 20_000, report),
