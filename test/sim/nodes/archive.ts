@@ -1,8 +1,8 @@
 /**
  * Has the nodes of a seed upload to a bucket, which is a volume that all machines share. After each episode a moment and the digest of its data are
- * noted. In the end a server of its own restores each of them, as `tessera restore` has it do.
+ * noted, in a cluster for each shard. In the end a server of its own restores each of them, as `tessera restore` has it do.
  */
-import { nextTerm, parseTerm } from '../../../src/archive/objects.ts';
+import { mainLine, nextTerm, parseTerm } from '../../../src/archive/objects.ts';
 import { seal } from '../../../src/archive/seal.ts';
 import { Directory, File } from '../platform/disk.ts';
 import { environment } from '../platform/platform.ts';
@@ -24,7 +24,7 @@ class Volume extends Directory {
 export class Archive {
   readonly #world: World;
   readonly #volume = new Volume();
-  readonly #moments: { readonly atMs: number; readonly digest: unknown }[] = [];
+  readonly #moments: { readonly line: string; readonly atMs: number; readonly digest: unknown }[] = [];
   #outageCount = 0;
 
   constructor(world: World) {
@@ -57,7 +57,8 @@ export class Archive {
   /** Notes the present moment, unless the data changes meanwhile. Clients are halted. */
   *noteMoment(primary: Node): Task {
     const world = this.#world;
-    yield* this.#uploaded(primary);
+    const line = world.plan.isCluster ? String(yield* primary.insist(['CLUSTER', 'MYSHARDID'])) : mainLine;
+    yield* this.#uploaded(primary, line);
     // The moment has to lie behind all that earlier primaries have uploaded, whose clocks may be ahead.
     yield* world.sleep(marginMs + 2.2 * world.plan.drift * world.nowMs);
     const [digest, before] = [yield* primary.insist(['DEBUG', 'DIGEST']), yield* historyOf(primary)];
@@ -65,26 +66,28 @@ export class Archive {
     const atMs = yield* timeOf(primary);
     yield* world.sleep(150);
     if (digest !== (yield* primary.insist(['DEBUG', 'DIGEST']))) return;
-    // Without a later write in the archive, a crash would put the moment into a gap.
-    const reply = yield* primary.ask(['SET', 'moment', atMs]);
-    yield* this.#uploaded(primary);
-    if (reply === 'OK' && before === (yield* historyOf(primary))) this.#moments.push({ atMs, digest });
+    // Without a later write in the archive, a crash would put the moment into a gap. A shard takes only the keys of its slots.
+    const replies = [];
+    for (const group of world.plan.groups) replies.push(yield* primary.ask(['SET', `${group}moment`, atMs]));
+    yield* this.#uploaded(primary, line);
+    if (replies.includes('OK') && before === (yield* historyOf(primary))) this.#moments.push({ line, atMs, digest });
   }
 
   *checkMoments(): Task {
     const world = this.#world;
-    for (const { atMs, digest } of this.#moments) {
+    for (const { line, atMs, digest } of this.#moments) {
       const reader = world.addNode(false);
       Object.assign(reader.directives, { 'archive-standby': 'yes', appendonly: 'no', save: '' });
-      for (const name of ['group', 'replicaof']) delete reader.directives[name];
-      environment['TESSERA_ARCHIVE_MOMENT'] = `main ${atMs}`;
+      for (const name of ['group', 'replicaof', 'cluster-enabled', 'cluster-forward', 'sync-replication']) delete reader.directives[name];
+      environment['TESSERA_ARCHIVE_MOMENT'] = `${line} ${atMs}`;
       reader.start();
       yield* world.until('convergence', function* () {
         const info = yield* reader.info('archive');
         return Number(info['archive_standby_time']) > 0 ? undefined : `the moment ${atMs} is not restored: ${info['archive_error']}`;
       });
       delete environment['TESSERA_ARCHIVE_MOMENT'];
-      if (digest !== (yield* reader.insist(['DEBUG', 'DIGEST']))) fail('equal copies', `the archive has other data for the moment ${atMs}`);
+      if (digest !== (yield* reader.insist(['DEBUG', 'DIGEST']))) fail('equal copies', `the archive has other data for the moment ${atMs} of ${line}`);
+      if ((yield* reader.info('archive'))['archive_standby_errors'] !== '0') fail('equal copies', `commands fail on the way to the moment ${atMs} of ${line}`);
       world.scheduler.count('moment that was restored');
       reader.isRemoved = true;
       world.endRepair();
@@ -92,8 +95,8 @@ export class Archive {
   }
 
   /** Waits until the archive has all writes. If the primary is refused, the operator releases it. */
-  *#uploaded(primary: Node): Task {
-    const [world, release] = [this.#world, (reason: string): void => this.#release(reason)];
+  *#uploaded(primary: Node, line: string): Task {
+    const [world, release] = [this.#world, (reason: string): void => this.#release(line, reason)];
     yield* world.until('convergence', function* () {
       // A write that still waits after this time shows in the lag.
       yield* world.sleep(1200);
@@ -103,11 +106,11 @@ export class Archive {
     });
   }
 
-  #release(reason: string): void {
+  #release(line: string, reason: string): void {
     const terms = (this.#volume.entries.get('archive') as Directory).entries.get('terms') as Directory;
-    const last = [...terms.entries.keys()].flatMap((name) => parseTerm(`terms/${name}`) ?? []).toSorted().at(-1)!;
+    const last = [...terms.entries.keys()].flatMap((name) => parseTerm(`terms/${name}`) ?? []).filter((id) => id.startsWith(line)).toSorted().at(-1)!;
     if (last.endsWith('00000000')) return;
-    const [name, file] = [nextTerm('main', last, '00000000'), new File()];
+    const [name, file] = [nextTerm(line, last, '00000000'), new File()];
     file.write(seal(`terms/${name}`, { header: { isRelease: true, historyIds: [] }, body: Buffer.alloc(0) }, undefined), 0);
     terms.entries.set(name, file);
     this.#world.record(`archive released since ${reason.replace(/[,(].*/, '')}`);

@@ -62,7 +62,7 @@ export const faults: readonly Fault[] = [
   { name: 'primary killed while a replica is cut off', weight: 4, topologies: synchronous, play: killAhead },
   { name: 'successor cut off once it is elected', weight: 3, topologies: synchronous, play: cutSuccessor },
   { name: 'primary and one replica cut off', weight: 3, topologies: ['group'], play: splitOff },
-  { name: outageName, weight: 0, topologies: ['single', 'pair', 'group'], play: ({ world }) => world.archive!.outage(world.scheduler.spread(100, 8000)) },
+  { name: outageName, weight: 0, play: ({ world }) => world.archive!.outage(world.scheduler.spread(100, 8000)) },
   { name: 'BGSAVE', weight: 3, play: (scene) => inBackground(scene, 'BGSAVE') },
   { name: 'SAVE', weight: 1, play: save },
   { name: 'BGREWRITEAOF', weight: 5, play: (scene) => inBackground(scene, 'BGREWRITEAOF') },

@@ -50,7 +50,7 @@ export function play(seed: number, realms: Realms, { topology, faults: wanted, r
   const { scheduler, plan, trace } = world;
   let checkedCount = 0;
   const lots = drawLots(world, wanted);
-  if (!plan.isCluster && (wanted?.includes(outageName) ?? seed % archivedEvery === archivedEvery - 1)) world.archive = new Archive(world);
+  if (wanted?.includes(outageName) ?? seed % archivedEvery === archivedEvery - 1) world.archive = new Archive(world);
   if (world.archive !== undefined && wanted === undefined) lots.push(faults.find(({ name }) => name === outageName)!);
   delete environment['TESSERA_ARCHIVE_MOMENT'];
   world.note('--', JSON.stringify(plan));
@@ -95,7 +95,7 @@ function* story(world: World, lots: readonly Fault[], restMs: number, observatio
     // The full sync of a later episode would hide a difference.
     world.isHalted = true;
     if (count < plan.episodeCount - 1) yield* checkCopies(world, pairs);
-    if (world.archive !== undefined) yield* world.archive.noteMoment(pairs[0]!.primary);
+    if (world.archive !== undefined) yield* world.all(pairs.map(({ primary }) => world.archive!.noteMoment(primary)));
     world.isHalted = false;
   }
   world.isCalm = true;
