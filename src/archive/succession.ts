@@ -7,7 +7,7 @@ export interface Candidate {
   readonly owner: string;
   readonly epoch: number;
   readonly historyIds: readonly string[];
-  /** The terms that its directory has begun last. */
+  /** The terms of the line that its directory has begun last. */
   readonly ownTerms: readonly string[];
   /**
    * Where its data is from. `blank`: it began without any. `files`: its own files. `archive`: it has restored itself. `primary`: it has followed
@@ -34,7 +34,10 @@ export function decideSuccession(me: Candidate, last: Term | undefined, tip: Poi
   if (me.owner !== '' && me.owner === last.owner) return me.epoch >= last.epoch ? { is: 'successor' } : refuse(`a later primary has taken it over (${other})`);
   if (me.origin === 'term') return refuse(`another server has taken it over (${other})`);
   if (me.origin !== 'files' && me.historyIds.some((id) => last.historyIds.includes(id))) return { is: 'successor' };
-  return me.hasTip ? { is: 'stranger' } : refuse(`it has the history of another server (${other})`);
+  if (me.hasTip) return { is: 'stranger' };
+  if (me.origin !== 'files' || me.ownTerms.length === 0) return refuse(`it has the history of another server (${other})`);
+  const remedy = 'archive-restore-if-empty loads it into an empty directory';
+  return refuse(`the files here are older than the archive, which has gone on without them and has data up to ${timeText(tip!.atMs)} (${remedy})`);
 }
 
 function refuse(reason: string): Decision {

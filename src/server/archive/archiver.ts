@@ -222,7 +222,7 @@ class Archiver implements ArchivePart {
     const error = this.#source === undefined && !this.wantsRestore ? this.#error : this.#loggedFailure;
     if (error === this.#loggedFailure) return;
     this.#loggedFailure = error;
-    const advice = this.#failure instanceof Refusal ? '. If this server\'s data is the one that counts, run "tessera archive release"' : '';
+    const advice = this.#failure instanceof Refusal ? `. Only if this server's data is to replace that, run "tessera archive release ${values['archive-url']}"` : '';
     if (error === '') logger.notice(`The archive ${values['archive-url']} works again`);
     else logger.warning(`Can't upload to the archive ${values['archive-url']}: ${error}${advice}`);
   }

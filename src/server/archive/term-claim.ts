@@ -82,7 +82,7 @@ export class TermClaim {
     const [last, tip] = [line.terms.at(-1), await line.tip()];
     if (tip === undefined) await this.#expectNoRival(tape.slots);
     if (!isLeading()) return undefined;
-    const me = this.#candidate(tip);
+    const me = this.#candidate(line, tip);
     const decision = decideSuccession(me, last, tip);
     if (decision.is === 'refused') {
       if (this.origin === 'archive') this.noteOrigin('archive', []);
@@ -107,13 +107,14 @@ export class TermClaim {
     return { term, header, line, tip, isBehind };
   }
 
-  #candidate(tip: Point | undefined): Candidate {
+  #candidate(line: Line, tip: Point | undefined): Candidate {
     const { cluster, group } = this.#host;
     const { history, sync: { reach: { reach } } } = this.#replication;
     const [owner, epoch] = cluster !== undefined ? [cluster.myself.shardId, Number(cluster.myself.configEpoch)]
       : group !== undefined && reach !== undefined ? [reach.origin, reach.term] : ['', 0];
     return {
-      owner, epoch, historyIds: [history.id, history.formerId].filter((id) => id !== noHistory), ownTerms: this.#terms, origin: this.origin,
+      owner, epoch, historyIds: [history.id, history.formerId].filter((id) => id !== noHistory), origin: this.origin,
+      ownTerms: this.#terms.filter((own) => line.terms.some(({ id }) => id === own)),
       hasTip: tip !== undefined && history.includes(tip.term.historyIds[0]!, tip.offset + 1) && tip.offset <= history.offset,
     };
   }

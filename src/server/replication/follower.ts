@@ -196,7 +196,7 @@ export class Follower {
     this.attempts.total++;
     this.attempts.current++;
     this.#change('connecting');
-    logger.notice(`Connecting to MASTER ${primary.host}:${primary.port}`);
+    logger.notice(primary.source === undefined ? `Connecting to MASTER ${primary.host}:${primary.port}` : 'Reading the archive, which stands in for a MASTER');
     const connection = new PrimaryConnection(
       config.values, primary, () => clock.now(), (byteCount) => stats.add(Counter.replicationBytesIn, byteCount),
     );

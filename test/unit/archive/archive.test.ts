@@ -155,6 +155,11 @@ it.each<[Partial<Candidate>, Partial<Term>, string]>([
   expect(decideSuccession({ owner: '', epoch: 0, historyIds: [], ownTerms: [], origin: 'files', hasTip: false, ...me }, term, { atMs: 0 } as Point).is).toBe(decision);
 });
 
+it.each([[['earlier'], 'the files here are older than the archive'], [[], 'the history of another server']])('files with the terms %j are told: %s', (ownTerms, reason) => {
+  const me: Candidate = { owner: '', epoch: 0, historyIds: [], ownTerms, origin: 'files', hasTip: false };
+  expect(decideSuccession(me, { id: 'last', startMs: 0 } as Term, { atMs: 0 } as Point)).toEqual({ is: 'refused', reason: expect.stringContaining(reason) });
+});
+
 it.each([['plain', undefined], ['encrypted', Buffer.alloc(32, 7)]])('every changed byte and every cut of an object is noticed: %s', (_, secret) => {
   const bytes = seal('a/b', { header: { n: 1 }, body: Buffer.from('the body') }, secret);
   expect(unseal('a/b', bytes, secret)).toEqual({ header: { n: 1, name: 'a/b' }, body: Buffer.from('the body') });
