@@ -28,7 +28,7 @@ export interface BlockingCall {
   /** Does the same for a client that is gone, and closes the link in the end. */
   abandon(): void;
   /** Notes that the command is answered or its link closed. */
-  end(): void;
+  readonly end: () => void;
 }
 
 /** The longest time that others wait for a node to confirm. */

@@ -9,18 +9,17 @@ import type { Door } from '../door/door.ts';
 import { mayNameEvents } from '../messages/broker.ts';
 import { Message } from '../messages/message.ts';
 import { SubscriptionKind } from '../messages/subscriptions.ts';
-import { encodeRequest, encodeWords } from '../protocol/encode-request.ts';
+import { encodeRequest } from '../protocol/encode-request.ts';
 import type { Request } from '../protocol/request.ts';
 import type { ClusterRoutes } from './cluster-routes.ts';
-import type { PrimaryLink } from './group/primary-link.ts';
+import type { Link } from './link.ts';
+import type { Links } from './links.ts';
 import { contentOf, elementsOf } from './replies.ts';
 import type { Peer } from './router.ts';
 
 export interface KeyEventsParts {
   readonly door: Pick<Door, 'services' | 'waiting'>;
-  /** Throws what is wrong with the certificates. */
-  readonly open: (peer: Peer) => PrimaryLink;
-  readonly login: () => readonly string[];
+  readonly links: Pick<Links, 'acquirePlain'>;
   readonly after: (ms: number, callback: () => void) => () => void;
 }
 
@@ -40,7 +39,7 @@ export class KeyEvents {
   readonly #parts: KeyEventsParts;
   /** The channels and the patterns on the primaries, each with the seconds for which nobody here has wanted it. */
   readonly #names = [new Map<string, number>(), new Map<string, number>()] as const;
-  readonly #links = new Map<string, PrimaryLink>();
+  readonly #links = new Map<string, Link>();
   readonly #message = new Message();
   #primaries: readonly Peer[] = [];
   #stopWaiting: (() => void) | undefined;
@@ -92,25 +91,18 @@ export class KeyEvents {
   }
 
   #open(peer: Peer): void {
-    let link: PrimaryLink;
-    try {
-      link = this.#parts.open(peer);
-    } catch {
-      // The links for commands log what is wrong.
-      return;
-    }
+    const link = this.#parts.links.acquirePlain(peer);
     const look = (): void => { if ([...this.#links.values()].every(({ isIdle }) => isIdle)) this.#endWait(); };
     link.owner = {
-      takesArraysForMessages: true, onReplyBytes() {}, onRead: look,
+      takesArraysForMessages: true, onRead: look,
       onMessage: (frame) => this.#take(link, frame),
       onLinkEnd: () => this.#links.delete(peer.address) && look(),
     };
     this.#links.set(peer.address, link);
-    for (const words of [this.#parts.login(), ['CLIENT', 'CAPA', 'redirect', 'forwarding'], ['CLIENT', 'SETNAME', 'forwarding']]) if (words.length > 0) link.send(encodeWords(words), 'drop');
     for (const kind of kinds) for (const name of this.#names[kind].keys()) send(link, commandOf[kind], name);
   }
 
-  #take(link: PrimaryLink, frame: Buffer): void {
+  #take(link: Link, frame: Buffer): void {
     const parts = elementsOf(frame);
     if (!contentOf(parts[0]!).toString('latin1').endsWith('message')) return link.skipReply();
     const message = this.#message.to(contentOf(parts.at(-2)!)).of(contentOf(parts.at(-1)!));
@@ -140,6 +132,6 @@ function remoteName(name: string): string {
   return name.startsWith('__') ? name : allEvents;
 }
 
-function send(link: PrimaryLink, command: string, name: string): void {
-  link.send(encodeRequest(command, Buffer.from(name, 'latin1')), 'drop');
+function send(link: Link, command: string, name: string): void {
+  link.ask(encodeRequest(command, Buffer.from(name, 'latin1')), 'drop');
 }

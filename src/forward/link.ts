@@ -1,17 +1,22 @@
 /**
  * One connection to another node, on which commands are pipelined. What is sent in a turn of the event loop leaves in one write, and nothing
  * leaves before the other node has accepted the handshake. So when the link ends, it is known of each command whether it may have been executed.
+ *
+ * A link that has an owner also carries messages, and can pass a reply on in the pieces in which it arrives, so that a large one takes no memory
+ * here. A message is put together first, since this node's own replies must not land in the middle of one.
  */
 import { BufferSink } from '../protocol/buffer-sink.ts';
 import { encodeWords } from '../protocol/encode-request.ts';
 import * as forwardErrors from '../protocol/forward-errors.ts';
 import { ReplyScanner, Scan } from '../protocol/reply-scanner.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
+import type { Request } from '../protocol/request.ts';
 import type { BusLink } from '../socket/bus-link.ts';
+import { writeRequest } from './command.ts';
 import { errorOf, MINUS } from './replies.ts';
 import type { Peer } from './router.ts';
 
-export type LinkSocket = Pick<BusLink, 'start' | 'send' | 'endSending' | 'close'>;
+export type LinkSocket = Pick<BusLink, 'start' | 'send' | 'endSending' | 'close' | 'setReading'>;
 
 /** Why a command has no reply. */
 export interface Loss {
@@ -25,6 +30,19 @@ export interface Loss {
 export interface Waiter {
   onReply(number: number, bytes: Buffer, start: number, end: number): void;
   onLoss(number: number, loss: Loss): void;
+}
+
+/** What becomes of a reply: the link's owner gets its pieces, nobody gets it, or a function or a waiter gets it whole. */
+export type Fate = 'pass' | 'drop' | ((reply: Buffer) => void) | Waiter;
+
+export interface LinkOwner {
+  /** Whether an array is a message, as it is for a subscriber in RESP2. */
+  readonly takesArraysForMessages?: boolean;
+  onReplyBytes?(bytes: Buffer, start: number, end: number, isLast: boolean): void;
+  onMessage?(message: Buffer): void;
+  /** Called behind all that one read has brought. */
+  onRead(): void;
+  onLinkEnd(refusal: string | undefined): void;
 }
 
 /** A command of the handshake. */
@@ -51,6 +69,8 @@ export interface LinkParts {
 /** The error of a node that needs no login. */
 export const noPassword = /without any password/;
 
+const PUSH = 0x3e;
+const ARRAY = 0x2a;
 /** Up to this size a write is a copy, and the buffer is used again. */
 const copiedBytesMax = 64 * 1024;
 /** The number of answered commands from which on the queue is moved to the start of its arrays. */
@@ -60,10 +80,13 @@ export class Link {
   readonly peer: Peer;
   /** What the handshake has made of the connection (links.ts). */
   readonly profile: number | string;
+  owner: LinkOwner | undefined;
   isReady = false;
   isClosed = false;
   /** The seconds since the link was opened, or last had a reply. */
   quietSeconds = 0;
+  /** The bytes that `ask` has sent since the link was last idle. */
+  sentBytes = 0;
   /** The id by which the other node knows the connection, if it has been asked. */
   clientId = '';
   /** The key under which clients share the link; undefined for a private one. */
@@ -76,18 +99,20 @@ export class Link {
   readonly #output = new ReplyWriter(this.#sink);
   readonly #scanner = new ReplyScanner();
   /** The commands that wait for replies are those from `#head` to `#tail`; those before `#sent` have left. */
-  readonly #waiters: (Waiter | undefined)[] = [];
+  readonly #fates: Fate[] = [];
   readonly #numbers: number[] = [];
   #head = 0;
   #sent = 0;
   #tail = 0;
   #socket: LinkSocket | undefined;
   #greetings: Greeting[] = [];
-  /** The beginning of a reply that earlier reads have brought. */
-  #pieces: Buffer[] = [];
+  /** What becomes of the frame that is being read, and what earlier reads have brought of it. */
+  #current: Fate | 'message' | undefined;
+  readonly #pieces: Buffer[] = [];
   #progressMs = 0;
   #isFlushPlanned = false;
   #isEnding = false;
+  #isReading = true;
 
   constructor(parts: LinkParts, peer: Peer, profile: number | string) {
     this.#parts = parts;
@@ -107,6 +132,11 @@ export class Link {
     return this.#sent < this.#tail;
   }
 
+  /** The number of commands since the link was last idle. */
+  get sentCount(): number {
+    return this.#tail;
+  }
+
   /** The time for which the other node has owed a reply and sent nothing. */
   get silentMs(): number {
     return this.isReady && this.#head === this.#sent ? 0 : (this.#parts.uptimeMs?.() ?? 0) - this.#progressMs;
@@ -123,7 +153,10 @@ export class Link {
     this.#noteProgress();
     if (!this.peer.isUp) return this.#parts.soon(() => this.close());
     try {
-      this.#socket = this.#parts.connect(this.peer, () => this.#socket!.send(Buffer.concat(greetings.map(({ words }) => encodeWords(words)))));
+      this.#socket = this.#parts.connect(this.peer, () => {
+        if (greetings.length > 0) this.#socket!.send(Buffer.concat(greetings.map(({ words }) => encodeWords(words))));
+        else this.#goOnIfGreeted();
+      });
     } catch (error) {
       return this.#parts.soon(() => this.close((error as Error).message));
     }
@@ -133,9 +166,17 @@ export class Link {
   /** Sends a command that has one reply. */
   send(bytes: Uint8Array, start: number, end: number, waiter: Waiter, number: number): void {
     this.#output.raw(bytes, start, end - start);
-    this.#waiters[this.#tail] = waiter;
-    this.#numbers[this.#tail++] = number;
-    this.#planFlush();
+    this.#expect(waiter, number);
+  }
+
+  /** Sends a command for the link's owner, given as a request or in its bytes. */
+  ask(command: Request | Buffer, fate: Fate): void {
+    const output = this.#output;
+    const before = output.pos;
+    if (command instanceof Uint8Array) output.raw(command, 0, command.length);
+    else writeRequest(output, command);
+    this.sentBytes += output.pos - before;
+    this.#expect(fate, 0);
   }
 
   /** Sends commands, and resolves with their replies or with why some are missing. */
@@ -160,13 +201,44 @@ export class Link {
     this.#planFlush();
   }
 
+  /** Stops waiting for the oldest reply: it has come, or messages have answered its command. */
+  skipReply(): void {
+    this.#fates[this.#head++] = 'drop';
+    this.quietSeconds = 0;
+    if (this.isIdle) this.sentBytes = 0;
+    if (this.isIdle || (this.#head >= compactedCount && this.#head * 2 >= this.#tail)) this.#compact();
+  }
+
+  setReading(isWanted: boolean): void {
+    if (isWanted !== this.#isReading && !this.isClosed) this.#socket?.setReading(isWanted);
+    this.#isReading = isWanted;
+  }
+
+  /** Drops the replies that are owed. Calls `onIdle` behind the last, and `onEnd` when the link ends. */
+  disown(onIdle: () => void, onEnd: () => void): void {
+    this.#fates.fill('drop');
+    if (this.isReady && this.#current !== 'message') this.#current &&= 'drop';
+    this.owner = { onRead: () => { if (this.isIdle) onIdle(); }, onLinkEnd: onEnd };
+    this.setReading(true);
+  }
+
   close(refusal?: string): void {
     if (this.isClosed) return;
     this.isClosed = true;
     this.#socket?.close();
     this.#parts.onClose(this, refusal);
     const [sent, unsent] = [this.#lossOf(true), this.#lossOf(false, refusal)];
-    for (; this.#head < this.#tail; this.#head++) this.#waiters[this.#head]!.onLoss(this.#numbers[this.#head]!, this.#head < this.#sent ? sent : unsent);
+    for (; this.#head < this.#tail; this.#head++) {
+      const fate = this.#fates[this.#head];
+      if (typeof fate === 'object') fate.onLoss(this.#numbers[this.#head]!, this.#head < this.#sent ? sent : unsent);
+    }
+    this.owner?.onLinkEnd(refusal);
+  }
+
+  #expect(fate: Fate, number: number): void {
+    this.#fates[this.#tail] = fate;
+    this.#numbers[this.#tail++] = number;
+    this.#planFlush();
   }
 
   #lossOf(wasSent: boolean, refusal?: string): Loss {
@@ -200,51 +272,64 @@ export class Link {
     this.#noteProgress();
     const { length } = chunk;
     for (let start = 0; start < length && !this.isClosed;) {
-      const end = this.#scanner.scan(chunk, start, length);
-      if (end === Scan.malformed) return this.close('it does not speak RESP');
-      if (end === Scan.incomplete) return void this.#pieces.push(chunk.subarray(start));
-      if (this.#pieces.length === 0) {
-        this.#take(chunk, start, end);
-      } else {
-        const whole = Buffer.concat([...this.#pieces.splice(0), chunk.subarray(start, end)]);
-        this.#take(whole, 0, whole.length);
+      const fate = this.#current ??= this.#fateOf(chunk[start]!);
+      const found = this.#scanner.scan(chunk, start, length);
+      if (found === Scan.malformed) return this.close('it does not speak RESP');
+      // A node may say why it closes a connection.
+      if (fate === undefined) return this.close();
+      const isWhole = found !== Scan.incomplete;
+      const end = isWhole ? found : length;
+      if (fate === 'pass') this.owner?.onReplyBytes?.(chunk, start, end, isWhole);
+      else if (fate !== 'drop' && (!isWhole || this.#pieces.length > 0)) this.#pieces.push(chunk.subarray(start, end));
+      if (isWhole && !this.isClosed) {
+        const joined = this.#pieces.length === 0 ? undefined : Buffer.concat(this.#pieces.splice(0));
+        this.#take(fate, joined ?? chunk, joined === undefined ? start : 0, joined?.length ?? end);
       }
       start = end;
     }
-    return undefined;
+    return this.isClosed ? undefined : this.owner?.onRead();
   }
 
-  #take(bytes: Buffer, start: number, end: number): void {
-    if (!this.isReady) return this.#takeGreeting(bytes.subarray(start, end));
-    // A node may say why it closes a connection.
-    if (this.#head === this.#sent) return this.close();
-    const waiter = this.#waiters[this.#head]!;
+  #fateOf(type: number): Fate | 'message' | undefined {
+    const { owner } = this;
+    if (!this.isReady) return this.#takeGreeting;
+    if (owner !== undefined && (type === PUSH || (type === ARRAY && owner.takesArraysForMessages === true))) return 'message';
+    return this.#head === this.#sent ? undefined : this.#fates[this.#head];
+  }
+
+  #take(fate: Fate | 'message', bytes: Buffer, start: number, end: number): void {
+    this.#current = undefined;
+    if (fate === 'message') return this.owner?.onMessage?.(bytes.subarray(start, end));
     const number = this.#numbers[this.#head]!;
-    this.#waiters[this.#head++] = undefined;
-    this.quietSeconds = 0;
+    if (this.isReady) this.skipReply();
+    if (typeof fate === 'string') return undefined;
+    if (typeof fate === 'function') return fate(bytes.subarray(start, end));
     if (bytes[start] === MINUS && bytes.toString('latin1', start + 1, start + 9) === 'NOSCRIPT') this.scripts.clear();
-    if (this.#head === this.#tail || (this.#head >= compactedCount && this.#head * 2 >= this.#tail)) this.#compact();
-    return waiter.onReply(number, bytes, start, end);
+    return fate.onReply(number, bytes, start, end);
   }
 
   #compact(): void {
     const head = this.#head;
     for (let i = head; i < this.#tail; i++) {
-      this.#waiters[i - head] = this.#waiters[i];
+      this.#fates[i - head] = this.#fates[i]!;
       this.#numbers[i - head] = this.#numbers[i]!;
-      this.#waiters[i] = undefined;
+      this.#fates[i] = 'drop';
     }
     this.#sent -= head;
     this.#tail -= head;
     this.#head = 0;
   }
 
-  #takeGreeting(reply: Buffer): void {
+  readonly #takeGreeting = (reply: Buffer): void => {
     const { tolerates, onReply } = this.#greetings.shift()!;
     const error = errorOf(reply);
     if (error !== undefined && tolerates?.test(error) !== true) return this.close(error);
     if (error === undefined) onReply?.(reply);
+    return this.#goOnIfGreeted();
+  };
+
+  #goOnIfGreeted(): void {
     this.isReady = this.#greetings.length === 0;
-    return this.#planFlush();
+    this.#planFlush();
   }
 }

@@ -1,6 +1,7 @@
 /**
  * The links of one front door. Clients share a link to each node if their connections are alike in what changes replies or effects, which
  * is their profile. A command that blocks, a transaction and a watch each have a private link, which is kept for the next one afterwards.
+ * So has each client of a group's member (group/relay.ts).
  *
  * Replies come in order, so a command that takes long holds up those behind it. A shared link that has stalled is therefore left to them, and
  * later commands get a new one.
@@ -72,17 +73,14 @@ export class Links {
 
   /** Returns a link that nobody else uses until it is released. */
   acquire(peer: Peer, session: LinkUser, isScript: boolean): Link {
-    const profile = profileOf(session, isScript);
-    const unused = this.#linksOf(peer).unused.get(profile);
-    for (const link of unused ?? []) {
-      unused!.delete(link);
-      return link;
-    }
-    const link = new Link(this.#linkParts, peer, profile);
-    this.#open(link, [...this.#handshake(session, isScript), {
+    return this.#acquire(peer, profileOf(session, isScript), (link) => [...this.#handshake(session, isScript), {
       words: ['CLIENT', 'ID'], tolerates: /^(NOPERM|BUSY)/, onReply: (reply) => { link.clientId = String(valueOf(reply)); },
     }]);
-    return link;
+  }
+
+  /** Returns a private link that has only logged in. Its owner tells the other node the rest. */
+  acquireBare(peer: Peer): Link {
+    return this.#acquire(peer, 'bare', () => this.#login());
   }
 
   /** Returns a private link for a command of the node itself. */
@@ -96,11 +94,16 @@ export class Links {
   }
 
   /** Takes back a private link. One that still waits for a reply is closed, which ends a blocked command. */
-  release(link: Link): void {
+  release(link: Link, unusedCountMax = Infinity): void {
     if (!link.isOpen || !link.isIdle) return link.close();
     const { unused } = this.#linksOf(link.peer);
+    if ((unused.get(link.profile)?.size ?? 0) >= unusedCountMax) return link.close();
     link.quietSeconds = 0;
     return void unused.set(link.profile, (unused.get(link.profile) ?? new Set()).add(link));
+  }
+
+  closeUnused(): void {
+    for (const link of this.#all) if (this.#isUnused(link)) link.close();
   }
 
   /** Closes the links to all nodes but these, and to those of them that have failed. */
@@ -119,8 +122,19 @@ export class Links {
       const isDue = link.isIdle && (seconds > idleSecondsMax || (isRetired && seconds > 1));
       if (link.isReady ? isDue && this.#isUnused(link) : seconds > handshakeSecondsMax) link.close();
       // A watch has to outlast the other node's `timeout`.
-      else if (link.isReady && isDue) void link.call(ping, 1);
+      else if (link.isReady && isDue && link.owner === undefined) void link.call(ping, 1);
     }
+  }
+
+  #acquire(peer: Peer, profile: Link['profile'], handshake: (link: Link) => Greeting[]): Link {
+    const unused = this.#linksOf(peer).unused.get(profile);
+    for (const link of unused ?? []) {
+      unused!.delete(link);
+      return link;
+    }
+    const link = new Link(this.#linkParts, peer, profile);
+    this.#open(link, handshake(link));
+    return link;
   }
 
   #isUnused(link: Link): boolean {
@@ -138,10 +152,14 @@ export class Links {
     link.open(handshake);
   }
 
-  #handshake({ modes: { resp, db, noTouch }, who }: LinkUser, isScript: boolean): Greeting[] {
+  #login(): Greeting[] {
     const { login } = this.#parts.settings();
+    return login.length === 0 ? [] : [{ words: login, tolerates: noPassword }];
+  }
+
+  #handshake({ modes: { resp, db, noTouch }, who }: LinkUser, isScript: boolean): Greeting[] {
     const greetings: (Greeting | false)[] = [
-      login.length > 0 && { words: login, tolerates: noPassword },
+      ...this.#login(),
       // The other node must not forward in its turn, nor apply one client's limits. Redis does not know the command, and never forwards.
       { words: ['CLIENT', 'CAPA', 'redirect', 'forwarding'], tolerates: /^(ERR unknown subcommand|BUSY)/i },
       { words: ['CLIENT', 'SETNAME', 'forwarding'], tolerates: /^(NOPERM|BUSY)/ },

@@ -14,16 +14,17 @@ import { ClusterRouter } from '../forward/cluster-router.ts';
 import { clusterRoutes } from '../forward/cluster-routes.ts';
 import { Forwarder } from '../forward/forwarder.ts';
 import { GroupForwarder } from '../forward/group/group-forwarder.ts';
-import { PrimaryLink } from '../forward/group/primary-link.ts';
-import { PrimaryLinks, type PrimaryLinksParts } from '../forward/group/primary-links.ts';
+import { PrimaryLinks } from '../forward/group/primary-links.ts';
 import { KeyEvents } from '../forward/key-events.ts';
-import { Links } from '../forward/links.ts';
+import { Links, type LinkSettings } from '../forward/links.ts';
 import { parseBindAddress } from '../socket/bind-address.ts';
 import { connectToNode, loginWords } from '../socket/node-connection.ts';
 import type { DoorNode, ForwardingTasks } from './doors/door-node.ts';
 
 const otherOptions = ['masterauth', 'masteruser', 'requirepass', 'timeout', 'cluster-node-timeout', 'bind', 'port', 'tls-port'] as const;
 const idleSecondsMax = 30;
+/** The time for which the link of a group's client that has gone is kept for the next one. */
+const spareSecondsMax = 2;
 const loopbackOf = new Map([['0.0.0.0', '127.0.0.1'], ['::', '::1']]);
 
 /** Commands wait for a group's primary for so many times group-timeout, and at least so long. */
@@ -31,7 +32,6 @@ const waitedTimeouts = 5;
 const waitMsMin = 5000;
 
 interface ClusterParts {
-  readonly links: Links;
   readonly router: ClusterRouter;
   readonly events: KeyEvents;
 }
@@ -54,6 +54,7 @@ export class DoorForwarding {
   /** Only the main thread has the group. */
   readonly #node: DoorNode & { readonly group?: Group | undefined };
   readonly #soon: (callback: () => void) => void;
+  #links: Links | undefined;
   #cluster: ClusterParts | undefined;
   #view: ForwardingView | undefined;
 
@@ -63,10 +64,10 @@ export class DoorForwarding {
   }
 
   #followCluster(view: ForwardingView): void {
-    const { links, router, events } = this.#cluster ??= this.#openCluster();
+    const { router, events } = this.#cluster ??= this.#openCluster();
     this.#view = view;
     router.follow(view.routes);
-    links.keepOnly(view.routes);
+    this.#links!.keepOnly(view.routes);
     events.follow(view.routes);
   }
 
@@ -80,36 +81,44 @@ export class DoorForwarding {
   }
 
   everySecond(): void {
-    this.#cluster?.links.everySecond();
+    this.#links?.everySecond();
     this.#cluster?.events.everySecond();
   }
 
   #stop(): void {
-    this.#cluster?.links.keepOnly([]);
-    this.#cluster?.events.follow([]);
+    if (this.#cluster === undefined) return;
+    this.#links!.keepOnly([]);
+    this.#cluster.events.follow([]);
+  }
+
+  #openLinks(socket: () => ForwardingView['socket'], settings: () => LinkSettings): { links: Links; blockingCalls: BlockingCalls } {
+    const { door, logger, clock } = this.#node;
+    const blockingCalls = new BlockingCalls({ sessions: door.sessions, after });
+    const links = this.#links = new Links({
+      settings, logger, soon: this.#soon, holds: blockingCalls.holds, uptimeMs: () => clock.uptimeMs(),
+      connect: ({ host, port }, onConnected) => connectToNode(socket(), host, port, onConnected),
+    });
+    return { links, blockingCalls };
   }
 
   #openCluster(): ClusterParts {
-    const { door, logger, clock } = this.#node;
-    const blockingCalls = new BlockingCalls({ sessions: door.sessions, after });
+    const { door } = this.#node;
     const router = new ClusterRouter(door);
-    const connect: PrimaryLinksParts['connect'] = ({ host, port }, onConnected) => connectToNode(this.#view!.socket, host, port, onConnected);
-    const links = new Links({ soon: this.#soon, logger, connect, holds: blockingCalls.holds, uptimeMs: () => clock.uptimeMs(), settings: () => this.#view!.settings });
-    const events = new KeyEvents({
-      door, after, login: () => this.#view!.settings.login,
-      open: (peer) => new PrimaryLink(peer.address, (onConnected) => connect(peer, onConnected), this.#soon, () => false),
-    });
+    const { links, blockingCalls } = this.#openLinks(() => this.#view!.socket, () => this.#view!.settings);
+    const events = new KeyEvents({ door, links, after });
     door.forwardBy(new Forwarder({ door, router, links, events, blockingCalls, after, delay, random: new Random(systemRandom(4).readUInt32LE()) }));
-    return { links, router, events };
+    return { router, events };
   }
 
   #openGroup(memberId: string): GroupForwarder {
-    const { config: { values }, door, clock, logger } = this.#node;
+    const { config: { values }, door, clock } = this.#node;
+    const { links: pool, blockingCalls } = this.#openLinks(
+      () => ({ ...values, 'tls-cluster': values['tls-replication'] }),
+      // A relay has its own limit for the handshake.
+      () => ({ login: this.#route!.login ?? loginWords(values), handshakeSecondsMax: Infinity, idleSecondsMax: spareSecondsMax }),
+    );
     const links = new PrimaryLinks({
-      logger, after, soon: this.#soon,
-      blockingCalls: new BlockingCalls({ sessions: door.sessions, after }),
-      connect: (peer, onConnected) => connectToNode({ ...values, 'tls-cluster': values['tls-replication'] }, peer.host, peer.port, onConnected),
-      login: () => this.#route!.login ?? loginWords(values),
+      pool, blockingCalls, after,
       uptimeMs: () => clock.uptimeMs(),
       waitMsMax: waitMsMaxOf(values),
       retiringMs: values['group-timeout'],

@@ -18,10 +18,10 @@ import { becomesReplica } from '../../protocol/replication-errors.ts';
 import type { Request } from '../../protocol/request.ts';
 import type { BlockingCall } from '../blocking-calls.ts';
 import { mayBlock } from '../command.ts';
+import type { Fate, Link, LinkOwner } from '../link.ts';
 import { contentOf, elementsOf, errorOf, isError, valueOf } from '../replies.ts';
 import { resumed, timeoutMsOf } from './blocked-commands.ts';
 import { cachingId, prepareId, selectId, trackingId, trackingModeOf, trackingWords } from './places.ts';
-import type { Fate, LinkOwner, PrimaryLink } from './primary-link.ts';
 import type { PrimaryLinks } from './primary-links.ts';
 
 export interface RelayParts {
@@ -38,9 +38,9 @@ export interface RelayParts {
 
 /** The keys that a client watches on one link. They are lost with it. */
 class Watch implements RemoteWatch {
-  readonly link: PrimaryLink;
+  readonly link: Link;
 
-  constructor(link: PrimaryLink) {
+  constructor(link: Link) {
     this.link = link;
   }
 
@@ -71,7 +71,7 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
 
   readonly #parts: RelayParts;
   readonly #session: Session;
-  #link: PrimaryLink | undefined;
+  #link: Link | undefined;
   /** What the primary knows of the client; undefined before it has been told. */
   #told: { db: number; readonly resp: number; readonly noTouch: boolean; readonly name: string; readonly user: string } | undefined;
   #isTelling = false;
@@ -165,12 +165,12 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
     const words = ['CLIENT', 'RELAY', this.#parts.memberId, id, user, name, db, resp, Number(noTouch), Number(keepsWatch)];
     if (!this.#isOutdated(link) && this.#parts.isPrimaryRecent()) words.push(connection.peerAddress, Number(resumes));
     this.#isTelling = true;
-    link.send(encodeRequest(...words.map((word) => Buffer.from(String(word), 'latin1'))), (reply) => {
+    link.ask(encodeRequest(...words.map((word) => Buffer.from(String(word), 'latin1'))), (reply) => {
       const error = errorOf(reply);
       if (error === notPrimary) return link.close();
-      if (error !== undefined) return this.#refuse(link, error);
+      if (error !== undefined) return link.close(error);
       if (this.#told === undefined) this.#cancelTimeout?.();
-      link.clientId = Number(valueOf(reply));
+      link.clientId = String(valueOf(reply));
       this.#told = { db, resp, noTouch, name, user };
       if (!keepsWatch) this.#watch = undefined;
       this.#isTelling = false;
@@ -192,7 +192,7 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
     const { subscriptions, modes: { tracking, isCachingSwitched } } = this.#session;
     const call = (words: Parameters<typeof encodeWords>[0]): Promise<boolean> => this.#step(() => {
       if (this.#link === undefined) this.#endStep(false);
-      else this.#link.send(encodeWords(words), (reply) => this.#endStep(!isError(reply)));
+      else this.#link.ask(encodeWords(words), (reply) => this.#endStep(!isError(reply)));
     });
     if (!await this.#step(() => this.prepare())) return false;
     if (tracking !== undefined && !await call(trackingWords(tracking))) return false;
@@ -244,10 +244,10 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
     const link = this.#link!;
     const { isSilent } = this.#session.modes;
     this.#endCaching(link);
-    link.send(multi, 'drop');
+    link.ask(multi, 'drop');
     for (const command of commands) {
       if (command.id === prepareId || command.id === trackingId) this.isPinned = true;
-      link.send(command, 'drop');
+      link.ask(command, 'drop');
     }
     this.#watch = undefined;
     const selected = commands.map((command) => (command.id === selectId ? Number(command.text(1)) : undefined));
@@ -290,10 +290,13 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
     if (this.#isSubscribed) this.#session.subscriptions = undefined;
     if (this.#isTracking) this.#session.modes.tracking = undefined;
     this.isSubscribed = this.isTracking = this.isTarget = this.isPinned = false;
-    if (link === undefined) return;
+    if (link === undefined) return undefined;
     this.#detach(link);
-    if (this.#blockingCall !== undefined) abandon(link, this.#blockingCall);
-    else this.#parts.links.release(link, !isListening);
+    const call = this.#blockingCall;
+    if (call === undefined) return this.#parts.links.release(link, !isListening);
+    // The link is read until the primary has ended the blocking command.
+    link.disown(call.end, call.end);
+    return call.abandon();
   }
 
   // Forwarded.
@@ -301,7 +304,7 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
   async unblock(error: string | undefined): Promise<boolean> {
     const link = this.#link;
     if (this.blockedBy === undefined || link === undefined || this.#isOutdated(link)) return false;
-    const words = ['CLIENT', 'UNBLOCK', String(link.clientId), error === undefined ? 'TIMEOUT' : 'ERROR'].map((word) => Buffer.from(word));
+    const words = ['CLIENT', 'UNBLOCK', link.clientId, error === undefined ? 'TIMEOUT' : 'ERROR'].map((word) => Buffer.from(word));
     return (await this.#parts.door.services.node.doors.ask('askMembers', words, link.address)).flat().includes(':1\r\n');
   }
 
@@ -335,12 +338,13 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
     this.#parts.door.resume(this.#session);
   }
 
-  onLinkEnd(): void {
+  onLinkEnd(refusal: string | undefined): void {
     const { door, links } = this.#parts;
     const session = this.#session;
     const link = this.#link!;
     const isUnanswered = session.replies.forwarded !== undefined;
     const wasTelling = this.#isTelling;
+    if (refusal !== undefined && wasTelling) this.failure = refusal === noSuchUser(session.who.user) ? refusal : linkRefused(link.address, refusal);
     this.#detach(link);
     if (isUnanswered) this.#settle(false);
     if (isUnanswered) return closeBehindReplies(door, session);
@@ -353,28 +357,19 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
     return this.#wake();
   }
 
-  #open(): PrimaryLink | undefined {
-    const { links } = this.#parts;
-    try {
-      const link: PrimaryLink = this.#link = links.acquire((refusal) => this.#refuse(link, refusal));
-      link.owner = this;
-      this.#cancelTimeout = links.parts.after(links.parts.waitMsMax, () => {
-        this.failure = primaryUnreachable(link.address);
-        link.close();
-      });
-    } catch (error) {
-      this.failure = linkRefused(links.primary!.address, (error as Error).message);
-    }
-    return this.#link;
+  #open(): Link | undefined {
+    const { primary, parts: { pool, after, waitMsMax } } = this.#parts.links;
+    if (primary === undefined) return undefined;
+    const link = this.#link = pool.acquireBare(primary);
+    link.owner = this;
+    this.#cancelTimeout = after(waitMsMax, () => {
+      this.failure = primaryUnreachable(link.address);
+      link.close();
+    });
+    return link;
   }
 
-  #refuse(link: PrimaryLink, refusal: string): void {
-    this.#parts.links.noteRefusal(link.address, refusal);
-    this.failure = refusal === noSuchUser(this.#session.who.user) ? refusal : linkRefused(link.address, refusal);
-    link.close();
-  }
-
-  #detach(link: PrimaryLink): void {
+  #detach(link: Link): void {
     this.#cancelTimeout?.();
     link.owner = this.#link = this.#told = this.#watch = this.#change = undefined;
     this.#isTelling = false;
@@ -393,7 +388,7 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
     this.#onStep = undefined;
   }
 
-  #isOutdated(link: PrimaryLink): boolean {
+  #isOutdated(link: Link): boolean {
     return link.address !== this.#parts.links.primary?.address;
   }
 
@@ -419,13 +414,13 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
   }
 
   /** CLIENT CACHING holds for one command. If the member has answered that one itself, the primary gets another in its place. */
-  #endCaching(link: PrimaryLink): void {
-    if (this.#isCachingSwitched && !this.#session.modes.isCachingSwitched) link.send(ping, 'drop');
+  #endCaching(link: Link): void {
+    if (this.#isCachingSwitched && !this.#session.modes.isCachingSwitched) link.ask(ping, 'drop');
     this.#isCachingSwitched = false;
   }
 
-  #begin(link: PrimaryLink, request: Request, fate: Fate): void {
-    link.send(request, fate);
+  #begin(link: Link, request: Request, fate: Fate): void {
+    link.ask(request, fate);
     this.#commandCount++;
     this.#session.replies.forwarded = this;
   }
@@ -464,13 +459,6 @@ export class Relay implements SessionRelay, Forwarded, LinkOwner {
     if (session.wait.reason !== Wait.turn) this.failure = undefined;
     door.resume(session);
   }
-}
-
-/** Reads the link of a client that is gone until the primary has ended its blocking command. */
-function abandon(link: PrimaryLink, call: BlockingCall): void {
-  link.owner = { takesArraysForMessages: false, onReplyBytes() {}, onMessage() {}, onRead() { if (link.isIdle) call.end(); }, onLinkEnd: () => call.end() };
-  link.setReading(true);
-  call.abandon();
 }
 
 /** Closes a client once it has the replies that have come. */

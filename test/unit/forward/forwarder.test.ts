@@ -25,6 +25,7 @@ class FakeSocket {
 
   start(hooks: BusLinkHooks): void { this.hooks = hooks; }
   send(bytes: Uint8Array): void { this.#received += Buffer.from(bytes).toString('latin1'); }
+  setReading(): void {}
   endSending(): void { this.isEnded = true; }
   close(): void { this.isClosed = true; }
 
