@@ -18,7 +18,7 @@ export const ofGroup: readonly Exception[] = [
 ];
 
 export const ofCluster: readonly Exception[] = [
-  { says: 'Clients with `CLIENT TRACKING` are redirected', cases: /^tracking:/ },
+  { says: 'Clients with `CLIENT TRACKING` see one node alone', cases: /^tracking:/ },
   { says: '`SSUBSCRIBE` and `HIMPORT` are still redirected', cases: /^pubsub: (RESET ends|PUBSUB tells|CLIENT LIST knows|scripts publish|channels and patterns count)/ },
   { says: 'sends one command for each slot', cases: /: (CLIENT REPLY|a pipeline over many slots)/, lines: /^!raw .*M[SG]ET/ },
   { says: 'so they fail on keys of other nodes', cases: /^(scripting|functions):/, lines: /^(EVAL\w* .*redis\.p?call.* 0( |$)|FCALL\w* \w+ 0( |$))/ },
