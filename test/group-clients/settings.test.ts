@@ -55,6 +55,16 @@ test('a change through any member holds on all, also on one that was down while 
   expect(statSync(fileOf(primary)).mode & 0o077).toBe(0);
 });
 
+test.runIf(isLong)('a member that loads its data passes commands on from its first client, with the password of the group', async () => {
+  const [primary, replica] = await startGroup({}, {});
+  expect(await sayAt(replica, 'SET a 1', 'SAVE', 'CONFIG SET requirepass new')).toEqual(['+OK', '+OK', '+OK']);
+  await replica.kill();
+  const config = { ...never, group: JSON.parse(readFileSync(fileOf(primary), 'utf8')).roster.members.join(' '), 'key-load-delay': '600000000' };
+  await restart(replica, { awaitReady: false, config });
+  const client = await until('the member listens', () => open(replica).catch(() => false as const));
+  expect(await say(client, 'AUTH new', 'INCR a', 'INFO persistence')).toEqual(['+OK', ':2', expect.stringContaining(' loading:1')]);
+});
+
 test.runIf(isLong)('a group without settings gets them by a directive, and gives them up once all members say so', async () => {
   const servers = await startGroup({ 'group-settings': 'no' }, { 'group-settings': 'no' }, { 'group-settings': 'no' });
   const [primary, replica] = servers;

@@ -13,7 +13,7 @@ import { type GroupHost, GroupNode, type Seat } from './group-node.ts';
 import { GroupSettings, type SettingsHost } from './group-settings.ts';
 import { surveyMember } from './member-link.ts';
 import { findOwnName, listedNames } from './member-names.ts';
-import { scout } from './scout.ts';
+import { awaitScout, scout } from './scout.ts';
 import { readStateFile, stateFilePath } from './state-file.ts';
 
 /** The number of timeouts for which CONFIG SET waits until the server is the first primary. */
@@ -57,6 +57,7 @@ export class GroupMembership {
     this.#numberClients();
     this.#recalledKey = settings?.key;
     await this.settings.apply(settings);
+    awaitScout(this.#host);
   }
 
   /** Reads the member's file, or finds it in its list. Called before the data is loaded. Throws StartError. */

@@ -1,6 +1,6 @@
 /** Looks for the primary while this member loads its data and takes no part in its group yet, so that it can pass commands on meanwhile. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { GroupRoute } from '../../door/threads/forwarding-view.ts';
+import type { GroupRoute, Standing } from '../../door/threads/forwarding-view.ts';
 import { addressOf, addressText, type Status } from '../../group/status.ts';
 import { loading } from '../../protocol/errors.ts';
 import type { Host } from '../host.ts';
@@ -19,6 +19,11 @@ export interface Scouted {
 /** A load that is over sooner is not worth it. */
 const periodMs = 250;
 
+/** Has commands wait for the first answers of the search. Called before any client can connect. */
+export function awaitScout(host: Surroundings): void {
+  tell(host, { kind: 'waiting', error: loading }, { login: undefined, isPrimaryRecent: false, reachable: new Set() });
+}
+
 /** Returns a function that ends the search. */
 export function scout(host: Surroundings, { me, members, key, logins }: Scouted): () => void {
   const search = { isOver: false, hasFound: false };
@@ -29,15 +34,17 @@ export function scout(host: Surroundings, { me, members, key, logins }: Scouted)
       const statuses = answers.filter((answer): answer is Status => typeof answer !== 'string');
       const primary = statuses.filter(({ role, list }) => role === 'leading' && list.includes(me)).toSorted((a, b) => b.kept!.epoch - a.kept!.epoch)[0];
       search.hasFound ||= primary !== undefined;
-      if (search.isOver || !search.hasFound) continue;
-      const route: GroupRoute = {
-        standing: primary === undefined ? { kind: 'waiting', error: loading } : { kind: 'following', primary: { ...addressOf(primary.name), address: addressText(primary.name), isUp: true } },
-        login: keyLogin(primary, key), isPrimaryRecent: primary?.wantsSettings !== undefined, isPrimary: false, memberId: host.runId,
-        reachable: new Set(statuses.map(({ name }) => addressText(name))), handover: 'none', announcements: [], streamEnds: new Map(),
-      };
-      host.doors.each('followGroup', route);
+      if (search.isOver) return;
+      const standing: Standing = primary === undefined
+        ? { kind: search.hasFound ? 'waiting' : 'failing', error: loading }
+        : { kind: 'following', primary: { ...addressOf(primary.name), address: addressText(primary.name), isUp: true } };
+      tell(host, standing, { login: keyLogin(primary, key), isPrimaryRecent: primary?.wantsSettings !== undefined, reachable: new Set(statuses.map(({ name }) => addressText(name))) });
     }
   };
   run().catch(host.onFault);
   return () => { search.isOver = true; };
+}
+
+function tell({ doors, runId }: Surroundings, standing: Standing, found: Pick<GroupRoute, 'login' | 'isPrimaryRecent' | 'reachable'>): void {
+  doors.each('followGroup', { ...found, standing, isPrimary: false, memberId: runId, handover: 'none', announcements: [], streamEnds: new Map() });
 }
