@@ -20,7 +20,7 @@ export function databaseLimits(traits: Traits<readonly DatabaseLimit[]> = {}): O
     fallback: [],
     domain: 'database, memory, policy',
     variadic: true,
-    parse: (words, { current }) => (words[0] === '' ? changed([], words.slice(1)) : changed(current, words)),
+    parse: (words, { current }) => ((words[0] ?? '') === '' ? changed([], words.slice(1)) : changed(current, words)),
     format: (value) => value.map(({ db, limitBytes, policy }) => `${db} ${limitBytes} ${policy}`).join(' '),
     lines: (value) => (value.length === 0 ? [{ key: '', text: '""', isDefault: true }]
       : value.map(({ db, limitBytes, policy }) => ({ key: String(db), text: `${db} ${memoryText(limitBytes)} ${policy}`, isDefault: false }))),

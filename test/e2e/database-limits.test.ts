@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { fieldsOf, pairsOf } from '../../src/health/info-fields.ts';
 import { commandsOf, samples } from '../families/samples.ts';
+import { isLong } from '../support/long-run.ts';
 import type { RespClient, Word } from '../support/resp-client.ts';
 import { ReplyError } from '../support/resp-reply.ts';
 import type { Server } from '../support/server.ts';
@@ -112,9 +113,11 @@ test('CONFIG SET changes the databases that it names, and refuses what is wrong'
   await limit('2 1mb volatile-ttl 1 0 default 3 0 noeviction');
   for (const wrong of ['16 1mb noeviction', '1 1mb', '1 much noeviction', '1 1mb lru', '-1 1mb noeviction', '1 1mb default']) expect(await limit(wrong)).toMatch(/^-ERR CONFIG SET failed/);
   expect(await client.call('CONFIG', 'GET', 'database-maxmemory')).toEqual(['database-maxmemory', '2 1048576 volatile-ttl 3 0 noeviction']);
+  await limit('');
+  expect([await client.call('CONFIG', 'GET', 'database-maxmemory'), await figure(2, 'max_bytes')]).toEqual([['database-maxmemory', ''], 0]);
 });
 
-test('the accounts are exact for all types, on a replica, and after a restart', async () => {
+test.runIf(isLong)('the accounts are exact for all types, on a replica, and after a restart', async () => {
   const replica = await startTessera({ shards: 2, config: { replicaof: `127.0.0.1 ${server.address.port}`, 'database-maxmemory': '1 1kb allkeys-lru' } });
   const reader = await connect(replica);
   const members = times(5000, (i) => `member${i}`);
