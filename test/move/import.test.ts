@@ -159,6 +159,42 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
     await expectEqual(urlOf(source), urlOf(target));
     await run(to, ['SELECT 0', ...commandsOf(types, 'change')]);
     expect([await to.call('FT._LIST'), await to.call('FT.SEARCH', 'words', '@b:[2 2]', 'NOCONTENT')]).toEqual([expect.arrayContaining(['words', 'later']), [1, 'hash']]);
+    expect((await runProgram(['check', urlOf(source)])).output).not.toContain('Missing');
     expect(JSON.parse((await runProgram(['compare', urlOf(source), urlOf(target), '--json'])).output)).toMatchObject({ counts: { value: types.length } });
+  });
+});
+
+describe.runIf(isLong)('what must not pass as a success', () => {
+  let source: Server;
+
+  beforeEach(async () => {
+    source = await startTessera({ shards: 1, config: { ...config, save: '' } });
+    await run(await connect(source), times(300, (i) => ['SET', `key:${i}`, 'x'.repeat(1000)]));
+    await run(to, ['SELECT 0', 'FLUSHALL', ['CONFIG', 'SET', 'database-maxmemory', '2 100kb allkeys-lru']]);
+    return () => source.stop();
+  });
+
+  test('a source that restarts empty and is written to does not empty the copy', async () => {
+    const following = new Following([urlOf(source), urlOf(target)]);
+    await following.says(/clients can switch/);
+    await source.kill();
+    source = await startTessera({ shards: 1, port: source.address.port, config });
+    await run(await connect(source), ['SET one v']);
+    expect([await following.outcome, await to.call('DBSIZE')]).toMatchObject([{ code: 1, errors: expect.stringContaining('left as it is') }, 300]);
+  });
+
+  test('keys that the target has evicted or lost are told of', async () => {
+    const { output } = await runProgram(['import', urlOf(source, '/0'), urlOf(target, '/2'), '--follow', '--until-quiet', '2']);
+    expect(output).toMatch(/evicts keys[^]*clients can switch[^]*All changes so far were copied\. The target has evicted \d+ keys/);
+    const following = new Following([urlOf(source), urlOf(target), '--until-quiet', '4']);
+    await following.says(/Copied/);
+    await run(to, ['DEL key:1']);
+    expect(await following.outcome).toMatchObject({ code: 1, errors: expect.stringContaining('lacks 1 key') });
+  });
+
+  test('typing errors are noticed', async () => {
+    expect(await runProgram(['import', urlOf(source, '/99'), urlOf(target, '/9')])).toMatchObject({ code: 1, errors: expect.stringContaining('has no database 99') });
+    expect(await runProgram(['compare', urlOf(source), urlOf(source)])).toMatchObject({ code: 3, errors: expect.stringContaining('are the same') });
+    expect((await runProgram(['check', urlOf(source), '--db', '0:99'])).output).toContain('databases 100');
   });
 });

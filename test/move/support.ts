@@ -63,6 +63,11 @@ export class Following {
     assert.match(`${this.output}${this.#errors ?? ''}`, form);
   }
 
+  /** Resolves once it has ended by itself. */
+  get outcome(): Promise<Outcome> {
+    return this.#outcome;
+  }
+
   /** Ends it as Ctrl-C does, once it follows. */
   async end(): Promise<void> {
     await this.says(/(?:Caught up|In sync)(?![^]*again, since)/);

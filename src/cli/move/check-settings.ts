@@ -20,6 +20,7 @@ const carried = new RegExp(`^(?:${[
 ].join('|')})$`);
 /** These differ between versions and builds without anybody having chosen them. */
 const incidental = /^(?:lazyfree-|jemalloc-|rdma-|locale-|oom-score|crash-|io-threads|dynamic-hz|tls-|.*cpulist$|hash-seed|hide-user-data|prefetch-)/;
+const usualDatabaseCount = 16;
 
 export function judgeSettings(settings: ReadonlyMap<string, string>, { missing, different }: Findings): void {
   for (const [name, text] of settings) {
@@ -46,6 +47,8 @@ export function configurationOf(source: Side, settings: ReadonlyMap<string, stri
     const { value, refusal } = found === undefined ? { refusal: '' } : parsed(found.option, text!);
     if (refusal === undefined) lines.push(...found!.option.lines(value).filter(({ isDefault }) => !isDefault).map((line) => `${found!.name} ${line.text}`));
   }
+  const lastDb = Math.max(0, ...databases?.values() ?? []);
+  if (lastDb >= Number(settings?.get('databases') ?? usualDatabaseCount)) lines.push(`databases ${lastDb + 1}`);
   return [...new Set(lines), '# Add the port, the directory, and the users or the password.'];
 }
 

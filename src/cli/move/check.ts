@@ -77,7 +77,7 @@ function judgeCommands(infos: readonly Fields[], { missing, different, unknown }
     calls.set(name, (calls.get(name) ?? 0) + Number(pairsOf(line).get('calls')));
   }
   if (calls.size === 0) unknown.push('it tells no command statistics');
-  const own = new Set(fullNames);
+  const own = new Set(fullNames.map((name) => name.toLowerCase()));
   for (const [name, count] of [...calls].filter(([, each]) => each > 0)) {
     if (!own.has(name) || refused.test(name)) missing.push(`the command ${name.toUpperCase().replace('|', ' ')}, with ${plural(count, 'call')}`);
     for (const [form, remark] of remarks) if (form.test(name)) different.push(remark);

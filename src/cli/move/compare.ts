@@ -42,6 +42,7 @@ export async function compare(request: CompareRequest, terminal: Terminal): Prom
     target = await Side.open(request.target, options);
     const startMs = performance.now();
     const databases = request.databases ?? new Map([...source.databases.keys(), ...target.databases.keys()].toSorted((a, b) => a - b).map((db) => [db, db]));
+    if (source.overlaps(target) && [...databases].every(([db, targetDb]) => db === targetDb)) throw new CommandError('the source and the target are the same');
     const result = new Result(request, progress, [...databases.keys()].reduce((sum, db) => sum + (source.databases.get(db)?.keys ?? 0), 0));
     for (const [db, targetDb] of databases) await new DatabasePair(request, [source, target], [db, targetDb], result).compare();
     await Promise.all([source.checkLayout(), target.checkLayout()]);

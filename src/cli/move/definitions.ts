@@ -69,12 +69,16 @@ export class Definitions {
   }
 
   async #setLibraries(libraries: ReadonlyMap<string, string>): Promise<void> {
-    const { target, replaces, copied: { libraries: copied } } = this.#parts;
+    const { target, replaces, progress, copied: { libraries: copied } } = this.#parts;
     for (const node of libraries.size + copied.size === 0 ? [] : target.nodes) {
       const present = await librariesOf(target, node) ?? new Map<string, string>();
       for (const [name, code] of libraries) {
         if (present.get(name) === code) continue;
-        if (present.has(name) && !copied.has(name) && !replaces) throw new CommandError(`${target.name} has another library of functions named ${keyText(name)}: --merge replaces it`);
+        if (present.has(name) && !copied.has(name)) {
+          const clash = `${target.name} has another library of functions named ${keyText(name)}`;
+          if (!replaces) throw new CommandError(`${clash}: --merge or --flush replaces it, for all databases`);
+          progress.note(`${clash}, which is replaced for all databases`);
+        }
         await target.call(node, 0, 'FUNCTION', 'LOAD', 'REPLACE', code);
       }
       for (const name of copied.keys()) if (!libraries.has(name)) await target.tryCall(node, 0, 'FUNCTION', 'DELETE', name);

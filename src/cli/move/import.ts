@@ -8,7 +8,7 @@ import { CopyRun } from './copy-run.ts';
 import { type Copied, Definitions } from './definitions.ts';
 import type { ImportRequest } from './move-arguments.ts';
 import { durationText, Progress } from './progress.ts';
-import { Side, StartOver, watched } from './side.ts';
+import { type KeyCounts, keyCountsOf, Side, StartOver, watched } from './side.ts';
 import { spoolingSink } from './spool.ts';
 
 /** The least time between two rounds of changes. */
@@ -18,6 +18,8 @@ const settledMs = 1000;
 /** The pause before another run. */
 const againMs = 1000;
 const statusMs = 5000;
+/** A source that restarts with a smaller share of the keys that were copied has lost its data. */
+const keptShareMin = 0.9;
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 export class Import {
@@ -52,9 +54,9 @@ export class Import {
         const reason = await this.#runOnce(source, target);
         if (reason === undefined) return true;
         await sleep(againMs);
-        const runId = source.info.get('run_id');
+        const runIds = runIdsOf(source);
         [source, target] = await Promise.race([Promise.all([source.reopen(), target.reopen()]), this.#abort.promise]);
-        if (source.databases.size === 0 && source.info.get('run_id') !== runId) throw new CommandError(`${source.name} has restarted without keys, so the target is left as it is`);
+        if (runIdsOf(source) !== runIds) this.#refuseLoss(source, target);
         this.#progress.say(`Copying everything again, since ${reason}. Clients must not switch yet.`);
         if (this.#request.existingKeys === 'merge') this.#progress.note('with --merge, keys that the source has lost meanwhile stay in the target');
       }
@@ -62,6 +64,14 @@ export class Import {
       source.close();
       target?.close();
     }
+  }
+
+  /** After a source has lost its data in a restart, the target may have the only copy. */
+  #refuseLoss(source: Side, target: Side): void {
+    const left = sumOver(source.databases, this.#request.databases?.keys() ?? source.databases.keys(), ({ keys }) => keys);
+    const copied = sumOver(target.databases, this.#ownDatabases, ({ keys }) => keys);
+    if (left >= copied * keptShareMin) return;
+    throw new CommandError(`${source.name} has come back with ${plural(left, 'key')}, so the target is left as it is, with ${formatCount(copied)}: --flush copies it all the same`);
   }
 
   /** Resolves with the reason if another run is needed. */
@@ -76,10 +86,16 @@ export class Import {
       await run.copyAll();
       const copied = `Copied ${plural(run.keyCount, 'key')} in ${durationText(performance.now() - startMs)}, by ${run.way}.`;
       if (request.follows) progress.say(copied);
-      const ending = request.follows ? await this.#follow(run, source) : copied;
-      const evicted = await evictionsIn(target, databases) - this.#evictionsBefore;
-      if (evicted > 0) progress.note(`${target.name} has evicted ${plural(evicted, 'key')} meanwhile, so it does not have all: raise its limit of memory unless it is a cache`);
-      progress.succeed(ending);
+      const evictions = async (): Promise<number> => {
+        const count = await evictionsIn(target, databases) - this.#evictionsBefore;
+        if (count > 0) progress.note(`${target.name} evicts keys, so it will not have all: raise its limit of memory unless it is a cache`);
+        return count;
+      };
+      const ending = request.follows ? await this.#follow(run, source, evictions) : copied;
+      const evicted = await evictions();
+      if (evicted > 0) return progress.succeed(`${request.follows ? 'All changes so far were copied.' : copied} The target has evicted ${plural(evicted, 'key')}.`);
+      if (request.follows) await refuseLack(run, source, target, databases);
+      return progress.succeed(ending);
     };
     try {
       return await Promise.race([watched(work()), this.#abort.promise]).then(() => undefined);
@@ -96,10 +112,9 @@ export class Import {
     const { existingKeys } = this.#request;
     refuseUnfit(source, target, databases);
     for (const [db, { keys }] of source.databases) if (!databases.has(db)) this.#progress.note(`database ${db} of ${source.name} is left out, with ${plural(keys, 'key')}`);
+    for (const db of databases.keys()) if (!source.databases.has(db)) await source.expectDatabase(db);
     for (const db of databases.values()) {
-      if (await target.use(target.nodes[0]!, 0, (link) => link.ask([['SELECT', String(db)], ['SELECT', '0']])).then(([reply]) => db !== 0 && reply !== 'OK')) {
-        throw new CommandError(`${target.name} has no database ${db}, or this user may not use it`);
-      }
+      await target.expectDatabase(db);
       const keys = target.databases.get(db)?.keys ?? 0;
       if (keys === 0 || existingKeys !== 'refuse' || this.#ownDatabases.has(db)) continue;
       throw new CommandError(`database ${db} of ${target.name} has ${plural(keys, 'key')}: choose another with --db, keep them with --merge, or remove them with --flush`);
@@ -112,7 +127,7 @@ export class Import {
   }
 
   /** Copies changes until it is told to end. Resolves with the last words. */
-  async #follow(run: CopyRun, source: Side): Promise<string> {
+  async #follow(run: CopyRun, source: Side, tellOfEvictions: () => Promise<unknown>): Promise<string> {
     const progress = this.#progress;
     // The target has all that the source had at `copiedMs`.
     let [copiedMs, changedMs, changes, told] = [performance.now(), performance.now(), 0, ''];
@@ -139,6 +154,7 @@ export class Import {
         const state = quietMs >= settledMs ? 'quiet' : performance.now() - startMs < settledMs && count > 0 ? 'near' : told;
         if (state === told) continue;
         told = state;
+        await tellOfEvictions();
         progress.say(state === 'quiet' ? `In sync, and ${source.name} is not changing: clients can switch. End this with Ctrl-C first.`
           : `Caught up, and ${source.name} is still changing. To switch, stop the clients that write to it.`);
       }
@@ -148,7 +164,8 @@ export class Import {
   }
 
   #interrupt(): void {
-    if (!this.#isFollowing || this.#isToEnd) this.#abort.reject(new CommandError('interrupted: the target has only a part of the data, and --flush begins anew'));
+    const state = this.#isFollowing ? 'may lack the last changes, which "tessera compare" tells' : 'has only a part of the data, and --flush begins anew';
+    if (!this.#isFollowing || this.#isToEnd) this.#abort.reject(new CommandError(`interrupted: the target ${state}`));
     else this.#progress.say('Copying the last changes. Another Ctrl-C ends at once.');
     this.#isToEnd = true;
   }
@@ -160,8 +177,28 @@ function refuseUnfit(source: Side, target: Side, databases: ReadonlyMap<number, 
   if (source.majorVersion < 6) throw new CommandError(`${source.name} is ${source.description}, and this needs 6 or newer: "tessera --replicaof" takes the data of older ones`);
   const beyond = target.kind === 'cluster' ? [...databases].find(([, db]) => db !== 0) : undefined;
   if (beyond !== undefined) throw new CommandError(`${target.name} is a cluster, which has only database 0: say --db ${beyond[0]}:0`);
-  const isSame = source.nodes.some(({ info }) => target.nodes.some((node) => node.info.get('run_id') === info.get('run_id')));
-  if (isSame && [...databases.values()].some((db) => databases.has(db))) throw new CommandError('the source and the target are the same');
+  if (source.overlaps(target) && [...databases.values()].some((db) => databases.has(db))) throw new CommandError('the source and the target are the same');
+}
+
+/** Throws CommandError if somebody else has removed keys from the target. It counts those without an expiry time, and only while the source rests. */
+async function refuseLack(run: CopyRun, source: Side, target: Side, databases: ReadonlyMap<number, number>): Promise<void> {
+  const lacking = await lastingKeysIn(source, databases.keys()) - await lastingKeysIn(target, databases.values());
+  if (lacking <= 0) return;
+  // A server with several threads may tell of a write after it has counted it.
+  await sleep(roundMs);
+  if (await run.catchUp() === 0) throw new CommandError(`${target.name} lacks ${plural(lacking, 'key')} that it was given: --flush begins anew`);
+}
+
+async function lastingKeysIn(side: Side, dbs: Iterable<number>): Promise<number> {
+  return sumOver(keyCountsOf(await side.infos('keyspace')), dbs, ({ keys, expires }) => keys - expires);
+}
+
+function sumOver(counts: ReadonlyMap<number, KeyCounts>, dbs: Iterable<number>, pick: (counts: KeyCounts) => number): number {
+  return [...dbs].reduce((sum, db) => sum + pick(counts.get(db) ?? { keys: 0, expires: 0 }), 0);
+}
+
+function runIdsOf({ nodes }: Side): string {
+  return nodes.map(({ info }) => info.get('run_id')).join();
 }
 
 async function evictionsIn(target: Side, databases: ReadonlyMap<number, number>): Promise<number> {

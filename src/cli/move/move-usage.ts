@@ -31,7 +31,7 @@ ${pairOptions}
   --follow           keeps copying what changes, and says when clients can switch. Ctrl-C copies the rest and ends
   --until-quiet N    with --follow: ends once the source has not changed for N seconds
   --merge            the target may have keys; those with the same names are replaced
-  --flush            empties the target's databases first
+  --flush            empties the target's databases first. Both replace libraries of functions with the same names
   --scan             does without PSYNC
   --enable-events    sets the source's notify-keyspace-events while it follows without PSYNC
 

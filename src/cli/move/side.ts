@@ -111,6 +111,18 @@ export class Side {
     return keyCountsOf(this.nodes.map(({ info }) => info));
   }
 
+  /** Whether both sides have a process in common. */
+  overlaps(other: Side): boolean {
+    return this.nodes.some(({ info }) => other.nodes.some((node) => node.info.get('run_id') === info.get('run_id')));
+  }
+
+  /** Throws CommandError if a database cannot be selected. */
+  async expectDatabase(db: number): Promise<void> {
+    if (db === 0) return;
+    const [reply] = await this.use(this.nodes[0]!, 0, (link) => link.ask([['SELECT', String(db)], ['SELECT', '0']]));
+    if (reply !== 'OK') throw new CommandError(`${this.name} has no database ${db}, or this user may not use it`);
+  }
+
   nodeOfSlot(slot: number): Node {
     return this.nodes[this.#owners[slot]!]!;
   }

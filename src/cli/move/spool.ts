@@ -23,7 +23,7 @@ export class Spool {
     try {
       for (let at = 0; at < bytes.length;) at += writeSync(this.file, bytes, at, bytes.length - at, this.sizeBytes + at);
     } catch (error) {
-      throw new CommandError(`cannot write a file in ${tmpdir()}: ${reasonOf(error)}. TMPDIR names another directory`, { cause: error });
+      throw error instanceof CommandError ? error : unwritable(error);
     }
     this.sizeBytes += bytes.length;
   }
@@ -31,7 +31,11 @@ export class Spool {
   get file(): number {
     if (this.#file !== undefined) return this.#file;
     const path = join(tmpdir(), `tessera-import-${randomUUID()}`);
-    this.#file = openSync(path, 'wx+', 0o600);
+    try {
+      this.#file = openSync(path, 'wx+', 0o600);
+    } catch (error) {
+      throw unwritable(error);
+    }
     unlinkSync(path);
     return this.#file;
   }
@@ -55,6 +59,10 @@ export class Spool {
     if (this.#file !== undefined) closeSync(this.#file);
     this.#file = undefined;
   }
+}
+
+function unwritable(error: unknown): CommandError {
+  return new CommandError(`cannot write a file in ${tmpdir()}: ${reasonOf(error)}. TMPDIR names another directory`, { cause: error });
 }
 
 /** Keeps a long string in a file of its own. Whoever gets the string closes that. */
