@@ -39,6 +39,13 @@ async function play(): Promise<void> {
     for (const ordinal of set.pods.keys()) assert.match(await ask(ordinal, 'INFO', 'memory'), /maxmemory:564133888\r[^]*maxmemory_policy:volatile-lru/);
   });
   await step('deleted primary', async () => await set.replace(await findPrimary(), 'deleted'));
+  if (kind === 'group') {
+    await step('deleted pod 0', async () => {
+      await ask(1, 'CONFIG', 'SET', 'maxmemory-policy', 'volatile-ttl');
+      await set.replace(0, 'deleted');
+      assert.match(await ask(0, 'INFO', 'memory'), /maxmemory_policy:volatile-ttl/);
+    });
+  }
   await step('rotated password', rotate);
   if (kind === 'cluster') return await changeCluster();
   return await step('killed primary with a lost volume', async () => await set.replace(await findPrimary(), 'killed', true));

@@ -50,7 +50,7 @@ resources:
 maxmemoryPercent: 75
 
 persistence:
-  # Without it the files last as long as their pod.
+  # Without it the files last as long as their pod. A cluster needs it.
   enabled: true
   size: 8Gi
   storageClass: ''

@@ -23,7 +23,16 @@ const ageMsMax = 3_600_000;
 
 export function journalPath(addresses: readonly HostPort[], environment: Environment): string {
   const name = createHash('sha256').update(JSON.stringify(addresses)).digest('hex').slice(0, 16);
-  return join(environment['XDG_STATE_HOME'] || join(environment['HOME'] || homedir(), '.local/state'), 'tessera', `restart-${name}.json`);
+  return join(environment['XDG_STATE_HOME'] || join(environment['HOME'] || homeOrRoot(), '.local/state'), 'tessera', `restart-${name}.json`);
+}
+
+/** The user of a container may be a number without an account. */
+function homeOrRoot(): string {
+  try {
+    return homedir();
+  } catch {
+    return '/';
+  }
 }
 
 /** Returns the journal of an interrupted restart; undefined if there is none, or it went in the other order. */

@@ -2,9 +2,9 @@
  * What a pod does beside its server, over the HTTP port.
  *
  *   before-stop      waits until no other member needs this one to catch up
- *   share-settings   makes the chart's directives those of the group, which otherwise keeps the values that it was formed with
+ *   share-settings   gives the group those directives that an upgrade has changed, since it would keep the values that it has
  */
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 
@@ -15,6 +15,8 @@ const drainMs = 3000;
 const retryMs = 500;
 /** Errors that no later try can mend. Such a directive is a member's own, and in force by its file. */
 const isOwn = /immutable|protected config|Unknown option/;
+/** What the chart had when the directives were last shared, so that a mere restart takes no CONFIG SET back. */
+const sharedFile = '/data/chart-settings.json';
 
 await (process.argv[2] === 'before-stop' ? beforeStop() : shareSettings());
 
@@ -25,11 +27,27 @@ async function beforeStop() {
 
 async function shareSettings() {
   while ((await ask('/health/in-sync')).status !== 200) await delay(retryMs);
+  const [before, shared] = [readShared(), {}];
   for (const [name, lines] of Map.groupBy(settings, ([directive]) => directive)) {
     const value = lines.map(([, words]) => words.replace(/^"(.*)"$/, '$1')).join(' ');
+    shared[name] = value;
+    if (before[name] === value) continue;
     let answer;
     while ((answer = await ask('/', ['CONFIG', 'SET', name, value])).status !== 200 && !/CONFIG SET|unknown command|NOPERM/.test(answer.body)) await delay(retryMs);
-    if (answer.status !== 200 && !isOwn.test(answer.body)) console.error(`The group has not taken ${name}: ${answer.body}`);
+    if (answer.status === 200) console.log(`The chart has set ${name}`);
+    else if (!isOwn.test(answer.body)) {
+      console.error(`The group has not taken ${name}: ${answer.body}`);
+      delete shared[name];
+    }
+  }
+  writeFileSync(sharedFile, JSON.stringify(shared));
+}
+
+function readShared() {
+  try {
+    return JSON.parse(readFileSync(sharedFile, 'utf8'));
+  } catch {
+    return {};
   }
 }
 

@@ -7,8 +7,24 @@
 {{- if and (eq $values.mode "cluster") (lt (int $values.cluster.primaries) 3) (gt (int $values.cluster.replicas) 0) (not $values.witness) }}
 {{- fail "a cluster with fewer than three primaries needs witness=true, or no replica could be elected" }}
 {{- end }}
-{{- range list "port" "tls-port" "http-port" "dir" "group" "witness" "cluster-enabled" "cluster-seeds" "requirepass" "masterauth" "daemonize" }}
-{{- if hasKey $values.config . }}{{ fail (printf "config.%s cannot be set, since the chart decides it" .) }}{{ end }}
+{{- if and (eq $values.mode "cluster") (not $values.persistence.enabled) }}
+{{- fail "a cluster needs persistence.enabled=true: a pod without its files comes back as a new node, so a rollout would lose all data" }}
+{{- end }}
+{{- if and (ne $values.mode "cluster") (or (ne (int $values.cluster.primaries) 3) (ne (int $values.cluster.replicas) 1) $values.cluster.forward) }}{{ fail "the values below cluster need mode=cluster" }}{{ end }}
+{{- if and (ne $values.mode "group") (ne (int $values.group.members) 3) }}{{ fail "group.members needs mode=group" }}{{ end }}
+{{- with $values.archive }}
+{{- if and (not .url) (or .keySecret .credentialsSecret .endpoint .region) }}{{ fail "the values below archive need archive.url" }}{{ end }}
+{{- if and (hasPrefix "file:" .url) (not $values.extraVolumeMounts) }}{{ fail "a file:// archive needs a volume of its own in extraVolumes and extraVolumeMounts" }}{{ end }}
+{{- end }}
+{{- $decided := list "port" "tls-port" "http-port" "bind" "dir" "daemonize" "group" "witness" "replicaof" "slaveof" "cluster-enabled" "cluster-seeds" "archive-url" }}
+{{- range $name, $value := $values.config }}
+{{- if kindIs "invalid" $value }}
+{{- else if or (has $name $decided) (regexMatch "^(requirepass|masterauth)" $name) }}{{ fail (printf "config.%s cannot be set, since the chart decides it" $name) }}
+{{- else if has $name (list "cores" "shards" "io-threads") }}{{ fail (printf "config.%s cannot be set: set cores, from which the threads and maxmemory follow" $name) }}
+{{- else if and (eq $values.mode "group") (has $name (list "user" "role" "aclfile")) }}
+{{- fail (printf "config.%s cannot be set, since a group keeps its users itself and would ignore later changes: send ACL SETUSER to any pod" $name) }}
+{{- else if and (eq $name "maxmemory") (ge (include "tessera.mebibytes" $value | int) (include "tessera.limit" $ | int)) }}{{ fail "config.maxmemory has to be below resources.limits.memory" }}
+{{- end }}
 {{- end }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "tessera.name" .) }}
 {{- $was := .metadata.annotations }}

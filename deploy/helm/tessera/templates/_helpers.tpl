@@ -1,6 +1,7 @@
 {{/* The name of the StatefulSet and the Service. It leaves room for the suffixes that Kubernetes adds. */}}
 {{- define "tessera.name" -}}
-{{ ternary .Release.Name (printf "%s-tessera" .Release.Name) (contains "tessera" .Release.Name) | trunc 50 | trimSuffix "-" }}
+{{- $name := ternary .Release.Name (printf "%s-tessera" .Release.Name) (contains "tessera" .Release.Name) -}}
+{{ ternary $name (printf "%s-%s" (trunc 41 $name) (sha256sum $name | trunc 8)) (le (len $name) 50) }}
 {{- end }}
 
 {{/* The name that stands for all pods. Each pod's own name is below it. */}}
@@ -39,13 +40,26 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 kubectl exec -n {{ .Release.Namespace }} {{ include "tessera.name" . }}-0 -- sh /etc/tessera/cli.sh
 {{- end }}
 
-{{/* maxmemory in MiB. The process takes 256 with one shard, 50 for each further thread, and the archive's buffer. */}}
-{{- define "tessera.maxmemory" -}}
+{{/* A size of cluster.conf in MiB. */}}
+{{- define "tessera.mebibytes" -}}
+{{- $size := ternary . (toJson .) (kindIs "string" .) | lower }}
+{{- $units := dict "k" 1e3 "m" 1e6 "g" 1e9 "kb" 1024 "mb" 1048576 "gb" 1073741824 }}
+{{- divf (mulf (regexFind "[0-9]+" $size) (get $units (regexFind "[a-z]+" $size) | default 1)) 1048576 | floor | int }}
+{{- end }}
+
+{{/* The memory limit in MiB. */}}
+{{- define "tessera.limit" -}}
 {{- $limit := .Values.resources.limits.memory }}
 {{- $units := dict "M" 1e6 "G" 1e9 "T" 1e12 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
-{{- $limitMiB := divf (mulf (regexFind "^[0-9.]+" $limit) (get $units (regexFind "[A-Za-z]+$" $limit))) 1048576 | floor | int }}
+{{- divf (mulf (regexFind "^[0-9.]+" $limit) (get $units (regexFind "[A-Za-z]+$" $limit))) 1048576 | floor | int }}
+{{- end }}
+
+{{/* maxmemory in MiB. The process takes 256 with one shard, 50 for each further thread, and the archive's buffer. */}}
+{{- define "tessera.maxmemory" -}}
+{{- $limitMiB := include "tessera.limit" . | int }}
+{{- $bufferMiB := include "tessera.mebibytes" (get .Values.config "archive-buffer-size" | default "256mb") | int }}
 {{- $cores := int .Values.cores }}
-{{- $ownMiB := add 256 (mul 50 (sub (ternary (mul 2 $cores) $cores (ge $cores 4)) 1)) (ternary 256 0 (ne .Values.archive.url "")) }}
+{{- $ownMiB := add 256 (mul 50 (sub (ternary (mul 2 $cores) $cores (ge $cores 4)) 1)) (ternary $bufferMiB 0 (ne .Values.archive.url "")) }}
 {{- if lt $limitMiB (add $ownMiB 64) }}
 {{- fail (printf "resources.limits.memory has to be at least %dMi, since with cores=%d the process itself may take %dMi" (add $ownMiB 64) $cores $ownMiB) }}
 {{- end }}
@@ -55,7 +69,9 @@ kubectl exec -n {{ .Release.Namespace }} {{ include "tessera.name" . }}-0 -- sh 
 {{/* The directives that may differ between upgrades, as a JSON list of names and values. YAML reads yes and no as booleans, and large integers as floats. */}}
 {{- define "tessera.settings" -}}
 {{- $settings := list }}
-{{- range $name, $given := merge (deepCopy .Values.config) (omit (dict "maxmemory" (printf "%smb" (include "tessera.maxmemory" .))) (ternary "maxmemory" "" (hasKey .Values.config "maxmemory"))) }}
+{{- $config := dict "maxmemory" (printf "%smb" (include "tessera.maxmemory" .)) }}
+{{- range $name, $given := .Values.config }}{{ if not (kindIs "invalid" $given) }}{{ $_ := set $config $name $given }}{{ end }}{{ end }}
+{{- range $name, $given := $config }}
 {{- range $value := ternary $given (list $given) (kindIs "slice" $given) }}
 {{- $text := toString $value }}
 {{- if kindIs "bool" $value }}{{ $text = ternary "yes" "no" $value }}{{ else if kindIs "float64" $value }}{{ $text = toJson $value }}{{ end }}

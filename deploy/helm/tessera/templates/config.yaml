@@ -79,7 +79,7 @@ data:
   cli.sh: |
     # Runs `tessera WORDS`, or with `redis-cli` as the first word that program, with this release's password and certificates.
     REDISCLI_AUTH=$(cat /secrets/auth/{{ $values.auth.passwordKey }})
-    export REDISCLI_AUTH
+    export REDISCLI_AUTH XDG_STATE_HOME=/tmp
     tls='{{ if $values.tls.existingSecret }}--tls --cacert /secrets/tls/ca.crt --cert /secrets/tls/tls.crt --key /secrets/tls/tls.key{{ end }}'
     if [ "$1" = redis-cli ]; then shift; exec redis-cli $tls "$@"; fi
     exec tessera "$@" $tls${tls:+ --sni $POD_NAME.{{ $domain }}}

@@ -45,9 +45,10 @@ spec:
       {{- end }}
       {{- end }}
       {{- $apart := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "tessera.selector" . | fromYaml)) }}
-      {{- $rule := dict "preferredDuringSchedulingIgnoredDuringExecution" (list (dict "weight" 100 "podAffinityTerm" $apart)) }}
-      {{- if eq $values.spread.hosts "required" }}{{ $rule = dict "requiredDuringSchedulingIgnoredDuringExecution" (list $apart) }}{{ end }}
-      affinity: {{- merge (deepCopy $values.affinity) (dict "podAntiAffinity" $rule) | toYaml | nindent 8 }}
+      {{- $kind := printf "%sDuringSchedulingIgnoredDuringExecution" $values.spread.hosts }}
+      {{- $term := ternary $apart (dict "weight" 100 "podAffinityTerm" $apart) (eq $values.spread.hosts "required") }}
+      {{- $rule := dict $kind (append (dig "podAntiAffinity" $kind list $values.affinity) $term) }}
+      affinity: {{- merge (dict "podAntiAffinity" $rule) (deepCopy $values.affinity) | toYaml | nindent 8 }}
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
