@@ -37,19 +37,20 @@ export async function fetchSnapshot(request: SnapshotRequest): Promise<{ readonl
   // A device or a named pipe would be replaced by a file.
   if ((await stat(path).catch(() => undefined))?.isFile() === false) throw new CommandError(`cannot write ${path}: it is no regular file`);
   const temporary = `${path}.part-${process.pid}`;
-  const file = await open(temporary, 'w', 0o600).catch((error: unknown) => {
+  const cannotWrite = (error: unknown): never => {
     throw new CommandError(`cannot write ${path}: ${reasonOf(error)}`, { cause: error });
-  });
+  };
+  const file = await open(temporary, 'w', 0o600).catch(cannotWrite);
   try {
     const hash = createHash('sha256');
     let bytes = 0;
     for await (const piece of snapshotPieces(request)) {
-      await file.writeFile(piece);
+      await file.writeFile(piece).catch(cannotWrite);
       hash.update(piece);
       bytes += piece.length;
       onBytes?.(piece.length);
     }
-    await file.sync();
+    await file.sync().catch(cannotWrite);
     await rename(temporary, path);
     syncDirectory(dirname(path));
     return { bytes, sha256: hash.digest('hex') };

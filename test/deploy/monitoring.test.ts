@@ -59,8 +59,8 @@ test.runIf(isLong && has('prometheus'))('Prometheus has data for each query of t
       await until(`there is data for ${text}`, async () => (await query(text)).length > 0);
     }
   }
-  // A name that no server has would keep its alert silent for ever. These are only there with an archive, cold values, an error, or a failing disk.
-  const names = new Set(read('monitoring/alerts.yml').match(/\b(redis|tessera)_\w+/g)!.filter((name) => !/archive|cold_keys|errors_total|cluster_can_vote/.test(name)));
+  // A name that no server has would keep its alert silent for ever. These are only there with an archive, cold values or a failing disk.
+  const names = new Set(read('monitoring/alerts.yml').match(/\b(redis|tessera)_\w+/g)!.filter((name) => !/archive|cold_keys|cluster_can_vote/.test(name)));
   for (const name of names) await until(`there is ${name}`, async () => (await query(name)).length > 0);
   expect(await query('ALERTS{job="tessera", alertname!="TesseraDiskNearlyFull"}')).toEqual([]);
 });

@@ -52,3 +52,14 @@ test.runIf(isLong)('a restart takes the members one by one, the primary last', a
   expect(await group('restart', '--dir', dir)).toMatchObject({ code: 0, output: expect.stringMatching(/3\. restart the primary [^]*Restarted all members/) });
   expect(JSON.parse((await group('status', '--dir', dir, '--json')).output)).toMatchObject({ isWell: true, members: [{ figures: { keys: 1 } }, { figures: { keys: 1 } }, {}] });
 });
+
+test.runIf(isLong)('a restore fails if the group evicts keys meanwhile', async () => {
+  const { primary } = JSON.parse((await group('status', '--dir', dir, '--json')).output);
+  const call = (...words: string[]): Promise<unknown> => withClient({ host: '127.0.0.1', port: Number(primary.split(':')[1]) }, access, (client) => client.call(...words));
+  const file = join(makeTempDir(), 'large.rdb');
+  await call('EVAL', "for i = 1, 5000 do redis.call('SET', i, string.rep('x', 2000)) end", '0');
+  await group('backup', '--dir', dir, file);
+  await call('FLUSHALL');
+  await call('CONFIG', 'SET', 'maxmemory', '4mb', 'maxmemory-policy', 'allkeys-lru');
+  expect(await group('restore', '--dir', dir, file)).toMatchObject({ code: 1, errors: expect.stringContaining('the group has evicted') });
+});

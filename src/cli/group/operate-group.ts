@@ -57,7 +57,8 @@ async function planRestore({ path, existingKeys }: RestoreTask, { address, acces
   const { directory, parts } = await readBackup(path);
   const contents: Contents[] = [];
   for (const part of parts) contents.push(await survey(directory, part, signal, false));
-  const keyCount = figuresOf((await askGroup(address, access)).info).keys;
+  const before = (await askGroup(address, access)).info;
+  const keyCount = figuresOf(before).keys;
   if (keyCount > 0 && existingKeys === 'refuse') {
     throw new CommandError(`the group has ${plural(keyCount, 'key')}: say with --keep or --replace what becomes of those that the backup has too`);
   }
@@ -79,6 +80,8 @@ async function planRestore({ path, existingKeys }: RestoreTask, { address, acces
       } finally {
         sink.close();
       }
+      const evicted = Number((await askGroup(address, access)).info.get('evicted_keys')) - Number(before.get('evicted_keys'));
+      if (evicted > 0) throw new CommandError(`the group has evicted ${plural(evicted, 'key')} during the restore: raise its maxmemory, and run it again with --keep or --replace`);
       const { sent: restored, there: kept } = sink.counts;
       const expired = contents.reduce((sum, { keys }) => sum + keys, 0) - restored - kept;
       const rest = `${kept > 0 ? `; ${kept} were there already` : ''}${expired > 0 ? `; ${expired} have expired` : ''}`;

@@ -40,6 +40,8 @@ export async function scrape(host: HttpHost, client: HttpClient): Promise<string
   metrics.add('gauge', 'redis_up', 1);
   metrics.add('gauge', 'redis_exporter_last_scrape_error', 0, { err: '' });
   for (const _ of addInfo(metrics, String(info), host.clock.now() / 1000)) await pause();
+  // Prometheus sees no increase in a counter that begins above 0, so an alert would miss the first refusals.
+  if (!String(info).includes('\nerrorstat_OOM:')) metrics.add('counter', 'redis_errors_total', 0, { err: 'OOM' });
   addEmptyDatabases(metrics, values['cluster-enabled'] ? 1 : values.databases);
   addConfig(metrics, values);
   await addDisk(metrics, values.dir);

@@ -59,6 +59,7 @@ test('every name of redis_exporter is there with its labels, and figures are tho
   expect(lines).toContain('redis_commands_total{cmd="set"} 20');
   expect(lines).toContain('redis_db_keys{db="db0"} 20');
   expect(lines).toContain('redis_errors_total{err="ERR"} 1');
+  expect(lines).toContain('redis_errors_total{err="OOM"} 0');
   expect(lines).toContain('redis_cluster_slots_assigned 16384');
   expect(lines.filter((line) => line.startsWith('tessera_shard_keys')).map((line) => Number(line.split(' ')[1])).reduce((sum, keys) => sum + keys)).toBe(20);
   client.close();
