@@ -38,7 +38,7 @@ const primaryStyles = ['cyan', 'magenta', 'green', 'blue'] as const satisfies re
 
 export function drawCluster(view: ClusterView, canvas: Canvas): string[] {
   return [
-    headLine(view, canvas.paint), '', ...slotTable(view, canvas), ...versionLines(view, canvas), ...loadTable(view, canvas),
+    headLine(view, canvas.paint), '', ...slotTable(view, canvas), ...versionLines(view, canvas), ...zoneLines(view, canvas), ...loadTable(view, canvas),
     ...moveTable(view, canvas), ...problemLines(view.problems, canvas.paint),
   ];
 }
@@ -71,6 +71,12 @@ function slotTable({ nodes, slotsWithoutNode }: ClusterView, { width, paint }: C
     ['red', 'no node'], '', '', '', String(countSlots(slotsWithoutNode)), (places) => slotBar(slotsWithoutNode, places, 'red'),
   ];
   return tableLines(columns, slotsWithoutNode.length === 0 ? rows : [...rows, nobody], width, paint);
+}
+
+function zoneLines({ nodes }: ClusterView, { width, paint }: Canvas): string[] {
+  const zones = [...Map.groupBy(nodes.filter(({ figures }) => figures?.zone !== undefined), ({ figures }) => figures!.zone!)];
+  const rows = zones.flatMap(([zone, group]) => group.map(({ address }, at) => [at === 0 ? zone : '', address]));
+  return rows.length === 0 ? [] : ['', ...tableLines([{ title: 'ZONE' }, { title: 'NODES' }], rows, width, paint)];
 }
 
 /** Names the version that all nodes run, or the nodes of each version. */

@@ -18,6 +18,8 @@ export interface ThreadFigures {
 export interface NodeFigures {
   /** The name and version of the server, such as `Tessera 0.1.0+1a2b3c4d` with the commit, or `redis 7.0.15`. */
   readonly server: string;
+  /** Its availability zone, if it has one. */
+  readonly zone?: string;
   readonly processId: number;
   readonly uptimeS: number;
   readonly keys: number;
@@ -48,6 +50,7 @@ export function figuresOf(info: ReadonlyMap<string, string>): NodeFigures {
   const isReplica = info.get('role') === 'slave';
   return {
     server: serverName(info),
+    ...(info.get('availability_zone') ? { zone: info.get('availability_zone')! } : {}),
     processId: number('process_id'),
     uptimeS: number('uptime_in_seconds'),
     keys: [...info].filter(([name]) => /^db\d+$/.test(name)).reduce((count, [, text]) => count + (parseParts(text)['keys'] ?? 0), 0),

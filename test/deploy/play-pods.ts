@@ -33,7 +33,10 @@ async function play(): Promise<void> {
   }
   await set.apply(...settings);
   void write();
-  if (kind === 'cluster') assert.deepEqual(await primariesBesideReplicas(), []);
+  if (kind === 'cluster') {
+    assert.deepEqual(await primariesBesideReplicas(), []);
+    assert.match(await cluster('status'), /ZONE +NODES[^]*zone-2 +\S+:6379/);
+  }
   await step('rolling upgrade', async () => {
     await set.apply(...settings, 'resources.limits.memory=1Gi', 'config.maxmemory-policy=volatile-lru');
     for (const ordinal of set.pods.keys()) assert.match(await ask(ordinal, 'INFO', 'memory'), /maxmemory:564133888\r[^]*maxmemory_policy:volatile-lru/);

@@ -21,7 +21,7 @@ test('a group is made by one command, fails over, and has its data after a stop 
   const port = await claimPortRow(3);
   const call = (...words: string[]): Promise<unknown> => withClient({ host: '127.0.0.1', port }, access, (client) => client.call(...words));
   // With this timeout a busy machine causes no election.
-  const created = await group('create', dir, '--witness', '-p', String(port), '--', '--requirepass', 'open sesame', '--group-timeout', '8000');
+  const created = await group('create', dir, '--witness', '-p', String(port), '--', '--requirepass', 'open sesame', '--group-timeout', '8000', '--repl-diskless-sync-delay', '0');
   expect(created).toMatchObject({ code: 0, errors: '' });
   expect(created.output).toMatch(new RegExp(`127\\.0\\.0\\.1:${port + 2} +witness +votes`));
   expect(created.output).toContain(`tessera group stop --dir ${dir}`);
