@@ -36,6 +36,8 @@ async function writePoint(place: Place, { line, point: { term, atMs } }: Share, 
     'dir': directory, 'port': 0, 'unixsocket': socketPath, 'save': '', 'loglevel': 'warning', 'databases': term.databases, 'io-threads': 1,
     'shards': Math.min(shardCountMax, availableParallelism()), 'archive-standby': 'yes', 'archive-url': place.url, 'archive-endpoint': place.endpoint,
     'archive-region': place.region, 'archive-key-file': place.keyFile, 'archive-instance-metadata': place.usesInstanceMetadata ? 'yes' : 'no',
+    // It is never promoted, so it needs none of the stream that it has executed.
+    'archive-buffer-size': '1mb',
   };
   const child = spawn(process.execPath, [...process.execArgv, process.argv[1]!, ...Object.entries(directives).flatMap(([name, value]) => [`--${name}`, String(value)])], {
     stdio: ['ignore', 'pipe', 'pipe', 'pipe'], signal, killSignal: 'SIGKILL',
