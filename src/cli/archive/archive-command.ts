@@ -41,6 +41,7 @@ async function runAction(argv: readonly string[], say: Say): Promise<void> {
   if (action === 'list') {
     const listing = await listArchive(vault, lines);
     say(asJson ? JSON.stringify(listing, undefined, 2) : listingLines(place.url, listing).join('\n'));
+    if (listing.lines.some(({ problems }) => problems.length > 0)) process.exitCode = 1;
   } else if (action === 'verify') {
     say((await interruptible((signal) => verifyArchive(place, vault, lines, signal), interruption('not all is checked'))).join('\n'));
   } else {

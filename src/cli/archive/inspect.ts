@@ -24,7 +24,11 @@ interface Span {
 export interface Listing {
   readonly objects: number;
   readonly bytes: number;
-  readonly lines: readonly { readonly name: string; readonly slots: string | null; readonly isReleased: boolean; readonly spans: readonly Span[] }[];
+  readonly lines: readonly {
+    readonly name: string; readonly slots: string | null; readonly isReleased: boolean; readonly spans: readonly Span[];
+    /** The holes in the stream that the names of the objects show. */
+    readonly problems: readonly string[];
+  }[];
 }
 
 export async function listArchive(vault: Vault, lines: readonly Line[]): Promise<Listing> {
@@ -33,7 +37,7 @@ export async function listArchive(vault: Vault, lines: readonly Line[]): Promise
 }
 
 export function listingLines(url: string, { objects, bytes, lines }: Listing): string[] {
-  return [`${url}: ${formatAmount(bytes)} in ${plural(objects, 'object')}`, ...lines.flatMap(({ name, slots, isReleased, spans }) => [
+  return [`${url}: ${formatAmount(bytes)} in ${plural(objects, 'object')}`, ...lines.flatMap(({ name, slots, isReleased, spans, problems }) => [
     '',
     ...(name === mainLine ? [] : [`shard ${name}, ${slots ? `slots ${slots}` : 'no slots'}`]),
     ...spans.flatMap(({ from, to, snapshots, server }, index) => [
@@ -41,6 +45,7 @@ export function listingLines(url: string, { objects, bytes, lines }: Listing): s
       `  ${from} to ${to}  ${plural(snapshots, 'snapshot')}, last from ${server}`,
     ]),
     ...(spans.length === 0 ? ['  no snapshot yet'] : []),
+    ...problems.map((problem) => `  NOT WHOLE: ${problem}`),
     ...(isReleased ? ['  released: any server may go on'] : []),
   ])];
 }
@@ -60,7 +65,7 @@ export async function verifyArchive(place: Place, vault: Vault, lines: readonly 
     await check(line.expectNothingLost());
     for (const term of line.grounded) {
       for (const snapshot of term.snapshots) await check(readSnapshot(vault, snapshot).then(({ pieces }) => readToEnd(pieces)));
-      await check(line.endOf(term).then((end) => line.route(line.snapshotOf(line.startOf(term, line.sinceMsOf(term))), end)));
+      await check(line.endOf(term).then((end) => expectNoHole(line, end)));
     }
   }
   signal.throwIfAborted();
@@ -73,18 +78,25 @@ export async function verifyArchive(place: Place, vault: Vault, lines: readonly 
 
 async function listLine(line: Line): Promise<Listing['lines'][number]> {
   const spans: Span[] = [];
+  const problems = new Set<string>();
   let end: Point | undefined;
   await line.expectNothingLost();
   for (const term of line.grounded) {
     if (end === undefined || !line.isSeamless(end.term, term)) spans.push({ from: timeText(line.sinceMsOf(term)), to: '', snapshots: 0, server: '' });
     end = await line.endOf(term);
+    await expectNoHole(line, end).catch(({ message }: Error) => problems.add(message));
     const span = spans.at(-1)!;
     span.to = timeText(Math.max(end.atMs, line.sinceMsOf(term)));
     span.snapshots += term.snapshots.length;
     span.server = term.server;
   }
   const slots = end === undefined || line.name === mainLine ? null : (await line.slotsAt(end))!.owned;
-  return { name: line.name, slots, isReleased: line.terms.at(-1)?.isRelease === true, spans };
+  return { name: line.name, slots, isReleased: line.terms.at(-1)?.isRelease === true, spans, problems: [...problems] };
+}
+
+/** Rejects if a segment is missing between the first moment of a term and its end. */
+async function expectNoHole(line: Line, end: Point): Promise<void> {
+  await line.route(line.snapshotOf(line.startOf(end.term, line.sinceMsOf(end.term))), end);
 }
 
 async function entriesOf(vault: Vault): Promise<Entry[]> {
