@@ -23,6 +23,10 @@ export function wrongArity(name: string): string {
   return `ERR wrong number of arguments for '${name}' command`;
 }
 
+export function standbyWithoutData(reason: string): string {
+  return `ERR This standby has not loaded the archive (${reason}). To lead without it, start the server without archive-standby`;
+}
+
 /** `args` has the words after the name, as far as Redis quotes them. */
 export function unknownCommand(name: string, args: readonly string[]): string {
   let preview = '';

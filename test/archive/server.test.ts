@@ -174,6 +174,25 @@ test.runIf(isLong)('retention keeps the promised moments, and what is not its ow
   expect(await tessera('archive', 'verify', bucket.url)).toMatchObject({ code: 0 });
 });
 
+test.runIf(isLong)('a standby that has loaded nothing is promoted only once it has', async () => {
+  const bucket = makeDirectoryBucket();
+  const server = await start(bucket);
+  await ask(server, 'SET', 'a', 1);
+  await uploaded(server);
+  await server.stop();
+  bucket.setDown(true);
+  const standby = await start(bucket, { 'archive-standby': 'yes' });
+  await inState(standby, 'failing');
+  expect(JSON.stringify(await ask(standby, 'REPLICAOF', 'NO', 'ONE'))).toContain('has not loaded the archive (there is no directory');
+  expect(await ask(standby, 'CONFIG', 'GET', 'archive-standby')).toEqual(['archive-standby', 'yes']);
+  bucket.setDown(false);
+  await inState(standby, 'standby');
+  bucket.setDown(true);
+  await inState(standby, 'failing');
+  expect([await ask(standby, 'REPLICAOF', 'NO', 'ONE'), await ask(standby, 'INCR', 'a')]).toEqual(['OK', 2]);
+  await standby.kill();
+});
+
 test.runIf(isLong)('each damaged, cut or missing object is named, and so is a wrong key', async () => {
   const [bucket, keyFile] = [makeDirectoryBucket(), makeKeyFile()];
   const words = [bucket.url, '--archive-key-file', keyFile];
@@ -190,6 +209,7 @@ test.runIf(isLong)('each damaged, cut or missing object is named, and so is a wr
       const named = new RegExp(`${name.slice(0, folder.length + 23)}.* is ${harmed === undefined ? 'missing' : 'damaged or cut'}`);
       await expect(restoreTo(reader, { words })).rejects.toThrow(named);
       expect(await tessera('archive', 'verify', ...words)).toEqual({ code: 1, text: expect.stringMatching(named) });
+      if (harmed === undefined && folder === 'changes') expect(await tessera('archive', 'list', ...words)).toEqual({ code: 1, text: expect.stringMatching(named) });
     }
     writeFileSync(path, whole);
   }

@@ -91,3 +91,6 @@ export interface StopWait {
   /** Calls off a stop that is waiting for replicas. Returns false if there is none. */
   callOff(): boolean;
 }
+
+/** What `lead` rejects with if the node stays a replica. The message is the error reply. */
+export class PromotionRefusal extends Error {}

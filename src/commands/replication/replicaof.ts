@@ -3,6 +3,7 @@ import { wordBytes } from '../../protocol/ascii.ts';
 import { replicaofInGroup } from '../../protocol/group-errors.ts';
 import * as errors from '../../protocol/replication-errors.ts';
 import type { DoorCall } from '../call/door-call.ts';
+import { PromotionRefusal } from '../call/replication.ts';
 import type { DoorCommand } from '../table/command.ts';
 import { doorRow } from './family.ts';
 
@@ -43,6 +44,11 @@ function execute(call: DoorCall): void | Promise<void> {
 }
 
 async function settled(call: DoorCall, change: Promise<void>): Promise<void> {
-  await change;
-  call.reply.ok();
+  try {
+    await change;
+  } catch (error) {
+    if (error instanceof PromotionRefusal) return call.fail(error.message);
+    throw error;
+  }
+  return call.reply.ok();
 }

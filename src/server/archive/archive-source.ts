@@ -5,6 +5,8 @@ import type { Catalog } from '../../archive/catalog.ts';
 import type { Point } from '../../archive/line.ts';
 import { mainLine } from '../../archive/objects.ts';
 import { ArchiveError } from '../../archive/store.ts';
+import { PromotionRefusal } from '../../commands/call/replication.ts';
+import { standbyWithoutData } from '../../protocol/errors.ts';
 import type { Host } from '../host.ts';
 import type { PrimaryAddress, PrimarySource } from '../replication/primary-connection.ts';
 import { ArchiveLink, type Goal, newTerm } from './archive-link.ts';
@@ -20,6 +22,8 @@ export class ArchiveSource implements PrimarySource {
   readonly isAtStart: boolean;
   /** Why the last link has ended; '' once one has sent everything. */
   failure = '';
+  /** Whether the node has no data but what it gets from here. */
+  isOnlySource = false;
   /** The last point that has been sent, and the uptime at which the archive had no later one. */
   sent: { readonly point: Point; readonly lookedAtMs: number } | undefined;
   readonly #host: SourceHost;
@@ -72,10 +76,11 @@ export class ArchiveSource implements PrimarySource {
   async catchUp(): Promise<void> {
     const { clock, config: { values } } = this.#host;
     const askedAtMs = this.#hurriedAtMs = clock.uptimeMs();
-    Object.assign(values, { 'archive-standby': false });
     this.failure = '';
     const isWhole = (): boolean => this.sent !== undefined && this.sent.lookedAtMs >= askedAtMs && this.isApplied;
     while (!isWhole() && this.failure === '' && clock.uptimeMs() - askedAtMs < catchUpMsMax) await delay(lookMs);
+    if (this.isOnlySource && this.sent === undefined) throw new PromotionRefusal(standbyWithoutData(this.failure || 'it is still reading it'));
+    Object.assign(values, { 'archive-standby': false });
   }
 
   async #next(reached: Point | undefined): Promise<Goal> {

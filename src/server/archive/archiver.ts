@@ -147,7 +147,7 @@ class Archiver implements ArchivePart {
 
   #state(): ArchiveFigures['state'] {
     if (this.#isRestoring) return 'restoring';
-    if (this.#source !== undefined) return 'standby';
+    if (this.#source !== undefined) return this.#source.failure === '' ? 'standby' : 'failing';
     if (this.#error !== '') return this.#failure instanceof Refusal ? 'refused' : 'failing';
     if (!this.#isLeading()) return 'passive';
     return this.#keeper?.uploader.isGrounded === true ? 'uploading' : 'starting';
@@ -165,6 +165,7 @@ class Archiver implements ArchivePart {
 
   async #follow(source: ArchiveSource): Promise<void> {
     this.#source = source;
+    source.isOnlySource = !this.#claim.hasKeys;
     await this.#replication.standBy(source.primary);
   }
 
