@@ -209,7 +209,6 @@ test.runIf(isLong)('each damaged, cut or missing object is named, and so is a wr
       const named = new RegExp(`${name.slice(0, folder.length + 23)}.* is ${harmed === undefined ? 'missing' : 'damaged or cut'}`);
       await expect(restoreTo(reader, { words })).rejects.toThrow(named);
       expect(await tessera('archive', 'verify', ...words)).toEqual({ code: 1, text: expect.stringMatching(named) });
-      if (harmed === undefined && folder === 'changes') expect(await tessera('archive', 'list', ...words)).toEqual({ code: 1, text: expect.stringMatching(named) });
     }
     writeFileSync(path, whole);
   }
@@ -217,4 +216,6 @@ test.runIf(isLong)('each damaged, cut or missing object is named, and so is a wr
   expect(await refusalOf({ config: { ...bucket.config, 'archive-restore-if-empty': 'yes' } })).toContain('is encrypted, and no key file is given');
   await restoreTo(reader, { words });
   expect(await ask(reader, 'GET', 'n')).toBe('3');
+  rmSync(join(bucket.directory, 'changes', readdirSync(join(bucket.directory, 'changes')).toSorted()[0]!));
+  expect(await tessera('archive', 'list', ...words)).toEqual({ code: 1, text: expect.stringMatching(/NOT WHOLE: the object changes.* is missing/) });
 });
