@@ -33,7 +33,8 @@ export function decideSuccession(me: Candidate, last: Term | undefined, tip: Poi
   if (isOwn) return { is: 'successor' };
   if (me.owner !== '' && me.owner === last.owner) return me.epoch >= last.epoch ? { is: 'successor' } : refuse(`a later primary has taken it over (${other})`);
   if (me.origin === 'term') return refuse(`another server has taken it over (${other})`);
-  if (me.origin !== 'files' && me.historyIds.some((id) => last.historyIds.includes(id))) return { is: 'successor' };
+  // A common former id is not enough: a promoted standby has one with the replicas of the primary that it has replaced.
+  if (me.origin !== 'files' && me.historyIds.includes(last.historyIds[0]!)) return { is: 'successor' };
   if (me.hasTip) return { is: 'stranger' };
   if (me.origin !== 'files' || me.ownTerms.length === 0) return refuse(`it has the history of another server (${other})`);
   const remedy = 'archive-restore-if-empty loads it into an empty directory';

@@ -147,6 +147,7 @@ it.each<[Partial<Candidate>, Partial<Term>, string]>([
   [{ owner: 'group', epoch: 4, origin: 'primary', historyIds: ['old'], hasTip: true }, {}, 'refused'],
   [{ origin: 'primary', historyIds: ['new', 'old'] }, {}, 'successor'],
   [{ origin: 'primary', historyIds: ['new', 'other'] }, {}, 'refused'],
+  [{ origin: 'primary', owner: 'group', epoch: 6, historyIds: ['new', 'old'] }, { owner: '', historyIds: ['standby', 'old'] }, 'refused'],
   [{ origin: 'term', historyIds: ['old'], hasTip: true }, {}, 'refused'],
   [{ origin: 'archive', ownTerms: ['last'], hasTip: true }, {}, 'stranger'],
   [{ origin: 'archive', ownTerms: ['last'] }, {}, 'refused'],
