@@ -6,7 +6,7 @@ import { fullNames } from '../commands/table/table.ts';
 import type { Session } from '../door/clients/session.ts';
 import { Wait } from '../door/clients/wait.ts';
 import type { Door } from '../door/door.ts';
-import { mayNameEvents } from '../messages/broker.ts';
+import { mayNameEvents, type Subscriber } from '../messages/broker.ts';
 import { Message } from '../messages/message.ts';
 import { SubscriptionKind } from '../messages/subscriptions.ts';
 import { encodeRequest } from '../protocol/encode-request.ts';
@@ -50,8 +50,7 @@ export class KeyEvents {
 
   follow(routes: ClusterRoutes): void {
     this.#primaries = routes.filter(({ isPrimary, isSelf, isUp }) => isPrimary && isUp && !isSelf);
-    // A replica's events repeat those of its primary.
-    this.#parts.door.services.node.messages.hearsOwnEvents = routes.some(({ isSelf, isPrimary }) => isSelf && !isPrimary) ? (client) => !hearsCluster(client as Session) : undefined;
+    this.#parts.door.services.node.messages.hearsOwnEvents = routes.some(({ isSelf, isPrimary }) => isSelf && !isPrimary) ? hearsReplica : undefined;
     this.#connect();
   }
 
@@ -123,6 +122,11 @@ export class KeyEvents {
 /** Whether a client takes this node for the whole server. One that knows of the cluster subscribes on each node. */
 export function hearsCluster({ modes, who }: Session): boolean {
   return !modes.redirects && !modes.readonlyMode && !who.isInternal;
+}
+
+/** A replica's events repeat those of its primary. Other nodes may still take it for a primary, and be subscribed here too. */
+function hearsReplica(client: Subscriber): boolean {
+  return !hearsCluster(client as Session) && !(client as Session).modes.isShared;
 }
 
 /** Stands on the primaries for patterns that match other channels too, which would have all that is published sent once more. */

@@ -1,5 +1,6 @@
 /** Notes what has happened to keys for clients who want to be told (channel/news.ts). */
 import { compareBytes } from '../base/compare-bytes.ts';
+import { keySlot } from '../base/crc16.ts';
 import { type Audience, Interest, Topic } from '../channel/audience.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import type { NewsWriter } from '../channel/news.ts';
@@ -12,17 +13,17 @@ import type { NewKey } from '../keyspace/keyspace.ts';
 
 export class KeyNews implements EffectReader {
   readonly #news: NewsWriter;
-  readonly #settings: Float64Array;
+  readonly #control: Control;
   readonly #audience: Audience;
   readonly #trackedKeys: TrackedKeys;
   /** New keys that nobody has been told of. */
   readonly #newKeys: NewKey[] = [];
 
-  constructor(news: NewsWriter, { settings, audience, trackedKeys }: Control) {
+  constructor(news: NewsWriter, control: Control) {
     this.#news = news;
-    this.#settings = settings;
-    this.#audience = audience;
-    this.#trackedKeys = trackedKeys;
+    this.#control = control;
+    this.#audience = control.audience;
+    this.#trackedKeys = control.trackedKeys;
   }
 
   /** Whether anybody may want to be told of anything. */
@@ -40,7 +41,7 @@ export class KeyNews implements EffectReader {
     if (this.#newKeys.length > 0 && this.#isAboutNew(event, changed)) this.#tellNew();
     const hasOverwritten = event.overwritten !== 'never' && replacement.replaced !== Replaced.nothing;
     if (hasOverwritten && event.overwritten === 'before') this.#tellOverwritten(db, bytes, offset, length);
-    const subscribed = this.#doorsOf(event.classes);
+    const subscribed = this.#subscribedDoorsOf(event, bytes, offset, length);
     const doors = subscribed | (event.isChange ? this.#cachingDoorsOf(bytes, offset, length) : 0);
     if (doors !== 0) this.#news.to(doors).keyEvent(event.index, db, bytes, offset, length);
     this.#news.takesFields = subscribed !== 0 && event.letter === 'h' && this.#doorsOf(fieldsClass) !== 0;
@@ -69,13 +70,19 @@ export class KeyNews implements EffectReader {
   }
 
   #tell(event: KeyEvent, db: number, key: Uint8Array, offset: number, length: number): void {
-    const doors = this.#doorsOf(event.classes);
+    const doors = this.#subscribedDoorsOf(event, key, offset, length);
     if (doors !== 0) this.#news.to(doors).keyEvent(event.index, db, key, offset, length);
+  }
+
+  /** A key that is on its way from or to another node has its events there. */
+  #subscribedDoorsOf(event: KeyEvent, key: Uint8Array, offset: number, length: number): number {
+    const doors = this.#doorsOf(event.classes);
+    return doors !== 0 && this.#control.settings[Setting.hiddenSlots] !== 0 && this.#control.isHidden(keySlot(key, offset, length)) ? 0 : doors;
   }
 
   /** Returns the doors that may have subscribers to events of these classes. */
   #doorsOf(classes: number): number {
-    return (this.#settings[Setting.eventClasses]! & classes) === 0 ? 0 : this.#audience.doorsWith(Interest.keyEvents);
+    return (this.#control.settings[Setting.eventClasses]! & classes) === 0 ? 0 : this.#audience.doorsWith(Interest.keyEvents);
   }
 
   #cachingDoorsOf(key: Uint8Array, offset: number, length: number): number {
