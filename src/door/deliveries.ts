@@ -10,7 +10,7 @@ import { NewsReader } from '../channel/news.ts';
 import { ReplyKind } from '../channel/records.ts';
 import { Horizon } from '../channel/sequence.ts';
 import type { ShardStats } from '../channel/shard-stats.ts';
-import { parseInteger } from '../protocol/ascii.ts';
+import { latin1 } from '../protocol/ascii.ts';
 import type { Agenda } from './agenda.ts';
 import { rejectQueuedRuns } from './busy-replies.ts';
 import type { ClientDefects } from './client-defects.ts';
@@ -213,7 +213,7 @@ export class Deliveries {
     try {
       session.replies.leave();
       if (progress === Progress.blocked) {
-        batch.deliverTimeout(client, { append: (bytes, offset, length) => keyWaits.onWait(session, parseInteger(bytes, offset + 1, length - 3)) });
+        batch.deliverTimeout(client, { append: (bytes, offset, length) => keyWaits.onReply(session, latin1(bytes, offset + 1, length - 3)) });
       }
       if (sessions.at(session.index) === session) agenda.touch(session);
     } catch (error) {

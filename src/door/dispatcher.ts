@@ -32,6 +32,7 @@ import { copyKeys, flagsOfCall, noteWatches } from './requests.ts';
 import type { Send } from './send.ts';
 import { presencePolicy, SlotAnswer, slotErrorText } from './slot-decision.ts';
 import type { Throttle } from './throttle.ts';
+import { addConditions } from './transactions/exec-conditions.ts';
 import type { ExecRequest } from './transactions/exec-request.ts';
 import type { LoneTransaction } from './transactions/lone-transaction.ts';
 import type { Step } from './transactions/transaction.ts';
@@ -163,6 +164,10 @@ export class Dispatcher {
         return this.#hold(session, request, this.#judge.verdict.reason);
       case Outcome.forward:
         return this.#forward(session, request);
+      case Outcome.conditions: {
+        const refusal = addConditions(session, request, this.#parts.services, this.#parts.shardCount);
+        return refusal === '' ? this.#execute(session, request) : this.#carryOut(session, request, this.#judge.verdict.reject(execId, refusal));
+      }
       case Outcome.foreign:
         return this.#parts.services.onForeignProtocol(session);
       default:
@@ -172,7 +177,7 @@ export class Dispatcher {
 
   #forward(session: Session, request: Request): void {
     this.#send.closeRun();
-    const wait = this.#judge.forwarding!.forward(session, request);
+    const wait = this.#judge.forwarding!.forward(session, session.transaction?.asSent ?? request);
     return wait === Wait.nothing ? this.#endOneCommand(session) : this.#hold(session, request, wait);
   }
 

@@ -18,6 +18,7 @@ import { Wait } from './clients/wait.ts';
 import type { DoorServices } from './door-services.ts';
 import type { Refusals } from './refusals.ts';
 import type { Send } from './send.ts';
+import { conditionId } from './transactions/exec-conditions.ts';
 
 export interface MonitorParts {
   readonly send: Send;
@@ -112,7 +113,7 @@ export class Monitors {
     let lines = '';
     for (let word: number = planWord.firstCommand; word < argc * 2; word = nextPart(args, word)) {
       const id = args[word + partWord.id]!;
-      if (id === replyId) continue;
+      if (id === replyId || (id === conditionId && args[word + partWord.argc] === 3)) continue;
       const first = word + partWord.args;
       const texts = Array.from({ length: args[word + partWord.argc]! }, (_, i) => latin1(bytes, at + args[first + i * 2]!, args[first + i * 2 + 1]!));
       lines += this.#line(session, args[word + partWord.db]!, id, texts);

@@ -66,6 +66,8 @@ export interface CommandGroup {
 
 /** A row of the command table without its handler. commands/table/command.ts describes the fields. */
 export interface FamilyRow extends Omit<RowBase, 'name' | 'acl' | 'keys' | 'text'>, Omit<CommandText, 'group' | 'complexity'> {
+  readonly mayWait?: (request: { readonly argc: number; text(i: number): string }) => boolean;
+  readonly afterTimeout?: (words: readonly string[]) => string[];
   readonly complexity?: string;
   /** The ACL categories beyond that of its group and those that follow from flags. */
   readonly acl?: readonly string[];
@@ -88,6 +90,8 @@ export interface FamilyRow extends Omit<RowBase, 'name' | 'acl' | 'keys' | 'text
 export type Directive = (NumberDirective | ChoiceDirective | TextDirective) & {
   /** Whether it decides nothing about which data is kept. A bad value in a file then gets a warning, and does not stop the start. */
   readonly onlyTunes?: true;
+  /** Whether it is set only at the start. */
+  readonly isFixed?: true;
 };
 
 export interface NumberDirective {

@@ -97,7 +97,7 @@ export async function executeTransaction(exchange: Exchange, transaction: Transa
   const command = commandOf(transaction.commands.map((each) => {
     noteScript(door.scripts, each);
     return withScriptText(door, session, each);
-  }));
+  }), transaction.asSent);
   if (watch === undefined) {
     return replyOf(await exchange.follow(slot, (peer, isAsking) =>
       exchange.withPrivateLink(peer, command.isScript, (link) => send(exchange, link, command, isAsking))));
@@ -120,9 +120,9 @@ function watchesOnly({ watchedKeys }: Session, slot: number): boolean {
   });
 }
 
-function commandOf(commands: readonly Request[]): Command {
+function commandOf(commands: readonly Request[], withConditions: Request | undefined): Command {
   return {
-    bytes: Buffer.concat([multi, written((writer) => { for (const command of commands) writeRequest(writer, command); }), exec]),
+    bytes: Buffer.concat([multi, written((writer) => { for (const command of commands) writeRequest(writer, command); }), withConditions === undefined ? exec : encodeWords(wordsOf(withConditions))]),
     replyCount: commands.length + 2,
     isRead: commands.every(({ id }) => isReadOf[id] === 1),
     isScript: commands.some(({ id }) => isScriptOf[id] === 1),

@@ -50,4 +50,9 @@ export class NodeIndexes implements Indexes {
     await loadIndexCode<IndexCode>().everySecond(this).catch((error: unknown) => this.#host.noteDefect('the upkeep of indexes', error));
     this.#isBusy = false;
   }
+
+  /** A node that has never had an index does not load their code for this. */
+  infoFields(): [name: string, value: string | number][] {
+    return this.control.definitions.generation === 0 ? [['search_number_of_indexes', 0]] : loadIndexCode<IndexCode>().infoFields(this.control);
+  }
 }

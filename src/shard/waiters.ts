@@ -88,7 +88,7 @@ export class Waiters implements KeyWaits {
     return isOurs;
   }
 
-  begin(timeoutMs: number, waits: readonly KeyWait[]): boolean {
+  begin(timeoutMs: number, waits: readonly KeyWait[], cursor?: number): boolean {
     const call = this.#call;
     if (this.#state === State.never) return false;
     if (this.#state === State.again) {
@@ -105,7 +105,8 @@ export class Waiters implements KeyWaits {
     this.#state = State.waits;
     call.host.watchesChanged();
     this.#stream.postpone();
-    call.reply.integer(timeoutMs);
+    if (cursor === undefined) call.reply.integer(timeoutMs);
+    else call.reply.simple(`${timeoutMs} ${cursor}`);
     return true;
   }
 

@@ -9,6 +9,8 @@ export interface Indexes {
   readonly control: Control;
   readonly clock: Clock;
   readonly peers: Peers;
+  /** Returns the fields of INFO's section. */
+  infoFields(): [name: string, value: string | number][];
   /** Hands plain data to a shard's `ShardIndexes`, behind all commands so far. Resolves with the answer. */
   ask(shard: number, question: unknown): Promise<unknown>;
   /** Executes commands as the node itself. A character is a byte. Rejects with the text of the first error reply. */

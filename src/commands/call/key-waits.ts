@@ -11,9 +11,11 @@ export interface KeyWaits {
   claim(): boolean;
   /**
    * Makes the client wait, for ever if the timeout is 0. Returns false if the command must not wait: it answers that there is
-   * nothing then.
+   * nothing then. `cursor` takes the place of argument 2 if the door sends the command again.
    */
-  begin(timeoutMs: number, waits: readonly KeyWait[]): boolean;
+  begin(timeoutMs: number, waits: readonly KeyWait[], cursor?: number): boolean;
+  /** Whether the command is that of a client who waits already. */
+  readonly isServing: boolean;
   /** Ends what the client has waited for in the shards held, and looks after those who stand behind it. */
   settle(): void;
 }
@@ -32,4 +34,4 @@ export interface KeyWait {
 }
 
 /** The waits of calls whose client never waits. */
-export const noKeyWaits: KeyWaits = { claim: () => true, begin: () => false, settle() {} };
+export const noKeyWaits: KeyWaits = { claim: () => true, begin: () => false, isServing: false, settle() {} };

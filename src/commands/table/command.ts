@@ -61,6 +61,8 @@ export interface ShardCommand extends RowBase {
   readonly carriesCommands?: true;
   /** Whether this call may have its client wait for its keys (call/key-waits.ts). */
   readonly mayWait?: (request: RequestArguments) => boolean;
+  /** Returns the command that answers a client whose wait is over. Without it the answer is nil. */
+  readonly afterTimeout?: (words: readonly string[]) => string[];
   /** Whether the command may take so long that others have to be served in between (shard/long-runs.ts, call/long-tasks.ts). */
   readonly mayTakeLong?: true;
   /** Whether the reply to this call waits until the memory of what it has removed is free. Nobody else waits for that. */

@@ -97,7 +97,7 @@ function quickArgc(row: CommandRow): number {
 }
 
 function singleKey(row: CommandRow): number {
-  if ('sessionArgument' in row || 'mayTakeLong' in row) return 0;
+  if ('sessionArgument' in row || 'mayTakeLong' in row || 'mayWait' in row) return 0;
   const [spec] = row.keys;
   return row.keys.length === 1 && spec !== undefined && !spec.flags.includes('not_key') && 'lastKey' in spec.find && spec.find.lastKey === 0
     ? firstKey(row)

@@ -8,11 +8,12 @@ import { WholeEffects } from '../../effects/whole-effects.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
+import { hasConditions, takeConditions } from './conditions.ts';
 import { PlanMode, planWord } from './plan.ts';
 
 const whole = new WholeEffects();
 
-/** Executes what the plan tells, unless a watched key has been changed. */
+/** Executes what the plan tells, unless a watched key has been changed or a condition fails. */
 export function executeTransaction(call: Call): void {
   // What the door itself sends is no call: commands of a transaction that has begun, or the end of watches.
   const isUncalled = call.planWord(planWord.mode) >= PlanMode.part;
@@ -44,11 +45,13 @@ export function leaveTransaction(call: Call): void {
 
 /** Begins the reply. Returns false if nothing is to be executed. */
 function begins(call: Call, mode: number, isChanged: boolean): boolean {
-  const refusal = call.host.refusalOfWrite(call.planWord(planWord.flags)) || refusalOfDatabases(call);
-  const goesOn = refusal === '' && !isChanged;
+  let refusal = call.host.refusalOfWrite(call.planWord(planWord.flags)) || refusalOfDatabases(call);
+  const isMet = !isChanged && (refusal !== '' || (call.planWord(planWord.flags) & hasConditions) === 0 || takeConditions(call));
+  if (isMet === undefined) refusal = errors.wrongType;
+  const goesOn = refusal === '' && isMet === true;
   if (mode === PlanMode.judge) call.control.settings[Setting.transactionGoesOn] = goesOn ? 1 : 0;
   if (refusal !== '') call.fail(errors.execRejected(refusal));
-  else if (isChanged) call.reply.nilArray();
+  else if (!goesOn) call.reply.nilArray();
   else call.reply.array(call.countParts());
   return goesOn;
 }

@@ -9,7 +9,7 @@ import { defineOption, type Option, OptionError, type Traits } from '../option.t
 export const familyOptions: object = Object.fromEntries(familyDirectives.map((directive) => [directive.name, optionOf(directive)]));
 
 function optionOf(directive: Directive): Option<number> | Option<string> {
-  const traits = { onlyTunes: directive.onlyTunes === true };
+  const traits = { onlyTunes: directive.onlyTunes === true, immutable: directive.isFixed === true };
   if (directive.kind === 'text') return normalizedText(directive, traits);
   if (directive.kind === 'choice') return oneOf(directive.usual, directive.choices, traits);
   if (directive.kind === 'real') return real(directive, traits);

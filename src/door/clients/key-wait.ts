@@ -5,7 +5,7 @@ export interface KeyWait {
   /** The run that is to be answered. */
   readonly run: number;
   /** The command, which is judged anew when its slot moves or its user's rights change. */
-  readonly request: Request;
+  request: Request;
   readonly shards: readonly number[];
   /** Whether the client is told nothing, as CLIENT REPLY asks for. */
   readonly isSilent: boolean;

@@ -8,9 +8,12 @@
 import { callAt, type Clock } from '../../base/clock.ts';
 import { claimOf, type Control } from '../../channel/control.ts';
 import type { ShardStats } from '../../channel/shard-stats.ts';
+import type { ShardCommand } from '../../commands/table/command.ts';
+import { rows } from '../../commands/table/table.ts';
+import { latin1 } from '../../protocol/ascii.ts';
 import { BufferSink } from '../../protocol/buffer-sink.ts';
 import { ReplyWriter } from '../../protocol/reply-writer.ts';
-import type { Request } from '../../protocol/request.ts';
+import { Request } from '../../protocol/request.ts';
 import type { Agenda } from '../agenda.ts';
 import type { Judge } from '../judge/judge.ts';
 import type { KeyWait } from './key-wait.ts';
@@ -67,6 +70,14 @@ export class KeyWaits {
     this.#parts.waiting.begin(session, Wait.answer);
   }
 
+  /** Takes what a shard says when it blocks a client: the timeout, and maybe the cursor that the command has come to. */
+  onReply(session: Session, text: string): void {
+    const [timeoutMs, cursor] = text.split(' ');
+    const wait = session.wait.keys!;
+    if (cursor !== undefined) wait.request = reworded(wait.request, (words) => words.with(2, cursor));
+    this.onWait(session, Number(timeoutMs));
+  }
+
   /** Notes that a shard has blocked a client, which may have gone, for so many milliseconds; 0 is for ever. */
   onWait(session: Session, timeoutMs: number): void {
     const wait = session.wait.keys!;
@@ -109,7 +120,10 @@ export class KeyWaits {
   /** Ends the wait as if its time were over, or with an error. Returns false if the client does not wait, or is being served. */
   stop(session: Session, error?: string): boolean {
     const keyWait = session.wait.keys;
-    if (keyWait === undefined || session.wait.reason !== Wait.keys || !this.#claim(session, keyWait)) return false;
+    if (keyWait === undefined || session.wait.reason !== Wait.keys) return false;
+    const { afterTimeout } = rows[keyWait.request.id] as ShardCommand;
+    if (afterTimeout !== undefined && error === undefined && !keyWait.isSilent) return this.#takeUpAnew(session, reworded(keyWait.request, afterTimeout));
+    if (!this.#claim(session, keyWait)) return false;
     const reply = this.#reply;
     reply.resp = session.modes.resp;
     if (error !== undefined) {
@@ -194,13 +208,14 @@ export class KeyWaits {
   }
 
   /** Ends a wait without a reply, and has the door judge its command again. */
-  #takeUpAnew(session: Session, request = session.wait.keys!.request): void {
+  #takeUpAnew(session: Session, request = session.wait.keys!.request): boolean {
     const keyWait = session.wait.keys!;
-    if (!this.#claim(session, keyWait)) return;
+    if (!this.#claim(session, keyWait)) return false;
     session.replies.isBlocked = false;
     session.replies.owed--;
     this.#end(session, keyWait, true);
     this.#parts.waiting.begin(session, Wait.turn, request);
+    return true;
   }
 
   /** Ends a wait. `isKnown` says that shards still have the client stand in line. */
@@ -220,4 +235,9 @@ export class KeyWaits {
     this.#errands.push(errand);
     this.#parts.agenda.resume(errand.session);
   }
+}
+
+function reworded(request: Request, change: (words: readonly string[]) => string[]): Request {
+  const words = change(Array.from({ length: request.argc }, (_, i) => latin1(request.bytes, request.offset(i), request.length(i))));
+  return Object.assign(Request.of(request.id, words.map((word) => Buffer.from(word, 'latin1'))), { slot: request.slot });
 }

@@ -78,7 +78,7 @@ export class Judge {
   judge(session: Session, request: Request): Outcome {
     return this.#ofName(session, request) ||
       (this.isOverdue && !session.wait.isAlone ? this.verdict.wait(Wait.door) : Outcome.none) ||
-      this.#ofArity(request) ||
+      this.#ofArity(session, request) ||
       (session.isOrdinary ? Outcome.none : this.#ofProbation(session, request)) ||
       // Most clients may do everything, and have neither subscriptions nor a transaction.
       (session.isOrdinary ? Outcome.none : this.#ofRights(session, request) || this.#ofSubscriptions(session, request) || this.#ofOpenTransaction(session, request)) ||
@@ -134,9 +134,10 @@ export class Judge {
     return Outcome.none;
   }
 
-  #ofArity({ id, argc }: Request): Outcome {
+  #ofArity(session: Session, { id, argc }: Request): Outcome {
     const arity = arityOf[id]!;
-    return (arity > 0 ? argc !== arity : argc < -arity) ? this.verdict.reject(id, errors.wrongArity(fullNames[id]!)) : Outcome.none;
+    if (arity > 0 ? argc === arity : argc >= -arity) return Outcome.none;
+    return id === execId && session.transaction !== undefined ? Outcome.conditions : this.verdict.reject(id, errors.wrongArity(fullNames[id]!));
   }
 
   /** Ends a probation with the first command that shows whether the client is a member of the group. */

@@ -29,6 +29,8 @@ export const Outcome = {
   foreign: 10,
   /** Another node executes the command (door/forwarding.ts). */
   forward: 11,
+  /** The client's transaction takes up the conditions of this EXEC, which is then judged again. */
+  conditions: 12,
 } as const;
 export type Outcome = (typeof Outcome)[keyof typeof Outcome];
 

@@ -5,6 +5,7 @@
 import { empty } from '../../base/empty.ts';
 import type { DoorCommand } from '../../commands/table/command.ts';
 import { Place, placeOf, rows } from '../../commands/table/table.ts';
+import { hasConditions } from '../../commands/transactions/conditions.ts';
 import { partWord, PlanMode, planWord, nextPart } from '../../commands/transactions/plan.ts';
 import { ExecRequest } from './exec-request.ts';
 import { Request } from '../../protocol/request.ts';
@@ -51,6 +52,9 @@ export class Transaction {
   slot = 0;
   /** Whether there are keys of other slots. */
   isCrossed = false;
+  /** The client's EXEC, if that has conditions. */
+  asSent: Request | undefined;
+
   readonly #exec = new ExecRequest();
   /** The offset of each command's bytes. */
   readonly #starts: number[] = [];
@@ -68,7 +72,7 @@ export class Transaction {
     this.slot = 0;
     this.#exec.clear();
     empty(this.#starts);
-    this.#commands = undefined;
+    this.#commands = this.asSent = undefined;
     pool.push(this);
   }
 
@@ -78,7 +82,7 @@ export class Transaction {
   }
 
   get count(): number {
-    return this.#exec.count;
+    return this.#starts.length;
   }
 
   /** Bytes of all commands. */
@@ -92,6 +96,13 @@ export class Transaction {
     if (home !== Home.any) this.#settle(request.slot, home);
     this.#starts.push(this.#exec.request.next);
     this.#exec.add(request, db, shardCount, flags);
+  }
+
+  /** Adds a condition behind all commands. */
+  addCondition(condition: Request, db: number, shardCount: number): void {
+    this.#commands ??= this.#apart();
+    this.#settle(condition.slot, Home.severalOrUnknown);
+    this.#exec.add(condition, db, shardCount, hasConditions);
   }
 
   /** Returns all commands as one EXEC. If the door has a part in them, the shards only judge it and begin the reply. */

@@ -59,6 +59,7 @@ export const json: Family = {
   module: { name: 'ReJSON', version: 80800, files: ['rejson', 'librejson', 'libjson'] },
   types: [{ name: 'ReJSON-RL', versions: { written: 3, oldest: 0, newest: 4 } }],
   commands: [{ aclCategory: 'json', group: 'json', rows }],
+  directives: [{ name: 'json-auto-create-deep-paths', kind: 'choice', usual: 'no', choices: ['no', 'yes'], isFixed: true }],
   events: {
     letter: 'd',
     names: Object.keys(rows).filter((name) => rows[name]!.flags.includes('write') && name !== 'json.forget'),

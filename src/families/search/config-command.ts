@@ -1,6 +1,6 @@
 /** FT.CONFIG, which has the directives of search under older names. */
 import type { DoorHandler } from '../family-code.ts';
-import { directives } from './directives.ts';
+import { directives } from './directive-rows.ts';
 import { SearchError } from './search-error.ts';
 
 const directiveNames: Readonly<Record<string, string>> = {

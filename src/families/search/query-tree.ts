@@ -2,7 +2,7 @@
  * What shards are asked, and what they answer. All of it is plain data that survives JSON, so a bound that is absent stands for
  * infinity. Fields are named as queries name them, exist in the index, and are of the type that their node needs.
  */
-import type { scorers } from './directives.ts';
+import type { scorers } from './directive-rows.ts';
 
 export type Query = (
   | { readonly kind: 'all' | 'none' }

@@ -2,7 +2,7 @@
 import { type Control, Setting } from '../../channel/control.ts';
 import type { Directive } from '../family.ts';
 import { familyDirectives } from '../list.ts';
-import { directives } from './directives.ts';
+import { directives } from './directive-rows.ts';
 
 /** A choice is its index. */
 export type Settings = Readonly<Record<keyof typeof directiveNames, number>>;

@@ -1,6 +1,6 @@
 /** Counts the queries of a node, for FT.INFO and for the section of INFO. */
 import type { Control } from '../../channel/control.ts';
-import { dialectMax } from './directives.ts';
+import { dialectMax } from './directive-rows.ts';
 import { perNode } from './query/parked.ts';
 import { type Field, indexesIn } from './schema.ts';
 import { settingsOf } from './settings.ts';

@@ -8,7 +8,7 @@ export const sketches: Family = {
   types: [
     { name: 'MBbloom--', versions: { written: 4, oldest: 0, newest: 4 } },
     { name: 'MBbloomCF', versions: { written: 4, oldest: 3, newest: 4 } },
-    { name: 'CMSk-TYPE', versions: { written: 0, oldest: 0, newest: 0 } },
+    { name: 'CMSk-TYPE', versions: { written: 0, oldest: 0, newest: 1 } },
     { name: 'TopK-TYPE', versions: { written: 0, oldest: 0, newest: 0 } },
     { name: 'TDIS-TYPE', versions: { written: 0, oldest: 0, newest: 0 } },
   ],

@@ -128,15 +128,15 @@ export const cuckooRows: Rows = {
 
 export const countMinRows: Rows = {
   'cms.initbydim': {
-    ...creates, arity: 4, since: '2.0.0', summary: 'Creates a count-min sketch of a width and depth.',
-    syntax: 'CMS.INITBYDIM key width depth', complexity: 'O(B) with B bytes',
+    ...creates, arity: -4, since: '2.0.0', summary: 'Creates a count-min sketch of a width and depth.',
+    syntax: 'CMS.INITBYDIM key width depth [CELL_SIZE size]', complexity: 'O(B) with B bytes',
   },
   'cms.initbyprob': {
-    ...creates, arity: 4, since: '2.0.0', summary: 'Creates a count-min sketch for an error, and the probability of a larger one.',
-    syntax: 'CMS.INITBYPROB key error probability', complexity: 'O(B) with B bytes',
+    ...creates, arity: -4, since: '2.0.0', summary: 'Creates a count-min sketch for an error, and the probability of a larger one.',
+    syntax: 'CMS.INITBYPROB key error probability [CELL_SIZE size]', complexity: 'O(B) with B bytes',
   },
   'cms.incrby': {
-    ...adds, arity: -4, since: '2.0.0', summary: 'Raises the counts of items in a count-min sketch.',
+    ...adds, arity: -4, since: '2.0.0', summary: 'Raises or lowers the counts of items in a count-min sketch.',
     syntax: 'CMS.INCRBY key item increment [item increment ...]', complexity: 'O(N × D) with N items and depth D',
   },
   'cms.query': {

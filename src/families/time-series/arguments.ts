@@ -75,11 +75,11 @@ export function readBounds(call: Call, i: number): [from: number, to: number] {
   return [from >= 0 ? from : reject(errors.wrongFrom), to >= 0 ? to : reject(errors.wrongTo)];
 }
 
-/** Reads what follows the word AGGREGATION at argument `at`. */
-export function readAggregation(call: Call, at: number): { aggregators: Aggregator[]; duration: number } {
-  const duration = integerAt(call, at + 2);
+/** Reads what follows the word AGGREGATION at argument `at`: one of so many lists of aggregators, and the duration. */
+export function readAggregation(call: Call, at: number, list = 0, listCount = 1): { aggregators: Aggregator[]; duration: number } {
+  const duration = integerAt(call, at + 1 + listCount);
   if (Number.isNaN(duration)) reject(errors.unparsable('AGGREGATION'));
-  const names = call.latin1(at + 1).split(',', aggregatorsMax + 1);
+  const names = call.latin1(at + 1 + list).split(',', aggregatorsMax + 1);
   if (names.length > aggregatorsMax) reject(errors.tooManyAggregators);
   const found = names.map((name) => aggregatorNamed(name) ?? reject(errors.unknownAggregator));
   return duration > 0 ? { aggregators: found, duration } : reject(errors.bucketNotPositive);

@@ -3,8 +3,10 @@ import type { Call } from '../../commands/call/call.ts';
 import type { FamilyCode, Handler } from '../family-code.ts';
 import { alter, create } from './create.ts';
 import { Rejection } from './errors.ts';
+import { joinedRanges } from './joined-ranges.ts';
 import { prepareRename } from './links.ts';
-import { mget, mrange, queryIndex } from './queries.ts';
+import { mget, mrange, queryIndex, queryLabels } from './queries.ts';
+import { readOn } from './read-on.ts';
 import { get, info, range } from './read.ts';
 import { createRule, deleteRule } from './rule-commands.ts';
 import { SeriesStore } from './store.ts';
@@ -16,6 +18,7 @@ const handlers: Record<string, Handler> = {
   'ts.add': add, 'ts.alter': alter, 'ts.create': create, 'ts.createrule': createRule, 'ts.decrby': decrby, 'ts.del': del, 'ts.deleterule': deleteRule,
   'ts.get': get, 'ts.incrby': incrby, 'ts.info': info, 'ts.madd': madd, 'ts.mget': mget, 'ts.queryindex': queryIndex,
   'ts.mrange': (call) => mrange(call, false), 'ts.mrevrange': (call) => mrange(call, true),
+  'ts.nrange': (call) => joinedRanges(call, false), 'ts.nrevrange': (call) => joinedRanges(call, true), 'ts.querylabels': queryLabels, 'ts.read': readOn,
   'ts.range': (call) => range(call, false), 'ts.revrange': (call) => range(call, true),
 };
 

@@ -77,3 +77,15 @@ export const destinationIsTaken = tsdb('the destination key already has a src ru
 export const noRule = tsdb('compaction rule does not exist');
 export const linkedKeyMoving = 'TRYAGAIN TSDB: the other key of a compaction rule may be on another node while the slot moves';
 export const linkedKeyNotLocked = 'TRYAGAIN TSDB: the other key of a compaction rule is on a shard that this command has not locked';
+export const excludeEmptyWithGroups = tsdb('EXCLUDEEMPTY is not allowed with GROUPBY');
+export const invalidKeyCount = tsdb('numkeys must be a positive integer');
+export const aggregatorsPerKey = tsdb('the number of AGGREGATION arguments must be equal to numkeys');
+export const tooManyJoinedValues = tsdb('the reply may have more than 5000000 values, use a shorter range, AGGREGATION or COUNT');
+export const unknownLabelQuery = tsdb('unknown subtype, must be one of LABELS|VALUES');
+export const emptyFilter = tsdb('FILTER given with no filter expressions');
+export const invalidCursor = 'TSDB: invalid timestamp';
+export const invalidMaxCount = 'TSDB: MAX_COUNT must be a positive integer';
+export const invalidBlockTime = 'TSDB: BLOCK milliseconds must be a non-negative integer';
+export const invalidMinCount = 'TSDB: BLOCK min_count must be a positive integer';
+export const minAboveMaxCount = 'TSDB: BLOCK min_count must be <= MAX_COUNT';
+export const mayNotBlock = 'TSDB: blocking TS.READ (with BLOCK) is not allowed inside MULTI, EVAL, or a deny-blocking context';

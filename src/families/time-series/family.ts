@@ -1,5 +1,5 @@
 /** The facts about time series. */
-import { allKeys, oneKey } from '../../commands/table/key-specs.ts';
+import { allKeys, countedKeys, oneKey } from '../../commands/table/key-specs.ts';
 import type { Family, FamilyRow } from '../family.ts';
 
 const settings = '[RETENTION retention] [ENCODING <COMPRESSED | UNCOMPRESSED>] [CHUNK_SIZE size] [DUPLICATE_POLICY policy]';
@@ -23,9 +23,18 @@ const range = (name: string, order: string): FamilyRow => ({
 });
 const ranges = (name: string, order: string): FamilyRow => ({
   ...query, arity: -4, readsAnyKey: true, since: '1.0.0', summary: `Returns a range of each time series whose labels match, ${order} first.`,
-  syntax: `${name} from to ${samples} ${labels} ${buckets} FILTER filter [filter ...] [GROUPBY label REDUCE reducer]`,
+  syntax: `${name} from to ${samples} ${labels} ${buckets} [EXCLUDEEMPTY] FILTER filter [filter ...] [GROUPBY label REDUCE reducer]`,
   complexity: 'O(N) with N samples in the chunks of all ranges',
 });
+
+const joinedRanges = (name: string, order: string): FamilyRow => ({
+  ...read, flags: ['readonly', 'movablekeys'], keys: countedKeys('RO access'), arity: -5, since: '8.10.0', summary: `Returns the ranges of several time series joined by time, ${order} first.`,
+  syntax: `${name} numkeys key [key ...] from to ${samples} ${buckets.replace('aggregators', 'aggregators [aggregators ...]')}`,
+  complexity: 'O(N) with N samples in the chunks of all ranges',
+});
+
+/** The places at which TS.READ may have BLOCK. */
+const blockPlaces = [3, 5];
 
 const rows: Record<string, FamilyRow> = {
   'ts.add': {
@@ -65,11 +74,23 @@ const rows: Record<string, FamilyRow> = {
   },
   'ts.mrange': ranges('TS.MRANGE', 'oldest'),
   'ts.mrevrange': ranges('TS.MREVRANGE', 'newest'),
+  'ts.nrange': joinedRanges('TS.NRANGE', 'oldest'),
+  'ts.nrevrange': joinedRanges('TS.NREVRANGE', 'newest'),
   'ts.queryindex': {
     ...query, arity: -2, since: '1.0.0', summary: 'Returns the keys of the time series whose labels match.', syntax: 'TS.QUERYINDEX filter [filter ...]',
     complexity: 'O(N) with N series that match the most selective filter',
   },
+  'ts.querylabels': {
+    ...query, arity: -2, readsAnyKey: true, since: '8.10.0', summary: 'Returns the names of labels, or the values of one.',
+    syntax: 'TS.QUERYLABELS <LABELS | VALUES label> [FILTER filter [filter ...]]', complexity: 'O(N) with N series that match the most selective filter',
+  },
   'ts.range': range('TS.RANGE', 'oldest'),
+  'ts.read': {
+    arity: -3, flags: ['readonly'], keys: 'RO access', since: '8.10.0', summary: 'Returns the samples of a time series from a time on, and may wait for them.',
+    syntax: 'TS.READ key timestamp [BLOCK milliseconds min-count] [MAX_COUNT max-count]', complexity: 'O(N) with N samples',
+    mayWait: (request) => blockPlaces.some((at) => at < request.argc && request.text(at).toLowerCase() === 'block'),
+    afterTimeout: (words) => words.toSpliced(blockPlaces.find((at) => words[at]?.toLowerCase() === 'block')!, 3),
+  },
   'ts.revrange': range('TS.REVRANGE', 'newest'),
 };
 
@@ -126,7 +147,7 @@ function normalizeCompactionPolicy(text: string): string {
 
 export const timeSeries: Family = {
   name: 'time-series',
-  module: { name: 'timeseries', version: 80_800, files: ['redistimeseries'] },
+  module: { name: 'timeseries', version: 81_000, files: ['redistimeseries'] },
   types: [{ name: 'TSDB-TYPE', versions: { written: 9, oldest: 2, newest: 9 } }],
   commands: [{ aclCategory: 'timeseries', group: 'timeseries', rows }],
   events: {

@@ -62,6 +62,7 @@ function namesValues({ isWanted, values }: Filter): boolean {
 /** Returns the heads that the most selective filter leaves. */
 function candidates(keyspace: Keyspace, filters: readonly Filter[]): Set<number> {
   const { index } = storeOf(keyspace);
+  if (filters.length === 0) return index.all();
   const sized = filters.filter(namesValues).map((filter) => ({ ...filter, size: filter.values.reduce((sum, value) => sum + index.count(filter.name, value), 0) }));
   const { name, values } = sized.reduce((best, filter) => (filter.size < best.size ? filter : best));
   const heads = new Set<number>();

@@ -55,6 +55,14 @@ export class LabelIndex {
     for (let isThere = cursor.onItem; isThere && cursor.key === hash; isThere = cursor.next()) heads.add(cursor.ref);
   }
 
+  /** Returns the heads of all series that have a label. */
+  all(): Set<number> {
+    const [heads, cursor] = [new Set<number>(), this.#cursor];
+    this.#tree.lowerBound(this.#root, 0, cursor);
+    for (let isThere = cursor.onItem; isThere; isThere = cursor.next()) heads.add(cursor.ref);
+    return heads;
+  }
+
   #hashes(labels: readonly string[]): Set<number> {
     return new Set(labels.flatMap((name, i) => (i % 2 === 0 ? [this.#hash(name, labels[i + 1]!)] : [])));
   }

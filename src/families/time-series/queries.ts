@@ -1,4 +1,4 @@
-/** TS.QUERYINDEX, TS.MGET, TS.MRANGE and TS.MREVRANGE, which find series by their labels. */
+/** TS.QUERYINDEX, TS.QUERYLABELS, TS.MGET, TS.MRANGE and TS.MREVRANGE, which find series by their labels. */
 import type { Call } from '../../commands/call/call.ts';
 import type { ReplyWriter } from '../../protocol/reply-writer.ts';
 import { Aggregate, stateLength } from './aggregate.ts';
@@ -25,12 +25,25 @@ interface Grouping {
 /** A group is reduced in memory, with about 100 bytes for each of its times. */
 const groupTimesMax = 5_000_000;
 /** The words that end the names behind SELECTED_LABELS. */
-const optionWords = ['filter', 'latest', 'count', 'align', 'aggregation', 'filter_by_ts', 'filter_by_value', 'groupby', 'reduce', 'withlabels'];
+const optionWords = ['filter', 'latest', 'count', 'align', 'aggregation', 'filter_by_ts', 'filter_by_value', 'groupby', 'reduce', 'withlabels', 'excludeempty'];
 
 export function queryIndex(call: Call): void {
   const matches = findMatches(call, parseFilters(textsOf(call, 1, call.argc)));
   call.reply.set(matches.length);
   for (const { key } of matches) call.reply.bulkLatin1(key);
+}
+
+export function queryLabels(call: Call): void {
+  const wantsValues = isWord(call, 1, 'values');
+  if (!wantsValues && !isWord(call, 1, 'labels')) reject(errors.unknownLabelQuery);
+  const filterAt = wantsValues ? 3 : 2;
+  if (call.argc !== filterAt && !isWord(call, filterAt, 'filter')) rejectArity(call);
+  if (call.argc === filterAt + 1) reject(errors.emptyFilter);
+  const matches = findMatches(call, call.argc === filterAt ? [] : parseFilters(textsOf(call, filterAt + 1, call.argc)));
+  const name = wantsValues ? call.latin1(2) : undefined;
+  const texts = new Set(matches.flatMap(({ labels }) => (name === undefined ? labels.filter((_, i) => i % 2 === 0) : labelValue(labels, name) ?? [])));
+  call.reply.set(texts.size);
+  for (const text of [...texts].toSorted()) call.reply.bulkLatin1(text);
 }
 
 export function mget(call: Call): void {
@@ -54,10 +67,14 @@ export function mrange(call: Call, isReverse: boolean): void {
   const shown = readLabelChoice(call, 3);
   const groupAt = findWord(call, 3, 'groupby');
   if (groupAt !== 0 && groupAt < filterAt) reject(errors.groupBeforeFilter);
+  const excludeAt = findWord(call, 3, 'excludeempty');
+  const excludesEmpty = excludeAt !== 0 && excludeAt < filterAt;
+  if (excludesEmpty && groupAt !== 0) reject(errors.excludeEmptyWithGroups);
   const texts = textsOf(call, filterAt + 1, groupAt || call.argc);
   const filters = texts.length > 0 ? parseFilters(texts) : reject(errors.missingFilters);
   const grouping = groupAt === 0 ? undefined : readGrouping(call, groupAt, query);
-  const matches = findMatches(call, filters);
+  const matches = findMatches(call, filters).filter(({ series }) =>
+    !excludesEmpty || readRange(series, { ...query, count: 1 }, query.isLatest ? openBucketOf(call, series) : undefined, () => undefined) > 0);
   expectFewBuckets(call, matches.map(({ series }) => series), query);
   if (grouping !== undefined) return replyGroups(call, matches, query, grouping, shown);
   replyRows(reply, matches.length);

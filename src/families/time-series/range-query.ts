@@ -26,32 +26,35 @@ export interface Aggregation {
   readonly withEmpty: boolean;
 }
 
-/** Reads the bounds at argument `first`, and the options behind them. */
-export function readRangeQuery(call: Call, first: number, isReverse: boolean): RangeQuery {
+/** Reads the bounds at argument `first`, and the options behind them, for one of `listCount` series that each have aggregators of their own. */
+export function readRangeQuery(call: Call, first: number, isReverse: boolean, list = 0, listCount = 1): RangeQuery {
   const [from, to] = readBounds(call, first);
   const find = (word: string): number => findWord(call, first + 2, word);
   return {
-    from, to, isReverse, isLatest: find('latest') !== 0, count: readCount(call, first + 2), aggregation: readBuckets(call, first, find),
+    from, to, isReverse, isLatest: find('latest') !== 0, count: readCount(call, first + 2, listCount), aggregation: readBuckets(call, first, find, list, listCount),
     values: readValues(call, find('filter_by_value')), times: readTimes(call, find('filter_by_ts')),
   };
 }
 
-function readCount(call: Call, first: number): number {
+function readCount(call: Call, first: number, listCount: number): number {
+  const listsAt = findWord(call, first, 'aggregation') || Infinity;
+  const isAggregator = (i: number): boolean => i > listsAt && i <= listsAt + listCount;
   let at = findWord(call, first, 'count');
   // The word also names an aggregator and a reducer.
-  while (at !== 0 && (isWord(call, at - 1, 'aggregation') || isWord(call, at - 1, 'reduce'))) at = findWord(call, at + 1, 'count');
+  while (at !== 0 && (isAggregator(at) || isWord(call, at - 1, 'reduce'))) at = findWord(call, at + 1, 'count');
   if (at === 0) return Infinity;
   if (at + 1 === call.argc) reject(errors.missingCount);
   const count = integerAt(call, at + 1);
   return count > 0 ? count : reject(Number.isNaN(count) ? errors.unparsable('COUNT') : errors.invalidCount);
 }
 
-function readBuckets(call: Call, first: number, find: (word: string) => number): Aggregation | undefined {
+function readBuckets(call: Call, first: number, find: (word: string) => number, list: number, listCount: number): Aggregation | undefined {
   const [at, alignAt, emptyAt, positionAt] = [find('aggregation'), find('align'), find('empty'), find('buckettimestamp')];
   if (at === 0) return alignAt === 0 ? undefined : reject(errors.alignWithoutAggregation);
-  const { aggregators, duration } = readAggregation(call, at);
-  if (emptyAt !== 0 && emptyAt !== at + 3 && emptyAt !== at + 5) reject(errors.misplacedEmpty);
-  if (positionAt !== 0 && positionAt !== at + 3 && positionAt !== at + 4) reject(errors.misplacedBucketTimestamp);
+  const { aggregators, duration } = readAggregation(call, at, list, listCount);
+  const behind = at + listCount + 2;
+  if (emptyAt !== 0 && emptyAt !== behind && emptyAt !== behind + 2) reject(errors.misplacedEmpty);
+  if (positionAt !== 0 && positionAt !== behind && positionAt !== behind + 1) reject(errors.misplacedBucketTimestamp);
   const reportedOffset = positionAt === 0 ? 0 : Math.floor(duration * readPosition(call, positionAt + 1));
   return { aggregators, duration, reportedOffset, withEmpty: emptyAt !== 0, alignment: alignAt === 0 ? 0 : readAlignment(call, alignAt + 1, first) };
 }

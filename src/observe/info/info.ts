@@ -5,9 +5,7 @@
 import type { Clock } from '../../base/clock.ts';
 import { isPasswordIgnored } from '../../base/ignored-password.ts';
 import { timeSlices } from '../../base/time-slices.ts';
-import type { IndexCode } from '../../commands/call/indexes.ts';
 import { moduleVersions } from '../../families/list.ts';
-import { loadIndexCode } from '../../keyspace/family-types.ts';
 import { archiveFields } from './archive-section.ts';
 import { clientFields, clientsTask } from './clients-section.ts';
 import { commandFields, errorFields, latencyFields } from './command-sections.ts';
@@ -44,7 +42,7 @@ const sections: readonly Section[] = [
   { title: 'CPU', names: ['cpu'], isDefault: true, fields: cpuFields },
   { title: 'Hotkeys', names: ['hotkeys'], isDefault: true, fields: hotKeyFields },
   { title: 'Modules', names: ['modules', 'module_list'], isDefault: true, fields: () => modules },
-  { title: 'Search', names: ['search'], isDefault: false, isThere: ({ source }) => source.indexes !== undefined, fields: searchFields },
+  { title: 'Search', names: ['search'], isDefault: false, isThere: ({ source }) => source.indexes !== undefined, fields: ({ source }) => source.indexes!.infoFields() },
   { title: 'Commandstats', names: ['commandstats'], isDefault: false, fields: commandFields },
   { title: 'Errorstats', names: ['errorstats'], isDefault: true, fields: errorFields },
   { title: 'Latencystats', names: ['latencystats'], isDefault: false, fields: latencyFields },
@@ -81,12 +79,6 @@ export async function infoTextInSlices(wanted: readonly string[], context: InfoC
 function chosenSections(wanted: readonly string[], context: InfoContext): Section[] {
   const words = wanted.length === 0 ? ['default'] : wanted.map((word) => word.toLowerCase());
   return sections.filter((section) => words.some((word) => asksFor(word, section)) && section.isThere?.(context) !== false);
-}
-
-/** A node that has never had an index does not load their code for this. */
-function searchFields({ source }: InfoContext): readonly Field[] {
-  const { control } = source.indexes!;
-  return control.definitions.generation === 0 ? [['search_number_of_indexes', 0]] : loadIndexCode<IndexCode>().infoFields(control);
 }
 
 function passwordFields({ source: { config, access } }: InfoContext): readonly Field[] {

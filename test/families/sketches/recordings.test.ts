@@ -4,7 +4,8 @@ import { connect } from '../../support/start-server.ts';
 import { loadRecordedFile, readScenes, replayScenes, startWithReplica, type Step } from '../replay.ts';
 import { bulkOf, itemsOf } from './payloads.ts';
 
-const scenes = readScenes('redis-8.8-sketches');
+/** Redis 8.8 refuses a negative increment, which 8.12 takes. */
+const scenes = readScenes('redis-8.8-sketches').map((scene) => scene.filter(({ r2 }) => !r2.includes('CMS: Number cannot be negative')));
 const long = scenes.filter((scene) => scene.length > 3);
 /** The many short scenes use two keys, and are played as one. */
 const joined = scenes.filter((scene) => scene.length <= 3).flatMap((scene) => [...scene, { c: ['MSET', 'k', '', 'd', ''], r2: '+OK\r\n' }, { c: ['DEL', 'k', 'd'], r2: ':2\r\n' }]);

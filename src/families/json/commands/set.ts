@@ -3,12 +3,13 @@ import type { Call } from '../../../commands/call/call.ts';
 import { beginEffect, noteChange } from '../../../commands/log-change.ts';
 import * as general from '../../../protocol/errors.ts';
 import { memberOverheadBytes } from '../document/editor.ts';
-import { Form, JsonType } from '../document/text.ts';
+import { depthMax, Form, JsonType } from '../document/text.ts';
 import * as errors from '../errors.ts';
 import { JsonError } from '../errors.ts';
 import type { Matches } from '../path/matches.ts';
 import { isSingular, type Path } from '../path/query.ts';
 import { assureRoom, checkDepth, draftBytes, log, logged, roomFor } from './change.ts';
+import { afterSeeding, createPath, createsPaths, lastNames } from './deep-paths.ts';
 import { mergeDraft } from './merge-patch.ts';
 import { documentsOf, draft, expectArity, findForWrite, jsonType, parseArgument, pathAt, renewBudget, select } from './target.ts';
 
@@ -28,9 +29,15 @@ const conditions = new Map<string, number>([['nx', Condition.isAbsent], ['xx', C
 const floatForms = new Map<string, number>([['fp16', Form.float16], ['bf16', Form.bfloat16], ['fp32', Form.float32], ['fp64', Form.doubles]]);
 const [setCommand, msetCommand, mergeCommand] = [logged('json.set'), logged('json.mset'), logged('json.merge')];
 const plan = new Plan();
+const emptyObject = Buffer.from('{}');
 
 export function set(call: Call): void {
   const condition = readOptions(call);
+  if (condition === Condition.isPresent || !seed(call, 1, condition)) return setIf(call, condition);
+  return afterSeeding(call, findForWrite(call), () => setIf(call, Condition.none));
+}
+
+function setIf(call: Call, condition: number): void {
   if (!prepare(call, 1, condition)) return call.reply.nil();
   if (plan.matches !== undefined && plan.matches.count > 1) assureRoom(call, 1, roomOfPlan(call));
   carryOut(call, false);
@@ -40,6 +47,10 @@ export function set(call: Call): void {
 
 export function merge(call: Call): void {
   if (call.argc > 4) throw new JsonError(general.syntax);
+  return seed(call, 1, Condition.none) ? afterSeeding(call, findForWrite(call), mergeValue) : mergeValue(call);
+}
+
+function mergeValue(call: Call): void {
   if (!prepare(call, 1, Condition.none)) return call.reply.nil();
   if (plan.matches !== undefined) assureRoom(call, 1, roomOfPlan(call));
   carryOut(call, true);
@@ -54,7 +65,8 @@ export function mset(call: Call): void {
   const roomByShard = new Map<number, number>();
   for (let i = 1; i < call.argc; i += 3) {
     draft.clear();
-    if (!prepare(call, i, Condition.none)) continue;
+    if (maySeed(call, i)) parseForSeed(call, i);
+    else if (!prepare(call, i, Condition.none)) continue;
     const key = call.latin1(i);
     if (!byKey.has(key)) byKey.set(key, []);
     byKey.get(key)!.push(i);
@@ -78,6 +90,7 @@ function setOfOneKey(call: Call, keys: readonly number[]): void {
   for (const i of keys) {
     draft.clear();
     try {
+      seed(call, i, Condition.none);
       if (!prepare(call, i, Condition.none)) continue;
     } catch (error) {
       // An earlier triple has taken away what this one was to change.
@@ -90,6 +103,37 @@ function setOfOneKey(call: Call, keys: readonly number[]): void {
     beginEffect(call, i, msetCommand.name, 3);
     for (const argument of [i + 1, i + 2]) call.effects.bytes(call.bytes, call.offset(argument), call.length(argument));
   }
+}
+
+/** Whether the path behind a key argument is one that is created where it is missing. A new key needs a path of names alone. */
+function maySeed(call: Call, key: number): boolean {
+  if (createsPaths(call) === 0) return false;
+  const path = pathAt(call, key + 1);
+  const { length } = lastNames(path);
+  return length > 0 && (findForWrite(call, key) !== 0 || (length === path.segments.length && !path.segments[0]!.isRecursive));
+}
+
+/** Checks the value, and leaves a plan by which its room is judged. */
+function parseForSeed(call: Call, key: number): void {
+  Object.assign(plan, { key, entry: findForWrite(call, key), matches: undefined, name: undefined });
+  parseArgument(call, key + 2);
+  if (pathAt(call, key + 1).segments.length + draft.depth > depthMax) throw new JsonError(errors.tooDeep);
+}
+
+/** Creates the key and the path with null at its end. Returns whether anything was missing. */
+function seed(call: Call, key: number, condition: number): boolean {
+  if (!maySeed(call, key) || (condition === Condition.isAbsent && !isSingular(pathAt(call, key + 1).segments))) return false;
+  const { floatForm } = draft;
+  parseForSeed(call, key);
+  const { depth } = draft;
+  draft.clear();
+  if (plan.entry === 0) {
+    draft.parse(emptyObject, 0, emptyObject.length);
+    create(call, key);
+    draft.clear();
+  }
+  draft.floatForm = floatForm;
+  return createPath(call, key, findForWrite(call, key), 'null', depth);
 }
 
 /** Returns the condition, and tells the draft of FPHA. */

@@ -129,6 +129,8 @@ function parseField(words: Words, keyType: IndexDefinition['keyType']): Field {
   if (!isType(type)) throw new SearchError(`Invalid field type for field \`${name}\``);
   if (keyType === 'JSON') expectPath(path, name);
   const base = { path, name, flags: [] };
+  // node-redis writes this word before the coordinate system.
+  if (type === 'GEOSHAPE') words.skips('COORD_SYSTEM');
   let field: Field = type === 'VECTOR' ? { ...base, ...parseVector(words) }
     : type === 'GEOSHAPE' ? { ...base, type, isFlat: !words.skips('SPHERICAL') && words.skips('FLAT') }
     : type === 'TEXT' ? { ...base, type, weight: 1 } : type === 'TAG' ? { ...base, type, separator: keyType === 'JSON' ? '' : ',' } : { ...base, type };

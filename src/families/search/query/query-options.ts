@@ -1,5 +1,5 @@
 /** The options that FT.SEARCH, FT.AGGREGATE and FT.EXPLAIN share, and the query that follows from them. */
-import { dialectMax, scorers } from '../directives.ts';
+import { dialectMax, scorers } from '../directive-rows.ts';
 import type { Query, Scorer, SearchRequest, TimeLimit } from '../query-tree.ts';
 import { fieldNamed, type IndexDefinition } from '../schema.ts';
 import { SearchError } from '../search-error.ts';

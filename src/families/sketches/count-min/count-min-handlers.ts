@@ -8,11 +8,12 @@ import { doubleAt, failArity, indexOfWord, itemBytes, logArguments, logValue, re
 import * as errors from '../errors.ts';
 import { maxDepth, mayTake } from '../limits.ts';
 import { SketchKeys } from '../sketch-keys.ts';
-import { counterBytes, type CountMinSketches, maxCount, mergeCounters, Sketch } from './count-min-sketches.ts';
+import { type Counters, counterSizes, type CountMinSketches, maxCount, mergeCounters, Sketch, usualCounterBytes } from './count-min-sketches.ts';
 
 const keys = new SketchKeys<CountMinSketches>('CMSk-TYPE', errors.countMin);
-const weightsWord = wordBytes('weights');
-const estimates: number[] = [];
+const [weightsWord, cellSizeWord] = [wordBytes('weights'), wordBytes('cell_size')];
+/** The estimate of each item, or its error. */
+const estimates: (number | bigint | string)[] = [];
 
 export const countMinHandlers: Record<string, Handler> = {
   'cms.initbydim': initByDimensions, 'cms.initbyprob': initByProbability, 'cms.incrby': incrBy, 'cms.query': query, 'cms.merge': merge, 'cms.info': info,
@@ -20,7 +21,8 @@ export const countMinHandlers: Record<string, Handler> = {
 
 function initByDimensions(call: Call): void {
   const [width, depth] = [call.int(2), call.int(3)];
-  if (call.findForWrite(1) !== 0) call.fail(errors.countMin.exists);
+  if (call.argc !== 4 && call.argc !== 6) failArity(call);
+  else if (call.findForWrite(1) !== 0) call.fail(errors.countMin.exists);
   else if (!(width >= 1)) call.fail(errors.countMin.width);
   else if (!(depth >= 1 && depth <= maxDepth)) call.fail(errors.countMin.depth);
   else create(call, 'CMS.INITBYDIM', width, depth);
@@ -30,7 +32,8 @@ function initByDimensions(call: Call): void {
 function initByProbability(call: Call): void {
   const [error, probability] = [doubleAt(call, 2), doubleAt(call, 3)];
   const depth = Math.ceil(Math.fround(Math.fround(Math.log10(Math.fround(probability))) / Math.fround(Math.log10(0.5))));
-  if (call.findForWrite(1) !== 0) call.fail(errors.countMin.exists);
+  if (call.argc !== 4 && call.argc !== 6) failArity(call);
+  else if (call.findForWrite(1) !== 0) call.fail(errors.countMin.exists);
   else if (!(error > 0 && error < 1)) call.fail(errors.countMin.overestimation);
   else if (!(depth >= 1 && depth <= maxDepth)) call.fail(errors.countMin.probability);
   else create(call, 'CMS.INITBYPROB', Math.ceil(2 / error), depth);
@@ -41,7 +44,7 @@ function incrBy(call: Call): void {
   const entry = keys.write(call);
   if (entry === 0) return;
   for (let i = 3; i < call.argc; i += 2) {
-    if (!(call.int(i) >= 0)) return call.fail(call.int(i) < 0 ? errors.countMin.negative : errors.countMin.increment);
+    if (Number.isNaN(call.int(i))) return call.fail(errors.countMin.increment);
   }
   const sketches = keys.kind(call);
   if (!mayTake(call, sketches.steps(entry, call.argc / 2 - 1, itemBytes(call, 2)))) return;
@@ -49,15 +52,22 @@ function incrBy(call: Call): void {
   empty(estimates);
   for (let i = 2; i < call.argc; i += 2) {
     const increment = call.int(i + 1);
-    estimates.push(sketches.count(entry, call.bytes, call.offset(i), call.length(i), increment));
+    if (increment < 0 || sketches.counterBytes(entry) !== usualCounterBytes) {
+      estimates.push(sketches.change(entry, call.bytes, call.offset(i), call.length(i), call.int64(i + 1)!) ?? errors.countMin[increment < 0 ? 'underflow' : 'overflow']);
+      continue;
+    }
+    const estimate = sketches.count(entry, call.bytes, call.offset(i), call.length(i), increment);
+    estimates.push(estimate === maxCount ? errors.countMin.overflow : estimate);
     if (increment === Infinity) sketches.setTotal(entry, sketches.total(entry) + call.int64(i + 1)!);
     else sketches.addToTotal(entry, increment);
   }
   logArguments(call, 'CMS.INCRBY');
   call.reply.array(estimates.length);
   for (let i = 0; i < estimates.length; i++) {
-    if (estimates[i] === maxCount) replyItemError(call, errors.countMin.overflow);
-    else call.reply.integer(estimates[i]!);
+    const estimate = estimates[i]!;
+    if (typeof estimate === 'string') replyItemError(call, estimate);
+    else if (typeof estimate === 'bigint') call.reply.integer64(estimate);
+    else call.reply.integer(estimate);
   }
 }
 
@@ -67,7 +77,10 @@ function query(call: Call): void {
   const sketches = keys.kind(call);
   if (!mayTake(call, sketches.steps(entry, call.argc - 2, itemBytes(call, 1)))) return;
   call.reply.array(call.argc - 2);
-  for (let i = 2; i < call.argc; i++) call.reply.integer(sketches.count(entry, call.bytes, call.offset(i), call.length(i), 0));
+  for (let i = 2; i < call.argc; i++) {
+    if (sketches.counterBytes(entry) === usualCounterBytes) call.reply.integer(sketches.count(entry, call.bytes, call.offset(i), call.length(i), 0));
+    else call.reply.integer64(sketches.change(entry, call.bytes, call.offset(i), call.length(i), 0n)!);
+  }
 }
 
 /** The sources may be on other shards, so the effect is the whole result. */
@@ -78,7 +91,7 @@ function merge(call: Call): void {
   if (error !== undefined) return call.fail(error);
   const sketches = keys.kind(call);
   const count = call.int(2);
-  const [sources, weights]: [Uint32Array[], number[]] = [[], []];
+  const [sources, weights]: [Counters[], bigint[]] = [[], []];
   const named = new Set<string>();
   let total = 0n;
   for (let i = 3; i < 3 + count; i++) {
@@ -88,9 +101,10 @@ function merge(call: Call): void {
     if (source === 0) return;
     const other = keys.kind(call, i);
     if ([Sketch.width, Sketch.depth].some((field) => other.get(source, field) !== sketches.get(entry, field))) return call.fail(errors.countMin.otherShape);
+    if (other.counterBytes(source) !== sketches.counterBytes(entry)) return call.fail(errors.countMin.otherCellSize);
     named.add(call.latin1(i));
     sources.push(other.counters(source));
-    weights.push(Number(weight));
+    weights.push(weight);
     total += other.total(source) * weight;
   }
   // To read each source once is as much work as there is data, so only repetitions count.
@@ -106,11 +120,18 @@ function info(call: Call): void {
   const entry = keys.read(call);
   if (entry === 0) return;
   const sketches = keys.kind(call);
-  replyInfo(call, { width: sketches.get(entry, Sketch.width), depth: sketches.get(entry, Sketch.depth), count: BigInt.asIntN(64, sketches.total(entry)) });
+  const size = sketches.counterBytes(entry);
+  replyInfo(call, {
+    width: sketches.get(entry, Sketch.width), depth: sketches.get(entry, Sketch.depth), count: BigInt.asIntN(64, sketches.total(entry)),
+    ...(size !== usualCounterBytes && { cell_size: size }),
+  });
 }
 
 function create(call: Call, name: string, width: number, depth: number): void {
-  if (keys.create(call, width * depth * counterBytes, (sketches, entry) => sketches.create(entry, width, depth)) === 0) return;
+  const size = call.argc === 4 ? usualCounterBytes : call.int(5);
+  if (call.argc > 4 && !call.is(4, cellSizeWord)) return call.fail(errors.countMin.unknownArgument);
+  if (!counterSizes.includes(size)) return call.fail(errors.countMin.cellSize);
+  if (keys.create(call, width * depth * size, (sketches, entry) => sketches.create(entry, width, depth, size)) === 0) return;
   logArguments(call, name);
   call.reply.ok();
 }

@@ -1,5 +1,5 @@
 /** The rows of the commands of suggestions. */
-import type { FamilyRow } from '../../family.ts';
+import type { FamilyRow } from '../family.ts';
 
 const since = '1.0.0';
 
