@@ -27,7 +27,7 @@ const plain = [
 
 const index = ['FT.DROPINDEX i', 'FT.CREATE i PREFIX 1 doc: SCHEMA t TEXT g TAG', 'HSET doc:1 t word g x'];
 const searches = [
-  'FT.ALTER i SCHEMA ADD n NUMERIC', 'FT.DROPINDEX i', 'FT.DROP i', 'FT.ALIASADD a i', 'FT.ALIASUPDATE a i', 'FT.ALIASDEL a', 'FT.INFO i', 'FT._LIST', 'FT.TAGVALS i g',
+  'FT.ALTER i SCHEMA ADD n NUMERIC', 'FT.DROPINDEX i', 'FT.DROP i', 'FT.ALIASADD a i', 'FT.ALIASUPDATE a i', 'FT.ALIASDEL a', 'FT.ALIASLIST i', 'FT.INFO i', 'FT._LIST', 'FT.TAGVALS i g',
   'FT.SEARCH i word', 'FT.AGGREGATE i * GROUPBY 1 @g', 'FT.CURSOR READ i 1', 'FT.EXPLAIN i word', 'FT.EXPLAINCLI i word', '_ft.peer x y', 'FT.CONFIG GET *',
 ];
 /** These only answer that they are left out. */

@@ -170,9 +170,9 @@ describe('directives without effect', () => {
   });
 
   it('include those of Redis that are no options, and bear the name that the file gives', () => {
-    const { warnings } = loadText('search-timeout 5\nmy.option 1\nlist-max-ziplist-value 1\nLua-Enable-Deprecated-Api yes\n');
+    const { warnings } = loadText('search-gc-scan-size 5\nmy.option 1\nlist-max-ziplist-value 1\nLua-Enable-Deprecated-Api yes\n');
     expect(warnings.map((warning) => warning.split(' (')[0])).toEqual([
-      "'search-timeout' and 'my.option' are accepted without effect: no module that is built in has this directive",
+      "'search-gc-scan-size' and 'my.option' are accepted without effect: no module that is built in has this directive",
       "'list-max-ziplist-value' is accepted without effect: replaced by list-max-listpack-size",
       "'lua-enable-deprecated-api' is accepted without effect: scripts have what Redis gives them without it",
     ]);
