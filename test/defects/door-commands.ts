@@ -29,9 +29,9 @@ const index = ['FT.DROPINDEX i', 'FT.CREATE i PREFIX 1 doc: SCHEMA t TEXT g TAG'
 const searches = [
   'FT.ALTER i SCHEMA ADD n NUMERIC', 'FT.DROPINDEX i', 'FT.DROP i', 'FT.ALIASADD a i', 'FT.ALIASUPDATE a i', 'FT.ALIASDEL a', 'FT.ALIASLIST i', 'FT.INFO i', 'FT._LIST', 'FT.TAGVALS i g',
   'FT.SEARCH i word', 'FT.AGGREGATE i * GROUPBY 1 @g', 'FT.CURSOR READ i 1', 'FT.EXPLAIN i word', 'FT.EXPLAINCLI i word', '_ft.peer x y', 'FT.CONFIG GET *',
+  'FT.DICTADD d word', 'FT.DICTDEL d word', 'FT.DICTDUMP d', 'FT.SYNUPDATE i g word', 'FT.SYNDUMP i', 'FT.SPELLCHECK i wort', 'FT.PROFILE i SEARCH QUERY word',
+  'FT.HYBRID i SEARCH word VSIM @v $v PARAMS 2 v abcd',
 ];
-/** These only answer that they are left out. */
-const refused = ['dictadd', 'dictdel', 'dictdump', 'hybrid', 'profile', 'spellcheck', 'sugadd', 'sugdel', 'sugget', 'suglen', 'syndump', 'synupdate'].map((name) => `ft.${name}`);
 
 /** What a server alone executes. */
 export const aloneCommands: readonly BrokenCommand[] = [
@@ -87,4 +87,4 @@ export const clusterCommands: readonly BrokenCommand[] = [
 ]);
 
 /** Commands that stop the clock or end the process, and those that load all data anew, which reloads.ts tries. */
-export const others: readonly string[] = [...refused, 'sentinel', 'shutdown', 'debug loadaof', 'debug reload', 'debug segfault', 'debug advance-time', 'debug freeze-time'];
+export const others: readonly string[] = ['sentinel', 'shutdown', 'debug loadaof', 'debug reload', 'debug segfault', 'debug advance-time', 'debug freeze-time'];

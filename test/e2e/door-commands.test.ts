@@ -33,7 +33,7 @@ const argumentsOf: Readonly<Record<string, string>> = {
   'ft.create': 'i schema t text', 'ft.alter': 'i schema add n numeric', 'ft.dropindex': 'none', 'ft.drop': 'none', 'ft.aliasadd': 'a i', 'ft.aliasupdate': 'a i',
   'ft.aliasdel': 'a', 'ft.info': 'i', 'ft.tagvals': 'i t', 'ft.search': 'i word', 'ft.aggregate': 'i *', 'ft.explain': 'i word', 'ft.explaincli': 'i word',
   'ft.aliaslist': 'i', 'ft.synupdate': 'i g word', 'ft.syndump': 'i', 'ft.dictadd': 'd word', 'ft.dictdel': 'd word', 'ft.dictdump': 'd', 'ft.spellcheck': 'i word',
-  'ft.hybrid': 'i search word vsim @v $v params 2 v abcd', 'ft.profile': 'i search query word', 'ft.config|get': 'timeout', 'ft.config|set': 'timeout 500',
+  'ft.hybrid': 'i search word vsim @v $v params 2 v abcd', 'ft.profile': 'i search query word', 'ft.config get': 'timeout', 'ft.config set': 'timeout 500',
   '_ft.peer': 'x y', 'ft.cursor read': 'i 1', 'ft.cursor del': 'i 1', 'group|add': '127.0.0.1:1', 'group|remove': '127.0.0.1:1',
   'group|bind': '1', 'group|handover': 'begin 1', 'group|users': 'x', 'pubsub|receivers': 'x',
 };
@@ -109,7 +109,7 @@ test('a server survives them on the link of a replica', async () => {
 }, 120_000);
 
 function nameOf(id: number): string {
-  if (fullNames[id] === 'ft.cursor' && rows[id]!.name !== 'ft.cursor') return `ft.cursor ${rows[id]!.name}`;
+  if (['ft.cursor', 'ft.config'].includes(fullNames[id]!) && rows[id]!.name !== fullNames[id]) return `${fullNames[id]} ${rows[id]!.name}`;
   return fullNames[id] === 'debug' ? (rows[id] as DoorCommand).text.syntax.toLowerCase() : fullNames[id]!;
 }
 

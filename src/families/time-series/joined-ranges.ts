@@ -46,7 +46,8 @@ function readKeyCount(call: Call): number {
   if (call.argc < count + 4) rejectArity(call);
   if (count * call.argc > valuesMax) reject(errors.tooManyJoinedValues);
   const at = findWord(call, count + 4, 'aggregation');
+  if (at === 0) return count;
   let end = at + 1;
-  while (at !== 0 && end < call.argc && Number.isNaN(integerAt(call, end))) end++;
-  return at === 0 || end === call.argc || end - at - 1 === count ? count : reject(errors.aggregatorsPerKey);
+  while (end < call.argc && Number.isNaN(integerAt(call, end))) end++;
+  return end === call.argc || end - at - 1 === count ? count : reject(errors.aggregatorsPerKey);
 }
