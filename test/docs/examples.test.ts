@@ -70,11 +70,12 @@ test('search.md: the semantic cache, the indexes, every kind of query, and the a
   expect(await call(aggregation!.text.replaceAll('\n', ' '))).toMatchObject({ results: [{ extra_attributes: { brand: 'acme', mean: '35.7' } }] });
 
   const blob = Buffer.from(Float32Array.of(1, 2).buffer);
-  await call('FT.CREATE all PREFIX 1 item: SCHEMA title TEXT body TEXT tags TAG price NUMERIC at GEO note TAG INDEXMISSING v VECTOR HNSW 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2');
-  await call('HSET item:1 title "red shoes" body "shoe" tags sport,a-b price 10 at 13.4,52.5 v', blob);
+  await call('FT.CREATE all PREFIX 1 item: SCHEMA title TEXT body TEXT tags TAG price NUMERIC at GEO area GEOSHAPE note TAG INDEXMISSING v VECTOR HNSW 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2');
+  await call('HSET item:1 title "red shoes" body "shoe" tags sport,a-b price 10 at 13.4,52.5 area "POINT(1 1)" v', blob);
   const queries = rowsOf('docs/search.md', 'query').flatMap(([cell]) => Array.from(cell!.matchAll(/`([^`]+)`/g), ([, query]) => query!));
+  const square = 'POLYGON((0 0, 0 2, 2 2, 2 0, 0 0))';
   const withoutHit: string[] = [];
-  for (const query of queries) if ((await call('FT.SEARCH all', query, 'NOCONTENT', 'PARAMS', '2', 'blob', blob, 'DIALECT', '2')).total_results !== 1) withoutHit.push(query);
+  for (const query of queries) if ((await call('FT.SEARCH all', query, 'NOCONTENT', 'PARAMS', '4', 'blob', blob, 'shape', square, 'DIALECT', '2')).total_results !== 1) withoutHit.push(query);
   expect(withoutHit).toEqual(['-red']);
   client.destroy();
   await server.kill();

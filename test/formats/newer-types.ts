@@ -103,6 +103,18 @@ export const newerTypes: Readonly<Record<string, NewerTypes>> = {
     increment: [['FT.CREATE', 'second', 'SCHEMA', 't', 'TEXT'], ['_FT._SETVERSION', '{"changes":{"1000":2000},"restored":["first"]}']],
     questions: [['FT._LIST'], ['FT.SEARCH', 'first', '@t:{x}'], ['FT.SEARCH', 'second', 'x']],
   },
+  'search-words': {
+    base: [
+      ['FT.CREATE', 'items', 'SCHEMA', 'title', 'TEXT', 'area', 'GEOSHAPE', 'FLAT'], ['HSET', 'item:1', 'title', 'shoe', 'area', 'POINT(1 1)'],
+      ['FT.SYNUPDATE', 'items', 'feet', 'shoe', 'boot'], ['FT.DICTADD', 'words', 'sandal', 'clog'], ['FT.SUGADD', 'hints', 'shoe', 2, 'PAYLOAD', 'p'],
+      ['CMS.INITBYDIM', 'counts', 20, 3, 'CELL_SIZE', 2], ['CMS.INCRBY', 'counts', 'a', 7],
+    ],
+    increment: [['FT.SYNUPDATE', 'items', 'feet', 'clog'], ['FT.DICTDEL', 'words', 'clog'], ['FT.SUGADD', 'hints', 'shirt', 1], ['CMS.INCRBY', 'counts', 'a', -2]],
+    questions: [
+      ['FT.SEARCH', 'items', 'clog', 'NOCONTENT'], ['FT.SEARCH', 'items', 'boot', 'NOCONTENT'], ['FT.DICTDUMP', 'words'], ['FT.SUGGET', 'hints', 'sh', 'WITHPAYLOADS'],
+      ['FT.SEARCH', 'items', '@area:[WITHIN $a]', 'PARAMS', 2, 'a', 'POLYGON((0 0, 0 2, 2 2, 2 0, 0 0))', 'NOCONTENT', 'DIALECT', 2], ['CMS.QUERY', 'counts', 'a'], ['CMS.INFO', 'counts'],
+    ],
+  },
   'path-hashes': {
     base: [
       ['PHMSET', 'paths', 'a/b', 'FIELDS', 2, 'f', '1', 'g', '2', 'a/bc', 'FIELDS', 1, 'f', '3'],
