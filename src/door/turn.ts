@@ -222,13 +222,20 @@ export class Turn {
     // A command that has waited for the replies before it is answered together with them.
     if (session.wait.reason === Wait.replies) this.#retry(session);
     else if (session.wait.reason === Wait.disk && this.#parts.waiting.isOver(session)) this.#parts.waiting.end(session);
-    else if (session.wait.keys !== undefined) this.#parts.keyWaits.goOn(session);
+    else if (session.wait.keys !== undefined) this.#goOnBlocked(session);
     this.#write(session);
     session.replies.beginTurn();
     if (session.replies.areLarge || session.replies.isPaced) this.#pace(session);
     this.#retry(session);
     this.#intake.goOn(session);
     return this.#settle(session);
+  }
+
+  /** Whoever has seen a blocked client's reply no longer finds it counted in INFO. */
+  #goOnBlocked(session: Session): void {
+    const { keyWaits, waiting, local } = this.#parts;
+    keyWaits.goOn(session);
+    this.#figures[Figure.blockedCount] = waiting.blockedCount + local.patience.count;
   }
 
   /** Keeps large replies from piling up while their client reads them. One that writes all its commands first is not kept waiting. */

@@ -61,6 +61,11 @@ export const samples: Readonly<Record<string, Sample>> = {
     change: ['JSON.NUMINCRBY @ $.big 2', 'JSON.ARRAPPEND @ $.list "last"', 'JSON.DEL @ $.name', 'JSON.MERGE @ $.in {"new":[0.5]}'],
     ask: ['JSON.GET @', 'JSON.OBJKEYS @'],
   },
+  'trietype0': {
+    make: ['FT.SUGADD @ shoe 2 PAYLOAD p', 'FT.SUGADD @ shirt 1', 'FT.SUGADD @ sock 3'],
+    change: ['FT.SUGADD @ shirt 4 INCR', 'FT.SUGDEL @ sock'],
+    ask: ['FT.SUGLEN @', 'FT.SUGGET @ s WITHSCORES WITHPAYLOADS'],
+  },
   // A series with labels or rules would not go to disk.
   'TSDB-TYPE': {
     make: ['TS.CREATE @ CHUNK_SIZE 128 DUPLICATE_POLICY SUM', `TS.MADD ${words(60, (i) => `@ ${1000 + i * 10} ${((i * 7) % 23) / 4}`)}`],

@@ -7,6 +7,7 @@ import { Request } from '../../protocol/request.ts';
 import { wordsOf } from '../command.ts';
 
 const xreadId = fullNames.indexOf('xread');
+const seriesReadId = fullNames.indexOf('ts.read');
 
 /** The argument that is each command's timeout: -1 for the last one, and 0 if it has none or names it by BLOCK. */
 const timeoutPlace = Int8Array.from(rows, ({ text: { syntax } }) => {
@@ -30,7 +31,8 @@ export function openEndedKeys(request: Request): string[] {
 export function resumed(request: Request, leftMs: number, ends: readonly string[]): Request | undefined {
   const words = wordsOf(request);
   const open = openEnds(request);
-  if (open.length !== ends.length) return undefined;
+  // Nobody tells where a time series has ended.
+  if (open.length !== ends.length || (request.id === seriesReadId && /^[$+]$/.test(request.text(2)))) return undefined;
   for (const [i, [, idAt]] of open.entries()) words[idAt] = Buffer.from(ends[i]!);
   const wholeMs = Math.max(1, Math.ceil(leftMs));
   if (Number.isSafeInteger(wholeMs)) words[timeoutAt(request)] = Buffer.from(String(wholeMs / unitMs[request.id]!));

@@ -7,6 +7,7 @@ import { Request } from '../../../src/protocol/request.ts';
 const lines = [
   'blpop a b (5)', 'brpop a (5)', 'blmpop (5) 1 a LEFT', 'blmove a b LEFT LEFT (5)', 'brpoplpush a b (5)', 'blmovem a b LEFT LEFT (5) COUNT 2 OBO', 'bzpopmin a (5)',
   'bzpopmax a (5)', 'bzmpop (5) 1 a MIN', 'bzmove a b MIN (5) COUNT 2', 'xread COUNT 1 BLOCK (5000) STREAMS block 0', 'xreadgroup GROUP block streams BLOCK (5000) STREAMS a >',
+  'ts.read a 7 BLOCK (5000) 1',
 ];
 
 const requestOf = (line: string): Request => Request.of(fullNames.indexOf(line.split(' ')[0]!), line.replaceAll(/[()]/g, '').split(' ').map((word) => Buffer.from(word)));
@@ -30,4 +31,5 @@ it('has XREAD go on behind the ids that the streams had, or not at all', () => {
   const request = requestOf('xread BLOCK 0 STREAMS a b c $ 1-1 +');
   expect(lineOf(resumed(request, Infinity, ['5-0', '0-0']))).toBe('xread BLOCK 0 STREAMS a b c 5-0 1-1 0-0');
   expect(resumed(request, Infinity, [])).toBeUndefined();
+  expect(resumed(requestOf('ts.read a $ BLOCK 0 1'), Infinity, [])).toBeUndefined();
 });

@@ -11,8 +11,8 @@ import type { KeySpec } from '../../../../src/commands/table/command.ts';
 import { readKnownCommands } from './known-commands.ts';
 
 const known = new Map(readKnownCommands().map((command) => [command.name, command]));
-/** Names that the facts leave out: those of containers, and of a command of Valkey 9. */
-const others = new Set([...[...known.keys()].map((name) => name.split('|')[0]), 'cluster|flushslot']);
+/** Names that the facts leave out: those of containers, of a command of Valkey 9, and of those of time series in Redis 8.10. */
+const others = new Set([...[...known.keys()].map((name) => name.split('|')[0]), 'cluster|flushslot', 'ts.nrange', 'ts.nrevrange', 'ts.read', 'ts.querylabels']);
 const listed = new CommandIndex().all;
 
 describe('the command table', () => {
