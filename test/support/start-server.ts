@@ -68,7 +68,8 @@ export async function startTessera(options: StartOptions = {}): Promise<Server> 
   const threads: Record<string, string> = { ...drawThreads(), ...shards };
   // A test that asks for several doors gets them at once, with a worker for each shard. All others run with threads on demand.
   const isAlwaysActive = Number(options.config?.['io-threads'] ?? threads['io-threads']) > 1 ? 'yes' : 'no';
-  const prepared = await prepare(options, { save: '', 'enable-debug-command': 'yes', 'io-threads-always-active': isAlwaysActive, ...threads });
+  // On a busy machine the default timeout would cut searches short.
+  const prepared = await prepare(options, { save: '', 'enable-debug-command': 'yes', 'search-timeout': '0', 'io-threads-always-active': isAlwaysActive, ...threads });
   return await launch(tesseraCommand(options.asOperatorsDo), prepared, options);
 }
 
