@@ -48,7 +48,7 @@ function prepareFetch(root: string): string {
 
 /** The options with which Node itself is started. */
 const nodeOptions = [
-  '--disable-sigusr1', '--disable-warning=ExperimentalWarning', '--min-semi-space-size=2', '--max-semi-space-size=8', '--heap-growing-percent=50',
+  '--disable-sigusr1', '--disable-warning=ExperimentalWarning', '--min-semi-space-size=1', '--max-semi-space-size=8', '--heap-growing-percent=50',
   '--no-compilation-cache', '--expose-gc', '--v8-pool-size=0',
   '--max-inlined-bytecode-size=900', '--max-inlined-bytecode-size-cumulative=4500', '--invocation-count-for-turbofan=10000',
 ];

@@ -8,5 +8,7 @@ export function startThread(kind: 'shard' | 'door'): Piscina {
     filename: threadEntry(kind), minThreads: 1, maxThreads: 1, atomics: 'disabled', name: 'default', resourceLimits: threadLimits(kind),
     // Files of cold values are opened by one thread and closed by another.
     trackUnmanagedFds: false,
+    // Its histograms take 720 KB.
+    recordTiming: false,
   });
 }
