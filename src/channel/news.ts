@@ -4,7 +4,7 @@
  *
  * News are entries, one behind the other, each from a multiple of four bytes on:
  *
- *   int32   kind | made by a script << 7 | event << 8 | database << 16
+ *   int32   kind | for caches only << 6 | made by a script << 7 | event << 8 | database << 16
  *   int32   bytes of the first text          int32   bytes of the second          int32   the doors that it is for (audience.ts)
  *   the texts
  */
@@ -31,6 +31,7 @@ export const NewsKind = {
   scriptCall: 7,
 } as const;
 
+const forCaches = 1 << 6;
 const byScript = 1 << 7;
 const headBytes = 16;
 const colon = 0x3a;
@@ -74,6 +75,11 @@ export class NewsWriter {
   keyEvent(event: number, db: number, key: Uint8Array, offset: number, length: number): void {
     const at = this.#open(NewsKind.keyEvent | (this.isByScript ? byScript : 0) | (event << 8) | (db << 16), length, 0);
     copyBytes(this.#bytes, at, key, offset, length);
+  }
+
+  /** Keeps the event that is the last entry from subscribers. */
+  keepForCaches(): void {
+    this.#words[this.#last >> 2]! |= forCaches;
   }
 
   /** Adds a field to the event that is the last entry. */
@@ -166,6 +172,8 @@ export class NewsReader {
   /** The position of the client whose commands the news come from; -1 if there is none. */
   connection = -1;
   kind = 0;
+  /** Whether an event is only for clients that cache its key, and not for subscribers. */
+  isForCaches = false;
   isByScript = false;
   event = 0;
   db = 0;
@@ -195,7 +203,8 @@ export class NewsReader {
     const at = this.#next;
     if (at >= this.#end) return false;
     const head = this.#words[at >> 2]!;
-    this.kind = head & (byScript - 1);
+    this.kind = head & (forCaches - 1);
+    this.isForCaches = (head & forCaches) !== 0;
     this.isByScript = (head & byScript) !== 0;
     this.event = (head >> 8) & 0xff;
     this.db = head >>> 16;

@@ -59,7 +59,7 @@ export class NewsDesk<Client extends Subscriber & TrackedClient> {
   #handOn(news: NewsReader): void {
     switch (news.kind) {
       case NewsKind.keyEvent:
-        if (this.broker.clientCount > 0) this.notifications.tell(news);
+        if (this.broker.clientCount > 0 && !news.isForCaches) this.notifications.tell(news);
         return this.#noteChange(news);
       case NewsKind.databases:
         return this.tracking.noteFlush();

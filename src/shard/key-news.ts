@@ -44,6 +44,7 @@ export class KeyNews implements EffectReader {
     const subscribed = this.#subscribedDoorsOf(event, bytes, offset, length);
     const doors = subscribed | (event.isChange ? this.#cachingDoorsOf(bytes, offset, length) : 0);
     if (doors !== 0) this.#news.to(doors).keyEvent(event.index, db, bytes, offset, length);
+    if (doors !== 0 && subscribed === 0) this.#news.keepForCaches();
     this.#news.takesFields = subscribed !== 0 && event.letter === 'h' && this.#doorsOf(fieldsClass) !== 0;
     if (hasOverwritten && event.overwritten === 'behind') this.#tellOverwritten(db, bytes, offset, length);
   }
