@@ -1,6 +1,7 @@
 /** `tessera import`, `compare` and `check` between a Tessera and another, or whichever redis-server is installed. */
 import { randomBytes } from 'node:crypto';
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { Random } from '../../src/base/random.ts';
 import { runProgram } from '../e2e/cluster-command.ts';
 import { commandsOf, samples } from '../families/samples.ts';
@@ -112,6 +113,18 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
     }
   });
 
+  test.each([
+    ['-psync -dump', '', [], "'dump'"],
+    ...longOnly<[string, string, string[], string]>(
+      ['-psync -scan', '', [], "'scan'"], ['-dump', '', ['--follow'], "'dump'"], ['-psync -@pubsub', '', ['--follow'], 'allows neither'], ['', '-restore', [], "'restore'"],
+    ),
+  ])('a start that fails removes nothing: %j in the source, %j in the target, with %j', async (inSource, inTarget, options, reason) => {
+    await run(from, [`ACL SETUSER barred reset on >word ~* &* +@all ${inSource}`.trim()]);
+    await run(to, [`ACL SETUSER barred reset on >word ~* &* +@all ${inTarget}`.trim(), 'SET other v', ['FUNCTION', 'LOAD', library.replace('return 1', 'return 7')]]);
+    const outcome = await runProgram(['import', urlOf(source, '/0', 'barred:word@'), urlOf(target, '/1', 'barred:word@'), '--flush', ...options]);
+    expect([outcome, await to.call('KEYS', '*'), await to.call('FCALL', 'one', 0)]).toMatchObject([{ code: 1, errors: expect.stringContaining(reason) }, ['other'], 7]);
+  });
+
   test('check does without CONFIG, changes nothing, and expects about the memory that the keys take', async () => {
     const digest = await from.call('DEBUG', 'DIGEST');
     const { code, output } = await runProgram(['check', hostedUrlOf(source), '--db', '0:1']);
@@ -190,6 +203,13 @@ describe.runIf(isLong)('what must not pass as a success', () => {
     await following.says(/Copied/);
     await run(to, ['DEL key:1']);
     expect(await following.outcome).toMatchObject({ code: 1, errors: expect.stringContaining('lacks 1 key') });
+  });
+
+  test('a snapshot that cannot be stored removes nothing', async () => {
+    await run(to, ['SET other v']);
+    vi.stubEnv('TMPDIR', join(source.dir, 'missing'));
+    const outcome = await runProgram(['import', urlOf(source), urlOf(target), '--flush']).finally(() => vi.unstubAllEnvs());
+    expect([outcome, await to.call('KEYS', '*')]).toMatchObject([{ code: 1, errors: expect.stringContaining('cannot write a file') }, ['other']]);
   });
 
   test('typing errors are noticed', async () => {

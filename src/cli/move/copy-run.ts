@@ -13,7 +13,7 @@ import { Pace } from './pace.ts';
 import type { Progress } from './progress.ts';
 import { ReplicaFeed } from './replica-feed.ts';
 import { keyCountsOf, type Side, StartOver } from './side.ts';
-import { loadSnapshot } from './snapshot-load.ts';
+import { checkSnapshot, loadSnapshot } from './snapshot-load.ts';
 import { StreamReplay } from './stream-replay.ts';
 import { TargetWriter } from './target-writer.ts';
 
@@ -58,14 +58,32 @@ export class CopyRun {
     return this.#replicas.length > 0 ? `${formatAmount(bytes)} of commands` : formatKeys(this.#copier.changedCount);
   }
 
-  async copyAll(): Promise<void> {
-    const { source, databases, progress } = this.#parts;
+  /** Finds the way to the source's keys and changes, and leaves the target as it is. Throws CommandError if there is none. */
+  async begin(): Promise<void> {
+    const { request, source, databases, progress } = this.#parts;
     const total = [...source.databases].reduce((sum, [db, { keys }]) => sum + (databases.has(db) ? keys : 0), 0);
     this.#timer = setInterval(() => {
       if (this.keyCount > 0) progress.show(this.keyCount / total, `${formatCount(this.keyCount)} of ${formatKeys(total)}`);
       else if (progress.isDue && this.#replicas.length > 0) progress.say(`  Waiting for the snapshot, which ${source.name} begins after its repl-diskless-sync-delay`);
     }, progressMs);
-    await this.#copyKeys();
+    const refusal = request.avoidsPsync ? '' : await this.#askForSnapshots();
+    if (refusal) progress.note(`${source.name} does not allow PSYNC (${refusal}), so its keys are scanned`);
+    if (request.existingKeys === 'flush') {
+      if (refusal !== undefined || request.follows) await this.#copier.tryOut(refusal !== undefined);
+      await this.#writer.tryOut();
+    }
+    if (refusal !== undefined) await this.#listen();
+  }
+
+  /** Resolves once the snapshots, if there are any, have come whole and can be read. */
+  async checkSnapshots(): Promise<void> {
+    for (const { feed } of this.#replicas) await checkSnapshot(feed, this.#parts.source.name);
+  }
+
+  async copyAll(): Promise<void> {
+    const { source, definitions } = this.#parts;
+    await definitions.copyFunctions();
+    await (this.#replicas.length > 0 ? this.#loadSnapshots() : this.#scan());
     await this.#writer.drain();
     clearInterval(this.#timer);
     await source.checkLayout();
@@ -96,18 +114,6 @@ export class CopyRun {
     }
   }
 
-  async #copyKeys(): Promise<void> {
-    const { request, source, definitions, progress } = this.#parts;
-    await definitions.copyFunctions();
-    const refusal = request.avoidsPsync ? '' : await this.#askForSnapshots();
-    if (refusal === undefined) {
-      await this.#loadSnapshots();
-    } else {
-      if (refusal !== '') progress.note(`${source.name} does not allow PSYNC (${refusal}), so its keys are scanned`);
-      await this.#scan();
-    }
-  }
-
   /** Resolves with the reason if a node refuses. */
   async #askForSnapshots(): Promise<string | undefined> {
     const { request, source } = this.#parts;
@@ -133,17 +139,20 @@ export class CopyRun {
     if (request.follows) this.#replay = await StreamReplay.open({ ...this.#parts, writer: this.#writer, copier: this.#copier });
   }
 
-  async #scan(): Promise<void> {
-    const { request, source, databases, definitions, progress } = this.#parts;
-    const copier = this.#copier;
+  async #listen(): Promise<void> {
+    const { request, source, progress } = this.#parts;
     for (const node of request.follows ? source.nodes : []) {
       const listener = new EventFeed(source, node);
       this.#listeners.push(listener);
-      await listener.open(request.enablesEvents, (db, key) => copier.noteChange(db, key));
+      await listener.open(request.enablesEvents, (db, key) => this.#copier.noteChange(db, key));
       if (listener.isUnsure) progress.note(`${source.name} allows neither CONFIG nor CLIENT TRACKING: changes are lost unless its notify-keyspace-events has A, and K or E`);
     }
     this.way = request.follows ? `SCAN and ${this.#listeners[0]!.way}` : 'SCAN';
-    if (request.follows) await definitions.copyFunctions();
+  }
+
+  async #scan(): Promise<void> {
+    const { request, source, databases, definitions, progress } = this.#parts;
+    const copier = this.#copier;
     await definitions.copyIndexes();
     progress.beginStep();
     for (const db of databases.keys()) {

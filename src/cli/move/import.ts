@@ -30,6 +30,7 @@ export class Import {
   readonly #ownDatabases = new Set<number>();
   /** This rejects when the import is to end at once. */
   readonly #abort = Promise.withResolvers<never>();
+  #isTouched = false;
   #isFollowing = false;
   #isToEnd = false;
   #evictionsBefore = 0;
@@ -82,7 +83,10 @@ export class Import {
     const run = new CopyRun({ request, source, target, databases, definitions, progress });
     const work = async (): Promise<void> => {
       const startMs = performance.now();
-      await this.#prepare(source, target, databases);
+      await this.#expectRoom(source, target, databases);
+      await run.begin();
+      await this.#empty(run, target, databases);
+      this.#evictionsBefore = await evictionsIn(target, databases);
       await run.copyAll();
       const copied = `Copied ${plural(run.keyCount, 'key')} in ${durationText(performance.now() - startMs)}, by ${run.way}.`;
       if (request.follows) progress.say(copied);
@@ -108,7 +112,7 @@ export class Import {
     }
   }
 
-  async #prepare(source: Side, target: Side, databases: ReadonlyMap<number, number>): Promise<void> {
+  async #expectRoom(source: Side, target: Side, databases: ReadonlyMap<number, number>): Promise<void> {
     const { existingKeys } = this.#request;
     refuseUnfit(source, target, databases);
     for (const [db, { keys }] of source.databases) if (!databases.has(db)) this.#progress.note(`database ${db} of ${source.name} is left out, with ${plural(keys, 'key')}`);
@@ -119,11 +123,17 @@ export class Import {
       if (keys === 0 || existingKeys !== 'refuse' || this.#ownDatabases.has(db)) continue;
       throw new CommandError(`database ${db} of ${target.name} has ${plural(keys, 'key')}: choose another with --db, keep them with --merge, or remove them with --flush`);
     }
-    for (const db of existingKeys === 'merge' ? [] : new Set([...databases.values(), ...this.#ownDatabases])) {
+  }
+
+  /** Keys of the target go only once the source has shown that it gives its own. */
+  async #empty(run: CopyRun, target: Side, databases: ReadonlyMap<number, number>): Promise<void> {
+    const dbs = this.#request.existingKeys === 'merge' ? [] : [...new Set([...databases.values(), ...this.#ownDatabases])];
+    if (dbs.some((db) => target.databases.has(db))) await run.checkSnapshots();
+    this.#isTouched = true;
+    for (const db of dbs) {
       if (target.databases.has(db) || this.#ownDatabases.has(db)) for (const node of target.nodes) await target.call(node, db, 'FLUSHDB', 'ASYNC');
       this.#ownDatabases.add(db);
     }
-    this.#evictionsBefore = await evictionsIn(target, databases);
   }
 
   /** Copies changes until it is told to end. Resolves with the last words. */
@@ -164,7 +174,8 @@ export class Import {
   }
 
   #interrupt(): void {
-    const state = this.#isFollowing ? 'may lack the last changes, which "tessera compare" tells' : 'has only a part of the data, and --flush begins anew';
+    const state = this.#isFollowing ? 'may lack the last changes, which "tessera compare" tells'
+      : this.#isTouched ? 'has only a part of the data, and --flush begins anew' : 'is as it was';
     if (!this.#isFollowing || this.#isToEnd) this.#abort.reject(new CommandError(`interrupted: the target ${state}`));
     else this.#progress.say('Copying the last changes. Another Ctrl-C ends at once.');
     this.#isToEnd = true;

@@ -56,6 +56,16 @@ export class KeyCopier {
     return this.#changed.get(db)?.has(key) === true || this.#copied.get(db)?.has(key) === true;
   }
 
+  /** Throws CommandError if a node of the source bars the commands for a copy, or lets the user read only some keys. */
+  async tryOut(scans: boolean): Promise<void> {
+    const source = this.#source;
+    for (const node of source.nodes) {
+      const key = source.unusedKeyOf(node);
+      if (scans) await source.call(node, 0, 'SCAN', '0');
+      for (const command of ['DUMP', source.majorVersion >= 7 ? 'PEXPIRETIME' : 'PTTL']) await source.call(node, 0, command, key);
+    }
+  }
+
   async copyChanged(): Promise<void> {
     [this.#copied, this.#changed] = [this.#changed, new KeySets()];
     for (const [db, keys] of this.#copied) await this.copy(db, [...keys]);

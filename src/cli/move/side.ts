@@ -2,6 +2,7 @@
  * One side of a move: a server, a group or a cluster. It knows which nodes have the data, keeps a link to each of their databases, and tries
  * again when a link breaks.
  */
+import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { keySlot, SLOT_COUNT } from '../../base/crc16.ts';
 import { groupStateOf } from '../../health/group-state.ts';
@@ -129,6 +130,14 @@ export class Side {
 
   nodeOf(key: string): Node {
     return this.nodes.length === 1 ? this.nodes[0]! : this.nodeOfSlot(keySlot(Buffer.from(key, 'latin1'), 0, key.length));
+  }
+
+  /** Returns a key of a node with which commands can be tried. */
+  unusedKeyOf(node: Node): string {
+    for (;;) {
+      const key = `tessera:${randomUUID()}`;
+      if (this.nodeOf(key) === node) return key;
+    }
   }
 
   /** Resolves with what `work` does, which is called again with a new link for as long as links break. Throws CommandError or StartOver. */

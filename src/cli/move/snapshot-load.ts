@@ -2,6 +2,7 @@
  * Sends the keys of a source's snapshot to the target while it arrives. The reader of RDB files cannot wait, so it stays some way behind the last
  * byte. If a value reaches further than that, the file is read again once it is whole.
  */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { FileWindow } from '../../persistence/file-window.ts';
 import { diskFiles } from '../../persistence/files.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
@@ -22,6 +23,7 @@ export interface LoadParts {
 }
 
 const leadBytes = 2 ** 21;
+const checkedKeysPerTurn = 10_000;
 
 /** A window that leaves a long value in the file. The buffer for its copy is never touched there, and so takes no memory. */
 class SpoolWindow extends FileWindow {
@@ -79,6 +81,19 @@ export async function loadSnapshot(feed: ReplicaFeed, name: string, parts: LoadP
     const [lacking] = file.leftOut.keys;
     if (lacking !== undefined) throw new CommandError(`${name} has ${lacking[1]} keys with ${lacking[0]}, which Tessera cannot read; all other keys are copied`);
     return file;
+  }
+}
+
+/** Waits for the whole snapshot, and reads it through. Throws CommandError or StartOver. */
+export async function checkSnapshot(feed: ReplicaFeed, name: string): Promise<void> {
+  await feed.untilSnapshotHas(Infinity);
+  const window = new SpoolWindow(feed.snapshot, `the snapshot of ${name}`);
+  const file = new RdbFile(window, 'primary', new LeftOut(true));
+  let count = 0;
+  try {
+    while (file.next(() => window.isAtValue = ++count % checkedKeysPerTurn === 0, false) !== undefined) await nextTurn();
+  } catch (error) {
+    throw error instanceof PersistenceError ? new CommandError(error.message, { cause: error }) : error;
   }
 }
 

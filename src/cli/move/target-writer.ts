@@ -67,6 +67,17 @@ export class TargetWriter {
     return this.#unansweredBytes > unansweredBytesMax || this.#pace.isAhead || this.#failure !== undefined;
   }
 
+  /** Throws CommandError if a node of the target bars the commands that write keys. Neither of these writes one. */
+  async tryOut(): Promise<void> {
+    const target = this.#target;
+    for (const node of target.nodes) {
+      const key = target.unusedKeyOf(node);
+      const replies = await target.use(node, 0, (link) => link.ask([['SET', key, '', 'XX'], ['RESTORE', key, '0', '']]));
+      const refusal = replies.find((reply) => reply instanceof ErrorReply && /^NOPERM|unknown command/.test(reply.text)) as ErrorReply | undefined;
+      if (refusal !== undefined) throw new CommandError(`${target.name} says: ${refusal.text}`);
+    }
+  }
+
   /** Rejects if something could not be written. */
   async room(): Promise<void> {
     if (this.#pace.isAhead) this.#flushAll();
