@@ -1,6 +1,6 @@
-/** Lists what an archive has. The headers of terms never change, and are read once. */
+/** Lists what an archive has, and adds terms to it. The headers of terms never change, and are read once. */
 import { Line, type Term } from './line.ts';
-import { nextTerm, parseSnapshot, parseTerm, type TermHeader } from './objects.ts';
+import { claimName, nextTerm, parseSnapshot, parseTerm, type TermHeader } from './objects.ts';
 import { ArchiveError } from './store.ts';
 import type { Vault } from './vault.ts';
 
@@ -25,11 +25,24 @@ export class Catalog {
   async line(name: string): Promise<Line> {
     const snapshots = (await this.vault.list({ prefix: `snapshots/${name}-` })).flatMap((entry) => parseSnapshot(entry.name) ?? []);
     const ids = await this.termIds(name);
+    if (await this.isRemoval(ids.at(-1))) return new Line(this.vault, name, []);
     const lost = snapshots.find(({ term }) => !ids.includes(term))?.term ?? skippedAmong(ids.filter((id) => id >= (snapshots[0]?.term ?? '~')));
     if (lost !== undefined) throw new ArchiveError(`the object terms/${lost} is missing`);
     const terms: Term[] = [];
     for (const id of ids) terms.push({ ...await this.#header(id), id, snapshots: snapshots.filter(({ term }) => term === id) });
     return new Line(this.vault, name, terms);
+  }
+
+  async isRemoval(term: string | undefined): Promise<boolean> {
+    return term !== undefined && (await this.#header(term)).isRemoval === true;
+  }
+
+  /** Resolves with false if another term has claimed the count. That one is written then, since its server may have ended. */
+  async beginTerm(term: string, header: TermHeader, isExclusive: boolean): Promise<boolean> {
+    const [{ vault }, own] = [this, { term, header }];
+    const first = !isExclusive || await vault.putIfNew(claimName(term), own) ? own : (await vault.get<typeof own>(claimName(term))).header;
+    await vault.put(`terms/${first.term}`, first.header);
+    return first.term === term;
   }
 
   async #header(id: string): Promise<TermHeader> {

@@ -2,6 +2,7 @@
  * The names and headers of an archive's objects. Numbers in names have a fixed width, so that names sort as they do.
  *
  *   terms/LINE-TERM                        one server uploads from here on
+ *   terms/LINE-COUNT-00000000.claim        which term has a count, where the store can refuse a second object of a name
  *   changes/LINE-TERM-TO-TIME-FROM         the replication stream between two offsets
  *   parts/LINE-TERM-OFFSET-TIME-NUMBER     a part of an RDB file
  *   snapshots/LINE-TERM-OFFSET-TIME        its manifest, written when the parts and the stream up to it are there
@@ -53,6 +54,8 @@ export interface TermHeader {
   readonly base?: Base | undefined;
   /** Set by `tessera archive release`: nobody uploads, and any server may begin the next term. */
   readonly isRelease?: boolean;
+  /** Set by retention: the line is being deleted, and counts no more. */
+  readonly isRemoval?: boolean;
 }
 
 export interface SegmentHeader {
@@ -88,12 +91,17 @@ const patterns = {
   terms: new RegExp(`^terms/${termPattern}$`),
   snapshots: new RegExp(String.raw`^snapshots/${termPattern}-(\d{16})-(\d{14})$`),
   changes: new RegExp(String.raw`^changes/${termPattern}-(\d{16})-(\d{14})-(\d{16})$`),
-  own: new RegExp(String.raw`^\w+/${termPattern}(-\d+)*(\.\d+\.part)?$`),
+  own: new RegExp(String.raw`^\w+/${termPattern}(-\d+)*(\.\d+\.part|\.claim)?$`),
 };
 
 /** Returns the id of the term behind `last`, as `LINE-TERM`. */
 export function nextTerm(line: string, last: string | undefined, randomHex: string): string {
   return `${line}-${digits(Number(last?.split('-')[1] ?? 0) + 1, 8)}-${randomHex.slice(0, 8)}`;
+}
+
+/** All terms of one count have the same, which sorts before their own names. */
+export function claimName(term: string): string {
+  return `terms/${term.slice(0, -8)}00000000.claim`;
 }
 
 export function snapshotName(term: string, offset: number, atMs: number): string {

@@ -19,6 +19,7 @@ export function vaultOn(store: Store, secret: Uint8Array | undefined): Vault {
       await store.put(name, bytes);
       return bytes.length;
     },
+    putIfNew: async (name, header) => await store.putIfNew?.(name, seal(name, { header, body: new Uint8Array() }, secret)) ?? true,
     async get<Header>(name: string) {
       const bytes = await store.get(name);
       if (bytes === undefined) throw new ArchiveError(`the object ${name} is missing`);

@@ -52,6 +52,10 @@ export class S3Store implements Store {
     await this.#request('PUT', this.#prefix + name, bytes);
   }
 
+  async putIfNew(name: string, bytes: Uint8Array): Promise<boolean> {
+    return await this.#request('PUT', this.#prefix + name, bytes, { 'if-none-match': '*' }) !== undefined;
+  }
+
   async get(name: string): Promise<Buffer | undefined> {
     return await this.#request('GET', this.#prefix + name);
   }
@@ -77,11 +81,11 @@ export class S3Store implements Store {
     await this.#request('DELETE', this.#prefix + name);
   }
 
-  /** Resolves with the body of the answer, or with undefined if there is no such object. */
-  async #request(method: string, path: string, body?: Uint8Array): Promise<Buffer | undefined> {
-    const sha256 = crypto().hash('sha256', body ?? '');
+  /** Resolves with the body of the answer, or with undefined if there is no such object or the condition is not met. */
+  async #request(method: string, path: string, body?: Uint8Array, condition?: Record<string, string>): Promise<Buffer | undefined> {
+    const headers = { 'x-amz-content-sha256': crypto().hash('sha256', body ?? ''), ...condition };
     for (let tries = 1; ; tries++) {
-      const answer = await this.#send(method, path, body, sha256).catch((error: Error) => error);
+      const answer = await this.#send(method, path, body, headers).catch((error: Error) => error);
       if (answer instanceof Error) {
         if (tries === triesMax) throw answer;
       } else {
@@ -89,17 +93,18 @@ export class S3Store implements Store {
         if (status < 300) return answer.body;
         const code = textOf(answer.body.toString(), 'Code');
         if (status === 404 && code === 'NoSuchKey' && method !== 'PUT') return undefined;
+        if (status === 412 && condition !== undefined) return undefined;
         if (status === 400 || status === 403) this.#credentials.doubt();
-        const passes = status >= 500 || status === 429 || status === 409 || passingCodes.includes(code);
+        const passes = (status >= 500 && status !== 501) || status === 429 || status === 409 || passingCodes.includes(code);
         if (!passes || tries === triesMax) throw new ArchiveError(this.#reason(path.startsWith('?') ? 'list' : verbs[method]!, answer, code));
       }
       await delay(firstPauseMs * 2 ** (tries - 1) * (0.5 + Math.random()));
     }
   }
 
-  async #send(method: string, path: string, body: Uint8Array | undefined, sha256: string): Promise<HttpAnswer> {
+  async #send(method: string, path: string, body: Uint8Array | undefined, given: Record<string, string>): Promise<HttpAnswer> {
     const { url, headers } = await new AwsV4Signer({
-      ...await this.#credentials.current(), method, url: this.#root + path, service: 's3', region: this.#region, headers: { 'x-amz-content-sha256': sha256 },
+      ...await this.#credentials.current(), method, url: this.#root + path, service: 's3', region: this.#region, headers: given,
     }).sign();
     return await exchange({ method, url, headers: Object.fromEntries(headers), body, silenceMs });
   }

@@ -21,6 +21,8 @@ export interface NameRange {
 export interface Store {
   /** The object is there whole or not at all. */
   put(name: string, bytes: Uint8Array): Promise<void>;
+  /** Resolves with false if there is such an object, which may be from this very call. Some servers of S3 write it all the same, and say true. */
+  putIfNew?(name: string, bytes: Uint8Array): Promise<boolean>;
   /** Resolves with undefined if there is no such object. */
   get(name: string): Promise<Buffer | undefined>;
   /** Resolves with the entries in the order of their names. */

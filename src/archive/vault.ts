@@ -16,6 +16,8 @@ export interface ArchiveAccess {
 export interface Vault {
   /** Resolves with the number of bytes stored. `body` has to stay as it is until then. */
   put(name: string, header: object, body?: Uint8Array): Promise<number>;
+  /** Resolves with false if there is such an object. A store that cannot tell says true, whatever it does. */
+  putIfNew(name: string, header: object): Promise<boolean>;
   get<Header>(name: string): Promise<Opened<Header>>;
   list(range: NameRange): Promise<Entry[]>;
   remove(name: string): Promise<void>;

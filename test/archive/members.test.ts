@@ -1,13 +1,14 @@
 /** The archives of groups and clusters. */
+import { readdirSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, expect, test } from 'vitest';
 import { slotOfKey } from '../../src/base/slot-of-key.ts';
-import { ask, killMembers, nameOf, settled, startMembers } from '../group/members.ts';
+import { ask, killMembers, nameOf, refusalOf, settled, startMembers } from '../group/members.ts';
 import { isLong } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
-import { makeBucket } from './buckets.ts';
+import { makeBucket, makeDirectoryBucket } from './buckets.ts';
 import { digestOf, infoOf, inState, momentNow, restoreTo, tessera, uploaded } from './support.ts';
 
 afterEach(killMembers);
@@ -112,6 +113,24 @@ test.runIf(isLong)('a shard goes on after a failover without a gap or a snapshot
   await restoreTo(reader, bucket, '--at', moment);
   expect([await ask(reader, 'GET', 'n'), replica.log.includes('goes on from')]).toEqual(['2', true]);
   await reader.kill();
+});
+
+test.runIf(isLong)('retention deletes the objects of a shard that has been removed', async () => {
+  const bucket = makeDirectoryBucket();
+  const [one, two] = await startCluster(2, { ...bucket.config, 'archive-retention': '4s' }) as [Server, Server];
+  const shardId = String(await ask(two, 'CLUSTER', 'MYSHARDID'));
+  const hasObjects = (): boolean => readdirSync(bucket.directory, { recursive: true }).some((name) => name.includes(shardId));
+  await ask(two, 'SET', 'a', 1);
+  await Promise.all([uploaded(one), uploaded(two)]);
+  expect([hasObjects(), (await tessera('cluster', 'remove', nameOf(one), nameOf(two))).code]).toEqual([true, 0]);
+  await two.stop();
+  await until('its objects are gone', () => !hasObjects());
+  expect(await tessera('archive', 'verify', bucket.url)).toEqual({ code: 0, text: expect.stringContaining('1 key') });
+  await one.kill();
+});
+
+test.each(['archive-standby', 'archive-restore-if-empty'])('a node of a cluster does not start with %s', async (name) => {
+  expect(await refusalOf({ config: { ...makeDirectoryBucket().config, 'cluster-enabled': 'yes', [name]: 'yes' } })).toContain(`${name} and cluster-enabled exclude each other`);
 });
 
 async function startCluster(count: number, config: Readonly<Record<string, string>>): Promise<Server[]> {

@@ -3,7 +3,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { describe, expect, test } from 'vitest';
+import { Catalog } from '../../src/archive/catalog.ts';
 import { Credentials, type Environment } from '../../src/archive/credentials.ts';
+import type { TermHeader } from '../../src/archive/objects.ts';
+import { vaultOn } from '../../src/archive/open-vault.ts';
 import { type S3Options, S3Store } from '../../src/archive/s3-store.ts';
 import { isLong } from '../support/long-run.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -24,6 +27,18 @@ describe.runIf(hasS3)('a real server', () => {
     await store.remove('x/one');
     expect([await store.get('x/one'), faults]).toEqual([undefined, []]);
     expect(proxy.requests[0]!.headers).toMatchObject({ 'content-length': '4', 'x-amz-content-sha256': expect.stringMatching(/^[\da-f]{64}$/) });
+  });
+
+  test('gives a count to one term only, also if the answer to its claim is lost', async () => {
+    const proxy = await openProxy();
+    const catalog = new Catalog(vaultOn(storeAt(proxy.endpoint, { prefix: 'claims/' }), undefined));
+    const begin = (term: string): Promise<boolean> => catalog.beginTerm(term, { server: term } as TermHeader, true);
+    const faults: (Fault | undefined)[] = ['lose', undefined, undefined, undefined, undefined, 403];
+    proxy.fault = () => faults.shift();
+    expect(await begin('main-00000001-aaaaaaaa')).toBe(true);
+    await expect(begin('main-00000002-bbbbbbbb')).rejects.toThrow('answers 403');
+    expect(await begin('main-00000002-cccccccc')).toBe(false);
+    expect((await catalog.line('main')).terms.map(({ server }) => server)).toEqual(['main-00000001-aaaaaaaa', 'main-00000002-bbbbbbbb']);
   });
 
   test('has a wrong bucket or key said at once', async () => {

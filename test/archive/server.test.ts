@@ -10,7 +10,7 @@ import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
-import { type Bucket, makeBucket, makeDirectoryBucket, testKeys } from './buckets.ts';
+import { type Bucket, bucketName, hasS3, makeBucket, makeDirectoryBucket, openProxy, testKeys } from './buckets.ts';
 import { digestOf, infoOf, inState, momentNow, restoreTo, tessera, uploaded } from './support.ts';
 
 let reader: Server;
@@ -159,6 +159,15 @@ test.runIf(isLong)('a short outage leaves no gap, a long one bounded memory and 
   await until('three pings have passed', async () => Number((await infoOf(server)).get('archive_waiting_bytes')) >= 3 * 14);
   expect((await infoOf(server)).get('archive_uploaded_bytes')).toBe(before.get('archive_uploaded_bytes'));
   await Promise.all([server.kill(), replica.kill()]);
+});
+
+test.runIf(isLong && hasS3).each([['honors', undefined], ['ignores', 200], ['refuses', 501]])('a bucket that %s If-None-Match takes an archive', async (kind, status) => {
+  const proxy = await openProxy();
+  proxy.fault = ({ headers }) => ('if-none-match' in headers ? status : undefined);
+  const server = await startTessera({ shards: 1, config: { 'archive-url': `s3://${bucketName}/${kind}`, 'archive-endpoint': proxy.endpoint } });
+  await uploaded(server);
+  expect([proxy.requests.some(({ url }) => url!.endsWith('.claim')), server.log.includes('does not honor')]).toEqual([status === undefined, status !== undefined]);
+  await server.kill();
 });
 
 test.runIf(isLong)('retention keeps the promised moments, and what is not its own', async () => {

@@ -29,6 +29,7 @@ type Surroundings = ClaimHost & UploaderHost;
 
 const lookMs = 100;
 const retryMs = 1000;
+const probeName = 'terms/probe.part';
 /** A stop waits this long for the last upload. */
 const flushMsMax = 10_000;
 
@@ -256,8 +257,14 @@ class Archiver implements ArchivePart {
     const { vault } = this.#catalog;
     const known = (await vault.list({ prefix: 'terms/' })).findLast(({ name }) => parseTerm(name) !== undefined);
     if (known !== undefined) await vault.get(known.name);
-    await vault.put('terms/probe.part', {});
-    await vault.remove('terms/probe.part').catch(({ message }: Error) => this.#host.logger.warning(`Old objects of the archive will stay: ${message}`));
+    await vault.put(probeName, {});
+    // Some servers ignore the condition, and some refuse it. The object may also have been removed by another member's probe.
+    const isRefused = (): Promise<boolean> => vault.putIfNew(probeName, {}).then((isNew) => !isNew, () => false);
+    this.#claim.isExclusive = await isRefused() || await isRefused();
+    if (!this.#claim.isExclusive && this.#host.config.values['archive-url'].startsWith('s3:')) {
+      this.#host.logger.notice('The bucket does not honor If-None-Match, so a server that begins to upload at the same time as another notices that only afterwards');
+    }
+    await vault.remove(probeName).catch(({ message }: Error) => this.#host.logger.warning(`Old objects of the archive will stay: ${message}`));
     this.#isProbed = true;
   }
 

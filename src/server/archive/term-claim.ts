@@ -34,6 +34,8 @@ export class TermClaim {
   origin: Candidate['origin'];
   /** Whether a restore has begun and not ended, in this process or an earlier one. */
   isPartial: boolean;
+  /** Whether the store refuses a second object of a name, so that of two servers which begin a term at once only one does. */
+  isExclusive = false;
   readonly #host: ClaimHost;
   readonly #replication: Replication;
   readonly #catalog: Catalog;
@@ -74,7 +76,7 @@ export class TermClaim {
     this.#keep();
   }
 
-  /** Writes the next term. Resolves with undefined if it is too early for that. Throws Refusal. The stream has to be open. */
+  /** Writes the next term. Resolves with undefined if it is too early for that, or another was faster. Throws Refusal. The stream has to be open. */
   async claim(tape: Tape, isLeading: () => boolean): Promise<Claimed | undefined> {
     const { clock, config: { values } } = this.#host;
     const lookedAtMs = clock.now();
@@ -99,9 +101,14 @@ export class TermClaim {
     };
     const term = nextTerm(line.name, last?.id, randomHexId());
     // A term whose upload seems to fail may be there all the same.
-    this.#terms = [...this.#terms.filter((id) => id === last?.id), term];
+    const termsBefore = this.#terms;
+    this.#terms = [...termsBefore.filter((id) => id === last?.id), term];
     this.#keep();
-    await this.#catalog.vault.put(`terms/${term}`, header);
+    if (!await this.#catalog.beginTerm(term, header, this.isExclusive)) {
+      this.#terms = termsBefore;
+      this.#keep();
+      return undefined;
+    }
     this.noteOrigin('term', [term]);
     const isBehind = tip !== undefined && !me.hasTip && line.chainOf(tip.term).some(({ historyIds }) => me.historyIds.includes(historyIds[0]!));
     return { term, header, line, tip, isBehind };

@@ -1,7 +1,7 @@
 /** Looks after a term while it lasts: has segments and snapshots uploaded when they are due, deletes what is too old, and notices a successor. */
 import type { Catalog } from '../../archive/catalog.ts';
 import { type SnapshotHeader, timeText } from '../../archive/objects.ts';
-import { deleteBefore, oldestNeeded } from '../../archive/retention.ts';
+import { deleteBefore, deleteEndedLines, oldestNeeded } from '../../archive/retention.ts';
 import { parseDuration } from '../../config/archive-url.ts';
 import type { Host } from '../host.ts';
 import { SnapshotError } from '../persistence/snapshots.ts';
@@ -9,7 +9,7 @@ import type { Claimed } from './term-claim.ts';
 import type { Uploader } from './uploader.ts';
 
 /** What is needed of the node. */
-export type KeeperHost = Pick<Host, 'clock' | 'config' | 'logger'>;
+export type KeeperHost = Pick<Host, 'clock' | 'cluster' | 'config' | 'logger'>;
 
 /** A snapshot is also taken when the stream since the last is this many times as long, and at least so many bytes. That bounds the time of a restore. */
 const [streamShareMax, streamBytesMin] = [4, 2 ** 30];
@@ -95,16 +95,20 @@ export class TermKeeper {
   }
 
   async #prune(): Promise<void> {
-    const { clock, config: { values }, logger } = this.#host;
+    const { clock, cluster, config: { values }, logger } = this.#host;
     const retentionMs = parseDuration(values['archive-retention'])!;
     this.#pruneAtMs = Infinity;
     try {
       const line = await this.#catalog.line(this.#line);
       const oldest = oldestNeeded(line, clock.now() - retentionMs);
-      if (oldest === undefined || oldest.name === this.#prunedTo || line.terms.at(-1)?.id !== this.uploader.term) return;
-      const count = await deleteBefore(this.#catalog.vault, this.#line, oldest);
+      if (oldest === undefined || line.terms.at(-1)?.id !== this.uploader.term) return;
+      const count = oldest.name === this.#prunedTo ? 0 : await deleteBefore(this.#catalog.vault, this.#line, oldest);
       if (count > 0) logger.notice(`Deleted ${count} objects of the archive from before ${timeText(oldest.atMs)}`);
       this.#prunedTo = oldest.name;
+      // In a cluster, one primary sees to the lines that nobody has.
+      if (cluster !== undefined && cluster.state.owners.at(0) !== cluster.state.myId) return;
+      const liveNames = [this.#line, ...Array.from(cluster?.state.nodes.values() ?? [], ({ shardId }) => shardId)];
+      for (const name of await deleteEndedLines(this.#catalog, liveNames, clock.now() - retentionMs)) logger.notice(`Deleted the objects of ${name} in the archive, whose slots others have`);
     } catch (error) {
       logger.warning(`Can't delete old objects of the archive: ${(error as Error).message}`);
     } finally {

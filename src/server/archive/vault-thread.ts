@@ -13,5 +13,5 @@ export function vaultInThread(access: ArchiveAccess): Vault {
   // The calls of a thread that fails are rejected, and the pool starts another.
   pool.on('error', () => undefined);
   const call = (method: keyof Vault) => (...words: readonly unknown[]) => pool.run({ access, method, words });
-  return { put: call('put'), get: call('get'), list: call('list'), remove: call('remove') };
+  return { put: call('put'), putIfNew: call('putIfNew'), get: call('get'), list: call('list'), remove: call('remove') };
 }

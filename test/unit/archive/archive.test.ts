@@ -6,7 +6,7 @@ import { chooseMoment, Part } from '../../../src/archive/moment.ts';
 import { type Base, nextTerm, partName, segmentName, type Slots, snapshotName } from '../../../src/archive/objects.ts';
 import { vaultOn } from '../../../src/archive/open-vault.ts';
 import { readSnapshot, readStream } from '../../../src/archive/playback.ts';
-import { deleteBefore, oldestNeeded } from '../../../src/archive/retention.ts';
+import { deleteBefore, deleteEndedLines, oldestNeeded } from '../../../src/archive/retention.ts';
 import { seal, unseal } from '../../../src/archive/seal.ts';
 import { isInRange } from '../../../src/archive/store.ts';
 import { type Candidate, decideSuccession } from '../../../src/archive/succession.ts';
@@ -129,6 +129,41 @@ it('the latest moment of a cluster is one at which both ends of a move are there
   expect(await partsOf()).toEqual([30, Part.leaving, Part.arriving]);
   await fake.writes(destination, 3, 'd', { ...none, owned: '99-16383' });
   expect(await partsOf()).toEqual([60, Part.nothing, Part.whole]);
+});
+
+describe('the line of a shard that has left', () => {
+  const [stays, left, none] = ['a'.repeat(40), 'b'.repeat(40), { importing: '', migrating: '' }];
+
+  /** The other shard has its slots from the time 50 on. */
+  async function cluster(lastOwned: string): Promise<Fake> {
+    const fake = new Fake();
+    const [first, second] = [await fake.term(stays), await fake.term(left)];
+    await fake.snapshot(first, 'a', { ...none, owned: '0-99' });
+    await fake.snapshot(second, 'a', { ...none, owned: '100-16383' });
+    await fake.writes(second, 1, 'bcd', { ...none, owned: lastOwned });
+    await fake.writes(first, 1, 'bcd', { ...none, owned: '0-99' });
+    await fake.writes(first, 4, 'ef', { ...none, owned: '0-16383' });
+    return fake;
+  }
+
+  it.each([['', 30, [], []], ['', 45, [], []], ['100-16383', 45, [], []], ['', 55, [left], []], ['', 55, [], [left]], ['100-16383', 55, [], [left]]])(
+    'with the last slots %j, from %i on, beside the members %j: %j is deleted',
+    async (lastOwned, sinceMs, members, deleted) => {
+      const fake = await cluster(lastOwned);
+      expect(await deleteEndedLines(new Catalog(fake.vault), [stays, ...members], sinceMs)).toEqual(deleted);
+      expect([...fake.objects.keys()].filter((name) => name.includes(left))).toHaveLength(deleted.length === 0 ? 4 : 0);
+    },
+  );
+
+  it.each([0, 1, 2, 3, 4])('harms no restore if its deletion ends after %i objects, and goes later', async (count) => {
+    const fake = await cluster('100-16383');
+    let removed = 0;
+    const remove = (name: string): Promise<void> => (removed++ < count ? fake.vault.remove(name) : Promise.reject(new Error('down')));
+    await expect(deleteEndedLines(new Catalog({ ...fake.vault, remove }), [stays], 55)).rejects.toThrow('down');
+    expect([await fake.at(55), await fake.at(Infinity)]).toEqual(['abcde', 'abcdef']);
+    await deleteEndedLines(new Catalog(fake.vault), [stays], 55);
+    expect([...fake.objects.keys()].filter((name) => name.includes(left))).toEqual([]);
+  });
 });
 
 it.each([['99-99', ''], ['', '99-99']])('a moving slot is taken from both ends if only one tells of it: %j, %j', async (migrating, importing) => {
