@@ -34,6 +34,10 @@ describe.runIf(isLong && has('helm'))('with helm', () => {
     expect(() => render(setting)).toThrow(reason);
   });
 
+  test.each([['--set', '20261228'], ['--set-json', '20261228'], ['--set', '1.10']])('%s takes the tag %s', (option, tag) => {
+    expect(helm('template', chart, option, `image.tag=${tag}`)).toContain(`image: "tessera:${tag}"`);
+  });
+
   test("pods keep apart beside a rule of the operator's own", () => {
     const kind = 'requiredDuringSchedulingIgnoredDuringExecution';
     const { spec } = render('spread.hosts=required', `affinity.podAntiAffinity.${kind}[0].topologyKey=rack`).find((object) => object.kind === 'StatefulSet');

@@ -4,7 +4,7 @@ mode: group
 
 image:
   repository: tessera
-  # The chart's appVersion by default.
+  # The chart's appVersion by default. Quote a tag such as '1.10' or '0123', which YAML would read as another number.
   tag: ''
   pullPolicy: IfNotPresent
   pullSecrets: []

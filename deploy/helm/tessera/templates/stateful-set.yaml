@@ -57,7 +57,8 @@ spec:
             matchLabels: {{- include "tessera.selector" . | nindent 14 }}
       containers:
         - name: tessera
-          image: {{ printf "%s:%s" $values.image.repository ($values.image.tag | default .Chart.AppVersion) | quote }}
+          {{- $tag := ternary (toJson $values.image.tag) $values.image.tag (kindIs "float64" $values.image.tag) }}
+          image: {{ printf "%s:%v" $values.image.repository ($tag | default .Chart.AppVersion) | quote }}
           imagePullPolicy: {{ $values.image.pullPolicy }}
           command: [sh, /etc/tessera/start.sh]
           env:
