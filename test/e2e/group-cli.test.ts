@@ -37,7 +37,10 @@ test('a group is made by one command, fails over, and has its data after a stop 
   expect(await group('restore', '--dir', dir, file)).toMatchObject({ code: 1, errors: expect.stringContaining('tessera group restore: the group has 1 key') });
   expect(await group('restore', '--dir', dir, file, '--replace')).toMatchObject({ code: 0, output: expect.stringContaining('Restored 1 key.') });
 
+  const stopMs = performance.now();
   expect(await group('stop', dir)).toMatchObject({ code: 0, errors: '' });
+  // The primary does not wait three timeouts for the election of a replica that has stopped too.
+  expect(performance.now() - stopMs).toBeLessThan(16_000);
   expect(processesIn(dir)).toEqual([]);
   const stopped = await group('status', '--dir', dir, '--json');
   expect([stopped.code, JSON.parse(stopped.output).error]).toEqual([1, expect.stringContaining('Connection refused')]);

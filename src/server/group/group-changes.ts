@@ -21,6 +21,8 @@ export interface ChangesParts {
   readonly replication: Replication;
   readonly group: Pick<Group, 'view' | 'handover'>;
   readonly logins: Logins;
+  /** Returns why another member does not answer; '' if it does. */
+  readonly failureOf: (name: string) => string;
 }
 
 /** The number of timeouts for which an election is waited. */
@@ -95,7 +97,8 @@ export class GroupChanges {
   async leave(): Promise<void> {
     if (this.#parts.member.role !== 'leading') return;
     const { values } = this.#host.config;
-    const replicas = (): MemberView[] => this.#parts.group.view().members.filter(({ role, isReachable, isEligible }) => role === 'replica' && isReachable && isEligible !== false);
+    const replicas = (): MemberView[] => this.#parts.group.view().members.filter(({ role, isReachable, isEligible }) => role === 'replica' && isReachable && isEligible !== false)
+      .filter(({ name }) => !this.#isGone(name));
     const isOver = (): boolean => this.#parts.member.role !== 'leading' || replicas().length === 0 || replicas().some(({ isInSync }) => isInSync);
     if (!isOver()) this.#host.logger.notice('Waiting for a replica to be in sync before shutting down');
     await this.#until(isOver, (values['shutdown-timeout'] * 1000) / values['group-timeout']);
@@ -157,15 +160,21 @@ export class GroupChanges {
     door.pause.begin('failover', Infinity, true);
     try {
       // WAIT answers while the replicas that it counts are still connected.
-      await this.#until(() => (sync.primary?.lags()[successor] ?? 0) === 0 && doors.each('endTimedWaits').every((count) => count === 0) && !doors.each('isAnswering').includes(true), 1);
+      await this.#until(() => ((sync.primary?.lags()[successor] ?? 0) === 0 || this.#isGone(successor))
+        && doors.each('endTimedWaits').every((count) => count === 0) && !doors.each('isAnswering').includes(true), 1);
       await group.handover!.noteStreamEnds();
       if (member.role !== 'leading') return errors.primaryChanged;
       member.resign(successor);
     } finally {
       door.pause.end('failover');
     }
-    await this.#until(() => group.view().primary !== undefined, electionTimeouts);
+    await this.#until(() => group.view().primary !== undefined || (this.isLeaving && this.#isGone(successor)), electionTimeouts);
     return group.view().primary?.name === successor ? undefined : errors.handOverFailed;
+  }
+
+  /** A member counts as reachable for a timeout after its link has failed, which one that stops together with it need not wait for. */
+  #isGone(name: string): boolean {
+    return this.#parts.failureOf(name) !== '';
   }
 
   /** Resolves with whether the condition is met within so many timeouts. */

@@ -95,7 +95,7 @@ export class GroupNode implements Group {
     });
     this.#member = member;
     this.#viewed = { member, me: seat.name, failureOf: (name) => this.#links.get(name)?.failure ?? '' };
-    this.changes = new GroupChanges(host, { member, replication, logins, group: this });
+    this.changes = new GroupChanges(host, { member, replication, logins, group: this, failureOf: this.#viewed.failureOf });
     this.calls = new MemberCalls(host, seat.name, member);
     this.#keeper = new SettingsKeeper(host, {
       member, settings, calls: this.calls, group: this,
