@@ -74,13 +74,12 @@ export class ShardLinks {
     this.shortWork = new ShortWork(links.length);
     this.loads = new Uint8Array(links.length);
     if (makeShard === undefined) return;
-    const shards: (Shard | undefined)[] = links.map(() => undefined);
-    const make = (index: number): Shard => makeShard(index, () => {
+    const shards = links.map((_, index) => makeShard(index, () => {
       this.shortWork.noteLargeReplies(index);
       this.replies.take();
       this.replies.release();
-    });
-    this.#runner = new Runner({ control, shardAt: (index) => shards[index] ??= make(index), isShort: this.shortWork.isShort });
+    }));
+    this.#runner = new Runner({ control, shardAt: (index) => shards[index]!, isShort: this.shortWork.isShort });
   }
 
   get count(): number {
