@@ -1,5 +1,9 @@
 /** What the family that has indexes gets from the main thread (commands/call/indexes.ts). */
+import type { MessagePort } from 'node:worker_threads';
+import { Piscina } from 'piscina';
 import type { Clock } from '../base/clock.ts';
+import { threadEntry } from '../base/thread-entry.ts';
+import { threadLimits } from '../base/thread-limits.ts';
 import type { Control } from '../channel/control.ts';
 import type { IndexCode, Indexes } from '../commands/call/indexes.ts';
 import { loadIndexCode } from '../keyspace/family-types.ts';
@@ -7,6 +11,7 @@ import { encodeWords } from '../protocol/encode-request.ts';
 import type { Host } from './host.ts';
 import { InternalClient } from './internal-client.ts';
 import { NodePeers } from './node-peers.ts';
+import type { QueryTask } from './threads/query-task.ts';
 
 /** What is needed of the node. */
 type Surroundings = Pick<Host, 'clock' | 'cluster' | 'config' | 'door' | 'logger' | 'noteDefect' | 'pool' | 'workers'>;
@@ -38,6 +43,14 @@ export class NodeIndexes implements Indexes {
     } finally {
       client.close();
     }
+  }
+
+  async runThread(port: MessagePort): Promise<void> {
+    const thread = new Piscina({ filename: threadEntry('search'), minThreads: 0, maxThreads: 1, atomics: 'disabled', resourceLimits: threadLimits() });
+    thread.on('error', () => undefined);
+    // Piscina's types take the transfer list for the web's, which it is not.
+    const transferList: object = [port];
+    await thread.run({ control: this.control.buffer, shardCount: this.control.shardCount, port } satisfies QueryTask, { transferList }).finally(() => thread.destroy());
   }
 
   async #everySecond(): Promise<void> {

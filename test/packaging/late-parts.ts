@@ -35,6 +35,7 @@ const commandsByPart: Readonly<Record<string, readonly Exchange[]>> = {
   'src/families/time-series/code.js': [['TS.ADD series 5 1', 5]],
   'src/families/vector-set/code.js': [['VADD points VALUES 2 1 0 east', 1]],
   'src/families/search/code.js': [['FT.CREATE words PREFIX 1 w: SCHEMA text TEXT PHONETIC dm:en', 'OK'], ['HSET w:1 text running', 1], ['HSET w:2 text smith', 1]],
+  'workers/search.js': [['FT.SEARCH words * LIMIT 0 0', [2]]],
   'libraries/snowball-stemmers.cjs': [['FT.SEARCH words run NOCONTENT', [1, 'w:1']]],
   'libraries/double-metaphone.cjs': [['FT.SEARCH words smyth NOCONTENT', [1, 'w:2']]],
   'libraries/@orama/stemmers/greek.cjs': [['FT.SEARCH words absent LANGUAGE greek', [0]]],

@@ -1,4 +1,5 @@
 /** Indexes over keys: what the family that has them (families/family.ts) gets from the node and from each shard's worker, and gives them. */
+import type { MessagePort } from 'node:worker_threads';
 import type { Clock } from '../../base/clock.ts';
 import type { Control } from '../../channel/control.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
@@ -15,6 +16,8 @@ export interface Indexes {
   ask(shard: number, question: unknown): Promise<unknown>;
   /** Executes commands as the node itself. A character is a byte. Rejects with the text of the first error reply. */
   execute(commands: readonly (readonly string[])[]): Promise<void>;
+  /** Starts a thread that calls `serveQueries` with the port. Rejects when that thread has failed. */
+  runThread(port: MessagePort): Promise<void>;
 }
 
 export interface ShardIndexesParts {
@@ -34,6 +37,7 @@ export interface ShardIndexes {
 /** The part of a family's code that the server and the shards call. persistence/rdb/index-definitions.ts has the rest. */
 export interface IndexCode {
   openShard(parts: ShardIndexesParts): ShardIndexes;
+  serveQueries(control: Control, clock: Clock, port: MessagePort): void;
   /** Returns the fields of INFO's section. */
   infoFields(control: Control): [name: string, value: string | number][];
   /** Is called on the main thread while there are indexes. */

@@ -8,21 +8,30 @@ import { search } from './family.ts';
 import { definitionEffects } from './index-rows.ts';
 import { infoHandlers } from './info.ts';
 import { queryHandlers } from './query-handlers.ts';
+import { fromBytes, toBytes } from './questions.ts';
 import { type Definition, indexesIn, isDictionary } from './schema.ts';
+import { commandOf } from './search-call.ts';
 import { SearchError } from './search-error.ts';
 import { Scheduler } from './shard/scheduler.ts';
 import { suggestionHandlers } from './suggestions/commands.ts';
 import { SuggestionKind } from './suggestions/suggestion-kind.ts';
+import { serveQueries } from './threads/search-thread.ts';
 import { infoFields } from './usage.ts';
 
-const doorHandlers: Record<string, DoorHandler> = { ...configHandlers, ...definitionHandlers, ...infoHandlers, ...queryHandlers };
+const mainHandlers = Object.entries({ ...definitionHandlers, ...infoHandlers })
+  .map(([name, handler]): [string, DoorHandler] => [name, (call) => handler({ ...commandOf(call), server: call.server, reply: call.reply })]);
+const doorHandlers: Record<string, DoorHandler> = { ...configHandlers, ...Object.fromEntries(mainHandlers), ...queryHandlers };
 
 export const code: FamilyCode = {
   handlers: { ...effectHandlers, ...suggestionHandlers },
   doorHandlers: Object.fromEntries(Object.entries(doorHandlers).map(([name, handler]) => [name, guarded(handler)])),
   kinds: { trietype0: ({ arena }) => new SuggestionKind(arena) },
   indexes: {
-    openShard: (parts) => new Scheduler(parts),
+    openShard(parts) {
+      const scheduler = new Scheduler(parts);
+      return { ask: (question, answer) => scheduler.ask(fromBytes(question), (result) => answer(toBytes(result))), step: () => scheduler.step() };
+    },
+    serveQueries,
     everySecond: maintainDefinitions,
     infoFields,
     write(definitions, begin) {

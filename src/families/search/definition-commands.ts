@@ -12,11 +12,18 @@ import { definitionEffects } from './index-rows.ts';
 import { askAll, definitionsOf, openHits, type SearchNode, useOf } from './node.ts';
 import { definitionNamed, type IndexDefinition } from './schema.ts';
 import { noKeyPermission, noSuchIndex, SearchError } from './search-error.ts';
+import { onMain } from './threads/link.ts';
 
-/** `writer` has the patterns of the keys that the client may write, as `readerOf` gives them. */
+/** `writer` has the patterns of the keys that the client may write, as a Command has them. */
 type Change = (node: SearchNode, words: readonly string[], writer: string | undefined) => Promise<void>;
 
 const turns = new OneAtATime();
+
+/** The node may have become a replica since the client's command was accepted. */
+const execute = onMain('execute', async ({ indexes }, commands: readonly (readonly string[])[]) => {
+  if (indexes.control.settings[Setting.followsPrimary] === 1) throw new SearchError(readOnlyReplica);
+  await indexes.execute(commands).catch((error: Error) => { throw isDefect(error) ? error : new SearchError(error.message); });
+});
 
 const changes: Readonly<Record<string, Change>> = {
   async 'ft.create'(node, words, writer) {
@@ -113,12 +120,6 @@ async function deleteDocuments(node: SearchNode, { name }: IndexDefinition): Pro
   } finally {
     for (const source of sources) source.close();
   }
-}
-
-/** The node may have become a replica since the client's command was accepted. */
-async function execute({ indexes }: SearchNode, commands: readonly (readonly string[])[]): Promise<void> {
-  if (indexes.control.settings[Setting.followsPrimary] === 1) throw new SearchError(readOnlyReplica);
-  await indexes.execute(commands).catch((error: Error) => { throw isDefect(error) ? error : new SearchError(error.message); });
 }
 
 /** Only a user who may write all keys of an index changes it, since its documents can be deleted with it. */

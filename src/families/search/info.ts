@@ -1,14 +1,13 @@
 /** FT.INFO, and the commands that list what indexes and dictionaries have. */
 import { formatDouble } from '../../base/format-double.ts';
-import type { DoorCall } from '../../commands/call/door-call.ts';
 import type { ReplyWriter } from '../../protocol/reply-writer.ts';
-import type { DoorHandler } from '../family-code.ts';
 import { allDefinitions, dictionaryWords, resolveIndex } from './cluster/definitions.ts';
 import { indexFigures, tagValues } from './cluster/figures.ts';
-import { giveWay, readerOf, useOf } from './node.ts';
+import { giveWay, useOf } from './node.ts';
 import { cursorsPerIndexMax } from './query/limits.ts';
 import type { Failures, IndexFigures } from './questions.ts';
 import type { Field, IndexDefinition, VectorField } from './schema.ts';
+import type { SearchCall, SearchHandler } from './search-call.ts';
 import { dialectFigures, usageOf } from './usage.ts';
 
 /** A string is a status, and a number an integer. A list of pairs is a map in RESP3. */
@@ -18,7 +17,7 @@ type Pairs = Readonly<Record<string, Value | undefined>>;
 const megabyte = 2 ** 20;
 const valuesPerTurn = 4096;
 
-export const infoHandlers: Readonly<Record<string, DoorHandler>> = {
+export const infoHandlers: Readonly<Record<string, SearchHandler>> = {
   async 'ft.info'(call) {
     replyInfo(call, ...await indexFigures(call));
   },
@@ -28,10 +27,10 @@ export const infoHandlers: Readonly<Record<string, DoorHandler>> = {
     for (const { name } of definitions) call.reply.simple(name);
   },
   'ft.tagvals': async (call) => writeSet(call.reply, await tagValues(call)),
-  'ft.dictdump': async (call) => writeSet(call.reply, await dictionaryWords(call, call.latin1(1))),
-  'ft.aliaslist': async (call) => writeSet(call.reply, (await resolveIndex(call, call.latin1(1))).aliases),
+  'ft.dictdump': async (call) => writeSet(call.reply, await dictionaryWords(call, call.words[1]!)),
+  'ft.aliaslist': async (call) => writeSet(call.reply, (await resolveIndex(call, call.words[1]!)).aliases),
   async 'ft.syndump'(call) {
-    const { synonyms = [] } = await resolveIndex(call, call.latin1(1));
+    const { synonyms = [] } = await resolveIndex(call, call.words[1]!);
     call.reply.map(synonyms.length);
     for (const [word, groups] of synonyms) for (const value of [bulk(word), list(groups.map(bulk))]) write(call.reply, value);
   },
@@ -45,13 +44,13 @@ async function writeSet(reply: ReplyWriter, values: readonly string[]): Promise<
   }
 }
 
-function replyInfo(call: DoorCall, definition: IndexDefinition, figures: IndexFigures): void {
+function replyInfo(call: SearchCall, definition: IndexDefinition, figures: IndexFigures): void {
   const { fields, stopWords } = definition;
   const { documentCount, recordCount, usedBytes, vectorBytes, failures } = figures;
   const usage = usageOf(call.server.indexes.control);
-  const cursors = usage.cursors();
+  const cursors = [...usage.cursors.values()];
   // The reason and the key of a failure may tell what the user is not allowed to read.
-  const errors = (some: readonly Failures[]): Pairs => errorPairs(some, readerOf(call) === undefined);
+  const errors = (some: readonly Failures[]): Pairs => errorPairs(some, call.reader === undefined);
   write(call.reply, map({
     index_name: definition.name,
     index_options: list(definition.options.filter((option) => option !== 'SKIPINITIALSCAN')),

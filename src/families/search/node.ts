@@ -1,19 +1,13 @@
-/** The indexes of this node, as commands on the main thread use them. Each shard's worker answers for its own keys (shard/scheduler.ts). */
-import type { DoorCall } from '../../commands/call/door-call.ts';
-import type { Indexes } from '../../commands/call/indexes.ts';
+/** The indexes of this node, as commands use them. Each shard's worker answers for its own keys (shard/scheduler.ts). */
 import { noVersion, parseVersion, type Version } from './definitions/version.ts';
-import { cancelledBy } from './query/watch-client.ts';
 import type { HitPage, HitSource, SearchRequest, Statistics } from './query-tree.ts';
-import type { Answer, Questions, Time } from './questions.ts';
+import { type Answer, fromBytes, type Questions, type Time, toBytes } from './questions.ts';
 import { definitionNamed, type Dictionary, type IndexDefinition, indexesIn, isDictionary } from './schema.ts';
-import { noSuchIndex, SearchError } from './search-error.ts';
+import { noSuchIndex } from './search-error.ts';
 import { mergeStatistics, needsStatistics } from './statistics.ts';
+import { cancelledBy, noteOnMain, onMain, type SearchNode, valueOf } from './threads/link.ts';
 
-export interface SearchNode {
-  readonly indexes: Indexes;
-  /** Ends what shards and other nodes are doing for a query. Its reason is a SearchError. */
-  readonly signal?: AbortSignal | undefined;
-}
+export type { SearchNode };
 
 export interface HitOptions {
   /** Without them this node's own count. */
@@ -27,10 +21,18 @@ export interface Use {
 }
 
 /** The uses of each node's indexes, by their ids. */
-const uses = new WeakMap<Indexes, Map<number, Use>>();
+const uses = new WeakMap<SearchNode['indexes'], Map<number, Use>>();
 const noLimit: Time = { timeoutMs: Infinity, waitMs: Infinity, isLenient: false };
 let searchCount = 0;
 let questionCount = 0;
+
+const askShard = onMain('ask', ({ indexes }, shard: number, question: Uint8Array) => indexes.ask(shard, question) as Promise<Uint8Array>);
+
+const noteUse = noteOnMain('use', (node, id: number) => {
+  const use = useOf(node, { id });
+  use.count++;
+  use.lastMs = node.indexes.clock.now();
+});
 
 export function definitionsOf({ indexes }: SearchNode): readonly IndexDefinition[] {
   return indexesIn(indexes.control.definitions.all);
@@ -48,14 +50,12 @@ export function versionOf({ indexes }: SearchNode): Version {
 export function findIndex(node: SearchNode, name: string): IndexDefinition {
   const definition = definitionNamed(definitionsOf(node), name);
   if (definition === undefined) throw noSuchIndex(name);
-  const use = useOf(node, definition);
-  use.count++;
-  use.lastMs = node.indexes.clock.now();
+  noteUse(node, definition.id);
   return definition;
 }
 
-/** An index that is asked about for the first time counts as used now. */
-export function useOf(node: SearchNode, { id }: IndexDefinition): Use {
+/** Only the main thread knows this. An index that is asked about for the first time counts as used now. */
+export function useOf(node: SearchNode, { id }: Pick<IndexDefinition, 'id'>): Use {
   let known = uses.get(node.indexes);
   if (known?.has(id) !== true) {
     const nowMs = node.indexes.clock.now();
@@ -65,13 +65,7 @@ export function useOf(node: SearchNode, { id }: IndexDefinition): Use {
   return known.get(id) ?? { count: 0, lastMs: Infinity };
 }
 
-/** Returns the `reader` of a request: the patterns of the keys that the client may use, or undefined for all keys. */
-export function readerOf({ server, session, id }: DoorCall, use: 'read' | 'write' = 'read'): string | undefined {
-  const patterns = server.access.keyPatternsOf(session, id, use);
-  return patterns && JSON.stringify(patterns);
-}
-
-/** Lets the main thread serve others. */
+/** Lets the thread serve others. */
 export function giveWay(): Promise<void> {
   return new Promise((resolve) => { setImmediate(resolve); });
 }
@@ -85,7 +79,7 @@ export function openHits(node: SearchNode, request: SearchRequest, options: HitO
   const { shardCount } = node.indexes.control;
   const { time = noLimit } = options;
   const waitsUntilMs = node.indexes.clock.now() + time.waitMs;
-  const search = ++searchCount;
+  const search = numbered(node, ++searchCount);
   const isSurveyed = options.statistics === undefined && shardCount > 1 && needsStatistics(request);
   const surveyed = isSurveyed ? survey(node, request, options) : Promise.resolve(options.statistics);
   return Array.from({ length: shardCount }, (_, shard) =>
@@ -98,12 +92,16 @@ export function askAll<Kind extends keyof Questions>(node: SearchNode, kind: Kin
 
 async function ask<Kind extends keyof Questions>(node: SearchNode, shard: number, kind: Kind, question: Questions[Kind][0]): Promise<Questions[Kind][1]> {
   const { indexes, signal } = node;
-  const id = ++questionCount;
-  const cancel = (): void => void indexes.ask(shard, { kind: 'cancel', id }).catch(() => undefined);
-  const answer = await cancelledBy(signal, indexes.ask(shard, { kind, id, ...question }), cancel) as Answer;
-  if ('value' in answer) return answer.value as Questions[Kind][1];
-  signal?.throwIfAborted();
-  throw 'refusal' in answer ? new SearchError(answer.refusal) : answer.defect;
+  const id = numbered(node, ++questionCount);
+  const cancel = (): void => void askShard({ indexes }, shard, toBytes({ kind: 'cancel', id })).catch(() => undefined);
+  const answer = fromBytes(await cancelledBy(signal, askShard({ indexes }, shard, toBytes({ kind, id, ...question })), cancel)) as Answer;
+  if (!('value' in answer)) signal?.throwIfAborted();
+  return valueOf(answer) as Questions[Kind][1];
+}
+
+/** Each thread counts for itself. */
+function numbered({ indexes }: SearchNode, count: number): number {
+  return indexes.main === undefined ? count : -count;
 }
 
 class ShardHits implements HitSource {

@@ -1,4 +1,5 @@
-/** What the main thread asks a shard's worker, and what that answers. */
+/** What a shard's worker is asked, and what it answers. Both travel as bytes, which the main thread passes on unread. */
+import { v8 } from '../../base/lazy-modules.ts';
 import type { HitPage, SearchRequest, Statistics, TimeLimit } from './query-tree.ts';
 
 export interface IndexFigures {
@@ -52,3 +53,11 @@ export type Question = { [Kind in keyof Questions]: { readonly kind: Kind; reado
 
 /** `refusal` is the message of a SearchError, and `defect` any other error. */
 export type Answer = { readonly value: unknown } | { readonly refusal: string } | { readonly defect: unknown };
+
+export function toBytes(value: unknown): Uint8Array {
+  return v8().serialize(value);
+}
+
+export function fromBytes(bytes: unknown): unknown {
+  return v8().deserialize(bytes as Uint8Array);
+}

@@ -1,26 +1,33 @@
-/** Counts the queries of a node, for FT.INFO and for the section of INFO. */
+/** Counts the queries of a node on its main thread, for FT.INFO and for the section of INFO. */
 import type { Control } from '../../channel/control.ts';
 import { dialectMax } from './directive-rows.ts';
 import { perNode } from './query/parked.ts';
 import { type Field, indexesIn } from './schema.ts';
 import { settingsOf } from './settings.ts';
+import { noteOnMain } from './threads/link.ts';
 
-export const usageOf = perNode<Control, Usage>(() => ({ queryCount: 0, queryMs: 0, dialects: new Map(), cursors: () => [] }));
+export const usageOf = perNode<Control, Usage>(() => ({ queryCount: 0, queryMs: 0, dialects: new Map(), cursors: new Map() }));
 
 interface Usage {
   queryCount: number;
   queryMs: number;
   /** A bit for each dialect that has been used, by the id of the index. */
   readonly dialects: Map<number, number>;
-  /** Returns the name of the index of each cursor that waits for its next read. */
-  cursors: () => string[];
+  /** The name of the index of each cursor that waits for its next read, by the cursor's number. */
+  readonly cursors: Map<number, string>;
 }
 
-export function noteDialect(control: Control, id: number, dialect: number): void {
+export const noteDialect = noteOnMain('dialect', ({ indexes: { control } }, id: number, dialect: number) => {
   const { dialects } = usageOf(control);
   if (!dialects.has(id)) for (const old of dialects.keys()) if (!control.definitions.all.some((each) => each.id === old)) dialects.delete(old);
   dialects.set(id, (dialects.get(id) ?? 0) | (1 << dialect));
-}
+});
+
+/** Without an index the cursor waits no longer. */
+export const noteCursor = noteOnMain('cursor', ({ indexes: { control } }, id: number, index: string | undefined) => {
+  if (index === undefined) usageOf(control).cursors.delete(id);
+  else usageOf(control).cursors.set(id, index);
+});
 
 export function dialectFigures(bits: number): [string, number][] {
   return Array.from({ length: dialectMax }, (_, i) => [`dialect_${i + 1}`, (bits >> (i + 1)) & 1]);
@@ -34,7 +41,7 @@ export function infoFields(control: Control): [string, string | number][] {
   return Object.entries({
     number_of_indexes: indexes.length,
     ...Object.fromEntries([...fields].map(([type, some]) => [`fields_${type.toLowerCase()}`, fieldCounts(type, some)])),
-    total_queries_processed: queryCount, total_query_execution_time_ms: Math.round(queryMs), global_idle_user: cursors().length, global_total_user: cursors().length,
+    total_queries_processed: queryCount, total_query_execution_time_ms: Math.round(queryMs), global_idle_user: cursors.size, global_total_user: cursors.size,
     ...Object.fromEntries(dialectFigures(indexes.reduce((bits, { id }) => bits | (dialects.get(id) ?? 0), 0))),
     minimal_term_prefix: settings.affixBytesMin, maximal_prefix_expansions: settings.expansionsMax, query_timeout_ms: settings.timeoutMs,
     timeout_policy: settings.failsOnTimeout === 1 ? 'fail' : 'return', max_search_results: settings.searchResultsMax, max_aggregate_results: settings.aggregateResultsMax,

@@ -1,5 +1,4 @@
 /** FT.HYBRID: both searches run side by side, and their combined hits go through the steps of an aggregation. */
-import type { DoorCall } from '../../../commands/call/door-call.ts';
 import { findHits, type Found } from '../cluster/hits.ts';
 import { allOf, type Variant } from '../cluster/messages.ts';
 import type { SearchNode } from '../node.ts';
@@ -8,6 +7,7 @@ import { printNumber } from '../query/numbers.ts';
 import { type Answer, writeWarnings } from '../query/results-reply.ts';
 import type { Work } from '../query/work.ts';
 import type { Explanation, Hit, HitSource } from '../query-tree.ts';
+import type { SearchCall } from '../search-call.ts';
 import { Aggregation } from './aggregation.ts';
 import { HybridName, type HybridPlan } from './hybrid-plan.ts';
 import { batchRowsMax } from './row.ts';
@@ -19,7 +19,7 @@ interface Ranked {
 }
 
 /** `words` begin with SEARCH. */
-export async function hybrid(call: DoorCall, node: SearchNode, words: readonly string[], variant?: Variant): Promise<Answer> {
+export async function hybrid(call: SearchCall, node: SearchNode, words: readonly string[], variant?: Variant): Promise<Answer> {
   const { reply } = call;
   const { clock } = node.indexes;
   const beganMs = clock.uptimeMs();

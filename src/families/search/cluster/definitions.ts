@@ -7,17 +7,16 @@
  */
 import { OneAtATime } from '../../../base/one-at-a-time.ts';
 import { Setting } from '../../../channel/control.ts';
-import type { DoorCall } from '../../../commands/call/door-call.ts';
 import type { Indexes } from '../../../commands/call/indexes.ts';
 import type { Primary } from '../../../commands/call/peers.ts';
-import type { DoorHandler } from '../../family-code.ts';
 import { changeCommands, changeLocally, dropIfIdle, idleMsOf, isIdle, setVersion } from '../definition-commands.ts';
 import { after, type Changes, includes, isEmpty } from '../definitions/version.ts';
-import { definitionsOf, dictionariesOf, findIndex, readerOf, type SearchNode, useOf, versionOf } from '../node.ts';
-import { argumentsOf } from '../query/arguments.ts';
+import { definitionsOf, dictionariesOf, findIndex, type SearchNode, useOf, versionOf } from '../node.ts';
 import { perNode } from '../query/parked.ts';
 import { type Definition, definitionNamed, dictionaryNamed, type IndexDefinition, indexesIn } from '../schema.ts';
+import type { SearchCall, SearchHandler } from '../search-call.ts';
 import { noSuchIndex, SearchError } from '../search-error.ts';
+import { onMain } from '../threads/link.ts';
 import { agreedDefinitions, heldBy, type Holding, repairsOf, restoredNames } from './agreement.ts';
 import { allOf, type Answerer, asking, FormerPrimary, isAlone, type Messages, needsPeers, selfOf } from './messages.ts';
 
@@ -26,7 +25,7 @@ interface Holder extends Holding {
 }
 
 /** `agreed` and `requested` describe the primaries and the definitions with which this node last made an agreement, and last asked for one. */
-const stateOf = perNode<Indexes, { turns: OneAtATime; agreed: string; requested: string }>(() => ({ turns: new OneAtATime(), agreed: '', requested: '' }));
+const stateOf = perNode<SearchNode['indexes'], { turns: OneAtATime; agreed: string; requested: string }>(() => ({ turns: new OneAtATime(), agreed: '', requested: '' }));
 
 export const definitionAnswerers: { [Of in 'holding' | 'apply' | 'version' | 'idle' | 'agree' | 'dictionary']: Answerer<Of> } = {
   holding: async (node) => ({ hasSlots: selfOf(node).ranges.length > 0, definitions: definitionsOf(node), dictionaries: dictionariesOf(node), version: versionOf(node) }),
@@ -53,10 +52,12 @@ const askIdle = asking('idle', definitionAnswerers.idle);
 const askDictionary = asking('dictionary', definitionAnswerers.dictionary);
 const askAgree = asking('agree', definitionAnswerers.agree);
 
-export const definitionHandlers: Readonly<Record<string, DoorHandler>> = Object.fromEntries(changeCommands.map((name) => [name, async (call: DoorCall) => {
-  if (name === 'ft.create' && call.session.modes.db !== 0) throw new SearchError('Cannot create index on db != 0');
+const agree = onMain('agree', (node, question: Messages['agree'][0]) => askAgree(node, node.indexes.peers.primaries[0]!, question));
+
+export const definitionHandlers: Readonly<Record<string, SearchHandler>> = Object.fromEntries(changeCommands.map((name) => [name, async (call: SearchCall) => {
+  if (name === 'ft.create' && call.db !== 0) throw new SearchError('Cannot create index on db != 0');
   const { server } = call;
-  const [words, writer] = [[name, ...argumentsOf(call, 1)], readerOf(call, 'write')];
+  const [words, writer] = [[name, ...call.words.slice(1)], call.writer];
   const count = name.startsWith('ft.dict') ? await changedWordCount(call, words) : undefined;
   await (needsPeers(call) ? agree(server, { change: { words, writer } }) : changeLocally(server, words, writer).then(() => advanceAlone(server)));
   if (count === undefined) call.reply.ok();
@@ -64,7 +65,7 @@ export const definitionHandlers: Readonly<Record<string, DoorHandler>> = Object.
 }]));
 
 /** Returns the words of a dictionary, even if only other nodes have it so far. */
-export async function dictionaryWords(call: DoorCall, name: string): Promise<readonly string[]> {
+export async function dictionaryWords(call: SearchCall, name: string): Promise<readonly string[]> {
   const { server } = call;
   const own = dictionaryNamed(dictionariesOf(server), name);
   if (own !== undefined || !needsPeers(call)) return own?.words ?? [];
@@ -72,13 +73,13 @@ export async function dictionaryWords(call: DoorCall, name: string): Promise<rea
   return askDictionary(server, server.indexes.peers.primaries[0]!, { name });
 }
 
-async function changedWordCount(call: DoorCall, [command, name, ...words]: readonly string[]): Promise<number> {
+async function changedWordCount(call: SearchCall, [command, name, ...words]: readonly string[]): Promise<number> {
   const known = new Set(await dictionaryWords(call, name!));
   return new Set(words.filter((word) => known.has(word) === (command === 'ft.dictdel'))).size;
 }
 
 /** Finds an index by its name or an alias, even if only other nodes have it so far. */
-export async function resolveIndex(call: DoorCall, name: string): Promise<IndexDefinition> {
+export async function resolveIndex(call: SearchCall, name: string): Promise<IndexDefinition> {
   const { server } = call;
   return definitionNamed(definitionsOf(server), name) !== undefined || !needsPeers(call) ? findIndex(server, name) : agreedIndex(server, name);
 }
@@ -89,7 +90,7 @@ export async function agreedIndex(node: SearchNode, name: string): Promise<Index
   return definition;
 }
 
-export async function allDefinitions(call: DoorCall): Promise<readonly IndexDefinition[]> {
+export async function allDefinitions(call: SearchCall): Promise<readonly IndexDefinition[]> {
   return needsPeers(call) ? agree(call.server, {}) : definitionsOf(call.server);
 }
 
@@ -142,10 +143,6 @@ async function advanceAlone(node: SearchNode): Promise<void> {
   const { changes } = versionOf(node);
   if (isEmpty(changes) || !node.indexes.peers.primaries.some(({ ranges }) => ranges.length > 0)) return;
   await setVersion(node, { changes: after([changes], node.indexes.clock.now()), restored: [] });
-}
-
-function agree(node: SearchNode, question: Messages['agree'][0]): Promise<readonly IndexDefinition[]> {
-  return askAgree(node, node.indexes.peers.primaries[0]!, question);
 }
 
 async function lead(node: SearchNode, { change, idleIndex, unlessAgreed }: Messages['agree'][0]): Promise<readonly IndexDefinition[]> {

@@ -1,9 +1,9 @@
 /** What FT.INFO and FT.TAGVALS tell, for this node or for all primaries. */
-import type { DoorCall } from '../../../commands/call/door-call.ts';
-import { askAll, findIndex, readerOf, type SearchNode } from '../node.ts';
+import { askAll, findIndex, type SearchNode } from '../node.ts';
 import { Work } from '../query/work.ts';
 import type { IndexFigures } from '../questions.ts';
 import { fieldNamed, type IndexDefinition } from '../schema.ts';
+import type { SearchCall } from '../search-call.ts';
 import { SearchError } from '../search-error.ts';
 import { allOf, type Answerer, asking, needsPeers } from './messages.ts';
 import { doPart, overPrimaries } from './parts.ts';
@@ -17,20 +17,20 @@ const askFigures = asking('figures', figureAnswerers.figures);
 const askTags = asking('tags', figureAnswerers.tags);
 
 /** Returns the index in the first argument with its figures. */
-export async function indexFigures(call: DoorCall): Promise<[IndexDefinition, IndexFigures]> {
+export async function indexFigures(call: SearchCall): Promise<[IndexDefinition, IndexFigures]> {
   const { server } = call;
   if (needsPeers(call)) {
     return overPrimaries(call, async (index, targets) => [index, addFigures(await allOf(targets.map(({ primary, part }) => askFigures(server, primary, part))))]);
   }
-  const index = findIndex(server, call.latin1(1));
+  const index = findIndex(server, call.words[1]!);
   return [index, await ownFigures(server, index)];
 }
 
 /** Returns each value of the field in the second argument once, in no particular order. */
-export async function tagValues(call: DoorCall): Promise<string[]> {
+export async function tagValues(call: SearchCall): Promise<string[]> {
   const { server } = call;
-  const field = call.latin1(2);
-  if (!needsPeers(call)) return ownTags(server, findIndex(server, call.latin1(1)), field, readerOf(call));
+  const field = call.words[2]!;
+  if (!needsPeers(call)) return ownTags(server, findIndex(server, call.words[1]!), field, call.reader);
   return overPrimaries(call, async (_, targets) => unionOf(server, await allOf(targets.map(({ primary, part }) => askTags(server, primary, { ...part, field })))));
 }
 

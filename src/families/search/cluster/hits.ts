@@ -1,9 +1,7 @@
 /** Finds the hits of a query on this node's shards, or on all primaries with the statistics of the whole cluster. */
-import type { DoorCall } from '../../../commands/call/door-call.ts';
-import type { Indexes } from '../../../commands/call/indexes.ts';
 import { planAggregation } from '../aggregate/aggregate-plan.ts';
 import { planHybrid } from '../aggregate/hybrid-plan.ts';
-import { findIndex, type HitOptions, openHits, readerOf, type SearchNode, survey } from '../node.ts';
+import { findIndex, type HitOptions, openHits, type SearchNode, survey } from '../node.ts';
 import { mergeHits } from '../query/merge.ts';
 import { Parked, perNode } from '../query/parked.ts';
 import { type Plan, planSearch } from '../query/search-plan.ts';
@@ -11,6 +9,7 @@ import { planSpellCheck } from '../query/spell-plan.ts';
 import { Work } from '../query/work.ts';
 import type { HitPage, HitSource, SearchRequest, Statistics } from '../query-tree.ts';
 import type { IndexDefinition } from '../schema.ts';
+import type { SearchCall } from '../search-call.ts';
 import { isTimeout, SearchError, timeoutReached } from '../search-error.ts';
 import { type Settings, settingsOf } from '../settings.ts';
 import { mergeStatistics, needsStatistics } from '../statistics.ts';
@@ -48,7 +47,7 @@ const servedIdleMsMax = 3_600_000;
 /** A node gets so much longer than the query's timeout, to report the timeout itself. */
 const graceMs = 1000;
 
-const servedBy = perNode(({ clock }: Indexes) => new Parked<Served>(clock));
+const servedBy = perNode(({ clock }: SearchNode['indexes']) => new Parked<Served>(clock));
 
 export const hitAnswerers: { [Of in 'survey' | 'open' | 'next' | 'close']: Answerer<Of> } = {
   survey: (node, part) => doPart(node, part, (index) => {
@@ -85,11 +84,11 @@ const askClose = asking('close', hitAnswerers.close);
 
 /** Starts a query on the index in the first argument. `words` are the query and its options. */
 export async function findHits<Command extends QueryPart['command']>(
-  call: DoorCall, node: SearchNode, command: Command, words: readonly string[], variantOf: (plan: PlanOf<Command>) => Variant | undefined = () => undefined,
+  call: SearchCall, node: SearchNode, command: Command, words: readonly string[], variantOf: (plan: PlanOf<Command>) => Variant | undefined = () => undefined,
 ): Promise<Found<PlanOf<Command>>> {
   return withPlan(call, node, { command, words }, async (plan, asked, targets) => {
     const variant = variantOf(plan);
-    const sources = targets === undefined ? openHits(node, requestOf(plan, readerOf(call), variant), timeOf(plan)) : await openOnAll(node, targets, plan, { ...asked, variant });
+    const sources = targets === undefined ? openHits(node, requestOf(plan, call.reader, variant), timeOf(plan)) : await openOnAll(node, targets, plan, { ...asked, variant });
     const work = new Work(node.indexes.clock, plan.time, node.signal);
     return { plan, work, source: mergeHits(sources, plan.request, work) };
   });
@@ -97,7 +96,7 @@ export async function findHits<Command extends QueryPart['command']>(
 
 /** Returns the terms that the words of a query stand for. */
 export function findTerms<Command extends QueryPart['command']>(
-  call: DoorCall, node: SearchNode, command: Command, words: readonly string[],
+  call: SearchCall, node: SearchNode, command: Command, words: readonly string[],
 ): Promise<{ plan: PlanOf<Command>; statistics: Statistics }> {
   return withPlan(call, node, { command, words }, async (plan, asked, targets) =>
     ({ plan, statistics: await (targets === undefined ? survey(node, plan.request, timeOf(plan)) : surveyAll(node, targets, plan, asked)) }));
@@ -105,17 +104,17 @@ export function findTerms<Command extends QueryPart['command']>(
 
 /** `use` gets no targets if this node has all keys. */
 function withPlan<Command extends QueryPart['command'], Result>(
-  call: DoorCall, node: SearchNode, { command, words }: { command: Command; words: readonly string[] },
+  call: SearchCall, node: SearchNode, { command, words }: { command: Command; words: readonly string[] },
   use: (plan: PlanOf<Command>, asked: Asked, targets?: readonly Target[]) => Promise<Result>,
 ): Promise<Result> {
   const { control } = node.indexes;
   const settings = settingsOf(control);
   const planned = (index: IndexDefinition, targets?: readonly Target[]): Promise<Result> => {
     const plan = planners[command](index, words, settings) as PlanOf<Command>;
-    noteDialect(control, index.id, plan.dialect);
+    noteDialect(node, index.id, plan.dialect);
     return use(plan, { command, words, settings }, targets);
   };
-  return needsPeers(call) ? overPrimaries(call, planned) : planned(findIndex(node, call.latin1(1)));
+  return needsPeers(call) ? overPrimaries(call, planned) : planned(findIndex(node, call.words[1]!));
 }
 
 async function surveyAll(node: SearchNode, targets: readonly Target[], plan: Plan, query: Asked): Promise<Statistics> {

@@ -2,15 +2,16 @@
  * What nodes ask each other: `_FT.PEER kind question`, where the question and the answer are JSON. A query travels as the client's
  * arguments, which each node parses and checks for itself.
  */
-import type { DoorCall } from '../../../commands/call/door-call.ts';
 import type { Primary } from '../../../commands/call/peers.ts';
 import type { Version } from '../definitions/version.ts';
 import type { SearchNode } from '../node.ts';
 import type { HitPage, SearchRequest, Statistics } from '../query-tree.ts';
 import type { IndexFigures } from '../questions.ts';
 import type { Dictionary, IndexDefinition } from '../schema.ts';
+import type { SearchCall } from '../search-call.ts';
 import { SearchError } from '../search-error.ts';
 import type { Settings } from '../settings.ts';
+import { onMain } from '../threads/link.ts';
 import type { Holding } from './agreement.ts';
 
 /** A question about a node's keys, with what the asking node takes for granted. */
@@ -71,6 +72,8 @@ export const definitionDiffers = 'TRYAGAIN The nodes differ in the definition of
 export const slotsDiffer = 'TRYAGAIN Slots have moved during the search';
 const noPrimary = 'TRYAGAIN A node is no longer a primary';
 
+const callPeer = onMain('peer', ({ indexes, signal }, primary: Primary, words: readonly string[], timeoutMs: number) => indexes.peers.call(primary, words, timeoutMs, signal));
+
 /** A node that had lost its slots, and has since become a replica. Its keys and definitions are its primary's, so it is left out. */
 export class FormerPrimary extends SearchError {
   readonly address: string;
@@ -92,7 +95,7 @@ export function selfOf({ indexes }: SearchNode): Primary {
 export function asking<Of extends Kind>(kind: Of, answerer: Answerer<Of>) {
   return async (node: SearchNode, primary: Primary, question: Messages[Of][0], timeoutMs = 0): Promise<Messages[Of][1]> => {
     if (primary.isSelf) return answerer(node, question);
-    const outcome = await node.indexes.peers.call(primary, ['_FT.PEER', kind, encode(question)], timeoutMs, node.signal);
+    const outcome = await callPeer(node, primary, ['_FT.PEER', kind, encode(question)], timeoutMs);
     if ('error' in outcome) {
       node.signal?.throwIfAborted();
       throw new SearchError(outcome.error.startsWith('ERR unknown command') ? `ERR Search needs all primaries to be Tesseras, and the node at ${primary.address} is none` : outcome.error);
@@ -116,9 +119,9 @@ export function isAlone({ indexes }: SearchNode): boolean {
 }
 
 /** Whether other nodes take part in a client's command. Two transactions that each lock their node would wait for each other. */
-export function needsPeers(call: DoorCall): boolean {
+export function needsPeers(call: SearchCall): boolean {
   if (isAlone(call.server)) return false;
-  if (call.session.wait.isAlone) throw new SearchError('ERR Search commands are not allowed in a transaction in a cluster of several primaries');
+  if (call.isAlone) throw new SearchError('ERR Search commands are not allowed in a transaction in a cluster of several primaries');
   return true;
 }
 

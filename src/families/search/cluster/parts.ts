@@ -3,11 +3,12 @@
  * expects. So the parts of an answer cover every slot once, or the client gets an error.
  */
 import { callAt } from '../../../base/clock.ts';
-import type { DoorCall } from '../../../commands/call/door-call.ts';
 import type { Primary } from '../../../commands/call/peers.ts';
-import { definitionsOf, findIndex, readerOf, type SearchNode } from '../node.ts';
+import { definitionsOf, findIndex, type SearchNode } from '../node.ts';
 import { definitionNamed, type IndexDefinition } from '../schema.ts';
+import type { SearchCall } from '../search-call.ts';
 import { SearchError } from '../search-error.ts';
+import { onMain } from '../threads/link.ts';
 import { fingerprintOf } from './agreement.ts';
 import { agreedIndex, resolveIndex } from './definitions.ts';
 import { definitionDiffers, FormerPrimary, type Part, selfOf, slotsDiffer } from './messages.ts';
@@ -21,11 +22,14 @@ const attemptsMax = 8;
 /** The wait before another attempt, times the number of attempts so far. */
 const retryStepMs = 50;
 
+/** The main thread's answer brings the newest slots along. */
+const wait = onMain('wait', ({ indexes: { clock } }, ms: number) => new Promise<void>((resolve) => { callAt(clock, clock.now() + ms, resolve); }));
+
 /** Calls `use` for the index in the first argument, and again if the nodes did not agree about it or about their slots. */
-export async function overPrimaries<Result>(call: DoorCall, use: (index: IndexDefinition, targets: readonly Target[]) => Promise<Result>): Promise<Result> {
+export async function overPrimaries<Result>(call: SearchCall, use: (index: IndexDefinition, targets: readonly Target[]) => Promise<Result>): Promise<Result> {
   const { server } = call;
-  const { peers, clock } = server.indexes;
-  const [name, reader] = [call.latin1(1), readerOf(call)];
+  const { peers } = server.indexes;
+  const [name, reader] = [call.words[1]!, call.reader];
   let index = await resolveIndex(call, name);
   const leftOut = new Set<string>();
   for (let attempt = 1; ; attempt++) {
@@ -37,7 +41,7 @@ export async function overPrimaries<Result>(call: DoorCall, use: (index: IndexDe
       if (!(error instanceof SearchError) || attempt === attemptsMax) throw error;
       if (error instanceof FormerPrimary) leftOut.add(error.address);
       else if (error.message === definitionDiffers) index = await agreedIndex(server, name);
-      else if (error.message === slotsDiffer) await new Promise<void>((resolve) => { callAt(clock, clock.now() + attempt * retryStepMs, resolve); });
+      else if (error.message === slotsDiffer) await wait(server, attempt * retryStepMs);
       else throw error;
     }
   }

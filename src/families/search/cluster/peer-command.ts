@@ -1,9 +1,8 @@
 /** `_FT.PEER`, with which a node answers another (messages.ts). */
-import type { DoorCall } from '../../../commands/call/door-call.ts';
 import { changeCommands } from '../definition-commands.ts';
 import { isVersion } from '../definitions/version.ts';
-import { readerOf, type SearchNode } from '../node.ts';
-import { whileConnected } from '../query/watch-client.ts';
+import type { SearchNode } from '../node.ts';
+import type { SearchCall } from '../search-call.ts';
 import { SearchError } from '../search-error.ts';
 import { isSettings } from '../settings.ts';
 import { definitionAnswerers } from './definitions.ts';
@@ -41,14 +40,12 @@ const shapes: Readonly<Record<Kind, Check>> = {
 };
 
 /** The question says for which user's keys it is, so only a user with all keys may ask. */
-export async function answerPeer(call: DoorCall): Promise<void> {
-  if (readerOf(call) !== undefined || readerOf(call, 'write') !== undefined) throw new SearchError('NOPERM No permissions to access a key');
-  const [kind, question] = [call.latin1(1) as Kind, parsed(call.latin1(2))];
+export async function answerPeer(call: SearchCall, node: SearchNode): Promise<void> {
+  if (call.reader !== undefined || call.writer !== undefined) throw new SearchError('NOPERM No permissions to access a key');
+  const [kind, question] = [call.words[1]! as Kind, parsed(call.words[2]!)];
   if (!Object.hasOwn(shapes, kind) || !shapes[kind](question)) throw new SearchError('ERR syntax error');
-  const answer = (node: SearchNode): Promise<unknown> => (answerers[kind] as Answerer<Kind>)(node, question as Messages[Kind][0]);
   try {
-    // A change goes on without the node that has asked for it.
-    call.reply.bulkLatin1(encode({ value: await (kind in definitionAnswerers ? answer(call.server) : whileConnected(call, answer)) }));
+    call.reply.bulkLatin1(encode({ value: await (answerers[kind] as Answerer<Kind>)(node, question as Messages[Kind][0]) }));
   } catch (error) {
     if (!(error instanceof SearchError)) throw error;
     call.reply.bulkLatin1(encode({ refusal: error.message }));

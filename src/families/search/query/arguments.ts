@@ -1,7 +1,5 @@
 /** Walks through the arguments of a command, which have one character a byte. */
-import type { DoorCall } from '../../../commands/call/door-call.ts';
 import { SearchError } from '../search-error.ts';
-import { argumentsMax } from './limits.ts';
 import { readCount } from './numbers.ts';
 
 export class Arguments {
@@ -58,12 +56,6 @@ export class Arguments {
 
 export function badArguments(option: string, reason: string): never {
   throw new SearchError(`Bad arguments for ${option}: ${reason}`);
-}
-
-/** Returns the arguments of a call from `first` on. */
-export function argumentsOf(call: DoorCall, first: number): string[] {
-  if (call.argc > argumentsMax) throw new SearchError(`Command has more than ${argumentsMax} arguments`);
-  return Array.from({ length: call.argc - first }, (_, i) => call.latin1(first + i));
 }
 
 /** Reads `name [AS alias] ...`, as RETURN and LOAD have it. */

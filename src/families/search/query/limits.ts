@@ -1,4 +1,4 @@
-/** The limits of queries and expressions. They bound the time for parsing, which is not interrupted, and the main thread's heap. */
+/** The limits of queries and expressions. They bound the time for parsing, which is not interrupted, and the search thread's heap. */
 
 /** The query's text, and the values of parameters as often as it uses them. Vectors do not count. */
 export const queryBytesMax = 256 * 1024;

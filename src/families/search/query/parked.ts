@@ -4,9 +4,12 @@ import { callAt, type Clock } from '../../../base/clock.ts';
 export class Parked<Item extends { close(): void }> {
   readonly #clock: Clock;
   readonly #entries = new Map<number, { readonly item: Item; readonly cancelExpiry: () => void }>();
+  readonly #onChange: ((id: number, item?: Item) => void) | undefined;
   #lastId: number;
 
-  constructor(clock: Clock) {
+  /** `onChange` is told of each item that is put, and without the item when that is gone. */
+  constructor(clock: Clock, onChange?: (id: number, item?: Item) => void) {
+    this.#onChange = onChange;
     this.#clock = clock;
     // A number from before a restart must not name another result.
     this.#lastId = Math.floor(clock.now()) * 1000;
@@ -19,6 +22,7 @@ export class Parked<Item extends { close(): void }> {
   /** Returns the item's number, which is a new one unless it is given. */
   put(item: Item, idleMs: number, id = ++this.#lastId): number {
     this.#entries.set(id, { item, cancelExpiry: callAt(this.#clock, this.#clock.now() + idleMs, () => this.take(id)?.close()) });
+    this.#onChange?.(id, item);
     return id;
   }
 
@@ -31,6 +35,7 @@ export class Parked<Item extends { close(): void }> {
     const entry = this.#entries.get(id);
     this.#entries.delete(id);
     entry?.cancelExpiry();
+    this.#onChange?.(id);
     return entry?.item;
   }
 }

@@ -1,21 +1,21 @@
 /** FT.PROFILE: the reply of a query, and beside it what each shard has done for it (shard/profiler.ts). */
-import type { DoorCall } from '../../../commands/call/door-call.ts';
 import type { ReplyWriter } from '../../../protocol/reply-writer.ts';
 import { aggregate } from '../aggregate/aggregate.ts';
 import { hybrid } from '../aggregate/hybrid.ts';
 import type { SearchNode } from '../node.ts';
 import type { Profile } from '../query-tree.ts';
+import type { SearchCall } from '../search-call.ts';
 import { SearchError } from '../search-error.ts';
-import { Arguments, argumentsOf } from './arguments.ts';
+import { Arguments } from './arguments.ts';
 import { label } from './results-reply.ts';
 import { search } from './search.ts';
 
 const queries = new Map([['SEARCH', search], ['AGGREGATE', aggregate], ['HYBRID', hybrid]]);
 
-export async function profile(call: DoorCall, node: SearchNode): Promise<void> {
+export async function profile(call: SearchCall, node: SearchNode): Promise<void> {
   const { reply } = call;
   const { clock } = node.indexes;
-  const all = argumentsOf(call, 2);
+  const all = call.words.slice(2);
   const words = new Arguments(all);
   const query = queries.get(words.text('FT.PROFILE').toUpperCase());
   if (query === undefined) throw new SearchError('No `SEARCH`, `AGGREGATE`, or `HYBRID` provided');

@@ -1,15 +1,14 @@
 /** FT.SEARCH, FT.EXPLAIN and FT.EXPLAINCLI. */
 import { formatGeneral17 } from '../../../base/format-general.ts';
-import type { DoorCall } from '../../../commands/call/door-call.ts';
 import type { ReplyWriter } from '../../../protocol/reply-writer.ts';
 import { resolveIndex } from '../cluster/definitions.ts';
 import { findHits, type Found } from '../cluster/hits.ts';
 import type { Variant } from '../cluster/messages.ts';
 import type { SearchNode } from '../node.ts';
 import type { Explanation, Hit } from '../query-tree.ts';
+import type { SearchCall } from '../search-call.ts';
 import { timeoutReached } from '../search-error.ts';
 import { settingsOf } from '../settings.ts';
-import { argumentsOf } from './arguments.ts';
 import { explain } from './explain.ts';
 import { hitBytes } from './merge.ts';
 import { printNumber } from './numbers.ts';
@@ -21,7 +20,7 @@ const farOffset = 256;
 const farCountMax = 1000;
 
 /** `words` are the query and its options. */
-export async function search(call: DoorCall, node: SearchNode, words: readonly string[], variant?: Variant): Promise<Answer> {
+export async function search(call: SearchCall, node: SearchNode, words: readonly string[], variant?: Variant): Promise<Answer> {
   const isFar = ({ offset, count, hasFields, request }: SearchPlan): boolean =>
     variant === undefined && offset >= farOffset && count > 0 && count <= farCountMax && hasFields && request.nearest === undefined;
   const found = await findHits(call, node, 'search', words, (plan) => (isFar(plan) ? { isBare: true } : variant));
@@ -63,18 +62,18 @@ async function take({ plan, source, work }: Found<SearchPlan>, isWanted: (hit: H
   }
 }
 
-export async function explainAsText(call: DoorCall): Promise<void> {
+export async function explainAsText(call: SearchCall): Promise<void> {
   call.reply.bulkLatin1(await explanationOf(call));
 }
 
-export async function explainAsLines(call: DoorCall): Promise<void> {
+export async function explainAsLines(call: SearchCall): Promise<void> {
   const lines = (await explanationOf(call)).split('\n');
   call.reply.array(lines.length);
   for (const line of lines) call.reply.simple(line);
 }
 
-async function explanationOf(call: DoorCall): Promise<string> {
-  const [name, ...words] = argumentsOf(call, 1);
+async function explanationOf(call: SearchCall): Promise<string> {
+  const [name, ...words] = call.words.slice(1);
   const { compiled } = planSearch(await resolveIndex(call, name!), words, settingsOf(call.server.indexes.control));
   return explain(compiled, compiled.scope);
 }

@@ -1,14 +1,13 @@
 /** FT.SPELLCHECK. */
-import type { DoorCall } from '../../../commands/call/door-call.ts';
 import type { ReplyWriter } from '../../../protocol/reply-writer.ts';
 import { dictionaryWords, resolveIndex } from '../cluster/definitions.ts';
 import { findTerms } from '../cluster/hits.ts';
 import { expectRights } from '../definition-commands.ts';
-import { readerOf, type SearchNode } from '../node.ts';
+import type { SearchNode } from '../node.ts';
+import type { SearchCall } from '../search-call.ts';
 import { SearchError } from '../search-error.ts';
 import { Edits } from '../text/edits.ts';
 import { lowerCase } from '../text/words.ts';
-import { argumentsOf } from './arguments.ts';
 import { Work } from './work.ts';
 
 type Suggestions = readonly (readonly [word: string, score: number])[];
@@ -16,10 +15,10 @@ type Suggestions = readonly (readonly [word: string, score: number])[];
 /** Stems, phonetic codes and groups of synonyms. */
 const derivedTerm = /^[+<~]/;
 
-export async function spellCheck(call: DoorCall, node: SearchNode): Promise<void> {
+export async function spellCheck(call: SearchCall, node: SearchNode): Promise<void> {
   // The terms tell what the documents contain.
-  expectRights(await resolveIndex(call, call.latin1(1)), readerOf(call));
-  const { plan, statistics: { terms, documentCount } } = await findTerms(call, node, 'spellcheck', argumentsOf(call, 2));
+  expectRights(await resolveIndex(call, call.words[1]!), call.reader);
+  const { plan, statistics: { terms, documentCount } } = await findTerms(call, node, 'spellcheck', call.words.slice(2));
   const work = new Work(node.indexes.clock, plan.time, node.signal);
   const [included, excluded] = [await loweredWords(call, plan.included, work), await loweredWords(call, plan.excluded, work)];
   const corrections: [string, Suggestions][] = [];
@@ -37,7 +36,7 @@ export async function spellCheck(call: DoorCall, node: SearchNode): Promise<void
 }
 
 /** Returns the words of some dictionaries by their lower case. */
-async function loweredWords(call: DoorCall, names: readonly string[], work: Work): Promise<Map<string, string>> {
+async function loweredWords(call: SearchCall, names: readonly string[], work: Work): Promise<Map<string, string>> {
   const all = new Map<string, string>();
   for (const name of new Set(names)) {
     const words = await dictionaryWords(call, name);

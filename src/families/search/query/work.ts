@@ -1,4 +1,4 @@
-/** The share of the main thread that one query may take: it gives way to other clients, ends at its timeout, and holds bounded memory. */
+/** The share of the search thread that one query may take: it gives way to other queries, ends at its timeout, and holds bounded memory. */
 import type { Clock } from '../../../base/clock.ts';
 import { giveWay } from '../node.ts';
 import type { Profile, TimeLimit } from '../query-tree.ts';

@@ -1,5 +1,5 @@
 /**
- * Shares a worker's time between the questions of the main thread and the upkeep of indexes, in steps of about a millisecond.
+ * Shares a worker's time between questions and the upkeep of indexes, in steps of about a millisecond.
  *
  *   asked -> waiting, until the keys that had changed before it are applied and its index is built -> reading, by turns with others -> answered
  *
