@@ -1,4 +1,5 @@
 /** FT.SEARCH and FT.AGGREGATE over more hits than a page holds: three shards and a cluster answer as the data says. */
+import { readdirSync, readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { keySlot } from '../../../src/base/crc16.ts';
 import { agreed, migrate } from '../../cluster/migration-support.ts';
@@ -30,6 +31,14 @@ beforeAll(async () => {
   await single.pipeline([create, ...documents]);
 });
 afterAll(() => server.kill());
+
+/** Returns the CPU time of two of the server's threads, where the system tells it. */
+function ticksByThread(): { main: number; search: number } {
+  const ids = process.platform === 'linux' ? readdirSync(`/proc/${server.pid}/task`) : [];
+  const stats = ids.map((id) => readFileSync(`/proc/${server.pid}/task/${id}/stat`, 'utf8'));
+  const ticksOf = (start: RegExp): number => Number(stats.find((line) => start.test(line))?.split(') ')[1]!.split(' ')[11] ?? 0);
+  return { main: ticksOf(new RegExp(`^${server.pid} `)), search: ticksOf(/^\d+ \(search\)/) };
+}
 
 function answersForAll(clientOf: () => RespClient): void {
   test('sorts, and skips more than a page', async () => {
@@ -102,6 +111,21 @@ describe('one node', () => {
     await run(single, 'CONFIG SET search-on-timeout fail');
     expect(errorOf(await run(single, 'FT.AGGREGATE i * TIMEOUT 1 APPLY', `${'1+'.repeat(5000)}1`))).toBe('Timeout limit was reached');
     await run(single, 'CONFIG SET search-on-timeout return');
+  });
+
+  test('indexes and searches beside a slow query, which takes none of the main thread', async () => {
+    const slow = await connect(server);
+    const state = { isOver: false };
+    const before = ticksByThread();
+    const steps = Array.from({ length: 20 }, (_, i) => ['APPLY', `${'@n+'.repeat(2000)}1`, 'AS', `a${i}`]).flat();
+    const answer = run(slow, 'FT.AGGREGATE i * TIMEOUT 0 LOAD 1 @n', ...steps, 'GROUPBY', 0, 'REDUCE', 'MAX', 1, '@n', 'AS', 'm').finally(() => { state.isOver = true; });
+    for (let i = 0; i < 5; i++) {
+      expect(await single.pipeline([['HSET', 'd:new', 't', `novel${i}`, 'n', 0], ['FT.SEARCH', 'i', `novel${i}`, 'NOCONTENT'], ['DEL', 'd:new']])).toEqual([2, [1, 'd:new'], 1]);
+    }
+    expect([state.isOver, await answer]).toEqual([false, [1, ['m', String(count - 1)]]]);
+    slow.close();
+    const after = ticksByThread();
+    if (process.platform === 'linux') expect(4 * (after.main - before.main)).toBeLessThan(after.search - before.search);
   });
 
   test('refuses a question of another node that has the wrong shape', async () => {
