@@ -46,11 +46,13 @@ export class NodeIndexes implements Indexes {
   }
 
   async runThread(port: MessagePort): Promise<void> {
-    const thread = new Piscina({ filename: threadEntry('search'), minThreads: 0, maxThreads: 1, atomics: 'disabled', resourceLimits: threadLimits() });
+    const thread = new Piscina({ filename: threadEntry('search'), minThreads: 0, maxThreads: 1, atomics: 'disabled', resourceLimits: threadLimits(), recordTiming: false });
     thread.on('error', () => undefined);
     // Piscina's types take the transfer list for the web's, which it is not.
     const transferList: object = [port];
-    await thread.run({ control: this.control.buffer, shardCount: this.control.shardCount, port } satisfies QueryTask, { transferList }).finally(() => thread.destroy());
+    const task: QueryTask = { control: this.control.buffer, shardCount: this.control.shardCount, port };
+    await thread.run(task, { transferList }).catch((error: unknown) => this.#host.noteDefect('the search thread', error));
+    thread.destroy().catch(() => undefined);
   }
 
   async #everySecond(): Promise<void> {

@@ -16,7 +16,7 @@ export interface Indexes {
   ask(shard: number, question: unknown): Promise<unknown>;
   /** Executes commands as the node itself. A character is a byte. Rejects with the text of the first error reply. */
   execute(commands: readonly (readonly string[])[]): Promise<void>;
-  /** Starts a thread that calls `serveQueries` with the port. Rejects when that thread has failed. */
+  /** Starts a thread that calls `serveQueries` with the port. Resolves when that thread has failed, which is logged. */
   runThread(port: MessagePort): Promise<void>;
 }
 

@@ -45,6 +45,8 @@ export interface Questions {
   close: [question: { readonly search: number }, answer: undefined];
   /** Has the question of the same id refused, unless it has been answered. */
   cancel: [question: object, answer: undefined];
+  /** Ends the questions and searches of a search thread that has failed. Theirs are the negative numbers. */
+  forget: [question: object, answer: undefined];
   figures: [question: { readonly index: string }, answer: IndexFigures];
   tags: [question: { readonly index: string; readonly field: string; readonly reader: string | undefined }, answer: string[]];
 }

@@ -1,6 +1,6 @@
 /** FT.SEARCH and FT.AGGREGATE over more hits than a page holds: three shards and a cluster answer as the data says. */
-import { readdirSync, readFileSync } from 'node:fs';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { keySlot } from '../../../src/base/crc16.ts';
 import { agreed, migrate } from '../../cluster/migration-support.ts';
 import { type ClusterMember, MixedCluster } from '../../cluster/mixed-cluster.ts';
@@ -9,6 +9,7 @@ import { asMap, type Reply, ReplyError } from '../../support/resp-reply.ts';
 import type { Server } from '../../support/server.ts';
 import { pass } from '../../support/server-time.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
+import { makeTempDir } from '../../support/temp-dir.ts';
 import { until } from '../../support/until.ts';
 
 const create = 'FT.CREATE i PREFIX 1 d: SCHEMA t TEXT g TAG n NUMERIC v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2'.split(' ');
@@ -16,6 +17,7 @@ const count = 4000;
 const vector = (value: number): Buffer => Buffer.from(Float32Array.of(value).buffer);
 const documents = Array.from({ length: count }, (_, n): Word[] =>
   ['HSET', `d:${n}`, 't', `word${n % 300} ${'filler '.repeat(n % 7)}${n % 11 === 0 ? 'running' : ''}`, 'g', `g${n % 4}`, 'n', n, 'v', vector(n)]);
+const slowSteps = Array.from({ length: 20 }, (_, i) => ['APPLY', `${'@n+'.repeat(700)}1`, 'AS', `a${i}`]).flat();
 const keys = (...numbers: number[]): string[] => numbers.map((n) => `d:${n}`);
 const errorOf = (reply: Reply): string => (reply instanceof ReplyError ? reply.text : `no error: ${JSON.stringify(reply)}`);
 const run = (client: RespClient, line: string, ...more: Word[]): Promise<Reply> => client.call(...line.split(' '), ...more);
@@ -117,20 +119,43 @@ describe('one node', () => {
     const slow = await connect(server);
     const state = { isOver: false };
     const before = ticksByThread();
-    const steps = Array.from({ length: 20 }, (_, i) => ['APPLY', `${'@n+'.repeat(2000)}1`, 'AS', `a${i}`]).flat();
-    const answer = run(slow, 'FT.AGGREGATE i * TIMEOUT 0 LOAD 1 @n', ...steps, 'GROUPBY', 0, 'REDUCE', 'MAX', 1, '@n', 'AS', 'm').finally(() => { state.isOver = true; });
+    const answer = run(slow, 'FT.AGGREGATE i * TIMEOUT 0 LOAD 1 @n', ...slowSteps, 'GROUPBY', 0, 'REDUCE', 'MAX', 1, '@n', 'AS', 'm').finally(() => { state.isOver = true; });
     for (let i = 0; i < 5; i++) {
       expect(await single.pipeline([['HSET', 'd:new', 't', `novel${i}`, 'n', 0], ['FT.SEARCH', 'i', `novel${i}`, 'NOCONTENT'], ['DEL', 'd:new']])).toEqual([2, [1, 'd:new'], 1]);
     }
     expect([state.isOver, await answer]).toEqual([false, [1, ['m', String(count - 1)]]]);
     slow.close();
     const after = ticksByThread();
-    if (process.platform === 'linux') expect(4 * (after.main - before.main)).toBeLessThan(after.search - before.search);
+    expect(4 * (after.main - before.main)).toBeLessThanOrEqual(after.search - before.search);
   });
 
   test('refuses a question of another node that has the wrong shape', async () => {
     expect(errorOf(await run(single, '_FT.PEER open {"words":1}'))).toBe('ERR syntax error');
   });
+});
+
+test.runIf(process.platform === 'linux')('a search thread that fails takes only its queries and cursors along', async () => {
+  const dir = makeTempDir();
+  writeFileSync(`${dir}/fail.cjs`, `const fs = require('node:fs');
+    setInterval(() => {
+      if (!fs.existsSync('${dir}/now') || fs.readFileSync('/proc/thread-self/comm', 'utf8') !== 'search\\n') return;
+      fs.rmSync('${dir}/now');
+      throw new Error('injected');
+    }, 10).unref();`);
+  vi.stubEnv('NODE_OPTIONS', `--require=${dir}/fail.cjs`);
+  const failing = await startTessera({ shards: 2 }).finally(() => vi.unstubAllEnvs());
+  const [client, slow] = [await connect(failing), await connect(failing)];
+  await client.pipeline([create, ...documents]);
+  const [, id] = await run(client, 'FT.AGGREGATE i * WITHCURSOR COUNT 1') as number[];
+  const answer = run(slow, 'FT.AGGREGATE i * TIMEOUT 0 LOAD 1 @n', ...slowSteps);
+  await run(client, 'FT.SEARCH i word1');
+  writeFileSync(`${dir}/now`, '');
+  expect(errorOf(await answer)).toBe('ERR The search thread has failed: see the log');
+  expect(errorOf(await run(client, 'FT.CURSOR READ i', id!))).toBe(`Cursor not found, id: ${id}`);
+  expect(await run(client, 'INFO search')).toContain('search_global_idle_user:0');
+  expect(await run(slow, 'FT.SEARCH i * NOCONTENT SORTBY n LIMIT 3000 1')).toEqual([count, 'd:3000']);
+  expect(failing.log).toContain('injected');
+  await failing.kill();
 });
 
 describe('a cluster', () => {

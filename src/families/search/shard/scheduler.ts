@@ -22,7 +22,7 @@ import type { Steps } from './steps.ts';
 import { Upkeep } from './upkeep.ts';
 
 interface Asked {
-  readonly question: Exclude<Question, { kind: 'cancel' }>;
+  readonly question: Exclude<Question, { kind: 'cancel' | 'forget' }>;
   readonly answer: (answer: Answer) => void;
   /** The `appliedCount` at which all earlier writes are in the indexes, and the time of the question. */
   readonly ticket: number;
@@ -68,6 +68,7 @@ export class Scheduler implements ShardIndexes {
     const { keyspace, clock } = this.#parts;
     const { kind, id } = question as Question;
     if (kind === 'cancel') return answer({ value: this.#cancel(id) });
+    if (kind === 'forget') return answer({ value: this.#forget() });
     this.#waiting.push({ question: question as Asked['question'], answer, ticket: this.#upkeep.appliedCount + keyspace.changedKeys.count, askedMs: clock.now() });
   }
 
@@ -104,6 +105,11 @@ export class Scheduler implements ShardIndexes {
     for (const reading of this.#readings) if (reading.id === id) reading.isCancelled = true;
     const at = this.#waiting.findIndex(({ question }) => question.id === id && question.kind !== 'close' && question.kind !== 'page');
     if (at >= 0) this.#waiting.splice(at, 1)[0]!.answer({ refusal: cancelled });
+  }
+
+  #forget(): void {
+    for (const search of this.#results.keys()) if (search < 0) this.#results.delete(search);
+    for (const { id } of [...this.#readings, ...this.#waiting.map(({ question }) => question)]) if (id < 0) this.#cancel(id);
   }
 
   /** Does pieces of work for about so long, and at least one. Returns whether there may be more. */

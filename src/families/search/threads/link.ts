@@ -81,9 +81,9 @@ export class Link {
   }
 
   /** Fails the calls of both ends. */
-  fail(defect: unknown): void {
-    for (const answer of this.#waiting.values()) answer({ defect });
-    for (const controller of this.#running.values()) controller.abort(new SearchError('ERR The search thread has ended'));
+  fail(error: SearchError): void {
+    for (const answer of this.#waiting.values()) answer({ refusal: error.message });
+    for (const controller of this.#running.values()) controller.abort(error);
     this.#port.close();
   }
 

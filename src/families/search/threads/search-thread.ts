@@ -4,6 +4,8 @@
  */
 import { MessageChannel } from 'node:worker_threads';
 import type { IndexCode, Indexes } from '../../../commands/call/indexes.ts';
+import { askAll } from '../node.ts';
+import { SearchError } from '../search-error.ts';
 import { usageOf } from '../usage.ts';
 import { Link, type PeersView, remote } from './link.ts';
 
@@ -12,7 +14,7 @@ const links = new WeakMap<Indexes, Link>();
 const tellPeers = 'peers';
 remote(tellPeers, async ({ indexes }, view: PeersView) => void Object.assign(indexes.peers, view));
 
-/** Returns the main thread's end. If the thread fails, so do its queries, and the next one starts another. */
+/** Returns the main thread's end. If the thread fails, so do its queries and cursors, and the next one starts another. */
 export function searchThreadOf(indexes: Indexes): Link {
   if (links.has(indexes)) return links.get(indexes)!;
   const { port1, port2 } = new MessageChannel();
@@ -25,10 +27,11 @@ export function searchThreadOf(indexes: Indexes): Link {
     return isTold ? undefined : { id: 0, name: tellPeers, words: [told = { primaries, lacksSlots }] };
   };
   links.set(indexes, link);
-  indexes.runThread(port2).catch((error: unknown) => {
+  void indexes.runThread(port2).finally(async () => {
     links.delete(indexes);
     usageOf(indexes.control).cursors.clear();
-    link.fail(error);
+    link.fail(new SearchError('ERR The search thread has failed: see the log'));
+    await askAll({ indexes }, 'forget', {}).catch(() => undefined);
   });
   return link;
 }
