@@ -13,8 +13,9 @@ const columns: readonly Column[] = [
 
 export function drawGroup(status: GroupStatus, { width, paint }: Pick<Terminal, 'width' | 'paint'>): string[] {
   const rows = status.members.toSorted((a, b) => roles.indexOf(a.role) - roles.indexOf(b.role)).map(rowOf);
+  const hasZones = status.members.some(({ figures }) => figures?.zone !== undefined);
   const notes = status.differences.length === 0 ? [] : ['', ...status.differences.map((text) => `  Note: ${text}`)];
-  return [paintParts(headLine(status), paint), '', ...tableLines(columns, rows, width, paint), ...problemLines(status.problems, paint), ...notes];
+  return [paintParts(headLine(status), paint), '', ...tableLines(hasZones ? [...columns, { title: 'ZONE' }] : columns, rows, width, paint), ...problemLines(status.problems, paint), ...notes];
 }
 
 function headLine({ name, isWell, primary, members, epoch }: GroupStatus): Part[] {
@@ -30,5 +31,5 @@ function rowOf({ address, role, condition, lagBytes, figures }: MemberStatus): S
   const about: StretchCell[] = [condition === 'leads' ? ['bold', address] : address, role, [style, condition], lag];
   if (figures === null) return about;
   const data = role === 'witness' ? ['', ''] : [formatCount(figures.keys), formatAmount(figures.usedBytes)];
-  return [...about, ...data, formatCount(figures.opsPerSecond), formatCount(figures.clients), figures.server];
+  return [...about, ...data, formatCount(figures.opsPerSecond), formatCount(figures.clients), figures.server, ...(figures.zone === undefined ? [] : [figures.zone])];
 }

@@ -63,6 +63,11 @@ test('a group that is well is drawn as its primary sees it', () => {
   ]);
 });
 
+test('zones are drawn where members have them', () => {
+  const lines = drawGroup(statusWith({ 'b:1': answerOf('b:1', 'availability_zone:east') }), { width: 100, paint: (_, text) => text });
+  expect(lines.slice(2, 5).map((line) => line.split(/ {2,}/).at(-1))).toEqual(['ZONE', 'Tessera 0.1.0', 'east']);
+});
+
 const settings = (policy: string, requirepass: string): Map<string, string> => new Map(Object.entries({ 'maxmemory-policy': policy, requirepass }));
 
 test('other versions and settings are named without their secrets, and are no problem', () => {
