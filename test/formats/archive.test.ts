@@ -2,6 +2,10 @@
 import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { Catalog } from '../../src/archive/catalog.ts';
+import { FileStore } from '../../src/archive/file-store.ts';
+import { vaultOn } from '../../src/archive/open-vault.ts';
+import { deleteEndedLines } from '../../src/archive/retention.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { describeData } from './describe-data.ts';
@@ -15,4 +19,26 @@ test.each(samples.flatMap((sample) => [[sample, 'plain'], [sample, 'encrypted']]
   const server = await startTessera({ shards: 1, config });
   expect(await describeData(await connect(server))).toBe(readFileSync(join(folder, `${kind}.txt`), 'utf8'));
   await server.kill();
+});
+
+function openLeftovers(): Catalog {
+  const copy = makeTempDir('archive');
+  cpSync(join(import.meta.dirname, 'archive-leftovers'), copy, { recursive: true });
+  return new Catalog(vaultOn(new FileStore(copy), undefined));
+}
+
+test('a claim without its term wins over a later server, which writes that term', async () => {
+  const catalog = openLeftovers();
+  const header = { startMs: 2, server: 'b:6379', owner: '', epoch: 0, historyIds: [], databases: 16, intervalMs: 5000 };
+  // A directory refuses no second object by itself, as a bucket does.
+  const exclusive = new Catalog({ ...catalog.vault, putIfNew: async (name) => (await catalog.vault.list({ prefix: name })).length === 0 });
+  expect(await exclusive.beginTerm('main-00000001-bbbbbbbb', header, true)).toBe(false);
+  expect((await catalog.line('main')).terms).toMatchObject([{ id: 'main-00000001-aaaaaaaa', server: 'a:6379', historyIds: ['1'.repeat(40)] }]);
+});
+
+test('a line whose removal was interrupted does not count, and is deleted', async () => {
+  const [catalog, line] = [openLeftovers(), 'b'.repeat(40)];
+  expect((await catalog.line(line)).terms).toEqual([]);
+  expect(await deleteEndedLines(catalog, ['main'], 0)).toEqual([line]);
+  expect(await catalog.termIds(line)).toEqual([]);
 });

@@ -8,15 +8,14 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 
-const { scheme, passwordFile, settings } = JSON.parse(readFileSync(new URL('hooks.json', `file://${process.argv[1]}`), 'utf8'));
+/** `sharedFile` has what the chart had when the directives were last shared, so that a mere restart takes no CONFIG SET back. */
+const { scheme, port, passwordFile, sharedFile, settings } = JSON.parse(readFileSync(new URL('hooks.json', `file://${process.argv[1]}`), 'utf8'));
 const { request } = await import(`node:${scheme}`);
 /** The time that proxies get to take the pod out of the Service. */
 const drainMs = 3000;
 const retryMs = 500;
 /** Errors that no later try can mend. Such a directive is a member's own, and in force by its file. */
 const isOwn = /immutable|protected config|Unknown option/;
-/** What the chart had when the directives were last shared, so that a mere restart takes no CONFIG SET back. */
-const sharedFile = '/data/chart-settings.json';
 
 await (process.argv[2] === 'before-stop' ? beforeStop() : shareSettings());
 
@@ -55,6 +54,6 @@ function readShared() {
 function ask(path, command) {
   const login = command && { method: 'POST', auth: `default:${readFileSync(passwordFile, 'utf8').replace(/\r?\n$/, '')}`, headers: { 'Content-Type': 'application/json' } };
   return new Promise((resolve, reject) => {
-    request({ host: '127.0.0.1', port: 8080, path, agent: false, rejectUnauthorized: false, ...login }, resolve).on('error', reject).end(command && JSON.stringify(command));
+    request({ host: '127.0.0.1', port, path, agent: false, rejectUnauthorized: false, ...login }, resolve).on('error', reject).end(command && JSON.stringify(command));
   }).then(async (response) => ({ status: response.statusCode, body: await text(response) })).catch(() => ({ status: 0, body: '' }));
 }

@@ -84,6 +84,6 @@ data:
     if [ "$1" = redis-cli ]; then shift; exec redis-cli $tls "$@"; fi
     exec tessera "$@" $tls${tls:+ --sni $POD_NAME.{{ $domain }}}
   hooks.json: |
-    {{ dict "scheme" (include "tessera.httpScheme" .) "passwordFile" (printf "/secrets/auth/%s" $values.auth.passwordKey) "settings" (include "tessera.settings" . | fromJsonArray) | toJson }}
+    {{ dict "scheme" (include "tessera.httpScheme" .) "port" 8080 "sharedFile" "/data/chart-settings.json" "passwordFile" (printf "/secrets/auth/%s" $values.auth.passwordKey) "settings" (include "tessera.settings" . | fromJsonArray) | toJson }}
   hooks.mjs: |
     {{- .Files.Get "files/hooks.mjs" | nindent 4 }}
