@@ -16,6 +16,8 @@ export interface FormingInfo {
   readonly status: string;
   readonly plan: string | undefined;
   readonly zone?: string;
+  /** What it waits for to take the place of a former node (forming/replacement.ts). */
+  readonly replacing?: string;
 }
 
 export function clusterInfoText(table: SlotTable, counts: BusCounts, forming?: FormingInfo, inSyncIds?: readonly string[]): string {
@@ -36,6 +38,7 @@ export function clusterInfoText(table: SlotTable, counts: BusCounts, forming?: F
     ...witnessLines(table),
     ...(inSyncIds === undefined ? [] : [`cluster_in_sync:${inSyncIds.join()}`]),
     ...(forming === undefined ? [] : [`cluster_forming_status:${forming.status}`]),
+    ...(forming?.replacing ? [`cluster_replacing_status:${forming.replacing}`] : []),
     ...(forming?.plan === undefined ? [] : [`cluster_forming_plan:${forming.plan}`]),
     ...(forming?.plan === undefined || !forming.zone ? [] : [`cluster_forming_zone:${forming.zone}`]),
     '',

@@ -288,6 +288,11 @@ export class ClusterNode {
     if (id === this.state.myId) return clusterErrors.clusterForgetSelf;
     if (!this.state.nodes.has(id)) return clusterErrors.clusterUnknownNode(id);
     if (id === this.myself.primaryId) return clusterErrors.clusterForgetMaster;
+    return this.banish(id);
+  }
+
+  /** Has all members forget a node, which this one need not know. */
+  banish(id: string): string | undefined {
     this.#core.blacklist(this.#host.now(), id);
     return this.adopt(withoutMember(this.state, id));
   }

@@ -16,6 +16,8 @@ export function clusterProblems(info: Fields, nodes: string): Problem[] {
     info.get('cluster_state') !== 'ok'
       && problem('cluster-down', 'down', 'the cluster is down', `Clients get CLUSTERDOWN. ${causeOfOutage(members, unassignedCount)}`),
     unassignedCount > 0 && problem('slots-unassigned', 'error', `no node has ${slotsText(unassignedCount)}`, 'Commands for their keys fail.'),
+    info.has('cluster_replacing_status') && unassignedCount === 0
+      && { ...problem('node-replacing', 'warning', `this node is ${info.get('cluster_replacing_status')}`, ''), scope: 'node' as const },
     info.get('cluster_can_vote') === '0' && {
       ...problem('node-cannot-vote', 'warning', 'nodes.conf cannot be written, so this node cannot vote', 'Do not count on it in a failover. Its log says what fails.'), scope: 'node' as const,
     },

@@ -49,7 +49,8 @@ export function findLag(facts: HealthFacts): Problem | undefined {
   const group = groupStateOf(fieldsOf(facts.info));
   // A primary whose disk fails still serves reads.
   const myself = group?.state === 'leading' ? undefined : group?.myself;
-  return healthOf(facts).problems.find(({ level, code, nodeId }) => level === 'down' || code === 'primary-link-down' || (code.startsWith('member-') && nodeId === myself));
+  return healthOf(facts).problems.find(({ level, code, nodeId }) =>
+    level === 'down' || code === 'primary-link-down' || code === 'node-replacing' || (code.startsWith('member-') && nodeId === myself));
 }
 
 export function worstFirst(problems: readonly Problem[]): Problem[] {

@@ -2,6 +2,7 @@
 import { groupStateOf } from './group-state.ts';
 import type { HealthFacts } from './health.ts';
 import { fieldsOf, rowsNamed } from './info-fields.ts';
+import { type Member, membersOf } from './members.ts';
 
 /**
  * Returns which replica is catching up and counts on this node meanwhile; '' if none does. Nodes that are away are not waited for, or the last
@@ -18,5 +19,15 @@ export function reasonToStay({ info, cluster }: HealthFacts): string {
   const replicas = rowsNamed(fields, /^slave\d+$/);
   const isAlone = fieldsOf(cluster?.info ?? '').get('cluster_in_sync')?.includes(',') === false;
   const behind = replicas.find((row) => isAlone || row.get('state') !== 'online');
-  return behind === undefined ? '' : `the replica ${behind.get('ip')}:${behind.get('port')} is not in sync yet`;
+  if (behind !== undefined) return `the replica ${behind.get('ip')}:${behind.get('port')} is not in sync yet`;
+  const successor = isAlone ? findSuccessor(membersOf(cluster!.nodes)) : undefined;
+  return successor === undefined ? '' : `${successor.address} has come back without its data, and is no replica yet`;
+}
+
+/** Finds a node that may be about to take the place of a replica of this primary (cluster/forming/replacement.ts). */
+function findSuccessor(members: readonly Member[]): Member | undefined {
+  const me = members.find(({ flags, slotCount }) => flags.includes('myself') && slotCount > 0);
+  const named = members.filter(({ hostname, slotCount, primaryId }) => hostname !== '' && slotCount === 0 && (primaryId === me?.id || primaryId === ''));
+  const formers = named.filter(({ isLinked }) => !isLinked);
+  return me && named.find(({ isLinked, hostname, port }) => isLinked && formers.some((former) => former.hostname === hostname && (former.port === port || former.port === 0)));
 }

@@ -2,13 +2,14 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ClusterNode } from '../cluster/cluster-node.ts';
 import { type Action, Formation } from '../cluster/forming/formation.ts';
-import { type View, viewOf } from '../cluster/forming/survey.ts';
+import { Replacement } from '../cluster/forming/replacement.ts';
+import { othersIn, type View, viewOf } from '../cluster/forming/survey.ts';
 import { changeSlotRanges } from '../cluster/slot-operations.ts';
 import { withNode } from '../cluster/state.ts';
 import type { Host } from './host.ts';
 import { takeSurvey } from './seed-survey.ts';
 
-type Surroundings = Pick<Host, 'config' | 'clock' | 'logger' | 'pool' | 'onFault'>;
+type Surroundings = Pick<Host, 'config' | 'clock' | 'logger' | 'pool' | 'onFault' | 'replication'>;
 
 /** The pause between surveys: short for some surveys after the status has changed, and long while nothing happens. */
 const shortPauseMs = 200;
@@ -19,6 +20,7 @@ export class Forming {
   readonly #host: Surroundings;
   readonly #node: ClusterNode;
   readonly #formation: Formation;
+  readonly #replacement: Replacement;
   #isStopped = false;
 
   /** Has to be made before the bus is opened. */
@@ -33,7 +35,11 @@ export class Forming {
       view: this.#view(), hasKeys: host.pool.keyCount(0) > 0, isWitness: values.witness, silenceMsMax: values['cluster-node-timeout'],
       zone: encodeURIComponent(values['availability-zone']),
     });
-    node.forming = this.#formation;
+    const [formation, replacement] = [this.#formation, new Replacement({ view: this.#view(), replicaCount: values['cluster-replicas'], isWitness: values.witness })];
+    this.#replacement = replacement;
+    node.forming = {
+      get status() { return formation.status; }, get plan() { return formation.plan; }, zone: formation.zone, get replacing() { return replacement.status; },
+    };
     node.onChange(() => this.#formation.observe(this.#view()));
   }
 
@@ -51,15 +57,20 @@ export class Forming {
   }
 
   async #run(): Promise<void> {
-    const { config, clock, logger } = this.#host;
-    const formation = this.#formation;
-    let logged = formation.status;
+    const { config, clock, logger, replication } = this.#host;
+    const [formation, replacement] = [this.#formation, this.#replacement];
+    const status = (): string => (replacement.isUnderWay ? replacement.status : formation.status);
+    let logged = status();
     for (let quietCount = 0; !this.#isOver(); await delay(quietCount++ < shortPauseCount ? shortPauseMs : longPauseMs, undefined, { ref: false })) {
-      const addresses = formation.addressesToAsk(this.#view());
+      const view = this.#view();
+      const addresses = replacement.isOver ? formation.addressesToAsk(view) : othersIn(view);
       const survey = addresses && await takeSurvey(config.values, addresses);
-      if (survey !== undefined && !this.#isOver()) for (const action of formation.decide(this.#view(), survey, clock.uptimeMs())) this.#carryOut(action);
-      if (formation.status === logged) continue;
-      logged = formation.status;
+      if (survey !== undefined && !this.#isOver()) {
+        for (const action of formation.decide(this.#view(), survey, clock.uptimeMs())) this.#carryOut(action);
+        for (const action of replacement.decide(this.#view(), survey.reports, replication.port.progress().isConnected)) this.#carryOut(action);
+      }
+      if (status() === logged) continue;
+      logged = status();
       quietCount = 0;
       logger.notice(`Cluster formation: ${logged}`);
     }
@@ -68,6 +79,7 @@ export class Forming {
   #carryOut(action: Action): void {
     const node = this.#node;
     if (action.do === 'meet') return node.meet(action.ip, action.port, action.busPort);
+    if (action.do === 'forget') return void node.banish(action.id);
     const [failure, step] = action.do === 'replicate'
       ? [node.replicate(action.primaryId), `replicating ${action.primaryId}`]
       : [node.adopt(changeSlotRanges(node.state, 'add', [String(action.range.start), String(action.range.end)])), `taking slots ${action.range.start}-${action.range.end}`];

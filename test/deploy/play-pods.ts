@@ -8,6 +8,8 @@ import { until } from '../support/until.ts';
 import { StatefulSet } from './stateful-set.ts';
 
 const pauseMsMax = 3000;
+/** A cluster replaces a primary that was killed only after cluster-node-timeout, which is 5 s in the chart. */
+const clusterFailoverMsMax = 12_000;
 const [, , kind] = process.argv;
 const hasTls = kind === 'witness-tls';
 const settings = ['auth.existingSecret=auth', ...(hasTls ? ['witness=true', 'tls.existingSecret=tls'] : []), ...(kind === 'cluster' ? ['mode=cluster', 'cluster.forward=true'] : [])];
@@ -41,7 +43,7 @@ async function play(): Promise<void> {
     await set.apply(...settings, 'resources.limits.memory=1Gi', 'config.maxmemory-policy=volatile-lru');
     for (const ordinal of set.pods.keys()) assert.match(await ask(ordinal, 'INFO', 'memory'), /maxmemory:564133888\r[^]*maxmemory_policy:volatile-lru/);
   });
-  await step('deleted primary', async () => await set.replace(await findPrimary(), 'deleted'));
+  await step('deleted primary', async () => await set.replace(await findRole('master'), 'deleted'));
   if (kind === 'group') {
     await step('deleted pod 0', async () => {
       await ask(1, 'CONFIG', 'SET', 'maxmemory-policy', 'volatile-ttl');
@@ -51,7 +53,7 @@ async function play(): Promise<void> {
   }
   await step('rotated password', rotate);
   if (kind === 'cluster') return await changeCluster();
-  return await step('killed primary with a lost volume', async () => await set.replace(await findPrimary(), 'killed', true));
+  return await step('killed primary with a lost volume', async () => await set.replace(await findRole('master'), 'killed', true));
 }
 
 /** Goes through the three steps of docs/deployment.md. */
@@ -67,14 +69,11 @@ async function rotate(): Promise<void> {
   await allHave('requirepass-second', '');
 }
 
-/** Runs the commands of docs/deployment.md for a lost volume, and those with which the chart refuses to scale. */
+/** Has pods lose their volumes, and runs the commands with which the chart refuses to scale. */
 async function changeCluster(): Promise<void> {
-  await step('lost volume', async () => {
-    const id = await ask(4, 'CLUSTER', 'MYID');
-    await set.replace(4, 'deleted', true);
-    await cluster('remove', id);
-    await cluster('add', '--replica', addressOf(4));
-  });
+  await step('deleted primary with a lost volume', async () => await loseVolume(await findRole('master'), 'deleted'));
+  await step('deleted replica with a lost volume', async () => await loseVolume(await findRole('slave'), 'deleted'));
+  await step('killed primary with a lost volume', async () => await loseVolume(await findRole('master'), 'killed'), clusterFailoverMsMax);
   await step('scaled up', async () => {
     await set.scale(8);
     await cluster('add', addressOf(6), '--replica', addressOf(7));
@@ -89,11 +88,18 @@ async function changeCluster(): Promise<void> {
   });
 }
 
+/** A pod has to have the data as soon as it is available, since a rollout goes on then. */
+async function loseVolume(ordinal: number, how: 'deleted' | 'killed'): Promise<void> {
+  await set.replace(ordinal, how, true);
+  assert.match(await ask(ordinal, 'INFO', 'replication'), /master_link_status:up/);
+  assert.match(await cluster('status'), /Cluster ok.*3 primaries, 3 replicas/);
+}
+
 function cluster(action: string, ...words: string[]): Promise<string> {
   return set.pods[0]!.exec('sh', '/etc/tessera/cli.sh', 'cluster', action, 'localhost:6379', ...words);
 }
 
-async function step(name: string, act: () => Promise<void>): Promise<void> {
+async function step(name: string, act: () => Promise<void>, allowedPauseMs = pauseMsMax): Promise<void> {
   longestPauseMs = 0;
   await act();
   const keys = [...acknowledged];
@@ -103,17 +109,17 @@ async function step(name: string, act: () => Promise<void>): Promise<void> {
   const lost = keys.filter((_, at) => (found[at] as PromiseFulfilledResult<unknown>).value !== 1);
   console.log(`${name}: ${keys.length} acknowledged, ${lost.length} lost, longest pause ${Math.round(longestPauseMs)} ms`);
   assert.deepEqual(lost, []);
-  assert.ok(longestPauseMs <= pauseMsMax);
+  assert.ok(longestPauseMs <= allowedPauseMs);
 }
 
-/** Writes new keys through the Service, and connects anew after each failure. */
+/** Writes new keys through the Service, and connects anew after each failure. A key is tried until it is taken, so a pause of one shard counts. */
 async function write(): Promise<void> {
   lastWriteMs = performance.now();
-  for (let [count, turn] = [0, 0]; ; await delay(20)) {
+  for (let turn = 0; ; await delay(20)) {
     const { endpoints } = set;
     const client = endpoints.length === 0 ? undefined : await connect(endpoints[turn++ % endpoints.length]!.plan.ip).catch(() => undefined);
-    while (await client?.call('SET', `key:${++count}`, 'value').catch(() => undefined) !== undefined) {
-      acknowledged.push(`key:${count}`);
+    while (await client?.call('SET', `key:${acknowledged.length}`, 'value').catch(() => undefined) !== undefined) {
+      acknowledged.push(`key:${acknowledged.length}`);
       longestPauseMs = Math.max(longestPauseMs, performance.now() - lastWriteMs);
       lastWriteMs = performance.now();
       await delay(20);
@@ -128,8 +134,8 @@ async function primariesBesideReplicas(): Promise<string[]> {
   return lines.filter(([id, , , primaryId]) => zones.get(id) === zones.get(primaryId)).map(([id]) => id!);
 }
 
-async function findPrimary(): Promise<number> {
-  return (await Promise.all(set.pods.map((_, ordinal) => ask(ordinal, 'INFO', 'replication')))).findIndex((info) => info.includes('role:master'));
+async function findRole(role: 'master' | 'slave'): Promise<number> {
+  return (await Promise.all(set.pods.map((_, ordinal) => ask(ordinal, 'INFO', 'replication')))).findIndex((info) => info.includes(`role:${role}`));
 }
 
 function addressOf(ordinal: number): string {

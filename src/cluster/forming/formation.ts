@@ -12,11 +12,12 @@
 import { crypto } from '../../base/lazy-modules.ts';
 import type { Range } from '../migration/ranges.ts';
 import { fits, makePlan, nodeCountOf, type Plan, rangeOf, type Shape } from './plan.ts';
-import { type Address, hasAllSlots, hasSlots, knows, type Member, type Report, type Survey, type View } from './survey.ts';
+import { type Address, hasAllSlots, hasSlots, knows, type Member, othersIn, type Report, type Survey, type View } from './survey.ts';
 
 export type Action =
   | { readonly do: 'meet'; readonly ip: string; readonly port: number; readonly busPort: number }
   | { readonly do: 'replicate'; readonly primaryId: string }
+  | { readonly do: 'forget'; readonly id: string }
   | { readonly do: 'take-slots'; readonly range: Range };
 
 export interface FormationParts {
@@ -78,7 +79,7 @@ export class Formation {
 
   /** Returns the addresses to ask beside the seeds; undefined if no survey is needed. */
   addressesToAsk(view: View): readonly Address[] | undefined {
-    if (this.#mayForm) return view.members.filter(({ id, ip }) => id !== view.me.id && ip !== '');
+    if (this.#mayForm) return othersIn(view);
     return this.status === formed && view.members.every(({ isHeard }) => isHeard) ? undefined : [];
   }
 

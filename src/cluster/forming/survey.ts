@@ -10,6 +10,8 @@ export interface Member {
   readonly ip: string;
   readonly port: number;
   readonly busPort: number;
+  /** The name that it announces, if any. */
+  readonly hostname?: string;
   /** '' for a primary. */
   readonly primaryId: string;
   readonly ranges: readonly Range[];
@@ -53,7 +55,7 @@ const unheardFlags = NodeFlag.maybeFailed | NodeFlag.failed | NodeFlag.noAddress
 export function viewOf(state: ClusterState, overTls: boolean, nowMs: number): View {
   const members = [...state.nodes.values()].filter(({ flags }) => (flags & NodeFlag.handshake) === 0).map((node) => ({
     id: node.id, ip: node.ip, port: overTls ? node.tlsPort || node.port : node.port || node.tlsPort, busPort: node.busPort, primaryId: node.primaryId,
-    ranges: state.owners.rangesOf(node.id),
+    hostname: node.hostname, ranges: state.owners.rangesOf(node.id),
     isHeard: (node.flags & unheardFlags) === 0 && (node.pingSentMs === 0 || nowMs - node.pingSentMs < pongMsMax),
   }));
   return { members, me: members.find(({ id }) => id === state.myId)! };
@@ -79,4 +81,9 @@ export function hasAllSlots({ members }: View): boolean {
 
 export function knows({ members }: View, id: string): boolean {
   return members.some((member) => member.id === id);
+}
+
+/** Returns the other members whose addresses are known. */
+export function othersIn({ members, me }: View): Member[] {
+  return members.filter(({ id, ip }) => id !== me.id && ip !== '');
 }

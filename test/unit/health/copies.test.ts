@@ -24,6 +24,14 @@ test.each([['online', 'a,b', false], ['online', 'a', true], ['send_bulk', 'a,c',
   expect(reasonToStay({ info: `slave0:ip=b,port=1,state=${state}`, cluster: { info: `cluster_in_sync:${ids}\r\n`, nodes: '' } }) !== '').toBe(stays);
 });
 
+test.each([
+  [':1@2,pod-1 master - 0 0 0 connected', 'a', true], [':1@2,pod-1 master - 0 0 0 disconnected', 'a', false], [':1@2,pod-1 master - 0 0 0 connected', 'a,d', false],
+  [':3@4,pod-1 master - 0 0 0 connected', 'a', false], [':1@2,pod-1 slave e 0 0 0 connected', 'a', false],
+])('beside the node %s, a primary with the roster %s whose replica at pod-1:1 is gone has to stay: %s', (line, ids, stays) => {
+  const nodes = `a :1@2,pod-0 myself,master - 0 0 1 connected 0-16383\nb :1@2,pod-1 slave,fail a 0 0 1 disconnected\nc ${line}`;
+  expect(reasonToStay({ info: '', cluster: { info: `cluster_in_sync:${ids}\r\n`, nodes } }) !== '').toBe(stays);
+});
+
 test('events tell what has changed, the newest first', () => {
   const events = new Events();
   const infos = [groupInfo('a', 'inSync'), groupInfo('a', 'away'), groupInfo('a', 'away'), groupInfo('a', 'inSync', 'group_epoch:2', 'rdb_saves:1')];

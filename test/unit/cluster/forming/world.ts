@@ -158,7 +158,7 @@ export class World {
   #carryOut(node: Node, action: Action): void {
     if (action.do === 'meet') this.#meetings = [...this.#meetings.slice(-30), [node, action]];
     else if (action.do === 'replicate') node.role = { primaryId: action.primaryId, ranges: [] };
-    else node.role = { primaryId: '', ranges: [action.range] };
+    else if (action.do === 'take-slots') node.role = { primaryId: '', ranges: [action.range] };
     if (action.do === 'take-slots') this.taken.push([action.range.start, node.id]);
   }
 }
