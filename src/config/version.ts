@@ -8,9 +8,9 @@ export const tesseraCommit = 'unbuilt';
 
 /**
  * The version that clients are told (HELLO, INFO redis_version), because many look at it to know which commands
- * there are. It is the version whose answers count here, and that tests compare with. Our own version stands beside it.
+ * there are. It is the highest release all of whose commands tests have found here. Our own version stands beside it.
  */
-export const redisVersion = '8.6.3';
+export const redisVersion = '8.8.0';
 
 export function versionText(): string {
   return `Tessera server v=${tesseraVersion} sha=${tesseraCommit} node=${process.version} bits=64`;

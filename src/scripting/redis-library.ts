@@ -29,7 +29,7 @@ export interface RedisLibraryParts {
   /** Keeps what the script writes from replicas, or no more. */
   readonly keepFromReplicas: (isKept: boolean) => void;
   readonly log: (level: LogLevel, text: string) => void;
-  /** The version as clients are told it: '8.6.3'. */
+  /** The version as clients are told it: '8.8.0'. */
   readonly version: string;
 }
 

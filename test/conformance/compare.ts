@@ -9,6 +9,8 @@
  *   payload    as bytes, but a dumped value may end with an older version, and so with another checksum
  *   about      as bytes, but integers may differ by the tolerance unless they are negative
  */
+import { redisVersion } from '../../src/config/version.ts';
+import { REFERENCE_VERSION } from '../support/redis-binary.ts';
 import { splitElements } from '../support/resp-reply.ts';
 import type { Rule } from './script.ts';
 
@@ -18,7 +20,7 @@ const FOOTER_BYTES = 12;
 /** True when `actual` is what `expected` asks for. */
 export function agrees(rule: Rule, expected: Buffer, answer: Buffer): boolean {
   if (expected.equals(answer)) return true;
-  const actual = withFirstModule(answer);
+  const actual = asReference(answer);
   if (expected.equals(actual)) return true;
   switch (rule.kind) {
     case 'bytes':
@@ -39,10 +41,14 @@ export function essence(rule: Rule, answer: Buffer): Buffer {
   return rule.kind === 'shape' ? Buffer.from(emptied(answer), 'latin1') : answer;
 }
 
-/** The reference has vector sets as its only module, so the others are taken out of the list in HELLO and MODULE LIST. */
-function withFirstModule(answer: Buffer): Buffer {
+/** The reference names its own version in HELLO. It has vector sets as its only module, so the others are taken out of the list there and in MODULE LIST. */
+function asReference(answer: Buffer): Buffer {
   const list = /\*\d+\r\n((?:\*8|%4)\r\n\$4\r\nname\r\n\$9\r\nvectorset\r\n.*?args\r\n\*0\r\n)(?:(?:\*8|%4)\r\n\$4\r\nname\r\n.*?args\r\n\*0\r\n)+/gs;
-  return Buffer.from(answer.toString('latin1').replaceAll(list, '*1\r\n$1'), 'latin1');
+  return Buffer.from(answer.toString('latin1').replaceAll(list, '*1\r\n$1').replaceAll(versionField(redisVersion), () => versionField(REFERENCE_VERSION)), 'latin1');
+}
+
+function versionField(version: string): string {
+  return `$7\r\nversion\r\n$${version.length}\r\n${version}\r\n`;
 }
 
 function agreesAbout(expected: Buffer, actual: Buffer, tolerance: number): boolean {
