@@ -179,6 +179,14 @@ describe.each([['one door', 0, 'b'], ['several doors', 1, 'c']])('a node with %s
     expect(await say(client, 'MULTI', 'SET a 2', 'DISCARD', 'MULTI', 'PING', 'GET a', 'EXEC')).toEqual(['+OK', '+QUEUED', '+OK', '+OK', '+QUEUED', '+QUEUED', '*2 +PONG $1 1']);
   });
 
+  test('has the owner test the conditions of EXEC', async () => {
+    const outcome = async (command: string, conditions: string): Promise<string> => (await say(client, 'MULTI', command, `EXEC ${conditions}`)).at(-1)!;
+    await say(client, 'SET {a}v 1');
+    expect([await outcome('INCR a', 'IFEQ {a}v 1 NX a'), await outcome('INCR a', 'NX {a}v'), await outcome('PING', 'XX a'), await outcome('PING', 'NX a')]).toEqual(['*1 :1', '*-1', '*1 +PONG', '*-1']);
+    expect([await outcome('INCR a', `NX ${local}`), await outcome(`INCR ${local}`, 'XX a')]).toEqual([expect.stringContaining('CROSSSLOT'), expect.stringContaining('CROSSSLOT')]);
+    expect(await say(client, 'GET a', `GET ${local}`)).toEqual(['$1 1', '$-1']);
+  });
+
   test('watches keys on their owner', async () => {
     const increment = async (...before: string[]): Promise<string> => (await say(client, ...before, 'MULTI', 'INCR a', 'EXEC')).at(-1)!;
     expect(await increment('WATCH a', 'GET a', 'WATCH {a}x')).toBe('*1 :1');

@@ -59,6 +59,7 @@ describe.each([['replica', 1], ['witness', 2]])('a %s', (_, index) => {
       'ZSCORE z m', 'SELECT 99', 'KEYS *', 'SELECT 0', 'EVAL return(redis.call("INCR",KEYS[1])) 1 a', 'BLPOP none 0.01', 'ECHO x', 'WAIT 1 0', 'PUBLISH ch m',
       'MULTI', 'INCR a', 'PING', 'LPUSH a x', 'EXEC', 'MULTI', 'GET', 'SET a 0', 'EXEC', 'MULTI', 'SET a 0', 'DISCARD', 'MULTI', 'EXEC', 'EXEC',
       'MULTI', 'SELECT 5', 'SET in 5', 'SELECT 99', 'EXEC', 'GET in', 'SELECT 0', 'GET in', 'WATCH a', 'INCR a', 'MULTI', 'EXEC', 'WATCH a', 'INCR a', 'UNWATCH', 'WATCH b',
+      'MULTI', 'INCR a', 'EXEC IFEQ b 1 NX none', 'MULTI', 'INCR a', 'EXEC IFNE b 1', 'MULTI', 'EXEC XX none', 'MULTI', 'INCR a', 'EXEC SOON b', 'MULTI', 'PING', 'EXEC NX b',
       'MULTI', 'GET a', 'EXEC', 'HIMPORT PREPARE set f g', 'HIMPORT SET i set 1 2', 'HGET i g', 'UNSUBSCRIBE', 'FUNCTION LIST', 'PUBSUB NUMPAT', 'FLUSHALL',
     ];
     await Promise.all([client, direct].map((each) => each.call('HELLO', resp)));
