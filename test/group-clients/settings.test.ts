@@ -39,6 +39,10 @@ test('a change through any member holds on all, also on one that was down while 
     ]);
   }
 
+  expect([...await sayAt(replica, 'FT.CONFIG SET TIMEOUT 70', 'FT.CONFIG SET TIMEOUT x'), ...await sayAt(primary, 'FT.CONFIG SET MINPREFIX 3')])
+    .toEqual(['+OK', expect.stringMatching(/^-Bad value for TIMEOUT/), '+OK']);
+  for (const server of servers) expect((await sayAt(server, 'CONFIG GET search-timeout', 'CONFIG GET search-min-prefix')).map((reply) => reply.split(' ').at(-1))).toEqual(['70', '3']);
+
   writeFileSync(aclfile, 'user default on nopass ~* &* +@all\nuser loaded on >pw +ping\n');
   expect(await ask(witness, 'ACL', 'LOAD')).toBe('OK');
   expect(await ask(replica, 'ACL', 'USERS')).toEqual(['default', 'loaded']);

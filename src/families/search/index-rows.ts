@@ -44,6 +44,7 @@ export const indexRows: Record<string, FamilyRow> = {
     ...reads, flags: [], arity: -2, summary: 'A container for the commands about the settings of search.', syntax: 'FT.CONFIG',
     subcommands: {
       get: { ...reads, acl: ['admin'], arity: 3, summary: 'Returns settings of search by their older names.', syntax: 'FT.CONFIG GET option' },
+      help: { ...reads, acl: ['admin'], arity: 3, summary: 'Describes settings of search by their older names.', syntax: 'FT.CONFIG HELP option' },
       set: { ...reads, flags: ['admin'], arity: 4, summary: 'Changes a setting of search by its older name.', syntax: 'FT.CONFIG SET option value' },
     },
   },

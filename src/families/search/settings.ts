@@ -15,10 +15,17 @@ const directiveNames = {
 
 const places = Object.entries(directiveNames).map(([setting, name]) => [setting, familyDirectives.findIndex((each) => each.name === name)] as const);
 
+const stemPlace = familyDirectives.findIndex(({ name }) => name === 'search-min-stem-len');
+
 export const usualSettings = Object.fromEntries(places.map(([setting, place]) => [setting, numberOf(familyDirectives[place]!)])) as Settings;
 
 export function settingsOf({ settings }: Control): Settings {
   return Object.fromEntries(places.map(([setting, place]) => [setting, settings[Setting.familyDirectives + place]])) as Settings;
+}
+
+/** This one concerns indexing, so each node goes by its own. */
+export function stemmedBytesMinOf({ settings }: Control): number {
+  return settings[Setting.familyDirectives + stemPlace]!;
 }
 
 export function isSettings(value: unknown): value is Settings {

@@ -41,6 +41,9 @@ describe.each([[2, 1], [3, 2]] as const)(`in RESP%i with %i shards (TEST_SEED=${
     const both = { SEARCH: { query: 'red' }, VSIM: { field: '@v', vector: '$v', FILTER: '@g:{g1}' }, PARAMS: { v: blob(0) } };
     const { results } = await client.ft.hybrid('i', { ...both, LIMIT: { offset: 0, count: 50 }, COMBINE: { method: { type: 'RRF', WINDOW: 20 }, YIELD_SCORE_AS: 's' } });
     expect(Object.fromEntries(results.map(({ __key: key, s }) => [key, Number(s)]))).toEqual(Object.fromEntries(rankings.flat().map(({ key }) => [key, expect.closeTo(scoreOf(key), 8)])));
+    const explained = await client.ft.hybrid('i', { ...both, EXPLAINSCORE: true, LOAD: '@g', FILTER: '@g == "g1"' });
+    const inGroup = [...new Set(rankings.flat())].filter(({ g }) => g === 'g1').map(({ key }) => scoreOf(key));
+    expect([explained.totalResults, explained.results[0]!['score']]).toEqual([inGroup.length, expect.closeTo(Math.max(...inGroup), 8)]);
     const linear = await client.ft.hybrid('i', { ...both, COMBINE: { method: { type: 'LINEAR', ALPHA: 0, BETA: 1 } } });
     expect(linear.results.map(({ __key: key }) => key)).toEqual(rankings[1]!.map(({ key }) => key));
   });
@@ -65,6 +68,7 @@ describe.each([[2, 1], [3, 2]] as const)(`in RESP%i with %i shards (TEST_SEED=${
   test('suggestions, synonyms and dictionaries outlast a reload', async () => {
     await client.ft.sugAdd('s', 'Berlin', 3, { PAYLOAD: 'de' });
     await client.ft.sugAdd('s', 'Bern', 1);
+    expect([await client.ft.sugAdd('s', 'b'.repeat(256), 1), await client.ft.sugDel('s', 'b'.repeat(1e6))]).toEqual([2, 0]);
     await client.ft.synUpdate('i', 'colours', ['red', 'crimson']);
     await client.ft.dictAdd('words', ['rex', 'gone']);
     await client.ft.dictDel('words', 'gone');
@@ -72,6 +76,8 @@ describe.each([[2, 1], [3, 2]] as const)(`in RESP%i with %i shards (TEST_SEED=${
     await client.sendCommand(['DEBUG', 'RELOAD']);
     expect([await client.ft.sugGet('s', 'ber'), await client.ft.sugGet('s', 'bwrl', { FUZZY: true }), (await client.ft.sugGetWithPayloads('s', 'berl'))![0]])
       .toEqual([['Berlin', 'Bern'], ['Berlin'], { suggestion: 'Berlin', payload: 'de' }]);
+    expect([await client.ft.sugGetWithScores('s', 'berlin'), await client.ft.sugGetWithScoresWithPayloads('s', 'berlin')])
+      .toEqual([[{ suggestion: 'Berlin', score: expect.any(Number) }], [{ suggestion: 'Berlin', score: expect.any(Number), payload: 'de' }]]);
     expect([await client.ft.sugDel('s', 'Bern'), await client.ft.sugLen('s'), await client.ft.dictDump('words'), await client.ft.aliasList('i')]).toEqual([1, 1, ['rex'], ['other']]);
     expect((await ids('crimson')).length).toBe(documents.filter(({ isRed }) => isRed).length);
     expect((await client.ft.synDump('i'))['crimson']).toEqual(['colours']);

@@ -1,6 +1,7 @@
 /** A large document is indexed in many small steps, between which its key may change and the arena may fill up. */
 import { expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
+import { Control } from '../../../src/channel/control.ts';
 import { parseCreate } from '../../../src/families/search/definitions/parse.ts';
 import type { Place, Source } from '../../../src/families/search/shard/source.ts';
 import { ShardIndex } from '../../../src/families/search/shard/shard-index.ts';
@@ -20,7 +21,7 @@ function indexOf(hash: Map<string, string>) {
   const field = ({ bytes }: Place) => ({ bytes: Buffer.from(hash.get(String(bytes))!, 'latin1'), offset: 0, length: hash.get(String(bytes))!.length });
   const source = { open: () => hash.size > 0, field, expiresMs: Infinity } as unknown as Source;
   const definition = parseCreate('i STOPWORDS 0 SCHEMA t TEXT NOSTEM g TAG INDEXEMPTY n NUMERIC'.split(' '));
-  return { keyspace, index: new ShardIndex(definition, { keyspace, source, vectorTools: new VectorTools(keyspace.arena) }) };
+  return { keyspace, index: new ShardIndex(definition, { keyspace, control: Control.create(1), source, vectorTools: new VectorTools(keyspace.arena) }) };
 }
 
 test(`a text has the same terms in pieces as in one, and a step makes few of them (TEST_SEED=${seed})`, () => {

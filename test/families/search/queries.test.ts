@@ -70,6 +70,16 @@ function answersForAll(clientOf: () => RespClient): void {
     expect(found.toSorted()).toEqual(documents.map(([, key]) => key).toSorted());
   });
 
+  test('loses no row of a cursor to its TIMEOUT', async () => {
+    let [[, ...rows], id] = await run(clientOf(), 'FT.AGGREGATE i * TIMEOUT 1 LOAD 1 @n', ...slowSteps.slice(0, 4), 'WITHCURSOR', 'COUNT', count) as [Reply[], number];
+    expect(rows.length).toBeLessThan(count);
+    while (id !== 0) {
+      const [[, ...more], next] = await run(clientOf(), 'FT.CURSOR READ i', id) as [Reply[], number];
+      [rows, id] = [[...rows, ...more], next];
+    }
+    expect(rows.length).toBe(count);
+  });
+
   test('shows a user only the keys that it may read', async () => {
     const client = clientOf();
     await run(client, 'ACL SETUSER narrow on nopass +@all ~d:12?');
@@ -86,6 +96,19 @@ describe('one node', () => {
   test('puts a row into the group of each element of an array', async () => {
     expect(await single.call('FT.AGGREGATE', 'i', '@n:[0 1]', 'LOAD', 1, 'g', 'APPLY', 'split(format("all,%s", @g))', ...'AS p GROUPBY 1 @p REDUCE COUNT 0 AS c SORTBY 1 @p'.split(' ')))
       .toEqual([3, ['p', 'all', 'c', '2'], ['p', 'g0', 'c', '1'], ['p', 'g1', 'c', '1']]);
+  });
+
+  test('returns no more rows than MAXAGGREGATERESULTS, unless through a cursor', async () => {
+    const lines = ['FT.CONFIG SET MAXAGGREGATERESULTS 3', 'FT.AGGREGATE i * LOAD 1 @n', 'FT.AGGREGATE i * SORTBY 1 @n', 'FT.AGGREGATE i @n:[1] WITHCURSOR', 'FT.CONFIG SET MAXAGGREGATERESULTS -1'];
+    const [, plain, sorted, cursor] = await single.pipeline(lines.map((line) => line.split(' ').map((word) => word.replace('[1]', '[1 5]')))) as Reply[][][];
+    expect([plain, sorted, cursor![0]].map((rows) => rows!.length - 1)).toEqual([3, 3, 5]);
+  });
+
+  test('stems shorter words after MINSTEMLEN, which FT.CONFIG HELP shows', async () => {
+    const lines = ['FT.CREATE s PREFIX 1 s: SCHEMA t TEXT', 'HSET s:1 t ads', 'FT.SEARCH s ad', 'FT.CONFIG SET MINSTEMLEN 3', 'HSET s:2 t ads', 'FT.SEARCH s ad HIGHLIGHT',
+      'FT.CONFIG HELP minstemlen', 'FT.CONFIG SET MINSTEMLEN 4', 'FT.DROPINDEX s DD'];
+    expect((await single.pipeline(lines.map((line) => line.split(' ')))).slice(2, 7))
+      .toEqual([[0], 'OK', 1, [1, 's:2', ['t', '<b>ads</b>']], [['MINSTEMLEN', 'Description', expect.stringContaining('stem'), 'Value', '3']]]);
   });
 
   test('samples as many distinct rows as asked', async () => {
@@ -181,6 +204,11 @@ describe('a cluster', () => {
   test('scores and expands as one node does', async () => {
     const line = 'FT.SEARCH i word*|runs NOCONTENT WITHSCORES SORTBY n LIMIT 0 400';
     expect(await run(first.client, line)).toEqual(await run(single, line));
+  });
+
+  test('waits for the rows of a slow node, whatever the TIMEOUT of a cursor', async () => {
+    const [, reply] = await Promise.all([run(first.client, 'DEBUG SLEEP 1.3'), run(second.client, 'FT.AGGREGATE i * TIMEOUT 1 GROUPBY 0 REDUCE COUNT 0 AS c WITHCURSOR')]);
+    expect(reply).toEqual([[1, ['c', String(count)]], expect.any(Number)]);
   });
 
   test('describes the index of all nodes', async () => {

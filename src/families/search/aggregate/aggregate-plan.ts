@@ -17,6 +17,8 @@ import { applying, type Arrangement, arranging, filtering, grouping, type Step }
 export interface AggregatePlan extends Plan {
   readonly properties: Properties;
   readonly steps: readonly Step[];
+  /** The most rows of a reply without a cursor. */
+  readonly rowsMax: number;
 }
 
 const defaultCursorCount = 1000;
@@ -42,7 +44,7 @@ export function planAggregation(index: IndexDefinition, [text, ...rest]: readonl
   const { grouping: folding } = pipeline;
   const limit = nearest?.count ?? pipeline.hitsNeeded;
   return {
-    properties, steps, cursor, time: options.time, dialect: options.dialect,
+    properties, steps, cursor, rowsMax: settings.aggregateResultsMax, time: options.time, dialect: options.dialect,
     request: {
       ...options.requestOf(query, addsScores), ...pipeline.loading, ...(nearest ? { nearest } : folding && { grouping: folding }), ...(limit !== undefined && { limit }),
       order: nearest === undefined ? 'age' : { by: nearest.as, isDescending: false },

@@ -31,7 +31,7 @@ export async function aggregate(call: SearchCall, node: SearchNode, words: reado
   });
   const aggregation = new Aggregation(plan, source, work);
   if (plan.cursor === undefined) {
-    const rows = await aggregation.read(Infinity);
+    const rows = await aggregation.readAll();
     return { work, write: () => aggregation.write(call.reply, rows) };
   }
   const { index } = plan.request;
@@ -43,13 +43,14 @@ export async function aggregate(call: SearchCall, node: SearchNode, words: reado
   return { work, write: () => replyWithCursor(call, cursor) };
 }
 
-export async function readCursor(call: SearchCall): Promise<void> {
+export async function readCursor(call: SearchCall, { signal }: SearchNode): Promise<void> {
   const words = new Arguments(call.words.slice(4));
   const count = words.accept('COUNT') ? words.count('COUNT') : 0;
   if (!words.isAtEnd) words.failUnknown();
   const cursor = await takeCursor(call);
   if (cursor === undefined) throw new SearchError(`Cursor not found, id: ${cursorIdOf(call)}`);
   cursor.count = count || cursor.count;
+  cursor.aggregation.work.signal = signal;
   return replyWithCursor(call, cursor, cursorIdOf(call));
 }
 

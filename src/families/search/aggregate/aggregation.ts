@@ -1,6 +1,6 @@
 /** A running aggregation, whose rows are read at once or through a cursor. */
 import type { ReplyWriter } from '../../../protocol/reply-writer.ts';
-import { jsonTexts, maps, toText, type Value } from '../expression/values.ts';
+import { jsonTexts, maps, toText, type Value, withDoubles } from '../expression/values.ts';
 import { addContent, endResult, label, writeResults } from '../query/results-reply.ts';
 import type { Work } from '../query/work.ts';
 import type { HitSource } from '../query-tree.ts';
@@ -21,7 +21,7 @@ export class Aggregation {
   constructor(plan: AggregatePlan, source: HitSource, work: Work) {
     this.#plan = plan;
     this.#source = source;
-    this.#run = { work, total: 0 };
+    this.#run = { work, total: 0, filteredCount: 0 };
     this.#output = plan.steps.reduce((input, step) => step(input, this.#run), this.#rowsOfHits());
   }
 
@@ -50,8 +50,17 @@ export class Aggregation {
     return rows;
   }
 
-  get total(): number {
-    return this.#run.total;
+  readAll(): Promise<Row[]> {
+    return this.read(this.#plan.rowsMax).finally(() => this.isDone || this.close());
+  }
+
+  get work(): Work {
+    return this.#run.work;
+  }
+
+  /** The total of FT.HYBRID. That of FT.AGGREGATE also counts what a FILTER drops. */
+  get passedCount(): number {
+    return this.#run.total - this.#run.filteredCount;
   }
 
   write(reply: ReplyWriter, rows: readonly Row[]): Promise<void> {
@@ -101,5 +110,5 @@ function writeValue(reply: ReplyWriter, value: Value): void {
   if (jsonTexts.has(value)) return reply.bulkLatin1(jsonTexts.get(value)!);
   if (maps.has(value)) reply.map(value.length / 2);
   else reply.array(value.length);
-  return value.forEach((element) => writeValue(reply, element));
+  return value.forEach((element) => (typeof element === 'number' && withDoubles.has(value) ? reply.double(element) : writeValue(reply, element)));
 }

@@ -1,5 +1,5 @@
 /** Reads the arguments of FT.HYBRID: a search by words, one by a vector, how their rankings are combined, and the steps of an aggregation. */
-import type { Value } from '../expression/values.ts';
+import { type Value, withDoubles } from '../expression/values.ts';
 import { Arguments, badArguments } from '../query/arguments.ts';
 import { resultsMax } from '../query/limits.ts';
 import { readCount, readNumber } from '../query/numbers.ts';
@@ -60,7 +60,7 @@ export function planHybrid(index: IndexDefinition, args: readonly string[], sett
   const { properties, steps, loading } = pipeline;
   const byVector = vectorRequest(clause, filter, options, combination.window);
   const request: SearchRequest = { ...loading, ...(side === 'text' ? { ...options.requestOf(textQuery, true), order: 'score', limit: combination.window } : byVector) };
-  return { request, properties, steps, combination, metric: clause.field.metric, time: options.time, dialect: options.dialect };
+  return { request, properties, steps, rowsMax: settings.aggregateResultsMax, combination, metric: clause.field.metric, time: options.time, dialect: options.dialect };
 }
 
 function readText(words: Arguments, options: QueryOptions): { text: string; as?: string } {
@@ -150,7 +150,12 @@ function addScores(index: IndexDefinition, pipeline: Pipeline, names: readonly (
     if (properties.positions.has(name)) throw new SearchError(`Property \`${name}\` specified more than once`);
     properties.fromHit(name, readers[i]!);
   }
-  if (explains) properties.fromHit('score', ({ score, explanation }): Value => [score, explanation!]);
+  if (!explains) return;
+  properties.fromHit('score', ({ score, explanation }): Value => {
+    const pair = [score, explanation!];
+    withDoubles.add(pair);
+    return pair;
+  });
 }
 
 function vectorRequest({ field, vector: given, nearest, radius }: VectorClause, filter: Query | undefined, options: QueryOptions, window: number): Omit<SearchRequest, 'load'> {

@@ -31,13 +31,13 @@ export async function hybrid(call: SearchCall, node: SearchNode, words: readonly
     for (const warning of other.work.warnings) work.warnings.add(warning);
     work.profiles.push(...other.work.profiles);
     const aggregation = new Aggregation(plan, sourceOf(await combine(plan, byText!, byVector!, work)), work);
-    const rows = await aggregation.read(Infinity);
+    const rows = await aggregation.readAll();
     const write = async (): Promise<void> => {
       work.restart(0);
       work.signal = undefined;
       reply.map(4);
       reply.simple('total_results');
-      reply.integer(aggregation.total);
+      reply.integer(aggregation.passedCount);
       reply.simple('results');
       reply.array(rows.length);
       for (const row of rows) {

@@ -10,6 +10,8 @@ export interface Run {
   readonly work: Work;
   /** The number of matches, or of the groups of the last GROUPBY. */
   total: number;
+  /** The number of those that a FILTER has dropped so far. */
+  filteredCount: number;
 }
 
 export type Step = (input: Batches, run: Run) => Batches;
@@ -40,13 +42,15 @@ export function applying(expression: Expression<Row>, position: number): Step {
 }
 
 export function filtering(expression: Expression<Row>): Step {
-  return async function* filter(input, { work }) {
+  return async function* filter(input, run) {
+    const { work } = run;
     for await (const rows of input) {
       const passed: Row[] = [];
       for (const row of rows) {
         if (isTrue(expression(row))) passed.push(row);
         if (work.isDue) await work.pause();
       }
+      run.filteredCount += rows.length - passed.length;
       yield passed;
     }
   };
@@ -80,7 +84,7 @@ export function grouping(positions: readonly number[], reducers: readonly Reduce
         }
       }
     }
-    run.total = groups.size;
+    [run.total, run.filteredCount] = [groups.size, 0];
     let rows: Row[] = [];
     for (const { key, accumulators, origin } of groups.values()) {
       for (const accumulator of accumulators) key.push(await accumulator.result());

@@ -180,7 +180,7 @@ function timeOf({ time: { timeoutMs, countsWaits, isLenient }, cursor }: Plan): 
   return { time: { timeoutMs: (cursor === undefined && timeoutMs) || Infinity, waitMs: (countsWaits && timeoutMs) || Infinity, isLenient } };
 }
 
-/** Returns how long another node may take, 0 for no limit. It may first wait for its index, and then work. */
-function patienceOf({ time: { timeoutMs, countsWaits } }: Plan): number {
-  return countsWaits && timeoutMs > 0 ? 2 * timeoutMs + graceMs : 0;
+/** Returns how long another node may take, 0 for no limit. It may first wait for its index, and then work, for a cursor without a limit. */
+function patienceOf({ time: { timeoutMs, countsWaits }, cursor }: Plan): number {
+  return cursor === undefined && countsWaits && timeoutMs > 0 ? 2 * timeoutMs + graceMs : 0;
 }

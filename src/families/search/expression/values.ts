@@ -7,6 +7,8 @@ export type Value = number | string | null | readonly Value[];
 /** Lists that a reply shows otherwise: all matches of a JSON path as their text, and names and values by turns as a map. */
 export const jsonTexts = new WeakMap<readonly Value[], string>();
 export const maps = new WeakSet<readonly Value[]>();
+/** Lists whose numbers RESP3 has as doubles. All others are strings. */
+export const withDoubles = new WeakSet<readonly Value[]>();
 
 /** Returns undefined for what is no number. An empty string is 0, as for C's `strtod`. */
 export function toNumber(value: Value | undefined): number | undefined {

@@ -69,7 +69,7 @@ export function* evaluate(parts: EvaluationParts, request: SearchRequest, statis
   const sortText = sortTextOf(index.definition, plan, order);
   const readsKeys = request.load.length > 0 || request.loadsContent === true || request.loadsPayload === true || sortText !== undefined;
   const recheck = readsKeys ? new Recheck(parts.upkeep, { index, request, statistics: surveyed, sortText, farthest }) : undefined;
-  const highlighter = (request.highlight ?? request.summary) && new Highlighter(index.definition, request, surveyed);
+  const highlighter = (request.highlight ?? request.summary) && new Highlighter(index, request, surveyed);
   const results = new Results(index.definition, request, highlighter, recheck);
   const collector = new Collector(parts, plan, results, { readsKeys, rankOf: sortText === undefined ? rankingByNumber(index, plan, order) : rankingByText(parts, sortText) });
   try {

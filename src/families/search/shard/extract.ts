@@ -51,6 +51,7 @@ export class Extract {
   vectorBytes = 0;
   position = 0;
   language = '';
+  stemmedBytesMin = 0;
   synonyms: Synonyms | undefined;
 
   add(group: number, text: string, position: number, weight: number): void {
@@ -92,12 +93,13 @@ export class Extractor {
   }
 
   /** Copies what is needed of the key that the source has open. Throws BadValue. */
-  extract(): Extract {
+  extract(stemmedBytesMin: number): Extract {
     const { fields, language, score } = this.#definition;
     const extract = new Extract();
     const ownScore = this.#scorePlace === undefined ? NaN : numberOf(this.#source.text(this.#scorePlace) ?? '');
     extract.language = this.#languagePlace === undefined ? language : languageOf(this.#source.text(this.#languagePlace), language);
     extract.score = Number.isFinite(ownScore) ? ownScore : score;
+    extract.stemmedBytesMin = stemmedBytesMin;
     extract.synonyms = this.#definition.synonyms;
     extract.expiresMs = this.#source.expiresMs;
     for (let number = 0; number < fields.length; number++) {
@@ -214,7 +216,7 @@ function addWords(extract: Extract, field: TextField, number: number, words: rea
   for (const word of words) {
     const position = (Math.min(++extract.position, positionMax) << fieldBits) | number;
     extract.add(textGroup, word, position, weight);
-    const stem = isStemmed ? stemTerm(word, extract.language) : undefined;
+    const stem = isStemmed ? stemTerm(word, extract.language, extract.stemmedBytesMin) : undefined;
     if (stem !== undefined) extract.add(textGroup, stem, position, stemWeight);
     if (extract.synonyms !== undefined) for (const group of synonymTerms(extract.synonyms, word)) extract.add(textGroup, group, position, stemWeight);
     if (field.phonetic !== undefined) for (const code of phoneticTerms(word)) extract.add(textGroup, code, position, stemWeight);

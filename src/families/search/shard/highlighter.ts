@@ -26,15 +26,17 @@ const wordCharacter = /[\w\x80-\xff]/;
 
 export class Highlighter {
   readonly #definition: IndexDefinition;
+  readonly #stemmedBytesMin: number;
   readonly #request: SearchRequest;
   readonly #terms: ReadonlySet<string>;
   readonly #stopWords: ReadonlySet<string>;
 
-  constructor(definition: IndexDefinition, request: SearchRequest, { terms }: Statistics) {
+  constructor({ definition, stemmedBytesMin }: { definition: IndexDefinition; stemmedBytesMin: number }, request: SearchRequest, { terms }: Statistics) {
     const nodes = nodesOf(request.query);
     const negated = new Set(nodes.flatMap((node) => (node.kind === 'not' ? nodesOf(node) : [])));
     this.#terms = new Set(nodes.filter(isTermQuery).flatMap((node, i) => (node.kind === 'text' && !negated.has(node) ? terms[i]!.map(([term]) => term) : [])));
     this.#definition = definition;
+    this.#stemmedBytesMin = stemmedBytesMin;
     this.#request = request;
     this.#stopWords = new Set(definition.stopWords ?? defaultStopWords);
   }
@@ -66,7 +68,7 @@ export class Highlighter {
 
   *#find(field: TextField, text: string, language: string): Steps<Mark[]> {
     const isFound = (word: string): boolean => this.#terms.has(word)
-      || (!field.flags.includes('NOSTEM') && this.#terms.has(stemTerm(word, language) ?? word))
+      || (!field.flags.includes('NOSTEM') && this.#terms.has(stemTerm(word, language, this.#stemmedBytesMin) ?? word))
       || synonymTerms(this.#definition.synonyms, word).some((group) => this.#terms.has(group))
       || (field.phonetic !== undefined && phoneticTerms(word).some((code) => this.#terms.has(code)));
     const marks: Mark[] = [];

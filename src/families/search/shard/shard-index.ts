@@ -4,6 +4,7 @@
  * A large document is indexed in many steps too, during which searches of the index pause and there is no other update.
  */
 import { InvariantError } from '../../../base/assert.ts';
+import type { Control } from '../../../channel/control.ts';
 import { hasPrefix } from '../../../channel/definition-store.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { ArenaFullError, Purpose } from '../../../memory/arena.ts';
@@ -11,6 +12,7 @@ import { latin1 } from '../../../protocol/ascii.ts';
 import { writeKeyedHead } from '../../../structures/keyed-record.ts';
 import type { Failures, IndexFigures } from '../questions.ts';
 import type { IndexDefinition } from '../schema.ts';
+import { stemmedBytesMinOf } from '../settings.ts';
 import { documentHeaderWords, Documents, DocumentWord, Fact, factCount, TermEntry } from './document.ts';
 import { BadValue, type Extract, Extractor } from './extract.ts';
 import { NumberLists, valueOfPoint } from './number-lists.ts';
@@ -23,6 +25,7 @@ import { VectorIndex, vectorRootWords, type VectorTools } from './vector-index.t
 
 export interface IndexParts {
   readonly keyspace: Keyspace;
+  readonly control: Control;
   readonly source: Source;
   readonly vectorTools: VectorTools;
 }
@@ -67,6 +70,7 @@ export class ShardIndex {
   scannedShare = 0;
   totalLength = 0;
   readonly #keyspace: Keyspace;
+  readonly #control: Control;
   readonly #source: Source;
   #extractor: Extractor;
   readonly #lists: SortedLists;
@@ -78,7 +82,7 @@ export class ShardIndex {
   #usedBytes = 0;
 
   /** Throws ArenaFullError. */
-  constructor(definition: IndexDefinition, { keyspace, source, vectorTools }: IndexParts) {
+  constructor(definition: IndexDefinition, { keyspace, control, source, vectorTools }: IndexParts) {
     const { arena } = keyspace;
     const columnFields = [...definition.fields.entries()].filter(([, { type }]) => type !== 'TEXT' && type !== 'TAG');
     const rootWords = RootWord.columns + columnFields.length * vectorRootWords;
@@ -94,6 +98,7 @@ export class ShardIndex {
       return { number, field, isGeo: facts.type === 'GEO', vectors, list: vectors !== undefined || facts.type === 'GEOSHAPE' || facts.flags.includes('NOINDEX') ? 0 : own };
     });
     this.#keyspace = keyspace;
+    this.#control = control;
     this.#source = source;
     this.#extractor = new Extractor(definition, source);
     this.#lists = new SortedLists(arena, 1);
@@ -102,6 +107,10 @@ export class ShardIndex {
 
   get documentCount(): number {
     return this.#lists.count(this.#root + RootWord.all) - this.readers.removed.size;
+  }
+
+  get stemmedBytesMin(): number {
+    return stemmedBytesMinOf(this.#control);
   }
 
   get figures(): IndexFigures {
@@ -229,7 +238,7 @@ export class ShardIndex {
     const name = (): string => latin1(bytes, offset, length);
     try {
       if (!this.#source.open(this.definition.keyType, slot, this.#keyspace.find(0, slot, bytes, offset, length), nowMs) || !this.#extractor.accepts(name)) return undefined;
-      const extract = this.#extractor.extract();
+      const extract = this.#extractor.extract(this.stemmedBytesMin);
       yield* this.#extractor.split(extract);
       return extract;
     } catch (error) {

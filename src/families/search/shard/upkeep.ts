@@ -91,7 +91,7 @@ export class Upkeep {
 
   /** Returns an empty index, which whoever asks for it has to keep up and to free. Throws ArenaFullError. */
   newIndex(definition: IndexDefinition): ShardIndex {
-    return new ShardIndex(definition, { keyspace: this.#parts.keyspace, source: this.#source, vectorTools: this.#vectorTools });
+    return new ShardIndex(definition, { keyspace: this.#parts.keyspace, control: this.#parts.control, source: this.#source, vectorTools: this.#vectorTools });
   }
 
   /** Makes and drops indexes as the definitions say, and begins them anew if any key may have changed. */

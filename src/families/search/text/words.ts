@@ -18,7 +18,6 @@ interface Stemmer {
   stem(word: string): string;
 }
 
-const stemmedBytesMin = 4;
 /** Longer words have neither a stem nor phonetic codes, which bounds the time for one and the size of the cache. */
 const analyzedBytesMax = 64;
 const cachedStemsMax = 50_000;
@@ -83,8 +82,8 @@ export function upperCase(text: string): string {
 }
 
 /** Returns `+stem`, or undefined if the word is short or its own stem. */
-export function stemTerm(word: string, language: string): string | undefined {
-  if (word.length < stemmedBytesMin) return undefined;
+export function stemTerm(word: string, language: string, bytesMin: number): string | undefined {
+  if (word.length < bytesMin) return undefined;
   const stem = stemOf(word, language);
   return stem === word ? undefined : `+${stem}`;
 }
