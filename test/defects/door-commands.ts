@@ -30,7 +30,7 @@ const searches = [
   'FT.ALTER i SCHEMA ADD n NUMERIC', 'FT.DROPINDEX i', 'FT.DROP i', 'FT.ALIASADD a i', 'FT.ALIASUPDATE a i', 'FT.ALIASDEL a', 'FT.ALIASLIST i', 'FT.INFO i', 'FT._LIST', 'FT.TAGVALS i g',
   'FT.SEARCH i word', 'FT.AGGREGATE i * GROUPBY 1 @g', 'FT.CURSOR READ i 1', 'FT.EXPLAIN i word', 'FT.EXPLAINCLI i word', '_ft.peer x y', 'FT.CONFIG GET *',
   'FT.DICTADD d word', 'FT.DICTDEL d word', 'FT.DICTDUMP d', 'FT.SYNUPDATE i g word', 'FT.SYNDUMP i', 'FT.SPELLCHECK i wort', 'FT.PROFILE i SEARCH QUERY word',
-  'FT.HYBRID i SEARCH word VSIM @v $v PARAMS 2 v abcd',
+  'FT.HYBRID i SEARCH word VSIM @v $v PARAMS 2 v abcd', 'FT.GET i doc:1', 'FT.MGET i doc:1',
 ];
 
 /** What a server alone executes. */

@@ -4,6 +4,7 @@ import { definitionHandlers, maintainDefinitions } from './cluster/definitions.t
 import { configHandlers } from './config-command.ts';
 import { commandsOf, effectHandlers } from './definitions/effects.ts';
 import { readDefinitions, readDictionaries, versionFor, writeDefinitions, writeDictionaries } from './definitions/rdb-codec.ts';
+import { deleteDocument } from './document-commands.ts';
 import { search } from './family.ts';
 import { definitionEffects } from './index-rows.ts';
 import { infoHandlers } from './info.ts';
@@ -23,7 +24,7 @@ const mainHandlers = Object.entries({ ...definitionHandlers, ...infoHandlers })
 const doorHandlers: Record<string, DoorHandler> = { ...configHandlers, ...Object.fromEntries(mainHandlers), ...queryHandlers };
 
 export const code: FamilyCode = {
-  handlers: { ...effectHandlers, ...suggestionHandlers },
+  handlers: { ...effectHandlers, ...suggestionHandlers, 'ft.del': deleteDocument },
   doorHandlers: Object.fromEntries(Object.entries(doorHandlers).map(([name, handler]) => [name, guarded(handler)])),
   kinds: { trietype0: ({ arena }) => new SuggestionKind(arena) },
   indexes: {

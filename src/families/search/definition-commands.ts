@@ -58,6 +58,8 @@ const changes: Readonly<Record<string, Change>> = {
     const definition = definitionNamed(definitionsOf(node), name!);
     if (definition === undefined) throw noSuchIndex(name!);
     expectRights(definition, writer);
+    // Earlier writes are indexed without the new words, which SKIPINITIALSCAN shows.
+    await askAll(node, 'figures', { index: definition.name });
     await execute(node, [[definitionEffects.addSynonyms, definition.name, ...words]]);
   },
   'ft.dictadd': (node, words) => execute(node, [[definitionEffects.addWords, ...words]]),

@@ -1,4 +1,5 @@
 /** The rows of the commands that define indexes and describe them. */
+import { oneKey } from '../../commands/table/key-specs.ts';
 import type { FamilyRow } from '../family.ts';
 
 /** Changes of definitions as they are logged and replicated, under the names that Redis gives them. It has no versions. */
@@ -25,6 +26,7 @@ export const indexRows: Record<string, FamilyRow> = {
   'ft.alter': { ...changes, flags: ['write', 'denyoom'], arity: -5, summary: 'Adds fields to an index.', syntax: 'FT.ALTER index [SKIPINITIALSCAN] SCHEMA ADD field [field ...]' },
   'ft.dropindex': { ...changes, acl: ['dangerous'], arity: -2, since: '2.0.0', summary: 'Drops an index, and with DD its documents.', syntax: 'FT.DROPINDEX index [DD]' },
   'ft.drop': { ...changes, acl: ['dangerous'], arity: -2, summary: 'Drops an index, and its documents unless KEEPDOCS is given.', syntax: 'FT.DROP index [KEEPDOCS]' },
+  'ft.del': { since: '1.0.0', flags: ['write'], keys: oneKey('RM delete', 2), leavesValues: true, arity: -3, summary: 'Deletes the key of a document.', syntax: 'FT.DEL index key [DD]' },
   'ft.aliasadd': { ...changes, arity: 3, summary: 'Gives an index an alias.', syntax: 'FT.ALIASADD alias index' },
   'ft.aliasupdate': { ...changes, arity: 3, summary: 'Gives an index an alias, which another may have had.', syntax: 'FT.ALIASUPDATE alias index' },
   'ft.aliasdel': { ...changes, arity: 2, summary: 'Removes an alias.', syntax: 'FT.ALIASDEL alias' },

@@ -7,6 +7,7 @@ import { aggregate, deleteCursor, readCursor } from './aggregate/aggregate.ts';
 import { hybrid } from './aggregate/hybrid.ts';
 import { definitionAnswerers } from './cluster/definitions.ts';
 import { answerPeer } from './cluster/peer-command.ts';
+import { getDocuments } from './document-commands.ts';
 import type { SearchNode } from './node.ts';
 import { profile } from './query/profile.ts';
 import { explainAsLines, explainAsText, search } from './query/search.ts';
@@ -26,6 +27,7 @@ const searches: Readonly<Record<string, Query>> = {
 };
 const queries: Readonly<Record<string, Query>> = {
   ...searches, 'ft.cursor|read': readCursor, 'ft.cursor|del': deleteCursor, 'ft.explain': explainAsText, 'ft.explaincli': explainAsLines, '_ft.peer': answerPeer,
+  'ft.get': getDocuments, 'ft.mget': getDocuments,
 };
 
 const execute = remote('query', async (node, name: string, command: Command, resp: ReplyWriter['resp']) => {

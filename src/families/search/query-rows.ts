@@ -23,6 +23,8 @@ export const queryRows: Record<string, FamilyRow> = {
   'ft.explain': { ...reads, arity: -3, summary: 'Returns how a query is understood.', syntax: 'FT.EXPLAIN index query [DIALECT dialect]' },
   'ft.explaincli': { ...reads, arity: -3, summary: 'Returns how a query is understood, line by line.', syntax: 'FT.EXPLAINCLI index query [DIALECT dialect]' },
   '_ft.peer': { ...reads, flags: ['admin'], arity: 3, summary: 'Answers another node of the cluster about indexes. For nodes only.', syntax: '_FT.PEER kind question' },
+  'ft.get': { ...reads, arity: 3, summary: 'Returns the fields of a document.', syntax: 'FT.GET index key' },
+  'ft.mget': { ...reads, arity: -3, complexity: 'O(N) with N keys', summary: 'Returns the fields of documents.', syntax: 'FT.MGET index key [key ...]' },
   'ft.hybrid': {
     ...reads, arity: -7, since: '8.4.0', complexity: 'O(N) with N matches', summary: 'Searches by words and by a vector, and makes one ranking of both.',
     syntax: 'FT.HYBRID index SEARCH query [SCORER scorer] VSIM field vector [option [option ...]] [COMBINE <RRF | LINEAR> count [setting [setting ...]]] '

@@ -89,6 +89,9 @@ describe.each([[2, 1], [3, 2]] as const)(`in RESP%i with %i shards (TEST_SEED=${
     expect(await client.ft.profileSearch('i', 'item7')).toMatchObject({ results: { total: 1 }, profile: expect.anything() });
     expect(JSON.stringify((await client.ft.profileAggregate('i', 'item7')).profile)).toContain('Iterators profile');
     expect((await client.ft.search('i', 'item7', { SUMMARIZE: { LEN: 1 } })).documents[0]!.value['t']).toBe('item7... ');
+    await client.hSet('d:long', 't', ' . old maps of lost towns');
+    expect((await client.ft.search('i', 'maps', { SUMMARIZE: true })).documents[0]!.value['t']).toBe('old maps of lost... ');
+    await expect(client.ft.explain('i', '(*)', { DIALECT: 1 })).rejects.toThrow('Syntax error');
     expect(JSON.stringify(await client.sendCommand('FT.SEARCH i item7 NOCONTENT WITHSCORES EXPLAINSCORE SCORER BM25STD.TANH'.split(' ')))).toContain('tanh');
     await client.ft.create('c', { t: 'TEXT' }, { PREFIX: 'c:', LANGUAGE: 'Chinese' });
     await client.hSet('c:1', 't', '我们喜欢北京的大学');

@@ -18,6 +18,7 @@ const vector = (value: number): Buffer => Buffer.from(Float32Array.of(value).buf
 const documents = Array.from({ length: count }, (_, n): Word[] =>
   ['HSET', `d:${n}`, 't', `word${n % 300} ${'filler '.repeat(n % 7)}${n % 11 === 0 ? 'running' : ''}`, 'g', `g${n % 4}`, 'n', n, 'v', vector(n)]);
 const slowSteps = Array.from({ length: 20 }, (_, i) => ['APPLY', `${'@n+'.repeat(700)}1`, 'AS', `a${i}`]).flat();
+const fieldsOf = (n: number): string[] => documents[n]!.slice(2).map(String);
 const keys = (...numbers: number[]): string[] => numbers.map((n) => `d:${n}`);
 const errorOf = (reply: Reply): string => (reply instanceof ReplyError ? reply.text : `no error: ${JSON.stringify(reply)}`);
 const run = (client: RespClient, line: string, ...more: Word[]): Promise<Reply> => client.call(...line.split(' '), ...more);
@@ -66,11 +67,13 @@ function answersForAll(clientOf: () => RespClient): void {
       found.push(...rows.slice(1).map(([, key]) => key!));
       if (id === 0) break;
       [rows, id] = await run(clientOf(), 'FT.CURSOR READ i', id) as [string[][], number];
+      expect(rows[0]).toBe(rows.length - 1);
     }
     expect(found.toSorted()).toEqual(documents.map(([, key]) => key).toSorted());
   });
 
   test('loses no row of a cursor to its TIMEOUT', async () => {
+    await run(clientOf(), 'FT.SEARCH i *');
     let [[, ...rows], id] = await run(clientOf(), 'FT.AGGREGATE i * TIMEOUT 1 LOAD 1 @n', ...slowSteps.slice(0, 4), 'WITHCURSOR', 'COUNT', count) as [Reply[], number];
     expect(rows.length).toBeLessThan(count);
     while (id !== 0) {
@@ -78,6 +81,10 @@ function answersForAll(clientOf: () => RespClient): void {
       [rows, id] = [[...rows, ...more], next];
     }
     expect(rows.length).toBe(count);
+  });
+
+  test('reads documents by their keys', async () => {
+    expect([await run(clientOf(), 'FT.MGET i d:0 none d:2 d:0'), await run(clientOf(), 'FT.GET i none')]).toEqual([[fieldsOf(0), null, fieldsOf(2), fieldsOf(0)], null]);
   });
 
   test('shows a user only the keys that it may read', async () => {
@@ -109,6 +116,17 @@ describe('one node', () => {
       'FT.CONFIG HELP minstemlen', 'FT.CONFIG SET MINSTEMLEN 4', 'FT.DROPINDEX s DD'];
     expect((await single.pipeline(lines.map((line) => line.split(' ')))).slice(2, 7))
       .toEqual([[0], 'OK', 1, [1, 's:2', ['t', '<b>ads</b>']], [['MINSTEMLEN', 'Description', expect.stringContaining('stem'), 'Value', '3']]]);
+  });
+
+  test('deletes a document by its key', async () => {
+    const lines = ['HSET d:x t gone', 'FT.DEL none d:x', 'FT.DEL i d:x', 'FT.DEL i d:x DD', 'FT.SEARCH i gone'];
+    expect(await single.pipeline(lines.map((line) => line.split(' ')))).toEqual([1, new ReplyError('none: no such index'), 1, 0, [0]]);
+  });
+
+  test('gives new synonyms only to later documents with SKIPINITIALSCAN', async () => {
+    const old = Array.from({ length: 500 }, (_, i) => `HSET y:${i} t cab`);
+    const lines = ['FT.CREATE y PREFIX 1 y: SCHEMA t TEXT', ...old, 'FT.SYNUPDATE y g SKIPINITIALSCAN cab taxi', 'HSET y:new t cab', 'FT.SEARCH y taxi NOCONTENT', 'FT.DROPINDEX y DD'];
+    expect((await single.pipeline(lines.map((line) => line.split(' ')))).at(-2)).toEqual([1, 'y:new']);
   });
 
   test('samples as many distinct rows as asked', async () => {
@@ -207,6 +225,7 @@ describe('a cluster', () => {
   });
 
   test('waits for the rows of a slow node, whatever the TIMEOUT of a cursor', async () => {
+    await run(second.client, 'FT.SEARCH i *');
     const [, reply] = await Promise.all([run(first.client, 'DEBUG SLEEP 1.3'), run(second.client, 'FT.AGGREGATE i * TIMEOUT 1 GROUPBY 0 REDUCE COUNT 0 AS c WITHCURSOR')]);
     expect(reply).toEqual([[1, ['c', String(count)]], expect.any(Number)]);
   });

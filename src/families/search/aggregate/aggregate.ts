@@ -73,7 +73,7 @@ async function replyWithCursor(call: SearchCall, cursor: Cursor, id?: number): P
   const { aggregation } = cursor;
   const rows = await aggregation.read(cursor.count);
   call.reply.array(2);
-  await aggregation.write(call.reply, rows);
+  await aggregation.write(call.reply, rows, id === undefined ? undefined : rows.length);
   call.reply.integer(aggregation.isDone ? 0 : cursorsOf(call.server.indexes).put(cursor, cursor.idleMs, id));
 }
 

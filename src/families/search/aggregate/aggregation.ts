@@ -63,8 +63,8 @@ export class Aggregation {
     return this.#run.total - this.#run.filteredCount;
   }
 
-  write(reply: ReplyWriter, rows: readonly Row[]): Promise<void> {
-    const { total, work } = this.#run;
+  write(reply: ReplyWriter, rows: readonly Row[], total = this.#run.total): Promise<void> {
+    const { work } = this.#run;
     return writeResults(reply, { total, results: rows, elementsEach: 1, write: (row) => this.#writeRow(reply, row) }, work);
   }
 

@@ -103,7 +103,7 @@ class Parser {
       return part;
     }
     if (reader.is('field') && (isFirstDialect || this.#textScopes === 0)) return this.#fieldClause();
-    if (this.#textScopes === 0 && reader.accept('*')) {
+    if (this.#textScopes === 0 && (!isFirstDialect || this.#depth === 1) && reader.accept('*')) {
       reader.countTerms();
       return { kind: 'all' };
     }

@@ -44,7 +44,7 @@ export async function search(call: SearchCall, node: SearchNode, words: readonly
 }
 
 /** Returns the first hits that are wanted, and closes the source. */
-async function take({ plan, source, work }: Found<SearchPlan>, isWanted: (hit: Hit, place: number) => boolean): Promise<{ total: number; results: Hit[] }> {
+export async function take({ plan, source, work }: Found<SearchPlan>, isWanted: (hit: Hit, place: number) => boolean): Promise<{ total: number; results: Hit[] }> {
   const results: Hit[] = [];
   try {
     for (let place = 0; ;) {

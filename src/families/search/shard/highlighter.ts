@@ -103,10 +103,12 @@ function fragmentsOf(text: string, marks: readonly Mark[], { fragmentCount, cont
   const isInWord = (at: number): boolean => wordCharacter.test(text[at] ?? '');
   let shownTo = 0;
   return chosen.map((fragment, i) => {
-    let [from, to] = [Math.max(shownTo, fragment.from - contextBytes), Math.min(chosen[i + 1]?.from ?? text.length, fragment.to + contextBytes)];
-    while (from > 0 && from < fragment.from && (isInWord(from - 1) || !isInWord(from))) from++;
-    while (to < text.length && to > fragment.to && (isInWord(to) || !isInWord(to - 1))) to--;
-    return { from, to: shownTo = to };
+    let [from, last] = [Math.max(shownTo, fragment.from - contextBytes), Math.min(chosen[i + 1]?.from ?? text.length - 1, fragment.to + contextBytes)];
+    while (from < fragment.from && (isInWord(from - 1) || !isInWord(from))) from++;
+    // As in Redis, the context ends with a word that a separator follows, or else with the separator behind the fragment.
+    while (last > fragment.to && isInWord(last)) last--;
+    while (last > fragment.to && !isInWord(last)) last--;
+    return { from, to: shownTo = last === fragment.to && isInWord(last) ? last : last + 1 };
   });
 }
 

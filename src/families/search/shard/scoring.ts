@@ -4,7 +4,9 @@ import { type Documents, DocumentWord, Fact, TermEntry } from './document.ts';
 import { type Matcher, positionsOfEach } from './matchers.ts';
 import type { ShardIndex } from './shard-index.ts';
 
-const k1 = 1.2;
+/** Redis has both as 32-bit floats. */
+const k1 = Math.fround(1.2);
+const k1Plus1 = Math.fround(k1 + 1);
 const fixed = (value: number): string => value.toFixed(2);
 
 export class Scoring {
@@ -38,7 +40,7 @@ export class Scoring {
 
   ofTerm(rarity: number, counted: number, length: number): number {
     const frequency = this.#hasFrequencies ? counted : 1;
-    if (this.#scorer === 'BM25STD') return rarity * frequency * (k1 + 1) / (frequency + k1 * (0.25 + (this.#meanLength === 0 ? 0 : 0.75 * length / this.#meanLength)));
+    if (this.#scorer === 'BM25STD') return rarity * frequency * k1Plus1 / (frequency + k1 * (0.25 + (this.#meanLength === 0 ? 0 : 0.75 * length / this.#meanLength)));
     if (this.#scorer === 'BM25') return rarity * frequency / (frequency + k1 * (0.5 + 0.5 * this.#meanLength));
     return this.#scorer === 'DISMAX' ? frequency : rarity * frequency;
   }

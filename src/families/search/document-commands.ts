@@ -1,0 +1,38 @@
+/** FT.GET, FT.MGET and FT.DEL, which Redis keeps from its first releases and some libraries still send. */
+import type { Call } from '../../commands/call/call.ts';
+import { logDelete } from '../../commands/log-change.ts';
+import { wrongArity } from '../../protocol/errors.ts';
+import { findHits } from './cluster/hits.ts';
+import type { SearchNode } from './node.ts';
+import { take } from './query/search.ts';
+import { definitionNamed, indexesIn } from './schema.ts';
+import type { SearchCall } from './search-call.ts';
+import { noSuchIndex } from './search-error.ts';
+
+/** Writes the fields of each key, or nil for one that is not in the index. */
+export async function getDocuments(call: SearchCall, node: SearchNode): Promise<void> {
+  const { reply, words: [name, , ...keys] } = call;
+  const count = String(keys.length);
+  const found = await findHits(call, node, 'search', ['*', 'TIMEOUT', '0', 'DIALECT', '1', 'LIMIT', '0', count, 'INKEYS', count, ...keys]);
+  const { results } = await take(found, () => true).finally(() => found.work.end());
+  const contents = new Map(results.map(({ key, content }) => [key, content]));
+  if (name!.toLowerCase() === 'ft.mget') reply.array(keys.length);
+  for (const content of keys.map((key) => contents.get(key))) {
+    if (content === undefined) reply.nil();
+    else reply.array(content.length);
+    for (const text of content ?? []) reply.bulkLatin1(text);
+  }
+}
+
+/** As in Redis, the key need not be in the index. */
+export function deleteDocument(call: Call): void {
+  if (call.argc > 4) return call.fail(wrongArity('FT.DEL'));
+  if (definitionNamed(indexesIn(call.control.definitions.all), call.latin1(1)) === undefined) return call.fail(noSuchIndex(call.latin1(1)).message);
+  const entry = call.peek(2);
+  if (entry !== 0) {
+    call.keyspaceOf(2).remove(call.db, call.slotOf(2), entry);
+    logDelete(call, 2);
+    call.changes++;
+  }
+  return call.reply.integer(entry === 0 ? 0 : 1);
+}
