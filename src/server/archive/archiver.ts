@@ -233,8 +233,10 @@ class Archiver implements ArchivePart {
     for (;;) {
       let pauseMs = lookMs;
       try {
-        if (await this.#step() || this.#flushTo > 0) pauseMs = 1;
+        const hasUploaded = await this.#step();
+        if (this.#flushTo > 0) pauseMs = 1;
         if (!this.wantsRestore || this.#isLeading()) this.#failure = undefined;
+        if (hasUploaded) continue;
       } catch (error) {
         this.#failure = error as Error;
         pauseMs = error instanceof Refusal ? this.#host.config.values['archive-interval'] * 1000 : retryMs;
@@ -243,7 +245,7 @@ class Archiver implements ArchivePart {
     }
   }
 
-  /** Resolves with whether there may be more to do at once. */
+  /** Resolves with whether a segment was uploaded, so that there may be more to do at once. */
   async #step(): Promise<boolean> {
     if (this.#source !== undefined) return false;
     if (!this.#isProbed) await this.#probe();

@@ -151,10 +151,13 @@ export class Uploader {
     return { offset: at.offset, atMs: at.atMs, bytes };
   }
 
-  /** Resolves with false if the bytes have gone meanwhile. */
+  /**
+   * Resolves with false if the bytes have gone meanwhile. Clients get turns in between, but not once more than an object waits: a turn can
+   * add more to the stream than is copied in it.
+   */
   async #copy(from: number, to: number): Promise<boolean> {
     for (let [offset, restedAt] = [from, from]; offset < to;) {
-      if (offset - restedAt >= copiedPerTurnBytes) {
+      if (offset - restedAt >= copiedPerTurnBytes && this.#backlog!.end - from <= objectBytes) {
         restedAt = offset;
         await nextTurn();
         if (this.isOver) return false;
