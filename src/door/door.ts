@@ -317,7 +317,7 @@ export class Door {
    * on its way to the shards nobody knows, and the answer comes once they have told.
    */
   unblock(session: Session, error: string | undefined): boolean | Promise<boolean> {
-    if (session.replies.forwarded !== undefined) return session.replies.forwarded.unblock(error);
+    if (session.replies.forwarded !== undefined) return session.replies.forwarded.blocked?.unblock(error) ?? false;
     const end = (): boolean => this.keyWaits.stop(session, error) || this.local.patience.end(session, error === undefined ? 'late' : 'unblocked');
     return this.keyWaits.decision(session)?.then(end) ?? end();
   }

@@ -134,7 +134,7 @@ export class Turn {
   end(session: Session): void {
     const { wait, replies } = session;
     session.ended = true;
-    replies.forwarded?.onEnd();
+    replies.forwarded?.blocked?.onEnd();
     wait.isAbandoned = session.isOrphan || wait.reason === Wait.room || wait.reason > Wait.answer || (!replies.isSettled && this.#links.hasBusyShard);
     this.#goOn(session);
     this.plan();

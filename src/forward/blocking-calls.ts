@@ -6,86 +6,63 @@
  * that node send nothing, and CLIENT KILL does not answer.
  */
 import type { Session } from '../door/clients/session.ts';
-import type { Door } from '../door/door.ts';
-
-export interface BlockingCallsParts {
-  readonly sessions: Pick<Door['sessions'], 'answered'>;
-  /** Calls a function later. Returns a function that cancels this. */
-  readonly after: (ms: number, callback: () => void) => () => void;
-}
-
-export interface BlockingLink {
-  readonly address: string;
-  /** Whether the last command has yet to leave. */
-  readonly hasUnsent: boolean;
-  endSending(): void;
-  close(): void;
-}
+import type { Link } from './link.ts';
+import type { ForwarderParts } from './parts.ts';
 
 export interface BlockingCall {
+  readonly link: Link;
   /** Has the other node end the command, since the client sends no more. A reply still reaches the client. */
   cancel(): void;
   /** Does the same for a client that is gone, and closes the link in the end. */
   abandon(): void;
   /** Notes that the command is answered or its link closed. */
-  readonly end: () => void;
+  end(): void;
 }
 
 /** The longest time that others wait for a node to confirm. */
 const confirmMsMax = 1000;
 
 export class BlockingCalls {
-  readonly #parts: BlockingCallsParts;
-  /** What resolves when each client's command is over. */
-  readonly #ends = new Map<Session, Promise<void>>();
+  readonly #parts: Pick<ForwarderParts, 'door' | 'after'>;
+  /** For each command, what resolves when it is over, and its client. */
+  readonly #ends = new Map<Promise<void>, Session>();
   /** For each node that has yet to confirm: how many commands, and the flushes that wait. */
   readonly #unconfirmed = new Map<string, { count: number; readonly flushes: Set<() => void>; readonly stopTimer: () => void }>();
 
-  constructor(parts: BlockingCallsParts) {
+  constructor(parts: Pick<ForwarderParts, 'door' | 'after'>) {
     this.#parts = parts;
   }
 
-  /** Returns undefined if the client is being closed, so that its command must not be sent. */
-  begin(session: Session, link: BlockingLink): BlockingCall | undefined {
-    const { sessions, after } = this.#parts;
-    if (session.closing) return undefined;
+  begin(session: Session, link: Link): BlockingCall {
+    const { door, after } = this.#parts;
     const { promise, resolve } = Promise.withResolvers<void>();
-    this.#ends.set(session, promise);
+    this.#ends.set(promise, session);
     session.replies.owed++;
-    let isOver = false;
     let isAbandoned = false;
-    let stopWaiting: (() => void) | undefined;
+    let waits: (() => void)[] | undefined;
     const end = (): void => {
-      if (isOver) return;
-      isOver = true;
-      stopWaiting?.();
-      this.#ends.delete(session);
+      if (!this.#ends.delete(promise)) return;
+      for (const stop of waits ?? []) stop();
       resolve();
-      sessions.answered(session);
+      door.sessions.answered(session);
       if (isAbandoned) link.close();
     };
     const cancel = (): void => {
-      if (isOver || stopWaiting !== undefined) return;
-      const release = this.#hold(link.address);
-      const stopTimer = after(confirmMsMax, end);
-      stopWaiting = () => {
-        stopTimer();
-        release();
-      };
+      if (!this.#ends.has(promise)) return;
+      waits ??= [this.#hold(link.peer.address), after(confirmMsMax, end)];
       link.endSending();
     };
     const abandon = (): void => {
       isAbandoned = true;
-      if (isOver) link.close();
-      else if (link.hasUnsent) end();
+      if (link.hasUnsent || !this.#ends.has(promise)) link.close();
       else cancel();
     };
-    return { cancel, abandon, end };
+    return { link, cancel, abandon, end };
   }
 
   /** Resolves when the commands of all clients that have been closed are over. */
   awaitClosed(): Promise<unknown> {
-    return Promise.all([...this.#ends].filter(([{ connection }]) => connection.isClosed).map(([, ended]) => ended));
+    return Promise.all([...this.#ends].filter(([, { connection }]) => connection.isClosed).map(([ended]) => ended));
   }
 
   /** Whether a link to this node must not send now. If so, `flush` is called when it may. */

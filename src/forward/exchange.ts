@@ -1,215 +1,158 @@
 /**
- * The work for one client that needs more than one command and its reply: redirects, commands for several nodes, transactions, blocking
- * commands. The client's next command waits until it is over.
- *
- * A command is sent again only if a node has answered that it did not execute it. If a link ends while a write is on it, the client is closed
- * without a reply, as if it had been connected to that node itself: an error would say that the write did not happen.
+ * The work for a command of a pipeline that takes more than to send it once and pass its reply on: redirects, commands for several nodes,
+ * transactions, blocking. It goes by callbacks, so that a reply reaches the client before a message that follows it on the link.
  */
-import type { Random } from '../base/random.ts';
-import type { Forwarded } from '../door/clients/forwarded.ts';
+import { guarded } from '../base/guarded.ts';
+import type { RemoteBlock } from '../door/clients/forwarded.ts';
 import type { Session } from '../door/clients/session.ts';
-import type { Door } from '../door/door.ts';
+import { Wait } from '../door/clients/wait.ts';
 import { clusterSlotUnserved } from '../protocol/cluster-errors.ts';
 import { encodeRequest } from '../protocol/encode-request.ts';
 import { unblocked } from '../protocol/errors.ts';
 import { slotMoving } from '../protocol/forward-errors.ts';
+import { becomesReplica } from '../protocol/replication-errors.ts';
 import type { Request } from '../protocol/request.ts';
-import type { BlockingCall, BlockingCalls } from './blocking-calls.ts';
-import { type Command, laneOf } from './command.ts';
-import type { Link, Loss } from './link.ts';
-import type { Links } from './links.ts';
-import { errorOf, errorReply, valueOf } from './replies.ts';
-import type { Peer, Redirect, Router } from './router.ts';
+import { resumed, timeoutMsOf } from './blocked-commands.ts';
+import type { BlockingCall } from './blocking-calls.ts';
+import { type Command, commandOf, Lane, wordsOf } from './command.ts';
+import type { Link } from './link.ts';
+import type { Pipeline, PipelineParts } from './pipeline.ts';
+import { errorOf, errorReply, isError, noReply, valueOf } from './replies.ts';
+import type { Peer, Redirect } from './router.ts';
 
-export interface ExchangeParts {
-  readonly door: Pick<Door, 'resume' | 'waiting' | 'endAfterDefect' | 'scripts' | 'services'>;
-  readonly router: Router;
-  readonly links: Links;
-  readonly blockingCalls: BlockingCalls;
-  /** Calls a function later. Returns a function that cancels this. */
-  readonly after: (ms: number, callback: () => void) => () => void;
-  readonly delay: (ms: number) => Promise<void>;
-  readonly random: Random;
-  /** The bytes of commands that still wait for other nodes while their clients are gone. */
-  readonly orphans: { bytes: number };
-}
-
-/** Ends an exchange without a reply: a write may or may not have been executed, or the client is gone. */
-export class Unanswerable extends Error {}
-
-/** Sends a command to a node, behind ASKING if that is asked for. Resolves with the command's replies. */
-export type Attempt = (peer: Peer, isAsking: boolean) => Promise<Buffer[]>;
+/** Takes a command's replies; or a single error if it has changed nothing; or none if it may have, or the client is gone. */
+export type Then = (replies: readonly Buffer[]) => void;
+/** Sends a command to a node, behind ASKING if that is asked for. */
+export type Attempt = (peer: Peer, isAsking: boolean, then: Then) => void;
 
 const asking = encodeRequest('ASKING');
 /** The number of redirects that are followed without a pause: MOVED and then ASK. */
 const quickRedirects = 2;
 const pauseMsMax = 100;
-/** The time for which a command is sent again and again while its slot moves. */
-const retryMsMax = 5000;
-/** A node that has been silent for so long is not asked what it adds to a count, and nobody waits longer for its answer. */
-const askedMsMax = 1000;
+/** The number of times that a command is sent while its slot moves, which takes about five seconds. */
+const attemptsMax = 56;
 
-export class Exchange implements Forwarded {
+export class Exchange implements RemoteBlock {
+  readonly pipeline: Pipeline;
+  readonly parts: PipelineParts;
   readonly session: Session;
-  readonly parts: ExchangeParts;
   readonly blockedBy: Request | undefined;
-  readonly defersOutput = false;
-  earlyBytes = 0;
-  isClosed = false;
-  readonly #privateLinks = new Set<Link>();
-  #blockingCall: BlockingCall | undefined;
+  readonly #number: number;
+  readonly #blockingCalls = new Set<BlockingCall>();
   #unblockError: string | undefined;
-  #sentBytes = 0;
 
-  /** `blockedBy` is the client's command if that may block. */
-  constructor(parts: ExchangeParts, session: Session, blockedBy?: Request) {
-    this.parts = parts;
-    this.session = session;
+  /** `number` is the command's in the pipeline, and `blockedBy` the command itself if it may block. */
+  constructor(pipeline: Pipeline, number: number, blockedBy?: Request) {
+    this.pipeline = pipeline;
+    this.parts = pipeline.parts;
+    this.session = pipeline.session!;
     this.blockedBy = blockedBy;
+    this.#number = number;
+    if (blockedBy === undefined) return;
+    pipeline.blocked = this;
+    pipeline.hold(Wait.remote);
   }
 
-  /** Does the work, which delivers the replies, and then lets the client go on. */
-  run(work: () => Promise<void>): void {
-    const { door, orphans } = this.parts;
-    const { session } = this;
-    session.replies.forwarded = this;
-    const end = (isAnswered: boolean): void => {
-      if (this.isClosed) {
-        orphans.bytes -= this.#sentBytes;
-        return;
+  /** Ends the exchange. Without a reply the client is closed. */
+  answer(reply: Buffer | undefined): void {
+    this.pipeline.answer(this.#number, this.#unblockError !== undefined && errorOf(reply) === unblocked ? errorReply(this.#unblockError) : reply);
+  }
+
+  /** Answers with the reply of the command's owner. A blocked command whose node stops being a primary is taken up anew. */
+  pass(request: Request, redirect?: Redirect): void {
+    const { session, pipeline, blockedBy, parts: { uptimeMs } } = this;
+    const { isSilent } = session.modes;
+    const sentMs = uptimeMs();
+    this.follow(request.slot, this.#attempt(commandOf(request.id, wordsOf(request))), ([reply]) => {
+      const error = errorOf(reply);
+      if (blockedBy !== undefined && error?.startsWith(becomesReplica) === true && !session.ended && isSilent === session.modes.isSilent) {
+        pipeline.sequel = resumed(blockedBy, (timeoutMsOf(blockedBy) || Infinity) - (uptimeMs() - sentMs), error.slice(becomesReplica.length).split(' ').slice(1));
       }
-      if (!isAnswered) {
-        session.closing = true;
-        session.failure = undefined;
-      }
-      if (this.blockedBy !== undefined) door.waiting.end(session);
-      session.replies.endForwarded(isAnswered);
-      door.resume(session);
-    };
-    work().then(() => end(true), (error: unknown) => {
-      end(false);
-      if (!(error instanceof Unanswerable)) throw error;
-    }).catch((error: unknown) => door.endAfterDefect(session, error));
+      this.answer(pipeline.sequel === undefined ? reply : noReply);
+    }, redirect);
   }
 
-  deliver(reply: Buffer): void {
-    const isUnblocked = this.#unblockError !== undefined && errorOf(reply) === unblocked;
-    const bytes = isUnblocked ? errorReply(this.#unblockError!) : reply;
-    if (!this.isClosed) this.session.replies.append(bytes, 0, bytes.length);
-  }
-
-  /** Sends a command to a node, and resolves with its reply. */
-  async toPeer(peer: Peer, command: Command): Promise<Buffer> {
-    return (await this.#attempt(command)(peer, false)).at(-1)!;
-  }
-
-  /** Has `ask` put a question to each of some nodes. Resolves with the answers that come in time. */
-  async askNodes(peers: readonly Peer[], ask: (link: Link) => Promise<Buffer | undefined>): Promise<Buffer[]> {
-    const answers: Buffer[] = [];
-    const links = peers.map((peer) => this.parts.links.sharedPlain(peer)).filter(({ silentMs }) => silentMs < askedMsMax);
-    const late = Promise.withResolvers<void>();
-    const cancel = this.parts.after(askedMsMax, late.resolve);
-    await Promise.race([late.promise, Promise.all(links.map(async (link) => answers.push(...[await ask(link)].filter((answer) => answer !== undefined))))]);
-    cancel();
-    return [...answers];
-  }
-
-  /** Sends a command to the owner of a slot, or where `redirect` says, and resolves with its reply. */
-  async toOwner(slot: number, command: Command, redirect?: Redirect): Promise<Buffer> {
-    return (await this.follow(slot, this.#attempt(command), redirect)).at(-1)!;
-  }
-
-  /** Makes attempts until one is not redirected. Resolves with its replies, or with a single error. */
-  async follow(slot: number, attempt: Attempt, first?: Redirect): Promise<Buffer[]> {
-    const { router, delay } = this.parts;
-    let redirect = first;
-    for (let count = 0, waitedMs = 0; waitedMs < retryMsMax; count++) {
-      if (redirect !== undefined && (redirect.peer === undefined || count > quickRedirects)) {
-        const pauseMs = Math.min(2 ** count, pauseMsMax);
-        waitedMs += pauseMs;
-        await delay(pauseMs);
-      }
-      const peer = redirect?.peer ?? router.ownerOf(slot);
-      if (peer === undefined) return [errorReply(clusterSlotUnserved)];
-      const replies = await attempt(peer, redirect?.isAsking === true);
-      redirect = this.redirectIn(replies, slot);
-      if (redirect === undefined) return replies;
+  /** Sends commands side by side, each to a node or to the owner of a slot. Answers with the first error, or with the merged replies. */
+  gather(parts: readonly (readonly [to: Peer | number, Command])[], merge: (replies: readonly Buffer[]) => Buffer): void {
+    const replies: (Buffer | undefined)[] = [];
+    let missingCount = parts.length;
+    for (const [i, [to, command]] of parts.entries()) {
+      const then: Then = ([reply]) => {
+        replies[i] = reply;
+        this.pipeline.gatheredBytes += reply?.length ?? 0;
+        if (--missingCount === 0) this.answer(replies.every((each) => each !== undefined) ? replies.find(isError) ?? merge(replies) : undefined);
+      };
+      if (typeof to === 'number') this.follow(to, this.#attempt(command), then);
+      else this.#attempt(command)(to, false, then);
     }
-    return [errorReply(slotMoving)];
+  }
+
+  /** Makes attempts at the owner of a slot, or where `redirect` says, until one is not redirected. */
+  follow(slot: number, attempt: Attempt, then: Then, redirect?: Redirect, count = 0): void {
+    const send = (): void => {
+      const peer = redirect?.peer ?? this.parts.router.ownerOf(slot);
+      if (this.pipeline.session === undefined) return then([]);
+      if (peer === undefined) return then([errorReply(clusterSlotUnserved)]);
+      return attempt(peer, redirect?.isAsking === true, (replies) => {
+        const next = this.redirectIn(replies, slot);
+        return next === undefined ? then(replies) : this.follow(slot, attempt, then, next, count + 1);
+      });
+    };
+    if (count === attemptsMax) then([errorReply(slotMoving)]);
+    else if (redirect === undefined || (redirect.peer !== undefined && count <= quickRedirects)) send();
+    else this.parts.after(Math.min(2 ** count, pauseMsMax), this.guarded(send));
   }
 
   redirectIn(replies: readonly Buffer[], slot: number): Redirect | undefined {
-    const error = replies.map(errorOf).find((text) => text !== undefined);
-    return error === undefined ? undefined : this.parts.router.redirectOf(error, slot);
+    const error = errorOf(replies.find(isError));
+    return error === undefined ? undefined : this.parts.router.redirectOf?.(error, slot);
   }
 
-  /** Sends a command on a link. Resolves with its replies, or with a single error if it has changed nothing. */
-  async call(link: Link, { bytes, replyCount, isRead }: Command, isAsking: boolean): Promise<Buffer[]> {
-    if (this.isClosed) throw new Unanswerable();
-    this.#sentBytes += bytes.length;
-    const result: Buffer[] | Loss = await (isAsking ? link.call(Buffer.concat([asking, bytes]), replyCount + 1) : link.call(bytes, replyCount));
-    if (Array.isArray(result)) {
-      for (const { length } of result) this.earlyBytes += length;
-      return isAsking ? result.slice(1) : result;
-    }
-    if (result.wasSent && (!isRead || (this.blockedBy !== undefined && this.session.ended))) throw new Unanswerable();
-    return [errorReply(result.error)];
+  call(link: Link, { bytes, replyCount, isRead }: Command, isAsking: boolean, then: Then): void {
+    this.pipeline.requestBytes += bytes.length;
+    link.ask(isAsking ? Buffer.concat([asking, bytes]) : bytes, this.guarded((result) => {
+      if (Array.isArray(result)) return then(isAsking ? result.slice(1) : result);
+      const isInDoubt = result.wasSent && (!isRead || (this.blockedBy !== undefined && this.session.ended));
+      return then(isInDoubt || this.pipeline.isRelayed ? [] : [errorReply(result.error)]);
+    }), replyCount + Number(isAsking));
   }
 
-  /** Has `use` work with a private link. */
-  async withPrivateLink<Result>(peer: Peer, isScript: boolean, use: (link: Link) => Promise<Result>): Promise<Result> {
-    if (this.isClosed) throw new Unanswerable();
-    const { links } = this.parts;
-    const link = links.acquire(peer, this.session, isScript);
-    this.#privateLinks.add(link);
-    try {
-      return await use(link);
-    } finally {
-      this.#privateLinks.delete(link);
-      links.release(link);
-    }
+  /** Returns a function in which a defect ends this client alone. */
+  guarded<Args extends unknown[]>(step: (...args: Args) => void): (...args: Args) => void {
+    return guarded((error) => this.parts.door.endAfterDefect(this.session, error), step);
   }
 
   async unblock(errorText: string | undefined): Promise<boolean> {
-    if (this.blockedBy === undefined) return false;
     this.#unblockError = errorText;
-    const results = await Promise.all([...this.#privateLinks].filter(({ clientId }) => clientId !== '').map(({ peer, clientId }) =>
-      this.parts.links.sharedPlain(peer).call(encodeRequest('CLIENT', 'UNBLOCK', clientId, errorText === undefined ? 'TIMEOUT' : 'ERROR'), 1)));
-    return results.some((result) => Array.isArray(result) && valueOf(result[0]!) === 1);
+    const replies = await Promise.all([...this.#blockingCalls].filter(({ link }) => link.clientId !== '').map(({ link }) =>
+      this.parts.router.ask(link.peer, ['CLIENT', 'UNBLOCK', link.clientId, errorText === undefined ? 'TIMEOUT' : 'ERROR'])));
+    return replies.some((reply) => reply !== undefined && valueOf(reply) === 1);
   }
 
-  /** The other node decides, as for a client of its own, whether a blocking command is still answered. */
+  /** The other node decides, as for a client of its own, whether the command is still answered. */
   onEnd(): void {
-    this.#blockingCall?.cancel();
+    for (const call of this.#blockingCalls) call.cancel();
   }
 
-  onClose(): void {
-    this.isClosed = true;
-    this.parts.orphans.bytes += this.#sentBytes;
-    this.#blockingCall?.abandon();
+  abandon(): void {
+    for (const call of this.#blockingCalls) call.abandon();
   }
 
   #attempt(command: Command): Attempt {
-    if (this.blockedBy !== undefined) return (peer, isAsking) => this.withPrivateLink(peer, false, (link) => this.#block(link, command, isAsking));
-    return (peer, isAsking) => this.call(this.parts.links.shared(peer, this.session, laneOf(command)), command, isAsking);
+    const { session, pipeline, parts: { links, blockingCalls } } = this;
+    if (this.blockedBy === undefined) return (peer, isAsking, then) => this.call(links.shared(peer, session, command.lane), command, isAsking, then);
+    return (peer, isAsking, then) => {
+      if (session.closing) return then([]);
+      const link = pipeline.link ?? links.acquire(peer, session, command.lane === Lane.script);
+      const call = blockingCalls.begin(session, link);
+      this.#blockingCalls.add(call);
+      this.call(link, command, isAsking, (replies) => {
+        this.#blockingCalls.delete(call);
+        call.end();
+        if (!pipeline.isRelayed) links.release(link);
+        then(replies);
+      });
+      return session.ended ? call.cancel() : undefined;
+    };
   }
-
-  async #block(link: Link, command: Command, isAsking: boolean): Promise<Buffer[]> {
-    const call = this.#blockingCall = this.parts.blockingCalls.begin(this.session, link);
-    if (call === undefined) throw new Unanswerable();
-    try {
-      const replies = this.call(link, command, isAsking);
-      if (this.session.ended) call.cancel();
-      return await replies;
-    } finally {
-      this.#blockingCall = undefined;
-      call.end();
-    }
-  }
-}
-
-/** Resolves with all replies. Unlike Promise.all it also waits for the others if one fails, so that nothing is left under way. */
-export async function allReplies(calls: readonly Promise<Buffer>[]): Promise<Buffer[]> {
-  await Promise.allSettled(calls);
-  return await Promise.all(calls);
 }

@@ -8,19 +8,26 @@ import { wait, waitaof } from '../commands/replication/wait.ts';
 import type { CommandRow } from '../commands/table/command.ts';
 import type { CommandTip } from '../commands/table/row-facts.ts';
 import { fullNames, Place, placeOf, rows } from '../commands/table/table.ts';
-import { encodeWords } from '../protocol/encode-request.ts';
+import { encodeRequest, encodeWords } from '../protocol/encode-request.ts';
 import { unreachable } from '../protocol/forward-errors.ts';
 import type { Request } from '../protocol/request.ts';
+import type { ClusterRouter } from './cluster-router.ts';
 import { commandOf, wordsOf } from './command.ts';
-import { allReplies, type Exchange } from './exchange.ts';
+import type { Exchange } from './exchange.ts';
 import { allEvents } from './key-events.ts';
+import type { Link } from './link.ts';
 import { arrayOf, elementsOf, errorOf, errorReply, isError, sumOf, valueOf, written } from './replies.ts';
+import type { Peer } from './router.ts';
 
-type FanOut = (exchange: Exchange, request: Request) => Promise<Buffer>;
+type FanOut = (exchange: Exchange, request: Request, cluster: ClusterRouter) => void;
 
 const BULK = 0x24;
 /** A cursor of SCAN has a node's own cursor in so many bits, and the number of the primary above them. */
 const nodeCursorBits = 46n;
+/** A node that has been silent for so long is not asked what it adds to a count, and nobody waits longer for its answer. */
+const askedMsMax = 1000;
+/** The links to nodes that tell only of those who have named a channel, as Redis does. */
+const lackReceivers = new WeakSet<Link>();
 
 const byTip = new Map<CommandTip, FanOut>([
   ['response_policy:all_succeeded', toAll(([first]) => first!)],
@@ -30,7 +37,7 @@ const byTip = new Map<CommandTip, FanOut>([
 
 const special = new Map<CommandRow, FanOut>([
   [keys, toAll((replies) => arrayOf(replies.flatMap(elementsOf)))],
-  [randomkey, anyKey],
+  [randomkey, toAll(anyKey)],
   [scan, scanOn],
   // A primary without slots has no writes, and often no replicas.
   [wait, toAll(leastOf, 'owners')],
@@ -39,6 +46,7 @@ const special = new Map<CommandRow, FanOut>([
 
 /** The commands for all nodes, replicas too. */
 const forNodes = new Map<string, FanOut>([
+  ['publish', publish],
   ['pubsub|channels', fromNodes(unionOf)],
   ['pubsub|shardchannels', fromNodes(unionOf)],
   ['pubsub|numsub', fromNodes(countsOf)],
@@ -66,13 +74,42 @@ export function isForAllNodes(request: Request): boolean | undefined {
 
 /** Merges the replies of the nodes that answer a command, or `words` in its place. Errors are left out if any node has none, unless they are kept. */
 function fromNodes(merge: (replies: readonly Buffer[]) => Buffer, words?: readonly string[], keepsErrors = false): FanOut {
-  return async (exchange, request) => {
-    const { nodes, self } = exchange.parts.router;
+  return (exchange, request, { nodes, self }) => {
     const bytes = encodeWords(words ?? wordsOf(request));
-    const replies = await exchange.askNodes(nodes, async (link) => [await link.call(bytes, 1)].find((result) => Array.isArray(result))?.[0]);
-    const merging = keepsErrors ? replies : replies.filter((reply) => !isError(reply));
-    return merging.length > 0 ? merge(merging) : replies[0] ?? errorReply(unreachable(self!.address));
+    void askNodes(exchange, nodes, (link) => link.replyTo(bytes)).then(exchange.guarded((replies) => {
+      const merging = keepsErrors ? replies : replies.filter((reply) => !isError(reply));
+      exchange.answer(merging.length > 0 ? merge(merging) : replies[0] ?? errorReply(unreachable(self!.address)));
+    }));
   };
+}
+
+/** This node publishes the message, over a link to itself, while the others are asked how many of their clients get it. */
+function publish(exchange: Exchange, request: Request, { nodes, self }: ClusterRouter): void {
+  const words = wordsOf(request);
+  const channel = Buffer.from(words[1]!);
+  const others = askNodes(exchange, nodes.filter((peer) => peer !== self), (link) => receiversAt(link, channel));
+  exchange.call(exchange.pipeline.link!, commandOf(request.id, words), false, ([own]) => {
+    void others.then(exchange.guarded((counts) => exchange.answer(own === undefined || isError(own) ? own : sumOf([own, ...counts]))));
+  });
+}
+
+async function receiversAt(link: Link, channel: Buffer): Promise<Buffer | undefined> {
+  const isLacking = lackReceivers.has(link);
+  const reply = await link.replyTo(encodeRequest('PUBSUB', isLacking ? 'NUMSUB' : 'RECEIVERS', channel));
+  if (!isError(reply)) return isLacking ? reply && elementsOf(reply)[1] : reply;
+  if (isLacking || !reply!.includes('unknown subcommand')) return undefined;
+  lackReceivers.add(link);
+  return await receiversAt(link, channel);
+}
+
+/** Has `ask` put a question to each of some nodes. Resolves with the answers that come in time. */
+async function askNodes({ parts: { links, after } }: Exchange, peers: readonly Peer[], ask: (link: Link) => Promise<Buffer | undefined>): Promise<Buffer[]> {
+  const late = Promise.withResolvers<undefined>();
+  const cancel = after(askedMsMax, () => late.resolve(undefined));
+  const asked = peers.map((peer) => links.sharedPlain(peer)).filter(({ silentMs }) => silentMs < askedMsMax);
+  const answers = await Promise.all(asked.map((link) => Promise.race([ask(link), late.promise])));
+  cancel();
+  return answers.filter((answer) => answer !== undefined);
 }
 
 function unionOf(replies: readonly Buffer[]): Buffer {
@@ -90,14 +127,12 @@ function killOutcome(replies: readonly Buffer[]): Buffer {
 }
 
 /** Sends a command to all primaries, or to none if one is known to have failed. */
-function toAll(merge: (replies: readonly Buffer[], exchange: Exchange) => Buffer, which: 'primaries' | 'owners' | 'nodes' = 'primaries'): FanOut {
-  return async (exchange, request) => {
-    const primaries = exchange.parts.router[which];
-    const failed = primaries.find(({ isUp }) => !isUp);
-    if (failed !== undefined) return errorReply(unreachable(failed.address));
-    const command = commandOf(request.id, encodeWords(wordsOf(request)));
-    const replies = await allReplies(primaries.map((peer) => exchange.toPeer(peer, command)));
-    return replies.find(isError) ?? merge(replies, exchange);
+function toAll(merge: (replies: readonly Buffer[], cluster: ClusterRouter) => Buffer, which: 'primaries' | 'owners' | 'nodes' = 'primaries'): FanOut {
+  return (exchange, request, cluster) => {
+    const failed = cluster[which].find(({ isUp }) => !isUp);
+    const command = commandOf(request.id, wordsOf(request));
+    if (failed !== undefined) exchange.answer(errorReply(unreachable(failed.address)));
+    else exchange.gather(cluster[which].map((peer) => [peer, command]), (replies) => merge(replies, cluster));
   };
 }
 
@@ -109,26 +144,23 @@ function leastOf(replies: readonly Buffer[]): Buffer {
   return arrayOf(elements[0]!.map((_, i) => leastOf(elements.map((each) => each[i]!))));
 }
 
-function anyKey(exchange: Exchange, request: Request): Promise<Buffer> {
-  return toAll((replies, { parts }) => {
-    const found = replies.filter((reply) => reply[0] === BULK && valueOf(reply) !== null);
-    return found.length === 0 ? replies[0]! : found[parts.random.below(found.length)]!;
-  })(exchange, request);
+function anyKey(replies: readonly Buffer[], { parts: { random } }: ClusterRouter): Buffer {
+  const found = replies.filter((reply) => reply[0] === BULK && valueOf(reply) !== null);
+  return found.length === 0 ? replies[0]! : found[random.below(found.length)]!;
 }
 
 /** Walks through one primary after the other. */
-async function scanOn(exchange: Exchange, request: Request): Promise<Buffer> {
-  const { primaries } = exchange.parts.router;
+function scanOn(exchange: Exchange, request: Request, { primaries }: ClusterRouter): void {
   const words = wordsOf(request);
   const digits = /^\s*\+?(\d{1,20})$/.exec(request.text(1))?.[1];
   // What is no cursor goes to the first primary as it is, which answers with the error.
   const cursor = digits === undefined || BigInt(digits) >= 2n ** 64n ? undefined : BigInt(digits);
   const index = cursor === undefined ? 0 : Math.min(Number(cursor >> nodeCursorBits), primaries.length - 1);
   if (cursor !== undefined) words[1] = Buffer.from(String(BigInt.asUintN(Number(nodeCursorBits), cursor)));
-  const reply = await exchange.toPeer(primaries[index]!, commandOf(request.id, encodeWords(words)));
-  if (isError(reply)) return reply;
-  const [nodeCursor, found] = elementsOf(reply);
-  const position = BigInt(String(valueOf(nodeCursor!)));
-  const next = position === 0n ? BigInt((index + 1) % primaries.length) << nodeCursorBits : (BigInt(index) << nodeCursorBits) + position;
-  return arrayOf([written((writer) => writer.bulkString(String(next))), found!]);
+  exchange.gather([[primaries[index]!, commandOf(request.id, words)]], ([reply]) => {
+    const [nodeCursor, found] = elementsOf(reply!);
+    const position = BigInt(String(valueOf(nodeCursor!)));
+    const next = position === 0n ? BigInt((index + 1) % primaries.length) << nodeCursorBits : (BigInt(index) << nodeCursorBits) + position;
+    return arrayOf([written((writer) => writer.bulkString(String(next))), found!]);
+  });
 }

@@ -5,7 +5,6 @@
 import { fullNames } from '../commands/table/table.ts';
 import type { Session } from '../door/clients/session.ts';
 import { Wait } from '../door/clients/wait.ts';
-import type { Door } from '../door/door.ts';
 import { mayNameEvents, type Subscriber } from '../messages/broker.ts';
 import { Message } from '../messages/message.ts';
 import { SubscriptionKind } from '../messages/subscriptions.ts';
@@ -13,15 +12,9 @@ import { encodeRequest } from '../protocol/encode-request.ts';
 import type { Request } from '../protocol/request.ts';
 import type { ClusterRoutes } from './cluster-routes.ts';
 import type { Link } from './link.ts';
-import type { Links } from './links.ts';
+import type { ForwarderParts } from './parts.ts';
 import { contentOf, elementsOf } from './replies.ts';
 import type { Peer } from './router.ts';
-
-export interface KeyEventsParts {
-  readonly door: Pick<Door, 'services' | 'waiting'>;
-  readonly links: Pick<Links, 'acquirePlain'>;
-  readonly after: (ms: number, callback: () => void) => () => void;
-}
 
 const kinds = [SubscriptionKind.channel, SubscriptionKind.pattern] as const;
 type Kind = (typeof kinds)[number];
@@ -36,7 +29,7 @@ const confirmMsMax = 1000;
 const unusedSecondsMax = 3;
 
 export class KeyEvents {
-  readonly #parts: KeyEventsParts;
+  readonly #parts: ForwarderParts;
   /** The channels and the patterns on the primaries, each with the seconds for which nobody here has wanted it. */
   readonly #names = [new Map<string, number>(), new Map<string, number>()] as const;
   readonly #links = new Map<string, Link>();
@@ -44,7 +37,7 @@ export class KeyEvents {
   #primaries: readonly Peer[] = [];
   #stopWaiting: (() => void) | undefined;
 
-  constructor(parts: KeyEventsParts) {
+  constructor(parts: ForwarderParts) {
     this.#parts = parts;
   }
 
@@ -85,7 +78,7 @@ export class KeyEvents {
   /** Keeps a link to each other primary while there are names, and to nobody else. */
   #connect(): void {
     const peers = this.#names.some(({ size }) => size > 0) ? this.#primaries : [];
-    for (const link of this.#links.values()) if (!peers.some(({ address }) => address === link.address)) link.close();
+    for (const link of this.#links.values()) if (!peers.some(({ address }) => address === link.peer.address)) link.close();
     for (const peer of peers) if (!this.#links.has(peer.address)) this.#open(peer);
   }
 
@@ -103,7 +96,7 @@ export class KeyEvents {
 
   #take(link: Link, frame: Buffer): void {
     const parts = elementsOf(frame);
-    if (!contentOf(parts[0]!).toString('latin1').endsWith('message')) return link.skipReply();
+    if (!contentOf(parts[0]!).toString('latin1').endsWith('message')) return link.answer();
     const message = this.#message.to(contentOf(parts.at(-2)!)).of(contentOf(parts.at(-1)!));
     const pattern = parts.length === 4 ? contentOf(parts[1]!).toString('latin1') : undefined;
     // All that is published comes over the cluster bus.
@@ -137,5 +130,5 @@ function remoteName(name: string): string {
 }
 
 function send(link: Link, command: string, name: string): void {
-  link.ask(encodeRequest(command, Buffer.from(name, 'latin1')), 'drop');
+  link.ask(encodeRequest(command, Buffer.from(name, 'latin1')));
 }

@@ -1,19 +1,15 @@
 /**
  * One connection to another node, on which commands are pipelined. What is sent in a turn of the event loop leaves in one write, and nothing
  * leaves before the other node has accepted the handshake. So when the link ends, it is known of each command whether it may have been executed.
- *
- * A link that has an owner also carries messages, and can pass a reply on in the pieces in which it arrives, so that a large one takes no memory
- * here. A message is put together first, since this node's own replies must not land in the middle of one.
+ * A link that has an owner also carries messages.
  */
 import { BufferSink } from '../protocol/buffer-sink.ts';
 import { encodeWords } from '../protocol/encode-request.ts';
 import * as forwardErrors from '../protocol/forward-errors.ts';
 import { ReplyScanner, Scan } from '../protocol/reply-scanner.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
-import type { Request } from '../protocol/request.ts';
 import type { BusLink } from '../socket/bus-link.ts';
-import { writeRequest } from './command.ts';
-import { errorOf, MINUS } from './replies.ts';
+import { errorOf, MINUS, noReply } from './replies.ts';
 import type { Peer } from './router.ts';
 
 export type LinkSocket = Pick<BusLink, 'start' | 'send' | 'endSending' | 'close' | 'setReading'>;
@@ -28,20 +24,19 @@ export interface Loss {
 
 /** Is told what becomes of commands, each under the number with which it was sent. */
 export interface Waiter {
+  /** Is offered what has come of a reply that is not whole. If it takes the pieces, they need no memory here, and `onReply` gets the last. */
+  onPiece?(number: number, bytes: Buffer): boolean;
   onReply(number: number, bytes: Buffer, start: number, end: number): void;
   onLoss(number: number, loss: Loss): void;
 }
 
-/** What becomes of a reply: the link's owner gets its pieces, nobody gets it, or a function or a waiter gets it whole. */
-export type Fate = 'pass' | 'drop' | ((reply: Buffer) => void) | Waiter;
-
 export interface LinkOwner {
   /** Whether an array is a message, as it is for a subscriber in RESP2. */
   readonly takesArraysForMessages?: boolean;
-  onReplyBytes?(bytes: Buffer, start: number, end: number, isLast: boolean): void;
   onMessage?(message: Buffer): void;
   /** Called behind all that one read has brought. */
-  onRead(): void;
+  onRead?(): void;
+  /** `refusal` is the error with which the handshake has failed, if it has. */
   onLinkEnd(refusal: string | undefined): void;
 }
 
@@ -59,11 +54,10 @@ export interface LinkParts {
   /** Calls a function once the sockets that are readable now have been read. */
   readonly soon: (callback: () => void) => void;
   /** Without it a link does not know how long it has waited. */
-  readonly uptimeMs?: (() => number) | undefined;
+  readonly uptimeMs?: () => number;
   /** Whether a link must not send now. If so, `flush` is called when it may (blocking-calls.ts). */
-  readonly holds?: ((address: string, flush: () => void) => boolean) | undefined;
-  /** `refusal` is the error with which the handshake has failed, if it has. */
-  readonly onClose: (link: Link, refusal: string | undefined) => void;
+  readonly holds?: (address: string, flush: () => void) => boolean;
+  readonly onClose?: (link: Link, refusal: string | undefined) => void;
 }
 
 /** The error of a node that needs no login. */
@@ -75,8 +69,12 @@ const ARRAY = 0x2a;
 const copiedBytesMax = 64 * 1024;
 /** The number of answered commands from which on the queue is moved to the start of its arrays. */
 const compactedCount = 4096;
+const nobody: Waiter = { onPiece: () => true, onReply() {}, onLoss() {} };
 
 export class Link {
+  readonly #sink = new BufferSink();
+  /** Takes the commands. Each that has a reply is followed by `expect`. */
+  readonly output = new ReplyWriter(this.#sink);
   readonly peer: Peer;
   /** What the handshake has made of the connection (links.ts). */
   readonly profile: number | string;
@@ -85,8 +83,6 @@ export class Link {
   isClosed = false;
   /** The seconds since the link was opened, or last had a reply. */
   quietSeconds = 0;
-  /** The bytes that `ask` has sent since the link was last idle. */
-  sentBytes = 0;
   /** The id by which the other node knows the connection, if it has been asked. */
   clientId = '';
   /** The key under which clients share the link; undefined for a private one. */
@@ -95,26 +91,24 @@ export class Link {
   readonly scripts = new Map<string, number>();
 
   readonly #parts: LinkParts;
-  readonly #sink = new BufferSink();
-  readonly #output = new ReplyWriter(this.#sink);
   readonly #scanner = new ReplyScanner();
   /** The commands that wait for replies are those from `#head` to `#tail`; those before `#sent` have left. */
-  readonly #fates: Fate[] = [];
+  readonly #waiters: Waiter[] = [];
   readonly #numbers: number[] = [];
   #head = 0;
   #sent = 0;
   #tail = 0;
   #socket: LinkSocket | undefined;
   #greetings: Greeting[] = [];
-  /** What becomes of the frame that is being read, and what earlier reads have brought of it. */
-  #current: Fate | 'message' | undefined;
+  /** What the frame is that is being read, and what earlier reads have brought of it. */
+  #frame: 'reply' | 'message' | 'greeting' | undefined;
   readonly #pieces: Buffer[] = [];
   #progressMs = 0;
   #isFlushPlanned = false;
   #isEnding = false;
   #isReading = true;
 
-  constructor(parts: LinkParts, peer: Peer, profile: number | string) {
+  constructor(parts: LinkParts, peer: Peer, profile: number | string = 0) {
     this.#parts = parts;
     this.peer = peer;
     this.profile = profile;
@@ -124,17 +118,8 @@ export class Link {
     return this.#head === this.#tail;
   }
 
-  get address(): string {
-    return this.peer.address;
-  }
-
   get hasUnsent(): boolean {
     return this.#sent < this.#tail;
-  }
-
-  /** The number of commands since the link was last idle. */
-  get sentCount(): number {
-    return this.#tail;
   }
 
   /** The time for which the other node has owed a reply and sent nothing. */
@@ -163,35 +148,33 @@ export class Link {
     return this.#socket.start({ onBytes: (bytes) => this.#read(bytes), onEnd: () => this.close() });
   }
 
-  /** Sends a command that has one reply. */
-  send(bytes: Uint8Array, start: number, end: number, waiter: Waiter, number: number): void {
-    this.#output.raw(bytes, start, end - start);
-    this.#expect(waiter, number);
+  expect(waiter = nobody, number = 0): void {
+    this.#waiters[this.#tail] = waiter;
+    this.#numbers[this.#tail++] = number;
+    this.#planFlush();
   }
 
-  /** Sends a command for the link's owner, given as a request or in its bytes. */
-  ask(command: Request | Buffer, fate: Fate): void {
-    const output = this.#output;
-    const before = output.pos;
-    if (command instanceof Uint8Array) output.raw(command, 0, command.length);
-    else writeRequest(output, command);
-    this.sentBytes += output.pos - before;
-    this.#expect(fate, 0);
+  /** Sends commands. `then` gets their replies as soon as the last is read, before any later message, or why some are missing. */
+  ask(bytes: Uint8Array, then?: (result: Buffer[] | Loss) => void, replyCount = 1): void {
+    if (!this.isOpen) return then?.(this.#lossOf(false));
+    const replies: Buffer[] = [];
+    const waiter = then && {
+      onReply: (_: number, reply: Buffer, start: number, end: number) => { if (replies.push(reply.subarray(start, end)) === replyCount) then(replies); },
+      onLoss: (number: number, loss: Loss) => { if (number === replyCount - 1) then(loss); },
+    };
+    this.output.raw(bytes, 0, bytes.length);
+    for (let i = 0; i < replyCount; i++) this.expect(waiter, i);
+    return undefined;
   }
 
-  /** Sends commands, and resolves with their replies or with why some are missing. */
-  call(bytes: Uint8Array, replyCount: number): Promise<Buffer[] | Loss> {
-    if (!this.isOpen) return Promise.resolve(this.#lossOf(false));
-    return new Promise((resolve) => {
-      const replies: Buffer[] = [];
-      const waiter: Waiter = {
-        onReply: (_, reply, start, end) => {
-          if (replies.push(reply.subarray(start, end)) === replyCount) resolve(replies);
-        },
-        onLoss: (_, loss) => resolve(loss),
-      };
-      for (let i = 0; i < replyCount; i++) this.send(bytes, 0, i === 0 ? bytes.length : 0, waiter, i);
-    });
+  call(bytes: Uint8Array, replyCount = 1): Promise<Buffer[] | Loss> {
+    return new Promise((resolve) => { this.ask(bytes, resolve, replyCount); });
+  }
+
+  /** Resolves with undefined if the link ends first. */
+  async replyTo(command: Uint8Array): Promise<Buffer | undefined> {
+    const result = await this.call(command);
+    return Array.isArray(result) ? result[0] : undefined;
   }
 
   /** Tells the other node, behind the commands so far, that no more will come. */
@@ -201,12 +184,15 @@ export class Link {
     this.#planFlush();
   }
 
-  /** Stops waiting for the oldest reply: it has come, or messages have answered its command. */
-  skipReply(): void {
-    this.#fates[this.#head++] = 'drop';
+  /** Gives the oldest command its reply, which is empty if messages have answered it. */
+  answer(bytes = noReply, start = 0, end = 0): void {
+    const waiter = this.#waiters[this.#head]!;
+    const number = this.#numbers[this.#head]!;
+    this.#waiters[this.#head++] = nobody;
     this.quietSeconds = 0;
-    if (this.isIdle) this.sentBytes = 0;
     if (this.isIdle || (this.#head >= compactedCount && this.#head * 2 >= this.#tail)) this.#compact();
+    if (bytes[start] === MINUS && bytes.toString('latin1', start + 1, start + 9) === 'NOSCRIPT') this.scripts.clear();
+    waiter.onReply(number, bytes, start, end);
   }
 
   setReading(isWanted: boolean): void {
@@ -214,31 +200,14 @@ export class Link {
     this.#isReading = isWanted;
   }
 
-  /** Drops the replies that are owed. Calls `onIdle` behind the last, and `onEnd` when the link ends. */
-  disown(onIdle: () => void, onEnd: () => void): void {
-    this.#fates.fill('drop');
-    if (this.isReady && this.#current !== 'message') this.#current &&= 'drop';
-    this.owner = { onRead: () => { if (this.isIdle) onIdle(); }, onLinkEnd: onEnd };
-    this.setReading(true);
-  }
-
   close(refusal?: string): void {
     if (this.isClosed) return;
     this.isClosed = true;
     this.#socket?.close();
-    this.#parts.onClose(this, refusal);
+    this.#parts.onClose?.(this, refusal);
     const [sent, unsent] = [this.#lossOf(true), this.#lossOf(false, refusal)];
-    for (; this.#head < this.#tail; this.#head++) {
-      const fate = this.#fates[this.#head];
-      if (typeof fate === 'object') fate.onLoss(this.#numbers[this.#head]!, this.#head < this.#sent ? sent : unsent);
-    }
+    for (; this.#head < this.#tail; this.#head++) this.#waiters[this.#head]!.onLoss(this.#numbers[this.#head]!, this.#head < this.#sent ? sent : unsent);
     this.owner?.onLinkEnd(refusal);
-  }
-
-  #expect(fate: Fate, number: number): void {
-    this.#fates[this.#tail] = fate;
-    this.#numbers[this.#tail++] = number;
-    this.#planFlush();
   }
 
   #lossOf(wasSent: boolean, refusal?: string): Loss {
@@ -270,63 +239,48 @@ export class Link {
 
   #read(chunk: Buffer): void {
     this.#noteProgress();
-    const { length } = chunk;
-    for (let start = 0; start < length && !this.isClosed;) {
-      const fate = this.#current ??= this.#fateOf(chunk[start]!);
-      const found = this.#scanner.scan(chunk, start, length);
-      if (found === Scan.malformed) return this.close('it does not speak RESP');
+    const pieces = this.#pieces;
+    for (let start = 0, end = 0; start < chunk.length && !this.isClosed; start = end) {
+      const frame = this.#frame ?? this.#frameOf(chunk[start]!);
+      end = this.#scanner.scan(chunk, start, chunk.length);
+      if (end === Scan.malformed) return this.close('it does not speak RESP');
       // A node may say why it closes a connection.
-      if (fate === undefined) return this.close();
-      const isWhole = found !== Scan.incomplete;
-      const end = isWhole ? found : length;
-      if (fate === 'pass') this.owner?.onReplyBytes?.(chunk, start, end, isWhole);
-      else if (fate !== 'drop' && (!isWhole || this.#pieces.length > 0)) this.#pieces.push(chunk.subarray(start, end));
-      if (isWhole && !this.isClosed) {
-        const joined = this.#pieces.length === 0 ? undefined : Buffer.concat(this.#pieces.splice(0));
-        this.#take(fate, joined ?? chunk, joined === undefined ? start : 0, joined?.length ?? end);
+      if (frame === undefined) return this.close();
+      this.#frame = end === Scan.incomplete ? frame : undefined;
+      if (end === Scan.incomplete) {
+        if (frame !== 'reply' || this.#waiters[this.#head]!.onPiece?.(this.#numbers[this.#head]!, chunk.subarray(start)) !== true) pieces.push(chunk.subarray(start));
+        break;
       }
-      start = end;
+      if (frame === 'reply' && pieces.length === 0) this.answer(chunk, start, end);
+      else this.#take(frame, pieces.length === 0 ? chunk.subarray(start, end) : Buffer.concat([...pieces.splice(0), chunk.subarray(start, end)]));
     }
-    return this.isClosed ? undefined : this.owner?.onRead();
+    return this.isClosed ? undefined : this.owner?.onRead?.();
   }
 
-  #fateOf(type: number): Fate | 'message' | undefined {
+  #frameOf(type: number): 'reply' | 'message' | 'greeting' | undefined {
     const { owner } = this;
-    if (!this.isReady) return this.#takeGreeting;
+    if (!this.isReady) return 'greeting';
     if (owner !== undefined && (type === PUSH || (type === ARRAY && owner.takesArraysForMessages === true))) return 'message';
-    return this.#head === this.#sent ? undefined : this.#fates[this.#head];
+    return this.#head === this.#sent ? undefined : 'reply';
   }
 
-  #take(fate: Fate | 'message', bytes: Buffer, start: number, end: number): void {
-    this.#current = undefined;
-    if (fate === 'message') return this.owner?.onMessage?.(bytes.subarray(start, end));
-    const number = this.#numbers[this.#head]!;
-    if (this.isReady) this.skipReply();
-    if (typeof fate === 'string') return undefined;
-    if (typeof fate === 'function') return fate(bytes.subarray(start, end));
-    if (bytes[start] === MINUS && bytes.toString('latin1', start + 1, start + 9) === 'NOSCRIPT') this.scripts.clear();
-    return fate.onReply(number, bytes, start, end);
+  #take(frame: 'reply' | 'message' | 'greeting', bytes: Buffer): void {
+    if (frame === 'reply') return this.answer(bytes, 0, bytes.length);
+    if (frame === 'message') return this.owner?.onMessage?.(bytes);
+    const { tolerates, onReply } = this.#greetings.shift()!;
+    const error = errorOf(bytes);
+    if (error !== undefined && tolerates?.test(error) !== true) return this.close(error);
+    if (error === undefined) onReply?.(bytes);
+    return this.#goOnIfGreeted();
   }
 
   #compact(): void {
     const head = this.#head;
-    for (let i = head; i < this.#tail; i++) {
-      this.#fates[i - head] = this.#fates[i]!;
-      this.#numbers[i - head] = this.#numbers[i]!;
-      this.#fates[i] = 'drop';
-    }
+    if (head < this.#tail) for (const queue of [this.#waiters, this.#numbers]) queue.splice(0, head);
     this.#sent -= head;
     this.#tail -= head;
     this.#head = 0;
   }
-
-  readonly #takeGreeting = (reply: Buffer): void => {
-    const { tolerates, onReply } = this.#greetings.shift()!;
-    const error = errorOf(reply);
-    if (error !== undefined && tolerates?.test(error) !== true) return this.close(error);
-    if (error === undefined) onReply?.(reply);
-    return this.#goOnIfGreeted();
-  };
 
   #goOnIfGreeted(): void {
     this.isReady = this.#greetings.length === 0;

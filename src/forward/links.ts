@@ -53,7 +53,7 @@ export class Links {
 
   constructor(parts: LinksParts) {
     this.#parts = parts;
-    this.#linkParts = { connect: parts.connect, soon: parts.soon, holds: parts.holds, uptimeMs: parts.uptimeMs, onClose: (link, refusal) => this.#forget(link, refusal) };
+    this.#linkParts = { ...parts, onClose: (link, refusal) => this.#forget(link, refusal) };
   }
 
   /** Returns the link that the client shares with others. On that for scripts the other node applies the client's own rights. */
@@ -122,7 +122,7 @@ export class Links {
       const isDue = link.isIdle && (seconds > idleSecondsMax || (isRetired && seconds > 1));
       if (link.isReady ? isDue && this.#isUnused(link) : seconds > handshakeSecondsMax) link.close();
       // A watch has to outlast the other node's `timeout`.
-      else if (link.isReady && isDue && link.owner === undefined) void link.call(ping, 1);
+      else if (link.isReady && isDue && link.owner === undefined) link.ask(ping);
     }
   }
 

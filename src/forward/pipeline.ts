@@ -1,23 +1,36 @@
 /**
- * The commands of one client that are under way on shared links, and puts their replies in order. Nothing is allocated for a command.
+ * The commands of one client that are under way, and puts their replies in order. Nothing is allocated for a command, unless it needs an exchange.
  *
  * A pipeline has either commands for one link, which the other node executes in order, or nothing but reads. So a write neither overtakes nor
  * is overtaken. The next pipeline begins when this one is answered. Redirects are followed at its end, one command at a time.
+ *
+ * A command is sent again only if a node has answered that it did not execute it. If a link ends while a write is on it, the client is closed
+ * without a reply, as if it had been connected to that node itself: an error would say that the write did not happen.
  */
 import type { Forwarded } from '../door/clients/forwarded.ts';
 import type { Session } from '../door/clients/session.ts';
+import { Wait } from '../door/clients/wait.ts';
 import { BufferSink } from '../protocol/buffer-sink.ts';
-import { encodeWords } from '../protocol/encode-request.ts';
 import { slotMoving } from '../protocol/forward-errors.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
 import { Request } from '../protocol/request.ts';
-import { commandOf, isReadOf, wordsOf, writeRequest } from './command.ts';
-import { Exchange, type ExchangeParts, Unanswerable } from './exchange.ts';
+import { isReadOf, writeRequest } from './command.ts';
+import { Exchange } from './exchange.ts';
 import type { Link, Loss, Waiter } from './link.ts';
+import type { ForwarderParts } from './parts.ts';
 import { contentOf, elementsOf, errorReply, MINUS } from './replies.ts';
-import type { Peer, Redirect } from './router.ts';
-import { evalOf, withScriptText } from './scripts.ts';
+import type { Peer, Redirect, Router } from './router.ts';
+import { withScriptText } from './scripts.ts';
 
+export interface PipelineParts extends ForwarderParts {
+  readonly router: Router;
+  /** The bytes of commands that still wait on shared links while their clients are gone. */
+  readonly orphans: { bytes: number };
+  /** The pipelines that are kept for the next clients. */
+  readonly pool: Pipeline[];
+}
+
+const pooledCountMax = 256;
 /** The size of its commands from which on a pipeline takes no more. */
 const requestBytesMax = 1024 * 1024;
 /** The door looks at a client whenever so many bytes have come for it, to write them and to apply the limit on its output. */
@@ -26,14 +39,12 @@ const deferredBytesMax = 16 * 1024;
 /** About what a command takes beside its bytes. */
 const entryBytes = 128;
 
-const State = { waiting: 0, answered: 1, redirected: 2, unknown: 3 } as const;
-
 /** A command of the pipeline. The objects are used again. */
 class Entry {
   id = 0;
   slot = 0;
   isSilent = false;
-  state: number = State.waiting;
+  isAnswered = false;
   redirect: Redirect | undefined;
   /** Where the command lies among the requests, and its reply among the early ones. */
   requestStart = 0;
@@ -43,122 +54,156 @@ class Entry {
 }
 
 export class Pipeline implements Forwarded, Waiter {
-  readonly blockedBy = undefined;
-  readonly #parts: ExchangeParts;
-  readonly #onFree: (pipeline: Pipeline) => void;
+  readonly parts: PipelineParts;
+  /** Undefined once the client is gone. */
+  session: Session | undefined;
+  /** The link of all commands; undefined if they are on several. */
+  link: Link | undefined;
+  /** Whether that is the client's own. Nothing is redirected there, and the client is closed if it ends with any command on it. */
+  isRelayed = false;
+  blocked: Exchange | undefined;
+  /** The command that the client executes next, in place of the last one. */
+  sequel: Request | undefined;
+  requestBytes = 0;
+  /** The bytes of replies that exchanges have yet to merge. */
+  gatheredBytes = 0;
   readonly #requestSink = new BufferSink();
   readonly #requests = new ReplyWriter(this.#requestSink);
   readonly #earlySink = new BufferSink();
   readonly #early = new ReplyWriter(this.#earlySink);
   readonly #entries: Entry[] = [];
-  /** Undefined once the client is gone. */
-  #session: Session | undefined;
-  /** The link of all commands; undefined if they are on several. */
-  #link: Link | undefined;
   #count = 0;
   #settledCount = 0;
   #deliveredCount = 0;
   #unreportedBytes = 0;
+  #orphanBytes = 0;
   #hasWrites = false;
+  #hasExchanges = false;
   /** Whether every reply so far is for the client. */
   #isSmooth = true;
+  #observer: ((reply: Buffer) => void) | undefined;
 
-  /** `onFree` is called when the pipeline can begin anew. */
-  constructor(parts: ExchangeParts, onFree: (pipeline: Pipeline) => void) {
-    this.#parts = parts;
-    this.#onFree = onFree;
+  constructor(parts: PipelineParts) {
+    this.parts = parts;
   }
 
   get earlyBytes(): number {
-    return this.#early.pos;
+    return this.#early.pos + this.gatheredBytes;
   }
 
   get defersOutput(): boolean {
-    const session = this.#session;
-    return session !== undefined && session.subscriptions === undefined && session.connection.output.pendingBytes < deferredBytesMax;
+    const { session } = this;
+    return !this.isRelayed && !this.#hasExchanges && this.#isSmooth && session?.subscriptions === undefined && (session?.connection.output.pendingBytes ?? Infinity) < deferredBytesMax;
   }
 
-  begin(session: Session, link: Link): this {
-    this.#session = session;
-    this.#link = link;
+  begin(session: Session, link: Link | undefined): this {
+    this.session = session;
+    this.link = link;
+    this.isRelayed = session.relay !== undefined;
     session.replies.forwarded = this;
     return this;
   }
 
   /** Whether a further command may be sent on a link before the others are answered. Without a link, whether it may on any. */
   takes(id: number, link?: Link): boolean {
-    const hasRoom = this.#isSmooth && this.#count < this.#session!.replies.window && this.#requests.pos < requestBytesMax;
-    return hasRoom && ((link !== undefined && link === this.#link) || (!this.#hasWrites && isReadOf[id] === 1));
+    const hasRoom = this.#isSmooth && this.#count < this.session!.replies.window && this.requestBytes < requestBytesMax;
+    return hasRoom && ((link !== undefined && link === this.link) || (!this.#hasWrites && isReadOf[id] === 1));
   }
 
   /** Returns the link of this pipeline's writes if a further command for a node can follow them there. */
   linkTo(peer: Peer, profile: Link['profile']): Link | undefined {
-    const link = this.#link;
-    return this.#hasWrites && link?.address === peer.address && link.profile === profile && link.isOpen ? link : undefined;
+    const { link } = this;
+    return this.#hasWrites && link?.peer.address === peer.address && link.profile === profile && link.isOpen ? link : undefined;
   }
 
   add(request: Request, link: Link): void {
-    const requests = this.#requests;
-    const entry = this.#entries[this.#count] ??= new Entry();
-    entry.id = request.id;
-    entry.slot = request.slot;
-    entry.isSilent = this.#session!.modes.isSilent;
-    entry.state = State.waiting;
-    entry.requestStart = requests.pos;
-    writeRequest(requests, request);
-    entry.requestEnd = requests.pos;
-    if (link !== this.#link) this.#link = undefined;
+    const { output } = link;
+    const entry = this.#newEntry(request.id, request.slot);
+    const start = output.pos;
+    writeRequest(output, request);
+    this.requestBytes += output.pos - start;
+    link.expect(this, this.#count++);
+    if (this.isRelayed) return;
+    entry.requestStart = this.#requests.pos;
+    this.#requests.raw(output.bytes, start, output.pos - start);
+    entry.requestEnd = this.#requests.pos;
+    if (link !== this.link) this.link = undefined;
     if (isReadOf[request.id] === 0) this.#hasWrites = true;
-    link.send(requests.bytes, entry.requestStart, entry.requestEnd, this, this.#count++);
+  }
+
+  /** Adds a command whose reply an exchange gives to `answer`. Returns its number. */
+  reserve(id: number): number {
+    this.#newEntry(id, -1);
+    this.#hasExchanges = this.#hasWrites = true;
+    return this.#count++;
+  }
+
+  /** Has the client wait behind the last command, since that blocks or changes what the next may be. `observer` sees its reply first. */
+  hold(reason: Wait, observer: (reply: Buffer) => void = () => {}): void {
+    this.#observer = observer;
+    this.parts.door.waiting.begin(this.session!, reason);
+  }
+
+  /** Takes a command's reply. Without one the command may or may not have been executed. */
+  answer(number: number, bytes: Buffer | undefined, start = 0, end = bytes?.length ?? 0): void {
+    const { session } = this;
+    try {
+      if (bytes === undefined) this.#isSmooth = false;
+      else if (session !== undefined) this.#take(session, number, bytes, start, end);
+      if (++this.#settledCount === this.#count) this.#goOn();
+    } catch (error) {
+      if (session === undefined) throw error;
+      this.parts.door.endAfterDefect(session, error);
+    }
+  }
+
+  onPiece(number: number, bytes: Buffer): boolean {
+    if (!this.isRelayed || (this.#observer !== undefined && number === this.#count - 1)) return false;
+    if (this.#entries[number]!.isSilent) return true;
+    this.session?.replies.append(bytes, 0, bytes.length);
+    this.session?.replies.setMidway(true);
+    return true;
   }
 
   onReply(number: number, bytes: Buffer, start: number, end: number): void {
-    const session = this.#session;
-    try {
-      if (session !== undefined) this.#take(session, this.#entries[number]!, bytes, start, end);
-      this.#settle();
-    } catch (error) {
-      if (session === undefined) throw error;
-      this.#parts.door.endAfterDefect(session, error);
-    }
+    const entry = this.#entries[number]!;
+    if (bytes[start] === MINUS) entry.redirect = this.parts.router.redirectOf?.(bytes.toString('latin1', start + 1, end - 2), entry.slot);
+    this.answer(number, entry.redirect === undefined ? bytes : undefined, start, end);
   }
 
   onLoss(number: number, { wasSent, error }: Loss): void {
-    const entry = this.#entries[number]!;
-    if (wasSent && isReadOf[entry.id] === 0) {
-      entry.state = State.unknown;
-      this.#isSmooth = false;
-      this.#settle();
-    } else {
-      const reply = errorReply(error);
-      this.onReply(number, reply, 0, reply.length);
-    }
+    this.answer(number, this.isRelayed || (wasSent && isReadOf[this.#entries[number]!.id] === 0) ? undefined : errorReply(error));
   }
-
-  unblock(): Promise<boolean> {
-    return Promise.resolve(false);
-  }
-
-  onEnd(): void {}
 
   onClose(): void {
-    this.#session = undefined;
-    this.#parts.orphans.bytes += this.#heldBytes();
+    this.session = undefined;
+    this.#orphanBytes = this.isRelayed ? 0 : this.requestBytes + this.#count * entryBytes;
+    this.parts.orphans.bytes += this.#orphanBytes;
+    this.blocked?.abandon();
   }
 
-  #take(session: Session, entry: Entry, bytes: Buffer, start: number, end: number): void {
-    entry.redirect = bytes[start] === MINUS ? this.#parts.router.redirectOf(bytes.toString('latin1', start + 1, end - 2), entry.slot) : undefined;
-    if (entry.redirect !== undefined) {
-      entry.state = State.redirected;
-      this.#isSmooth = false;
-      return;
-    }
-    entry.state = State.answered;
+  #newEntry(id: number, slot: number): Entry {
+    const entry = this.#entries[this.#count] ??= new Entry();
+    entry.id = id;
+    entry.slot = slot;
+    entry.isSilent = this.session!.modes.isSilent;
+    entry.isAnswered = false;
+    entry.redirect = undefined;
+    return entry;
+  }
+
+  #take(session: Session, number: number, bytes: Buffer, start: number, end: number): void {
+    const entry = this.#entries[number]!;
     const length = entry.isSilent ? 0 : end - start;
-    if (entry === this.#entries[this.#deliveredCount]) {
+    entry.isAnswered = true;
+    if (number === this.#count - 1) this.#observer?.(bytes.subarray(start, end));
+    if (number === this.#deliveredCount) {
       session.replies.append(bytes, start, length);
-      this.#deliveredCount++;
-      this.#deliverEarly(session);
+      session.replies.setMidway(false);
+      while (++this.#deliveredCount < this.#count && this.#entries[this.#deliveredCount]!.isAnswered) {
+        const { replyStart, replyEnd } = this.#entries[this.#deliveredCount]!;
+        session.replies.append(this.#early.bytes, replyStart, replyEnd - replyStart);
+      }
     } else {
       entry.replyStart = this.#early.pos;
       this.#early.raw(bytes, start, length);
@@ -167,68 +212,42 @@ export class Pipeline implements Forwarded, Waiter {
     this.#unreportedBytes += length;
     if (this.#unreportedBytes < reportedBytes) return;
     this.#unreportedBytes = 0;
-    this.#parts.door.resume(session);
+    this.parts.door.resume(session);
   }
 
-  /** Delivers the replies that have waited for those before them. */
-  #deliverEarly(session: Session): void {
-    for (; this.#deliveredCount < this.#count; this.#deliveredCount++) {
-      const { state, replyStart, replyEnd } = this.#entries[this.#deliveredCount]!;
-      if (state !== State.answered) return;
-      session.replies.append(this.#early.bytes, replyStart, replyEnd - replyStart);
+  /** Follows the next redirect, or ends the pipeline. */
+  #goOn(): void {
+    const { session, parts: { door, orphans, pool } } = this;
+    const isAnswered = this.#deliveredCount === this.#count;
+    if (session !== undefined && !isAnswered && this.#entries[this.#deliveredCount]!.redirect !== undefined) return this.#redirect(session, this.#deliveredCount);
+    if (session !== undefined) {
+      if (!isAnswered) Object.assign(session, { closing: true, failure: undefined });
+      if (this.#observer !== undefined) door.waiting.end(session);
+      if (isAnswered && this.sequel !== undefined) door.waiting.begin(session, Wait.turn, this.sequel);
+      session.replies.endForwarded(isAnswered, this.#count);
+      door.resume(session);
     }
-  }
-
-  #settle(): void {
-    if (++this.#settledCount < this.#count) return;
-    const session = this.#session;
-    if (session === undefined) {
-      this.#parts.orphans.bytes -= this.#heldBytes();
-      this.#free();
-    } else if (this.#isSmooth) {
-      session.replies.endForwarded(true, this.#count);
-      this.#parts.door.resume(session);
-      this.#free();
-    } else {
-      const exchange = new Exchange(this.#parts, session);
-      exchange.earlyBytes = this.earlyBytes;
-      exchange.run(() => this.#followRedirects(exchange).finally(() => this.#free()));
-    }
-  }
-
-  async #followRedirects(exchange: Exchange): Promise<void> {
-    const entries = this.#entries.slice(this.#deliveredCount, this.#count);
-    // A command is not sent again behind a later one of its slot, unless all are reads.
-    const lastExecuted = new Map(this.#hasWrites ? entries.flatMap(({ state, slot }, i) => (state === State.redirected ? [] : [[slot, i]])) : []);
-    for (const [i, { id, slot, state, redirect, isSilent, requestStart, requestEnd, replyStart, replyEnd }] of entries.entries()) {
-      if (state === State.unknown) throw new Unanswerable();
-      let reply: Buffer;
-      if (state === State.answered) reply = Buffer.from(this.#early.bytes.subarray(replyStart, replyEnd));
-      // After ASK the first node lacks all of the command's keys, so what it has executed since was about others.
-      else if (!redirect!.isAsking && (lastExecuted.get(slot) ?? -1) > i) reply = errorReply(slotMoving);
-      else reply = await exchange.toOwner(slot, commandOf(id, this.#bytesOf(exchange, id, requestStart, requestEnd)), redirect);
-      if (!isSilent) exchange.deliver(reply);
-    }
-  }
-
-  /** Returns a command as it is sent again, to a node that may not know its script. */
-  #bytesOf({ session }: Exchange, id: number, start: number, end: number): Uint8Array {
-    const bytes = this.#requests.bytes.subarray(start, end);
-    if (evalOf[id]! < 0) return bytes;
-    return encodeWords(wordsOf(withScriptText(this.#parts.door, session, Request.of(id, elementsOf(Buffer.from(bytes)).map(contentOf)))));
-  }
-
-  #heldBytes(): number {
-    return this.#requests.pos + this.#count * entryBytes;
-  }
-
-  #free(): void {
-    this.#session = this.#link = undefined;
-    this.#count = this.#settledCount = this.#deliveredCount = this.#unreportedBytes = 0;
-    this.#hasWrites = false;
+    orphans.bytes -= this.#orphanBytes;
+    this.session = this.link = this.blocked = this.sequel = this.#observer = undefined;
+    this.#count = this.#settledCount = this.#deliveredCount = this.#unreportedBytes = this.#orphanBytes = this.requestBytes = this.gatheredBytes = 0;
+    this.#hasWrites = this.#hasExchanges = false;
     this.#isSmooth = true;
     this.#requestSink.clear();
     this.#earlySink.clear();
-    this.#onFree(this);
+    return void (pool.length < pooledCountMax && pool.push(this));
+  }
+
+  #redirect(session: Session, number: number): void {
+    const entry = this.#entries[number]!;
+    const { id, slot, redirect, requestStart, requestEnd } = entry;
+    entry.redirect = undefined;
+    this.#settledCount--;
+    // A command is not sent again behind a later one of its slot, unless all are reads. After ASK the first node lacks all of the command's
+    // keys, so what it has executed since was about others.
+    const isOvertaken = this.#hasWrites && !redirect!.isAsking && this.#entries.slice(number + 1, this.#count).some((later) => later.slot === slot && later.redirect === undefined);
+    if (isOvertaken) return this.answer(number, errorReply(slotMoving));
+    const request = Request.of(id, elementsOf(Buffer.from(this.#requests.bytes.subarray(requestStart, requestEnd))).map(contentOf));
+    request.slot = slot;
+    return new Exchange(this, number).pass(withScriptText(this.parts.door, session, request), redirect);
   }
 }

@@ -6,14 +6,16 @@ import { ReplyWriter } from '../protocol/reply-writer.ts';
 
 export const MINUS = 0x2d;
 const LF = 0x0a;
+/** Stands for a reply of which the client gets nothing. */
+export const noReply: Buffer = Buffer.alloc(0);
 
 /** Returns the text of an error, or undefined for any other reply. */
-export function errorOf(reply: Buffer): string | undefined {
-  return reply[0] === MINUS ? reply.toString('latin1', 1, reply.length - 2) : undefined;
+export function errorOf(reply: Buffer | undefined): string | undefined {
+  return reply?.[0] === MINUS ? reply.toString('latin1', 1, reply.length - 2) : undefined;
 }
 
-export function isError(reply: Buffer): boolean {
-  return reply[0] === MINUS;
+export function isError(reply: Buffer | undefined): boolean {
+  return reply?.[0] === MINUS;
 }
 
 /** Returns the elements of an array. */

@@ -1,6 +1,9 @@
-/** Says where commands go. The forwarder (forwarder.ts) takes them there, and knows nothing of slots' owners or of a cluster's members. */
+/** Says where commands go, and when they can. The forwarder (forwarder.ts) takes them there, and knows nothing of clusters or groups. */
 import type { Session } from '../door/clients/session.ts';
+import type { Wait } from '../door/clients/wait.ts';
+import type { Routing } from '../door/forwarding.ts';
 import type { Request } from '../protocol/request.ts';
+import type { Exchange } from './exchange.ts';
 
 /** A node to which commands can be sent, which may be this one. */
 export interface Peer {
@@ -15,16 +18,18 @@ export interface Peer {
 export const Route = {
   /** This node executes or refuses the command. */
   here: 0,
+  /** The command is routed again when `Wait.primary` is over. */
+  later: 1,
   /** This node executes the command, and could as well be sent it as the owner of its slot. */
-  ownSlot: 1,
-  /** The command goes to the owner of its slot. */
-  owner: 2,
+  ownSlot: 2,
+  /** The command goes to the owner of its slot. In a group the primary owns all. */
+  owner: 3,
   /** The command has keys of several slots. */
-  slots: 3,
+  slots: 4,
   /** The command concerns every primary, or every node. */
-  primaries: 4,
+  primaries: 5,
   /** The command publishes a message, which the subscribers of all nodes get. */
-  subscribers: 5,
+  subscribers: 6,
 } as const;
 export type Route = (typeof Route)[keyof typeof Route];
 
@@ -36,17 +41,20 @@ export interface Redirect {
   readonly isAsking: boolean;
 }
 
-export interface Router {
-  /** The primaries, in an order that lasts as long as their slots stay. */
-  readonly primaries: readonly Peer[];
-  /** Those of them that have slots. */
-  readonly owners: readonly Peer[];
-  /** All nodes that are not known or suspected to have failed, and this one among them. */
-  readonly nodes: readonly Peer[];
-  readonly self: Peer | undefined;
-  /** Returns where a command goes, which may be an EXEC with what it carries. Sets the request's slot. */
+export interface Router extends Routing {
+  /** This node, if it sends commands to itself. */
+  readonly self?: Peer | undefined;
+  /** Returns where a command goes. Sets the request's slot. */
   route(session: Session, request: Request): Route;
+  /** Whether a command of a transaction can be executed on the other node. */
+  carries(command: Request): boolean;
+  /** Returns the error for a command that is not for here, or what it has to wait for; `Wait.nothing` if it can be sent. */
+  obstacleOf(session: Session, request: Request): Wait | string;
   ownerOf(slot: number): Peer | undefined;
   /** Returns what an error reply to a command of `slot` asks for; undefined if it is for the client. */
-  redirectOf(error: string, slot: number): Redirect | undefined;
+  redirectOf?(error: string, slot: number): Redirect | undefined;
+  /** Executes a command that concerns several nodes. */
+  spread?(exchange: Exchange, request: Request): void;
+  /** Has a node execute a command of this node's own. Resolves with its reply, if one comes. */
+  ask(peer: Peer, words: readonly string[]): Promise<Buffer | undefined>;
 }

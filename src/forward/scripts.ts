@@ -10,12 +10,15 @@ import type { Session } from '../door/clients/session.ts';
 import type { Door } from '../door/door.ts';
 import { Request } from '../protocol/request.ts';
 import { wordsOf } from './command.ts';
+import type { Link } from './link.ts';
 
 /** The argument in which each command has the text of a script; 0 if it has none. */
 const textAt = Uint8Array.from(fullNames, (name) => (name === 'eval' || name === 'eval_ro' ? 1 : name === 'script|load' ? 2 : 0));
 /** For EVALSHA and its kind, the id of the command that takes the text instead; else -1. */
-export const evalOf: Int16Array = Int16Array.from(fullNames, (name) => (name.startsWith('evalsha') ? fullNames.indexOf(name.replace('sha', '')) : -1));
+const evalOf = Int16Array.from(fullNames, (name) => (name.startsWith('evalsha') ? fullNames.indexOf(name.replace('sha', '')) : -1));
 const flushId = fullNames.indexOf('script|flush');
+/** The most scripts of which a link remembers that the other node has them. A node may forget older ones. */
+const givenCountMax = 500;
 
 /** Keeps the script of a command that is passed on, if it has one. */
 export function noteScript(store: ScriptStore, request: Request): void {
@@ -26,8 +29,17 @@ export function noteScript(store: ScriptStore, request: Request): void {
   store.add(crypto().hash('sha1', Buffer.from(text, 'latin1'), 'hex'), { text, traits: traitsOfText(text) });
 }
 
+/** Returns the call of a script as a shared link has to carry it: with the text, if the other node has not been given that. */
+export function withScriptOnce(door: Door, session: Session, request: Request, { scripts: given }: Link): Request {
+  if (evalOf[request.id]! < 0 || given.get(request.text(1)) === door.scripts.generation) return request;
+  if (given.size >= givenCountMax) given.clear();
+  const whole = withScriptText(door, session, request);
+  if (whole !== request) given.set(request.text(1), door.scripts.generation);
+  return whole;
+}
+
 /** Returns an EVALSHA as the EVAL of its script, if that is known here and the client may send it. Returns any other command as it is. */
-export function withScriptText({ scripts, services }: Pick<Door, 'scripts' | 'services'>, { who, modes }: Session, request: Request): Request {
+export function withScriptText({ scripts, services }: Door, { who, modes }: Session, request: Request): Request {
   const id = evalOf[request.id]!;
   const script = id < 0 ? undefined : scripts.find(request.text(1).toLowerCase());
   if (script === undefined) return request;

@@ -5,12 +5,11 @@ import { mget } from '../commands/string/get.ts';
 import { mset } from '../commands/string/set-many.ts';
 import type { CommandRow } from '../commands/table/command.ts';
 import { fullNames, rows } from '../commands/table/table.ts';
-import { encodeWords } from '../protocol/encode-request.ts';
 import { wrongArity } from '../protocol/errors.ts';
 import type { Request } from '../protocol/request.ts';
 import { commandOf, wordsOf } from './command.ts';
-import { allReplies, type Exchange } from './exchange.ts';
-import { arrayOf, elementsOf, errorReply, isError, sumOf } from './replies.ts';
+import type { Exchange } from './exchange.ts';
+import { arrayOf, elementsOf, errorReply, sumOf } from './replies.ts';
 
 interface Split {
   /** The number of arguments that go with each key, the key included. */
@@ -29,16 +28,14 @@ const splits = new Map<CommandRow, Split>([
 /** How each command is split; undefined if it is not. */
 export const splitOf: readonly (Split | undefined)[] = rows.map((row) => splits.get(row));
 
-/** Sends the parts of a command side by side. Resolves with the merged reply, or with the first error. */
-export async function split(exchange: Exchange, request: Request): Promise<Buffer> {
+export function split(exchange: Exchange, request: Request): void {
   const { step, merge } = splitOf[request.id]!;
   const [name, ...args] = wordsOf(request);
-  if (args.length % step !== 0) return errorReply(wrongArity(fullNames[request.id]!));
+  if (args.length % step !== 0) return exchange.answer(errorReply(wrongArity(fullNames[request.id]!)));
   const keyNumbers = Array.from({ length: args.length / step }, (_, i) => i);
   const parts = Map.groupBy(keyNumbers, (i) => keySlot(args[i * step]!, 0, args[i * step]!.length));
-  const replies = await allReplies([...parts].map(([slot, numbers]) =>
-    exchange.toOwner(slot, commandOf(request.id, encodeWords([name!, ...numbers.flatMap((i) => args.slice(i * step, (i + 1) * step))])))));
-  return replies.find(isError) ?? merge(replies, [...parts.values()]);
+  const commands = [...parts].map(([slot, numbers]) => [slot, commandOf(request.id, [name!, ...numbers.flatMap((i) => args.slice(i * step, (i + 1) * step))])] as const);
+  return exchange.gather(commands, (replies) => merge(replies, [...parts.values()]));
 }
 
 function inOrderOfKeys(replies: readonly Buffer[], places: readonly (readonly number[])[]): Buffer {

@@ -23,7 +23,10 @@ export function otherRights(user: string): string {
 export const actAsRestricted = 'NOPERM Only a user with all rights may act as another';
 export const slotMoving = 'TRYAGAIN The slot is moving to another node';
 export const backlog = 'TRYAGAIN Too many forwarded commands are waiting for other nodes';
-export const localCommandInTransaction = 'ERR A transaction for another node cannot have commands about this node or the connection';
+
+export function localCommandInTransaction(name: string): string {
+  return `ERR A transaction for another node cannot have '${name}', which is about this node or the connection`;
+}
 
 // Members of a group.
 

@@ -1,5 +1,4 @@
 /** Gives each front door a forwarder, for `cluster-forward yes` or a group, and tells them of the cluster and the settings. */
-import { setTimeout as delay } from 'node:timers/promises';
 import { Random } from '../base/random.ts';
 import { systemRandom } from '../base/system-random.ts';
 import type { ClusterNode } from '../cluster/cluster-node.ts';
@@ -13,10 +12,10 @@ import { BlockingCalls } from '../forward/blocking-calls.ts';
 import { ClusterRouter } from '../forward/cluster-router.ts';
 import { clusterRoutes } from '../forward/cluster-routes.ts';
 import { Forwarder } from '../forward/forwarder.ts';
-import { GroupForwarder } from '../forward/group/group-forwarder.ts';
-import { PrimaryLinks } from '../forward/group/primary-links.ts';
+import { GroupRouter } from '../forward/group/group-router.ts';
 import { KeyEvents } from '../forward/key-events.ts';
 import { Links, type LinkSettings } from '../forward/links.ts';
+import type { ForwarderParts } from '../forward/parts.ts';
 import { parseBindAddress } from '../socket/bind-address.ts';
 import { connectToNode, loginWords } from '../socket/node-connection.ts';
 import type { DoorNode, ForwardingTasks } from './doors/door-node.ts';
@@ -42,14 +41,15 @@ export class DoorForwarding {
     followCluster: (view) => this.#followCluster(view),
     followGroup: (route) => this.#followGroup(route),
     stopForwarding: () => this.#stop(),
-    forwardedCount: () => (this.#node.door.waiting.for(Wait.primary).size > 0 ? Number.NaN : this.#group?.sentCount ?? 0),
-    isForwarding: () => this.#group?.isForwarding === true,
+    forwardedCount: () => (this.#node.door.waiting.for(Wait.primary).size > 0 ? Number.NaN : this.#forwarder?.sentCount ?? 0),
+    isForwarding: () => [...this.#node.door.sessions].some(({ replies: { forwarded } }) => forwarded !== undefined && forwarded.blocked === undefined),
     openEndedStreams: () => this.#group?.openEndedStreams() ?? [],
     awaitMoved: async () => await this.#group?.listeners.awaitMoved(),
     bindClient: async (id) => await this.#group?.bindClient(id) ?? false,
     askMembers: async (words, address) => (await this.#node.group?.askOthers(words, address))?.map((reply) => reply.toString('latin1')) ?? [],
   };
-  #group: GroupForwarder | undefined;
+  #forwarder: Forwarder | undefined;
+  #group: GroupRouter | undefined;
   #route: GroupRoute | undefined;
   /** Only the main thread has the group. */
   readonly #node: DoorNode & { readonly group?: Group | undefined };
@@ -77,7 +77,7 @@ export class DoorForwarding {
     door.leadsGroup = route.isPrimary;
     // A primary that hands its role over still has all listeners. Its successor holds while it loads scripts.
     door.awaitsListeners = route.isPrimary && (route.handover === 'moving' || (route.handover === 'holding' && route.standing.kind !== 'leading'));
-    (this.#group ??= this.#openGroup(route.memberId)).follow(route);
+    (this.#group ??= this.#openGroup()).follow(route);
   }
 
   everySecond(): void {
@@ -91,42 +91,35 @@ export class DoorForwarding {
     this.#cluster.events.follow([]);
   }
 
-  #openLinks(socket: () => ForwardingView['socket'], settings: () => LinkSettings): { links: Links; blockingCalls: BlockingCalls } {
+  #makeParts(socket: () => ForwardingView['socket'], settings: () => LinkSettings): ForwarderParts {
     const { door, logger, clock } = this.#node;
-    const blockingCalls = new BlockingCalls({ sessions: door.sessions, after });
+    const uptimeMs = (): number => clock.uptimeMs();
+    const blockingCalls = new BlockingCalls({ door, after });
     const links = this.#links = new Links({
-      settings, logger, soon: this.#soon, holds: blockingCalls.holds, uptimeMs: () => clock.uptimeMs(),
+      settings, logger, uptimeMs, soon: this.#soon, holds: blockingCalls.holds,
       connect: ({ host, port }, onConnected) => connectToNode(socket(), host, port, onConnected),
     });
-    return { links, blockingCalls };
+    return { door, links, blockingCalls, after, uptimeMs };
   }
 
   #openCluster(): ClusterParts {
-    const { door } = this.#node;
-    const router = new ClusterRouter(door);
-    const { links, blockingCalls } = this.#openLinks(() => this.#view!.socket, () => this.#view!.settings);
-    const events = new KeyEvents({ door, links, after });
-    door.forwardBy(new Forwarder({ door, router, links, events, blockingCalls, after, delay, random: new Random(systemRandom(4).readUInt32LE()) }));
+    const parts = this.#makeParts(() => this.#view!.socket, () => this.#view!.settings);
+    const events = new KeyEvents(parts);
+    const router = new ClusterRouter({ ...parts, events, random: new Random(systemRandom(4).readUInt32LE()) });
+    parts.door.forwardBy(this.#forwarder = new Forwarder(parts, router));
     return { router, events };
   }
 
-  #openGroup(memberId: string): GroupForwarder {
-    const { config: { values }, door, clock } = this.#node;
-    const { links: pool, blockingCalls } = this.#openLinks(
+  #openGroup(): GroupRouter {
+    const { values } = this.#node.config;
+    const parts = this.#makeParts(
       () => ({ ...values, 'tls-cluster': values['tls-replication'] }),
       // A relay has its own limit for the handshake.
       () => ({ login: this.#route!.login ?? loginWords(values), handshakeSecondsMax: Infinity, idleSecondsMax: spareSecondsMax }),
     );
-    const links = new PrimaryLinks({
-      pool, blockingCalls, after,
-      uptimeMs: () => clock.uptimeMs(),
-      waitMsMax: waitMsMaxOf(values),
-      retiringMs: values['group-timeout'],
-      retry: () => door.waiting.over(Wait.primary),
-    });
-    const forwarder = new GroupForwarder({ door, links, memberId, hasData: !values.witness });
-    door.forwardBy(forwarder);
-    return forwarder;
+    const router = new GroupRouter({ ...parts, hasData: !values.witness, waitMsMax: waitMsMaxOf(values), retiringMs: values['group-timeout'] });
+    parts.door.forwardBy(this.#forwarder = new Forwarder(parts, router));
+    return router;
   }
 }
 

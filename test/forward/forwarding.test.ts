@@ -175,7 +175,7 @@ describe.each([['one door', 0, 'b'], ['several doors', 1, 'c']])('a node with %s
     ]);
     expect((await say(client, 'MULTI', 'SET a 2', `SET ${local} 2`, 'EXEC')).at(-1)).toMatch(/^-CROSSSLOT/);
     expect((await say(client, 'MULTI', 'SET a 2', 'NOPE', 'EXEC')).at(-1)).toMatch(/^-EXECABORT/);
-    expect((await say(client, 'MULTI', 'SET a 2', 'CLIENT SETNAME x', 'EXEC')).at(-1)).toMatch(/^-EXECABORT .* about this node/);
+    expect((await say(client, 'MULTI', 'SET a 2', 'CLIENT SETNAME x', 'EXEC')).at(-1)).toMatch(/^-EXECABORT .* cannot have 'client\|setname'/);
     expect(await say(client, 'MULTI', 'SET a 2', 'DISCARD', 'MULTI', 'PING', 'GET a', 'EXEC')).toEqual(['+OK', '+QUEUED', '+OK', '+OK', '+QUEUED', '+QUEUED', '*2 +PONG $1 1']);
   });
 

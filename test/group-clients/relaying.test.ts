@@ -74,7 +74,7 @@ describe.each([['replica', 1], ['witness', 2]])('a %s', (_, index) => {
   test('answers INFO and CONFIG itself, and takes neither into a transaction for the primary', async () => {
     expect(String(await client.call('INFO', 'server'))).toContain(`tcp_port:${entry.address.port}`);
     expect(await say(client, 'MULTI', 'CONFIG GET port', 'EXEC')).toEqual(['+OK', '+QUEUED', expect.stringContaining(String(entry.address.port))]);
-    expect((await say(client, 'MULTI', 'SET a 1', 'CONFIG SET timeout 5', 'EXEC', 'GET a')).slice(3)).toEqual([expect.stringMatching(/^-ERR A transaction for another node/), '$-1']);
+    expect((await say(client, 'MULTI', 'SET a 1', 'CONFIG SET timeout 5', 'EXEC', 'GET a')).slice(3)).toEqual([expect.stringMatching(/^-EXECABORT .* cannot have 'config\|set'/), '$-1']);
   });
 
   test('fails a transaction whose watched key another client has changed', async () => {

@@ -7,14 +7,18 @@ export interface Forwarded {
   readonly earlyBytes: number;
   /** Whether the client's earlier replies wait for these, so that they leave in one write. */
   readonly defersOutput: boolean;
-  /** The command, if it may block the client on the other node. */
+  /** The last command, if it may block the client on the other node. */
+  readonly blocked: RemoteBlock | undefined;
+  /** Called when the client is gone. */
+  onClose(): void;
+}
+
+export interface RemoteBlock {
   readonly blockedBy: Request | undefined;
   /** Ends the wait of a blocked client, as if its time were over or with an error. Resolves with whether it has waited. */
   unblock(error: string | undefined): Promise<boolean>;
   /** Called, maybe several times, when the client sends no more. */
   onEnd(): void;
-  /** Called when the client is gone. */
-  onClose(): void;
 }
 
 /** Keys that a client watches on another node. */

@@ -143,7 +143,7 @@ export class KeyWaits {
   /** Ends all waits with an error, and closes those clients behind it. Those of a group's member go on waiting at the next primary. */
   stopAll(error: string): void {
     for (const session of this.#parts.waiting.for(Wait.keys)) this.#parts.attempt(session, () => {
-      const next = this.#parts.judge.forwarding?.interrupt?.(session, error) ?? error;
+      const next = this.#parts.judge.forwarding?.router.interrupt?.(session, error) ?? error;
       if (typeof next !== 'string') this.#takeUpAnew(session, next);
       else if (this.stop(session, next)) session.closing ||= session.who.relayed === undefined;
     });

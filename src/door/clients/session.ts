@@ -151,7 +151,7 @@ export class Session implements Client {
 
   /** The command that blocks the client, here or on another node, or may do so. */
   get blockedBy(): Request | undefined {
-    return this.wait.keys?.request ?? this.replies.forwarded?.blockedBy;
+    return this.wait.keys?.request ?? this.replies.forwarded?.blocked?.blockedBy;
   }
 
   /** The full name of the last command, such as `client|list`; undefined before the first command and after an unknown one. */

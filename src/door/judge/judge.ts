@@ -168,7 +168,7 @@ export class Judge {
   #ofOpenTransaction(session: Session, request: Request): Outcome {
     const { id } = request;
     if (session.transaction === undefined || rows[id]!.inTransaction === 'runs') return Outcome.none;
-    if (this.forwarding?.queues(session, request) === true) {
+    if (this.forwarding?.router.queues?.(session, request) === true) {
       this.verdict.home = Home.severalOrUnknown;
       return Outcome.queue;
     }
@@ -181,7 +181,7 @@ export class Judge {
   }
 
   #ofQueueing(session: Session, request: Request): Outcome {
-    if (this.forwarding?.takesAllData === true) return Outcome.queue;
+    if (this.forwarding?.router.takesAllData === true) return Outcome.queue;
     const flags = flagsOfCall(request, this.#scripts);
     const isTooMuch = (flags & CommandFlag.denyoom) !== 0 && this.#services.isOutOfMemory();
     const refusal = isTooMuch ? errors.oom : this.#refusals.now(session.who, flags);
@@ -214,7 +214,7 @@ export class Judge {
   #ofRefusals(session: Session, request: Request): Outcome {
     const text = this.#refusals.now(session.who, flagsOfCall(request, this.#scripts));
     // A member that passes commands on serves whatever the state of its own data, says so to PING, and looks for scripts to kill.
-    if (text === '' || (this.forwarding?.takesAllData === true && ('needsOnlySession' in rows[request.id]! || 'isImmediate' in rows[request.id]!))) return Outcome.none;
+    if (text === '' || (this.forwarding?.router.takesAllData === true && ('needsOnlySession' in rows[request.id]! || 'isImmediate' in rows[request.id]!))) return Outcome.none;
     const outcome = this.keys.situations === undefined ? Outcome.none : this.keys.locate(session, request);
     return outcome === Outcome.none || outcome === Outcome.shardsDecide ? this.verdict.refuseForNow(request.id, text) : outcome;
   }

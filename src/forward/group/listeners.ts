@@ -9,7 +9,6 @@ import type { Client } from '../../commands/call/client.ts';
 import { DoorCall } from '../../commands/call/door-call.ts';
 import { track } from '../../commands/connection/client-tracking.ts';
 import type { Session } from '../../door/clients/session.ts';
-import type { GroupRoute } from '../../door/threads/forwarding-view.ts';
 import { Message } from '../../messages/message.ts';
 import { MessageEncoder } from '../../messages/message-encoder.ts';
 import { SubscriptionKind, Subscriptions } from '../../messages/subscriptions.ts';
@@ -18,26 +17,34 @@ import { ReplyWriter } from '../../protocol/reply-writer.ts';
 import { Request } from '../../protocol/request.ts';
 import { Glob } from '../../structures/glob.ts';
 import { hearsOnlySentinel, trackingId, trackingWords } from './places.ts';
-import { closeBehindReplies, type Relay, type RelayParts } from './relay.ts';
-
-type Parts = Pick<RelayParts, 'door' | 'links'>;
+import type { Primary } from './primary.ts';
+import { Relay } from './relay.ts';
 
 export class Listeners {
-  route: GroupRoute | undefined;
-  readonly #parts: Parts;
+  readonly #primary: Primary;
   readonly #moves = new Set<Promise<void>>();
   /** The clients that are closed once they have been told of the new primary. */
   readonly #stranded = new Map<Session, Subscriptions>();
   /** Resolves when the next primary is known, or the handover has failed. */
   #next = Promise.withResolvers<void>();
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(primary: Primary) {
+    this.#primary = primary;
+  }
+
+  relayOf(session: Session): Relay {
+    return (session.relay ?? this.#newRelay(session)) as Relay;
   }
 
   /** Called when the door's clients go by a new route. */
-  look(): void {
-    if (this.route!.handover === 'holding') return;
+  follow(stopsLeading: boolean): void {
+    for (const session of this.#primary.parts.door.sessions) {
+      const relay = session.relay as Relay | undefined;
+      const losesPrimary = relay?.isListening === true ? relay.isOutdated : stopsLeading && hasStateHere(session);
+      if (losesPrimary && !session.closing) this.#takeAlong(session);
+      relay?.retireIfOutdated();
+    }
+    if (this.#primary.route.handover === 'holding') return;
     this.#next.resolve();
     this.#next = Promise.withResolvers();
     this.#announce();
@@ -47,68 +54,80 @@ export class Listeners {
     await Promise.all(this.#moves);
   }
 
-  /** Takes a client along whose primary has handed its role over. */
-  move(session: Session, relay: Relay): void {
-    if (relay.isMoving) return;
-    const { door, links: { parts: { after, waitMsMax } } } = this.#parts;
-    const cancel = after(waitMsMax, () => closeBehindReplies(door, session));
+  #newRelay(session: Session): Relay {
+    const relay: Relay = session.relay = new Relay(this.#primary, session, () => this.#strand(session, relay));
+    return relay;
+  }
+
+  /** Sees to a listening client whose primary has given its role up. */
+  #takeAlong(session: Session): void {
+    const { route, parts: { door, after, retiringMs, waitMsMax } } = this.#primary;
+    const isPlanned = route.handover !== 'none';
+    // The member of such a client takes what is left for it here, and then closes the link.
+    if (session.who.relayed !== undefined) return isPlanned ? void after(retiringMs, () => this.#close(session)) : this.#close(session);
+    const relay = this.relayOf(session);
+    if (!isPlanned || relay.isPinned || session.modes.fieldsets !== undefined) return relay.isListening ? undefined : this.#strand(session, relay);
+    if (relay.isMoving) return undefined;
+    const cancel = after(waitMsMax, () => this.#close(session));
     relay.isMoving = true;
     const move = this.#move(session, relay).then((hasMoved) => {
       if (hasMoved) return relay.endMove();
-      this.strand(session, relay);
+      this.#strand(session, relay);
       return this.#announce();
     }).catch((error: unknown) => door.endAfterDefect(session, error)).finally(() => {
       cancel();
       this.#moves.delete(move);
     });
-    this.#moves.add(move);
+    return void this.#moves.add(move);
   }
 
   /** Ends a client that may have missed something. */
-  strand(session: Session, relay: Relay): void {
-    const { door, links: { parts: { after, waitMsMax } } } = this.#parts;
+  #strand(session: Session, relay: Relay): void {
+    const { after, waitMsMax } = this.#primary.parts;
     const subscriptions = this.#leaveThisNode(session, relay);
     relay.leave();
     relay.isMoving = session.modes.staysInDoor = true;
-    if (subscriptions === undefined || namesOf(subscriptions, '+switch-master').length === 0) return closeBehindReplies(door, session);
+    if (subscriptions === undefined || namesOf(subscriptions, '+switch-master').length === 0) return this.#close(session);
     this.#stranded.set(session, subscriptions);
-    return void after(waitMsMax, () => this.#stranded.delete(session) && closeBehindReplies(door, session));
+    return void after(waitMsMax, () => this.#stranded.delete(session) && this.#close(session));
   }
 
   async #move(session: Session, relay: Relay): Promise<boolean> {
-    const next = this.route!.handover === 'holding' ? this.#next.promise : undefined;
-    this.#parts.door.catchUp();
+    const next = this.#primary.route.handover === 'holding' ? this.#next.promise : undefined;
+    this.#primary.parts.door.catchUp();
     this.#leaveThisNode(session, relay);
-    if (!await relay.drain()) return false;
+    const hasAll = relay.link === undefined || await relay.tell();
+    relay.link?.close();
+    if (!hasAll) return false;
     await next;
-    const { handover, standing } = this.route!;
+    const { handover, standing } = this.#primary.route;
     if (handover !== 'moving' || session.closing) return false;
     return standing.kind === 'leading' ? await this.#listenHere(session, relay) : await relay.listenAgain();
   }
 
   /** Makes the relay's what a client has had with this node as the primary. Returns the subscriptions that the relay has. */
   #leaveThisNode(session: Session, relay: Relay): Subscriptions | undefined {
-    const { messages, tracking } = this.#parts.door.services.node;
+    const { messages, tracking } = this.#primary.parts.door.services.node;
     const { subscriptions, modes } = session;
     if (subscriptions !== undefined && !relay.isSubscribed && !hearsOnlySentinel(subscriptions)) {
       const kept = new Subscriptions();
       for (const kind of Object.values(SubscriptionKind)) for (const name of subscriptions.of(kind)) kept.add(kind, name);
       messages.leave(session);
       session.subscriptions = kept;
-      relay.isSubscribed = true;
+      relay.setListening(true, relay.isTracking);
     }
     const mode = modes.tracking;
     if (mode !== undefined && !relay.isTracking) {
       const { isCachingSwitched } = modes;
       tracking.leave(session);
       Object.assign(modes, { tracking: { ...mode, redirect: undefined }, isCachingSwitched });
-      relay.isTracking = true;
+      relay.setListening(relay.isSubscribed, true);
     }
     return relay.isSubscribed ? session.subscriptions : undefined;
   }
 
   async #listenHere(session: Session, relay: Relay): Promise<boolean> {
-    const { door } = this.#parts;
+    const { door } = this.#primary.parts;
     const { node } = door.services;
     const subscriptions = relay.isSubscribed ? session.subscriptions : undefined;
     const { tracking: mode, isCachingSwitched } = session.modes;
@@ -122,7 +141,7 @@ export class Listeners {
   }
 
   #announce(): void {
-    const { standing: { kind }, announcements } = this.route!;
+    const { standing: { kind }, announcements } = this.#primary.route;
     if (kind !== 'leading' && kind !== 'following') return;
     const encoder = new MessageEncoder();
     for (const [session, subscriptions] of this.#stranded) {
@@ -132,10 +151,21 @@ export class Listeners {
           session.replies.push(encoder.bytesFor(session.modes), encoder.length);
         }
       }
-      closeBehindReplies(this.#parts.door, session);
+      this.#close(session);
     }
     this.#stranded.clear();
   }
+
+  /** Closes a client once it has the replies that have come. */
+  #close(session: Session): void {
+    session.closing = true;
+    this.#primary.parts.door.resume(session);
+  }
+}
+
+/** Whether a client of the primary relies on something that the next primary will not have. */
+function hasStateHere({ subscriptions, modes, who }: Session): boolean {
+  return !who.isInternal && (modes.tracking !== undefined || modes.fieldsets !== undefined || (subscriptions !== undefined && !hearsOnlySentinel(subscriptions)));
 }
 
 /** Returns the patterns by which a client hears a channel, and undefined for the channel's own name. */

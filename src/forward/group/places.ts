@@ -6,6 +6,7 @@ import type { Subscriptions } from '../../messages/subscriptions.ts';
 import type { TrackingMode } from '../../messages/tracking.ts';
 import type { Request } from '../../protocol/request.ts';
 
+export const watchId = fullNames.indexOf('watch');
 export const selectId = fullNames.indexOf('select');
 export const trackingId = fullNames.indexOf('client|tracking');
 export const prepareId = fullNames.indexOf('himport|prepare');

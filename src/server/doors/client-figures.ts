@@ -30,8 +30,8 @@ export class ClientFigures {
     figures[Figure.blockedCount] = waiting.blockedCount + local.patience.count;
     figures[Figure.timeoutCount] = keyWaits.timedCount;
     figures[Figure.watchingCount] = sessions.watchers.size;
-    figures[Figure.subscriberCount] = broker.clientCount + (forwarding?.listenerCounts?.subscribers ?? 0);
-    figures[Figure.trackingCount] = tracking.clientCount + (forwarding?.listenerCounts?.trackers ?? 0);
+    figures[Figure.subscriberCount] = broker.clientCount + (forwarding?.router.listenerCounts?.subscribers ?? 0);
+    figures[Figure.trackingCount] = tracking.clientCount + (forwarding?.router.listenerCounts?.trackers ?? 0);
     figures[Figure.trackedKeyCount] = tracking.keyCount;
     figures[Figure.trackedItemCount] = tracking.itemCount;
     figures[Figure.throttledCount] = throttle.commandCount;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { fullNames, rows } from '../../../src/commands/table/table.ts';
-import { resumed, timeoutMsOf } from '../../../src/forward/group/blocked-commands.ts';
+import { resumed, timeoutMsOf } from '../../../src/forward/blocked-commands.ts';
 import { Request } from '../../../src/protocol/request.ts';
 
 /** Each blocking command with a timeout of 5 s, which is marked. */

@@ -41,14 +41,16 @@ function forwardingDoor() {
   const rig = new DoorRig(1);
   const { door } = rig;
   const sockets: [string, FakeSocket][] = [];
-  const router = new ClusterRouter({ situations: new Uint8Array(16384).fill(SlotOwner.other), scripts: door.scripts, slotInput: ({ modes }, flags) => slotInputOf(modes, flags, false, SlotOwner.other) });
+  const slots = { situations: new Uint8Array(16384).fill(SlotOwner.other), scripts: door.scripts, slotInput: (({ modes }, flags) => slotInputOf(modes, flags, false, SlotOwner.other)) as typeof door.slotInput };
   const time = { nowMs: 0 };
   const timers = new Set<() => void>();
-  const after = (_: number, callback: () => void): (() => void) => {
-    timers.add(callback);
+  const after = (ms: number, callback: () => void): (() => void) => {
+    // The pauses between redirects take no time.
+    if (ms <= 100) queueMicrotask(callback);
+    else timers.add(callback);
     return () => timers.delete(callback);
   };
-  const blockingCalls = new BlockingCalls({ sessions: door.sessions, after });
+  const blockingCalls = new BlockingCalls({ door, after });
   const links = new Links({
     soon: setImmediate, uptimeMs: () => time.nowMs, holds: blockingCalls.holds, logger: { warning() {} } as unknown as Logger,
     settings: () => ({ login: [], handshakeSecondsMax: 2, idleSecondsMax: 3 }),
@@ -57,8 +59,9 @@ function forwardingDoor() {
       return sockets[sockets.push([host, new FakeSocket()]) - 1]![1];
     },
   });
+  const router = new ClusterRouter({ door: slots, links, events: { holds: () => false }, random: new Random(1) });
   router.follow(routes);
-  door.forwardBy(new Forwarder({ door, router, links, blockingCalls, after, events: { holds: () => false }, delay: () => Promise.resolve(), random: new Random(1) }));
+  door.forwardBy(new Forwarder({ door, links, blockingCalls, after, uptimeMs: () => time.nowMs }, router));
   const socketOf = (host: string): FakeSocket => sockets.findLast(([name]) => name === host)![1];
   /** Has a node answer, and returns what it was sent before that. */
   const answer = async (host: string, ...replies: string[]): Promise<string[]> => {

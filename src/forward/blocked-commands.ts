@@ -2,9 +2,9 @@
  * Blocking commands that go on waiting at the next primary. They get the rest of their timeout. XREAD gets the ids that its streams had at the
  * former primary in place of `$` and `+`, or it would miss what is added before it arrives.
  */
-import { fullNames, rows } from '../../commands/table/table.ts';
-import { Request } from '../../protocol/request.ts';
-import { wordsOf } from '../command.ts';
+import { fullNames, rows } from '../commands/table/table.ts';
+import { Request } from '../protocol/request.ts';
+import { wordsOf } from './command.ts';
 
 const xreadId = fullNames.indexOf('xread');
 const seriesReadId = fullNames.indexOf('ts.read');

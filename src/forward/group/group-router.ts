@@ -1,0 +1,162 @@
+/**
+ * Routes commands in a group: all data is at the primary, which each client of another member reaches over a link of its own. Nothing is
+ * redirected; a command waits here until there is a primary. The main thread waits until all doors have taken a change of role.
+ *
+ * Commands cannot circle between members that disagree. A link is accepted only by a member that is the primary at that moment, so a command
+ * takes a further hop only if the primary has changed once more.
+ */
+import { CommandFlag } from '../../commands/table/command.ts';
+import { execId, rows } from '../../commands/table/table.ts';
+import { subscriptionChangeOf } from '../../door/clients/remote-subscriptions.ts';
+import type { Session } from '../../door/clients/session.ts';
+import { Wait } from '../../door/clients/wait.ts';
+import type { GroupRoute } from '../../door/threads/forwarding-view.ts';
+import { mixedSubscriptions, redirect } from '../../protocol/forward-errors.ts';
+import { becomesReplica } from '../../protocol/replication-errors.ts';
+import type { Request } from '../../protocol/request.ts';
+import { openEndedKeys, resumed } from '../blocked-commands.ts';
+import { mayBlock } from '../command.ts';
+import { type Peer, Route, type Router } from '../router.ts';
+import { hasLostWatch } from '../transactions.ts';
+import { Listeners } from './listeners.ts';
+import { countsSubscribers, isForPrimary, isRedirected, isReplicaRead, namesSentinelChannels, trackingId, trackingModeOf, travelsInTransaction } from './places.ts';
+import { type GroupParts, Primary } from './primary.ts';
+import type { Relay } from './relay.ts';
+
+export class GroupRouter implements Router {
+  /** Whether the member is not the primary. */
+  takesAllData = false;
+  readonly listenerCounts: Primary['listenerCounts'];
+  readonly listeners: Listeners;
+  readonly #parts: GroupParts;
+  readonly #primary: Primary;
+  /** For clients that redirect invalidations: whether the primary knows the one to whom; false while that is under way. */
+  readonly #targets = new WeakMap<Session, boolean>();
+
+  constructor(parts: GroupParts) {
+    this.#parts = parts;
+    this.#primary = new Primary(parts);
+    this.listeners = new Listeners(this.#primary);
+    this.listenerCounts = this.#primary.listenerCounts;
+  }
+
+  follow(route: GroupRoute): void {
+    const stopsLeading = !this.takesAllData && route.standing.kind !== 'leading';
+    this.takesAllData = route.standing.kind !== 'leading';
+    this.#primary.follow(route);
+    this.listeners.follow(stopsLeading);
+  }
+
+  route(session: Session, request: Request): Route {
+    // Some subscribers may have yet to arrive here.
+    const waits = session.relay?.isMoving === true || (countsSubscribers[request.id] === 1 && this.#parts.door.awaitsListeners);
+    if (session.wait.isAlone) return Route.here;
+    if (waits) return Route.later;
+    return !session.who.isInternal && (request.id === execId ? this.#takesTransaction(session) : this.takesAllData && this.#takes(session, request)) ? Route.owner : Route.here;
+  }
+
+  carries({ id }: Request): boolean {
+    return travelsInTransaction[id] === 1;
+  }
+
+  obstacleOf(session: Session, request: Request): Wait | string {
+    const { id } = request;
+    const { standing, handover } = this.#primary.route;
+    const relay = this.listeners.relayOf(session);
+    const { isReady } = relay;
+    if (!session.replies.isSettled && (!isReady || relay.isOutdated || handover === 'holding' || subscriptionChangeOf[id] !== undefined)) return Wait.replies;
+    if (id === execId && hasLostWatch(session)) return Wait.nothing;
+    const refusal = this.#refusalOf(session, request, relay);
+    if (refusal !== undefined) return refusal;
+    if (standing.kind !== 'following' || handover === 'holding') return Wait.primary;
+    if (!isReady && relay.failure === undefined) relay.prepare();
+    const { failure } = relay;
+    relay.failure = undefined;
+    const hasTargets = isReady && (id === execId ? session.transaction!.commands.every((command) => this.#hasTarget(session, command)) : this.#hasTarget(session, request));
+    return failure ?? (hasTargets ? Wait.nothing : Wait.primary);
+  }
+
+  ownerOf(): Peer | undefined {
+    return this.#primary.peer;
+  }
+
+  async ask({ address }: Peer, words: readonly string[]): Promise<Buffer | undefined> {
+    const [reply] = (await this.#parts.door.services.node.doors.ask('askMembers', words.map((word) => Buffer.from(word)), address)).flat();
+    return reply === undefined ? undefined : Buffer.from(reply, 'latin1');
+  }
+
+  /** Returns the streams, each with its database, at whose ends this door's clients wait. */
+  openEndedStreams(): string[] {
+    return [...this.#parts.door.waiting.for(Wait.keys)].flatMap(streamsOf);
+  }
+
+  interrupt(session: Session, error: string): Request | string {
+    const { request, untilMs, isSilent } = session.wait.keys!;
+    const ends = streamsOf(session).flatMap((stream) => this.#primary.route.streamEnds.get(stream) ?? []);
+    if (session.who.relayed !== undefined) return [error, ...ends].join(' ');
+    return (isSilent === session.modes.isSilent ? resumed(request, (untilMs || Infinity) - this.#parts.door.clock.now(), ends) : undefined) ?? error;
+  }
+
+  /** Makes this door's client with an id known to the primary. Resolves with whether there is one, and that has been done in time. */
+  async bindClient(id: number): Promise<boolean> {
+    const { door, after, uptimeMs, waitMsMax } = this.#parts;
+    const target = door.sessions.byName({ id, member: undefined, isOwn: true });
+    if (target !== undefined) target.modes.staysInDoor = true;
+    const endMs = uptimeMs() + waitMsMax;
+    while (target?.connection.isClosed === false && this.takesAllData && uptimeMs() < endMs) {
+      const relay = this.listeners.relayOf(target);
+      if (relay.isReady && !relay.isOutdated) return (relay.isTarget = true);
+      if (this.#primary.peer !== undefined && target.replies.forwarded === undefined && !relay.isMoving) relay.prepare();
+      await new Promise<void>((resolve) => { after(1, resolve); });
+    }
+    return false;
+  }
+
+  #takes(session: Session, request: Request): boolean {
+    const { id } = request;
+    const relay = session.relay as Relay | undefined;
+    const change = subscriptionChangeOf[id];
+    if (isForPrimary[id] === 0) return false;
+    if (change !== undefined) return relay?.isSubscribed === true || (change.isEnd ? session.subscriptions === undefined : !namesSentinelChannels(request));
+    // The primary has to see the reads of a client that watches or tracks keys.
+    if (!session.modes.readonlyMode || isReplicaRead[id] === 0 || session.remoteWatch !== undefined || relay?.isBound === true) return true;
+    return !this.#parts.hasData || this.#parts.door.refusals.now(session.who, CommandFlag.readonly) !== '';
+  }
+
+  #takesTransaction({ transaction, remoteWatch, watchedShards }: Session): boolean {
+    if (remoteWatch !== undefined || !this.takesAllData) return remoteWatch !== undefined;
+    // A transaction stays here if it has a command about this member, and none for the primary.
+    const { commands } = transaction!;
+    return watchedShards.size > 0 || commands.some(({ id }) => isForPrimary[id] === 1) || commands.every(({ id }) => 'needsOnlySession' in rows[id]!);
+  }
+
+  /** Returns the error with which the member itself answers a command for the primary, if there is one. */
+  #refusalOf(session: Session, request: Request, relay: Relay): string | undefined {
+    const { id } = request;
+    const { standing, isPrimary } = this.#primary.route;
+    // The member that has sent it sends it to the next primary itself, since its link here is about to end.
+    if (session.who.relayed !== undefined && !isPrimary && mayBlock(request)) return `${becomesReplica}${openEndedKeys(request).map(() => ' $').join('')}`;
+    if (subscriptionChangeOf[id] !== undefined && session.subscriptions !== undefined && !relay.isSubscribed) return mixedSubscriptions;
+    if (standing.kind === 'following') return session.modes.redirects && isRedirected[id] === 1 ? redirect(standing.primary.address) : undefined;
+    return standing.kind === 'leading' || (standing.kind === 'waiting' && this.#primary.mayWait()) ? undefined : standing.error;
+  }
+
+  /** Whether a primary of an earlier release knows the client to which a command redirects invalidations. If not, it is told. Later ones ask. */
+  #hasTarget(session: Session, request: Request): boolean {
+    const id = request.id !== trackingId || this.#primary.route.isPrimaryRecent ? 0 : trackingModeOf(request, undefined)?.redirectId ?? 0;
+    if (!(id > 0)) return true;
+    const known = this.#targets.get(session);
+    if (known !== undefined) return known && this.#targets.delete(session);
+    const { door } = this.#parts;
+    this.#targets.set(session, false);
+    void door.services.node.doors.ask('bindClient', id).catch(() => {}).then(() => {
+      this.#targets.set(session, true);
+      return door.waiting.over(Wait.primary);
+    });
+    return false;
+  }
+}
+
+function streamsOf({ wait, modes }: Session): string[] {
+  return openEndedKeys(wait.keys!.request).map((key) => `${modes.db} ${key}`);
+}
