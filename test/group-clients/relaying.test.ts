@@ -253,10 +253,11 @@ test('a member shows its subscribers, its caching clients, and the commands that
 
 test('a script is killed through any member', async () => {
   const reader = await logIn(replica!);
-  await direct.call('FUNCTION', 'LOAD', "#!lua name=spin\nredis.register_function{function_name='spin', callback=function() while true do end end, flags={'no-writes'}}");
-  reader.write('READONLY\r\nFCALL_RO spin 1 k\r\n');
+  await direct.call('FUNCTION', 'LOAD', "#!lua name=spin\nredis.register_function{function_name='spin', callback=function(keys) while keys[1] do end end, flags={'no-writes'}}");
+  await until('the replica has the function', async () => (await say(reader, 'READONLY', 'FCALL_RO spin 0'))[1] === '$-1');
+  reader.write('FCALL_RO spin 1 k\r\n');
   await until('the function is killed', async () => await ask(witness!, 'FUNCTION', 'KILL') === 'OK');
-  expect([await next(reader), await next(reader)]).toEqual(['+OK', expect.stringMatching(/killed by user/)]);
+  expect(await next(reader)).toMatch(/killed by user/);
   expect(await say(await logIn(replica!), 'SCRIPT KILL')).toEqual([expect.stringMatching(/^-NOTBUSY/)]);
 });
 
