@@ -204,14 +204,14 @@ function openDoor(): { door: Door; work: () => boolean } {
   const initialBytes = 2 ** Math.max(24, 27 - Math.floor(Math.log2(shardCount)));
   const keyspaces = indexes.map((shard) => new Keyspace(Arena.create({ initialBytes, maxBytes: 1 << 30 }), new KeyHash(1, 2), { shard, shardCount, databaseCount: 16 }));
   for (const keyspace of keyspaces) keyspace.format();
-  const links = indexes.map(() => ({ requests: Ring.create(1 << 22), replies: new Ring(Ring.create(1 << 22).buffer, 'consumer'), effects: openLog() }) as ShardLink);
+  const links = indexes.map(() => ({ requests: Ring.create(1 << 22), replies: new Ring(Ring.create(1 << 22).memory, 'consumer'), effects: openLog() }) as ShardLink);
   const shared = {
     control, clock, keyspaces, effectWriters: links.map(({ effects }) => new EffectWriter(effects!)), scripts: scriptsOf({ clock, control }), random: new Random(1),
     onSlow: () => undefined,
   };
   const shardAt = (index: number, parts: Partial<ShardParts>): Shard => new Shard({
     ...shared, ...parts, index, stats: ShardStats.create(rows.length), hotKeys: control.hotKeysOf(index),
-    lanes: attachLanes([{ requests: links[index]!.requests.buffer, replies: links[index]!.replies.buffer }]),
+    lanes: attachLanes([{ requests: links[index]!.requests.memory, replies: links[index]!.replies.memory }]),
   });
   const door = new Door({
     links: new ShardLinks({ links, control, clock, logControl: undefined, makeShard: (index, onFullReplies) => shardAt(index, { onFullReplies }) }),

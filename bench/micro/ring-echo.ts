@@ -1,14 +1,15 @@
 /** The other thread of the ring bench, which sends every record or message back. */
 import { parentPort, workerData } from 'node:worker_threads';
+import type { MemoryRange } from '../../src/base/system-memory.ts';
 import { Control } from '../../src/channel/control.ts';
 import { Ring } from '../../src/channel/ring.ts';
 
-const { control: block, requests: requestBuffer, replies: replyBuffer, way } = workerData as {
-  readonly control: SharedArrayBuffer; readonly requests: SharedArrayBuffer; readonly replies: SharedArrayBuffer; readonly way: string;
+const { control: block, requests: requestMemory, replies: replyMemory, way } = workerData as {
+  readonly control: SharedArrayBuffer; readonly requests: MemoryRange; readonly replies: MemoryRange; readonly way: string;
 };
 const control = new Control(block, 1);
-const requests = new Ring(requestBuffer, 'consumer');
-const replies = new Ring(replyBuffer, 'producer');
+const requests = new Ring(requestMemory, 'consumer');
+const replies = new Ring(replyMemory, 'producer');
 
 parentPort!.postMessage('ready');
 if (way === 'postMessage') parentPort!.on('message', (message) => parentPort!.postMessage(message));

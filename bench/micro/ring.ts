@@ -30,7 +30,7 @@ for (let round = 0; round < Number(values.rounds); round++) {
 
 function passThrough(count: number, batch: number): void {
   const producer = Ring.create(capacityBytes);
-  const consumer = new Ring(producer.buffer, 'consumer');
+  const consumer = new Ring(producer.memory, 'consumer');
   for (let done = 0; done < count; done += batch) {
     for (let i = 0; i < batch; i++) {
       const index = producer.reserve(64);
@@ -49,10 +49,10 @@ async function roundTripUs(way: 'rings' | 'postMessage'): Promise<number> {
   const requests = Ring.create(capacityBytes);
   const replies = Ring.create(capacityBytes);
   const worker = new Worker(new URL('ring-echo.ts', import.meta.url), {
-    workerData: { control: control.buffer, requests: requests.buffer, replies: replies.buffer, way },
+    workerData: { control: control.buffer, requests: requests.memory, replies: replies.memory, way },
   });
   await new Promise((resolve) => { worker.once('message', resolve); });
-  const takeReplies = new Ring(replies.buffer, 'consumer');
+  const takeReplies = new Ring(replies.memory, 'consumer');
   const startMs = performance.now();
   for (let trip = 0; trip < tripCount; trip++) {
     if (way === 'rings') await tripByRings(control, requests, takeReplies);

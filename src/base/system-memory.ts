@@ -9,6 +9,8 @@ import { noteGarbage } from './large-garbage.ts';
 /** Gives the memory of a part of `buffer` back to the system. The part reads as zeros afterwards. Returns false if the system refuses. */
 export type GiveBack = (buffer: SharedArrayBuffer, offset: number, bytes: number) => boolean;
 
+export type MemoryRange = Pick<Uint8Array, 'buffer' | 'byteOffset' | 'byteLength'>;
+
 /** The numbers of MADV_DONTNEED and MADV_HUGEPAGE on Linux. */
 const dontNeed = 4;
 const hugePage = 14;
@@ -28,16 +30,16 @@ export function memoryReturn(): GiveBack | undefined {
 }
 
 /** Gives back all of a ring but its beginning, which has its header. Nobody may read or write the rest meanwhile, and it reads as zeros afterwards. */
-export function shrinkRing(buffer: SharedArrayBuffer): void {
+export function shrinkRing(ring: MemoryRange): void {
   const known = systemPages();
   if (known === undefined) return;
-  const { offset, bytes } = known.wholePagesOf(buffer, ringKeptBytes);
-  if (bytes > 0) known.advise(buffer, offset, bytes, dontNeed);
+  const { offset, bytes } = known.wholePagesOf(ring, ringKeptBytes);
+  if (bytes > 0) known.advise(ring.buffer, offset, bytes, dontNeed);
 }
 
-/** Returns how much of the buffers is in memory, or 0 where the system does not tell. */
-export function residentBytesOf(buffers: readonly SharedArrayBuffer[]): number {
-  return buffers.reduce((sum, buffer) => sum + (systemPages()?.residentBytesOf(buffer) ?? 0), 0);
+/** Returns how much of the ranges is in memory, or 0 where the system does not tell. */
+export function residentBytesOf(ranges: readonly MemoryRange[]): number {
+  return ranges.reduce((sum, range) => sum + (systemPages()?.residentBytesOf(range) ?? 0), 0);
 }
 
 /** Returns the resident memory that maps files, which are Node and its libraries, or undefined where the system does not tell. */
@@ -88,27 +90,27 @@ function openPages(ffi: Ffi) {
     getpagesize: { arguments: ['int32', 'int32', 'int32', 'int32'], return: 'int32' },
   }).functions;
   // The types of Node's functions do not allow shared buffers.
-  const addressOf = ffi.getRawPointer as unknown as (buffer: SharedArrayBuffer) => bigint;
+  const addressOf = ffi.getRawPointer as unknown as (buffer: ArrayBufferLike) => bigint;
   const pageBytes = getpagesize(0, 0, 0, 0);
   /** A byte for each page, whose lowest bit says whether it is resident. */
   let states = Buffer.alloc(0);
 
-  /** Returns the pages that lie within the buffer from `from` on. The allocator may have other things on its first and last page. */
-  function wholePagesOf(buffer: SharedArrayBuffer, from: number): { readonly offset: number; readonly bytes: number } {
+  /** Returns the pages that lie within a range from `from` on. Other things may be on its first and last page. */
+  function wholePagesOf({ buffer, byteOffset, byteLength }: MemoryRange, from: number): { readonly offset: number; readonly bytes: number } {
     const skew = Number(addressOf(buffer) % BigInt(pageBytes));
-    const offset = Math.ceil((skew + from) / pageBytes) * pageBytes - skew;
-    return { offset, bytes: Math.max(0, Math.floor((buffer.byteLength - offset) / pageBytes) * pageBytes) };
+    const offset = Math.ceil((skew + byteOffset + from) / pageBytes) * pageBytes - skew;
+    return { offset, bytes: Math.max(0, Math.floor((byteOffset + byteLength - offset) / pageBytes) * pageBytes) };
   }
 
   return {
     wholePagesOf,
-    advise: (buffer: SharedArrayBuffer, offset: number, bytes: number, advice: number): boolean =>
+    advise: (buffer: ArrayBufferLike, offset: number, bytes: number, advice: number): boolean =>
       madvise(addressOf(buffer) + BigInt(offset), BigInt(bytes), advice, 0) === 0,
-    residentBytesOf(buffer: SharedArrayBuffer): number {
-      const { offset, bytes } = wholePagesOf(buffer, 0);
+    residentBytesOf(range: MemoryRange): number {
+      const { offset, bytes } = wholePagesOf(range, 0);
       const pageCount = bytes / pageBytes;
       if (states.length < pageCount) states = Buffer.alloc(pageCount);
-      if (pageCount === 0 || mincore(addressOf(buffer) + BigInt(offset), BigInt(bytes), states, 0) !== 0) return 0;
+      if (pageCount === 0 || mincore(addressOf(range.buffer) + BigInt(offset), BigInt(bytes), states, 0) !== 0) return 0;
       let count = 0;
       for (let page = 0; page < pageCount; page++) count += states[page]! & 1;
       return count * pageBytes;

@@ -4,7 +4,7 @@
  *   int32 words, each group on its own cache line (16 words):
  *     line 0            node: [0] 1 = workers must stop, [1] the number of doors
  *     line 1 + d        door d: [0] signal, [1] DoorState, [2] the bell that wakes it instead of the signal, or 0, [3] 1 while it waits
- *                       for a horizon or for the AOF
+ *                       for a horizon or for the AOF, [4] to [7] a bit for each shard that has written into its reply ring
  *   then the shards' locks, the sequence, the rounds, the memory ceilings, the limits of databases, float64 settings (see `Setting`), two bytes for each slot (see `SlotMark` and `SlotAccess`), three for
  *   each client, the scripts, who is subscribed, three words for each client (see `claims`, `pendingReads` and `userRules`), the rules of users,
  *   the tracked keys, the doors' figures, the rate limits, and each shard's hot keys
@@ -152,6 +152,7 @@ const doorSignal = 0;
 const doorState = 1;
 const doorBell = 2;
 const doorGated = 3;
+const doorReplies = 4;
 const DoorState = {
   awake: 0,
   asleep: 1,
@@ -284,6 +285,21 @@ export class Control {
     if (bell !== 0) return ringBell(bell);
     Atomics.add(this.i32, line + doorSignal, 1);
     Atomics.notify(this.i32, line + doorSignal);
+  }
+
+  /** Tells a door that a shard has published records in its reply ring. So the door need not look into the other rings. */
+  noteReplies(door: number, shard: number): void {
+    Atomics.or(this.i32, doorLine(door) + doorReplies + (shard >> 5), 1 << shard);
+  }
+
+  hasReplies(door: number): boolean {
+    for (let first = 0; first < this.shardCount; first += 32) if (Atomics.load(this.i32, doorLine(door) + doorReplies + (first >> 5)) !== 0) return true;
+    return false;
+  }
+
+  /** Returns a bit for each of the 32 shards from `first` on that has been noted since the last call. */
+  takeReplies(door: number, first: number): number {
+    return Atomics.exchange(this.i32, doorLine(door) + doorReplies + (first >> 5), 0);
   }
 
   wakeDoors(): void {

@@ -7,7 +7,7 @@
  *   one line of int32 words a shard:
  *     [0] Lock   [1] 1 while the worker wants it   [2] long commands that are not done   [3] those of them that write
  *   then a line with the number of shards that are parked
- *   then a line a shard, which all doors read in each turn: float64 [0] since when its worker executes a part, or 0   [1] 1 while it has one that may be slow
+ *   then two float64 a shard, which all doors read in each turn: [0] since when its worker executes a part, or 0   [1] 1 while it has one that may be slow
  *   then the shards' owners
  */
 import { ShardOwners } from './shard-owners.ts';
@@ -32,12 +32,12 @@ export class ShardLocks {
   readonly #parkedWord: number = 0;
 
   static byteLength(shardCount: number): number {
-    return (2 * shardCount + 1) * lineWords * 4 + ShardOwners.byteLength(shardCount);
+    return (shardCount + 1 + Math.ceil(shardCount / 4)) * lineWords * 4 + ShardOwners.byteLength(shardCount);
   }
 
   constructor(buffer: SharedArrayBuffer, byteOffset: number, shardCount: number) {
     this.#i32 = new Int32Array(buffer, byteOffset, (shardCount + 1) * lineWords);
-    this.#busySince = new Float64Array(buffer, byteOffset + this.#i32.byteLength, (shardCount * lineWords) / 2);
+    this.#busySince = new Float64Array(buffer, byteOffset + this.#i32.byteLength, Math.ceil(shardCount / 4) * 8);
     this.owners = new ShardOwners(buffer, byteOffset + this.#i32.byteLength + this.#busySince.byteLength, shardCount);
     this.#shardCount = shardCount;
     this.#parkedWord = shardCount * lineWords;
@@ -89,22 +89,22 @@ export class ShardLocks {
 
   /** Returns the time at which the worker has begun the part that it executes; 0 if there is none. */
   busySinceMs(shard: number): number {
-    return this.#busySince[(shard * lineWords) / 2]!;
+    return this.#busySince[shard * 2]!;
   }
 
   /** Whether the worker executes a part that may be slow, or is about to. */
   mayBeSlow(shard: number): boolean {
-    return this.#busySince[(shard * lineWords) / 2 + 1] === 1;
+    return this.#busySince[shard * 2 + 1] === 1;
   }
 
   // The holder of the lock.
 
   setMayBeSlow(shard: number, mayBeSlow: boolean): void {
-    if (mayBeSlow !== this.mayBeSlow(shard)) this.#busySince[(shard * lineWords) / 2 + 1] = Number(mayBeSlow);
+    if (mayBeSlow !== this.mayBeSlow(shard)) this.#busySince[shard * 2 + 1] = Number(mayBeSlow);
   }
 
   setBusySince(shard: number, ms: number): void {
-    this.#busySince[(shard * lineWords) / 2] = ms;
+    this.#busySince[shard * 2] = ms;
   }
 
   /** Returns the number of long commands that the worker has put off, or of those among them that write. */

@@ -204,7 +204,7 @@ export class EffectLog {
 
   /** Gives the pages that a burst has used back to the system, if everything is consumed. */
   shrink(): void {
-    if (this.consumed === this.words[LogWord.head]) shrinkRing(this.words.buffer as SharedArrayBuffer);
+    if (this.consumed === this.words[LogWord.head]) shrinkRing(this.ring);
   }
 
   /** Publishes everything written so far and has it go into the file. Returns the position behind it. */

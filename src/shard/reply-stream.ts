@@ -29,6 +29,7 @@ const selected = new NewsWriter();
 export const replyAbandoned = new Error('the client has gone');
 
 export interface ReplyStreamParts {
+  readonly shard: number;
   readonly lanes: readonly Lane[];
   readonly control: Control;
   /** What a reply may acknowledge. */
@@ -253,7 +254,7 @@ export class ReplyStream implements ReplySink {
       const index = ring.reserve(bytes);
       if (index >= 0) return index;
       // The filler before a record may be what the door has to take.
-      ring.publish();
+      this.#publish();
       control.wakeDoor(this.#door);
       onFull?.();
       if (tries > 0) ring.waitForRoom(onFull === undefined ? workerWaitMs : doorWaitMs);
@@ -283,6 +284,11 @@ export class ReplyStream implements ReplySink {
     ring.i32[at + replyWord.effectPosition] = this.#effects.position;
     ring.i32[at + replyWord.payloadBytes] = payloadBytes;
     ring.commit(at, bytes);
-    ring.publish();
+    this.#publish();
+  }
+
+  #publish(): void {
+    this.#ring.publish();
+    this.#parts.control.noteReplies(this.#door, this.#parts.shard);
   }
 }

@@ -93,6 +93,11 @@ export class ShardDuties {
     return this.keepsLibraries || this.#isLoading || this.taps.areOpen || this.#shard.isMidway || this.#control.locks.longCount(this.index, false) > 0;
   }
 
+  /** Whether a step may find something to do. */
+  hasWork(expires: boolean): boolean {
+    return this.#control.locks.isWorkersTurn(this.index, !this.#shard.queue.isEmpty) || this.#hasChores() || (expires && this.#expiry.hasCandidates);
+  }
+
   /**
    * Executes what is queued, and does a step of the other work. Returns after how many milliseconds there is more of that. Keys expire with only one
    * of the workers that pass by, for which `expires` holds.
@@ -100,8 +105,7 @@ export class ShardDuties {
   step(expires: boolean): number {
     const fromMs = this.#clock.now();
     const isExpiryDue = expires && this.#expiry.isDue;
-    const isMyTurn = this.#control.locks.isWorkersTurn(this.index, !this.#shard.queue.isEmpty);
-    if (!(isMyTurn || this.#hasChores() || (isExpiryDue && this.#expiry.hasCandidates)) || !this.#runner.acquire(this.index)) return Infinity;
+    if (!this.hasWork(isExpiryDue) || !this.#runner.acquire(this.index)) return Infinity;
     if (isExpiryDue) this.#expire();
     this.mustTend = this.#tend(fromMs);
     const pauses = this.taps.isSaving && !this.#keyspace.unlinked.hasAny;
@@ -119,10 +123,10 @@ export class ShardDuties {
   }
 
   everySecond(): void {
-    const rings = this.#shard.queue.lanes.flatMap(({ requests, replies }) => [requests, replies]).filter(({ isUnused }) => !isUnused);
+    const rings = this.#shard.queue.lanes.filter(({ replies }) => !replies.isUnused).flatMap(({ requests, replies }) => [requests.memory, replies.memory]);
     this.mustTend = true;
     this.#secondsSinceShrink++;
-    this.#stats.set(Counter.ringBytes, residentBytesOf([...rings.map(({ buffer }) => buffer), ...this.#logs().map(({ handle }) => handle.ring)]));
+    this.#stats.set(Counter.ringBytes, residentBytesOf([...rings, ...this.#logs().map(({ ring }) => ring)]));
   }
 
   /** Whether `#tend` may find something to do. Doors leave their parts to a worker that has the lock, so it does not take that for nothing. */

@@ -1,4 +1,5 @@
 /** A shard's queue, as the thread that holds the shard's lock reads it. */
+import type { MemoryRange } from '../base/system-memory.ts';
 import type { Control } from '../channel/control.ts';
 import { PartState, requestWord } from '../channel/records.ts';
 import { Ring } from '../channel/ring.ts';
@@ -14,8 +15,8 @@ export interface Lane {
 
 /** The memory of a lane, by which other threads attach to it. */
 export interface LaneMemory {
-  readonly requests: SharedArrayBuffer;
-  readonly replies: SharedArrayBuffer;
+  readonly requests: MemoryRange;
+  readonly replies: MemoryRange;
 }
 
 export function attachLanes(lanes: readonly LaneMemory[]): Lane[] {

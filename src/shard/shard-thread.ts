@@ -147,7 +147,7 @@ export class ShardThread implements Loop {
   #tick(nowMs: number): void {
     this.#tickMs = nextTickMs(this.#clock, periodMs);
     this.#mail.read(0);
-    for (let shard = 0; shard < this.#dueMs.length; shard++) if (this.#tends(shard, nowMs)) this.#dueMs[shard] = 0;
+    for (let shard = 0; shard < this.#dueMs.length; shard++) if (this.#tends(shard, nowMs) && this.#duties[shard]?.hasWork(true) !== false) this.#dueMs[shard] = 0;
   }
 
   /** Whether this worker looks at a shard without a call. It stands in for one whose step takes long. */

@@ -75,7 +75,7 @@ export class Shard {
     this.#savedPosition = effects.position;
     this.queue = new ShardQueue(index, control, lanes);
     this.waitOrder = new WaitOrder(parts);
-    const stream = new ReplyStream({ lanes, control, effects, mayAbandon: () => (flagsOf[call.id]! & CommandFlag.readonly) !== 0, onFull: parts.onFullReplies });
+    const stream = new ReplyStream({ shard: index, lanes, control, effects, mayAbandon: () => (flagsOf[call.id]! & CommandFlag.readonly) !== 0, onFull: parts.onFullReplies });
     const reply = new ReplyWriter(stream);
     const call = new Call({ reply, keyspaces, own: index, stats: parts.stats, control, random: parts.random, flagsOf, news, replicas: parts.stream }, effects);
     const eviction = new Eviction(call, keyspaces, this.#keyspace, parts.clock);

@@ -3,6 +3,7 @@
  * it can be done at any time, also while this thread executes.
  */
 import { copyBytes } from '../../base/copy-bytes.ts';
+import type { Control } from '../../channel/control.ts';
 import { ReplyFlag, ReplyKind, replyWord } from '../../channel/records.ts';
 import type { Ring } from '../../channel/ring.ts';
 import type { Batches } from './batches.ts';
@@ -33,10 +34,12 @@ export interface ShardMessage {
 export class ReplyRings {
   readonly messages: ShardMessage[] = [];
 
+  readonly #door: number = 0;
+  readonly #control: Control;
   readonly #rings: readonly Ring[];
   readonly #batches: Batches;
-  /** Holds 1 for each ring with records that have been read and not released, and the parts that point into those. */
-  readonly #isRead: Uint8Array;
+  /** The rings with records that have been read and not released, and the parts that point into those. */
+  readonly #read: Ring[] = [];
   readonly #inRings: PartReplies[] = [];
   /** By shard, the pieces that have come of a long message. */
   readonly #pieces: readonly Uint8Array[][];
@@ -46,16 +49,16 @@ export class ReplyRings {
   /** The lowest place of the messages that the last look has found, and of the replies that have to fit in with messages. */
   #foundPlace = Infinity;
 
-  constructor(rings: readonly Ring[], batches: Batches) {
+  constructor(door: number, control: Control, rings: readonly Ring[], batches: Batches) {
+    this.#door = door;
+    this.#control = control;
     this.#rings = rings;
     this.#batches = batches;
-    this.#isRead = new Uint8Array(rings.length);
     this.#pieces = rings.map(() => []);
   }
 
   get hasMore(): boolean {
-    for (let shard = 0; shard < this.#rings.length; shard++) if (this.#rings[shard]!.hasMore) return true;
-    return false;
+    return this.#control.hasReplies(this.#door);
   }
 
   /**
@@ -75,23 +78,23 @@ export class ReplyRings {
   /** Gives the shards the room of all records back. Replies that have not been delivered are copied. */
   release(): void {
     while (this.#inRings.length > 0) this.#inRings.pop()!.keep();
-    for (let shard = 0; shard < this.#rings.length; shard++) {
-      if (this.#isRead[shard] === 1) this.#rings[shard]!.release();
-      this.#isRead[shard] = 0;
-    }
+    while (this.#read.length > 0) this.#read.pop()!.release();
   }
 
   #takeRound(): void {
     this.#foundPlace = Infinity;
-    for (let shard = 0; shard < this.#rings.length; shard++) {
-      const ring = this.#rings[shard]!;
-      if (!ring.hasMore) continue;
-      this.#isRead[shard] = 1;
-      for (let index = ring.next(); index >= 0; index = ring.next()) {
-        ring.advance(index);
-        if (ring.i32[index + replyWord.kind] === ReplyKind.replies) this.#takeReplies(shard, ring, index);
-        else this.#takeMessage(shard, ring, index);
-      }
+    for (let first = 0; first < this.#rings.length; first += 32) {
+      for (let bits = this.#control.takeReplies(this.#door, first); bits !== 0; bits &= bits - 1) this.#takeRing(first + 31 - Math.clz32(bits & -bits));
+    }
+  }
+
+  #takeRing(shard: number): void {
+    const ring = this.#rings[shard]!;
+    this.#read.push(ring);
+    for (let index = ring.next(); index >= 0; index = ring.next()) {
+      ring.advance(index);
+      if (ring.i32[index + replyWord.kind] === ReplyKind.replies) this.#takeReplies(shard, ring, index);
+      else this.#takeMessage(shard, ring, index);
     }
   }
 

@@ -69,7 +69,7 @@ export class ShardLinks {
     this.control = control;
     this.#clock = clock;
     this.batches = new Batches(door, control, links.map(({ requests }) => requests));
-    this.replies = new ReplyRings(links.map(({ replies }) => replies), this.batches);
+    this.replies = new ReplyRings(door, control, links.map(({ replies }) => replies), this.batches);
     this.gate = new ReplyGate(door, links, control, logControl, clock);
     this.shortWork = new ShortWork(links.length);
     this.loads = new Uint8Array(links.length);
@@ -207,14 +207,17 @@ export class ShardLinks {
 
   /** Whether some shard has values on disk. */
   get hasColdValues(): boolean {
-    for (let shard = 0; shard < this.count; shard++) if ((this.#links[shard]!.cold?.valueCount ?? 0) > 0) return true;
-    return false;
+    return this.#links[0]!.cold !== undefined && this.#links.some(hasCold);
   }
 
   #isBusyNow(shard: number): boolean {
     const sinceMs = this.control.locks.busySinceMs(shard);
     return sinceMs !== 0 && this.#clock.now() - sinceMs >= busyAfterMs;
   }
+}
+
+function hasCold({ cold }: ShardLink): boolean {
+  return cold!.valueCount > 0;
 }
 
 function isLarge({ commands, size }: Batch): boolean {

@@ -3,7 +3,7 @@ import { Clock } from '../../base/clock.ts';
 import { systemRandom } from '../../base/system-random.ts';
 import { Control } from '../../channel/control.ts';
 import type { EffectLog } from '../../effects/effect-log.ts';
-import { Ring } from '../../channel/ring.ts';
+import { ringMemory } from '../../channel/ring.ts';
 import { ShardStats } from '../../channel/shard-stats.ts';
 import { rows } from '../../commands/table/table.ts';
 import { Keyspace, slotsOfShard } from '../../keyspace/keyspace.ts';
@@ -45,11 +45,12 @@ export class ShardPool {
   constructor(effectLogs: readonly EffectLog[], post: PostToWorker, { databaseCount, maxArenaBytes, doorCount, commandNames, coldDirectory }: PoolOptions) {
     const shardCount = effectLogs.length;
     this.effectLogs = effectLogs;
+    const ringsOfDoors = Array.from({ length: doorCount }, () => ringMemory(effectLogs.flatMap(() => [requestRingBytes, replyRingBytes])));
     this.memory = {
       shardCount, databaseCount, commandNames,
       hashSeeds: [randomSeed(), randomSeed()],
       control: Control.create(shardCount, doorCount).buffer,
-      lanes: effectLogs.map(() => Array.from({ length: doorCount }, () => ({ requests: Ring.create(requestRingBytes).buffer, replies: Ring.create(replyRingBytes).buffer }))),
+      lanes: effectLogs.map((_, shard) => ringsOfDoors.map((rings) => ({ requests: rings[2 * shard]!, replies: rings[2 * shard + 1]! }))),
       arenas: effectLogs.map(() => Arena.create({ initialBytes: initialArenaBytes, maxBytes: maxArenaBytes }).memory),
       effectLogs: effectLogs.map((log) => log.handle),
       stats: effectLogs.map((_, shard) => ShardStats.create(rows.length, databaseCount, slotsOfShard(shard, shardCount)).buffer),

@@ -6,6 +6,7 @@
  */
 import type { MessagePort } from 'node:worker_threads';
 import { copyBytes, copyOf } from '../../base/copy-bytes.ts';
+import type { MemoryRange } from '../../base/system-memory.ts';
 import { Ring } from '../../channel/ring.ts';
 
 const ringBytes = 1024 * 1024;
@@ -17,8 +18,8 @@ type Envelope<Letter> = (Letter | [client: number, bytes: Uint8Array])[];
 /** One thread's end, as it is handed over. */
 export interface MailboxEnd {
   readonly port: MessagePort;
-  readonly outgoing: SharedArrayBuffer;
-  readonly incoming: SharedArrayBuffer;
+  readonly outgoing: MemoryRange;
+  readonly incoming: MemoryRange;
 }
 
 export interface MailboxParts<Letter> {
@@ -34,7 +35,7 @@ export interface MailboxParts<Letter> {
 }
 
 export function mailboxEnds({ port1, port2 }: Readonly<Record<'port1' | 'port2', MessagePort>>): [MailboxEnd, MailboxEnd] {
-  const [one, other] = [Ring.create(ringBytes).buffer, Ring.create(ringBytes).buffer];
+  const [one, other] = [Ring.create(ringBytes).memory, Ring.create(ringBytes).memory];
   return [{ port: port1, outgoing: one, incoming: other }, { port: port2, outgoing: other, incoming: one }];
 }
 

@@ -10,20 +10,20 @@ const MB = 2 ** 20;
 describe.runIf(memoryReturn() !== undefined)('the pages that a burst has used', () => {
   it('leave a ring once it is empty, and no sooner', () => {
     const producer = Ring.create(4 * MB);
-    const consumer = new Ring(producer.buffer, 'consumer');
+    const consumer = new Ring(producer.memory, 'consumer');
     for (const filling of [7, 9]) {
       const at = producer.reserve(2 * MB);
       producer.u8.fill(filling, at * 4, at * 4 + 2 * MB);
       producer.commit(at, 2 * MB);
       producer.publish();
       producer.shrink();
-      expect(residentBytesOf([producer.buffer])).toBeGreaterThan(1.9 * MB);
+      expect(residentBytesOf([producer.memory])).toBeGreaterThan(1.9 * MB);
       expect(consumer.next()).toBe(at);
       expect(consumer.u8[at * 4 + MB]).toBe(filling);
       consumer.advance(at);
       consumer.release();
       producer.shrink();
-      expect(residentBytesOf([producer.buffer])).toBeLessThan(MB / 2);
+      expect(residentBytesOf([producer.memory])).toBeLessThan(MB / 2);
     }
   });
 
@@ -37,7 +37,7 @@ describe.runIf(memoryReturn() !== undefined)('the pages that a burst has used', 
     expect(log.ring[2 * MB]).toBe(7);
     log.setConsumed(end);
     log.shrink();
-    expect(residentBytesOf([log.handle.ring])).toBeLessThan(MB / 2);
+    expect(residentBytesOf([log.ring])).toBeLessThan(MB / 2);
     expect(log.written).toBe(3 * MB);
   });
 });

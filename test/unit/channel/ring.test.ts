@@ -4,7 +4,7 @@ import { Ring } from '../../../src/channel/ring.ts';
 
 function pair(capacityBytes: number): { producer: Ring; consumer: Ring } {
   const producer = Ring.create(capacityBytes);
-  return { producer, consumer: new Ring(producer.buffer, 'consumer') };
+  return { producer, consumer: new Ring(producer.memory, 'consumer') };
 }
 
 /** Writes a record that holds `value` in each of its words; false if there is no room. */
@@ -106,7 +106,7 @@ describe('Ring', () => {
     );
     fc.assert(fc.property(fc.array(step, { maxLength: 300 }), (steps) => {
       const { producer: first, consumer } = pair(4096);
-      const producers = [first, new Ring(first.buffer)];
+      const producers = [first, new Ring(first.memory)];
       const expected: { bytes: number; value: number }[] = [];
       const mistakes: string[] = [];
       let next = 0;

@@ -86,7 +86,7 @@ export class RigNode {
     const bigs = shards.map(() => Array.from({ length: doorCount }, (): BigRequest[] => []));
     this.#lanes = Array.from({ length: doorCount }, (_, door) => shards.map((shard) => ({
       requests: Ring.create(laneBytes),
-      replies: new Ring(Ring.create(replyRingBytes).buffer, 'consumer'),
+      replies: new Ring(Ring.create(replyRingBytes).memory, 'consumer'),
       port: { postMessage: (big: unknown) => bigs[shard]![door]!.push(big as BigRequest) > 0 },
       effects: logged ? this.logs[shard] : undefined,
       cold: cold?.[shard],
@@ -134,7 +134,7 @@ export class RigNode {
       this.#streams.push(stream);
       return new Shard({
         ...shared, index, stream,
-        lanes: attachLanes(this.#lanes.map((links) => ({ requests: links[index]!.requests.buffer, replies: links[index]!.replies.buffer }))),
+        lanes: attachLanes(this.#lanes.map((links) => ({ requests: links[index]!.requests.memory, replies: links[index]!.replies.memory }))),
         stats: this.shardStats[index]!,
         hotKeys: control.hotKeysOf(index),
         onSlow: ({ id }, us) => this.slow.push({ id, us }),

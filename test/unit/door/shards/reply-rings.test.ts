@@ -1,5 +1,5 @@
 /** The order in which a door hands on the messages of several shards. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { Interest } from '../../../../src/channel/audience.ts';
 import { Setting } from '../../../../src/channel/control.ts';
 import { KeyEvent } from '../../../../src/effects/key-events.ts';
@@ -91,14 +91,10 @@ describe('messages', () => {
       rig.connect().send(`SET ${key} 1`);
       await rig.settle();
     }
-    const second = rig.door.links.linkOf(1).replies;
-    Object.defineProperty(second, 'hasMore', {
-      configurable: true,
-      get: () => {
-        Reflect.deleteProperty(second, 'hasMore');
-        rig.node.work();
-        return second.hasMore;
-      },
+    // The first look misses the earlier message.
+    vi.spyOn(rig.control, 'takeReplies').mockImplementationOnce(() => {
+      rig.node.work();
+      return 0b10;
     });
     rig.door.deliveries.deliverAll();
     await rig.settle();
