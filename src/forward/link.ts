@@ -114,6 +114,14 @@ export class Link {
     this.profile = profile;
   }
 
+  /** Returns a link without a handshake over a socket that its caller has opened. It sends each command at once, so the caller may write there too. */
+  static over(socket: LinkSocket, address: string): Link {
+    const link = new Link({ soon: (flush) => flush(), connect: () => socket }, { host: '', port: 0, address, isUp: true });
+    link.open([]);
+    link.isReady = true;
+    return link;
+  }
+
   get isIdle(): boolean {
     return this.#head === this.#tail;
   }
@@ -245,7 +253,7 @@ export class Link {
       end = this.#scanner.scan(chunk, start, chunk.length);
       if (end === Scan.malformed) return this.close('it does not speak RESP');
       // A node may say why it closes a connection.
-      if (frame === undefined) return this.close();
+      if (frame === undefined) return this.close(this.owner && errorOf(chunk.subarray(start, Math.max(start, end))));
       this.#frame = end === Scan.incomplete ? frame : undefined;
       if (end === Scan.incomplete) {
         if (frame !== 'reply' || this.#waiters[this.#head]!.onPiece?.(this.#numbers[this.#head]!, chunk.subarray(start)) !== true) pieces.push(chunk.subarray(start));

@@ -18,8 +18,8 @@ import { destinationOf } from '../../cluster/sync/holding.ts';
 import type { JobView } from '../../commands/call/moves.ts';
 import type { JobHost } from './job.ts';
 import { MigrationLink } from './migration-link.ts';
-import type { DestinationLink } from './migration-link.ts';
 import { internalError, takeStep } from './task-steps.ts';
+import type { TaskLink } from './task-link.ts';
 import { ValkeyLink } from './valkey-link.ts';
 
 /** The size of each shard's log of keys and changes that the door has not sent yet. */
@@ -33,7 +33,7 @@ export class ExportJob {
   readonly slots: readonly number[];
   readonly createdMs: number;
   readonly #host: JobHost;
-  #link: DestinationLink | undefined;
+  #link: TaskLink | undefined;
   /** Whether the destination is a Valkey, which is found out by what it answers first. */
   #isToValkey = false;
   #startedMs = 0;
@@ -273,7 +273,7 @@ export class ExportJob {
     }
     this.#unappliedBytes = 0;
     try {
-      const link: DestinationLink = (this.#isToValkey ? ValkeyLink : MigrationLink).connect(server.config.values, peer, this.task.id, {
+      const link: TaskLink = new (this.#isToValkey ? ValkeyLink : MigrationLink)(server.config.values, peer, this.task.id, {
         onAnswer: (to, answer) => {
           if (to !== 'request') this.#run((nowMs) => this.task.answered(nowMs, to, answer));
         },
@@ -291,8 +291,9 @@ export class ExportJob {
           this.#connect(() => this.#link?.send({ kind }, cluster.state.myId, this.task.ranges));
         },
         onDefect: this.#fail,
-      }, () => {
-        if (this.#link === link) this.#run(onReady);
+        onReady: () => {
+          if (this.#link === link) this.#run(onReady);
+        },
       });
       this.#link = link;
     } catch (error) {

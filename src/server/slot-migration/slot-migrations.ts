@@ -358,7 +358,7 @@ export class SlotMigrations implements JobHost {
     };
     try {
       if (source === undefined) throw new Error('the source is not known');
-      const link = MigrationLink.connect(this.server.config.values, source, job.id, {
+      const link: MigrationLink = new MigrationLink(this.server.config.values, source, job.id, {
         onAnswer: (_, answer) => {
           if (answer.kind === 'aborted' && answer.reason !== underWay) return end(answer.reason);
           this.#requests.delete(job);
@@ -372,7 +372,8 @@ export class SlotMigrations implements JobHost {
           end(internalError);
           if (job.task === undefined || job.task.isOver) job.end(internalError);
         },
-      }, () => link.request(this.cluster.state.myId, job.ranges));
+        onReady: () => link.request(this.cluster.state.myId, job.ranges),
+      });
       this.#requests.set(job, link);
     } catch (error) {
       end((error as Error).message);

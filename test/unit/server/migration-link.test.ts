@@ -8,30 +8,27 @@ import type { SourceMessage } from '../../../src/cluster/migration/message.ts';
 import { newNode } from '../../../src/cluster/state.ts';
 import { defaultValues } from '../../../src/config/options.ts';
 import { MigrationLink } from '../../../src/server/slot-migration/migration-link.ts';
-import type { BusLink } from '../../../src/socket/bus-link.ts';
 import { tlsServerOptions } from '../../../src/socket/tls-settings.ts';
 import { certificates } from '../../support/certificates.ts';
 
 const id = 'a'.repeat(40);
 
 /** Returns in a line what becomes of a message that is answered with `reply`. */
-function answered(message: SourceMessage, reply: string): string {
-  let receive: ((bytes: Buffer) => void) | undefined;
-  const lines: string[] = [];
-  const socket = {
-    start: ({ onBytes }: { onBytes: (bytes: Buffer) => void }) => { receive = onBytes; },
-    send: () => undefined,
-    close: () => { lines.push('closed'); },
-  } as unknown as BusLink;
-  const link = new MigrationLink(socket, id, {
-    onAnswer: (to, answer) => lines.push(`${to} ${answer.kind}`),
+async function answered(message: SourceMessage, reply: string): Promise<string> {
+  const server = createServer((socket) => socket.on('error', () => undefined).once('data', () => socket.write(reply))).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { promise, resolve, reject } = Promise.withResolvers<string>();
+  const link: MigrationLink = new MigrationLink(defaultValues(), { ...newNode(id, '', 0), ip: '127.0.0.1', port: (server.address() as AddressInfo).port }, id, {
+    onReady: () => link.send(message, id, [{ start: 0, end: 1 }]),
+    onAnswer: (to, answer) => resolve(`${to} ${answer.kind}`),
     onApplied: () => undefined,
-    onEnd: (reason) => lines.push(`ended: ${reason}`),
-    onDefect: (error) => lines.push(String(error)),
+    onEnd: (reason) => resolve(`ended: ${reason}`),
+    onDefect: reject,
   });
-  link.send(message, id, [{ start: 0, end: 1 }]);
-  receive?.(Buffer.from(reply));
-  return lines.join(', ');
+  return await promise.finally(() => {
+    link.close();
+    server.close();
+  });
 }
 
 const loading = '-LOADING Redis is loading the dataset in memory\r\n';
@@ -40,17 +37,17 @@ describe('a link to the destination', () => {
   it.each<[SourceMessage, string]>([
     [{ kind: 'establish' }, 'establish aborted'],
     [{ kind: 'sync' }, 'sync aborted'],
-    [{ kind: 'take', epoch: 1n }, 'closed, ended: LOADING Redis is loading the dataset in memory'],
-    [{ kind: 'outcome' }, 'closed, ended: LOADING Redis is loading the dataset in memory'],
-    [{ kind: 'done' }, 'closed, ended: LOADING Redis is loading the dataset in memory'],
-  ])('gives up at another error only what it may: $kind', (message, expected) => {
-    expect(answered(message, loading)).toBe(expected);
+    [{ kind: 'take', epoch: 1n }, 'ended: LOADING Redis is loading the dataset in memory'],
+    [{ kind: 'outcome' }, 'ended: LOADING Redis is loading the dataset in memory'],
+    [{ kind: 'done' }, 'ended: LOADING Redis is loading the dataset in memory'],
+  ])('gives up at another error only what it may: $kind', async (message, expected) => {
+    expect(await answered(message, loading)).toBe(expected);
   });
 
-  it('hears that a task was given up, or has what it asked for', () => {
-    expect(answered({ kind: 'done' }, '-ABORTED no such task\r\n')).toBe('done aborted');
-    expect(answered({ kind: 'done' }, '+OK\r\n')).toBe('done ok');
-    expect(answered({ kind: 'outcome' }, '+TAKEN 7\r\n')).toBe('outcome taken');
+  it('hears that a task was given up, or has what it asked for', async () => {
+    expect(await answered({ kind: 'done' }, '-ABORTED no such task\r\n')).toBe('done aborted');
+    expect(await answered({ kind: 'done' }, '+OK\r\n')).toBe('done ok');
+    expect(await answered({ kind: 'outcome' }, '+TAKEN 7\r\n')).toBe('outcome taken');
   });
 });
 
@@ -73,8 +70,8 @@ async function cameFrom(source: string, overTls: boolean): Promise<string> {
   let link: MigrationLink | undefined;
   try {
     await new Promise<void>((resolve, reject) => {
-      const hooks = { onAnswer: () => undefined, onApplied: () => undefined, onEnd: (reason: string) => reject(new Error(reason)), onDefect: reject };
-      link = MigrationLink.connect(values, { ...newNode(id, '', 0), ip: '127.0.0.1', port, tlsPort: port }, id, hooks, resolve);
+      const hooks = { onReady: resolve, onAnswer: () => undefined, onApplied: () => undefined, onEnd: (reason: string) => reject(new Error(reason)), onDefect: reject };
+      link = new MigrationLink(values, { ...newNode(id, '', 0), ip: '127.0.0.1', port, tlsPort: port }, id, hooks);
     });
     return (await arrived)[0].remoteAddress!;
   } finally {
