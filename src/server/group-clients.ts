@@ -40,10 +40,18 @@ export class GroupClients implements Handover {
   #streamEnds: GroupRoute['streamEnds'] = new Map();
   /** The handover that is under way: the epoch that ends with it, and whether this member is the successor, and has asked the others. */
   #handover: { readonly epoch: number; readonly cancel: () => void; isSuccessor: boolean; hasAsked: boolean } | undefined;
+  /** Ends the time for which the doors go on with the primary that was found during the load. Undefined once that is over. */
+  #endScouted: (() => void) | undefined;
 
-  constructor(host: Surroundings, group: Members) {
+  /** `scouted` is the doors' route so far. It stays until the member has heard the others, so that its listening and blocked clients do too. */
+  constructor(host: Surroundings, group: Members, scouted: GroupRoute | undefined) {
     this.#host = host;
     this.#group = group;
+    this.#route = scouted;
+    this.#endScouted = scouted && after(this.#stepMs(), () => {
+      this.#endScouted = undefined;
+      this.#follow();
+    });
     this.#stopFollowing = group.onChange(() => this.#follow());
     this.#follow();
   }
@@ -63,6 +71,7 @@ export class GroupClients implements Handover {
 
   stop(): void {
     this.#stopFollowing();
+    this.#endScouted?.();
     this.#changeCount++;
     this.#handover?.cancel();
     this.#handover = undefined;
@@ -164,11 +173,16 @@ export class GroupClients implements Handover {
     const view = this.#group.view();
     const { state, primary, trouble, epoch } = view;
     const change = ++this.#changeCount;
+    const scouted = this.#endScouted && this.#route!.standing;
+    if (scouted !== undefined && state === 'electing') return undefined;
+    this.#endScouted?.();
+    this.#endScouted = undefined;
     if (primary === undefined || (state !== 'leading' && state !== 'following')) return this.#tell({ kind: state === 'no-majority' ? 'failing' : 'waiting', error: trouble });
     const peer = { host: primary.host, port: primary.port, address: addressOf(primary), isUp: true };
     const standing: Standing = state === 'leading' ? { kind: 'leading' } : { kind: 'following', primary: peer };
     const term = `${epoch} ${primary.name}`;
-    const texts = term === this.#prepared ? [] : this.#host.door.scripts.texts();
+    const hasScripts = term === this.#prepared || (scouted?.kind === 'following' && scouted.primary.address === peer.address);
+    const texts = hasScripts ? [] : this.#host.door.scripts.texts();
     const serve = (): void => {
       if (change !== this.#changeCount) return;
       const isNew = this.#prepared !== term;

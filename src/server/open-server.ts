@@ -117,7 +117,7 @@ export async function openServer(
   await replication.begin(groupMembership.name || membership.syncName);
   const archiver = values['archive-url'] === '' || values.witness ? undefined : await (await import('./archive/archiver.ts')).openArchiver(node, replication);
   let groupClients: GroupClients | undefined;
-  await groupMembership.start((group) => { groupClients = group.handover = new GroupClients(node, group); });
+  await groupMembership.start((group, scouted) => { groupClients = group.handover = new GroupClients(node, group, scouted); });
   if (values['cluster-enabled']) await membership.join();
   if (values['cluster-forward']) followView(membership.node!, config, (view) => doors.each('followCluster', view));
   door.loading = false;

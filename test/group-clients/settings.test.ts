@@ -8,7 +8,7 @@ import { isLong } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
-import { lead, open } from './support.ts';
+import { lead, next, open } from './support.ts';
 
 afterEach(killMembers);
 
@@ -67,6 +67,22 @@ test.runIf(isLong)('a member that loads its data passes commands on from its fir
   await restart(replica, { awaitReady: false, config });
   const client = await until('the member listens', () => open(replica).catch(() => false as const));
   expect(await say(client, 'AUTH new', 'INCR a', 'INFO persistence')).toEqual(['+OK', ':2', expect.stringContaining(' loading:1')]);
+});
+
+test('a member keeps the subscribers and blocked clients that have come while it loaded its data', async () => {
+  const [primary, replica] = await startGroup({}, {});
+  await sayAt(replica, `MSET ${Array.from({ length: 1000 }, (_, i) => `k${i} 1`).join(' ')}`, 'WAIT 1 0');
+  await until('the replica has the keys', async () => (await sayAt(replica, 'READONLY', 'GET k999'))[1] === '$1 1');
+  await sayAt(replica, 'SAVE');
+  await replica.kill();
+  await restart(replica, { awaitReady: false, config: { ...never, group: JSON.parse(readFileSync(fileOf(primary), 'utf8')).roster.members.join(' '), 'key-load-delay': '3000' } });
+  const subscriber = await until('the member listens', () => open(replica).catch(() => false as const));
+  const worker = await open(replica);
+  expect(await say(subscriber, 'EVAL return(1) 0', 'INFO persistence', 'SUBSCRIBE news')).toEqual([':1', expect.stringContaining(' loading:1'), '*3 $9 subscribe $4 news :1']);
+  worker.write('BLPOP jobs 0\r\n');
+  await until('the member follows', async () => (await sayAt(replica, 'INFO group'))[0]!.includes('group_state:following'));
+  expect(await sayAt(primary, 'PUBLISH news a', 'RPUSH jobs b')).toEqual([':1', ':1']);
+  expect([await next(subscriber), await next(worker)]).toEqual(['*3 $7 message $4 news $1 a', '*2 $4 jobs $1 b']);
 });
 
 test.runIf(isLong)('a group without settings gets them by a directive, and gives them up once all members say so', async () => {

@@ -4,6 +4,7 @@ import { systemRandom } from '../../base/system-random.ts';
 import { memberUser } from '../../commands/acl/access.ts';
 import { groupIdMin } from '../../commands/call/other-members.ts';
 import type { ConfigValues } from '../../config/options.ts';
+import type { GroupRoute } from '../../door/threads/forwarding-view.ts';
 import { addressOf, compareRosters, fitsList, type Status } from '../../group/status.ts';
 import { attempt, StartError } from '../../lifecycle/start-error.ts';
 import { loginWords } from '../../socket/node-connection.ts';
@@ -31,7 +32,7 @@ export class GroupMembership {
   /** The login that the configuration has, and the key that the member's file had at the start. */
   readonly #configuredLogin: readonly string[];
   #recalledKey: string | undefined;
-  #endScouting: () => void = () => {};
+  #endScouting: () => GroupRoute | undefined = () => undefined;
   readonly #replication: Replication;
   #seat: Seat | undefined;
   #onJoin: (node: GroupNode) => void = () => {};
@@ -81,10 +82,10 @@ export class GroupMembership {
   }
 
   /** Called once the data is loaded. `onJoin` is called when the node becomes a member, now or later, before it takes a role. Throws StartError. */
-  async start(onJoin: (node: GroupNode) => void): Promise<void> {
+  async start(onJoin: (node: GroupNode, scouted: GroupRoute | undefined) => void): Promise<void> {
     const seat = this.#seat;
-    this.#onJoin = onJoin;
-    this.#endScouting();
+    const scouted = this.#endScouting();
+    this.#onJoin = (node) => onJoin(node, scouted);
     if (seat !== undefined) {
       const node = this.#join(seat);
       // It answers before it asks, so that of two members that start together at least one sees the other's list.

@@ -24,9 +24,9 @@ export function awaitScout(host: Surroundings): void {
   tell(host, { kind: 'waiting', error: loading }, { login: undefined, isPrimaryRecent: false, reachable: new Set() });
 }
 
-/** Returns a function that ends the search. */
-export function scout(host: Surroundings, { me, members, key, logins }: Scouted): () => void {
-  const search = { isOver: false, hasFound: false };
+/** Returns a function that ends the search, and returns the doors' route if that leads to a primary. */
+export function scout(host: Surroundings, { me, members, key, logins }: Scouted): () => GroupRoute | undefined {
+  const search: { isOver: boolean; hasFound: boolean; route?: GroupRoute } = { isOver: false, hasFound: false };
   const run = async (): Promise<void> => {
     while (!search.isOver) {
       await delay(periodMs, undefined, { ref: false });
@@ -38,13 +38,18 @@ export function scout(host: Surroundings, { me, members, key, logins }: Scouted)
       const standing: Standing = primary === undefined
         ? { kind: search.hasFound ? 'waiting' : 'failing', error: loading }
         : { kind: 'following', primary: { ...addressOf(primary.name), address: addressText(primary.name), isUp: true } };
-      tell(host, standing, { login: keyLogin(primary, key), isPrimaryRecent: primary?.wantsSettings !== undefined, reachable: new Set(statuses.map(({ name }) => addressText(name))) });
+      search.route = tell(host, standing, { login: keyLogin(primary, key), isPrimaryRecent: primary?.wantsSettings !== undefined, reachable: new Set(statuses.map(({ name }) => addressText(name))) });
     }
   };
   run().catch(host.onFault);
-  return () => { search.isOver = true; };
+  return () => {
+    search.isOver = true;
+    return search.route?.standing.kind === 'following' ? search.route : undefined;
+  };
 }
 
-function tell({ doors, runId }: Surroundings, standing: Standing, found: Pick<GroupRoute, 'login' | 'isPrimaryRecent' | 'reachable'>): void {
-  doors.each('followGroup', { ...found, standing, isPrimary: false, memberId: runId, handover: 'none', announcements: [], streamEnds: new Map() });
+function tell({ doors, runId }: Surroundings, standing: Standing, found: Pick<GroupRoute, 'login' | 'isPrimaryRecent' | 'reachable'>): GroupRoute {
+  const route: GroupRoute = { ...found, standing, isPrimary: false, memberId: runId, handover: 'none', announcements: [], streamEnds: new Map() };
+  doors.each('followGroup', route);
+  return route;
 }
