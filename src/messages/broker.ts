@@ -10,7 +10,7 @@ import { MessageEncoder } from './message-encoder.ts';
 import { SubscriptionKind, Subscriptions } from './subscriptions.ts';
 
 export interface Subscriber {
-  readonly modes: { readonly resp: 2 | 3 };
+  readonly modes: { readonly resp: 2 | 3; readonly isShared?: boolean };
   /** Undefined while there are none. */
   subscriptions: Subscriptions | undefined;
 }
@@ -161,9 +161,9 @@ export class Broker<Client extends Subscriber = Subscriber> {
 
   // What PUBSUB and INFO tell.
 
-  /** Channels or patterns with subscribers in this door. */
+  /** Channels or patterns with subscribers in this door, other than the links on which nodes fetch events for their own clients. */
   names(kind: SubscriptionKind): Iterable<string> {
-    return this.#tableOf(kind).keys();
+    return this.#tableOf(kind).keys().filter((name) => this.#subscribersOf(kind, name).values().some(({ modes }) => modes.isShared !== true));
   }
 
   /** The number of those in all doors. */

@@ -107,6 +107,16 @@ describe.each([['one door', 0, 'b'], ['several doors', 1, 'c']])('a node with %s
     for (const each of subscribers) each.close();
   });
 
+  test('counts each pattern of clients once, and forgets events that nobody wants any more', async () => {
+    const subscribers = await Promise.all(members.map((member) => plainClient(member)));
+    await until('earlier subscribers have gone', async () => await client.call('PUBSUB', 'NUMPAT') === 0);
+    for (const each of subscribers) await say(each, 'PSUBSCRIBE *', 'PSUBSCRIBE __keyspace@0__:x*');
+    expect(await client.call('PUBSUB', 'NUMPAT')).toBe(2);
+    for (const each of subscribers) await say(each, 'PUNSUBSCRIBE *', 'PUNSUBSCRIBE __keyspace@0__:x*');
+    expect(await client.call('PUBSUB', 'NUMPAT')).toBe(0);
+    if (index === 0) await until('the nodes have ended their own subscriptions', async () => await third.own.call('PUBSUB', 'NUMPAT') === 0);
+  });
+
   test('knows a script wherever its keys are, and takes UNWATCH and SELECT 0 into a transaction', async () => {
     const digest = hash('sha1', `return(${index})`);
     expect(await say(client, `EVAL return(${index}) 1 ${local === 'b' ? 'c' : 'b'}`, `EVALSHA ${digest} 1 ${local}`, 'MULTI', `EVALSHA ${digest} 1 a`, 'UNWATCH', 'SELECT 0', 'EXEC')).toEqual([
