@@ -123,7 +123,7 @@ export class ClusterRouter implements Router {
   }
 
   ask(peer: Peer, words: readonly string[]): Promise<Buffer | undefined> {
-    return this.parts.links.sharedPlain(peer).replyTo(encodeWords(words));
+    return this.parts.links.shared(peer).replyTo(encodeWords(words));
   }
 
   #routeOf(session: Session, request: Request): Route {

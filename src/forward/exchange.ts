@@ -79,7 +79,7 @@ export class Exchange implements RemoteBlock {
     for (const [i, [to, command]] of parts.entries()) {
       const then: Then = ([reply]) => {
         replies[i] = reply;
-        this.pipeline.gatheredBytes += reply?.length ?? 0;
+        this.pipeline.earlyBytes += reply?.length ?? 0;
         if (--missingCount === 0) this.answer(replies.every((each) => each !== undefined) ? replies.find(isError) ?? merge(replies) : undefined);
       };
       if (typeof to === 'number') this.follow(to, this.#attempt(command), then);

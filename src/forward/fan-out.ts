@@ -1,20 +1,14 @@
 /**
- * Commands that are answered for the whole cluster: those about all keys, those about scripts, functions and channels, and WAIT. The
- * tips in most of their rows say how replies are merged. The primaries execute them side by side, so they are not atomic.
+ * Commands that are answered for the whole cluster: those about all keys, those about scripts, functions and channels, and WAIT.
+ * The nodes execute them side by side, so they are not atomic.
  */
-import { dbsize, flushall, flushdb, randomkey } from '../commands/generic/databases.ts';
-import { keys, scan } from '../commands/generic/scan.ts';
-import { wait, waitaof } from '../commands/replication/wait.ts';
-import type { CommandRow } from '../commands/table/command.ts';
-import type { CommandTip } from '../commands/table/row-facts.ts';
-import { fullNames, Place, placeOf, rows } from '../commands/table/table.ts';
+import { fullNames } from '../commands/table/table.ts';
 import { encodeRequest, encodeWords } from '../protocol/encode-request.ts';
 import { unreachable } from '../protocol/forward-errors.ts';
 import type { Request } from '../protocol/request.ts';
 import type { ClusterRouter } from './cluster-router.ts';
 import { commandOf, wordsOf } from './command.ts';
 import type { Exchange } from './exchange.ts';
-import { allEvents } from './key-events.ts';
 import type { Link } from './link.ts';
 import { arrayOf, elementsOf, errorOf, errorReply, isError, sumOf, valueOf, written } from './replies.ts';
 import type { Peer } from './router.ts';
@@ -29,47 +23,34 @@ const askedMsMax = 1000;
 /** The links to nodes that tell only of those who have named a channel, as Redis does. */
 const lackReceivers = new WeakSet<Link>();
 
-const byTip = new Map<CommandTip, FanOut>([
-  ['response_policy:all_succeeded', toAll(([first]) => first!)],
-  ['response_policy:agg_sum', toAll(sumOf)],
-  ['response_policy:agg_logical_and', toAll(leastOf)],
-]);
+const first = ([reply]: readonly Buffer[]): Buffer => reply!;
 
-const special = new Map<CommandRow, FanOut>([
-  [keys, toAll((replies) => arrayOf(replies.flatMap(elementsOf)))],
-  [randomkey, toAll(anyKey)],
-  [scan, scanOn],
+const forPrimaries: Record<string, FanOut> = {
+  dbsize: toAll(sumOf), keys: toAll((replies) => arrayOf(replies.flatMap(elementsOf))), randomkey: toAll(anyKey), scan: scanOn,
+  flushall: toAll(first), flushdb: toAll(first),
+  'script|load': toAll(first), 'script|flush': toAll(first), 'script|exists': toAll(leastOf),
+  'function|load': toAll(first), 'function|delete': toAll(first), 'function|flush': toAll(first), 'function|restore': toAll(first),
   // A primary without slots has no writes, and often no replicas.
-  [wait, toAll(leastOf, 'owners')],
-  [waitaof, toAll(leastOf, 'owners')],
-]);
+  wait: toAll(leastOf, 'owners'), waitaof: toAll(leastOf, 'owners'),
+};
 
 /** The commands for all nodes, replicas too. */
-const forNodes = new Map<string, FanOut>([
-  ['publish', publish],
-  ['pubsub|channels', fromNodes(unionOf)],
-  ['pubsub|shardchannels', fromNodes(unionOf)],
-  ['pubsub|numsub', fromNodes(countsOf)],
-  ['pubsub|shardnumsub', fromNodes(countsOf)],
-  ['pubsub|numpat', fromNodes((replies) => written((reply) => reply.integer(elementsOf(unionOf(replies)).filter((name) => valueOf(name) !== allEvents).length)), ['PUBSUB', 'PATTERNS'])],
-  ['script|kill', fromNodes(killOutcome, undefined, true)],
-  ['function|kill', fromNodes(killOutcome, undefined, true)],
-  ['config|set', toAll(([first]) => first!, 'nodes')],
-]);
-
-const merged = new Set<CommandRow>([dbsize, flushall, flushdb]);
+const forNodes: Record<string, FanOut> = {
+  publish,
+  'pubsub|channels': fromNodes(unionOf), 'pubsub|shardchannels': fromNodes(unionOf),
+  'pubsub|numsub': fromNodes(countsOf), 'pubsub|shardnumsub': fromNodes(countsOf),
+  'pubsub|numpat': fromNodes((replies) => written((reply) => reply.integer(elementsOf(unionOf(replies)).length)), ['PUBSUB', 'PATTERNS']),
+  'script|kill': fromNodes(killOutcome, undefined, true), 'function|kill': fromNodes(killOutcome, undefined, true),
+  'config|set': toAll(first, 'nodes'),
+};
 
 /** How each command is answered for the whole cluster; undefined if it is about this node. */
-export const fanOutOf: readonly (FanOut | undefined)[] = rows.map((row, id) => {
-  const isMerged = merged.has(row) || (row.text.group === 'scripting' && placeOf[id] !== Place.door);
-  return isMerged ? row.tips?.map((tip) => byTip.get(tip)).find((fanOut) => fanOut !== undefined) : special.get(row) ?? forNodes.get(fullNames[id]!);
-});
+export const fanOutOf: readonly (FanOut | undefined)[] = fullNames.map((name) => forPrimaries[name] ?? forNodes[name]);
 
 /** Whether a call goes to all nodes; undefined for a command that goes to the primaries. Of the directives, only the one for events does. */
 export function isForAllNodes(request: Request): boolean | undefined {
   const name = fullNames[request.id]!;
-  if (!forNodes.has(name)) return undefined;
-  return name !== 'config|set' || (request.argc === 4 && request.text(2).toLowerCase() === 'notify-keyspace-events');
+  return name === 'config|set' ? request.argc === 4 && request.text(2).toLowerCase() === 'notify-keyspace-events' : name in forNodes || undefined;
 }
 
 /** Merges the replies of the nodes that answer a command, or `words` in its place. Errors are left out if any node has none, unless they are kept. */
@@ -106,7 +87,7 @@ async function receiversAt(link: Link, channel: Buffer): Promise<Buffer | undefi
 async function askNodes({ parts: { links, after } }: Exchange, peers: readonly Peer[], ask: (link: Link) => Promise<Buffer | undefined>): Promise<Buffer[]> {
   const late = Promise.withResolvers<undefined>();
   const cancel = after(askedMsMax, () => late.resolve(undefined));
-  const asked = peers.map((peer) => links.sharedPlain(peer)).filter(({ silentMs }) => silentMs < askedMsMax);
+  const asked = peers.map((peer) => links.shared(peer)).filter(({ silentMs }) => silentMs < askedMsMax);
   const answers = await Promise.all(asked.map((link) => Promise.race([ask(link), late.promise])));
   cancel();
   return answers.filter((answer) => answer !== undefined);

@@ -83,7 +83,7 @@ export class KeyEvents {
   }
 
   #open(peer: Peer): void {
-    const link = this.#parts.links.acquirePlain(peer);
+    const link = this.#parts.links.acquire(peer);
     const look = (): void => { if ([...this.#links.values()].every(({ isIdle }) => isIdle)) this.#endWait(); };
     link.owner = {
       takesArraysForMessages: true, onRead: look,
@@ -123,7 +123,7 @@ function hearsReplica(client: Subscriber): boolean {
 }
 
 /** Stands on the primaries for patterns that match other channels too, which would have all that is published sent once more. */
-export const allEvents = '_[_]*';
+const allEvents = '_[_]*';
 
 function remoteName(name: string): string {
   return name.startsWith('__') ? name : allEvents;

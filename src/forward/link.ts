@@ -3,6 +3,7 @@
  * leaves before the other node has accepted the handshake. So when the link ends, it is known of each command whether it may have been executed.
  * A link that has an owner also carries messages.
  */
+import { guarded } from '../base/guarded.ts';
 import { BufferSink } from '../protocol/buffer-sink.ts';
 import { encodeWords } from '../protocol/encode-request.ts';
 import * as forwardErrors from '../protocol/forward-errors.ts';
@@ -115,10 +116,11 @@ export class Link {
   }
 
   /** Returns a link without a handshake over a socket that its caller has opened. It sends each command at once, so the caller may write there too. */
-  static over(socket: LinkSocket, address: string): Link {
+  static over(socket: LinkSocket, address: string, onDefect: (error: unknown) => void): Link {
     const link = new Link({ soon: (flush) => flush(), connect: () => socket }, { host: '', port: 0, address, isUp: true });
-    link.open([]);
+    link.#socket = socket;
     link.isReady = true;
+    socket.start({ onBytes: guarded(onDefect, (bytes) => link.#read(bytes)), onEnd: guarded(onDefect, () => link.close()) });
     return link;
   }
 

@@ -28,10 +28,10 @@ export interface LinksParts extends Omit<LinkParts, 'onClose'> {
   readonly logger: Logger;
 }
 
-/** The links to one node by their profiles. */
+/** The links to one node. */
 interface PeerLinks {
   readonly shared: Map<Link['profile'], Link>;
-  readonly unused: Map<Link['profile'], Set<Link>>;
+  readonly unused: Set<Link>;
   /** The last refusal that was logged. */
   refusal: string;
 }
@@ -46,60 +46,47 @@ const stalledMs = 100;
 const ping = encodeRequest('PING');
 
 export class Links {
-  readonly #parts: LinksParts;
-  readonly #linkParts: LinkParts;
+  readonly #parts: LinksParts & LinkParts;
   readonly #peers = new Map<string, PeerLinks>();
   readonly #all = new Set<Link>();
 
   constructor(parts: LinksParts) {
-    this.#parts = parts;
-    this.#linkParts = { ...parts, onClose: (link, refusal) => this.#forget(link, refusal) };
+    this.#parts = { ...parts, onClose: (link, refusal) => this.#forget(link, refusal) };
   }
 
-  /** Returns the link that the client shares with others. On that for scripts the other node applies the client's own rights. */
-  shared(peer: Peer, session: LinkUser, lane: Lane): Link {
+  /** Returns the link that a client shares with others, or the node's own questions do. On that for scripts the other node applies the client's rights. */
+  shared(peer: Peer, user = nodeItself, lane: Lane = Lane.read): Link {
     const { shared } = this.#linksOf(peer);
-    const profile = profileOf(session, lane === Lane.script);
+    const profile = profileOf(user, lane === Lane.script);
     const key = typeof profile === 'string' ? profile : profile * 3 + lane;
     let link = shared.get(key);
     if (link === undefined || (link.isReady && link.silentMs > stalledMs)) {
-      link = new Link(this.#linkParts, peer, profile);
+      shared.set(key, link = this.#open(peer, profile, this.#handshake(user, lane === Lane.script)));
       link.sharedKey = key;
-      shared.set(key, link);
-      this.#open(link, this.#handshake(session, lane === Lane.script));
     }
     return link;
   }
 
   /** Returns a link that nobody else uses until it is released. */
-  acquire(peer: Peer, session: LinkUser, isScript: boolean): Link {
-    return this.#acquire(peer, profileOf(session, isScript), (link) => [...this.#handshake(session, isScript), {
+  acquire(peer: Peer, user = nodeItself, isScript = false): Link {
+    const profile = profileOf(user, isScript);
+    const link: Link = this.#reuse(peer, profile) ?? this.#open(peer, profile, [...this.#handshake(user, isScript), {
       words: ['CLIENT', 'ID'], tolerates: /^(NOPERM|BUSY)/, onReply: (reply) => { link.clientId = String(valueOf(reply)); },
     }]);
+    return link;
   }
 
   /** Returns a private link that has only logged in. Its owner tells the other node the rest. */
   acquireBare(peer: Peer): Link {
-    return this.#acquire(peer, 'bare', () => this.#login());
-  }
-
-  /** Returns a private link for a command of the node itself. */
-  acquirePlain(peer: Peer): Link {
-    return this.acquire(peer, nodeItself, false);
-  }
-
-  /** Returns the shared link for the node's own questions. */
-  sharedPlain(peer: Peer): Link {
-    return this.shared(peer, nodeItself, Lane.read);
+    return this.#reuse(peer, 'bare') ?? this.#open(peer, 'bare', []);
   }
 
   /** Takes back a private link. One that still waits for a reply is closed, which ends a blocked command. */
   release(link: Link, unusedCountMax = Infinity): void {
-    if (!link.isOpen || !link.isIdle) return link.close();
     const { unused } = this.#linksOf(link.peer);
-    if ((unused.get(link.profile)?.size ?? 0) >= unusedCountMax) return link.close();
     link.quietSeconds = 0;
-    return void unused.set(link.profile, (unused.get(link.profile) ?? new Set()).add(link));
+    if (link.isOpen && link.isIdle && unused.size < unusedCountMax) unused.add(link);
+    else link.close();
   }
 
   closeUnused(): void {
@@ -126,40 +113,31 @@ export class Links {
     }
   }
 
-  #acquire(peer: Peer, profile: Link['profile'], handshake: (link: Link) => Greeting[]): Link {
-    const unused = this.#linksOf(peer).unused.get(profile);
-    for (const link of unused ?? []) {
-      unused!.delete(link);
-      return link;
-    }
-    const link = new Link(this.#linkParts, peer, profile);
-    this.#open(link, handshake(link));
-    return link;
+  #reuse(peer: Peer, profile: Link['profile']): Link | undefined {
+    const { unused } = this.#linksOf(peer);
+    return unused.values().find((link) => link.profile === profile && unused.delete(link));
   }
 
   #isUnused(link: Link): boolean {
-    return link.sharedKey !== undefined || this.#linksOf(link.peer).unused.get(link.profile)?.has(link) === true;
+    return link.sharedKey !== undefined || this.#linksOf(link.peer).unused.has(link);
   }
 
   #linksOf({ address }: Peer): PeerLinks {
     let links = this.#peers.get(address);
-    if (links === undefined) this.#peers.set(address, links = { shared: new Map(), unused: new Map(), refusal: '' });
+    if (links === undefined) this.#peers.set(address, links = { shared: new Map(), unused: new Set(), refusal: '' });
     return links;
   }
 
-  #open(link: Link, handshake: Greeting[]): void {
-    this.#all.add(link);
-    link.open(handshake);
-  }
-
-  #login(): Greeting[] {
+  #open(peer: Peer, profile: Link['profile'], handshake: Greeting[]): Link {
     const { login } = this.#parts.settings();
-    return login.length === 0 ? [] : [{ words: login, tolerates: noPassword }];
+    const link = new Link(this.#parts, peer, profile);
+    this.#all.add(link);
+    link.open(login.length === 0 ? handshake : [{ words: login, tolerates: noPassword }, ...handshake]);
+    return link;
   }
 
   #handshake({ modes: { resp, db, noTouch }, who }: LinkUser, isScript: boolean): Greeting[] {
     const greetings: (Greeting | false)[] = [
-      ...this.#login(),
       // The other node must not forward in its turn, nor apply one client's limits. Redis does not know the command, and never forwards.
       { words: ['CLIENT', 'CAPA', 'redirect', 'forwarding'], tolerates: /^(ERR unknown subcommand|BUSY)/i },
       { words: ['CLIENT', 'SETNAME', 'forwarding'], tolerates: /^(NOPERM|BUSY)/ },
@@ -172,11 +150,11 @@ export class Links {
   }
 
   #forget(link: Link, refusal: string | undefined): void {
-    const { profile, sharedKey, peer } = link;
+    const { sharedKey, peer } = link;
     const links = this.#linksOf(peer);
     this.#all.delete(link);
     if (sharedKey !== undefined && links.shared.get(sharedKey) === link) links.shared.delete(sharedKey);
-    if (links.unused.get(profile)?.delete(link) === true && links.unused.get(profile)!.size === 0) links.unused.delete(profile);
+    links.unused.delete(link);
     if (refusal === undefined || refusal === links.refusal) return;
     links.refusal = refusal;
     this.#parts.logger.warning(`The node at ${peer.address} refuses forwarded commands: ${refusal}`);

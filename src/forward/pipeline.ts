@@ -46,11 +46,9 @@ class Entry {
   isSilent = false;
   isAnswered = false;
   redirect: Redirect | undefined;
-  /** Where the command lies among the requests, and its reply among the early ones. */
-  requestStart = 0;
-  requestEnd = 0;
-  replyStart = 0;
-  replyEnd = 0;
+  /** Where the command is kept, or its reply once that has come. */
+  start = 0;
+  length = 0;
 }
 
 export class Pipeline implements Forwarded, Waiter {
@@ -65,12 +63,10 @@ export class Pipeline implements Forwarded, Waiter {
   /** The command that the client executes next, in place of the last one. */
   sequel: Request | undefined;
   requestBytes = 0;
-  /** The bytes of replies that exchanges have yet to merge. */
-  gatheredBytes = 0;
-  readonly #requestSink = new BufferSink();
-  readonly #requests = new ReplyWriter(this.#requestSink);
-  readonly #earlySink = new BufferSink();
-  readonly #early = new ReplyWriter(this.#earlySink);
+  earlyBytes = 0;
+  /** Keeps commands that may be redirected, and replies that wait for earlier ones. */
+  readonly #sink = new BufferSink();
+  readonly #kept = new ReplyWriter(this.#sink);
   readonly #entries: Entry[] = [];
   #count = 0;
   #settledCount = 0;
@@ -85,10 +81,6 @@ export class Pipeline implements Forwarded, Waiter {
 
   constructor(parts: PipelineParts) {
     this.parts = parts;
-  }
-
-  get earlyBytes(): number {
-    return this.#early.pos + this.gatheredBytes;
   }
 
   get defersOutput(): boolean {
@@ -124,9 +116,7 @@ export class Pipeline implements Forwarded, Waiter {
     this.requestBytes += output.pos - start;
     link.expect(this, this.#count++);
     if (this.isRelayed) return;
-    entry.requestStart = this.#requests.pos;
-    this.#requests.raw(output.bytes, start, output.pos - start);
-    entry.requestEnd = this.#requests.pos;
+    this.#keep(entry, output.bytes, start, output.pos - start);
     if (link !== this.link) this.link = undefined;
     if (isReadOf[request.id] === 0) this.#hasWrites = true;
   }
@@ -192,6 +182,12 @@ export class Pipeline implements Forwarded, Waiter {
     return entry;
   }
 
+  #keep(entry: Entry, bytes: Uint8Array, start: number, length: number): void {
+    entry.start = this.#kept.pos;
+    entry.length = length;
+    this.#kept.raw(bytes, start, length);
+  }
+
   #take(session: Session, number: number, bytes: Buffer, start: number, end: number): void {
     const entry = this.#entries[number]!;
     const length = entry.isSilent ? 0 : end - start;
@@ -201,13 +197,12 @@ export class Pipeline implements Forwarded, Waiter {
       session.replies.append(bytes, start, length);
       session.replies.setMidway(false);
       while (++this.#deliveredCount < this.#count && this.#entries[this.#deliveredCount]!.isAnswered) {
-        const { replyStart, replyEnd } = this.#entries[this.#deliveredCount]!;
-        session.replies.append(this.#early.bytes, replyStart, replyEnd - replyStart);
+        const early = this.#entries[this.#deliveredCount]!;
+        session.replies.append(this.#kept.bytes, early.start, early.length);
       }
     } else {
-      entry.replyStart = this.#early.pos;
-      this.#early.raw(bytes, start, length);
-      entry.replyEnd = this.#early.pos;
+      this.#keep(entry, bytes, start, length);
+      this.earlyBytes += length;
     }
     this.#unreportedBytes += length;
     if (this.#unreportedBytes < reportedBytes) return;
@@ -229,24 +224,23 @@ export class Pipeline implements Forwarded, Waiter {
     }
     orphans.bytes -= this.#orphanBytes;
     this.session = this.link = this.blocked = this.sequel = this.#observer = undefined;
-    this.#count = this.#settledCount = this.#deliveredCount = this.#unreportedBytes = this.#orphanBytes = this.requestBytes = this.gatheredBytes = 0;
+    this.#count = this.#settledCount = this.#deliveredCount = this.#unreportedBytes = this.#orphanBytes = this.requestBytes = this.earlyBytes = 0;
     this.#hasWrites = this.#hasExchanges = false;
     this.#isSmooth = true;
-    this.#requestSink.clear();
-    this.#earlySink.clear();
+    this.#sink.clear();
     return void (pool.length < pooledCountMax && pool.push(this));
   }
 
   #redirect(session: Session, number: number): void {
     const entry = this.#entries[number]!;
-    const { id, slot, redirect, requestStart, requestEnd } = entry;
+    const { id, slot, redirect, start, length } = entry;
     entry.redirect = undefined;
     this.#settledCount--;
     // A command is not sent again behind a later one of its slot, unless all are reads. After ASK the first node lacks all of the command's
     // keys, so what it has executed since was about others.
     const isOvertaken = this.#hasWrites && !redirect!.isAsking && this.#entries.slice(number + 1, this.#count).some((later) => later.slot === slot && later.redirect === undefined);
     if (isOvertaken) return this.answer(number, errorReply(slotMoving));
-    const request = Request.of(id, elementsOf(Buffer.from(this.#requests.bytes.subarray(requestStart, requestEnd))).map(contentOf));
+    const request = Request.of(id, elementsOf(Buffer.from(this.#kept.bytes.subarray(start, start + length))).map(contentOf));
     request.slot = slot;
     return new Exchange(this, number).pass(withScriptText(this.parts.door, session, request), redirect);
   }

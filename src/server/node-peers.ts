@@ -48,7 +48,7 @@ export class NodePeers implements Peers {
     const { clock } = this.#host;
     const peer = this.#view!.routes.find((node) => node.address === address && node.isUp);
     if (peer === undefined || signal?.aborted === true) return { error: unreachable(address) };
-    const link = this.#links.acquirePlain(peer);
+    const link = this.#links.acquire(peer);
     let isLate = false;
     const giveUp = (): void => {
       isLate = true;

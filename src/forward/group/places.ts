@@ -38,16 +38,12 @@ export const countsSubscribers = Uint8Array.from(fullNames, (name) => Number(nam
 
 /** Whether a SUBSCRIBE or one of its kind names only channels of Sentinel, for which each member speaks itself. */
 export function namesSentinelChannels(request: Request): boolean {
-  for (let i = 1; i < request.argc; i++) if (request.length(i) > 32 || !isSentinelChannel(request.text(i))) return false;
+  for (let i = 1; i < request.argc; i++) if (request.length(i) > 32 || !sentinelChannel.test(request.text(i))) return false;
   return true;
 }
 
 export function hearsOnlySentinel({ channels, patterns, shardChannels }: Subscriptions): boolean {
-  return [...channels, ...patterns, ...shardChannels].every(isSentinelChannel);
-}
-
-function isSentinelChannel(name: string): boolean {
-  return sentinelChannel.test(name);
+  return [...channels, ...patterns, ...shardChannels].every((name) => sentinelChannel.test(name));
 }
 
 /** Returns how a client's keys are tracked once the primary has accepted a CLIENT TRACKING; undefined if they are not. */

@@ -34,12 +34,14 @@ export class Target {
   readonly #socket: BusLink;
   readonly #link: Link;
   readonly #clock: Clock;
+  /** Tells a defect of ours to whoever waits for replies. */
+  #fail: (error: unknown) => void = () => this.close();
 
   private constructor(address: string, socket: BusLink, clock: Clock) {
     this.address = address;
     this.#socket = socket;
     this.#clock = clock;
-    this.#link = Link.over(socket, address);
+    this.#link = Link.over(socket, address, (error) => this.#fail(error));
   }
 
   /**
@@ -71,11 +73,13 @@ export class Target {
   /** Sends a request that is answered with `replyCount` replies, at least one. It leaves piece by piece, which shows whether the other side takes any of it. */
   exchange(request: Uint8Array, replyCount: number, timeoutMs: number): Promise<Exchange> {
     return new Promise((resolve, reject) => {
+      this.#fail = reject;
       const replies: unknown[] = [];
       let written = 0;
       let stopTimer: (() => void) | undefined;
       const end = guarded(reject, (isTimeout: boolean): void => {
         stopTimer?.();
+        this.#fail = () => this.close();
         resolve({ replies: [...replies], failure: replies.length === replyCount ? '' : written < request.length ? 'writing' : 'reading', isTimeout });
       });
       const goOn = (): void => {
@@ -90,10 +94,10 @@ export class Target {
         if (written < request.length) write();
       }));
       const waiter: Waiter = {
-        onReply: guarded(reject, (_, bytes, start, stop) => {
+        onReply: (_, bytes, start, stop) => {
           replies.push(valueOf(bytes.subarray(start, stop)));
           goOn();
-        }),
+        },
         onLoss: () => end(false),
       };
       for (let i = 0; i < replyCount; i++) this.#link.expect(waiter);

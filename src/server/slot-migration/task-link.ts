@@ -41,7 +41,7 @@ export abstract class TaskLink {
       if (login.length > 0) this.ask(login, (_, error) => { if (error !== undefined && !noPassword.test(error)) this.link.close(error); });
       hooks.onReady();
     }));
-    this.link = Link.over(this.socket, ip);
+    this.link = Link.over(this.socket, ip, hooks.onDefect);
     const onLinkEnd = this.step((reason: string | undefined) => {
       this.#isOver = true;
       hooks.onEnd(reason ?? 'the connection was lost');
