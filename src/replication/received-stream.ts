@@ -17,7 +17,7 @@ const multi = wordBytes('multi');
 const exec = wordBytes('exec');
 const select = wordBytes('select');
 /** A piece ends behind the command with which it becomes longer than this. */
-const pieceBytes = 1024 * 1024;
+export const pieceBytes = 2 * 1024 * 1024;
 const initialBytes = 64 * 1024;
 /** Memory beyond this, which larger transactions have needed, is given back. */
 const keptBytesMax = 16 * 1024 * 1024;

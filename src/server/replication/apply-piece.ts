@@ -9,15 +9,16 @@ import type { ReplayClient } from '../slot-migration/replay-client.ts';
 import type { Routing } from './routing.ts';
 import { multiId, selectId } from './stream-router.ts';
 
-/** The most bytes that this thread parses or copies in one turn. */
-const sliceBytes = 1024 * 1024;
+/** The most bytes that this thread parses in one turn, and that it copies. */
+const parsedBytesMax = 1024 * 1024;
+export const copiedBytesMax = 4 * 1024 * 1024;
 
 /** Begins within the call, and resolves when the piece is executed and saved. Rejects if it cannot be. */
 export async function applyPiece({ pool, stats }: Pick<Host, 'pool' | 'stats'>, client: ReplayClient, { bytes, routing }: Piece<Routing>): Promise<void> {
   // Values may name keys of other shards, as those of time series do.
   const hasLinks = pool.control.settings[Setting.linksCrossSlots] === 1;
   if (routing === undefined || !client.takesRoutings || (hasLinks && (routing.flags & followsLinks) !== 0)) {
-    await inSlices(bytes, (slice) => client.feed(slice));
+    await inSlices(bytes, parsedBytesMax, (slice) => client.feed(slice));
   } else {
     await client.feedRouted(routing, bytes);
     stats.countCalls(selectId, routing.selects, 0);
@@ -29,7 +30,7 @@ export async function applyPiece({ pool, stats }: Pick<Host, 'pool' | 'stats'>, 
 }
 
 /** Hands `take` the bytes slice by slice, with a turn of the event loop in between. */
-export async function inSlices(bytes: Uint8Array, take: (slice: Uint8Array) => Promise<void> | void): Promise<void> {
+export async function inSlices(bytes: Uint8Array, sliceBytes: number, take: (slice: Uint8Array) => Promise<void> | void): Promise<void> {
   for (let at = 0; at < bytes.length; at += sliceBytes) {
     if (at > 0) await new Promise((resolve) => { setImmediate(resolve); });
     await take(bytes.subarray(at, at + sliceBytes));

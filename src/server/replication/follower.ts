@@ -20,7 +20,7 @@ import { loginWords } from '../../socket/node-connection.ts';
 import type { Host } from '../host.ts';
 import { type Loss, lossTo } from '../../replication/loss.ts';
 import { ReplayClient } from '../slot-migration/replay-client.ts';
-import { applyPiece, inSlices } from './apply-piece.ts';
+import { applyPiece, copiedBytesMax, inSlices } from './apply-piece.ts';
 import type { Feed } from './feed.ts';
 import { type PrimaryAddress, PrimaryConnection } from './primary-connection.ts';
 import type { Routing } from './routing.ts';
@@ -387,7 +387,7 @@ export class Follower {
       if (!piece.isQuestion) await this.#perform(client, piece, connection);
       history.db = client.db;
       if (feed.backlog !== undefined) feed.backlog.wholeFrom = history.offset + piece.bytes.length;
-      await inSlices(piece.bytes, (slice) => {
+      await inSlices(piece.bytes, copiedBytesMax, (slice) => {
         feed.append(slice, 0, slice.length);
         feed.pump();
       });

@@ -6,6 +6,7 @@ import { isIP, type OnReadOpts, type Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ConfigValues } from '../../config/options.ts';
 import { encodeRequest } from '../../protocol/encode-request.ts';
+import { pieceBytes } from '../../replication/received-stream.ts';
 import { openNodeSocket } from '../../socket/node-connection.ts';
 import { isSourceRefused } from '../../socket/source-address.ts';
 import type { SocketAddress } from '../reply-sink.ts';
@@ -36,12 +37,17 @@ const lineBytesMax = 64 * 1024;
 const waitingBytesMax = 4 * 1024 * 1024;
 /** The size of the memory for one read. Less than an eighth of that is copied out of it. */
 const readBytes = 256 * 1024;
+/** Reads seldom fill their memory, so those of one piece take much more than it has. */
+const spareCountMax = 48;
 const keepAliveMs = 15_000;
 /**
- * A stream that has brought `fastBytes` within `sampleMs` is read only every `gatherMs`, or `gatheredBytes` at a time. To wake this thread and
- * the workers costs as much as to parse some thousand commands.
+ * A stream that has brought `fastBytes` within `sampleMs` is read a piece at a time, or every `gatherMsMax`. To wake this thread and
+ * the workers costs as much as to parse ten thousand commands.
  */
-const [fastBytes, sampleMs, gatherMs, gatheredBytes] = [800 * 1024, 100, 20, 1024 * 1024];
+const [fastBytes, sampleMs, gatherMsMax] = [800 * 1024, 100, 40];
+/** So much is gathered, which leaves room in the piece for a stream that gets faster. */
+const gatheredBytes = pieceBytes * 0.8;
+
 export class PrimaryConnection {
   /** When something last came from the primary, in milliseconds since 1970. */
   heardMs: number;
@@ -56,7 +62,8 @@ export class PrimaryConnection {
   #wake: (() => void) | undefined;
 
   #isConnected = false;
-  #isFast = false;
+  /** The time between two reads, which is 0 for a slow stream, and when the last one was. */
+  #gatherMs = 0;
   #gatheredMs = 0;
   /** When the speed was last looked at, and the bytes that have come since. */
   readonly #sample = { atMs: 0, bytes: 0 };
@@ -180,16 +187,16 @@ export class PrimaryConnection {
     do {
       const chunk = await this.chunk();
       take(chunk);
-      if (chunk.buffer.byteLength === readBytes && this.#spare.length < waitingBytesMax / readBytes) this.#spare.push(Buffer.from(chunk.buffer));
+      if (chunk.buffer.byteLength === readBytes && this.#spare.length < spareCountMax) this.#spare.push(Buffer.from(chunk.buffer));
     } while (this.hasMore);
   }
 
   /** Lets the kernel collect bytes for a moment if the stream is fast, and this server is not behind. */
   async gather(): Promise<void> {
     const [sample, nowMs] = [this.#sample, this.#now()];
-    if (Math.abs(nowMs - sample.atMs) >= sampleMs) this.#beginSample(sample.bytes * sampleMs >= fastBytes * Math.abs(nowMs - sample.atMs));
-    const leftMs = Math.min(gatherMs, Math.ceil(this.#gatheredMs + gatherMs - nowMs));
-    if (this.#isFast && leftMs > 0 && this.#waitingBytes < gatheredBytes) {
+    if (Math.abs(nowMs - sample.atMs) >= sampleMs) this.#beginSample(sample.bytes / Math.abs(nowMs - sample.atMs));
+    const leftMs = Math.ceil(Math.min(this.#gatherMs, this.#gatheredMs + this.#gatherMs - nowMs));
+    if (leftMs > 0 && this.#waitingBytes < gatheredBytes) {
       this.#socket.pause();
       await delay(leftMs);
       this.#socket.resume();
@@ -200,11 +207,11 @@ export class PrimaryConnection {
 
   /** Gathers nothing for a while, since the primary's clients wait for this server. */
   hurry(): void {
-    this.#beginSample(false);
+    this.#beginSample(0);
   }
 
-  #beginSample(isFast: boolean): void {
-    this.#isFast = isFast;
+  #beginSample(bytesPerMs: number): void {
+    this.#gatherMs = bytesPerMs * sampleMs < fastBytes ? 0 : Math.min(gatherMsMax, gatheredBytes / bytesPerMs);
     this.#sample.atMs = this.#now();
     this.#sample.bytes = 0;
   }
