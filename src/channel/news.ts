@@ -171,6 +171,8 @@ export class NewsWriter {
 export class NewsReader {
   /** The position of the client whose commands the news come from; -1 if there is none. */
   connection = -1;
+  /** Whether the commands may be lost with a change of primary. They may also stay, so caches have to hear of them. */
+  isVoid = false;
   kind = 0;
   /** Whether an event is only for clients that cache its key, and not for subscribers. */
   isForCaches = false;

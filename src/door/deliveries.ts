@@ -243,7 +243,7 @@ export class Deliveries {
   #deliverMessage({ kind, connection, bytes, words, offset, length }: ShardMessage, verdict: Verdict): void {
     const { sessions, services, keyWaits, defects, agenda } = this.#parts;
     if (kind === ReplyKind.news) {
-      if (verdict === Verdict.void) return undefined;
+      this.#news.isVoid = verdict === Verdict.void;
       this.#news.connection = connection;
       this.#news.start(words, bytes, offset, length);
       return services.node.tell(this.#news);

@@ -57,9 +57,10 @@ export class NewsDesk<Client extends Subscriber & TrackedClient> {
   }
 
   #handOn(news: NewsReader): void {
+    if (news.isVoid && news.kind !== NewsKind.keyEvent && news.kind !== NewsKind.databases) return undefined;
     switch (news.kind) {
       case NewsKind.keyEvent:
-        if (this.broker.clientCount > 0 && !news.isForCaches) this.notifications.tell(news);
+        if (this.broker.clientCount > 0 && !news.isForCaches && !news.isVoid) this.notifications.tell(news);
         return this.#noteChange(news);
       case NewsKind.databases:
         return this.tracking.noteFlush();

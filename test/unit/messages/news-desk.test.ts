@@ -2,6 +2,7 @@ import { Control } from '../../../src/channel/control.ts';
 import { Request } from '../../../src/protocol/request.ts';
 import { expect, it } from 'vitest';
 import { NewsKind, NewsReader, NewsWriter } from '../../../src/channel/news.ts';
+import { KeyEvent } from '../../../src/effects/key-events.ts';
 import type { Subscriber } from '../../../src/messages/broker.ts';
 import { NewsDesk } from '../../../src/messages/news-desk.ts';
 import { SubscriptionKind } from '../../../src/messages/subscriptions.ts';
@@ -13,7 +14,8 @@ function clientOf(id: number): Client {
   return { id, index: id, subscriptions: undefined, connection: { isClosed: false }, modes: { resp: 3, tracking: undefined, isCachingSwitched: false } };
 }
 
-it('hands on the rest after a defect, and has caches forget what they may not have heard of', () => {
+/** Returns what a subscriber and a cache are told of the news that `write` makes, and a message behind them. */
+function tell(write: (writer: NewsWriter) => void, isVoid = false) {
   const [told, defects]: string[][] = [[], []];
   const note = (client: Client, bytes: Uint8Array): void => { told!.push(`${client.id} ${Buffer.from(bytes).toString().split('\r\n').filter((word) => /^[a-z_]/.test(word)).join(' ')}`); };
   const { audience, trackedKeys } = Control.create(1);
@@ -24,14 +26,23 @@ it('hands on the rest after a defect, and has caches forget what they may not ha
   });
   const [subscriber, cache] = [clientOf(1), clientOf(2)];
   desk.broker.subscribe(subscriber, SubscriptionKind.channel, 'news');
-  desk.tracking.begin(cache, { door: 0, redirect: undefined, redirectId: 0, isBroadcast: false, prefixes: [], option: 'none', isNoLoop: false, isBroken: false });
+  desk.tracking.begin(cache, { door: 0, redirect: undefined, redirectId: 0, isBroadcast: true, prefixes: [''], option: 'none', isNoLoop: false, isBroken: false });
 
   const writer = new NewsWriter();
-  writer.scriptCall(0, 'get a');
+  write(writer);
   writer.arguments(NewsKind.message, Request.of(0, ['PUBLISH', 'news', 'hello'].map((word) => Buffer.from(word))));
   const reader = new NewsReader();
   const bytes = writer.bytes.slice();
   reader.start(new Int32Array(bytes.buffer), bytes, 0, writer.length);
+  reader.isVoid = isVoid;
   desk.take(reader);
-  expect({ told, defects }).toEqual({ told: ['2 invalidate _', '1 message news hello'], defects: ['broken'] });
+  return { told, defects };
+}
+
+it('hands on the rest after a defect, and has caches forget what they may not have heard of', () => {
+  expect(tell((writer) => writer.scriptCall(0, 'get a'))).toEqual({ told: ['2 invalidate _', '1 message news hello'], defects: ['broken'] });
+});
+
+it('tells only caches of commands that may be lost, since those may also stay', () => {
+  expect(tell((writer) => writer.keyEvent(KeyEvent.set.index, 0, Buffer.from('key'), 0, 3), true)).toEqual({ told: ['2 invalidate key'], defects: [] });
 });
