@@ -88,9 +88,20 @@ export class Link {
   }
 
   #send(): void {
-    const head = this.headOfMessage?.();
-    this.#port.postMessage(head === undefined ? this.#letters : [head, ...this.#letters]);
+    const letters = this.#letters;
     this.#letters = [];
+    try {
+      const head = this.headOfMessage?.();
+      this.#port.postMessage(head === undefined ? letters : [head, ...letters]);
+    } catch (defect) {
+      for (const letter of letters) this.#refuse(letter, defect);
+    }
+  }
+
+  /** Fails the call that waits for a letter which could not be sent. */
+  #refuse(letter: Letter, defect: unknown): void {
+    if ('name' in letter && letter.id !== 0) this.#read({ id: letter.id, defect });
+    else if (!('name' in letter || 'abort' in letter)) this.post({ id: letter.id, defect: new Error(String(defect)) });
   }
 
   #read(letter: Letter): void {
