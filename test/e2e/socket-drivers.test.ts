@@ -93,8 +93,12 @@ describe.each([
     const victim = await open();
     victim.socket.write('CLIENT SETNAME victim\r\n');
     await until('the name is set', () => victim.received() === '+OK\r\n');
-    const lines = String(await client.call('CLIENT', 'LIST')).split('\n');
-    const line = lines.find((text) => text.includes('name=victim'))!;
+    let line = '';
+    // A door may be asked after it has sent a reply, and before it has noted that.
+    await until('the reply counts as sent', async () => {
+      line = String(await client.call('CLIENT', 'LIST')).split('\n').find((text) => text.includes('name=victim'))!;
+      return line.includes(' omem=0 ');
+    });
     expect(line).toContain(` addr=127.0.0.1:${victim.socket.localPort} laddr=127.0.0.1:${server.address.port} fd=`);
     expect(line).toMatch(/ fd=\d+ .* qbuf=0 .* omem=0 .* events=r cmd=client\|setname .* tot-net-in=23 tot-net-out=5 /);
     expect(await client.call('CLIENT', 'KILL', 'ADDR', `127.0.0.1:${victim.socket.localPort}`)).toBe(1);
