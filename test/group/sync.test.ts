@@ -60,6 +60,20 @@ it('carries values that are larger than every buffer', async () => {
   expect(await ask(primary, 'GETDEL', 'large') === value).toBe(true);
 });
 
+it('answers what it has gathered behind a large round when the replica that owes the answer is gone', async () => {
+  const [large, small] = await Promise.all([connect(primary), connect(primary)]);
+  process.kill(third.pid, 'SIGSTOP');
+  const first = large.call('LPUSH', 'round', 'v'.repeat(100_000));
+  await until('one replica has executed the write', async () => await callsOf(replica, 'lpush') === 1);
+  const second = small.call('LPUSH', 'round', 'v');
+  await until('the primary has executed the second', async () => await callsOf(primary, 'lpush') === 2);
+  await third.kill();
+  expect(await Promise.all([first, second])).toEqual([1, 2]);
+  expect(await small.call('DEL', 'round')).toBe(1);
+  third = await restart(third);
+  await settled([primary, replica, third]);
+});
+
 it('refuses writes below min-sync-replicas, and acknowledges none that was under way', async () => {
   await ask(primary, 'CONFIG', 'SET', 'min-sync-replicas', '2');
   process.kill(third.pid, 'SIGSTOP');

@@ -358,7 +358,7 @@ export class Follower {
     this.#client = client;
     client.db = history.db;
     for (;;) {
-      if (this.#parts.sync === undefined) await connection.gather();
+      await (this.#parts.sync === undefined ? connection.gather() : connection.gatherRound());
       await connection.drain((chunk) => stream.push(chunk));
       for (let piece = stream.next(); piece !== undefined;) {
         if (piece.isQuestion) connection.hurry();

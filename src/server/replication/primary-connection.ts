@@ -47,6 +47,8 @@ const keepAliveMs = 15_000;
 const [fastBytes, sampleMs, gatherMsMax] = [800 * 1024, 100, 40];
 /** So much is gathered, which leaves room in the piece for a stream that gets faster. */
 const gatheredBytes = pieceBytes * 0.8;
+/** The longest wait for the rest of a round, which may be a large value. */
+const restMs = 2;
 
 export class PrimaryConnection {
   /** When something last came from the primary, in milliseconds since 1970. */
@@ -203,6 +205,15 @@ export class PrimaryConnection {
       await new Promise((resolve) => { setImmediate(resolve); });
     }
     this.#gatheredMs = this.#now();
+  }
+
+  /** Waits for bytes. If they end within a line, the rest of what the primary has sent is on its way, and gets a moment to come. */
+  async gatherRound(): Promise<void> {
+    while (!this.hasMore) await this.#news();
+    const isWhole = (): boolean => this.#chunks.at(-1)!.at(-1) === 0x0a || this.#waitingBytes >= gatheredBytes || !this.isOpen;
+    if (isWhole()) return;
+    const late = delay(restMs, true);
+    while (!isWhole()) if (await Promise.race([this.#news(), late]) === true) return;
   }
 
   /** Gathers nothing for a while, since the primary's clients wait for this server. */

@@ -29,7 +29,7 @@ export interface SyncParts {
   readonly tellDoor: () => void;
 }
 
-/** A round of so many bytes takes replicas long enough for the next one to be gathered meanwhile. */
+/** A stream is fast if replicas' last answer and those that they owe are for so many bytes together. */
 const gatheringBytes = 32 * 1024;
 
 export class SyncReplication {
@@ -45,6 +45,9 @@ export class SyncReplication {
   readonly #findReplicaEnd: FindEnd = (found) => found(this.replica.isLinked ? this.replica.executedOffset : 0);
   #trouble = errors.noPrimary;
   #lackedReplicas = false;
+  /** The offsets up to which the last answer of replicas has released replies, and the answer before it. */
+  #released = 0;
+  #releasedBefore = 0;
   /** The number of changes of role. */
   #changeCount = 0;
 
@@ -113,7 +116,7 @@ export class SyncReplication {
     this.copy.isFromLog = false;
     this.copy.keep();
     this.reach.lead(term.election);
-    this.primary = new SyncPrimary(this.#host, this.#parts.feed, term, { onProgress: () => this.pump(), onCount: () => this.#count(), lineage: () => this.reach.lineage });
+    this.primary = new SyncPrimary(this.#host, this.#parts.feed, term, { onProgress: () => this.#onProgress(), onCount: () => this.#count(), lineage: () => this.reach.lineage });
     this.#lackedReplicas = this.lacksReplicas;
     this.#parts.tellDoor();
     return true;
@@ -150,11 +153,12 @@ export class SyncReplication {
     if (rounds.awaitedOffset !== undefined) replica.awaitCommit(rounds.awaitedOffset);
   }
 
-  /** While replicas owe the answer to a large round, doors need not wake this thread: that answer will, and what has come by then is one round. */
+  /** While replicas owe an answer to a fast stream, doors need not wake this thread: that answer will, and what has come by then is one round. */
   gather(isWanted: boolean): void {
     if (!this.isOn) return;
-    const awaitedBytes = (this.#rounds.awaitedOffset ?? 0) - (this.primary?.releasedOffset ?? Infinity);
-    this.#host.logControl.setStreamPolled(isWanted && awaitedBytes >= gatheringBytes && awaitedBytes !== Infinity);
+    const [{ offset }, released] = [this.#parts.feed.history, this.primary?.releasedOffset ?? Infinity];
+    if (released !== this.#released) [this.#releasedBefore, this.#released] = [this.#released, released];
+    this.#host.logControl.setStreamPolled(isWanted && offset > released && offset - this.#releasedBefore >= gatheringBytes);
   }
 
   /** Resolves with whether the reply to a command of the main thread may leave, once `outcome` has and all that it has seen is committed. */
@@ -163,6 +167,12 @@ export class SyncReplication {
     await outcome;
     await this.#rounds.passed();
     return voidCount === this.#rounds.voidCount;
+  }
+
+  /** The turn ends the gathering if nothing is owed any more, as when a replica has been given up. */
+  #onProgress(): void {
+    this.pump();
+    this.#host.door.planTurn();
   }
 
   /** Writes that were taken up while enough replicas were in sync are not acknowledged with fewer. */
