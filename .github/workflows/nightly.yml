@@ -46,6 +46,7 @@ jobs:
           - { name: coverage of whole nodes, run: 'sim -- --seed $SEED --runs 200 --coverage' }
           - { name: cluster core, run: 'sim:core -- --seed $SEED --runs 2000' }
           - { name: moving slots, run: 'sim:core -- --seed $SEED --runs 2000 --moves' }
+          - { name: switching replication, run: 'sim:core -- --seed $SEED --runs 2000 --switch' }
           - { name: kills, run: 'crash -- --seed $SEED --kills 100' }
           - { name: primaries that end, run: 'crash -- --seed $SEED --primaries 200' }
           - { name: groups, run: 'crash -- --seed $SEED --group 300 --of tessera' }

@@ -5,6 +5,7 @@
  *   npm run sim:core -- --seed 17 --runs 1 --trace           prints the whole course of one
  *   npm run sim:core -- --moves                              moves whole slots while roles change: see moving-slots.ts
  *   npm run sim:core -- --sync [--broken NAME]               plays synchronous replication: see sync-simulation.ts
+ *   npm run sim:core -- --switch                             turns synchronous replication on and off: see switching.ts
  *   npm run sim:core -- --broken 'votes twice'               runs nodes that are broken on purpose: see variants.ts
  *   npm run sim:core -- --figures [--nodes 100]              prints what a cluster costs and how fast it learns: see figures.ts
  *   npm run sim:core -- --record                             makes the transcripts anew: see transcript.ts
@@ -17,6 +18,7 @@ import { figuresTable, restMsOf } from './figures-table.ts';
 import { playMoves } from './moving-slots.ts';
 import { SimNode } from './sim-node.ts';
 import { simulate } from './simulation.ts';
+import { simulateSwitching } from './switching.ts';
 import { SyncNode } from './sync-node.ts';
 import { simulateSync } from './sync-simulation.ts';
 import { syncVariants } from './sync-variants.ts';
@@ -33,6 +35,7 @@ const { values } = toolOptions(import.meta.filename, {
     nodes: { type: 'string' },
     trace: { type: 'boolean', default: false },
     sync: { type: 'boolean', default: false },
+    switch: { type: 'boolean', default: false },
     moves: { type: 'boolean', default: false },
     broken: { type: 'string' },
     figures: { type: 'boolean', default: false },
@@ -43,7 +46,7 @@ const firstSeed = wholeNumber('seed', values.seed);
 const runCount = wholeNumber('runs', values.runs);
 const nodeCount = values.nodes === undefined ? undefined : wholeNumber('nodes', values.nodes);
 const nodeClass = values.broken === undefined ? (values.sync ? SyncNode : SimNode) : variantNamed(values.broken, values.sync ? syncVariants : variants).nodeClass;
-const play = values.sync ? simulateSync : simulate;
+const play = values.switch ? simulateSwitching : values.sync ? simulateSync : simulate;
 if (values.figures) printFigures(nodeCount ?? 100);
 else if (values.record) recordTranscripts();
 else await run();
@@ -100,7 +103,7 @@ async function explain(seed: number, error: unknown): Promise<void> {
   }
   console.log([...lines.slice(-traceLinesMax), ''].join('\n'));
   console.log(`seed ${seed}: ${error instanceof Violation ? error.message : (error as Error).stack}`);
-  console.log(`the whole course: npm run sim:core -- --seed ${seed} --runs 1 --trace${values.moves ? ' --moves' : ''}${values.sync ? ' --sync' : ''}${nodeCount === undefined ? '' : ` --nodes ${nodeCount}`}`);
+  console.log(`the whole course: npm run sim:core -- --seed ${seed} --runs 1 --trace${values.moves ? ' --moves' : ''}${values.sync ? ' --sync' : ''}${values.switch ? ' --switch' : ''}${nodeCount === undefined ? '' : ` --nodes ${nodeCount}`}`);
 }
 
 /** Returns whether a line is about a ping or pong, of which there are too many. */

@@ -135,12 +135,17 @@ export async function pass(world: World, ms: number): Promise<void> {
 }
 
 /** Waits until all is well, and returns how long that took. */
-async function settle(world: World, members: readonly SyncNode[]): Promise<number> {
+export function settle(world: World, members: readonly SyncNode[]): Promise<number> {
+  return until(world, () => faultOf(members) ?? disagreement(world, members));
+}
+
+/** Waits until `findWrong` finds nothing, and returns how long that took. */
+export async function until(world: World, findWrong: () => string | undefined): Promise<number> {
   const { queue, settings: { nodeTimeoutMs } } = world;
   const startMs = queue.nowMs;
   for (;;) {
     await pass(world, nodeTimeoutMs);
-    const wrong = faultOf(members) ?? disagreement(world, members);
+    const wrong = findWrong();
     if (wrong === undefined) return queue.nowMs - startMs;
     if (queue.nowMs - startMs > settleTimeouts * nodeTimeoutMs) throw new Violation('convergence', wrong);
   }

@@ -4,6 +4,7 @@ import { encode, registerOf } from '../../src/cluster/sync/register.ts';
 import { isLong, sized } from '../support/long-run.ts';
 import { introduce, startFormed } from './formation.ts';
 import { firstMoved } from './moving-node.ts';
+import { simulateSwitching } from './switching.ts';
 import { SyncNode, keyedSlot } from './sync-node.ts';
 import { pass, simulateSync } from './sync-simulation.ts';
 import { syncVariants } from './sync-variants.ts';
@@ -16,6 +17,11 @@ const timeoutMs = 300_000;
 
 test(`${seedCount} seeds: no node answers without an acknowledged write, and all are in sync in the end`, async () => {
   for (let seed = 1; seed <= seedCount; seed++) await expect(simulateSync({ seed }), `npm run sim:core -- --sync --seed ${seed} --runs 1`).resolves.toBeDefined();
+}, timeoutMs);
+
+/** The three seeds meet every rule of src/cluster/sync/switching.ts. */
+test('turning it on and off while a replica is elected leaves one primary with all slots and writes', async () => {
+  for (const seed of isLong ? Array(60).keys() : [3, 4, 13]) await expect(simulateSwitching({ seed }), `npm run sim:core -- --switch --seed ${seed} --runs 1`).resolves.toBeDefined();
 }, timeoutMs);
 
 /** The primary goes on alone after its replica has crashed with the data `old`, and then crashes too. */

@@ -60,10 +60,14 @@ export function stand(core: CoreContext): void {
     explain(core, hindrance);
     return;
   }
-  const votingMs = Math.max(core.settings.nodeTimeoutMs * votingTime, votingMinMs);
   const { candidacy } = core;
-  if (candidacy === undefined || candidacy.primaryId !== primary.id || core.nowMs > candidacy.askAtMs + votingMs * retryTime) plan(core, primary, isManual);
+  if (candidacy === undefined || candidacy.primaryId !== primary.id || core.nowMs > candidacy.askAtMs + votingMs(core) * retryTime) plan(core, primary, isManual);
   else if (candidacy.epoch === 0n) wait(core, candidacy, isManual);
+}
+
+/** Returns how long after a request its votes count. */
+export function votingMs({ settings }: CoreContext): number {
+  return Math.max(settings.nodeTimeoutMs * votingTime, votingMinMs);
 }
 
 function isToBeReplaced(core: CoreContext, primary: NodeInfo, isManual: boolean): boolean {
@@ -140,7 +144,7 @@ function ask(core: CoreContext, candidacy: Candidacy, isManual: boolean): void {
 export function takeVote(core: CoreContext, voter: NodeInfo, { currentEpoch }: MessageHeader): void {
   const { candidacy } = core;
   if (candidacy === undefined || candidacy.epoch === 0n || currentEpoch < candidacy.epoch || !core.isVoter(voter)) return;
-  if (core.nowMs > candidacy.askAtMs + Math.max(core.settings.nodeTimeoutMs * votingTime, votingMinMs)) return;
+  if (core.nowMs > candidacy.askAtMs + votingMs(core)) return;
   candidacy.votes.add(voter.id);
   if (candidacy.votes.size < majority(core)) return;
   core.log('notice', "Failover election won: I'm the new master.");

@@ -12,6 +12,7 @@ import type { ClusterSettings } from '../settings.ts';
 import { myself } from '../state.ts';
 import type { ClusterState } from '../state.ts';
 import { advance } from '../sync/leadership.ts';
+import { settleAsynchronous } from '../sync/switching.ts';
 import { blacklist } from './blacklist.ts';
 import { broadcastPong, composeHeader } from './compose.ts';
 import { CoreContext } from './context.ts';
@@ -198,7 +199,8 @@ export class ClusterCore {
     const { state, sync } = this.#core;
     change(this.#core);
     this.#core.syncPeers();
-    if (sync !== undefined && (sync.isDue || state !== this.#core.state)) advance(this.#core, sync);
+    if (sync === undefined) settleAsynchronous(this.#core);
+    else if (sync.isDue || state !== this.#core.state) advance(this.#core, sync);
     updateServing(this.#core);
   }
 }

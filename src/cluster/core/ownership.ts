@@ -4,16 +4,18 @@
  */
 import type { MessageHeader } from '../bus/message.ts';
 import { epochAfter } from '../epoch-operations.ts';
-import { asReplica, withoutSlotsOf } from '../member-operations.ts';
+import { asPrimary, asReplica, withoutSlotsOf } from '../member-operations.ts';
 import { rangesInMoves } from '../migration/moves.ts';
 import { isInRanges } from '../migration/ranges.ts';
 import { hasFailed, isPrimary } from '../node-info.ts';
 import type { NodeInfo } from '../node-info.ts';
 import { exceptSlots, hasSlot, slotsIn } from '../slot-bitmap.ts';
 import { NO_OWNER } from '../slot-owners.ts';
-import { nodeOf } from '../state.ts';
+import { memberOf, nodeOf, withNode } from '../state.ts';
 import { isUsurper, yieldsOwnSlot } from '../sync/claims.ts';
 import type { Claim } from '../sync/claims.ts';
+import { parseHolding } from '../sync/holding.ts';
+import type { Roster } from '../sync/register.ts';
 import { sendUpdate } from './compose.ts';
 import type { CoreContext } from './context.ts';
 import { endFailover } from './manual-failover.ts';
@@ -100,6 +102,15 @@ export function follow(core: CoreContext, primaryId: string): void {
   core.log('notice', `Configuration change detected. Reconfiguring myself as a replica of ${primaryId}`);
   endFailover(core);
   core.state = { ...asReplica(core.state, core.state.myId, primaryId), migratingTo: new Map(), importingFrom: new Map() };
+}
+
+/** Has this primary follow the one that a roster names. */
+export function followRoster(core: CoreContext, { primaryId, configEpoch, holding }: Roster): void {
+  const primary = memberOf(core.state, primaryId);
+  if (primary === undefined) return;
+  const owners = core.state.owners.without(core.me.id).withRanges(parseHolding(holding)!.ranges, primaryId);
+  core.state = withNode(asPrimary({ ...core.state, owners }, primaryId), primaryId, { configEpoch: configEpoch > primary.configEpoch ? configEpoch : primary.configEpoch });
+  follow(core, primaryId);
 }
 
 /** Tells a sender that claims slots which others own under a greater epoch about one of these owners. */

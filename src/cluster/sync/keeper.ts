@@ -3,13 +3,13 @@
  * with the result. So one message asks for a promise, stores a roster, and refuses both. Every Tessera does this, with or without
  * `sync-replication`. Statements go as module messages, which Redis and Valkey pass over.
  */
-import { MessageFlag } from '../bus/message.ts';
-import type { MessageHeader, ModuleMessage } from '../bus/message.ts';
+import type { ModuleMessage } from '../bus/message.ts';
 import { composeHeader } from '../core/compose.ts';
 import type { CoreContext } from '../core/context.ts';
 import { nodeOf } from '../state.ts';
 import { hasKeysOf } from './bid.ts';
-import { encode, merge, parseStatement, registerOf, rosterOf, withRegister, withoutRegisters } from './register.ts';
+import { encode, merge, parseStatement, registerOf, withRegister, withoutRegisters } from './register.ts';
+import { registerToMerge } from './switching.ts';
 
 /** The letters of "tessera". */
 const moduleId = 0x74_65_73_73_65_72_61_00n;
@@ -30,7 +30,8 @@ export function takeStatement(core: CoreContext, link: number, message: ModuleMe
   const { shardId } = statement;
   const sender = nodeOf(core.state, message.header.sender);
   if (shardId !== sender.shardId && shardId !== core.me.shardId) return;
-  const former = registerOf(core.state, shardId);
+  const former = registerToMerge(core, statement);
+  if (former === undefined) return;
   const register = merge(former, statement.register);
   if (register !== former) core.state = withRegister(core.state, shardId, register);
   if (statement.wantsAnswer) sendStatement(core, link, shardId, false);
@@ -39,17 +40,9 @@ export function takeStatement(core: CoreContext, link: number, message: ModuleMe
   core.sync.isDue = true;
 }
 
-/** Drops the register of a shard whose primary has gone back to asynchronous replication, since nobody keeps its roster true. */
-export function dropIfAsynchronous(core: CoreContext, { sender, primaryId, configEpoch, messageFlags }: MessageHeader): void {
-  const roster = primaryId === '' && (messageFlags & MessageFlag.syncReplication) === 0 ? rosterOf(core.state, sender) : undefined;
-  if (roster === undefined || (roster.primaryId !== sender && configEpoch <= roster.epoch)) return;
-  core.state = withoutRegisters(core.state, (shardId) => shardId === nodeOf(core.state, sender).shardId);
-}
-
 /** Drops the registers that are of no use any more. Called at each tick. */
 export function tidyRegisters(core: CoreContext): void {
   if (core.state.registers === undefined) return;
   const shardIds = new Set([...core.state.nodes.values()].map(({ shardId }) => shardId));
-  if (core.sync === undefined && rosterOf(core.state, core.me.id)?.primaryId === core.me.id) shardIds.delete(core.me.shardId);
   core.state = withoutRegisters(core.state, (shardId) => !shardIds.has(shardId));
 }

@@ -13,10 +13,8 @@ import { nameInCopyId } from '../../replication/in-sync.ts';
 import { replacePrimary } from '../core/candidacy.ts';
 import { broadcastPong } from '../core/compose.ts';
 import type { CoreContext } from '../core/context.ts';
-import { follow } from '../core/ownership.ts';
-import { asPrimary } from '../member-operations.ts';
+import { followRoster } from '../core/ownership.ts';
 import { hasFailed, isPrimary } from '../node-info.ts';
-import { memberOf, withNode } from '../state.ts';
 import { bid, firstRoster, isInSync, myRegister, write } from './bid.ts';
 import { parseHolding, printHolding, withMarksAndMoves, withMarksAtLeaders } from './holding.ts';
 import { sendStatement } from './keeper.ts';
@@ -53,19 +51,11 @@ function settleRole(core: CoreContext, sync: SyncState): void {
   else if (core.isPrimary && roster === undefined && core.members().some((node) => isPrimary(node) && node.shardId === core.me.shardId)) {
     // Asynchronous failovers may have left two primaries with one shard id.
     core.change(core.me.id, { shardId: core.newId() });
-  } else if (core.isPrimary && roster !== undefined && roster.primaryId !== core.me.id) stepDown(core, roster);
+  } else if (core.isPrimary && roster !== undefined && roster.primaryId !== core.me.id) followRoster(core, roster);
   if (sync.shardId !== core.me.shardId) sync.heard.clear();
   if (sync.shardId !== core.me.shardId || (sync.tenure !== undefined && !core.isPrimary)) [sync.tenure, sync.epoch] = [undefined, 0n];
   sync.shardId = core.me.shardId;
   if (core.isPrimary) core.state = withMarksAtLeaders(core.state);
-}
-
-function stepDown(core: CoreContext, { primaryId, configEpoch, holding }: Roster): void {
-  const primary = memberOf(core.state, primaryId);
-  if (primary === undefined) return;
-  const owners = core.state.owners.without(core.me.id).withRanges(parseHolding(holding)!.ranges, primaryId);
-  core.state = withNode(asPrimary({ ...core.state, owners }, primaryId), primaryId, { configEpoch: configEpoch > primary.configEpoch ? configEpoch : primary.configEpoch });
-  follow(core, primaryId);
 }
 
 /** Whether a bid is to be given up. Two nodes that have chosen the same epoch may both lack a majority, so it does not last for ever. */
