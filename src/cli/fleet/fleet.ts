@@ -31,6 +31,12 @@ export interface Route {
   readonly access: Access;
 }
 
+/** Tells how far some work is. That is progress only beyond all its earlier figures, so work that begins again and again makes none. */
+export type Advance = (name: string, figure: number) => void;
+
+/** The fields of INFO that grow while a node gets its data. */
+const loadFields = ['loading_loaded_bytes', 'master_sync_read_bytes', 'used_memory'];
+
 /** Questions about a node's state are answered at once. Work, such as measuring all its keys, may take long. */
 const purposes = {
   state: { silenceMsMax: 10_000 },
@@ -146,15 +152,20 @@ export class Fleet {
 
   /**
    * Asks `obstacle` again and again until it returns undefined. Throws CommandError with what it returns after the timeout.
-   * It calls `extend` to have the timeout begin again, since what it waits for makes progress.
+   * The timeout begins again with each progress that it tells.
    */
-  async wait(obstacle: (extend: () => void) => Promise<string | undefined>): Promise<void> {
+  async wait(obstacle: (advance: Advance) => Promise<string | undefined>): Promise<void> {
     const startMs = performance.now();
     let progressMs = startMs;
-    const extend = (): void => void (progressMs = performance.now());
+    const furthest = new Map<string, number>();
+    const advance: Advance = (name, figure) => {
+      if (!(figure > (furthest.get(name) ?? -Infinity))) return;
+      furthest.set(name, figure);
+      progressMs = performance.now();
+    };
     for (;;) {
       this.signal.throwIfAborted();
-      const text = await obstacle(extend);
+      const text = await obstacle(advance);
       if (text === undefined) return;
       if (performance.now() - progressMs > this.timeoutMs) throw new CommandError(`gave up after ${this.timeoutMs / 1000} s: ${text}`);
       this.report.heartbeat(`  waiting: ${text}`);
@@ -163,17 +174,19 @@ export class Fleet {
     }
   }
 
-  /** Looks at the members until `obstacle` finds nothing, and returns them. Time in which a node loads data does not count. */
+  /** Looks at the members until `obstacle` finds nothing, and returns them. Time in which a node gets on with loading data does not count. */
   async until(obstacle: (members: readonly Member[]) => string | undefined): Promise<Member[]> {
     let members: Member[] = [];
-    await this.wait(async (extend) => {
+    await this.wait(async (advance) => {
       try {
         members = await this.look();
       } catch (error) {
         if (error instanceof Unreachable) return error.message;
         throw error;
       }
-      if (members.some(isCatchingUp)) extend();
+      for (const { id, info } of members.filter(isCatchingUp)) for (const field of loadFields) advance(`${id} ${field}`, Number(info.get(field)));
+      // A replica may get nothing until its primary has saved a snapshot.
+      for (const { id, info } of members) if (members.some((member) => member.primaryId === id && isCatchingUp(member))) advance(id, Number(info.get('rdb_current_bgsave_time_sec')));
       return obstacle(members);
     });
     return members;

@@ -7,18 +7,24 @@ import type { Reply } from '../connect.ts';
 import { isMyself, parseNodeLines, parsePairs } from '../replies.ts';
 import { rangesOf, slotsIn } from '../slot-ranges.ts';
 import { CommandError } from '../usage.ts';
-import type { Fleet } from './fleet.ts';
+import type { Advance, Fleet } from './fleet.ts';
 import { answers, isPrimary } from './members.ts';
 import type { Member } from './members.ts';
 
 interface Migration {
   readonly id: string;
+  readonly state: string;
   readonly isOver: boolean;
   readonly failure: string;
   readonly retries: number;
 }
 
 const finalStates = new Set(['success', 'failed', 'cancelled', 'completed', 'canceled']);
+/** In these states keys are copied or deleted, and the servers end a migration that makes no progress. In the others it may wait for a node for ever. */
+const busyStates = new Set([
+  'snapshotting', 'receiving-snapshot', 'replicating', 'cleaning-up',
+  'wait-bgsave-start', 'send-bulk-and-stream', 'send-stream', 'accumulate-buffer', 'streaming-buffer',
+]);
 /** Redis tries a failed migration again without end; it is cancelled after this many tries. */
 const retriesMax = 10;
 
@@ -34,13 +40,12 @@ export async function moveAtomically(fleet: Fleet, from: Member, to: Member, slo
   const earlier = new Set((await migrationsOf(fleet, asked)).map(({ id }) => id));
   await fleet.call(asked, 'CLUSTER', ...(asked === to ? ['MIGRATION', 'IMPORT', ...bounds] : ['MIGRATESLOTS', 'SLOTSRANGE', ...bounds, 'NODE', to.id]));
   let migration: Migration | undefined;
-  await fleet.wait(async (extend) => {
+  await fleet.wait(async (advance) => {
     migration = (await migrationsOf(fleet, asked)).find(({ id }) => !earlier.has(id));
     if (migration === undefined || migration.isOver) return undefined;
     if (migration.retries >= retriesMax) return void await fleet.call(asked, 'CLUSTER', 'MIGRATION', 'CANCEL', 'ID', migration.id);
-    // The servers end a migration that makes no progress.
-    extend();
-    return `${slotsText(ranges)} on the way to ${to.name}`;
+    noteProgress(migration, advance);
+    return `${slotsText(ranges)} on the way to ${to.name} (${migration.state})`;
   });
   const owned = new Set(slotsIn(parseNodeLines(String(await fleet.call(to, 'CLUSTER', 'NODES'))).find(isMyself)!.slots));
   if (slots.every((slot) => owned.has(slot))) return;
@@ -48,11 +53,19 @@ export async function moveAtomically(fleet: Fleet, from: Member, to: Member, slo
 }
 
 /** Says which member takes part in a migration that is under way; undefined if none does. */
-export async function findMigrating(fleet: Fleet, members: readonly Member[]): Promise<string | undefined> {
+export async function findMigrating(fleet: Fleet, members: readonly Member[], advance: Advance): Promise<string | undefined> {
+  let text: string | undefined;
   for (const member of members.filter((one) => answers(one) && isPrimary(one))) {
-    if ((await migrationsOf(fleet, member)).some(({ isOver }) => !isOver)) return `${member.name} is moving slots`;
+    for (const migration of (await migrationsOf(fleet, member)).filter(({ isOver }) => !isOver)) {
+      noteProgress(migration, advance);
+      text ??= `${member.name} is moving slots (${migration.state})`;
+    }
   }
-  return undefined;
+  return text;
+}
+
+function noteProgress({ id, state, retries }: Migration, advance: Advance): void {
+  if (retries < retriesMax) advance(`${id} ${state}`, busyStates.has(state) ? performance.now() : 0);
 }
 
 async function migrationsOf(fleet: Fleet, node: Member): Promise<Migration[]> {
@@ -61,6 +74,7 @@ async function migrationsOf(fleet: Fleet, node: Member): Promise<Migration[]> {
   const reply = await fleet.call(node, 'CLUSTER', ...(dialect === 'redis' ? ['MIGRATION', 'STATUS', 'ALL'] : ['GETSLOTMIGRATIONS']));
   return (reply as readonly Reply[]).map(parsePairs).map((fields) => ({
     id: String(fields.get('name') ?? fields.get('id')),
+    state: String(fields.get('state')),
     isOver: finalStates.has(String(fields.get('state'))),
     failure: String(fields.get('message') ?? fields.get('last_error') ?? ''),
     retries: Number(fields.get('retries') ?? 0),

@@ -83,10 +83,11 @@ async function announceOwner(fleet: Fleet, { from, to, members }: Pair, slots: r
 
 async function setSlots(fleet: Fleet, node: Member, slots: readonly number[], ...words: readonly string[]): Promise<void> {
   // A node refuses while it cleans up after an atomic migration.
-  await fleet.wait(async (extend) => {
-    extend();
+  await fleet.wait(async (advance) => {
     const replies = await fleet.pipeline(node, slots.map((slot) => ['CLUSTER', 'SETSLOT', String(slot), ...words])).catch(ignoring(/Slot \w+ in progress/));
-    return replies === undefined ? `${node.name} is ending a migration` : undefined;
+    if (replies !== undefined) return undefined;
+    advance('deleted keys', -Number(await fleet.call(node, 'DBSIZE')));
+    return `${node.name} is ending a migration`;
   });
 }
 

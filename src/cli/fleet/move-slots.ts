@@ -37,10 +37,7 @@ export async function finishEarlierMoves(fleet: Fleet, isDryRun: boolean, ignore
 }
 
 export async function untilNoneMigrates(fleet: Fleet): Promise<void> {
-  await fleet.wait(async (extend) => {
-    extend();
-    return await findMigrating(fleet, await fleet.look());
-  });
+  await fleet.wait(async (advance) => await findMigrating(fleet, await fleet.look(), advance));
 }
 
 /** Plans the moves. Throws CommandError if a node would get more than its maxmemory. */
