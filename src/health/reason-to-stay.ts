@@ -18,9 +18,12 @@ export function reasonToStay({ info, cluster }: HealthFacts): string {
   }
   const replicas = rowsNamed(fields, /^slave\d+$/);
   const isAlone = fieldsOf(cluster?.info ?? '').get('cluster_in_sync')?.includes(',') === false;
-  const behind = replicas.find((row) => isAlone || row.get('state') !== 'online');
+  const members = isAlone ? membersOf(cluster!.nodes) : [];
+  // A server that follows by REPLICAOF never gets into the roster.
+  const expectsOne = members.some(({ isLinked, primaryId }) => isLinked && members.some(({ id, flags }) => id === primaryId && flags.includes('myself')));
+  const behind = replicas.find((row) => expectsOne || row.get('state') !== 'online');
   if (behind !== undefined) return `the replica ${behind.get('ip')}:${behind.get('port')} is not in sync yet`;
-  const successor = isAlone ? findSuccessor(membersOf(cluster!.nodes)) : undefined;
+  const successor = findSuccessor(members);
   return successor === undefined ? '' : `${successor.address} has come back without its data, and is no replica yet`;
 }
 

@@ -20,8 +20,11 @@ test.each([
   expect([reasonToStay({ info }) !== '', findSingleCopy({ info }).length > 0]).toEqual([stays, isSingle]);
 });
 
-test.each([['online', 'a,b', false], ['online', 'a', true], ['send_bulk', 'a,c', true]])("a cluster's primary with a replica that is %s and the roster %s has to stay: %s", (state, ids, stays) => {
-  expect(reasonToStay({ info: `slave0:ip=b,port=1,state=${state}`, cluster: { info: `cluster_in_sync:${ids}\r\n`, nodes: '' } }) !== '').toBe(stays);
+test.each([
+  ['online', 'a,b', 'connected', false], ['online', 'a', 'connected', true], ['send_bulk', 'a,c', 'connected', true], ['online', 'a', 'disconnected', false],
+])("a cluster's primary with a follower that is %s, the roster %s and a replica that is %s has to stay: %s", (state, ids, link, stays) => {
+  const nodes = `a :1@2 myself,master - 0 0 1 connected 0-16383\nb :1@2 slave a 0 0 1 ${link}`;
+  expect(reasonToStay({ info: `slave0:ip=b,port=1,state=${state}`, cluster: { info: `cluster_in_sync:${ids}\r\n`, nodes } }) !== '').toBe(stays);
 });
 
 test.each([
