@@ -12,7 +12,10 @@ const pauseMsMax = 3000;
 const clusterFailoverMsMax = 12_000;
 const [, , kind] = process.argv;
 const hasTls = kind === 'witness-tls';
-const settings = ['auth.existingSecret=auth', ...(hasTls ? ['witness=true', 'tls.existingSecret=tls'] : []), ...(kind === 'cluster' ? ['mode=cluster', 'cluster.forward=true'] : [])];
+const settings = [
+  'auth.existingSecret=auth', 'terminationGracePeriodSeconds=60',
+  ...(hasTls ? ['witness=true', 'tls.existingSecret=tls'] : []), ...(kind === 'cluster' ? ['mode=cluster', 'cluster.forward=true'] : []),
+];
 const set = new StatefulSet();
 const acknowledged: string[] = [];
 let password = 'first';

@@ -13,12 +13,16 @@ export interface PodPlan {
   readonly ip: string;
   readonly zone: string;
   readonly container: any;
+  readonly gracePeriodSeconds: number;
   /** The folders of the volumes by their names. */
   readonly volumes: Readonly<Record<string, string>>;
   /** What container/install.sh has made, and the file that stands for the cluster's DNS. */
   readonly image: string;
   readonly hostsFile: string;
 }
+
+/** A command that hangs is to fail with its output, before the test's own limit. */
+const commandMsMax = 120_000;
 
 export class Pod {
   readonly plan: PodPlan;
@@ -50,7 +54,7 @@ export class Pod {
 
   /** Resolves with the output of a command in the container, and rejects if it fails. */
   async exec(...words: readonly string[]): Promise<string> {
-    const child = spawn('nsenter', ['--target', String(this.#child.pid), '--net', '--mount', 'chroot', this.#root, ...words], { env: this.#environment });
+    const child = spawn('nsenter', ['--target', String(this.#child.pid), '--net', '--mount', 'chroot', this.#root, ...words], { env: this.#environment, timeout: commandMsMax });
     let output = '';
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (bytes) => { output += String(bytes); });
     const [code] = await once(child, 'close');
@@ -58,12 +62,21 @@ export class Pod {
     return output;
   }
 
+  /** Rejects if a graceful end fails, or if hook and shutdown together take longer than the grace period. */
   async delete(isGraceful: boolean): Promise<void> {
+    const { name, container, gracePeriodSeconds } = this.plan;
     this.isTerminating = true;
-    if (isGraceful) await this.exec(...this.plan.container.lifecycle.preStop.exec.command);
-    this.#child.kill(isGraceful ? 'SIGTERM' : 'SIGKILL');
+    let stage = 'its preStop hook';
+    const stop = async (): Promise<void> => {
+      await this.exec(...container.lifecycle.preStop.exec.command);
+      stage = 'its shutdown';
+      this.#child.kill('SIGTERM');
+      await this.#exited;
+    };
+    if (isGraceful) await Promise.race([stop(), delay(1000 * gracePeriodSeconds, undefined, { ref: false })]);
+    this.#child.kill('SIGKILL');
     await this.#exited;
-    if (isGraceful && this.#child.exitCode !== 0) throw new Error(`${this.plan.name} has not stopped in order:\n${this.log}`);
+    if (isGraceful && this.#child.exitCode !== 0) throw new Error(`${name} has not ended ${stage} in order within ${gracePeriodSeconds} s:\n${this.log}`);
   }
 
   /** Returns the script that makes the network and the root, and becomes the container's command. */

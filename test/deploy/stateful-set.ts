@@ -64,10 +64,10 @@ export class StatefulSet {
   }
 
   #start(ordinal: number): void {
-    const { containers: [container], volumes } = this.#spec.template.spec;
+    const { containers: [container], volumes, terminationGracePeriodSeconds: gracePeriodSeconds } = this.#spec.template.spec;
     const folders = volumes.map(({ name, secret, configMap }: any) => [name, (secret ?? configMap) === undefined ? makeTempDir(name) : this.#folder(secret?.secretName ?? configMap.name)]);
     const pod = new Pod({
-      name: `shop-tessera-${ordinal}`, ip: `10.77.0.${++this.#lastAddress}`, zone: `zone-${ordinal % 3}`, container, image: this.#image, hostsFile: this.#hostsFile,
+      name: `shop-tessera-${ordinal}`, ip: `10.77.0.${++this.#lastAddress}`, zone: `zone-${ordinal % 3}`, container, gracePeriodSeconds, image: this.#image, hostsFile: this.#hostsFile,
       volumes: { data: this.#folder(`data-${ordinal}`), ...Object.fromEntries(folders) },
     });
     this.pods[ordinal] = pod;
