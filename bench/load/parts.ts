@@ -31,6 +31,7 @@ import { measureReplication } from './replication.ts';
 import { measureRights } from './rights.ts';
 import { measureScripts } from './scripts.ts';
 import { measureNearest, measureSearch } from './search.ts';
+import { measureCorpus } from './search-corpus.ts';
 import { measureSetups } from './setups.ts';
 import { measureSnapshots } from './snapshots.ts';
 import { measureStorm } from './storm.ts';
@@ -90,6 +91,7 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
       // There are two shards, so that COPY and RENAME go from one to the other.
       await measureWholeValues(withRedis(subject(2)), [10_000, 100_000, 1_000_000].map((count) => size(count)), rounds(3), commands, report);
     },
+    corpus: (report) => measureCorpus(subject(1), size(200_000, values.keys), rounds(3), report),
     databases: (report) => measureDatabases(subject(4), effort(15), report),
     disturbances: (report) => measureDisturbances(tessera(4, 2), size(10_000), effort(9), report),
     fleet: (report) => measureFleet(withRedis(tessera(1)).filter(({ kind }) => (values['fleet-of'] ?? 'tessera').split(',').includes(kind)), {
