@@ -89,9 +89,13 @@ export function lowerCase(byte: number): number {
   return byte >= 0x41 && byte <= 0x5a ? byte | 0x20 : byte;
 }
 
+/** It serves any Uint8Array, of which `toString` would need a Buffer. */
+const { latin1Slice } = Buffer.prototype as unknown as { latin1Slice(this: Uint8Array, start: number, end: number): string };
+
 /** Returns the range as a string with one character for each byte. It allocates memory, so it is not for frequent calls. */
 export function latin1(bytes: Uint8Array, offset: number, length: number): string {
-  return view(bytes).toString('latin1', offset, offset + length);
+  const end = Math.min(offset + length, bytes.length);
+  return end > offset ? latin1Slice.call(bytes, offset, end) : '';
 }
 
 /** Returns the range decoded as UTF-8. It allocates memory, so it is not for frequent calls. */

@@ -9,6 +9,7 @@ import { elementBytes, type Field, type IndexDefinition, type Synonyms, type Tag
 import { SearchError } from '../search-error.ts';
 import { parseShape } from '../shapes.ts';
 import { synonymTerms } from '../text/synonyms.ts';
+import { WordSet } from '../text/word-set.ts';
 import { clauseEnd, defaultStopWords, languageOf, lowerCase, phoneticTerms, separatorAt, stemTerm, wordsOf } from '../text/words.ts';
 import { fieldBits, positionMax } from './document.ts';
 import { type Item, Place, type Source } from './source.ts';
@@ -66,7 +67,7 @@ export class Extractor {
   readonly #definition: IndexDefinition;
   readonly #source: Source;
   readonly #places: readonly Place[];
-  readonly #stopWords: ReadonlySet<string>;
+  readonly #stopWords: WordSet;
   readonly #filter: ReturnType<typeof compileFilter> | undefined;
   readonly #languagePlace: Place | undefined;
   readonly #scorePlace: Place | undefined;
@@ -76,7 +77,7 @@ export class Extractor {
     this.#definition = definition;
     this.#source = source;
     this.#places = fields.map(({ path }) => new Place(path));
-    this.#stopWords = new Set(stopWords);
+    this.#stopWords = new WordSet(stopWords);
     this.#filter = filter === undefined ? undefined : compileFilter(filter);
     this.#languagePlace = languageField === undefined ? undefined : new Place(languageField);
     this.#scorePlace = scoreField === undefined ? undefined : new Place(scoreField);

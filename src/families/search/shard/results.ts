@@ -1,5 +1,5 @@
 /**
- * The matches of a search in their order, until the main thread has fetched them. All pages but one are serialized, so that a large result stays
+ * The matches of a search in their order, until they have been fetched. The pages of a large result are serialized, so that it stays
  * off the worker's heap.
  *
  * Values are read when their page is fetched. A key that has changed by then is matched again (recheck.ts). It is left out if it no longer
@@ -16,10 +16,13 @@ import type { Recheck } from './recheck.ts';
 import { Place, type Source } from './source.ts';
 import type { Steps } from './steps.ts';
 
-/** The main thread takes a page in one piece, which these keep below a millisecond. */
+/** A page is serialized in one piece, which these keep to about a millisecond. Bare hits have no values. */
 export const pageHits = 256;
+const barePageHits = 1024;
 const pageBytes = 256 * 1024;
 const hitsPerStep = 8;
+/** So many bare hits, as those before a far page are, wait on the heap. */
+const unpackedHitsMax = 16_384;
 /** Hits that have moved wait with their values. These bound them, and further ones are left out. */
 const [movedHitsMax, movedBytesMax] = [1024, 16 * 2 ** 20];
 
@@ -68,8 +71,9 @@ export class Results {
 
   *nextPage(keyspace: Keyspace, source: Source, time: { readonly nowMs: number }): Steps<HitPage> {
     const hits: Hit[] = [];
+    const countMax = this.#recheck === undefined ? barePageHits : pageHits;
     let isSorted = true;
-    for (let taken = 1, bytes = 0; taken <= pageHits && bytes < pageBytes && hits.length < this.#wanted && !this.#isOver; taken++) {
+    for (let taken = 1, bytes = 0; taken <= countMax && bytes < pageBytes && hits.length < this.#wanted && !this.#isOver; taken++) {
       const found = this.#takeFound();
       const hit = found && (this.#recheck === undefined || found.hit.partial !== undefined ? found.hit : yield* this.#read(found, keyspace, source, time.nowMs));
       const count = hits.length;
@@ -113,7 +117,7 @@ export class Results {
   }
 
   #packed(page: readonly Found[]): readonly Found[] | Uint8Array {
-    return this.#pages.length === 0 ? page : process.getBuiltinModule('node:v8').serialize(page);
+    return this.#pages.length === 0 || (this.#recheck === undefined && this.#wanted <= unpackedHitsMax) ? page : process.getBuiltinModule('node:v8').serialize(page);
   }
 
   /** Returns undefined if the key no longer matches. All that is read of it is read in the first step. */

@@ -138,7 +138,9 @@ export class Source {
   #matches(place: Place, countMax: number): Ref[] {
     try {
       const matches = this.#json.select(this.#entry, place.path);
-      return Array.from({ length: Math.min(matches.count, countMax) }, (_, i) => matches.ref(i));
+      const refs: Ref[] = [];
+      while (refs.length < Math.min(matches.count, countMax)) refs.push(matches.ref(refs.length));
+      return refs;
     } catch (error) {
       if (error instanceof JsonError) return [];
       throw error;

@@ -2,6 +2,7 @@
  * The English stemmer of Snowball (Porter2), for words of the letters a to z. The library's takes twenty times as long, which was most of the time
  * for building an index. A test compares the two.
  */
+import { WordSet } from './word-set.ts';
 
 /** Suffixes by their last letter, the longest first, each with what takes its place. */
 type Suffixes = ReadonlyMap<string, readonly (readonly [string, string])[]>;
@@ -11,7 +12,8 @@ const suffixesOf = (text: string): Suffixes => Map.groupBy(pairsOf(text).toSorte
 
 const exceptions = new Map(pairsOf('skis:ski skies:sky dying:die lying:lie tying:tie idly:idl gently:gentl ugly:ugli early:earli only:onli singly:singl '
   + 'sky:sky news:news howe:howe atlas:atlas cosmos:cosmos bias:bias andes:andes'));
-const invariants = new Set('inning outing canning herring earring proceed exceed succeed'.split(' '));
+const irregular = new WordSet(exceptions.keys());
+const invariants = new WordSet('inning outing canning herring earring proceed exceed succeed'.split(' '));
 const verbEndings = suffixesOf('eedly:ee eed:ee ingly edly ing ed');
 const compoundEndings = suffixesOf('tional:tion enci:ence anci:ance abli:able entli:ent izer:ize ization:ize ational:ate ation:ate ator:ate alism:al aliti:al alli:al '
   + 'fulness:ful ousli:ous ousness:ous iveness:ive iviti:ive biliti:ble bli:ble ogi:og fulli:ful lessli:less li');
@@ -21,8 +23,8 @@ const lastEndings = suffixesOf('al ance ence er ic able ible ant ement ment ent 
 const vowelBits = 0x1_104_111;
 
 export function stemEnglish(given: string): string {
-  const exception = exceptions.get(given);
-  if (exception !== undefined || given.length < 3) return exception ?? given;
+  if (given.length < 3) return given;
+  if (irregular.has(given)) return exceptions.get(given)!;
   const hasY = given.includes('y');
   let word = hasY ? given.replaceAll(/(^|[aeiouy])y/g, '$1Y') : given;
   const first = /^(?:gener|commun|arsen)/.exec(word)?.[0].length ?? regionBehind(word, 0);

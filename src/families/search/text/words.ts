@@ -43,7 +43,7 @@ export function languageOf(named: string | null | undefined, usual: string): str
 }
 
 /** Returns the words of a document in order: unescaped, in lower case, and without the stop words. */
-export function wordsOf(text: string, stopWords: ReadonlySet<string>, language = ''): string[] {
+export function wordsOf(text: string, stopWords: Pick<ReadonlySet<string>, 'has'>, language = ''): string[] {
   const lowered = lowerCase(text);
   const words = lowered.includes('\\') ? escapedWordsOf(lowered) : lowered.match(plainWordPattern) ?? [];
   return (language === 'chinese' ? words.flatMap(segmentsOf).filter(({ isWord }) => isWord).map((segment) => segment.text) : words).filter((word) => !stopWords.has(word));
