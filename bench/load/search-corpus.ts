@@ -5,7 +5,7 @@ import type { RespClient } from '../../test/support/resp-client.ts';
 import { asMap, ReplyError } from '../../test/support/resp-reply.ts';
 import { type Contestant, withServer } from '../support/contestants.ts';
 import { processorSeconds } from '../support/processor-time.ts';
-import { grouped, type Report, round } from '../support/report.ts';
+import { grouped, type Report, round, spread } from '../support/report.ts';
 import { median } from '../support/statistics.ts';
 
 const schema = '$.name AS name TEXT WITHSUFFIXTRIE $.text AS text TEXT WITHSUFFIXTRIE $.country AS country TAG $.kinds[*] AS kinds TAG $.people AS people NUMERIC $.at AS at GEO';
@@ -21,7 +21,9 @@ const queries: Readonly<Record<string, (i: number) => string>> = {
   'a suffix': (i) => `FT.SEARCH i *${wordOf(9000 + i).slice(-5)}`,
   'an infix': (i) => `FT.SEARCH i *${wordOf(9000 + i).slice(1, 6)}*`,
   'GROUPBY over all': () => 'FT.AGGREGATE i * GROUPBY 1 @country REDUCE COUNT 0 REDUCE AVG 1 @people',
-  'the page at offset 10,000': () => 'FT.SEARCH i * SORTBY people DESC LIMIT 10000 10',
+  'a far page by a number': () => 'FT.SEARCH i * SORTBY people DESC LIMIT 10000 10',
+  'a far page by score': () => 'FT.SEARCH i * LIMIT 10000 10',
+  'a far page by a text': () => 'FT.SEARCH i * SORTBY name LIMIT 10000 10',
 };
 
 export async function measureCorpus(contestant: Contestant, count: number, roundCount: number, report: Report): Promise<void> {
@@ -36,7 +38,9 @@ export async function measureCorpus(contestant: Contestant, count: number, round
     });
   }
   report.section(`Search: ${facts}, in one shard; CPU time of the whole process`);
-  report.table(['', 'ms'], [...rounds[0]!.keys()].map((name) => [name, round(median(rounds.map((each) => each.get(name)!)))]));
+  const rows = [...rounds[0]!.keys()].map((name) => [name, rounds.map((each) => each.get(name)!)] as const);
+  report.table(['', 'ms'], rows.map(([name, times]) => [name, spread(times)]));
+  for (const [name, times] of rows) report.figure(name, median(times) < 1000 ? `${round(median(times))} ms` : `${round(median(times) / 1000)} s`);
 }
 
 /** A word's frequency is inverse to its rank, as in natural text. Returns the bytes of all documents. */
