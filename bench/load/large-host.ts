@@ -1,7 +1,7 @@
 /** Measures what the defaults of a large host cost beside one door and one shard, under loads that need no more than those. */
 import { once } from 'node:events';
 import { readdirSync, statSync } from 'node:fs';
-import { connect } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { encodeCommand } from '../../test/support/resp-client.ts';
@@ -22,7 +22,9 @@ interface Row {
 
 const jobsOfRound = 3000;
 const warmUpRounds = 8;
-const [restMs, lightWarmUpMs, lightRoundMs] = [6000, 15_000, 2000];
+const [restMs, lightWarmUpMs, lightRoundMs] = [6000, 40_000, 1000];
+/** The light load varies with what else the machine's caches hold, so it has more rounds. */
+const lightRoundsFactor = 5;
 
 /** `contestants` are the small server and the large one. BullMQ comes from `folder`. */
 export async function measureLargeHost(contestants: readonly Contestant[], folder: string, effort: Effort, report: Report): Promise<void> {
@@ -56,25 +58,27 @@ async function lightRows(contestants: readonly Contestant[], { rounds, hurry, on
   const name = '50 clients that send 5,000 GETs a second';
   if (!name.includes(only)) return [];
   return await withServers(contestants, {}, async (servers) => {
-    await Promise.all(servers.map((server) => sendLightLoad(server, lightWarmUpMs / hurry)));
-    const costs = await byTurns(servers, rounds, (server) => sendLightLoad(server, lightRoundMs / hurry));
+    const loads = await Promise.all(servers.map(async ({ address, pid }) => {
+      const sockets = Array.from({ length: 50 }, () => connect(address.port, address.host).setNoDelay().resume());
+      await Promise.all(sockets.map((socket) => once(socket, 'connect')));
+      return { sockets, pid };
+    }));
+    await Promise.all(loads.map((load) => sendLightLoad(load, lightWarmUpMs / hurry)));
+    const costs = await byTurns(loads, rounds * lightRoundsFactor, (load) => sendLightLoad(load, lightRoundMs / hurry));
+    for (const socket of loads.flatMap(({ sockets }) => sockets)) socket.destroy();
     return [{ name, unit: 'CPU µs a request', values: costs }];
   });
 }
 
 /** Sends five GETs each millisecond, over 50 connections by turns. Returns the CPU time of one. */
-async function sendLightLoad({ address, pid }: Server, forMs: number): Promise<number> {
-  const sockets = Array.from({ length: 50 }, () => connect(address.port, address.host).setNoDelay().resume());
-  await Promise.all(sockets.map((socket) => once(socket, 'connect')));
+async function sendLightLoad({ sockets, pid }: { sockets: readonly Socket[]; pid: number }, forMs: number): Promise<number> {
   const [startMs, before] = [performance.now(), processorSeconds(pid)];
   let count = 0;
   for (let passedMs = 0; passedMs < forMs; passedMs = performance.now() - startMs) {
     for (; count < passedMs * 5; count++) sockets[count % sockets.length]!.write(encodeCommand(['GET', `key:${count % 1000}`]));
     await sleep(1);
   }
-  const cpuUs = ((processorSeconds(pid) - before) * 1e6) / count;
-  for (const socket of sockets) socket.destroy();
-  return cpuUs;
+  return ((processorSeconds(pid) - before) * 1e6) / count;
 }
 
 async function queueRows(contestants: readonly Contestant[], folder: string, { rounds, hurry, only }: Effort): Promise<Row[]> {

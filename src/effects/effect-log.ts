@@ -121,6 +121,13 @@ export class EffectLog {
     return new EffectLog(handle.ring, control, reader ?? new FileOutput(control));
   }
 
+  /** Attaches to the logs of all shards, which have one control block. */
+  static attachAll(handles: readonly EffectLogHandle[]): EffectLog[] {
+    const control = new LogControl(handles[0]!.control);
+    const reader = new FileOutput(control);
+    return handles.map(({ ring }) => new EffectLog(ring, control, reader));
+  }
+
   private constructor(buffer: SharedArrayBuffer, control: LogControl, reader: LogReader) {
     this.control = control;
     this.#reader = reader;

@@ -162,7 +162,7 @@ export function makeServer({ config, logger, clock, pool, workerThreads, logCont
   const lostSlots = new LostSlots(node);
   const records = new CommandRecords(node);
   const questions = new ScriptQuestions(node, (call, us) => services.countCall(call, us));
-  const { make: makeShard } = pool.forDoor(clock, report);
+  const makeShard = pool.forDoor(clock, report).maker(stats);
   const links = new ShardLinks({ links: pool.links, control, clock, logControl, makeShard });
   const workers = new Workers(workerThreads, {
     pool, links,

@@ -91,7 +91,7 @@ export class Accounting {
 
   /** Reads the clock, and accounts the time since its last reading to `count` commands `id`, as far as clients have called them. */
   #account(id: number, count: number): void {
-    const { stats, clock, control } = this.#parts;
+    const { stats, callStats = stats, clock, control } = this.#parts;
     const now = clock.now();
     if (!this.#quickParts.isEmpty) this.#quickParts.end(now, stats, control);
     const passedUs = Math.max(0, (now - this.nowMs) * 1000);
@@ -102,8 +102,8 @@ export class Accounting {
     if (calls === 0 || this.isInternal) return;
     const us = passedUs / calls;
     stats.f64[Counter.commandsProcessed]! += calls;
-    stats.countCalls(id, calls, passedUs);
-    if (control.settings[Setting.latencyTracking] === 1) stats.countLatency(id, us, calls);
+    callStats.countCalls(id, calls, passedUs);
+    if (control.settings[Setting.latencyTracking] === 1) callStats.countLatency(id, us, calls);
     const slowerThanUs = control.settings[Setting.slowerThanUs]!;
     const latencyUs = control.settings[Setting.latencyThresholdMs]! * 1000;
     if ((slowerThanUs >= 0 && us >= slowerThanUs) || (latencyUs > 0 && us >= latencyUs)) this.#parts.onSlow(this.#call, us);

@@ -30,16 +30,22 @@ export class CommandUse {
   readonly passedUs = new Float64Array(1);
   readonly #control: Control;
   readonly #call: Call;
-  readonly #keys: KeyUse;
+  readonly #shard: ShardParts;
+  readonly #keysOfShards: KeyUse[] = [];
   /** What is counted of the run in hand. */
   #counted = 0;
   /** What was received and sent for the command in hand. */
   #bytes = 0;
 
-  constructor({ index, clock, control, keyspaces, hotKeys = [] }: ShardParts, call: Call) {
-    this.#control = control;
+  constructor(shard: ShardParts, call: Call) {
+    this.#control = shard.control;
     this.#call = call;
-    this.#keys = new KeyUse(hotKeys, control.keyAccessesOf(index), keyspaces[index]!, clock);
+    this.#shard = shard;
+  }
+
+  get #keys(): KeyUse {
+    const { index, clock, control, keyspaces, hotKeys } = this.#shard;
+    return (this.#keysOfShards[index] ??= new KeyUse(hotKeys ?? [], control.keyAccessesOf(index), keyspaces[index]!, clock));
   }
 
   /** Whether keys are counted for a sample of the runs, which `begin` draws. */

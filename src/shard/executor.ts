@@ -44,7 +44,8 @@ export interface ExecutorParts {
   readonly use: CommandUse;
   readonly readers: EffectReaders;
   readonly waiters: Waiters;
-  readonly eviction: Eviction;
+  /** Returns that of the shard in hand. */
+  readonly eviction: () => Eviction;
 }
 
 export class Executor {
@@ -78,7 +79,7 @@ export class Executor {
   begin(isBig: boolean, mayRefuse: boolean): void {
     this.#mayRefuse = mayRefuse;
     this.#looksAtSizes = !this.#accounting.isInternal && (isBig || logsOrdinarySizes(this.#shard.control.settings));
-    this.#isLimited = this.#parts.eviction.isOn || this.#saveError() !== 0;
+    this.#isLimited = this.#parts.eviction().isOn || this.#saveError() !== 0;
   }
 
   /** Executes a command, unless it has to be refused or redirected. */
@@ -145,7 +146,7 @@ export class Executor {
     if ((flags & CommandFlag.write) === 0) return '';
     const saveError = this.#saveError();
     if (saveError !== 0) return errors.misconfAof(errnoText(saveError));
-    return (flags & CommandFlag.denyoom) !== 0 && !this.#parts.eviction.hasRoom ? errors.oom : '';
+    return (flags & CommandFlag.denyoom) !== 0 && !this.#parts.eviction().hasRoom ? errors.oom : '';
   }
 
   /** Returns why effects cannot be saved, as an errno; 0 if they can be, or need not be. */
@@ -157,9 +158,9 @@ export class Executor {
   /** Frees memory if that is due, and answers with an error what must not be executed. */
   #isAllowed(flags: number): boolean {
     // Reads need memory where values come back from disk.
-    if ((flags & CommandFlag.readonly) === 0 || this.#hasCold) this.#parts.eviction.freeBefore(this.#call);
+    if ((flags & CommandFlag.readonly) === 0 || this.#hasCold) this.#parts.eviction().freeBefore(this.#call);
     if (!this.#mayRefuse || (flags & CommandFlag.write) === 0) return true;
-    const refusal = this.refusalOf(flags) || (this.#parts.eviction.fullDatabase(this.#call) < 0 ? '' : errors.oom);
+    const refusal = this.refusalOf(flags) || (this.#parts.eviction().fullDatabase(this.#call) < 0 ? '' : errors.oom);
     if (refusal !== '') this.#call.fail(refusal);
     return refusal === '';
   }

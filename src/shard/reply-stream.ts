@@ -13,7 +13,8 @@ import { maxBatchRuns, ReplyFlag, ReplyKind, replyWord, requestWord, RunEnd, run
 import type { Ring } from '../channel/ring.ts';
 import type { EffectWriter } from '../effects/effect-writer.ts';
 import type { ReplySink, ReplyWriter } from '../protocol/reply-writer.ts';
-import type { Lane, Part } from './shard-queue.ts';
+import type { ShardParts } from './shard-parts.ts';
+import type { Part } from './shard-queue.ts';
 
 /** A record opens with this much room at least, and with `maxRecordBytes` at most. */
 const minRecordBytes = 8 * 1024;
@@ -29,15 +30,13 @@ const selected = new NewsWriter();
 export const replyAbandoned = new Error('the client has gone');
 
 export interface ReplyStreamParts {
-  readonly shard: number;
-  readonly lanes: readonly Lane[];
+  readonly shard: Pick<ShardParts, 'index' | 'lanes'>;
   readonly control: Control;
-  /** What a reply may acknowledge. */
   readonly effects: EffectWriter;
   /** Whether the command in hand can be left at any time. */
   readonly mayAbandon: () => boolean;
   /** Called in a door when a ring is full. It empties its own rings, so that no door waits for itself, or two for each other. */
-  readonly onFull: (() => void) | undefined;
+  readonly onFull: ((shard: number) => void) | undefined;
 }
 
 /** Something for a client that is no reply to the part in hand: `bytes[start, start + length)`. */
@@ -58,8 +57,9 @@ export class ReplyStream implements ReplySink {
   place = 0;
   /** If it is set for the part in hand, its word 0 counts the shards down, and only the last one wakes the door. */
   unanswered: Int32Array | undefined;
+  /** What a reply may acknowledge. */
+  effects: EffectWriter;
   readonly #parts: ReplyStreamParts;
-  readonly #effects: EffectWriter;
   #ring: Ring;
   #door = 0;
   #batch = 0;
@@ -87,8 +87,8 @@ export class ReplyStream implements ReplySink {
 
   constructor(parts: ReplyStreamParts) {
     this.#parts = parts;
-    this.#effects = parts.effects;
-    this.#ring = parts.lanes[0]!.replies;
+    this.effects = parts.effects;
+    this.#ring = parts.shard.lanes[0]!.replies;
   }
 
   /** Opens the replies of a part. */
@@ -106,7 +106,7 @@ export class ReplyStream implements ReplySink {
   beginRun(writer: ReplyWriter, connection: number, silent: boolean): void {
     this.#connection = connection;
     this.#runStart = writer.pos;
-    this.#firstEffect = this.#effects.position;
+    this.#firstEffect = this.effects.position;
     this.#silent = silent;
     this.#runEnd = this.#wrote = 0;
   }
@@ -119,7 +119,7 @@ export class ReplyStream implements ReplySink {
   /** Ends the replies of run `number`. The news of the part so far have `newsBytes`. */
   endRun(writer: ReplyWriter, number: number, newsBytes: number): void {
     if (this.#silent && !this.isPostponed) writer.pos = this.#runStart;
-    const wrote = this.#effects.position === this.#firstEffect ? this.#wrote : RunEnd.wrote;
+    const wrote = this.effects.position === this.#firstEffect ? this.#wrote : RunEnd.wrote;
     this.#ends[this.#endCount++] = ((writer.pos - this.#payloadByte) << runEndBits) | this.#runEnd | wrote;
     this.noteNews(number, newsBytes);
   }
@@ -172,7 +172,7 @@ export class ReplyStream implements ReplySink {
   tellNews(news: NewsWriter): void {
     const runs = this.#newsRuns;
     if (news.length > this.#newsBytes) runs.push(-1, 0, news.length);
-    for (let door = 0; door < this.#parts.lanes.length; door++) if ((news.someDoors & (1 << door)) !== 0 && this.#parts.control.figures.isRunning(door)) this.#tellNewsTo(door, news);
+    for (let door = 0; door < this.#parts.shard.lanes.length; door++) if ((news.someDoors & (1 << door)) !== 0 && this.#parts.control.figures.isRunning(door)) this.#tellNewsTo(door, news);
     empty(runs);
     this.#newsBytes = 0;
     news.clear();
@@ -205,7 +205,7 @@ export class ReplyStream implements ReplySink {
       if (writer.end - writer.pos >= minRecordBytes) return;
     }
     // Commands before this one may be acknowledged here. Those of a joint batch are acknowledged at its end.
-    if (!this.#isJoint) this.#effects.publish();
+    if (!this.#isJoint) this.effects.publish();
     this.#close(writer, 0);
     control.wakeDoor(this.#door);
     this.#open(writer, Math.max(minRecordBytes, Math.min(neededBytes, maxRecordBytes)));
@@ -229,7 +229,7 @@ export class ReplyStream implements ReplySink {
 
   #turnTo(door: number): void {
     this.#door = door;
-    this.#ring = this.#parts.lanes[door]!.replies;
+    this.#ring = this.#parts.shard.lanes[door]!.replies;
     this.#ring.takeOver();
     this.#ring.startOver();
   }
@@ -256,7 +256,7 @@ export class ReplyStream implements ReplySink {
       // The filler before a record may be what the door has to take.
       this.#publish();
       control.wakeDoor(this.#door);
-      onFull?.();
+      onFull?.(this.#parts.shard.index);
       if (tries > 0) ring.waitForRoom(onFull === undefined ? workerWaitMs : doorWaitMs);
     }
   }
@@ -281,7 +281,7 @@ export class ReplyStream implements ReplySink {
     const ring = this.#ring;
     ring.i32[at + replyWord.kind] = kind;
     ring.f64[(at + replyWord.place) >> 1] = this.place;
-    ring.i32[at + replyWord.effectPosition] = this.#effects.position;
+    ring.i32[at + replyWord.effectPosition] = this.effects.position;
     ring.i32[at + replyWord.payloadBytes] = payloadBytes;
     ring.commit(at, bytes);
     this.#publish();
@@ -289,6 +289,6 @@ export class ReplyStream implements ReplySink {
 
   #publish(): void {
     this.#ring.publish();
-    this.#parts.control.noteReplies(this.#door, this.#parts.shard);
+    this.#parts.control.noteReplies(this.#door, this.#parts.shard.index);
   }
 }

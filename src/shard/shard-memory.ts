@@ -47,5 +47,5 @@ export function attachShards(memory: ShardMemory, clock: Clock): AttachedShards 
     new Keyspace(Arena.attach(arena), hash, { shard, shardCount, databaseCount }, limits, sharedCold(cold, shard, control, clock)));
   for (const keyspace of keyspaces) keyspace.onLinkAcrossSlots = () => { control.settings[Setting.linksCrossSlots] = 1; };
   const stats = memory.stats.map((buffer) => new ShardStats(buffer, rows.length, databaseCount));
-  return { control, keyspaces, lanes, stats, effectLogs: memory.effectLogs.map((handle) => EffectLog.attach(handle)) };
+  return { control, keyspaces, lanes, stats, effectLogs: EffectLog.attachAll(memory.effectLogs) };
 }

@@ -25,11 +25,12 @@ export interface WorkerParts {
   executeOrder(): void;
 }
 
+/** What is not `readonly` here changes when a door's object moves to another shard (`Shard.moveTo`), or a worker does. */
 export interface ShardParts {
-  readonly index: number;
+  index: number;
   readonly control: Control;
   /** The lane of each door. */
-  readonly lanes: readonly Lane[];
+  lanes: readonly Lane[];
   /** All shards' keyspaces, attached by this thread. */
   readonly keyspaces: readonly Keyspace[];
   /** All shards' effect logs, for commands over several. */
@@ -37,16 +38,18 @@ export interface ShardParts {
   /** Those of the shard for which the worker does its step. Absent in doors, which execute on no shard that has taps. */
   taps?: Taps | undefined;
   /** What replicas are sent; absent where there are none. */
-  readonly stream?: StreamOutput;
-  readonly stats: ShardStats;
+  stream?: StreamOutput | undefined;
+  stats: ShardStats;
+  /** Where calls and their times are counted instead: a door has its own figures, which no other core writes. */
+  readonly callStats?: ShardStats | undefined;
   /** Where hot keys are counted, in the order of `hotKeyUsers`. Absent where clients' commands are not executed. */
-  readonly hotKeys?: readonly HotKeys[];
+  hotKeys?: readonly HotKeys[] | undefined;
   readonly clock: Clock;
   readonly random: Random;
   /** Absent in doors. */
   readonly worker?: WorkerParts;
-  /** Called in a door when a reply ring is full. */
-  readonly onFullReplies?: () => void;
+  /** Called in a door when a reply ring of a shard is full. */
+  readonly onFullReplies?: (shard: number) => void;
   /** What the shards of one thread share, so that it compiles each script once. Without it the shard has scripts of its own. */
   readonly scripts?: ThreadScripts;
   /** Called for each command slower than the slow log's threshold, or the latency monitor's. */

@@ -1,7 +1,7 @@
 /**
  * One shard, as one thread executes on it while it holds the lock: takes parts from the queue, executes them over the keyspace, and writes
  * replies into their doors' lanes and effects into the effect log. All that outlives a part is in shared memory, so each thread has an object
- * of its own for the same shard. runner.ts decides which thread executes what.
+ * of its own for the same shard, and an object can move from shard to shard. runner.ts decides which thread executes what.
  */
 import { empty } from '../base/empty.ts';
 import { Setting } from '../channel/control.ts';
@@ -33,10 +33,10 @@ import { WaitOrder } from './wait-order.ts';
 import { Waiters } from './waiters.ts';
 
 export class Shard {
-  readonly index: number = 0;
+  index = 0;
   readonly call: Call;
-  readonly queue: ShardQueue;
-  readonly waitOrder: WaitOrder;
+  queue: ShardQueue;
+  waitOrder: WaitOrder;
   /** The effects of the joint batches that this shard coordinates. */
   readonly jointEffects: JointEffects;
   /** Whether the worker has stopped between two runs of the first part. */
@@ -45,14 +45,14 @@ export class Shard {
   readonly cold: ColdKeys | undefined;
 
   readonly #parts: ShardParts;
-  readonly #keyspace: Keyspace;
+  #keyspace: Keyspace;
   readonly #stream: ReplyStream;
-  readonly #effects: EffectWriter;
+  #effects: EffectWriter;
   readonly #news = new NewsWriter();
   readonly #accounting: Accounting;
   readonly #readers: EffectReaders;
   readonly #waiters: Waiters;
-  readonly #eviction: Eviction;
+  readonly #evictions: (Eviction | undefined)[];
   readonly #long: LongRuns;
   readonly #loop: RunLoop;
   /** The effects of commands end here, whoever reads them on the way. */
@@ -75,15 +75,14 @@ export class Shard {
     this.#savedPosition = effects.position;
     this.queue = new ShardQueue(index, control, lanes);
     this.waitOrder = new WaitOrder(parts);
-    const stream = new ReplyStream({ shard: index, lanes, control, effects, mayAbandon: () => (flagsOf[call.id]! & CommandFlag.readonly) !== 0, onFull: parts.onFullReplies });
+    const stream = new ReplyStream({ shard: parts, control, effects, mayAbandon: () => (flagsOf[call.id]! & CommandFlag.readonly) !== 0, onFull: parts.onFullReplies });
     const reply = new ReplyWriter(stream);
     const call = new Call({ reply, keyspaces, own: index, stats: parts.stats, control, random: parts.random, flagsOf, news, replicas: parts.stream }, effects);
-    const eviction = new Eviction(call, keyspaces, this.#keyspace, parts.clock);
     const readers = new EffectReaders(parts, news, () => call.heldKeyspaces(), () => this.#part.place + (this.#part.i32[this.#loop.run + runWord.number]! & 0xffff) / 2 ** 16);
     const waiters = new Waiters(call, control, stream, parts.clock);
     const use = new CommandUse(parts, call);
     const accounting = new Accounting(parts, call, use);
-    const executor = new Executor(parts, { call, reply, stream, accounting, use, readers, waiters, eviction });
+    const executor = new Executor(parts, { call, reply, stream, accounting, use, readers, waiters, eviction: () => this.#eviction });
     const cold = this.#keyspace.cold === undefined ? undefined : new ColdKeys(call, this.#keyspace, control);
     const scripts = parts.scripts ?? scriptsOf(parts);
     for (const { watches } of keyspaces) watches.broken = control.brokenWatches;
@@ -91,7 +90,7 @@ export class Shard {
     this.call = call;
     this.cold = cold;
     this.#stream = stream;
-    this.#eviction = eviction;
+    this.#evictions = keyspaces.map(() => undefined);
     this.#readers = readers;
     this.#waiters = waiters;
     this.#accounting = accounting;
@@ -99,7 +98,7 @@ export class Shard {
     this.#loop = new RunLoop(parts, { call, stream, news, accounting, use, executor, readers, waiters, cold });
     call.host = {
       refusalOfWrite: (flags) => executor.refusalOf(flags),
-      fullDatabase: () => eviction.fullDatabase(call),
+      fullDatabase: () => this.#eviction.fullDatabase(call),
       executePart: () => (waiters.isServing ? executor.executeAllowed() : executor.executePart()),
       waits: waiters,
       tasks: this.#long,
@@ -115,6 +114,25 @@ export class Shard {
       keepFromReplicas: (isKept) => parts.stream?.withhold(isKept),
       get scripts() { return scripts(call); },
     };
+  }
+
+  /**
+   * Makes this the object of another's shard, between two parts. What executes a part takes a hundred cache lines, and under a light load each
+   * part is for another shard. So a door executes all that is not joint with one object. Shards with values on disk have state here, and stay.
+   */
+  moveTo(other: Shard): Shard {
+    if (this.cold !== undefined) return other;
+    const parts = this.#parts;
+    const from = other.#parts;
+    this.index = parts.index = other.index;
+    this.queue = other.queue;
+    this.waitOrder = other.waitOrder;
+    this.#keyspace = other.#keyspace;
+    this.#effects = this.#stream.effects = other.#effects;
+    parts.lanes = from.lanes;
+    parts.hotKeys = from.hotKeys;
+    this.call.moveTo(other.index, parts.stats = from.stats, parts.stream = from.stream);
+    return this;
   }
 
   /** Takes the shard over from the thread that had it last. */
@@ -295,6 +313,10 @@ export class Shard {
     }
     this.#stream.place = place;
     this.#tellOthers();
+  }
+
+  get #eviction(): Eviction {
+    return (this.#evictions[this.index] ??= new Eviction(this.call, this.#parts.keyspaces, this.#keyspace, this.#parts.clock));
   }
 
   /** What doors execute is short, so the time stays in all their caches until a worker has a part. */

@@ -2,6 +2,7 @@
 import type { Clock } from '../base/clock.ts';
 import { Random } from '../base/random.ts';
 import { systemRandom } from '../base/system-random.ts';
+import type { ShardStats } from '../channel/shard-stats.ts';
 import { EffectWriter } from '../effects/effect-writer.ts';
 import { type LargeCommand, slowCommand, type SlowCommand } from './command-reports.ts';
 import type { Defect } from './defects.ts';
@@ -35,7 +36,10 @@ export class ThreadShards {
     tellOfUnreadable(keyspaces, onReport);
   }
 
-  readonly make = (index: number, onFullReplies: () => void): Shard => new Shard({ ...this.partsOf(index), onFullReplies });
+  /** Returns what makes the shards of a door that counts its calls in `callStats`. */
+  maker(callStats: ShardStats): (index: number, onFullReplies: (shard: number) => void) => Shard {
+    return (index, onFullReplies) => new Shard({ ...this.partsOf(index), callStats, onFullReplies });
+  }
 
   partsOf(index: number): ShardParts {
     const { control, keyspaces, stats, lanes } = this.#shards;

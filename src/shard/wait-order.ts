@@ -19,16 +19,18 @@ export class WaitOrder {
   readonly #shard: number = 0;
   readonly #control: Control;
   readonly #keyspaces: readonly Keyspace[];
+  readonly #waits: Keyspace['waits'];
 
   constructor({ index, control, keyspaces }: ShardParts) {
     this.#shard = index;
     this.#control = control;
     this.#keyspaces = keyspaces;
+    this.#waits = keyspaces[index]!.waits;
   }
 
   /** Whether a client waits here that also waits in another shard. */
   get isNeeded(): boolean {
-    return this.#keyspaces[this.#shard]!.waits.spanningCount > 0;
+    return this.#waits.spanningCount > 0;
   }
 
   /** Tells other shards that the run at index `run` of a part comes next here. */

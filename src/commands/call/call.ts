@@ -59,17 +59,17 @@ const specialFlags = expiryFlag | fieldExpiryFlag | coldFlag;
 
 export class Call {
   readonly reply: ReplyWriter;
-  readonly stats: ShardStats;
+  stats!: ShardStats;
   readonly control: Control;
   readonly random: Random;
   /** What clients are told behind the reply; undefined while a log is loaded. */
   readonly news: NewsWriter | undefined;
-  readonly #replicas: CallContext['replicas'];
+  #replicas: CallContext['replicas'];
   readonly #keyspaces: readonly Keyspace[];
-  readonly #own: number = 0;
+  #own = 0;
   readonly #flagsOf: Int32Array;
-  readonly #ownKeyspaces: readonly Keyspace[];
-  readonly #ownShards: readonly number[];
+  readonly #ownKeyspaces: Keyspace[] = [];
+  readonly #ownShards = [0];
   /** The shards of a command over several, and their keyspaces. Both are filled anew for each such command. */
   readonly #heldShards: number[] = [];
   readonly #heldKeyspaces: Keyspace[] = [];
@@ -108,7 +108,7 @@ export class Call {
   /** What the command needs of the shard that the call belongs to, which sets this. */
   host!: CommandHost;
   /** Shards whose memory this command may use; its own first. */
-  participants: readonly number[];
+  participants: readonly number[] = this.#ownShards;
   /** Whether the command was made by another one, such as a script. */
   isMade = false;
   /** Becomes true when the handler answers with an error. */
@@ -118,17 +118,21 @@ export class Call {
 
   constructor(context: CallContext, effects: Effects) {
     this.reply = context.reply;
-    this.stats = context.stats;
     this.control = context.control;
     this.random = context.random;
     this.#keyspaces = context.keyspaces;
-    this.#own = context.own;
     this.#flagsOf = context.flagsOf;
     this.news = context.news;
-    this.#replicas = context.replicas;
-    this.#ownKeyspaces = [context.keyspaces[context.own]!];
     this.effects = effects;
-    this.participants = this.#ownShards = [context.own];
+    this.moveTo(context.own, context.stats, context.replicas);
+  }
+
+  /** Makes the call that of shard `own`. */
+  moveTo(own: number, stats: ShardStats, replicas: CallContext['replicas']): void {
+    this.#own = this.#ownShards[0] = own;
+    this.#ownKeyspaces[0] = this.#keyspaces[own]!;
+    this.stats = stats;
+    this.#replicas = replicas;
   }
 
   /** Milliseconds since 1970, the same throughout a command; 0 while a log is loaded. */

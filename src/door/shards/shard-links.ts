@@ -38,7 +38,7 @@ export interface ShardLinksParts {
   readonly clock: Pick<Clock, 'now' | 'uptimeMs'>;
   readonly logControl: LogControl | undefined;
   /** Makes a shard as this thread executes on it, which calls back when a reply ring is full. Without it workers execute everything. */
-  readonly makeShard?: ((index: number, onFullReplies: () => void) => Shard) | undefined;
+  readonly makeShard?: ((index: number, onFullReplies: (shard: number) => void) => Shard) | undefined;
 }
 
 export class ShardLinks {
@@ -74,12 +74,14 @@ export class ShardLinks {
     this.shortWork = new ShortWork(links.length);
     this.loads = new Uint8Array(links.length);
     if (makeShard === undefined) return;
-    const shards = links.map((_, index) => makeShard(index, () => {
-      this.shortWork.noteLargeReplies(index);
+    const onFullReplies = (shard: number): void => {
+      this.shortWork.noteLargeReplies(shard);
       this.replies.take();
       this.replies.release();
-    }));
-    this.#runner = new Runner({ control, shardAt: (index) => shards[index]!, isShort: this.shortWork.isShort });
+    };
+    const shards = links.map((_, index) => makeShard(index, onFullReplies));
+    const moving = links.length === 1 ? undefined : makeShard(0, onFullReplies);
+    this.#runner = new Runner({ control, shardAt: (index) => shards[index]!, moving, isShort: this.shortWork.isShort });
   }
 
   get count(): number {
