@@ -2,8 +2,9 @@
  * Counters of one shard in shared memory (float64), written by the shard and read by the door at
  * any time, so that INFO answers while the shard is busy. A reader may see a counter one command old.
  *
- *   counters | errors by prefix | other errors: count, and 32 bytes of prefix | per command: calls, usec, rejected, failed | per command: latency histogram
- *   | per database: mean time to live | per slot of the shard: usec, bytes in, bytes out | per database: hits, misses, evictions
+ *   counters | errors by prefix | other errors: count, and 32 bytes of prefix | per database: hits, misses, evictions
+ *   | per command: calls, usec, rejected, failed | per command: latency histogram | per database: mean time to live
+ *   | per slot of the shard: usec, bytes in, bytes out
  */
 export const Counter = {
   commandsProcessed: 0,
@@ -83,7 +84,7 @@ const otherErrorsMax = 64;
 const prefixBytesMax = 32;
 const perOtherError = 1 + prefixBytesMax / 8;
 const firstOtherError = counterCount + errorCount;
-const firstCommand = firstOtherError + otherErrorsMax * perOtherError;
+const firstDatabaseCount = firstOtherError + otherErrorsMax * perOtherError;
 const perCommand = 4;
 const perSlot = 3;
 const perDatabase = 3;
@@ -99,14 +100,14 @@ export class ShardStats {
   readonly buffer: SharedArrayBuffer;
   readonly f64: Float64Array;
   readonly commandCount: number;
-  /** Indexes of the first database's figure, and of the first slot's counts. */
+  /** Indexes of the first command's counts, the first database's figure, and the first slot's counts. */
+  readonly #commands: number;
   readonly #databases: number;
   readonly #slots: number;
-  readonly #databaseCounts: number;
 
   /** Creates the counters of a shard. `slotCount` is the number of slots that it owns; without any, slots cannot be counted. */
   static create(commandCount: number, databaseCount = 0, slotCount = 0): ShardStats {
-    const words = firstCommand + commandCount * (perCommand + histogramBuckets) + databaseCount * (1 + perDatabase) + slotCount * perSlot;
+    const words = firstDatabaseCount + commandCount * (perCommand + histogramBuckets) + databaseCount * (1 + perDatabase) + slotCount * perSlot;
     return new ShardStats(new SharedArrayBuffer(words * 8), commandCount, databaseCount);
   }
 
@@ -114,9 +115,9 @@ export class ShardStats {
     this.buffer = buffer;
     this.f64 = new Float64Array(buffer);
     this.commandCount = commandCount;
-    this.#databases = firstCommand + commandCount * (perCommand + histogramBuckets);
+    this.#commands = firstDatabaseCount + databaseCount * perDatabase;
+    this.#databases = this.#commands + commandCount * (perCommand + histogramBuckets);
     this.#slots = this.#databases + databaseCount;
-    this.#databaseCounts = this.f64.length - databaseCount * perDatabase;
   }
 
   get(counter: number): number {
@@ -133,17 +134,17 @@ export class ShardStats {
 
   /** Counts `calls` executions that took `us` microseconds together. */
   countCalls(command: number, calls: number, us: number): void {
-    const at = firstCommand + command * perCommand;
+    const at = this.#commands + command * perCommand;
     this.f64[at]! += calls;
     this.f64[at + 1]! += us;
   }
 
   countRejected(command: number): void {
-    this.f64[firstCommand + command * perCommand + 2]! += 1;
+    this.f64[this.#commands + command * perCommand + 2]! += 1;
   }
 
   countFailed(command: number): void {
-    this.f64[firstCommand + command * perCommand + 3]! += 1;
+    this.f64[this.#commands + command * perCommand + 3]! += 1;
   }
 
   countLatency(command: number, us: number, calls: number): void {
@@ -192,12 +193,12 @@ export class ShardStats {
 
   /** Whether a command has been called or rejected, or has failed. */
   hasCounted(command: number): boolean {
-    const at = firstCommand + command * perCommand;
+    const at = this.#commands + command * perCommand;
     return this.f64[at]! + this.f64[at + 2]! + this.f64[at + 3]! > 0;
   }
 
   calls(command: number): { calls: number; us: number; rejected: number; failed: number } {
-    const at = firstCommand + command * perCommand;
+    const at = this.#commands + command * perCommand;
     return { calls: this.f64[at]!, us: this.f64[at + 1]!, rejected: this.f64[at + 2]!, failed: this.f64[at + 3]! };
   }
 
@@ -216,16 +217,22 @@ export class ShardStats {
 
   countLookUp(db: number, isHit: boolean): void {
     this.f64[isHit ? Counter.keyspaceHits : Counter.keyspaceMisses]! += 1;
-    this.f64[this.#databaseCounts + db * perDatabase + (isHit ? 0 : 1)]! += 1;
+    this.#countInDatabase(db, isHit ? 0 : 1);
   }
 
   countEviction(db: number): void {
     this.f64[Counter.evictedKeys]! += 1;
-    this.f64[this.#databaseCounts + db * perDatabase + 2]! += 1;
+    this.#countInDatabase(db, 2);
+  }
+
+  /** Hidden databases have no counts. */
+  #countInDatabase(db: number, figure: number): void {
+    const at = firstDatabaseCount + db * perDatabase + figure;
+    if (at < this.#commands) this.f64[at]! += 1;
   }
 
   databaseCounts(db: number): { hits: number; misses: number; evictions: number } {
-    const at = this.#databaseCounts + db * perDatabase;
+    const at = firstDatabaseCount + db * perDatabase;
     return { hits: this.f64[at]!, misses: this.f64[at + 1]!, evictions: this.f64[at + 2]! };
   }
 
@@ -261,7 +268,7 @@ export class ShardStats {
   }
 
   #histogram(command: number): number {
-    return firstCommand + this.commandCount * perCommand + command * histogramBuckets;
+    return this.#commands + this.commandCount * perCommand + command * histogramBuckets;
   }
 }
 

@@ -2,7 +2,7 @@
  * The layout of a shard's memory. All of the allocator's state is in the buffer, so that whichever thread holds the shard's lease
  * can allocate.
  *
- *     byte 0       4096          20480                       first page
+ *     byte 0       2048          18432                       first page
  *     ┌────────────┬─────────────┬───────────────────────────┬────────┬────────┬─ ─ ─
  *     │ header     │ root words  │ descriptors, 32 bytes     │ page   │ page   │
  *     │            │ (keyspace)  │ for each page there may be│ 64 KiB │        │
@@ -50,7 +50,8 @@ export const EMPTY_BINS = 256;
 
 export const MAGIC_VALUE = 0x54657373;
 
-export const ROOT_INDEX = 1024;
+/** The first root words share a page of the system with the header, since each command reads both. */
+export const ROOT_INDEX = 512;
 /** The number of Int32 words in the area that belongs to the keyspace. */
 export const ROOT_WORDS = 4096;
 

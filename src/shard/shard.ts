@@ -131,7 +131,7 @@ export class Shard {
     this.#effects = this.#stream.effects = other.#effects;
     parts.lanes = from.lanes;
     parts.hotKeys = from.hotKeys;
-    this.call.moveTo(other.index, parts.stats = from.stats, parts.stream = from.stream);
+    this.call.moveToShard(other.index, parts.stats = from.stats, parts.stream = from.stream);
     return this;
   }
 

@@ -124,11 +124,10 @@ export class Call {
     this.#flagsOf = context.flagsOf;
     this.news = context.news;
     this.effects = effects;
-    this.moveTo(context.own, context.stats, context.replicas);
+    this.moveToShard(context.own, context.stats, context.replicas);
   }
 
-  /** Makes the call that of shard `own`. */
-  moveTo(own: number, stats: ShardStats, replicas: CallContext['replicas']): void {
+  moveToShard(own: number, stats: ShardStats, replicas: CallContext['replicas']): void {
     this.#own = this.#ownShards[0] = own;
     this.#ownKeyspaces[0] = this.#keyspaces[own]!;
     this.stats = stats;

@@ -93,7 +93,7 @@ export class RigNode {
     })));
     this.links = this.#lanes.map((links, door) => {
       const make = this.#thread();
-      const makeShard = (index: number, onFullReplies: () => void): Shard => make(index, { onFullReplies });
+      const makeShard = (index: number, onFullReplies: (shard: number) => void): Shard => make(index, { onFullReplies });
       return new ShardLinks({ door, links, control, clock, logControl: this.logControl, makeShard: doorsExecute ? makeShard : undefined });
     });
     this.workers = shards.map((own) => {

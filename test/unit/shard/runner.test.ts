@@ -29,6 +29,13 @@ describe('a part', () => {
     expect([behind.received, turns()]).toEqual(['$-1\r\n', [false, false, false]]);
   });
 
+  it('is executed and counted in its own shard, whichever the door has executed on before', async () => {
+    const { rig, send, a, b, c } = open();
+    for (const line of [`SET ${c} 1`, `GET ${a}`, `SET ${b} 2`, `GET ${c}`, `GET ${a}`]) await send(line);
+    expect(rig.node.keyspaces.map((keyspace) => keyspace.keyCount(0))).toEqual([0, 1, 1]);
+    expect(rig.node.shardStats.map((stats) => stats.databaseCounts(0))).toEqual([[0, 2], [0, 0], [1, 0]].map(([hits, misses]) => ({ hits, misses, evictions: 0 })));
+  });
+
   it('that finds its shard locked is executed for its door by the door that has the lock', async () => {
     const { rig, send, a } = open(2);
     const [first, second] = [rig.connect('tcp', 0), rig.connect('tcp', 1)];

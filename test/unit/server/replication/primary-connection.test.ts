@@ -1,13 +1,14 @@
 /** How a synchronous replica gathers a round of the stream. */
 import { PassThrough } from 'node:stream';
 import { expect, it } from 'vitest';
+import { defaultValues } from '../../../../src/config/options.ts';
 import { PrimaryConnection } from '../../../../src/server/replication/primary-connection.ts';
 
 const ping = '*1\r\n$4\r\nPING\r\n';
 
 function link() {
   const socket = Object.assign(new PassThrough(), { setNoDelay() {}, setKeepAlive() {} });
-  const connection = new PrimaryConnection({}, { source: { open: () => socket } }, Date.now, () => {});
+  const connection = new PrimaryConnection(defaultValues(), { source: { open: () => socket } } as never, Date.now, () => {});
   const takeRound = async () => {
     let round = '';
     await connection.gatherRound();
