@@ -2,8 +2,8 @@
  * The keys of database 0 that have changed since indexes last looked at them, each once and the oldest first. A write only adds its
  * key here, so it cannot fail because of an index. The shard's worker takes the keys out.
  *
- *   root words 20 to 23  a table of the records    24 the first record    25 the last    26 whether any key may have changed
- *   record               a keyed record: word 1 the next record, word 2 the slot, words 4 and 5 the order of the last write, word 6 the length of the key
+ *   root words 20 to 23  a table of the records    24 the first record    25 the last    26 whether any key may have changed    27 the last ticket
+ *   record               a keyed record: word 1 the next record, word 2 the slot, word 3 its ticket, words 4 and 5 the order of the last write, word 6 the length of the key
  */
 import { type Arena, ArenaFullError, Purpose } from '../memory/arena.ts';
 import { chargeTo, nobody } from '../memory/payer.ts';
@@ -11,8 +11,8 @@ import { keyLengthOf, keyOffsetOf, writeKeyedHead } from '../structures/keyed-re
 import type { KeyHash } from '../structures/key-hash.ts';
 import type { Table } from '../structures/table.ts';
 
-const RootWord = { table: 20, first: 24, last: 25, all: 26 } as const;
-const Word = { next: 1, slot: 2 } as const;
+const RootWord = { table: 20, first: 24, last: 25, all: 26, ticket: 27 } as const;
+const Word = { next: 1, slot: 2, ticket: 3 } as const;
 const orderGranule = 2;
 const headerWords = 7;
 
@@ -29,13 +29,23 @@ export class ChangedKeys {
     this.#root = arena.rootIndex;
   }
 
-  get count(): number {
-    return this.#table.count(this.#root + RootWord.table);
-  }
-
   /** The keyed record of the oldest key, or 0. */
   get first(): number {
     return this.#arena.i32[this.#root + RootWord.first]!;
+  }
+
+  /** Each record gets the next ticket. They wrap around. */
+  get lastTicket(): number {
+    return this.#arena.i32[this.#root + RootWord.ticket]!;
+  }
+
+  /** Returns the record behind another, or 0. Behind 0 comes the first. */
+  behind(record: number): number {
+    return this.#arena.i32[this.#linkOf(record)]!;
+  }
+
+  cameAfter(record: number, ticket: number): boolean {
+    return ((this.#arena.i32[record * 2 + Word.ticket]! - ticket) | 0) > 0;
   }
 
   slotOf(record: number): number {
@@ -71,24 +81,24 @@ export class ChangedKeys {
       chargeTo(former);
     }
     const { i32 } = arena;
-    const last = i32[root + RootWord.last]!;
     i32[record * 2 + Word.next] = 0;
     i32[record * 2 + Word.slot] = slot;
+    i32[record * 2 + Word.ticket] = ++i32[root + RootWord.ticket]!;
     arena.f64[record + orderGranule] = order;
-    i32[last === 0 ? root + RootWord.first : last * 2 + Word.next] = record;
+    i32[this.#linkOf(i32[root + RootWord.last]!)] = record;
     i32[root + RootWord.last] = record;
   }
 
-  removeFirst(): void {
+  removeBehind(previous: number): void {
     const arena = this.#arena;
     const { i32, u8 } = arena;
-    const record = this.first;
+    const record = this.behind(previous);
     const next = i32[record * 2 + Word.next]!;
-    i32[this.#root + RootWord.first] = next;
-    if (next === 0) i32[this.#root + RootWord.last] = 0;
+    i32[this.#linkOf(previous)] = next;
+    if (next === 0) i32[this.#root + RootWord.last] = previous;
     const former = chargeTo(nobody);
     this.#table.remove(this.#root + RootWord.table, this.#hash.hash(u8, keyOffsetOf(i32, record), keyLengthOf(i32, record)), record);
-    if (next === 0) this.#table.clear(this.#root + RootWord.table);
+    if (this.first === 0) this.#table.clear(this.#root + RootWord.table);
     chargeTo(former);
     arena.free(record, Purpose.index);
   }
@@ -104,5 +114,9 @@ export class ChangedKeys {
     const isSet = i32[this.#root + RootWord.all] === 1;
     i32[this.#root + RootWord.all] = 0;
     return isSet;
+  }
+
+  #linkOf(record: number): number {
+    return record === 0 ? this.#root + RootWord.first : record * 2 + Word.next;
   }
 }

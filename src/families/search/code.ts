@@ -4,7 +4,7 @@ import { definitionHandlers, maintainDefinitions } from './cluster/definitions.t
 import { configHandlers } from './config-command.ts';
 import { commandsOf, effectHandlers } from './definitions/effects.ts';
 import { readDefinitions, readDictionaries, versionFor, writeDefinitions, writeDictionaries } from './definitions/rdb-codec.ts';
-import { deleteDocument } from './document-commands.ts';
+import { deleteDocument, whenIndexed } from './document-commands.ts';
 import { search } from './family.ts';
 import { definitionEffects } from './index-rows.ts';
 import { infoHandlers } from './info.ts';
@@ -19,7 +19,8 @@ import { SuggestionKind } from './suggestions/suggestion-kind.ts';
 import { serveQueries } from './threads/search-thread.ts';
 import { infoFields } from './usage.ts';
 
-const mainHandlers = Object.entries({ ...definitionHandlers, ...infoHandlers })
+const changeHandlers = Object.fromEntries(Object.entries(definitionHandlers).map(([name, handler]) => [name, whenIndexed(handler)]));
+const mainHandlers = Object.entries({ ...changeHandlers, ...infoHandlers })
   .map(([name, handler]): [string, DoorHandler] => [name, (call) => handler({ ...commandOf(call), server: call.server, reply: call.reply })]);
 const doorHandlers: Record<string, DoorHandler> = { ...configHandlers, ...Object.fromEntries(mainHandlers), ...queryHandlers };
 

@@ -18,12 +18,20 @@ import { onMain } from './threads/link.ts';
 type Change = (node: SearchNode, words: readonly string[], writer: string | undefined) => Promise<void>;
 
 const turns = new OneAtATime();
+/** A change waits at most so long for earlier writes to be indexed, since all other changes wait for it. */
+const waitMs = 250;
 
 /** The node may have become a replica since the client's command was accepted. */
 const execute = onMain('execute', async ({ indexes }, commands: readonly (readonly string[])[]) => {
   if (indexes.control.settings[Setting.followsPrimary] === 1) throw new SearchError(readOnlyReplica);
   await indexes.execute(commands).catch((error: Error) => { throw isDefect(error) ? error : new SearchError(error.message); });
 });
+
+/** Whether the options of a drop have it delete the documents; undefined if they do not say. */
+const deletions: Readonly<Record<string, (options: readonly string[]) => boolean | undefined>> = {
+  'ft.dropindex': (options) => hasOption(options, 'DD') || undefined,
+  'ft.drop': (options) => !hasOption(options.filter((option) => option !== ''), 'KEEPDOCS'),
+};
 
 const changes: Readonly<Record<string, Change>> = {
   async 'ft.create'(node, words, writer) {
@@ -38,8 +46,8 @@ const changes: Readonly<Record<string, Change>> = {
     withFields(definition, parseAlter(words, definition));
     await execute(node, [[definitionEffects.alter, definition.name, ...words]]);
   },
-  'ft.dropindex': (node, [name, ...options], writer) => drop(node, name!, hasOption(options, 'DD') || undefined, writer),
-  'ft.drop': (node, [name, ...options], writer) => drop(node, name!, !hasOption(options.filter((option) => option !== ''), 'KEEPDOCS'), writer),
+  'ft.dropindex': (node, [name, ...options], writer) => drop(node, name!, deletions['ft.dropindex']!(options), writer),
+  'ft.drop': (node, [name, ...options], writer) => drop(node, name!, deletions['ft.drop']!(options), writer),
   async 'ft.aliasadd'(node, [alias, name], writer) {
     expectRights(withOwnName(node, name!), writer);
     if (withAlias(node, alias!) !== undefined) throw new SearchError('Alias already exists');
@@ -59,7 +67,7 @@ const changes: Readonly<Record<string, Change>> = {
     if (definition === undefined) throw noSuchIndex(name!);
     expectRights(definition, writer);
     // Earlier writes are indexed without the new words, which SKIPINITIALSCAN shows.
-    await askAll(node, 'figures', { index: definition.name });
+    if (words[1]?.toUpperCase() === 'SKIPINITIALSCAN') await askAll(node, 'figures', { index: definition.name, waitMs });
     await execute(node, [[definitionEffects.addSynonyms, definition.name, ...words]]);
   },
   'ft.dictadd': (node, words) => execute(node, [[definitionEffects.addWords, ...words]]),
@@ -71,6 +79,12 @@ export const changeCommands: readonly string[] = Object.keys(changes);
 /** Executes a client's command, whose name is the first word, on this node. Rejects with SearchError. */
 export function changeLocally(node: SearchNode, [name, ...words]: readonly string[], writer?: string): Promise<void> {
   return turns.use(() => changes[name!.toLowerCase()]!(node, words, writer));
+}
+
+/** Whether a client's command deletes the documents of an index that this node has. */
+export function deletesIndexed(node: SearchNode, [command, name, ...options]: readonly string[]): boolean {
+  const [deletion, definition] = [deletions[command!.toLowerCase()], definitionNamed(definitionsOf(node), name!)];
+  return deletion !== undefined && definition !== undefined && (deletion(options) ?? definition.temporarySeconds !== undefined);
 }
 
 export function setVersion(node: SearchNode, { changes: vector, restored }: Version): Promise<void> {
@@ -85,7 +99,7 @@ export function isIdle({ temporarySeconds = Infinity }: IndexDefinition, idleMs:
 /** Returns the time since an index was last used or added to on this node. */
 export async function idleMsOf(node: SearchNode, definition: IndexDefinition): Promise<number> {
   const use = useOf(node, definition);
-  const figures = await askAll(node, 'figures', { index: definition.name });
+  const figures = await askAll(node, 'figures', { index: definition.name, waitMs });
   use.lastMs = Math.max(use.lastMs, ...figures.map(({ addedAtMs }) => addedAtMs));
   return node.indexes.clock.now() - use.lastMs;
 }

@@ -1,13 +1,14 @@
-/** FT.GET, FT.MGET and FT.DEL, which Redis keeps from its first releases and some libraries still send. */
+/** FT.GET, FT.MGET and FT.DEL, which Redis keeps from its first releases and some libraries still send, and the wait of a drop for its documents. */
 import type { Call } from '../../commands/call/call.ts';
 import { logDelete } from '../../commands/log-change.ts';
 import { wrongArity } from '../../protocol/errors.ts';
-import { findHits } from './cluster/hits.ts';
+import { findHits, findTerms } from './cluster/hits.ts';
+import { deletesIndexed } from './definition-commands.ts';
 import type { SearchNode } from './node.ts';
 import { take } from './query/search.ts';
 import { definitionNamed, indexesIn } from './schema.ts';
-import type { SearchCall } from './search-call.ts';
-import { noSuchIndex } from './search-error.ts';
+import type { SearchCall, SearchHandler } from './search-call.ts';
+import { noSuchIndex, SearchError } from './search-error.ts';
 
 /** Writes the fields of each key, or nil for one that is not in the index. */
 export async function getDocuments(call: SearchCall, node: SearchNode): Promise<void> {
@@ -22,6 +23,19 @@ export async function getDocuments(call: SearchCall, node: SearchNode): Promise<
     else reply.array(content.length);
     for (const text of content ?? []) reply.bulkLatin1(text);
   }
+}
+
+/** A change that deletes documents waits for its index as a search does. It does so before its turn, in which it would hold up all other changes. */
+export function whenIndexed(change: SearchHandler): SearchHandler {
+  return async (call) => {
+    try {
+      if (deletesIndexed(call.server, call.words)) await findTerms(call, call.server, 'search', ['*', 'LIMIT', '0', '0', 'TIMEOUT', '0']);
+    } catch (error) {
+      // The change has errors of its own.
+      if (!(error instanceof SearchError)) throw error;
+    }
+    return change(call);
+  };
 }
 
 /** As in Redis, the key need not be in the index. */

@@ -18,7 +18,7 @@ export interface IndexFigures {
   readonly shardCount: number;
   /** The sum over the shards of the part of their keys that the first scan has passed. */
   readonly scannedShares: number;
-  /** When a document was last added, by the node's clock. */
+  /** When a document was last added, by the node's clock. It is now while keys wait to be indexed. */
   readonly addedAtMs: number;
   readonly indexingMs: number;
   /** The documents that could not be indexed, by the name of the field that was the reason. */
@@ -47,7 +47,7 @@ export interface Questions {
   cancel: [question: object, answer: undefined];
   /** Ends the questions and searches of a search thread that has failed. Theirs are the negative numbers. */
   forget: [question: object, answer: undefined];
-  figures: [question: { readonly index: string }, answer: IndexFigures];
+  figures: [question: { readonly index: string; readonly waitMs?: number }, answer: IndexFigures];
   tags: [question: { readonly index: string; readonly field: string; readonly reader: string | undefined }, answer: string[]];
 }
 

@@ -1,4 +1,4 @@
-/** Keys change between the moment at which a search finds them and that at which it reads them. Hits, order and values still fit together. */
+/** Keys change between the moment at which a search finds them and that at which it reads them. Hits, order and values still fit together. A question waits only for what it needs. */
 import { expect, test } from 'vitest';
 import type { Clock } from '../../../src/base/clock.ts';
 import { keySlot } from '../../../src/base/crc16.ts';
@@ -7,7 +7,7 @@ import { planAggregation } from '../../../src/families/search/aggregate/aggregat
 import { parseCreate } from '../../../src/families/search/definitions/parse.ts';
 import { planSearch } from '../../../src/families/search/query/search-plan.ts';
 import type { Hit, HitPage, SearchRequest, Statistics } from '../../../src/families/search/query-tree.ts';
-import type { Answer } from '../../../src/families/search/questions.ts';
+import type { Answer, IndexFigures } from '../../../src/families/search/questions.ts';
 import { Scheduler } from '../../../src/families/search/shard/scheduler.ts';
 import { seed } from '../../unit/base/seed.ts';
 import { CommandBench } from '../../unit/commands/command-bench.ts';
@@ -24,10 +24,10 @@ class Rig {
   readonly scheduler: Scheduler;
   #writeCount = 0;
 
-  constructor(count: number) {
+  constructor(count: number, definitions = [definition]) {
     let uptimeMs = 0;
     const clock = { now: () => this.bench.nowMs, uptimeMs: () => uptimeMs += 0.5 } as unknown as Clock;
-    this.bench.control.definitions.replace([definition]);
+    this.bench.control.definitions.replace(definitions);
     this.scheduler = new Scheduler({ keyspace: this.keyspace, control: this.bench.control, clock });
     this.scheduler.step();
     for (let i = 0; i < count; i++) this.write('HSET', `d${i}`, 'owner', 'ann', 'rank', `${i}`, 'name', `red n${1000 + i}`, 'v', vector(i));
@@ -52,6 +52,10 @@ class Rig {
       between(step);
     }
     return answers[0]!;
+  }
+
+  figuresOf(index: string, waitMs = Infinity): IndexFigures {
+    return (this.ask({ kind: 'figures', index, waitMs }) as { value: IndexFigures }).value;
   }
 
   search(request: SearchRequest, between?: (step: number) => void, statistics?: Statistics): { total: number; hits: Hit[] } {
@@ -111,6 +115,35 @@ test('a search that ends at any step leaves nothing in the arena', () => {
     isAnswered = 'value' in rig.ask({ kind: 'search', request: searching('red'), timeoutMs }, () => rig.write('HSET', 'd0', 'owner', 'ann'));
     rig.settle();
     expect(rig.keyspace.arena.usedBytes).toBe(before);
+  }
+});
+
+test(`a question waits only for the writes to its own index (TEST_SEED=${seed})`, () => {
+  const random = new Random(seed);
+  const names = ['a', 'b', 'ab'];
+  const rig = new Rig(0, names.map((name) => parseCreate(`${name} PREFIX 1 ${name} SCHEMA n NUMERIC`.split(' '))));
+  const keys = new Set<string>();
+  const write = (key: string): void => rig.write('HSET', key, 'n', `${keys.add(key).size}`);
+  for (let i = 0; i < 1000; i++) write(`a${i}`);
+  write('b0');
+  expect(rig.figuresOf('b').documentCount).toBe(1);
+  expect(rig.figuresOf('a', 0).documentCount).toBeLessThan(50);
+  for (let round = 0; round < 300; round++) {
+    for (let left = random.below(30); left > 0; left--) write(`${names[random.below(3)]}${random.below(2000)}`);
+    const name = names[random.below(3)]!;
+    expect(rig.figuresOf(name).documentCount).toBe([...keys].filter((key) => key.startsWith(name)).length);
+  }
+});
+
+test('a graph is built after the keys are indexed, and until then only its own TIMEOUT ends a search by a vector', () => {
+  const graphed = parseCreate('i PREFIX 1 d SCHEMA v VECTOR HNSW 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2'.split(' '));
+  const rig = new Rig(0, [graphed]);
+  for (let i = 0; i < 1100; i++) rig.write('HSET', `d${i}`, 'v', vector(i));
+  expect(rig.figuresOf('i').unlinkedCount).toBeGreaterThan(1095);
+  for (const query of ['*=>[KNN 1 @v $v]', '@v:[VECTOR_RANGE 0.5 $v]']) {
+    const { request } = planSearch(graphed, [query, 'PARAMS', '2', 'v', vector(7).toString('latin1'), 'DIALECT', '2']);
+    expect(rig.ask({ kind: 'search', request, timeoutMs: 1, waitMs: Infinity })).toMatchObject({ value: { hits: [{ key: 'd7' }] } });
+    expect(rig.ask({ kind: 'search', request, timeoutMs: 1, waitMs: 1 })).toEqual({ refusal: 'Timeout limit was reached' });
   }
 });
 

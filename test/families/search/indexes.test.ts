@@ -226,3 +226,23 @@ test('the largest definition survives a rewrite of the AOF, and a reload', async
   for (const reload of ['DEBUG LOADAOF', 'DEBUG RELOAD']) expect([await call(reload), await keys('i', '@f1023:{x}')]).toEqual(['OK', ['k']]);
   await call('CONFIG SET appendonly no');
 });
+
+test('while an index is being built no reply lacks keys unsaid, and nothing waits for it but its own queries and a drop with documents', async () => {
+  const [waiting, dropping, third] = [await connect(server), await connect(server), await connect(server)];
+  const text = 'thoroughly characteristic psychological straightforwardness '.repeat(25);
+  const notYet = 'Timeout limit was reached while keys were still being indexed';
+  await client.pipeline(Array.from({ length: 1500 }, (_, i) => ['HSET', `d:${i}`, 't', text]));
+  await third.call('HELLO', 3);
+  await call('FT.CREATE other PREFIX 1 o: SCHEMA t TEXT');
+  await keys('other', '*');
+  await call('FT.CREATE i PREFIX 1 d: SCHEMA t TEXT PHONETIC dm:en');
+  await call('FT.SYNUPDATE i group a b');
+  const whole = waiting.call('FT.SEARCH', 'i', '*', 'LIMIT', 0, 0);
+  for (const query of ['SEARCH i *', 'SEARCH i thoroughly', 'AGGREGATE i * WITHCURSOR']) expect(await call(`FT.${query} TIMEOUT 1`)).toMatchObject({ text: notYet });
+  expect(asMap(await third.call('FT.SEARCH', 'i', '*', 'NOCONTENT', 'TIMEOUT', 1)).get('warning')).toEqual(['Timeout limit was reached', notYet]);
+  const dropped = dropping.call('FT.DROPINDEX', 'i', 'DD');
+  expect([await keys('other', '*'), await call('FT.SYNUPDATE other group a b'), await call('FT.ALIASADD alias other')]).toEqual([[], 'OK', 'OK']);
+  expect(await call('FT.SEARCH i * TIMEOUT 1')).toMatchObject({ text: notYet });
+  expect([await whole, await dropped, await call('DBSIZE')]).toEqual([[1500], 'OK', 0]);
+  for (const each of [waiting, dropping, third]) each.close();
+});

@@ -10,7 +10,7 @@ import { Work } from '../query/work.ts';
 import type { HitPage, HitSource, SearchRequest, Statistics } from '../query-tree.ts';
 import type { IndexDefinition } from '../schema.ts';
 import type { SearchCall } from '../search-call.ts';
-import { isTimeout, SearchError, timeoutReached } from '../search-error.ts';
+import { isTimeout, pageAfter, SearchError } from '../search-error.ts';
 import { type Settings, settingsOf } from '../settings.ts';
 import { mergeStatistics, needsStatistics } from '../statistics.ts';
 import { noteDialect } from '../usage.ts';
@@ -90,6 +90,7 @@ export async function findHits<Command extends QueryPart['command']>(
     const variant = variantOf(plan);
     const sources = targets === undefined ? openHits(node, requestOf(plan, call.reader, variant), timeOf(plan)) : await openOnAll(node, targets, plan, { ...asked, variant });
     const work = new Work(node.indexes.clock, plan.time, node.signal);
+    work.canWarn = call.reply.resp === 3 || command.startsWith('hybrid');
     return { plan, work, source: mergeHits(sources, plan.request, work) };
   });
 }
@@ -128,7 +129,7 @@ async function openOnAll(node: SearchNode, targets: readonly Target[], plan: Pla
     if (needsStatistics(plan.request)) statistics = await surveyAll(node, targets, plan, query);
   } catch (error) {
     if (!plan.time.isLenient || !isTimeout(error)) throw error;
-    return [{ next: async () => ({ total: 0, hits: [], isLast: true, warnings: [timeoutReached] }), close() {} }];
+    return [{ next: async () => pageAfter(error), close() {} }];
   }
   const sources: HitSource[] = [];
   try {

@@ -1,6 +1,6 @@
 /** Merges the hits of shards, or of nodes, into one source. */
 import type { Hit, HitPage, HitSource, Nearest, SearchRequest } from '../query-tree.ts';
-import { isTimeout, timeoutReached } from '../search-error.ts';
+import { isTimeout, notYetIndexed, pageAfter, SearchError } from '../search-error.ts';
 import { bytesOf, type Work } from './work.ts';
 
 interface Input {
@@ -61,13 +61,14 @@ class MergedHits implements HitSource {
     for (const [i, source] of this.#sources.entries()) if (this.#inputs?.[i]!.page.isLast !== true) source.close();
   }
 
-  /** A source whose time was over before it had found anything has no hits for a lenient query. */
   async #pageOf(source: HitSource): Promise<HitPage> {
-    const { time, warnings, profiles } = this.#work;
+    const { time, warnings, canWarn, profiles } = this.#work;
     const page = await source.next().catch((error: unknown): HitPage => {
       if (!time.isLenient || !isTimeout(error)) throw error;
-      return { total: 0, hits: [], isLast: true, warnings: [timeoutReached] };
+      return pageAfter(error);
     });
+    // Redis has indexed a key when it answers the write or ends a load, so its clients do not expect to miss one.
+    if (!canWarn && page.warnings?.includes(notYetIndexed) === true) throw new SearchError(notYetIndexed);
     for (const warning of page.warnings ?? []) warnings.add(warning);
     profiles.push(...page.profiles ?? []);
     return page;

@@ -20,6 +20,8 @@ export class Work {
   isOver = false;
   /** What the sources of hits have told. */
   readonly warnings = new Set<string>();
+  /** Whether the reply has a place for them. */
+  canWarn = true;
   readonly profiles: Profile[] = [];
   readonly time: TimeLimit;
   /** Is the query's own once it has ended. */

@@ -3,7 +3,7 @@ import type { Clock } from '../../../base/clock.ts';
 import { type Control, Setting } from '../../../channel/control.ts';
 import { Glob } from '../../../structures/glob.ts';
 import type { SearchRequest, Statistics } from '../query-tree.ts';
-import { isTimeout, timeoutReached } from '../search-error.ts';
+import { isTimeout, notYetIndexed, timeoutReached } from '../search-error.ts';
 import { nodesOf } from '../statistics.ts';
 import { DocumentWord, Fact } from './document.ts';
 import { fieldNumber, surveyIndex, withOwnTerms } from './expansion.ts';
@@ -28,7 +28,8 @@ import type { VectorFilter } from './vector-search.ts';
 export interface Budget {
   leftMs: number;
   readonly isLenient: boolean;
-  /** Whether the search has stopped waiting for its index, or looking for matches. */
+  /** Whether the search has stopped waiting for its index, and whether it has stopped looking for matches. */
+  isEarly: boolean;
   isShort: boolean;
 }
 
@@ -86,8 +87,8 @@ export function* evaluate(parts: EvaluationParts, request: SearchRequest, statis
   return results;
 }
 
-export function warningsOf({ warnings = [] }: Statistics, { isShort }: Budget): readonly string[] {
-  return isShort && !warnings.includes(timeoutReached) ? [...warnings, timeoutReached] : warnings;
+export function warningsOf({ warnings = [] }: Statistics, { isEarly, isShort }: Budget): readonly string[] {
+  return isEarly || isShort ? [...new Set([...warnings, timeoutReached, ...(isEarly ? [notYetIndexed] : [])])] : warnings;
 }
 
 /** Takes matches in any order, and gives them to the results in theirs. */

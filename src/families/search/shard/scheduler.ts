@@ -1,17 +1,18 @@
 /**
  * Shares a worker's time between questions and the upkeep of indexes, in steps of about a millisecond.
  *
- *   asked -> waiting, until the keys that had changed before it are applied and its index is built -> reading, by turns with others -> answered
+ *   asked -> waiting, until its index is built and has the keys that had changed before -> reading, by turns with others -> answered
  *
- * Changes go on beside the readings (readers.ts), so a slow one holds up nobody. Graphs get a piece of each step in which their index has no readers.
+ * Changes go on beside the readings (readers.ts), so a slow one holds up nobody. Graphs get a piece of each step in which no keys are left to index and their index has no readers.
  */
 import { ColdReadError } from '../../../cold/cold-files.ts';
 import type { ShardIndexes, ShardIndexesParts } from '../../../commands/call/indexes.ts';
 import { ArenaFullError } from '../../../memory/arena.ts';
 import { oom, unreadableValue } from '../../../protocol/errors.ts';
-import type { HitPage } from '../query-tree.ts';
-import type { Answer, Question } from '../questions.ts';
-import { noSuchIndex, SearchError, timeoutReached } from '../search-error.ts';
+import type { HitPage, SearchRequest } from '../query-tree.ts';
+import type { Answer, Question, Time } from '../questions.ts';
+import { noSuchIndex, notYetIndexed, SearchError, timeoutReached } from '../search-error.ts';
+import { nodesOf } from '../statistics.ts';
 import { type Budget, evaluate, type EvaluationParts, tagsOf, warningsOf } from './evaluation.ts';
 import { surveyIndex } from './expansion.ts';
 import type { Reader } from './readers.ts';
@@ -24,7 +25,7 @@ import { Upkeep } from './upkeep.ts';
 interface Asked {
   readonly question: Exclude<Question, { kind: 'cancel' | 'forget' }>;
   readonly answer: (answer: Answer) => void;
-  /** The `appliedCount` at which all earlier writes are in the indexes, and the time of the question. */
+  /** The last ticket of the changed keys, and the time, when the question came. */
   readonly ticket: number;
   readonly askedMs: number;
 }
@@ -46,6 +47,8 @@ const [upkeepMs, readingMs, tidyingMs] = [0.4, 0.6, 0.5];
 const figuresWaitMs = 250;
 /** The clock is read once for so many pieces of upkeep. */
 const piecesPerReading = 4;
+/** So many vectors take a few milliseconds to compare one by one. */
+const fewVectors = 1000;
 const cancelled = 'The search has been cancelled';
 
 export class Scheduler implements ShardIndexes {
@@ -69,20 +72,21 @@ export class Scheduler implements ShardIndexes {
     const { kind, id } = question as Question;
     if (kind === 'cancel') return answer({ value: this.#cancel(id) });
     if (kind === 'forget') return answer({ value: this.#forget() });
-    this.#waiting.push({ question: question as Asked['question'], answer, ticket: this.#upkeep.appliedCount + keyspace.changedKeys.count, askedMs: clock.now() });
+    this.#waiting.push({ question: question as Asked['question'], answer, ticket: keyspace.changedKeys.lastTicket, askedMs: clock.now() });
   }
 
   step(): boolean {
     const upkeep = this.#upkeep;
     upkeep.nowMs = this.#parts.clock.now();
     upkeep.follow();
+    upkeep.prefer(this.#awaitedIndexes());
     const fromMs = this.#parts.clock.uptimeMs();
     const isBusy = this.#keepUp();
     if (isBusy) upkeep.charge(this.#parts.clock.uptimeMs() - fromMs);
     if (this.#waiting.length > 0) this.#waiting = this.#waiting.filter((asked) => !this.#admit(asked));
     const hadReadings = this.#readings.length > 0;
     this.#read();
-    const isUntidy = this.#repeat(hadReadings || isBusy ? 0 : tidyingMs, 1, () => upkeep.tidy());
+    const isUntidy = this.#repeat(hadReadings || isBusy ? 0 : tidyingMs, 1, () => upkeep.tidy(isBusy));
     return isBusy || isUntidy || this.#readings.length > 0 || this.#waiting.length > 0 || this.#parts.keyspace.changedKeys.first !== 0;
   }
 
@@ -98,6 +102,14 @@ export class Scheduler implements ShardIndexes {
     }
     this.#duties.reverse();
     return this.#duties.map((piece) => this.#repeat(upkeepMs, piecesPerReading, piece)).includes(true);
+  }
+
+  #awaitedIndexes(): string[] {
+    const names = new Set<string>();
+    for (const { question, ticket } of this.#waiting) {
+      if (question.kind !== 'page' && question.kind !== 'close' && this.#upkeep.isBehind(indexOf(question), ticket)) names.add(indexOf(question));
+    }
+    return [...names];
   }
 
   /** Questions about open results are let through, so that those are freed. */
@@ -122,8 +134,8 @@ export class Scheduler implements ShardIndexes {
 
   /** Begins to answer a question, unless it has to wait. */
   #admit({ question, answer, ticket, askedMs }: Asked): boolean {
-    const { timeoutMs = Infinity, waitMs = Infinity, isLenient = false } = 'request' in question ? question : {};
-    const budget = { leftMs: timeoutMs, isLenient, isShort: false };
+    const { timeoutMs = Infinity, waitMs = Infinity, isLenient = false } = question as Partial<Time>;
+    const budget = { leftMs: timeoutMs, isLenient, isShort: false, isEarly: false };
     if (question.kind === 'page') return this.#readings.push({ id: question.id, answer, budget, steps: this.#page(question.search) }) > 0;
     if (question.kind === 'close') {
       this.#results.delete(question.search);
@@ -131,22 +143,25 @@ export class Scheduler implements ShardIndexes {
       return true;
     }
     const upkeep = this.#upkeep;
-    const name = 'request' in question ? question.request.index : question.index;
+    const name = indexOf(question);
     const index = upkeep.indexNamed(name);
     const isBuilt = index === undefined || (index.scannedShare === 1 && index.expiredBy(askedMs) === 0);
-    if (upkeep.appliedCount < ticket || upkeep.isUpdating || !(isBuilt || (question.kind === 'figures' && upkeep.nowMs >= askedMs + figuresWaitMs))) {
+    const isBehind = upkeep.isBehind(name, ticket);
+    if (isBehind || upkeep.isUpdating || !(isBuilt || (question.kind === 'figures' && upkeep.nowMs >= askedMs + figuresWaitMs))) {
       if (upkeep.nowMs < askedMs + waitMs) return false;
-      budget.isShort = upkeep.appliedCount < ticket || !isBuilt || upkeep.isChanging(index!);
+      budget.isEarly = isBehind || !isBuilt || upkeep.isChanging(index!);
     }
     if (index === undefined) answer({ refusal: noSuchIndex(name).message });
-    else if (question.kind === 'figures') answer({ value: index.figures });
-    else if (budget.isShort && !isLenient) answer({ refusal: timeoutReached });
+    else if (question.kind === 'figures') answer({ value: { ...index.figures, ...(budget.isEarly && { addedAtMs: upkeep.nowMs }) } });
+    else if (budget.isEarly && !isLenient) answer({ refusal: timeoutReached });
     else this.#begin(question, answer, index, budget);
     return true;
   }
 
   #begin(question: Query, answer: Asked['answer'], index: ShardIndex, budget: Budget): void {
     const { control, clock } = this.#parts;
+    // Only a query's own TIMEOUT counts what it loses to an index that is not complete.
+    if ('request' in question && question.waitMs === Infinity && lacksGraph(index, question.request)) budget.leftMs = Infinity;
     const reader = index.readers.open(clock.uptimeMs());
     const parts = { index, reader, budget, control, clock, source: this.#source, upkeep: this.#upkeep, nowMs: this.#upkeep.nowMs };
     const steps = this.#answer(question, parts, () => {
@@ -202,11 +217,21 @@ export class Scheduler implements ShardIndexes {
   }
 }
 
+function indexOf(question: Exclude<Asked['question'], { kind: 'page' | 'close' }>): string {
+  return 'request' in question ? question.request.index : question.index;
+}
+
+/** Whether a request is slow because the graph of a vector field that it searches is still being built. */
+function lacksGraph({ columns }: ShardIndex, { query, nearest }: SearchRequest): boolean {
+  return columns.some(({ vectors }) => vectors !== undefined && vectors.unlinkedCount > fewVectors
+    && [nearest, ...nodesOf(query).filter((node) => node.kind === 'vector-range')].some((search) => search?.field === vectors.field.name));
+}
+
 /** A reading changes no index, so whatever fails in it harms nothing else. */
 function goOn({ steps, budget, view, isCancelled }: Reading): Answer | undefined {
   view?.reader.enter();
   try {
-    const { done, value } = budget.leftMs > 0 && !isCancelled ? steps.next() : steps.throw(new SearchError(isCancelled ? cancelled : timeoutReached));
+    const { done, value } = budget.leftMs > 0 && !isCancelled ? steps.next() : steps.throw(new SearchError(isCancelled ? cancelled : budget.isEarly ? notYetIndexed : timeoutReached));
     return done === true ? { value } : undefined;
   } catch (error) {
     if (error instanceof SearchError) return { refusal: error.message };

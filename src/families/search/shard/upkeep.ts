@@ -23,6 +23,8 @@ interface Kept {
   readonly graphs: readonly GraphKeeper[];
   /** Gives the keys that the index lacks, and undefined in between. */
   readonly scan: Iterator<Key | undefined, void>;
+  /** The changed key up to which the index covers none, or 0. */
+  passed: number;
 }
 
 /** The files of graphs stay so long after their index has gone, since applications drop an index and make it again. */
@@ -31,8 +33,6 @@ const unusedFilesMs = 60_000;
 const patienceMs = 10;
 
 export class Upkeep {
-  /** The number of changed keys that have been taken so far. The last may still be being indexed. */
-  appliedCount = 0;
   /** The time of the step in hand. */
   nowMs = 0;
   readonly #parts: ShardIndexesParts;
@@ -43,10 +43,11 @@ export class Upkeep {
   #updatedSlot = 0;
   #updated: readonly ShardIndex[] = [];
   #stored: unknown;
-  /** Indexes that are being built take turns. */
+  /** Indexes that are being built take turns, and so do those that questions wait for. */
   #turn = 0;
   #definitions: readonly IndexDefinition[] = [];
   #kept: Kept[] = [];
+  #awaited: Kept | undefined;
   readonly #dropped: { readonly index: ShardIndex; readonly freeing: Steps }[] = [];
   #tidyAtMs = Infinity;
 
@@ -79,7 +80,20 @@ export class Upkeep {
   }
 
   indexNamed(name: string): ShardIndex | undefined {
-    return this.#kept.find(({ index }) => index.definition.name === name)?.index;
+    return this.#keptNamed(name)?.index;
+  }
+
+  /** Whether keys of an index may wait that had changed when a ticket was the last. The one that has been taken last may still be being indexed. */
+  isBehind(name: string, ticket: number): boolean {
+    const { changedKeys } = this.#parts.keyspace;
+    const kept = this.#keptNamed(name);
+    const next = kept === undefined ? 0 : changedKeys.behind(kept.passed);
+    return next !== 0 && !changedKeys.cameAfter(next, ticket);
+  }
+
+  /** Has the changed keys of one of these indexes come before all others in this step. */
+  prefer(names: readonly string[]): void {
+    this.#awaited = names.length === 0 ? undefined : this.#keptNamed(names[this.#turn % names.length]!);
   }
 
   /** Whether an index still has a key as the document with this serial number, and the key has not changed since. In doubt it has. */
@@ -131,19 +145,25 @@ export class Upkeep {
     return true;
   }
 
-  /** Applies the oldest changed key. Returns false if there is none, or it waits for a search that has just begun. */
+  /** Applies the oldest changed key, of the preferred index if there is one. Returns false if there is none, or it waits for a search that has just begun. */
   applyChange(): boolean {
     if (this.resume()) return true;
     const { arena, changedKeys } = this.#parts.keyspace;
-    const record = changedKeys.first;
+    const awaited = this.#awaited;
+    const previous = awaited?.passed ?? 0;
+    const record = changedKeys.behind(previous);
     if (record === 0) return false;
     const key = { slot: changedKeys.slotOf(record), bytes: arena.u8, offset: keyOffsetOf(arena.i32, record), length: keyLengthOf(arena.i32, record) };
+    if (awaited?.index.covers(key) === false) {
+      awaited.passed = record;
+      return true;
+    }
     const indexes = this.#kept.map(({ index }) => index).filter((index) => index.covers(key));
     if (indexes.some((index) => this.#isHeld(index))) return false;
     this.#begin(indexes, key, changedKeys.orderOf(record));
     // The key is noted again if it changes while it is being indexed.
-    changedKeys.removeFirst();
-    this.appliedCount++;
+    changedKeys.removeBehind(previous);
+    for (const kept of this.#kept) if (kept.passed === record) kept.passed = previous;
     return true;
   }
 
@@ -171,15 +191,19 @@ export class Upkeep {
     return false;
   }
 
-  /** Does work that no search waits for. Returns false if there is none. */
-  tidy(): boolean {
+  /** Does work that no search waits for. Returns false if there is none. To link a vector takes as long as to index dozens of keys, so those come first. */
+  tidy(hasKeysToIndex: boolean): boolean {
     if (this.isUpdating) return false;
     const dropped = this.#dropped.findIndex(({ index }) => index.readers.isEmpty);
     if (dropped >= 0) {
       if (this.#dropped[dropped]!.freeing.next().done === true) this.#dropped.splice(dropped, 1);
       return true;
     }
-    return this.#kept.some(({ index, graphs }) => index.readers.isEmpty && index.scannedShare === 1 && graphs.length > 0 && this.#hasRoom() && graphs.some((graph) => graph.work()));
+    return !hasKeysToIndex && this.#kept.some(({ index, graphs }) => index.readers.isEmpty && index.scannedShare === 1 && graphs.length > 0 && this.#hasRoom() && graphs.some((graph) => graph.work()));
+  }
+
+  #keptNamed(name: string): Kept | undefined {
+    return this.#kept.find(({ index }) => index.definition.name === name);
   }
 
   #isHeld({ readers }: ShardIndex): boolean {
@@ -200,7 +224,7 @@ export class Upkeep {
     const index = this.newIndex(definition);
     const graphs = index.columns.flatMap(({ vectors }) => (vectors !== undefined && vectors.field.algorithm !== 'FLAT' ? new GraphKeeper(vectors, this.#parts) : []));
     if (skipsScan) index.scannedShare = 1;
-    return [{ index, graphs, scan: this.#scan(index) }];
+    return [{ index, graphs, scan: this.#scan(index), passed: 0 }];
   }
 
   #hasRoom(): boolean {
