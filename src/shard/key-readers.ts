@@ -40,12 +40,17 @@ export function waitReader(keyspaces: readonly Keyspace[], held: () => readonly 
 
 /** Notes the keys that indexes cover (keyspace/changed-keys.ts). `runOrder` is greater for each later run of any shard. */
 export function indexReader(keyspaces: readonly Keyspace[], definitions: DefinitionStore, runOrder: () => number): EffectReader {
-  let order = 0;
+  // A door executes a batch shard by shard, so runs of different shards do not come in their order.
+  const lastOrders = new Float64Array(keyspaces.length);
+  let [lastRun, order] = [0, 0];
   return {
     change(_event, { db, slot, bytes, offset, length }): undefined {
       if (db !== 0 || !definitions.covers(bytes, offset, length)) return;
-      order = Math.max(runOrder(), order * (1 + Number.EPSILON));
-      keyspaces[slot % keyspaces.length]!.changedKeys.add(slot, bytes, offset, length, order);
+      const run = runOrder();
+      const shard = slot % keyspaces.length;
+      order = lastOrders[shard] = Math.max(run, Math.max(lastOrders[shard]!, run === lastRun ? order : 0) * (1 + Number.EPSILON));
+      lastRun = run;
+      keyspaces[shard]!.changedKeys.add(slot, bytes, offset, length, order);
     },
     // The keyspace notes that by itself, since loads change databases without effects.
     changeDatabases() {},

@@ -69,6 +69,15 @@ test('HIGHLIGHT marks what the query has asked for, in the fields that it names'
     .toMatchObject([{ text: 'HIGHLIGHT is limited to 100000 words of a value' }, { text: 'Property `c` is not in schema' }]);
 });
 
+test('ties come in the order of writing, also from a pipeline or a transaction over both shards', async () => {
+  await call('FT.CREATE i SCHEMA g TAG');
+  const written = Array.from({ length: 60 }, (_, i) => `d:${i * 7 % 60}`);
+  const writes = written.map((key) => ['HSET', key, 'g', 'same']);
+  await client.pipeline([...writes.slice(0, 20), ['MULTI'], ...writes.slice(20, 40), ['EXEC']]);
+  await client.pipeline(writes.slice(40));
+  expect(await call('FT.SEARCH i * NOCONTENT LIMIT 0 60')).toEqual([60, ...written]);
+});
+
 test('a transaction searches what it has written', async () => {
   const replies = await client.pipeline([['MULTI'], ['FT.CREATE', 'i', 'SCHEMA', 'g', 'TAG'], ['HSET', 'k', 'g', 'x'], ['FT.SEARCH', 'i', '@g:{x}', 'NOCONTENT'], ['EXEC']]);
   expect(replies.at(-1)).toEqual(['OK', 1, [1, 'k']]);
