@@ -20,6 +20,8 @@ const keys = async (index: string, query: string, asked = client) =>
 const figure = async (index: string, name: string) => asMap(await client.call('FT.INFO', index)).get(name);
 const infoOf = async (name: string) => Number(new RegExp(`^${name}:(\\d+)`, 'm').exec(String(await client.call('INFO', 'everything')))![1]);
 const files = () => readdirSync(`${server.dir}/search-graphs`).map((name) => `${server.dir}/search-graphs/${name}`);
+const box = (west: number, south: number, east: number, north: number): string =>
+  `POLYGON ((${west} ${south}, ${east} ${south}, ${east} ${north}, ${west} ${north}, ${west} ${south}))`;
 const documents = (count: number) => Array.from({ length: count }, (_, i) => ['HSET', `d:${i}`, 't', `common word${i} other${i % 7}`, 'g', `tag${i % 50}`, 'n', i]);
 
 beforeAll(async () => {
@@ -76,6 +78,41 @@ test('ties come in the order of writing, also from a pipeline or a transaction o
   await client.pipeline([...writes.slice(0, 20), ['MULTI'], ...writes.slice(20, 40), ['EXEC']]);
   await client.pipeline(writes.slice(40));
   expect(await call('FT.SEARCH i * NOCONTENT LIMIT 0 60')).toEqual([60, ...written]);
+});
+
+test('HAMMING scores by the bits in which payloads differ, and BM25STD.TANH keeps the usual score below 1', async () => {
+  await call('FT.CREATE i PAYLOAD_FIELD p SCHEMA t TEXT');
+  await client.pipeline([['HSET', 'far', 't', 'word', 'p', 'af'], ['HSET', 'same', 't', 'word', 'p', 'aa'], ['HSET', 'longer', 't', 'rare', 'p', 'aaa']]);
+  expect(await call('FT.SEARCH i * NOCONTENT WITHSCORES SCORER HAMMING PAYLOAD aa')).toEqual([3, 'same', '1', 'far', '0.25', 'longer', '0']);
+  const scoreBy = async (scorer: string): Promise<number> => Number((await call('FT.SEARCH i rare NOCONTENT WITHSCORES SCORER', scorer) as string[])[2]);
+  expect(await scoreBy('BM25STD.TANH')).toBeCloseTo(Math.tanh(await scoreBy('BM25STD') / 4), 10);
+});
+
+test.each([['greek', 'δρόμος', 'δρόμοι'], ['indonesian', 'membaca', 'dibaca']])('a word in %s finds others of its stem', async (language, written, asked) => {
+  await client.pipeline([['FT.CREATE', 'i', 'LANGUAGE', language, 'SCHEMA', 't', 'TEXT'], ['HSET', 'k', 't', written]]);
+  expect([await keys('i', asked), await call('FT.SEARCH i', asked, 'VERBATIM')]).toEqual([['k'], [0]]);
+});
+
+test('shapes are compared in all four relations, and on the sphere along great circles', async () => {
+  await call('FT.CREATE i SCHEMA flat GEOSHAPE FLAT round GEOSHAPE SPHERICAL');
+  const shapes = { around: box(-60, 10, 60, 80), across: box(30, 50, 50, 55), inside: 'POINT (0 55)', north: 'POINT (0 62)', south: 'POINT (0 42)' };
+  await client.pipeline(Object.entries(shapes).map(([key, shape]) => ['HSET', key, 'flat', shape, 'round', shape]));
+  const found = async (field: string, relation: string): Promise<string> =>
+    (await call('FT.SEARCH i', `@${field}:[${relation} $s]`, 'NOCONTENT', 'DIALECT', 2, 'PARAMS', 2, 's', box(-40, 40, 40, 60)) as string[]).slice(1).join(' ');
+  expect(await Array.fromAsync(['WITHIN', 'CONTAINS', 'INTERSECTS', 'DISJOINT'], (relation) => found('flat', relation)))
+    .toEqual(['inside south', 'around', 'around across inside south', 'north']);
+  expect(await found('round', 'WITHIN')).toBe('inside north');
+});
+
+test('a facet counts all elements of a JSON array in dialect 3, which search-default-dialect can choose', async () => {
+  await call('FT.CREATE i ON JSON SCHEMA $.kinds[*] AS kinds TAG');
+  await client.pipeline([['JSON.SET', 'a', '$', '{"kinds":["x","y"]}'], ['JSON.SET', 'b', '$', '{"kinds":["y"]}']]);
+  const facets = () => call('FT.AGGREGATE i * GROUPBY 1 @kinds REDUCE COUNT 0 AS c SORTBY 1 @kinds');
+  expect(await facets()).toEqual([2, ['kinds', 'x', 'c', '1'], ['kinds', 'y', 'c', '1']]);
+  await call('CONFIG SET search-default-dialect 3');
+  const counted = await facets();
+  await call('CONFIG SET search-default-dialect 1');
+  expect(counted).toEqual([2, ['kinds', 'x', 'c', '1'], ['kinds', 'y', 'c', '2']]);
 });
 
 test('a transaction searches what it has written', async () => {

@@ -156,6 +156,15 @@ describe('one node', () => {
     await run(single, 'CONFIG SET search-on-timeout return');
   });
 
+  test('ends a query without a TIMEOUT after search-timeout, with the rows so far and a warning', async () => {
+    const third = await connect(server);
+    await third.pipeline([['HELLO', 3], ['CONFIG', 'SET', 'search-timeout', 20]]);
+    const reply = asMap(await run(third, 'FT.AGGREGATE i * LOAD 1 @n', ...slowSteps.slice(0, 8)));
+    await run(third, 'CONFIG SET search-timeout 500');
+    third.close();
+    expect([reply.get('warning'), (reply.get('results') as Reply[]).length < count]).toEqual([['Timeout limit was reached'], true]);
+  });
+
   test('indexes and searches beside a slow query, which takes none of the main thread', async () => {
     const slow = await connect(server);
     const state = { isOver: false };
