@@ -9,7 +9,9 @@ import type { BrokenServer } from './broken-servers.ts';
 import { aloneCommands, clusterCommands, others } from './door-commands.ts';
 
 const seed = 7;
-const pointsMax = 1;
+
+/** A change of role has many steps, and none may be left half done. */
+const pointsMaxOf = (command: string): number => (/^(REPLICAOF|SLAVEOF)/.test(command) ? Infinity : 1);
 
 // In the short run door.test.ts has defects in the door.
 describe.runIf(isLong).each([
@@ -23,7 +25,7 @@ describe.runIf(isLong).each([
   it('goes on after defects in all commands of the door', async () => {
     const random = new Random(seed);
     const problems: string[] = [];
-    for (const command of commands) problems.push(...await breakCommand({ server: its.server, random, pointsMax }, its.fill(command)));
+    for (const command of commands) problems.push(...await breakCommand({ server: its.server, random, pointsMax: pointsMaxOf(command.command) }, its.fill(command)));
     expect(problems, `seed ${seed}`).toEqual([]);
   }, 300_000);
 });

@@ -341,8 +341,12 @@ export class Replication implements Commands, StreamSource {
     Object.assign(this.#host.config.values, settings);
     this.#follower = follower;
     this.#isSettled = false;
-    this.sync.leaveRole();
-    const carryOut = (): Promise<void> => this.#carryOut({ before, former, follower, asksToLead });
+    let hasLeft = false;
+    const carryOut = async (): Promise<void> => {
+      if (!hasLeft) this.sync.leaveRole();
+      hasLeft = true;
+      await this.#carryOut({ before, former, follower, asksToLead });
+    };
     this.#settled = carryOut().catch(async (error: unknown) => {
       this.#host.noteDefect('a change of place in replication', error);
       this.history.isExact = false;
