@@ -31,6 +31,8 @@ interface Held {
   next: number;
   ripe: number;
   seen: number;
+  /** The last moment that was taken from it. */
+  moment: number;
 }
 
 const selectPrefix = Buffer.from('*2\r\n$6\r\nSELECT\r\n');
@@ -45,7 +47,7 @@ export class StreamMerger {
   readonly #sink: StreamSink;
 
   constructor(shardLogs: readonly StreamLog[], doorLogs: readonly StreamLog[], sink: StreamSink) {
-    this.#all = [...doorLogs, ...shardLogs].map((log, i) => ({ log, isDoors: i < doorLogs.length, pieces: [], position: 0, db: -1, next: 0, ripe: 0, seen: 0 }));
+    this.#all = [...doorLogs, ...shardLogs].map((log, i) => ({ log, isDoors: i < doorLogs.length, pieces: [], position: 0, db: -1, next: 0, ripe: 0, seen: 0, moment: 0 }));
     this.#shards = this.#all.slice(doorLogs.length);
     this.#sink = sink;
   }
@@ -116,10 +118,14 @@ export class StreamMerger {
     }
   }
 
-  /** Takes a moment from all logs. Returns false if some shard has not come to it. */
+  /** Takes a moment from all logs, or from those that a defect has left. Returns false if some shard has not come to it. */
   #takeMoment(moment: number): boolean {
-    if (!this.#shards.every(({ log, next, seen }) => next !== seen && log.momentAt(next) === moment)) return false;
-    for (const shard of this.#shards) take(shard, shard.next, this.#sink);
+    const left = this.#shards.filter((shard) => shard.moment !== moment);
+    if (!left.every(({ log, next, seen }) => next !== seen && log.momentAt(next) === moment)) return false;
+    for (const shard of left) {
+      take(shard, shard.next, this.#sink);
+      shard.moment = moment;
+    }
     this.#sink.moment(moment);
     return true;
   }

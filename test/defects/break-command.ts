@@ -17,6 +17,8 @@ export interface BrokenCommand {
   readonly state?: readonly string[];
   /** What the state has in it before the command and behind it, where it takes time until all of it is so. */
   readonly becomes?: readonly [before: string, after: string];
+  /** Whether the test breaks each of its calls, and not only one. */
+  readonly isTriedWhole?: boolean;
 }
 
 export interface Breaking {

@@ -10,9 +10,6 @@ import { aloneCommands, clusterCommands, others } from './door-commands.ts';
 
 const seed = 7;
 
-/** A change of role has many steps, and none may be left half done. */
-const pointsMaxOf = (command: string): number => (/^(REPLICAOF|SLAVEOF)/.test(command) ? Infinity : 1);
-
 // In the short run door.test.ts has defects in the door.
 describe.runIf(isLong).each([
   ['a server alone', startAlone, aloneCommands],
@@ -25,7 +22,7 @@ describe.runIf(isLong).each([
   it('goes on after defects in all commands of the door', async () => {
     const random = new Random(seed);
     const problems: string[] = [];
-    for (const command of commands) problems.push(...await breakCommand({ server: its.server, random, pointsMax: pointsMaxOf(command.command) }, its.fill(command)));
+    for (const command of commands) problems.push(...await breakCommand({ server: its.server, random, pointsMax: command.isTriedWhole === true ? Infinity : 1 }, its.fill(command)));
     expect(problems, `seed ${seed}`).toEqual([]);
   }, 300_000);
 });

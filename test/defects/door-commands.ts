@@ -50,13 +50,16 @@ export const aloneCommands: readonly BrokenCommand[] = [
   { command: 'ACL LOAD', before: ['ACL DELUSER bob joe', 'ACL DELROLE reader', 'ACL SETROLE reader ~a*', 'ACL SETUSER eve reset on nopass ~y +get'] },
   { command: 'HOTKEYS START METRICS 1 CPU DURATION 1', before: ['HOTKEYS STOP', 'HOTKEYS RESET'] },
   { command: 'MIGRATE 127.0.0.1 PEER k 0 500', before: ['SET k v'] },
+  // PSYNC has opened the stream. These two mark it, and a change of role has to get past the marks.
+  { command: 'BGSAVE', isTriedWhole: true },
+  { command: 'WAIT 0 0', isTriedWhole: true },
   {
     command: 'REPLICAOF 127.0.0.1 PEER', before: ['REPLICAOF NO ONE', 'SET who node'], state: ['GET who', 'SET x y'],
-    becomes: ['"node"\n"OK"', '"peer"\n{"text":"READONLY'],
+    becomes: ['"node"\n"OK"', '"peer"\n{"text":"READONLY'], isTriedWhole: true,
   },
   {
     command: 'SLAVEOF NO ONE', before: ['SLAVEOF 127.0.0.1 PEER'], state: ['GET who', 'SET x y'],
-    becomes: ['"peer"\n{"text":"READONLY', '"peer"\n"OK"'],
+    becomes: ['"peer"\n{"text":"READONLY', '"peer"\n"OK"'], isTriedWhole: true,
   },
 ];
 

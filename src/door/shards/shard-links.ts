@@ -188,18 +188,25 @@ export class ShardLinks {
 
   /**
    * Sends an order to every shard, at one place behind all commands so far. No command of another door comes between orders that are sent
-   * without an await. If this fails, some shards may have been sent theirs.
+   * without an await. If this fails, all shards have been sent theirs or none, since what some begin may wait for the others.
    */
   sendOrders(orders: readonly NumberedOrder[]): void {
     this.control.sequence.keep();
     this.enqueue();
     const batch = this.privateBatch();
+    let nextShard = 0;
+    const sendRest = (): void => orders.forEach((order, shard) => {
+      if (shard < nextShard) return;
+      const part = this.batches.partOf(batch, shard);
+      this.#links[shard]!.port.postMessage(order);
+      part.traits = Trait.order | Trait.slow | Trait.behindLongWrites;
+      nextShard = shard + 1;
+    });
     try {
-      orders.forEach((order, shard) => {
-        const part = this.batches.partOf(batch, shard);
-        this.#links[shard]!.port.postMessage(order);
-        part.traits = Trait.order | Trait.slow | Trait.behindLongWrites;
-      });
+      sendRest();
+    } catch (error) {
+      if (nextShard > 0) sendRest();
+      throw error;
     } finally {
       this.enqueue();
       // This may be in the middle of a client's command, where nothing is executed.

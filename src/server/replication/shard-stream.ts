@@ -34,7 +34,7 @@ export class ShardStream {
   readonly #moments = new Map<number, (position: number) => void>();
   readonly #ends: { readonly isReached: () => boolean; readonly found: (position: number) => void }[] = [];
   #nextMoment = -1;
-  #lastMoment: number | undefined;
+  #isClosing = false;
   #isPolled = false;
   /** When the speed of the stream was last looked at, and its position then. */
   readonly #sample = { atMs: 0, position: 0 };
@@ -126,9 +126,12 @@ export class ShardStream {
     await this.#reach(await this.#send('mark-stream', atMoment));
   }
 
-  /** Ends the stream. Resolves when all of it has been taken in. It can be called again after a failure: shards mark a closed stream no more. */
+  /** Ends the stream. Resolves when all of it has been taken in. A call after one that has failed gives up what is left of it. */
   async close(): Promise<void> {
-    await this.#reach(this.#lastMoment ??= await this.#send('close-stream', () => {}));
+    const hasFailed = this.#isClosing;
+    this.#isClosing = true;
+    const moment = await this.#send('close-stream', () => {});
+    if (!hasFailed) await this.#reach(moment);
   }
 
   async #send(order: 'mark-stream' | 'close-stream', atMoment: (position: number) => void): Promise<number> {
