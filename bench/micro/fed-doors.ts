@@ -128,7 +128,7 @@ function openDoor(door: number, memory: ShardMemory, soon: (callback: () => void
   const shards = new ThreadShards(attached, clock, () => undefined);
   const links = linksOf(attached, door, () => true);
   return new Door({
-    links: new ShardLinks({ door, links, control, clock, logControl: effectLogs[0]!.control, makeShard: shards.maker(ShardStats.create(rows.length)) }),
+    links: new ShardLinks({ door, links, control, clock, logControl: effectLogs[0]!.control, partsOf: (index) => shards.partsOf(index) }),
     control, stats: ShardStats.create(rows.length), clock, limits: defaultRequestLimits(), services: services([]), soon,
   });
 }

@@ -209,15 +209,15 @@ function openDoor(): { door: Door; work: () => boolean } {
     control, clock, keyspaces, effectWriters: links.map(({ effects }) => new EffectWriter(effects!)), scripts: scriptsOf({ clock, control }), random: new Random(1),
     onSlow: () => undefined,
   };
-  const shardAt = (index: number, parts: Partial<ShardParts>): Shard => new Shard({
-    ...shared, ...parts, index, stats: ShardStats.create(rows.length), hotKeys: control.hotKeysOf(index),
+  const partsOf = (index: number): ShardParts => ({
+    ...shared, index, stats: ShardStats.create(rows.length), hotKeys: control.hotKeysOf(index),
     lanes: attachLanes([{ requests: links[index]!.requests.memory, replies: links[index]!.replies.memory }]),
   });
   const door = new Door({
-    links: new ShardLinks({ links, control, clock, logControl: undefined, makeShard: (index, onFullReplies) => shardAt(index, { onFullReplies }) }),
+    links: new ShardLinks({ links, control, clock, logControl: undefined, partsOf }),
     control, stats: ShardStats.create(rows.length), clock, limits: defaultRequestLimits(), services: services(rules), soon: setImmediate,
   });
-  const shards = indexes.map((index) => shardAt(index, { worker: { takeBig: unasked, skipBig: () => undefined, executeOrder: unasked }, onFullReplies: () => door.deliveries.deliverAll() }));
+  const shards = indexes.map((index) => new Shard({ ...partsOf(index), worker: { takeBig: unasked, skipBig: () => undefined, executeOrder: unasked }, onFullReplies: () => door.deliveries.deliverAll() }));
   const runner = new Runner({ control, shardAt: (index) => shards[index]! });
   const work = (): boolean => {
     let hasWorked = false;

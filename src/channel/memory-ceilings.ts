@@ -37,6 +37,10 @@ export class MemoryCeilings {
     return Atomics.load(this.#words, countWord) === this.#shardCount;
   }
 
+  get areAnyKnown(): boolean {
+    return this.#words[countWord] !== 0;
+  }
+
   /** Returns by how much the sum may exceed what is in use. */
   excessBytes(limitBytes: number): number {
     return this.#shardCount * (2 * this.#marginBytes(limitBytes) + unitBytes);

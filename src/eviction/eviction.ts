@@ -14,6 +14,10 @@ import { type KeeperParts, LimitKeeper } from './limit-keeper.ts';
 const namesTarget = Uint8Array.from(rows, (row) => Number((row as ShardCommand).changesOtherDatabases === true));
 const selectId = rows.indexOf(select);
 
+export function hasLimit({ settings, databaseLimits }: Control): boolean {
+  return settings[Setting.maxmemory] !== 0 || databaseLimits.end !== 0;
+}
+
 export class Eviction {
   readonly #control: Control;
   readonly #parts: KeeperParts;
@@ -27,11 +31,6 @@ export class Eviction {
     this.#control = host.control;
     this.#parts = { control: host.control, keyspaces, own, clock, freeing: new Freeing(host, own, clock) };
     this.#node = new LimitKeeper(this.#parts, wholeNode);
-  }
-
-  /** Whether there is any limit. */
-  get isOn(): boolean {
-    return this.#control.settings[Setting.maxmemory] !== 0 || this.#control.databaseLimits.end !== 0;
   }
 
   /** Whether maxmemory lets commands that need memory be executed: there is some, or there will be. */

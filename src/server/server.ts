@@ -162,8 +162,8 @@ export function makeServer({ config, logger, clock, pool, workerThreads, logCont
   const lostSlots = new LostSlots(node);
   const records = new CommandRecords(node);
   const questions = new ScriptQuestions(node, (call, us) => services.countCall(call, us));
-  const makeShard = pool.forDoor(clock, report).maker(stats);
-  const links = new ShardLinks({ links: pool.links, control, clock, logControl, makeShard });
+  const shards = pool.forDoor(clock, report);
+  const links = new ShardLinks({ links: pool.links, control, clock, logControl, partsOf: (index) => shards.partsOf(index, stats) });
   const workers = new Workers(workerThreads, {
     pool, links,
     onReport: (next) => { if (next.kind === 'question') questions.answer(next); else records.note(next); },

@@ -19,7 +19,7 @@ import type { Accounting } from './accounting.ts';
 import { type CommandUse, countsTime, countsTraffic } from './command-use.ts';
 import { defectOf, isDataWhole } from './defects.ts';
 import type { EffectReaders } from './effect-readers.ts';
-import type { Eviction } from '../eviction/eviction.ts';
+import { type Eviction, hasLimit } from '../eviction/eviction.ts';
 import { logsOrdinarySizes, reportIfLarge } from './large-commands.ts';
 import { freeAllUnlinked } from './memory-limit.ts';
 import { redirectMoving } from './moving-slot.ts';
@@ -79,7 +79,7 @@ export class Executor {
   begin(isBig: boolean, mayRefuse: boolean): void {
     this.#mayRefuse = mayRefuse;
     this.#looksAtSizes = !this.#accounting.isInternal && (isBig || logsOrdinarySizes(this.#shard.control.settings));
-    this.#isLimited = this.#parts.eviction().isOn || this.#saveError() !== 0;
+    this.#isLimited = hasLimit(this.#shard.control) || this.#saveError() !== 0;
   }
 
   /** Executes a command, unless it has to be refused or redirected. */

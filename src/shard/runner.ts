@@ -23,8 +23,8 @@ export interface RunnerParts {
   readonly control: Control;
   /** Returns a shard as this thread executes on it. */
   readonly shardAt: (index: number) => Shard;
-  /** A door's object that moves to the shard in hand. */
-  readonly moving?: Shard | undefined;
+  /** The same where no other shard is in hand, so that one object may stand for all by turns. */
+  readonly aloneAt?: (index: number) => Shard;
   /** The shard whose worker this thread is. Absent in doors. */
   readonly own?: number;
   /** Whether this thread, a door, may execute the first part of a shard whose lock it holds. Absent in workers. */
@@ -35,7 +35,7 @@ export class Runner {
   readonly #locks: ShardLocks;
   readonly #settings: Float64Array;
   readonly #shardAt: RunnerParts['shardAt'];
-  readonly #moving: Shard | undefined;
+  readonly #aloneAt: RunnerParts['shardAt'];
   readonly #own: number | undefined;
   readonly #isShort: RunnerParts['isShort'];
   /** The shards whose locks this thread holds and has yet to pass on. */
@@ -43,12 +43,12 @@ export class Runner {
   readonly #shardCount: number = 0;
   #partsLeft = 0;
 
-  constructor({ control, shardAt, moving, own, isShort }: RunnerParts) {
+  constructor({ control, shardAt, aloneAt = shardAt, own, isShort }: RunnerParts) {
     this.#locks = control.locks;
     this.#settings = control.settings;
     this.#shardCount = control.shardCount;
     this.#shardAt = shardAt;
-    this.#moving = moving;
+    this.#aloneAt = aloneAt;
     this.#own = own;
     this.#isShort = isShort;
   }
@@ -96,7 +96,7 @@ export class Runner {
 
   #passOn(index: number): void {
     const locks = this.#locks;
-    const shard = this.#moving?.moveTo(this.#shardAt(index)) ?? this.#shardAt(index);
+    const shard = this.#aloneAt(index);
     const { queue } = shard;
     locks.setMayBeSlow(index, false);
     while (!locks.isWanted(index)) {

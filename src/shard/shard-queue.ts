@@ -52,27 +52,35 @@ export class Part {
   }
 }
 
+/** The shard whose queue it is at the moment. */
+interface Shard {
+  readonly index: number;
+  readonly lanes: readonly Lane[];
+}
+
 export class ShardQueue {
   /** The first part, once `peek` has found one. */
   readonly first = new Part();
-  readonly lanes: readonly Lane[];
-  readonly #shard: number = 0;
+  readonly #shard: Shard;
   readonly #sequence: Control['sequence'];
 
-  constructor(shard: number, { sequence }: Control, lanes: readonly Lane[]) {
+  constructor(shard: Shard, { sequence }: Control) {
     this.#shard = shard;
     this.#sequence = sequence;
-    this.lanes = lanes;
+  }
+
+  get lanes(): readonly Lane[] {
+    return this.#shard.lanes;
   }
 
   /** Whether the queue is empty. This can be asked without the lock. */
   get isEmpty(): boolean {
-    return this.#sequence.first(this.#shard) < 0;
+    return this.#sequence.first(this.#shard.index) < 0;
   }
 
   /** Points `first` at the first part. Returns false if there is none. */
   peek(): boolean {
-    const door = this.#sequence.first(this.#shard);
+    const door = this.#sequence.first(this.#shard.index);
     if (door < 0) return false;
     const { requests } = this.lanes[door]!;
     const { first } = this;
@@ -91,13 +99,13 @@ export class ShardQueue {
     const { i32, index, place } = this.first;
     const state = index + requestWord.state;
     while (Atomics.compareExchange(i32, state, PartState.queued, PartState.taken) === PartState.editing) Atomics.wait(i32, state, PartState.editing, editingMs);
-    this.#sequence.notePlace(this.#shard, place);
+    this.#sequence.notePlace(this.#shard.index, place);
   }
 
   pop(): void {
     const { requests } = this.lanes[this.first.door]!;
     requests.advance(this.first.index);
     requests.release();
-    this.#sequence.pop(this.#shard);
+    this.#sequence.pop(this.#shard.index);
   }
 }

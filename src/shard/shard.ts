@@ -21,7 +21,7 @@ import { Accounting } from './accounting.ts';
 import { ColdKeys } from './cold-keys.ts';
 import { CommandUse } from './command-use.ts';
 import { EffectReaders } from './effect-readers.ts';
-import { Eviction } from '../eviction/eviction.ts';
+import { Eviction, hasLimit } from '../eviction/eviction.ts';
 import { Executor } from './executor.ts';
 import { LongRuns } from './long-runs.ts';
 import { ReplyStream } from './reply-stream.ts';
@@ -35,8 +35,8 @@ import { Waiters } from './waiters.ts';
 export class Shard {
   index = 0;
   readonly call: Call;
-  queue: ShardQueue;
-  waitOrder: WaitOrder;
+  readonly queue: ShardQueue;
+  readonly waitOrder: WaitOrder;
   /** The effects of the joint batches that this shard coordinates. */
   readonly jointEffects: JointEffects;
   /** Whether the worker has stopped between two runs of the first part. */
@@ -64,7 +64,7 @@ export class Shard {
   readonly #listedShards: number[] = [];
 
   constructor(parts: ShardParts) {
-    const { index, control, keyspaces, lanes } = parts;
+    const { index, control, keyspaces } = parts;
     const effects = parts.effectWriters[index]!;
     const news = this.#news;
     this.index = index;
@@ -73,7 +73,7 @@ export class Shard {
     this.#effects = this.#chosenEffects = effects;
     this.jointEffects = new JointEffects(parts.effectWriters);
     this.#savedPosition = effects.position;
-    this.queue = new ShardQueue(index, control, lanes);
+    this.queue = new ShardQueue(parts, control);
     this.waitOrder = new WaitOrder(parts);
     const stream = new ReplyStream({ shard: parts, control, effects, mayAbandon: () => (flagsOf[call.id]! & CommandFlag.readonly) !== 0, onFull: parts.onFullReplies });
     const reply = new ReplyWriter(stream);
@@ -117,21 +117,19 @@ export class Shard {
   }
 
   /**
-   * Makes this the object of another's shard, between two parts. What executes a part takes a hundred cache lines, and under a light load each
-   * part is for another shard. So a door executes all that is not joint with one object. Shards with values on disk have state here, and stay.
+   * Makes this the object of another shard, between two parts. Under a light load each part is for another shard, whose own object would have
+   * left the processor's cache. It is not for workers, nor for shards with values on disk: those keep state here.
    */
-  moveTo(other: Shard): Shard {
-    if (this.cold !== undefined) return other;
+  moveTo({ index, lanes, hotKeys, stats, stream }: ShardParts): this {
     const parts = this.#parts;
-    const from = other.#parts;
-    this.index = parts.index = other.index;
-    this.queue = other.queue;
-    this.waitOrder = other.waitOrder;
-    this.#keyspace = other.#keyspace;
-    this.#effects = this.#stream.effects = other.#effects;
-    parts.lanes = from.lanes;
-    parts.hotKeys = from.hotKeys;
-    this.call.moveToShard(other.index, parts.stats = from.stats, parts.stream = from.stream);
+    this.index = parts.index = index;
+    this.#keyspace = parts.keyspaces[index]!;
+    this.#effects = this.#stream.effects = parts.effectWriters[index]!;
+    parts.lanes = lanes;
+    parts.hotKeys = hotKeys;
+    parts.stats = stats;
+    parts.stream = stream;
+    this.call.moveToShard(index, stats, stream);
     return this;
   }
 
@@ -368,7 +366,7 @@ export class Shard {
   }
 
   #saveEffects(): void {
-    this.#eviction.noteUse();
+    if (hasLimit(this.#parts.control) || this.#parts.control.ceilings.areAnyKnown) this.#eviction.noteUse();
     const { log, position } = this.#effects;
     if (position !== this.#savedPosition) {
       this.#savedPosition = position;

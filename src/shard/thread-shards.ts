@@ -10,7 +10,6 @@ import type { AttachedShards } from './shard-memory.ts';
 import type { ShardParts } from './shard-parts.ts';
 import { attachLanes } from './shard-queue.ts';
 import { type ScriptLine, scriptsOf, type ThreadScripts, type WorkerScripts } from './shard-scripts.ts';
-import { Shard } from './shard.ts';
 import { tellOfUnreadable } from './shared-cold.ts';
 import { type StreamHandle, StreamOutput } from './stream-output.ts';
 
@@ -36,15 +35,10 @@ export class ThreadShards {
     tellOfUnreadable(keyspaces, onReport);
   }
 
-  /** Returns what makes the shards of a door that counts its calls in `callStats`. */
-  maker(callStats: ShardStats): (index: number, onFullReplies: (shard: number) => void) => Shard {
-    return (index, onFullReplies) => new Shard({ ...this.partsOf(index), callStats, onFullReplies });
-  }
-
-  partsOf(index: number): ShardParts {
+  partsOf(index: number, callStats?: ShardStats): ShardParts {
     const { control, keyspaces, stats, lanes } = this.#shards;
     return {
-      index, control, keyspaces,
+      index, control, keyspaces, callStats,
       effectWriters: this.#effectWriters,
       clock: this.#clock,
       random: this.random,

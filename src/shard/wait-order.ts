@@ -16,26 +16,24 @@ import type { Part } from './shard-queue.ts';
 const wholePart = -1;
 
 export class WaitOrder {
-  readonly #shard: number = 0;
+  readonly #parts: ShardParts;
   readonly #control: Control;
   readonly #keyspaces: readonly Keyspace[];
-  readonly #waits: Keyspace['waits'];
 
-  constructor({ index, control, keyspaces }: ShardParts) {
-    this.#shard = index;
-    this.#control = control;
-    this.#keyspaces = keyspaces;
-    this.#waits = keyspaces[index]!.waits;
+  constructor(parts: ShardParts) {
+    this.#parts = parts;
+    this.#control = parts.control;
+    this.#keyspaces = parts.keyspaces;
   }
 
   /** Whether a client waits here that also waits in another shard. */
   get isNeeded(): boolean {
-    return this.#waits.spanningCount > 0;
+    return this.#keyspaces[this.#parts.index]!.waits.spanningCount > 0;
   }
 
   /** Tells other shards that the run at index `run` of a part comes next here. */
   noteNext(part: Part, run: number): void {
-    this.#control.sequence.setNext(this.#shard, part.place, part.word(requestWord.runs) === 0 ? 0 : part.i32[run + runWord.number]!);
+    this.#control.sequence.setNext(this.#parts.index, part.place, part.word(requestWord.runs) === 0 ? 0 : part.i32[run + runWord.number]!);
   }
 
   /** Whether the run at index `run` of a part that is not joint may be executed now. */
@@ -64,7 +62,7 @@ export class WaitOrder {
     if ((traits & Trait.writes) === 0) return false;
     const context = i32[run + runWord.context]!;
     if ((contextFlags(context) & RequestFlag.big) !== 0) return true;
-    const keyspace = this.#keyspaces[this.#shard]!;
+    const keyspace = this.#keyspaces[this.#parts.index]!;
     keyspace.arena.refresh();
     for (let left = i32[run + runWord.commands]!, at = firstCommandOf(i32, run); left > 0; left--, at += 2 + commandArgc(i32[at]!) * 2) {
       const id = commandId(i32[at]!);
@@ -84,11 +82,11 @@ export class WaitOrder {
     const isCrossed = (part.traits & (Trait.crossed | Trait.joint)) === Trait.crossed;
     if (isCrossed) sequence.awaitQueued();
     for (let shard = 0; shard < shardCount; shard++) {
-      if (shard === this.#shard || this.#keyspaces[shard]!.waits.spanningCount === 0 || isHeldBy(part, shard)) continue;
+      if (shard === this.#parts.index || this.#keyspaces[shard]!.waits.spanningCount === 0 || isHeldBy(part, shard)) continue;
       const place = sequence.nextPlace(shard);
       if (place < part.place) return false;
       if (place > part.place || !isCrossed) continue;
-      if (run === wholePart || ((sequence.nextRun(shard) - part.i32[run + runWord.number]!) | 0 || shard - this.#shard) < 0) return false;
+      if (run === wholePart || ((sequence.nextRun(shard) - part.i32[run + runWord.number]!) | 0 || shard - this.#parts.index) < 0) return false;
     }
     return true;
   }

@@ -10,8 +10,9 @@ import type { Control } from '../../channel/control.ts';
 import { type BigRequest, Trait } from '../../channel/records.ts';
 import type { LogControl } from '../../effects/log-control.ts';
 import { Runner } from '../../shard/runner.ts';
-import type { Shard } from '../../shard/shard.ts';
+import { Shard } from '../../shard/shard.ts';
 import type { NumberedOrder } from '../../shard/shard-orders.ts';
+import type { ShardParts } from '../../shard/shard-parts.ts';
 import { anyShard, type Batch } from './batch.ts';
 import { Batches } from './batches.ts';
 import { ReplyGate } from './reply-gate.ts';
@@ -37,8 +38,8 @@ export interface ShardLinksParts {
   readonly control: Control;
   readonly clock: Pick<Clock, 'now' | 'uptimeMs'>;
   readonly logControl: LogControl | undefined;
-  /** Makes a shard as this thread executes on it, which calls back when a reply ring is full. Without it workers execute everything. */
-  readonly makeShard?: ((index: number, onFullReplies: (shard: number) => void) => Shard) | undefined;
+  /** Returns what a shard is made of in this thread. Without it workers execute everything. */
+  readonly partsOf?: ((index: number) => ShardParts) | undefined;
 }
 
 export class ShardLinks {
@@ -63,7 +64,7 @@ export class ShardLinks {
   #hasUnattended = false;
   #knowsBusy = false;
 
-  constructor({ door = 0, links, control, clock, logControl, makeShard }: ShardLinksParts) {
+  constructor({ door = 0, links, control, clock, logControl, partsOf }: ShardLinksParts) {
     this.door = door;
     this.#links = links;
     this.control = control;
@@ -73,15 +74,19 @@ export class ShardLinks {
     this.gate = new ReplyGate(door, links, control, logControl, clock);
     this.shortWork = new ShortWork(links.length);
     this.loads = new Uint8Array(links.length);
-    if (makeShard === undefined) return;
+    if (partsOf === undefined) return;
     const onFullReplies = (shard: number): void => {
       this.shortWork.noteLargeReplies(shard);
       this.replies.take();
       this.replies.release();
     };
-    const shards = links.map((_, index) => makeShard(index, onFullReplies));
-    const moving = links.length === 1 ? undefined : makeShard(0, onFullReplies);
-    this.#runner = new Runner({ control, shardAt: (index) => shards[index]!, moving, isShort: this.shortWork.isShort });
+    const parts = links.map((_, index) => partsOf(index));
+    const shards = links.map((): Shard | undefined => undefined);
+    const make = (index: number): Shard => new Shard({ ...parts[index]!, onFullReplies });
+    const shardAt = (index: number): Shard => shards[index] ??= make(index);
+    const moving = make(0);
+    const aloneAt = moving.cold === undefined ? (index: number): Shard => moving.moveTo(parts[index]!) : shardAt;
+    this.#runner = new Runner({ control, shardAt, aloneAt, isShort: this.shortWork.isShort });
   }
 
   get count(): number {

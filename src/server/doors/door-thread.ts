@@ -90,7 +90,7 @@ export class DoorThread {
     this.#answered = new Int32Array(task.answered);
     this.#shards = new ThreadShards(shards, clock, (report) => task.reports.postMessage(report));
     const links = new ShardLinks({
-      door: task.door, control, clock, logControl: effectLogs[0]!.control, makeShard: this.#shards.maker(stats),
+      door: task.door, control, clock, logControl: effectLogs[0]!.control, partsOf: (index) => this.#shards.partsOf(index, stats),
       links: linksOf(shards, task.door, (shard, content) => postToOwner(control.locks.owners, portOf, shard, content)),
     });
     const mailbox = this.#mailbox = new Mailbox<ToMain, ToDoor>(task.mail, {

@@ -92,15 +92,13 @@ export class RigNode {
       cold: cold?.[shard],
     })));
     this.links = this.#lanes.map((links, door) => {
-      const make = this.#thread();
-      const makeShard = (index: number, onFullReplies: (shard: number) => void): Shard => make(index, { onFullReplies });
-      return new ShardLinks({ door, links, control, clock, logControl: this.logControl, makeShard: doorsExecute ? makeShard : undefined });
+      return new ShardLinks({ door, links, control, clock, logControl: this.logControl, partsOf: doorsExecute ? this.#thread() : undefined });
     });
     this.workers = shards.map((own) => {
-      const make = this.#thread();
+      const partsOf = this.#thread();
       const taps = new Taps(this.keyspaces, own, this.logs[own]!, control, new StreamOutput(this.keyspaces, own, this.logs[own]!, control));
       const worker = { takeBig: (door: number) => bigs[own]![door]!.shift()!, skipBig: () => undefined, executeOrder: () => { throw new Error('no orders here'); } };
-      return new RigWorker(own, control, taps, shards.map((index) => make(index, { worker, taps, onFullReplies: () => this.onFullReplies() })));
+      return new RigWorker(own, control, taps, shards.map((index) => new Shard({ ...partsOf(index), worker, taps, onFullReplies: () => this.onFullReplies() })));
     });
   }
 
@@ -124,15 +122,15 @@ export class RigNode {
     for (const stream of this.#streams) stream.open(handle);
   }
 
-  /** Returns what makes the shards as one more thread executes on them. */
-  #thread(): (index: number, parts: Partial<ShardParts>) => Shard {
+  /** Returns what the shards are made of in one more thread. */
+  #thread(): (index: number) => ShardParts {
     const { control, keyspaces } = this;
     const clock = this.#clock;
     const shared = { control, keyspaces, clock, effectWriters: this.logs.map((log) => new EffectWriter(log)), scripts: scriptsOf({ clock, control }), random: new Random(1) };
-    return (index, parts) => {
+    return (index) => {
       const stream = new StreamOutput(keyspaces, index, this.logs[index]!, control);
       this.#streams.push(stream);
-      return new Shard({
+      return {
         ...shared, index, stream,
         lanes: attachLanes(this.#lanes.map((links) => ({ requests: links[index]!.requests.memory, replies: links[index]!.replies.memory }))),
         stats: this.shardStats[index]!,
@@ -140,8 +138,7 @@ export class RigNode {
         onSlow: ({ id }, us) => this.slow.push({ id, us }),
         onLarge: (command) => this.large.push(command),
         onDefect: (defect) => this.defects.push(defect),
-        ...parts,
-      });
+      };
     };
   }
 }
