@@ -18,8 +18,10 @@ import { onMain } from './threads/link.ts';
 type Change = (node: SearchNode, words: readonly string[], writer: string | undefined) => Promise<void>;
 
 const turns = new OneAtATime();
-/** A change waits at most so long for earlier writes to be indexed, since all other changes wait for it. */
-const waitMs = 250;
+/** The check whether an index is idle waits at most so long for writes to be indexed, since all changes wait for it. */
+const idleWaitMs = 250;
+/** Keys that are not indexed after so long get new synonyms in spite of SKIPINITIALSCAN. */
+const synonymsWaitMs = 3000;
 
 /** The node may have become a replica since the client's command was accepted. */
 const execute = onMain('execute', async ({ indexes }, commands: readonly (readonly string[])[]) => {
@@ -66,8 +68,6 @@ const changes: Readonly<Record<string, Change>> = {
     const definition = definitionNamed(definitionsOf(node), name!);
     if (definition === undefined) throw noSuchIndex(name!);
     expectRights(definition, writer);
-    // Earlier writes are indexed without the new words, which SKIPINITIALSCAN shows.
-    if (words[1]?.toUpperCase() === 'SKIPINITIALSCAN') await askAll(node, 'figures', { index: definition.name, waitMs });
     await execute(node, [[definitionEffects.addSynonyms, definition.name, ...words]]);
   },
   'ft.dictadd': (node, words) => execute(node, [[definitionEffects.addWords, ...words]]),
@@ -81,10 +81,11 @@ export function changeLocally(node: SearchNode, [name, ...words]: readonly strin
   return turns.use(() => changes[name!.toLowerCase()]!(node, words, writer));
 }
 
-/** Whether a client's command deletes the documents of an index that this node has. */
-export function deletesIndexed(node: SearchNode, [command, name, ...options]: readonly string[]): boolean {
+/** Returns how long a client's command waits until its index has all keys: 0 for no limit, and undefined if it does not depend on them. */
+export function waitMsOf(node: SearchNode, [command, name, ...options]: readonly string[]): number | undefined {
+  if (command!.toLowerCase() === 'ft.synupdate') return options[1]?.toUpperCase() === 'SKIPINITIALSCAN' ? synonymsWaitMs : undefined;
   const [deletion, definition] = [deletions[command!.toLowerCase()], definitionNamed(definitionsOf(node), name!)];
-  return deletion !== undefined && definition !== undefined && (deletion(options) ?? definition.temporarySeconds !== undefined);
+  return deletion !== undefined && definition !== undefined && (deletion(options) ?? definition.temporarySeconds !== undefined) ? 0 : undefined;
 }
 
 export function setVersion(node: SearchNode, { changes: vector, restored }: Version): Promise<void> {
@@ -99,7 +100,7 @@ export function isIdle({ temporarySeconds = Infinity }: IndexDefinition, idleMs:
 /** Returns the time since an index was last used or added to on this node. */
 export async function idleMsOf(node: SearchNode, definition: IndexDefinition): Promise<number> {
   const use = useOf(node, definition);
-  const figures = await askAll(node, 'figures', { index: definition.name, waitMs });
+  const figures = await askAll(node, 'figures', { index: definition.name, waitMs: idleWaitMs });
   use.lastMs = Math.max(use.lastMs, ...figures.map(({ addedAtMs }) => addedAtMs));
   return node.indexes.clock.now() - use.lastMs;
 }

@@ -1,9 +1,9 @@
-/** FT.GET, FT.MGET and FT.DEL, which Redis keeps from its first releases and some libraries still send, and the wait of a drop for its documents. */
+/** FT.GET, FT.MGET and FT.DEL, which Redis keeps from its first releases and some libraries still send, and the wait of a change for its documents. */
 import type { Call } from '../../commands/call/call.ts';
 import { logDelete } from '../../commands/log-change.ts';
 import { wrongArity } from '../../protocol/errors.ts';
 import { findHits, findTerms } from './cluster/hits.ts';
-import { deletesIndexed } from './definition-commands.ts';
+import { waitMsOf } from './definition-commands.ts';
 import type { SearchNode } from './node.ts';
 import { take } from './query/search.ts';
 import { definitionNamed, indexesIn } from './schema.ts';
@@ -25,11 +25,12 @@ export async function getDocuments(call: SearchCall, node: SearchNode): Promise<
   }
 }
 
-/** A change that deletes documents waits for its index as a search does. It does so before its turn, in which it would hold up all other changes. */
+/** A change that depends on the documents waits for its index as a search does. It does so before its turn, in which it would hold up all other changes. */
 export function whenIndexed(change: SearchHandler): SearchHandler {
   return async (call) => {
     try {
-      if (deletesIndexed(call.server, call.words)) await findTerms(call, call.server, 'search', ['*', 'LIMIT', '0', '0', 'TIMEOUT', '0']);
+      const waitMs = waitMsOf(call.server, call.words);
+      if (waitMs !== undefined) await findTerms(call, call.server, 'search', ['*', 'LIMIT', '0', '0', 'TIMEOUT', String(waitMs)]);
     } catch (error) {
       // The change has errors of its own.
       if (!(error instanceof SearchError)) throw error;
