@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readdirSync, statSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { encodeCommand } from '../../test/support/resp-client.ts';
 import type { Server } from '../../test/support/server.ts';
 import { type Contestant, tesseraFor, withServers } from '../support/contestants.ts';
@@ -20,6 +20,14 @@ interface Row {
   readonly values: readonly (readonly number[])[];
 }
 
+interface LightLoad {
+  readonly sockets: readonly Socket[];
+  readonly pid: number;
+}
+
+const neverNotified = new Int32Array(new SharedArrayBuffer(4));
+/** Requests that come together are one part for one shard, and up to five for many shards. */
+const lightPaces = [['50 clients that send 5,000 GETs a second', () => sleep(1)], ['the same, one at a time instead of five', nap]] as const;
 const jobsOfRound = 3000;
 const warmUpRounds = 8;
 const [restMs, lightWarmUpMs, lightRoundMs] = [6000, 40_000, 1000];
@@ -55,30 +63,39 @@ function ratioOf({ values: [small, large] }: Row): number {
 }
 
 async function lightRows(contestants: readonly Contestant[], { rounds, hurry, only }: Effort): Promise<Row[]> {
-  const name = '50 clients that send 5,000 GETs a second';
-  if (!name.includes(only)) return [];
+  const paces = lightPaces.filter(([name]) => name.includes(only));
+  if (paces.length === 0) return [];
   return await withServers(contestants, {}, async (servers) => {
-    const loads = await Promise.all(servers.map(async ({ address, pid }) => {
+    const loads = await Promise.all(servers.map(async ({ address, pid }): Promise<LightLoad> => {
       const sockets = Array.from({ length: 50 }, () => connect(address.port, address.host).setNoDelay().resume());
       await Promise.all(sockets.map((socket) => once(socket, 'connect')));
       return { sockets, pid };
     }));
-    await Promise.all(loads.map((load) => sendLightLoad(load, lightWarmUpMs / hurry)));
-    const costs = await byTurns(loads, rounds * lightRoundsFactor, (load) => sendLightLoad(load, lightRoundMs / hurry));
+    await Promise.all(loads.map((load) => sendLightLoad(load, () => sleep(1), lightWarmUpMs / hurry)));
+    const rows: Row[] = [];
+    for (const [name, pause] of paces) {
+      rows.push({ name, unit: 'CPU µs a request', values: await byTurns(loads, rounds * lightRoundsFactor, (load) => sendLightLoad(load, pause, lightRoundMs / hurry)) });
+    }
     for (const socket of loads.flatMap(({ sockets }) => sockets)) socket.destroy();
-    return [{ name, unit: 'CPU µs a request', values: costs }];
+    return rows;
   });
 }
 
-/** Sends five GETs each millisecond, over 50 connections by turns. Returns the CPU time of one. */
-async function sendLightLoad({ sockets, pid }: { sockets: readonly Socket[]; pid: number }, forMs: number): Promise<number> {
+/** Sends five GETs a millisecond over the connections by turns: after each pause those that are due. Returns the CPU time of one. */
+async function sendLightLoad({ sockets, pid }: LightLoad, pause: () => Promise<void>, forMs: number): Promise<number> {
   const [startMs, before] = [performance.now(), processorSeconds(pid)];
   let count = 0;
   for (let passedMs = 0; passedMs < forMs; passedMs = performance.now() - startMs) {
     for (; count < passedMs * 5; count++) sockets[count % sockets.length]!.write(encodeCommand(['GET', `key:${count % 1000}`]));
-    await sleep(1);
+    await pause();
   }
   return ((processorSeconds(pid) - before) * 1e6) / count;
+}
+
+/** Sleeps for less than the 0.2 ms between two requests, which no timer can. */
+function nap(): Promise<void> {
+  Atomics.wait(neverNotified, 0, 0, 0.05);
+  return nextTurn();
 }
 
 async function queueRows(contestants: readonly Contestant[], folder: string, { rounds, hurry, only }: Effort): Promise<Row[]> {
