@@ -202,8 +202,10 @@ export class ShardStats {
     return { calls: this.f64[at]!, us: this.f64[at + 1]!, rejected: this.f64[at + 2]!, failed: this.f64[at + 3]! };
   }
 
-  latencyBucket(command: number, bucket: number): number {
-    return this.f64[this.#histogram(command) + bucket]!;
+  /** Adds a command's histogram to `buckets`. */
+  addLatencies(command: number, buckets: Float64Array): void {
+    const at = this.#histogram(command);
+    if (this.hasCounted(command)) for (let i = 0; i < histogramBuckets; i++) buckets[i]! += this.f64[at + i]!;
   }
 
   /** Returns how long the keys with an expiry live on average, in milliseconds, as far as active expiry has met them. */

@@ -54,7 +54,7 @@ export class CommandStatistics {
   histograms(isWanted: (name: string) => boolean = () => true): Histogram[] {
     return this.#used().filter(([name]) => isWanted(name)).map(([name, ids]) => {
       const buckets = new Float64Array(histogramBuckets);
-      for (const id of ids) for (const stats of this.#stats) for (let i = 0; i < histogramBuckets; i++) buckets[i]! += stats.latencyBucket(id, i);
+      for (const id of ids) for (const stats of this.#stats) stats.addLatencies(id, buckets);
       return { name, total: buckets.reduce((sum, count) => sum + count, 0), buckets };
     }).filter(({ total }) => total > 0);
   }
