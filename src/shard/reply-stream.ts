@@ -75,6 +75,7 @@ export class ReplyStream implements ReplySink {
   /** For each run that has news: its client, its number, and where its news end. */
   readonly #newsRuns: number[] = [];
   #newsBytes = 0;
+  #toldNewsBytes = 0;
   readonly #message: Message = { kind: 0, connection: 0, run: 0, start: 0, length: 0 };
 
   // The run in hand.
@@ -170,12 +171,18 @@ export class ReplyStream implements ReplySink {
 
   /** Writes news (channel/news.ts) for the doors that they concern, and forgets them. No record may be open. */
   tellNews(news: NewsWriter): void {
-    const runs = this.#newsRuns;
-    if (news.length > this.#newsBytes) runs.push(-1, 0, news.length);
-    for (let door = 0; door < this.#parts.shard.lanes.length; door++) if ((news.someDoors & (1 << door)) !== 0 && this.#parts.control.figures.isRunning(door)) this.#tellNewsTo(door, news);
-    empty(runs);
-    this.#newsBytes = 0;
+    this.tellNewsUpTo(news, news.length);
+    empty(this.#newsRuns);
+    this.#newsBytes = this.#toldNewsBytes = 0;
     news.clear();
+  }
+
+  /** Writes the news before a message that has its place among them. `tellNews` has to follow. */
+  tellNewsUpTo(news: NewsWriter, end: number): void {
+    if (end <= this.#toldNewsBytes) return;
+    if (news.length > this.#newsBytes) this.#newsRuns.push(-1, 0, this.#newsBytes = news.length);
+    for (let door = 0; door < this.#parts.shard.lanes.length; door++) if ((news.someDoors & (1 << door)) !== 0 && this.#parts.control.figures.isRunning(door)) this.#tellNewsTo(door, news, end);
+    this.#toldNewsBytes = end;
   }
 
   /** Writes a message for a door. It leaves once the effects so far are saved. No record may be open. */
@@ -211,19 +218,22 @@ export class ReplyStream implements ReplySink {
     this.#open(writer, Math.max(minRecordBytes, Math.min(neededBytes, maxRecordBytes)));
   }
 
-  #tellNewsTo(door: number, news: NewsWriter): void {
+  #tellNewsTo(door: number, news: NewsWriter, lastEnd: number): void {
     const runs = this.#newsRuns;
     const message = this.#message;
     const source = (news.commonDoors & (1 << door)) === 0 ? selected : news;
     message.kind = ReplyKind.news;
-    for (let i = 0, start = 0; i < runs.length; start = runs[i + 2]!, i += 3) {
-      if (source === selected) selected.select(news, start, runs[i + 2]!, door);
+    for (let i = 0, start = this.#toldNewsBytes; start < lastEnd; i += 3) {
+      const end = Math.min(runs[i + 2]!, lastEnd);
+      if (end <= start) continue;
+      if (source === selected) selected.select(news, start, end, door);
       message.connection = runs[i]!;
       message.run = runs[i + 1]!;
       message.start = source === selected ? 0 : start;
-      message.length = source === selected ? selected.length : runs[i + 2]! - start;
+      message.length = source === selected ? selected.length : end - start;
       if (message.length > 0) this.tell(door, message, source.bytes);
       selected.clear();
+      start = end;
     }
   }
 

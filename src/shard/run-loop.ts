@@ -108,6 +108,7 @@ export class RunLoop {
     const first = firstCommandOf(i32, run);
     this.#beginRun(context, i32[first]!);
     this.#call.connection = i32[run + runWord.connection]!;
+    this.#parts.waiters.runInHand = i32[run + runWord.number]!;
     this.#stream.beginRun(this.#call.reply, this.#call.connection, (flags & RequestFlag.silent) !== 0);
     if ((flags & unusual) === 0) this.#executeCommands(first, i32[run + runWord.commands]!);
     else if ((this.#part.traits & Trait.routed) !== 0) this.#executeRouted();
@@ -224,6 +225,7 @@ export class RunLoop {
       const { opened } = stream;
       const { pos } = reply;
       this.#isMidTransaction = i32[run + runWord.connection] === 1;
+      this.#parts.waiters.runInHand = i32[run + runWord.number]!;
       if (this.#parts.readers.hasWaiters) this.forgetContext();
       this.#beginRun(i32[run + runWord.context]!, i32[run + runWord.shards]!);
       this.#executeCommands(run + runWord.shards, 1);

@@ -79,7 +79,7 @@ export class Shard {
     const reply = new ReplyWriter(stream);
     const call = new Call({ reply, keyspaces, own: index, stats: parts.stats, control, random: parts.random, flagsOf, news, replicas: parts.stream }, effects);
     const readers = new EffectReaders(parts, news, () => call.heldKeyspaces(), () => this.#part.place + (this.#part.i32[this.#loop.run + runWord.number]! & 0xffff) / 2 ** 16);
-    const waiters = new Waiters(call, control, stream, parts.clock);
+    const waiters = new Waiters(call, control, stream, parts.clock, news);
     const use = new CommandUse(parts, call);
     const accounting = new Accounting(parts, call, use);
     const executor = new Executor(parts, { call, reply, stream, accounting, use, readers, waiters, eviction: () => this.#eviction });

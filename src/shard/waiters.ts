@@ -12,6 +12,7 @@ import type { Clock } from '../base/clock.ts';
 import { empty } from '../base/empty.ts';
 import { keySlot } from '../base/crc16.ts';
 import { claimOf, type Control, Setting } from '../channel/control.ts';
+import type { NewsWriter } from '../channel/news.ts';
 import { contextDb, contextFlags, contextResp, ReplyKind, RequestFlag } from '../channel/records.ts';
 import type { Call } from '../commands/call/call.ts';
 import type { KeyWait, KeyWaits } from '../commands/call/key-waits.ts';
@@ -51,7 +52,10 @@ const keptBytes = 64 * 1024;
 const buffer: ReplySink = { makeRoom: growBuffer };
 
 export class Waiters implements KeyWaits {
+  /** The number of the run that is being executed. Those whom it serves are answered at its place in the batch. */
+  runInHand = 0;
   readonly #call: Call;
+  readonly #news: NewsWriter;
   readonly #control: Control;
   readonly #stream: ReplyStream;
   readonly #clock: Clock;
@@ -63,9 +67,11 @@ export class Waiters implements KeyWaits {
   #claim = 0;
   #bytes: Uint8Array = new Uint8Array(0);
   #used = 0;
-  readonly #messages: Message[] = [];
+  /** Each comes behind so many bytes of the part's news. */
+  readonly #messages: (Message & { readonly newsBytes: number })[] = [];
 
-  constructor(call: Call, control: Control, stream: ReplyStream, clock: Clock) {
+  constructor(call: Call, control: Control, stream: ReplyStream, clock: Clock, news: NewsWriter) {
+    this.#news = news;
     this.#call = call;
     this.#control = control;
     this.#stream = stream;
@@ -142,7 +148,10 @@ export class Waiters implements KeyWaits {
 
   /** Tells the clients that were served, once the replies of the part have ended. */
   tell(): void {
-    for (const message of this.#messages) this.#stream.tell(this.#control.doorOfClient[message.connection]!, message, this.#bytes);
+    for (const message of this.#messages) {
+      this.#stream.tellNewsUpTo(this.#news, message.newsBytes);
+      this.#stream.tell(this.#control.doorOfClient[message.connection]!, message, this.#bytes);
+    }
     empty(this.#messages);
     this.#used = 0;
     if (this.#bytes.length > keptBytes) this.#bytes = new Uint8Array(0);
@@ -200,7 +209,7 @@ export class Waiters implements KeyWaits {
     if (waits.word(wait, WaitWord.called) === 1) return;
     waits.setCalled(wait);
     this.#messages.push({
-      connection: waits.word(wait, WaitWord.client), run: waits.word(wait, WaitWord.run), kind: ReplyKind.call, start: this.#used, length: 0,
+      connection: waits.word(wait, WaitWord.client), run: waits.word(wait, WaitWord.run), kind: ReplyKind.call, start: this.#used, length: 0, newsBytes: 0,
     });
   }
 
@@ -247,12 +256,13 @@ export class Waiters implements KeyWaits {
     this.#claim = waits.word(wait, WaitWord.claim);
     this.#state = State.again;
     const start = this.#used;
+    const newsBytes = this.#news.length;
     this.#answerApart(contextResp(context), () => { call.executeMade(request); });
     // An error that comes before the claim answers the client, too.
     const isServed = this.#stateAfter() === State.claimed;
     if (isServed) {
       const length = (contextFlags(context) & RequestFlag.silent) === 0 ? this.#used - start : 0;
-      this.#messages.push({ connection: call.connection, run: waits.word(wait, WaitWord.run), kind: ReplyKind.served, start, length });
+      this.#messages.push({ connection: call.connection, run: this.runInHand, kind: ReplyKind.served, start, length, newsBytes });
     } else {
       this.#used = start;
     }
