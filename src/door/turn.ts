@@ -130,14 +130,15 @@ export class Turn {
     if (this.#links.hasUnpublished) this.plan();
   }
 
-  /** Notes that a client has stopped sending. */
+  /** Notes that a client has stopped sending. A member that ends a link has closed its client, who may since have written over another. */
   end(session: Session): void {
     const { wait, replies } = session;
+    if (session.who.relayed !== undefined) return this.#parts.close(session);
     session.ended = true;
     replies.forwarded?.blocked?.onEnd();
     wait.isAbandoned = session.isOrphan || wait.reason === Wait.room || wait.reason > Wait.answer || (!replies.isSettled && this.#links.hasBusyShard);
     this.#goOn(session);
-    this.plan();
+    return this.plan();
   }
 
   readonly #onPlanned = (): void => {

@@ -289,6 +289,16 @@ test('a link that serves the next client has nothing of the one before', async (
   expect(await say(await logIn(witness!), 'GET a', 'MULTI', 'SET b 1', 'EXEC')).toEqual(['$-1', '+OK', '+QUEUED', '*1 +OK']);
 });
 
+test('the primary executes nothing more of a link that its member has given up', async () => {
+  const link = await logIn(primary!);
+  await say(link, 'CLIENT RELAY m 1 default given-up 0 2 0 0');
+  expect(await say(link, 'DEBUG SLEEP 0')).toEqual(['+OK']);
+  link.write('DEBUG SLEEP 0.5\r\nINFO server\r\nSET late 1\r\n');
+  link.close();
+  await until('the link is gone', async () => !String(await direct.call('CLIENT', 'LIST')).includes('given-up'));
+  expect(await direct.call('GET', 'late')).toBeNull();
+});
+
 test('the primary lets only a user with all rights speak for others', async () => {
   await direct.call('ACL', 'SETUSER', 'limited', 'on', '>pw', '+@all', '~app:*');
   const relay = 'CLIENT RELAY m 1 default name 0 2 0 0';
