@@ -217,6 +217,8 @@ export class Deliveries {
       }
       if (sessions.at(session.index) === session) agenda.touch(session);
     } catch (error) {
+      // A transaction that has the door to itself ends only when its client is in no batch.
+      session.replies.batch = undefined;
       defects.ofReply(session, error);
     }
   }

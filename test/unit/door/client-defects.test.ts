@@ -213,6 +213,17 @@ describe('a defect', () => {
     expect([client.isClosed, other.received, rig.defects.length]).toEqual([true, '$-1\r\n', 2]);
   });
 
+  it('at the end of a batch of such a transaction does not keep it from ending', async () => {
+    const rig = new DoorRig(1);
+    const [client, other] = [rig.connect(), rig.connect()];
+    vi.spyOn(client.session.replies, 'leave').mockImplementation(fail);
+    client.send('MULTI', 'SET a 1', 'TIME', 'EXEC');
+    for (let i = 0; i < 5; i++) await rig.drain();
+    other.send('GET a');
+    for (let i = 0; i < 3; i++) await rig.drain();
+    expect([client.isClosed, other.received, rig.defects.length]).toEqual([true, '$-1\r\n', 1]);
+  });
+
   it('when a client leaves in the middle of such a transaction reaches nobody else', async () => {
     const rig = new DoorRig(1);
     const [client, other] = [rig.connect(), rig.connect()];
