@@ -78,15 +78,15 @@ export class WaitOrder {
   /** Whether no other shard in which such clients wait has anything left that comes before a run. */
   #isFirst(part: Part, run: number): boolean {
     const { sequence, shardCount } = this.#control;
-    // Only in a crossed batch do the runs of different shards have an order. One thread executes those of a joint one.
-    const isCrossed = (part.traits & (Trait.crossed | Trait.joint)) === Trait.crossed;
-    if (isCrossed) sequence.awaitQueued();
+    // The runs of a crossed batch come in the order of their numbers, and those of any other by their shards, as replicas get them.
+    const isCrossed = (part.traits & Trait.crossed) !== 0;
+    if ((part.traits & Trait.joint) === 0) sequence.awaitQueued();
     for (let shard = 0; shard < shardCount; shard++) {
       if (shard === this.#parts.index || this.#keyspaces[shard]!.waits.spanningCount === 0 || isHeldBy(part, shard)) continue;
       const place = sequence.nextPlace(shard);
       if (place < part.place) return false;
-      if (place > part.place || !isCrossed) continue;
-      if (run === wholePart || ((sequence.nextRun(shard) - part.i32[run + runWord.number]!) | 0 || shard - this.#parts.index) < 0) return false;
+      if (place > part.place || (!isCrossed && shard > this.#parts.index)) continue;
+      if (!isCrossed || run === wholePart || ((sequence.nextRun(shard) - part.i32[run + runWord.number]!) | 0 || shard - this.#parts.index) < 0) return false;
     }
     return true;
   }
