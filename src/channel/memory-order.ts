@@ -44,13 +44,12 @@ export class OrderedFloats {
     fence();
   }
 
-  /** Returns the lowest of all but the one at `except`; Infinity if there is none. They are read in no order among themselves. */
-  lowest(except: number): number {
+  /** Returns the lowest. They are read in no order among themselves. */
+  lowest(): number {
     const f64 = this.#f64;
-    const skipped = except * this.#stride;
     let lowest = Infinity;
     fence();
-    for (let at = 0; at < f64.length; at += this.#stride) if (at !== skipped) lowest = Math.min(lowest, f64[at]!);
+    for (let at = 0; at < f64.length; at += this.#stride) if (f64[at]! < lowest) lowest = f64[at]!;
     fence();
     return lowest;
   }

@@ -33,7 +33,8 @@
  *   6  position in the shard's effect log that has to be saved before this leaves
  *   7  payload bytes
  *   8  number of runs whose replies end in the payload
- *  10… the payload; then, from a whole word on, for each of those runs: where it ends << 3 | RunEnd bits
+ *   9  ticket,  10  float64: rank (sequence.ts). Of replies only a last record has them, if its part has messages or a listener
+ *  12… the payload; then, from a whole word on, for each of those runs: where it ends << 3 | RunEnd bits
  */
 
 export const PartState = {
@@ -66,6 +67,8 @@ export const Trait = {
   crossed: 512,
   /** The part's one run stands for its share of a primary's stream (shard/routed-parts.ts). */
   routed: 1024,
+  /** The part has the first run of a client that gets push messages. */
+  listener: 2048,
 } as const;
 
 /** The bits in the number of that run: which of two indexes it is, and whether that is the next message on the port, a BigRequest. */
@@ -114,7 +117,7 @@ export const ReplyKind = {
 export const ReplyFlag = {
   /** The shard has done with the part. */
   last: 1,
-  /** Messages of the part follow, and then its last record. */
+  /** The part has messages, which come before its last record. */
   beforeNews: 2,
 } as const;
 
@@ -165,7 +168,9 @@ export const replyWord = {
   effectPosition: 6,
   payloadBytes: 7,
   ends: 8,
-  body: 10,
+  ticket: 9,
+  rank: 10,
+  body: 12,
 } as const;
 
 /** What accompanies a run with flag `big`. Both arrays lie in shared memory. `index`: id, slot, argc, pairs. */

@@ -6,10 +6,14 @@
  * Shards do not wait for each other, so some parts of a batch may be done before others. Each door therefore publishes two horizons:
  * whoever must not see half a batch takes only what lies before the horizons of all doors.
  *
+ * Messages need one order for all doors too, and must not wait for a shard that is behind. So they are ordered by a rank, and then by a ticket.
+ * The rank of a crossed batch is its place. Any other part is ranked when it ends, behind all that some door may have delivered by then.
+ *
  *   line 0          [0] the lock   float64 [1] the last place taken
- *   line 1 + d      door d, float64: [0] and [1] its horizons
+ *   line 1          [0] the last ticket
  *   2 lines a shard [0] tail   [16] head   float64 [9] the place of the part that it took last
  *                   float64 [10] the place and int32 [22] the number of the run that it executes next, while others need to know (shard/wait-order.ts)
+ *   then float64, which are read together: each door's first horizon, its second, and the place of the messages that each shard is sending
  *   then the entries of each queue, one byte each
  */
 import { OrderedFloats } from './memory-order.ts';
@@ -27,6 +31,7 @@ export type Horizon = (typeof Horizon)[keyof typeof Horizon];
 const lineWords = 16;
 const lockWord = 0;
 const lastPlace = 1;
+const ticketWord = lineWords;
 const headWord = lineWords;
 const nextPlaceWord = headWord + 4;
 const nextRunWord = headWord + 6;
@@ -36,10 +41,11 @@ export class Sequence {
   /** Holds the places that only the holder of a lock touches. */
   readonly #f64: Float64Array;
   readonly #horizons: readonly OrderedFloats[];
-  /** The last place taken, for those who do not hold the lock. */
+  readonly #sending: OrderedFloats;
   readonly #lastPlace: OrderedFloats;
   readonly #nextPlaces: OrderedFloats;
   readonly #entries: Uint8Array;
+  readonly #shardCount: number = 0;
   readonly #doorCount: number = 0;
   readonly #queueLength: number = 0;
   #isKept = false;
@@ -52,8 +58,11 @@ export class Sequence {
     const bytes = headBytes(shardCount, doorCount);
     this.#i32 = new Int32Array(buffer, byteOffset, bytes / 4);
     this.#f64 = new Float64Array(buffer, byteOffset, bytes / 8);
-    this.#horizons = Object.values(Horizon).map((horizon) => new OrderedFloats(buffer, byteOffset + lineWords * 4 + horizon * 8, doorCount, lineWords * 4));
+    const floats = byteOffset + this.#lineOf(shardCount) * 4;
+    this.#horizons = Object.values(Horizon).map((horizon) => new OrderedFloats(buffer, floats + horizon * bytesOfFloats(doorCount), doorCount));
+    this.#sending = new OrderedFloats(buffer, floats + 2 * bytesOfFloats(doorCount), shardCount);
     this.#lastPlace = new OrderedFloats(buffer, byteOffset + lastPlace * 8);
+    this.#shardCount = shardCount;
     this.#doorCount = doorCount;
     this.#nextPlaces = new OrderedFloats(buffer, byteOffset + (this.#lineOf(0) + nextPlaceWord) * 4, shardCount, 2 * lineWords * 4);
     this.#queueLength = queueLength(doorCount);
@@ -63,14 +72,19 @@ export class Sequence {
   /** Prepares new memory. */
   format(): void {
     for (let door = 0; door < this.#doorCount; door++) for (const horizons of this.#horizons) horizons.set(door, Infinity);
+    for (let shard = 0; shard < this.#shardCount; shard++) this.endMessages(shard);
   }
 
   // Doors.
 
-  /** Takes the next place. The caller has the lock until it calls `end`. */
-  begin(): number {
+  /** Takes the next place for a door's batch, at which the horizons that it holds stay. The caller has the lock until it calls `end`. */
+  begin(door: number, holdsExecuted: boolean, holdsSaved: boolean): number {
     if (!this.#isKept) lock(this.#i32, lockWord);
-    return ++this.#f64[lastPlace]!;
+    const place = this.#f64[lastPlace]! + 1;
+    if (holdsExecuted && this.horizonOf(door, Horizon.executed) === Infinity) this.setHorizon(door, Horizon.executed, place);
+    if (holdsSaved && this.horizonOf(door, Horizon.saved) === Infinity) this.setHorizon(door, Horizon.saved, place);
+    // Whoever sees the place then sees its horizons.
+    return (this.#f64[lastPlace] = place);
   }
 
   /** Appends the next part in a door's lane to a shard's queue. */
@@ -103,7 +117,7 @@ export class Sequence {
     return this.#lastPlace.get(0);
   }
 
-  /** Sets a horizon of a door; Infinity if it has no such batch. To lower it the door needs the lock. */
+  /** Sets a horizon of a door; Infinity if it has no such batch. Only `begin` lowers it. */
   setHorizon(door: number, horizon: Horizon, place: number): void {
     this.#horizons[horizon]!.set(door, place);
   }
@@ -115,14 +129,29 @@ export class Sequence {
 
   /** Returns the lowest of all doors' horizons. */
   horizon(horizon: Horizon): number {
-    return this.horizonOfOthers(-1, horizon);
+    return this.#horizons[horizon]!.lowest();
   }
 
-  horizonOfOthers(own: number, horizon: Horizon): number {
-    return this.#horizons[horizon]!.lowest(own);
+  /** Returns the rank below which no message is still to come that belongs before one which the caller has seen. */
+  messageHorizon(): number {
+    return Math.min(this.horizon(Horizon.executed), this.#sending.lowest());
   }
 
   // Whoever holds a shard's lock.
+
+  /** Returns the rank for the messages of a part that is not crossed. Doors deliver none from its place on until `endMessages`. */
+  beginMessages(shard: number, place: number): number {
+    this.#sending.set(shard, place);
+    return Math.max(place, Math.min(this.lastPlace + 1, this.horizon(Horizon.executed)) - 0.5);
+  }
+
+  takeTicket(): number {
+    return Atomics.add(this.#i32, ticketWord, 1);
+  }
+
+  endMessages(shard: number): void {
+    this.#sending.set(shard, Infinity);
+  }
 
   /** Returns the door of the first part in a shard's queue; -1 if that is empty. */
   first(shard: number): number {
@@ -168,12 +197,16 @@ export class Sequence {
   }
 
   #lineOf(shard: number): number {
-    return (1 + this.#doorCount + shard * 2) * lineWords;
+    return (2 + shard * 2) * lineWords;
   }
 }
 
 function headBytes(shardCount: number, doorCount: number): number {
-  return (1 + doorCount + shardCount * 2) * lineWords * 4;
+  return (2 + shardCount * 2) * lineWords * 4 + 2 * bytesOfFloats(doorCount) + bytesOfFloats(shardCount);
+}
+
+function bytesOfFloats(count: number): number {
+  return Math.ceil(count / 8) * lineWords * 4;
 }
 
 /** A part leaves its queue only after it has been answered, so the queue has room beyond what all lanes hold. */

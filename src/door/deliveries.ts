@@ -2,8 +2,8 @@
  * Hands what shards answer, and what they have others told, to the clients that it is for. Batches are gone through in the order of their
  * places. Within one, each client gets its replies as far as they have come, whatever the others still wait for.
  *
- * A client that gets push messages gets them and its replies in the order of the sequence. So a cache never sees a write before it has been told of
- * an earlier one.
+ * A client that gets push messages gets them and its replies in one order, which is the same in all doors (channel/sequence.ts). So a cache never
+ * sees a write before it has been told of an earlier one.
  */
 import type { Control } from '../channel/control.ts';
 import { NewsReader } from '../channel/news.ts';
@@ -20,7 +20,7 @@ import type { Sessions } from './clients/sessions.ts';
 import type { DoorServices } from './door-services.ts';
 import { type Batch, Progress } from './shards/batch.ts';
 import { nobody } from './shards/part-replies.ts';
-import { isMidway, Verdict } from './shards/reply-gate.ts';
+import { Verdict } from './shards/reply-gate.ts';
 import type { ShardMessage } from './shards/reply-rings.ts';
 import type { ShardLinks } from './shards/shard-links.ts';
 
@@ -39,13 +39,12 @@ export interface DeliveryParts {
 export class Deliveries {
   readonly #parts: DeliveryParts;
   readonly #news = new NewsReader();
-  /** Messages from `#horizon` on have to wait for shards or replicas, and all from `#stop` on for the files. */
+  /** Messages wait for shards from this rank on. */
   #horizon = Infinity;
-  #stop = Infinity;
-  /** The place of the first batch that waits for replicas. */
-  #uncommitted = Infinity;
-  /** The number of messages at the head of the list that have been delivered. */
-  #deliveredCount = 0;
+  /** The place of the first batch whose replies have come and wait, and whether that or a later one waits for the files. */
+  #heldPlace = Infinity;
+  #isStopped = false;
+
   constructor(parts: DeliveryParts) {
     this.#parts = parts;
   }
@@ -54,8 +53,9 @@ export class Deliveries {
   get hasMore(): boolean {
     const { links: { replies, batches: { queued }, gate }, control } = this.#parts;
     if (replies.hasMore) return true;
-    this.#begin(control.sequence.horizon(Horizon.executed));
     const { messages } = replies;
+    if (queued.length === 0 && messages.length === 0) return false;
+    this.#begin();
     if (control.rounds.isOn && messages.some(isUnstamped)) return true;
     for (let i = 0; i < queued.length; i++) {
       const batch = queued[i]!;
@@ -66,15 +66,14 @@ export class Deliveries {
 
   /** Delivers everything that may leave. */
   deliverAll(): void {
-    const { links, control, stats } = this.#parts;
+    const { links, control } = this.#parts;
     const { replies, batches, gate } = links;
     const { queued } = batches;
     const { messages } = replies;
-    // Other doors' batches before their horizons have all their messages in the rings by now.
-    const horizon = Math.min(control.sequence.horizonOfOthers(links.door, Horizon.executed), replies.take());
-    if (control.scripts.hasHeldUp) rejectQueuedRuns(links, control.scripts, stats);
-    gate.moveHorizons(queued);
-    this.#begin(Math.min(horizon, control.sequence.horizon(Horizon.executed)));
+    this.#take();
+    this.#begin();
+    // Whatever belongs before the messages that are below the horizon is in the rings by now. What comes only with this look waits for the next.
+    if (messages.length > 0) this.#horizon = Math.min(this.#horizon, this.#take());
     if (control.rounds.isOn) gate.stampMessages(messages);
     let isGated = false;
     for (let i = 0; i < queued.length; i++) {
@@ -82,26 +81,22 @@ export class Deliveries {
       // As long as a shard has to answer, that wakes the door.
       isGated ||= batch.writesAcross && !batch.isSaved && batch.unansweredMarked === 0;
       if (!batch.isDirty) continue;
-      const verdict = this.#judge(batch);
-      if (mayLeave(verdict)) this.#deliverBatch(batch, verdict);
+      batch.verdict = this.#judge(batch);
+      if (mayLeave(batch.verdict)) this.#deliverBatch(batch);
       else isGated = true;
       batch.hasWaited = true;
     }
+    if (messages.length > 0) this.#deliverMessages();
     replies.release();
     batches.retire();
-    if (messages.length > 0) {
-      this.#deliverMessages(Infinity, 0);
-      messages.splice(0, this.#deliveredCount);
-      this.#deliveredCount = 0;
-    }
     control.setGated(links.door, isGated || messages.length > 0);
   }
 
   /**
-   * Returns the place of the newest message that has come and that others may know of; -1 if there is none. A command that the door executes
+   * Returns the rank of the newest message that has come and that others may know of; -1 if there is none. A command that the door executes
    * for a listening client has to wait for it.
    */
-  lastKnownPlace(): number {
+  lastKnownRank(): number {
     const { links: { replies }, control } = this.#parts;
     if (replies.hasMore) {
       replies.take();
@@ -109,27 +104,36 @@ export class Deliveries {
     }
     if (replies.messages.length === 0) return -1;
     const horizon = control.sequence.horizon(Horizon.executed);
-    return replies.messages.findLast(({ place }) => place < horizon)?.place ?? -1;
+    return replies.messages.findLast(({ rank }) => rank < horizon)?.rank ?? -1;
   }
 
-  hasDelivered(place: number): boolean {
+  hasDelivered(rank: number): boolean {
     const { messages } = this.#parts.links.replies;
-    return messages.length === 0 || messages[0]!.place > place;
+    return messages.length === 0 || messages[0]!.rank > rank;
   }
 
-  #begin(horizon: number): void {
-    this.#horizon = horizon;
-    this.#stop = this.#uncommitted = Infinity;
+  /** Reads the rings, and returns the lowest rank of the new messages. */
+  #take(): number {
+    const { links, control, stats } = this.#parts;
+    const rank = links.replies.take();
+    if (control.scripts.hasHeldUp) rejectQueuedRuns(links, control.scripts, stats);
+    links.gate.moveHorizons(links.batches.queued);
+    return rank;
+  }
+
+  #begin(): void {
+    const { links: { replies }, control: { sequence } } = this.#parts;
+    this.#horizon = replies.messages.length > 0 ? sequence.messageHorizon() : sequence.horizon(Horizon.executed);
+    this.#heldPlace = Infinity;
+    this.#isStopped = false;
   }
 
   /** Judges what has come of the next batch, and notes what has to wait behind it. */
   #judge(batch: Batch): Verdict {
-    let verdict = this.#stop === Infinity ? this.#ofBatch(batch) : Verdict.later;
-    if (batch.hasNews && mayLeave(verdict) && !this.#isNodesOwn(batch) && this.#waitsForMessages(batch)) verdict = Verdict.later;
-    if (verdict === Verdict.waits) this.#stop = batch.place;
+    const verdict = this.#isStopped ? Verdict.later : this.#ofBatch(batch);
+    this.#isStopped ||= verdict === Verdict.waits;
     // No message overtakes replies that have come: it may serve a client whom they block, or be about a value that they tell.
-    else if (verdict === Verdict.later) this.#horizon = Math.min(this.#horizon, batch.place);
-    else if (verdict === Verdict.uncommitted) this.#uncommitted = Math.min(this.#uncommitted, batch.place);
+    if (!mayLeave(verdict)) this.#heldPlace = Math.min(this.#heldPlace, batch.place);
     return verdict;
   }
 
@@ -138,20 +142,7 @@ export class Deliveries {
     const { links: { gate }, control } = this.#parts;
     if (!control.rounds.isOn || this.#isNodesOwn(batch)) return gate.ofBatch(batch, this.#horizon);
     gate.stampBatch(batch);
-    const verdict = gate.ofRound(batch, gate.ofBatch(batch, this.#horizon));
-    return verdict === Verdict.leaves && batch.hasNews && batch.place > this.#uncommitted ? Verdict.uncommitted : verdict;
-  }
-
-  /** Whether some message up to the batch's place may not leave yet, or is still to come of the batch itself. */
-  #waitsForMessages(batch: Batch): boolean {
-    const { messages } = this.#parts.links.replies;
-    for (let i = this.#deliveredCount; i < messages.length && messages[i]!.place <= batch.place; i++) if (!mayLeave(this.#ofMessage(messages[i]!))) return true;
-    return isMidway(batch) && this.#hasListener(batch);
-  }
-
-  #hasListener(batch: Batch): boolean {
-    for (let client = 0; client < batch.clientCount; client++) if (this.#parts.sessions.at(batch.positionOf(client))?.listens === true) return true;
-    return false;
+    return gate.ofRound(batch, gate.ofBatch(batch, this.#horizon));
   }
 
   /** Whether no client learns of the replies. Such a batch never waits for replicas, which may be waiting for it. */
@@ -160,38 +151,30 @@ export class Deliveries {
     return batch.isPrivate && this.#parts.sessions.at(batch.positionOf(0))?.who.isInternal === true;
   }
 
-  #cutOffAll(batch: Batch): void {
-    for (let client = 0; client < batch.clientCount; client++) {
-      const position = batch.positionOf(client);
-      const session = position < 0 ? undefined : this.#parts.sessions.at(position);
-      if (session !== undefined) this.#cutOff(session);
-    }
+  #deliverBatch(batch: Batch): void {
+    batch.isDirty = false;
+    for (let client = 0; client < batch.clientCount; client++) if (!batch.awaitsTurn(client)) this.#deliverReplies(batch, client);
   }
 
-  #deliverBatch(batch: Batch, verdict: Verdict): void {
+  #deliverReplies(batch: Batch, client: number): void {
     const { sessions } = this.#parts;
-    const isUnsaved = verdict === Verdict.unsaved;
-    if (verdict === Verdict.void) this.#cutOffAll(batch);
-    batch.isDirty = false;
-    for (let client = 0; client < batch.clientCount; client++) {
-      const position = batch.positionOf(client);
-      if (position < 0) continue;
-      const session = sessions.at(position);
-      const known = session ?? sessions.departures.at(position);
-      const isAsked = batch.unaskedFor < 0;
-      if (isAsked && known !== undefined && known.replies.heldBack > 0) continue;
-      if (batch.hasNews && isAsked && session !== undefined) this.#deliverMessages(batch.place, session.replies.firstRun);
-      let progress = this.#deliverTo(batch, client, isAsked ? session : undefined, isUnsaved);
-      for (; progress === Progress.cut; progress = batch.deliver(client, nobody, false)) {
-        if (session !== undefined && isAsked) this.#cutOff(session);
-        batch.skip(client);
-      }
-      if (progress === Progress.waiting || progress === Progress.midway) continue;
-      batch.finish(client);
-      if (known === undefined) continue;
-      if (isAsked) this.#finish(known, batch, client, progress);
-      sessions.answered(known);
+    const position = batch.positionOf(client);
+    if (position < 0) return;
+    if (batch.verdict === Verdict.void) this.#cutOff(sessions.at(position));
+    const known = sessions.at(position) ?? sessions.departures.at(position);
+    const isAsked = batch.unaskedFor < 0;
+    const receiver = isAsked ? sessions.at(position) : undefined;
+    if (isAsked && known !== undefined && known.replies.heldBack > 0) return;
+    let progress = this.#deliverTo(batch, client, receiver, batch.verdict === Verdict.unsaved);
+    for (; progress === Progress.cut; progress = batch.deliver(client, nobody, false)) {
+      this.#cutOff(receiver);
+      batch.skip(client);
     }
+    if (progress === Progress.waiting || progress === Progress.midway) return;
+    batch.finish(client);
+    if (known === undefined) return;
+    if (isAsked) this.#finish(known, batch, client, progress);
+    sessions.answered(known);
   }
 
   #deliverTo(batch: Batch, client: number, session: Session | undefined, isUnsaved: boolean): Progress {
@@ -223,27 +206,30 @@ export class Deliveries {
     }
   }
 
-  /** Delivers the messages before a run of the batch at a place, as far as they may leave. */
-  #deliverMessages(place: number, run: number): void {
+  /** Delivers messages as far as they may leave. */
+  #deliverMessages(): void {
     const { messages } = this.#parts.links.replies;
-    while (this.#deliveredCount < messages.length) {
-      const message = messages[this.#deliveredCount]!;
-      if (message.place > place || (message.place === place && ((message.run - run) | 0) >= 0)) return;
-      const verdict = this.#ofMessage(message);
-      if (!mayLeave(verdict)) return;
-      this.#deliveredCount++;
-      this.#deliverMessage(message, verdict);
+    let count = 0;
+    try {
+      for (let verdict: Verdict; count < messages.length && mayLeave(verdict = this.#ofMessage(messages[count]!));) this.#deliverMessage(messages[count++]!, verdict);
+    } finally {
+      messages.splice(0, count);
     }
   }
 
   #ofMessage(message: ShardMessage): Verdict {
     const { links: { gate }, control } = this.#parts;
-    const verdict = message.place < this.#stop ? gate.ofMessage(message, Math.min(this.#horizon, this.#uncommitted)) : Verdict.later;
-    return control.rounds.isOn ? gate.ofRound(message, verdict) : verdict;
+    if (message.rank >= this.#horizon || message.place >= this.#heldPlace) return Verdict.later;
+    if (message.batch !== undefined) return message.batch.verdict;
+    return control.rounds.isOn ? gate.ofRound(message, gate.ofMessage(message)) : gate.ofMessage(message);
   }
 
-  #deliverMessage({ kind, connection, bytes, words, offset, length }: ShardMessage, verdict: Verdict): void {
+  #deliverMessage({ kind, batch, connection, bytes, words, offset, length }: ShardMessage, verdict: Verdict): void {
     const { sessions, services, keyWaits, defects, agenda } = this.#parts;
+    if (batch !== undefined) {
+      batch.giveTurn(connection);
+      return this.#deliverReplies(batch, connection);
+    }
     if (kind === ReplyKind.news) {
       this.#news.isVoid = verdict === Verdict.void;
       this.#news.connection = connection;
@@ -265,8 +251,8 @@ export class Deliveries {
    * Closes a client. One whose write took effect and cannot be saved or committed learns nothing of it, as after a crash: an error would say that it
    * did not.
    */
-  #cutOff(session: Session): void {
-    this.#parts.defects.attempt(session, this.#parts.close);
+  #cutOff(session: Session | undefined): void {
+    if (session !== undefined) this.#parts.defects.attempt(session, this.#parts.close);
   }
 }
 

@@ -49,7 +49,7 @@ export interface DispatcherParts {
   readonly alone: LoneTransaction;
   readonly upkeep: Upkeep;
   readonly monitors: Monitors;
-  readonly deliveries: Pick<Deliveries, 'lastKnownPlace'>;
+  readonly deliveries: Pick<Deliveries, 'lastKnownRank'>;
   readonly agenda: Agenda;
   readonly services: DoorServices;
   readonly scripts: ScriptStore;
@@ -246,10 +246,10 @@ export class Dispatcher {
   /** Whether push messages have to be delivered first, since the client listens or may begin to. It waits only for those that have come by now. */
   #waitsForMessages(session: Session, { id }: Request): boolean {
     const { wait } = session;
-    const hasWaited = wait.messagePlace >= 0;
+    const hasWaited = wait.messageRank >= 0;
     const listens = session.listens || (needsMainThread[id] === 0 && (flagsOf[id]! & (CommandFlag.pubsub | CommandFlag.admin)) !== 0);
-    wait.messagePlace = listens && !hasWaited && !wait.isAlone ? this.#parts.deliveries.lastKnownPlace() : -1;
-    return wait.messagePlace >= 0;
+    wait.messageRank = listens && !hasWaited && !wait.isAlone ? this.#parts.deliveries.lastKnownRank() : -1;
+    return wait.messageRank >= 0;
   }
 
   #executeTransaction(session: Session, request: Request): void {

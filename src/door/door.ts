@@ -116,7 +116,7 @@ export class Door {
     }, onStricter);
     const waiting = new Waiting({
       admits: (shards) => links.batches.admits(shards), isReadingFor: (position) => Atomics.load(control.pendingReads, position) > 0,
-      hasDelivered: (place) => deliveries.hasDelivered(place),
+      hasDelivered: (rank) => deliveries.hasDelivered(rank),
     }, attempt, this.#goOn);
     const throttle = new Throttle(clock, new Allowances(control.allowances), waiting, resume);
     const monitors = new Monitors({ send, audience: control.audience, clock, refusals: this.refusals, services, push: (session, bytes) => this.push(session, bytes) });

@@ -218,7 +218,7 @@ export class Send {
       session.wait.room = shards === undefined ? [shard] : [...shards];
       return Wait.room;
     }
-    if (replies.batch === undefined) this.#join(session, this.#choose(shard, shards, traits, awaited));
+    if (replies.batch === undefined) this.#join(session, this.#choose(shard, shards, traits, awaited), shard);
     this.#batch = replies.batch;
     this.#part = this.#openIn(replies.batch!, request, shard, shards, this.#senderOf(session, context));
     // The node's own commands rely on it that all before them have been executed. The stream of a primary only has to come behind writes.
@@ -249,11 +249,12 @@ export class Send {
     return wait || Wait.replies;
   }
 
-  #join({ replies, index, listens }: Session, batch: Batch): void {
+  /** The client's first run follows, for `shard`. */
+  #join({ replies, index, listens }: Session, batch: Batch, shard: number): void {
     replies.join(batch, index);
-    replies.firstRun = (this.#sender.number + 1) | 0;
-    // Replies that have to fit in with push messages wait as long as those do.
-    if (listens) batch.hasNews = true;
+    if (!listens) return;
+    this.#batches.partOf(batch, shard).traits |= Trait.listener;
+    batch.addListener(shard, (this.#sender.number + 1) | 0);
   }
 
   /** Whether the batch in which the client has commands takes a further one. */

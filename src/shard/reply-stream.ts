@@ -35,6 +35,9 @@ export interface ReplyStreamParts {
   readonly effects: EffectWriter;
   /** Whether the command in hand can be left at any time. */
   readonly mayAbandon: () => boolean;
+  /** Whether there are messages that wait for the end of the part, and what writes them. */
+  readonly hasMessages: () => boolean;
+  readonly writeMessages: () => void;
   /** Called in a door when a ring is full. It empties its own rings, so that no door waits for itself, or two for each other. */
   readonly onFull: ((shard: number) => void) | undefined;
 }
@@ -53,8 +56,6 @@ export interface Message {
 export class ReplyStream implements ReplySink {
   /** Counts the records opened, so that a caller can tell whether its bytes have left. */
   opened = 0;
-  /** The place in the sequence of what is written. */
-  place = 0;
   /** If it is set for the part in hand, its word 0 counts the shards down, and only the last one wakes the door. */
   unanswered: Int32Array | undefined;
   /** What a reply may acknowledge. */
@@ -63,7 +64,13 @@ export class ReplyStream implements ReplySink {
   #ring: Ring;
   #door = 0;
   #batch = 0;
-  #isJoint = false;
+  #traits = 0;
+  /** Where what is written stands in the sequence, and among messages (channel/sequence.ts). */
+  #place = 0;
+  #rank = 0;
+  #ticket = 0;
+  /** The doors that have been sent messages and are still to be woken. */
+  readonly #toldDoors: number[] = [];
   #record = 0;
   #payloadByte = 0;
   /** Payload bytes of the records that have left. */
@@ -95,9 +102,10 @@ export class ReplyStream implements ReplySink {
   /** Opens the replies of a part. */
   begin(writer: ReplyWriter, part: Part): void {
     this.#turnTo(part.door);
-    this.place = part.place;
+    this.#place = this.#rank = part.place;
+    this.#ticket = 0;
     this.#batch = part.word(requestWord.batch);
-    this.#isJoint = (part.traits & Trait.joint) !== 0;
+    this.#traits = part.traits;
     this.#runsLeft = part.word(requestWord.runs);
     this.#endCount = 0;
     this.#open(writer, minRecordBytes);
@@ -152,21 +160,31 @@ export class ReplyStream implements ReplySink {
     return this.#runEnd === RunEnd.blocked;
   }
 
-  /**
-   * Ends the replies of the part. `tellOthers` writes its messages, if it has any: the door holds the replies back until it has those, so that
-   * whoever reads a reply can rely on it that others have been told.
-   */
-  end(writer: ReplyWriter, tellOthers: (() => void) | undefined): void {
+  /** Ends the replies of the part. Its door holds them back until the part's messages are written, so whoever reads a reply can rely on those. */
+  end(writer: ReplyWriter): void {
     const door = this.#door;
-    if (tellOthers !== undefined) {
+    const hasMessages = this.#parts.hasMessages();
+    const takesRank = (hasMessages || (this.#traits & Trait.listener) !== 0) && (this.#traits & Trait.crossed) === 0;
+    if (takesRank) this.#takeRank();
+    if (hasMessages) {
       this.#close(writer, ReplyFlag.beforeNews);
-      tellOthers();
+      this.#parts.writeMessages();
       this.#turnTo(door);
       this.#open(writer, 0);
     }
     this.#close(writer, ReplyFlag.last);
+    this.#endMessages(takesRank);
     if (this.unanswered === undefined || Atomics.sub(this.unanswered, 0, 1) === 1) this.#parts.control.wakeDoor(door);
     this.unanswered = undefined;
+  }
+
+  /** Sends the messages that have come about between two parts. */
+  sendMessages(place: number): void {
+    if (!this.#parts.hasMessages()) return;
+    this.#place = place;
+    this.#takeRank();
+    this.#parts.writeMessages();
+    this.#endMessages(true);
   }
 
   /** Writes news (channel/news.ts) for the doors that they concern, and forgets them. No record may be open. */
@@ -199,11 +217,11 @@ export class ReplyStream implements ReplySink {
       ring.i32[at + replyWord.run] = run;
       this.#commit(at, done === length ? kind : ReplyKind.piece, pieceBytes, headBytes + pieceBytes);
     } while (done < length);
-    this.#parts.control.wakeDoor(door);
+    if (!this.#toldDoors.includes(door)) this.#toldDoors.push(door);
   }
 
   makeRoom(writer: ReplyWriter, neededBytes: number): void {
-    const { control, mayAbandon } = this.#parts;
+    const { control, mayAbandon, hasMessages } = this.#parts;
     const isGone = Atomics.load(control.goneClients, this.#connection) === 1;
     if (this.#silent || this.#runEnd === RunEnd.cut || isGone) {
       this.#sentBytes += writer.pos - this.#runStart;
@@ -212,10 +230,25 @@ export class ReplyStream implements ReplySink {
       if (writer.end - writer.pos >= minRecordBytes) return;
     }
     // Commands before this one may be acknowledged here. Those of a joint batch are acknowledged at its end.
-    if (!this.#isJoint) this.effects.publish();
-    this.#close(writer, 0);
+    if ((this.#traits & Trait.joint) === 0) this.effects.publish();
+    this.#close(writer, hasMessages() ? ReplyFlag.beforeNews : 0);
     control.wakeDoor(this.#door);
     this.#open(writer, Math.max(minRecordBytes, Math.min(neededBytes, maxRecordBytes)));
+  }
+
+  #takeRank(): void {
+    const { control: { sequence }, shard } = this.#parts;
+    this.#rank = sequence.beginMessages(shard.index, this.#place);
+    this.#ticket = sequence.takeTicket();
+  }
+
+  #endMessages(hasTakenRank: boolean): void {
+    const { control, shard } = this.#parts;
+    if (hasTakenRank) {
+      control.sequence.endMessages(shard.index);
+      control.wakeGatedDoors();
+    }
+    while (this.#toldDoors.length > 0) control.wakeDoor(this.#toldDoors.pop()!);
   }
 
   #tellNewsTo(door: number, news: NewsWriter, lastEnd: number): void {
@@ -290,7 +323,9 @@ export class ReplyStream implements ReplySink {
   #commit(at: number, kind: number, payloadBytes: number, bytes: number): void {
     const ring = this.#ring;
     ring.i32[at + replyWord.kind] = kind;
-    ring.f64[(at + replyWord.place) >> 1] = this.place;
+    ring.f64[(at + replyWord.place) >> 1] = this.#place;
+    ring.f64[(at + replyWord.rank) >> 1] = this.#rank;
+    ring.i32[at + replyWord.ticket] = this.#ticket;
     ring.i32[at + replyWord.effectPosition] = this.effects.position;
     ring.i32[at + replyWord.payloadBytes] = payloadBytes;
     ring.commit(at, bytes);

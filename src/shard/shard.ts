@@ -48,7 +48,6 @@ export class Shard {
   #keyspace: Keyspace;
   readonly #stream: ReplyStream;
   #effects: EffectWriter;
-  readonly #news = new NewsWriter();
   readonly #accounting: Accounting;
   readonly #readers: EffectReaders;
   readonly #waiters: Waiters;
@@ -66,7 +65,7 @@ export class Shard {
   constructor(parts: ShardParts) {
     const { index, control, keyspaces } = parts;
     const effects = parts.effectWriters[index]!;
-    const news = this.#news;
+    const news = new NewsWriter();
     this.index = index;
     this.#parts = parts;
     this.#keyspace = keyspaces[index]!;
@@ -75,7 +74,15 @@ export class Shard {
     this.#savedPosition = effects.position;
     this.queue = new ShardQueue(parts, control);
     this.waitOrder = new WaitOrder(parts);
-    const stream = new ReplyStream({ shard: parts, control, effects, mayAbandon: () => (flagsOf[call.id]! & CommandFlag.readonly) !== 0, onFull: parts.onFullReplies });
+    const stream: ReplyStream = new ReplyStream({
+      shard: parts, control, effects, onFull: parts.onFullReplies,
+      mayAbandon: () => (flagsOf[call.id]! & CommandFlag.readonly) !== 0,
+      hasMessages: () => news.length > 0 || waiters.hasMessages,
+      writeMessages: () => {
+        waiters.tell();
+        stream.tellNews(news);
+      },
+    });
     const reply = new ReplyWriter(stream);
     const call = new Call({ reply, keyspaces, own: index, stats: parts.stats, control, random: parts.random, flagsOf, news, replicas: parts.stream }, effects);
     const readers = new EffectReaders(parts, news, () => call.heldKeyspaces(), () => this.#part.place + (this.#part.i32[this.#loop.run + runWord.number]! & 0xffff) / 2 ** 16);
@@ -263,7 +270,7 @@ export class Shard {
     if (hasMarked && (part.traits & Trait.crossed) === 0) control.wakeDoor();
     stats.f64[Counter.batches]! += 1;
     this.#setBusySince(0);
-    this.#stream.end(this.call.reply, this.#news.length > 0 || this.#waiters.hasMessages ? this.#tellOthers : undefined);
+    this.#stream.end(this.call.reply);
     // Only the shard's own worker frees what is unlinked, and it may be asleep.
     if (this.#keyspace.unlinked.hasAny && (part.traits & Trait.joint) !== 0) control.wakeShard(this.index);
   }
@@ -309,8 +316,7 @@ export class Shard {
       control.rounds.noteChange(this.index);
       control.wakeDoor();
     }
-    this.#stream.place = place;
-    this.#tellOthers();
+    this.#stream.sendMessages(place);
   }
 
   get #eviction(): Eviction {
@@ -375,11 +381,6 @@ export class Shard {
     }
     this.#parts.taps?.publish(this.call.participants);
   }
-
-  readonly #tellOthers = (): void => {
-    if (this.#waiters.hasMessages) this.#waiters.tell();
-    if (this.#news.length > 0) this.#stream.tellNews(this.#news);
-  };
 
   /** Has effects go to `effects`, past those who read them on the way. */
   #chooseEffects(effects: Effects): void {

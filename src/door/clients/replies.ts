@@ -23,8 +23,6 @@ export class Replies implements Receiver {
   batch: Batch | undefined;
   commands = 0;
   window = initialWindow;
-  /** The number of the client's first run in that batch. */
-  firstRun = 0;
   /** Whether a shard has blocked the client's last command. */
   isBlocked = false;
   /** The number of commands in the batch whose replies wait for more than their shards. All its replies to the client wait with them. */

@@ -10,6 +10,7 @@ import { withRoom } from '../../base/with-room.ts';
 import { RunEnd, Trait } from '../../channel/records.ts';
 import type { PartBuilder } from './part-builder.ts';
 import type { PartReplies, Receiver } from './part-replies.ts';
+import { Verdict } from './reply-gate.ts';
 
 /** The values of `onlyShard` that are no shard. */
 export const [anyShard, noShard] = [-1, -2];
@@ -31,8 +32,8 @@ export type Progress = (typeof Progress)[keyof typeof Progress];
 /** A segment is the replies of one run: its shard, and its index in that part. Or it is replies of the door: `local`, their offset and length. */
 const segmentWords = 3;
 const local = -1;
-/** A client's words: its position, or -1 once it is done; its next segment; and the end of its segments. */
-const clientWords = 3;
+/** A client's words: its position, or -1 once it is done; its next segment; the end of its segments; and the shard that ranks its replies, or -1. */
+const clientWords = 4;
 
 export class Batch {
   /** By which reply records name the batch. */
@@ -76,6 +77,8 @@ export class Batch {
   isSaved = false;
   /** The round with which the replies so far leave (channel/rounds.ts); 0 if the newest have none yet. */
   round = 0;
+  /** Whether the replies so far may leave; `later` until the newest are judged. */
+  verdict: Verdict = Verdict.later;
 
   clientCount = 0;
   clientsLeft = 0;
@@ -118,10 +121,18 @@ export class Batch {
     if (at + clientWords > this.#clients.length) this.#clients = withRoom(this.#clients, at + clientWords);
     this.#clients[at] = this.current = position;
     this.#clients[at + 1] = this.#clients[at + 2] = this.#segmentEnd;
+    this.#clients[at + 3] = -1;
     this.#delivered[this.clientCount] = 0;
     this.#lastShard = this.#writtenShard = -1;
     this.clientsLeft++;
     return this.clientCount++;
+  }
+
+  /** Has the current client's replies take their turn among messages, at its first run. */
+  addListener(shard: number, run: number): void {
+    this.replies[shard]!.listeners.push(this.clientCount - 1, run);
+    this.#clients[this.clientCount * clientWords - 1] = shard;
+    this.hasNews = true;
   }
 
   /** Notes that the current client has closed a run with these Trait bits, which is run `index` of the shard's part. */
@@ -163,6 +174,16 @@ export class Batch {
   /** Returns the position of a client of the batch; -1 once it has all its replies. */
   positionOf(client: number): number {
     return this.#clients[client * clientWords]!;
+  }
+
+  /** Whether a client's replies wait for their turn among messages. Until its shard has begun they can only be the door's own, such as BUSY. */
+  awaitsTurn(client: number): boolean {
+    const shard = this.#clients[client * clientWords + 3]!;
+    return shard >= 0 && this.replies[shard]!.hasBegun;
+  }
+
+  giveTurn(client: number): void {
+    this.#clients[client * clientWords + 3] = -1;
   }
 
   /** Gives a client its replies, as far as they have come. With `isUnsaved` that to a write is not given. */
@@ -250,7 +271,7 @@ export class Batch {
     this.#segments[at] = shard;
     this.#segments[at + 1] = first;
     this.#segments[at + 2] = second;
-    this.#clients[this.clientCount * clientWords - 1] = this.#segmentEnd = at + segmentWords;
+    this.#clients[this.clientCount * clientWords - 2] = this.#segmentEnd = at + segmentWords;
   }
 
   /** Returns the offset of the copy. */

@@ -9,7 +9,6 @@ import { empty } from '../../base/empty.ts';
 import type { Control } from '../../channel/control.ts';
 import { maxLaneParts, PartState, requestWord, Trait } from '../../channel/records.ts';
 import type { Ring } from '../../channel/ring.ts';
-import { Horizon } from '../../channel/sequence.ts';
 import { giveSharedMemoryBack } from '../../socket/input-memory.ts';
 import { Batch } from './batch.ts';
 import { PartBuilder } from './part-builder.ts';
@@ -105,10 +104,8 @@ export class Batches {
     for (let i = 0; i < shards.length; i++) if (shards[i] !== batch.coordinator) this.#write(batch, shards[i]!);
     this.queued.push(batch);
 
-    const place = batch.place = sequence.begin();
+    const place = batch.place = sequence.begin(this.#door, batch.isCrossed, batch.writesAcross);
     try {
-      if (batch.isCrossed) this.#lower(Horizon.executed, place);
-      if (batch.writesAcross) this.#lower(Horizon.saved, place);
       for (let i = 0; i < shards.length; i++) {
         const shard = shards[i]!;
         const ring = this.#rings[shard]!;
@@ -196,11 +193,6 @@ export class Batches {
     this.take(batch, shard, (listed.length + jointRuns) * 4);
     batch.builders[shard] = undefined;
     if (builder.clear() && this.#isWanted(this.#freeBuilders)) this.#freeBuilders.push(builder);
-  }
-
-  #lower(horizon: Horizon, place: number): void {
-    const { sequence } = this.#control;
-    if (sequence.horizonOf(this.#door, horizon) === Infinity) sequence.setHorizon(this.#door, horizon, place);
   }
 
   #free(batch: Batch): void {

@@ -47,6 +47,8 @@ export class PartReplies {
   isAnswered = false;
   /** Whether the part's messages come before its last record. */
   awaitsNews = false;
+  /** For each client that gets push messages and begins in this part: its index in the batch, and the number of its first run. */
+  readonly listeners: number[] = [];
   /** Whether a record has come, and the position in the shard's effect log that the newest has to wait for. */
   hasBegun = false;
   effectPosition = 0;
@@ -123,6 +125,7 @@ export class PartReplies {
     this.#newest.isInRing = false;
     this.#newest.bytes = noBytes;
     empty(this.#older);
+    empty(this.listeners);
   }
 
   #startOf(run: number): number {

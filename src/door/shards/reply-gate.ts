@@ -60,8 +60,7 @@ export class ReplyGate {
     return batch.unanswered > 0 ? Verdict.later : Verdict.unsaved;
   }
 
-  ofMessage({ place, shard, effectPosition }: ShardMessage, newsHorizon: number): Verdict {
-    if (place >= newsHorizon) return Verdict.later;
+  ofMessage({ place, shard, effectPosition }: ShardMessage): Verdict {
     if (this.#isKept(shard, effectPosition) && this.#isBeforeHorizon(place)) return Verdict.leaves;
     return this.#logControl!.error === 0 ? Verdict.waits : Verdict.unsaved;
   }
@@ -160,7 +159,7 @@ export class ReplyGate {
 }
 
 /** Whether a shard is in the middle of its part. */
-export function isMidway({ shards, replies }: Batch): boolean {
+function isMidway({ shards, replies }: Batch): boolean {
   for (let i = 0; i < shards.length; i++) {
     const { hasBegun, isAnswered } = replies[shards[i]!]!;
     if (hasBegun && !isAnswered) return true;

@@ -1,24 +1,30 @@
 /**
- * Empties a door's reply rings: replies go to their batches, and other messages into one list in the order of the sequence. It calls nobody, so
+ * Empties a door's reply rings: replies go to their batches, and other messages into one list in the order of their ranks. It calls nobody, so
  * it can be done at any time, also while this thread executes.
  */
 import { copyBytes } from '../../base/copy-bytes.ts';
 import type { Control } from '../../channel/control.ts';
 import { ReplyFlag, ReplyKind, replyWord } from '../../channel/records.ts';
 import type { Ring } from '../../channel/ring.ts';
+import type { Batch } from './batch.ts';
 import type { Batches } from './batches.ts';
 import type { PartReplies } from './part-replies.ts';
+import { Verdict } from './reply-gate.ts';
 
 /** Small messages are copied into pieces of memory of this size. */
 const slabBytes = 64 * 1024;
 
-/** What a shard has for a client beside the replies to a batch. */
+/** What a shard has for a client beside the replies to a batch. With `batch` it stands for the replies to a client that gets push messages. */
 export interface ShardMessage {
   /** A ReplyKind. */
   readonly kind: number;
+  readonly batch: Batch | undefined;
+  /** The client's position, or its index in `batch`. */
   readonly connection: number;
   readonly run: number;
   readonly place: number;
+  readonly rank: number;
+  readonly ticket: number;
   /** The shard, and the position in its effect log that the message has to wait for. */
   readonly shard: number;
   readonly effectPosition: number;
@@ -46,8 +52,6 @@ export class ReplyRings {
   #slab = new Uint8Array(0);
   #slabWords = new Int32Array(0);
   #slabUsed = 0;
-  /** The lowest place of the messages that the last look has found, and of the replies that have to fit in with messages. */
-  #foundPlace = Infinity;
 
   constructor(door: number, control: Control, rings: readonly Ring[], batches: Batches) {
     this.#door = door;
@@ -61,31 +65,23 @@ export class ReplyRings {
     return this.#control.hasReplies(this.#door);
   }
 
-  /**
-   * Reads all records. `release` has to follow. Returns the place from which on messages have to wait for the next call.
-   *
-   * The rings cannot be read in one instant, so a message may be seen while an earlier one of another shard is not. That one is there at the
-   * next look, and so a message counts only when all rings have been read once more. The same holds for a reply that must not overtake one.
-   */
+  /** Reads all records. `release` has to follow. Returns the lowest rank of the messages among them. */
   take(): number {
-    this.#takeRound();
-    if (this.#foundPlace === Infinity) return Infinity;
-    this.#takeRound();
-    if (this.#rings.length > 1 && this.messages.length > 1) this.messages.sort(inSequence);
-    return this.#foundPlace;
+    const { messages } = this;
+    const known = messages.length;
+    for (let first = 0; first < this.#rings.length; first += 32) {
+      for (let bits = this.#control.takeReplies(this.#door, first); bits !== 0; bits &= bits - 1) this.#takeRing(first + 31 - Math.clz32(bits & -bits));
+    }
+    let lowest = Infinity;
+    for (let i = known; i < messages.length; i++) lowest = Math.min(lowest, messages[i]!.rank);
+    if (messages.length > Math.max(1, known)) messages.sort(inOrder);
+    return lowest;
   }
 
   /** Gives the shards the room of all records back. Replies that have not been delivered are copied. */
   release(): void {
     while (this.#inRings.length > 0) this.#inRings.pop()!.keep();
     while (this.#read.length > 0) this.#read.pop()!.release();
-  }
-
-  #takeRound(): void {
-    this.#foundPlace = Infinity;
-    for (let first = 0; first < this.#rings.length; first += 32) {
-      for (let bits = this.#control.takeReplies(this.#door, first); bits !== 0; bits &= bits - 1) this.#takeRing(first + 31 - Math.clz32(bits & -bits));
-    }
   }
 
   #takeRing(shard: number): void {
@@ -105,15 +101,29 @@ export class ReplyRings {
     part.take(ring, index);
     this.#inRings.push(part);
     batch.isDirty = true;
+    batch.verdict = Verdict.later;
     batch.round = 0;
-    if (flags === ReplyFlag.beforeNews) {
+    if (flags === ReplyFlag.beforeNews && !part.awaitsNews) {
       batch.hasNews = part.awaitsNews = true;
       batch.awaitedNews++;
     } else if (flags === ReplyFlag.last) {
       if (part.awaitsNews) batch.awaitedNews--;
       this.#batches.answered(batch, shard);
+      this.#addListeners(batch, shard, ring, index);
     }
-    if (batch.hasNews) this.#foundPlace = Math.min(this.#foundPlace, batch.place);
+  }
+
+  /** `index` is the part's last record. The replies wait for the files and for replicas with their batch, so they need no round here. */
+  #addListeners(batch: Batch, shard: number, { i32, f64 }: Ring, index: number): void {
+    const { listeners } = batch.replies[shard]!;
+    for (let i = 0; i < listeners.length; i += 2) {
+      if (batch.positionOf(listeners[i]!) < 0) continue;
+      this.messages.push({
+        kind: ReplyKind.replies, batch, connection: listeners[i]!, run: listeners[i + 1]!,
+        place: batch.place, rank: f64[(index + replyWord.rank) >> 1]!, ticket: i32[index + replyWord.ticket]!,
+        shard, effectPosition: 0, round: -1, bytes: this.#slab, words: this.#slabWords, offset: 0, length: 0,
+      });
+    }
   }
 
   #takeMessage(shard: number, { i32, u8, f64 }: Ring, index: number): void {
@@ -131,10 +141,10 @@ export class ReplyRings {
     }
     copyBytes(this.#slab, to, u8, from, lastBytes);
     this.messages.push({
-      kind, connection: i32[index + replyWord.connection]!, run: i32[index + replyWord.run]!, place: f64[(index + replyWord.place) >> 1]!,
+      kind, batch: undefined, connection: i32[index + replyWord.connection]!, run: i32[index + replyWord.run]!,
+      place: f64[(index + replyWord.place) >> 1]!, rank: f64[(index + replyWord.rank) >> 1]!, ticket: i32[index + replyWord.ticket]!,
       shard, effectPosition: i32[index + replyWord.effectPosition]!, round: 0, bytes: this.#slab, words: this.#slabWords, offset, length,
     });
-    this.#foundPlace = Math.min(this.#foundPlace, this.messages.at(-1)!.place);
     // A large message has its memory to itself.
     if (this.#slab.length > slabBytes) this.#begin(0);
     return undefined;
@@ -155,7 +165,7 @@ export class ReplyRings {
   }
 }
 
-/** Orders messages by their places, and those of a batch by its runs. What a shard does between two batches keeps the order in which it has come. */
-function inSequence(a: ShardMessage, b: ShardMessage): number {
-  return a.place - b.place || (Number.isInteger(a.place) ? (a.run - b.run) | 0 : 0);
+/** Messages of a batch are ordered by its runs, and a run's replies come first. What a shard does between two batches keeps the order in which it has come. */
+function inOrder(a: ShardMessage, b: ShardMessage): number {
+  return a.rank - b.rank || (a.ticket - b.ticket) | 0 || (Number.isInteger(a.place) ? (a.run - b.run) | 0 : 0) || Number(a.batch === undefined) - Number(b.batch === undefined);
 }

@@ -48,9 +48,9 @@ describe('ordered floats', () => {
   const plain = new Float64Array(buffer);
   const floats = new OrderedFloats(buffer, 8, 3, 64);
 
-  it.each([['get', () => floats.get(1)], ['lowest', () => floats.lowest(0)]])('are read between two fences by %s', (_, read) => {
+  it.each([['get', () => floats.get(1)], ['lowest', () => floats.lowest()]])('are read between two fences by %s', (_, read) => {
     plain.fill(100);
-    plain[1] = 0;
+    plain[2] = 0;
     atFences((count) => { plain[9] = count + 1; });
     expect([read(), plain[9]]).toEqual([1, 2]);
   });

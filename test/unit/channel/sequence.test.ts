@@ -11,7 +11,7 @@ function open(shardCount: number, doorCount: number): [Sequence, Sequence] {
 }
 
 function enqueue(sequence: Sequence, door: number, shards: readonly number[]): number {
-  const place = sequence.begin();
+  const place = sequence.begin(door, false, false);
   for (const shard of shards) sequence.push(shard, door);
   sequence.end();
   return place;
@@ -49,14 +49,14 @@ describe('the sequence', () => {
 
   it('has the lowest horizon of all doors, for each kind apart', () => {
     const [one, other] = open(1, 3);
-    const horizons = (): number[] => [other.horizon(Horizon.executed), other.horizonOfOthers(2, Horizon.executed), other.horizon(Horizon.saved)];
-    expect(horizons()).toEqual([Infinity, Infinity, Infinity]);
+    const horizons = (): number[] => [other.horizon(Horizon.executed), other.horizon(Horizon.saved)];
+    expect(horizons()).toEqual([Infinity, Infinity]);
     one.setHorizon(0, Horizon.executed, 7);
     one.setHorizon(2, Horizon.executed, 5);
     one.setHorizon(1, Horizon.saved, 6);
-    expect(horizons()).toEqual([5, 7, 6]);
+    expect(horizons()).toEqual([5, 6]);
     one.setHorizon(2, Horizon.executed, Infinity);
-    expect(horizons()).toEqual([7, 7, 6]);
+    expect(horizons()).toEqual([7, 6]);
   });
 
   it('places what a shard does by itself between its last part and any later one', () => {

@@ -7,6 +7,7 @@ import type { Socket } from 'node:net';
 import { setImmediate as turnOfLoop } from 'node:timers/promises';
 import type { Clock } from '../../../src/base/clock.ts';
 import type { Control } from '../../../src/channel/control.ts';
+import { Figure } from '../../../src/channel/door-figures.ts';
 import type { NewsReader } from '../../../src/channel/news.ts';
 import type { EffectLog } from '../../../src/effects/effect-log.ts';
 import type { LogControl } from '../../../src/effects/log-control.ts';
@@ -49,7 +50,7 @@ export class DoorRig {
   nowMs = 1_700_000_000_000;
   readonly replication = { settle: () => undefined, isReplica: false };
   /** Called with what shards have others told. */
-  onNews: (news: NewsReader) => void = () => undefined;
+  onNews: (news: NewsReader, door: number) => void = () => undefined;
 
   constructor(shardCount = 2, options: DoorRigOptions = {}) {
     const clock = { now: () => this.nowMs, synchronise: () => undefined } as unknown as Clock;
@@ -95,10 +96,11 @@ export class DoorRig {
   #openDoor(links: ShardLinks, clock: Clock, soon: (turn: () => void) => void): Door {
     const { values, control, replication } = this;
     const stats = ShardStats.create(rows.length);
+    control.figures.ofDoors[links.door]![Figure.isRunning] = 1;
     const node = {
       config: { values }, stats, clock, version: '8.6.3', access: new DoorAccess(values), replication, pool: { control },
       noteDefect: (command: string) => { this.defects.push(command); },
-      tell: (news: NewsReader) => this.onNews(news),
+      tell: (news: NewsReader) => this.onNews(news, links.door),
     };
     const services = this.#services(node as unknown as Node, links.door);
     const door = new Door({ links, control, stats, clock, limits: defaultRequestLimits(), services, soon });

@@ -141,19 +141,16 @@ export class Schedule {
       if (this.#running.length > 0 && this.#random.below(12) === 0) for (let steps = 1 + this.#random.below(4); steps > 0; steps--) this.step();
     };
     for (const name of ['tryLock', 'unlock', 'leaveToWorker', 'handOver', 'setBusySince', 'park', 'resumeParked'] as const) before(control.locks, name, interrupt);
-    for (const name of ['begin', 'pop', 'setHorizon'] as const) {
+    for (const name of ['begin', 'pop', 'setHorizon', 'horizon', 'beginMessages', 'takeTicket', 'endMessages'] as const) {
       // Nobody can take a place while a door has the sequence's lock.
-      before(control.sequence, name, () => { if (!isLocked) interrupt(); });
+      before(control.sequence, name, () => {
+        if (!isLocked) interrupt();
+        isLocked ||= name === 'begin';
+      });
     }
     let isLocked = false;
-    const { begin } = control.sequence;
-    control.sequence.begin = () => {
-      const place = begin.call(control.sequence);
-      isLocked = true;
-      return place;
-    };
     before(control.sequence, 'end', () => { isLocked = false; });
-    for (const name of ['wakeDoor', 'doorSleeps'] as const) before(control, name, interrupt);
+    for (const name of ['wakeDoor', 'doorSleeps', 'noteReplies'] as const) before(control, name, interrupt);
     for (const links of node.links) {
       before(links.gate, 'moveHorizons', interrupt);
       before(links.replies, 'take', interrupt);

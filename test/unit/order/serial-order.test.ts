@@ -1,6 +1,6 @@
 /**
  * Clients of several doors send pipelines, transactions, commands over several shards, scripts and blocking pops, on seeded schedules of all
- * threads. The replies and the logs have to fit one serial order with the stream for replicas, and one with the messages for subscribers. These
+ * threads. The replies and the logs have to fit one serial order with the stream for replicas, and one with the messages, which all doors share. These
  * two may differ on writes to different shards that were under way together, and that no client has ordered.
  *
  * TEST_SEED is the first seed, and TEST_SCHEDULES their number.
@@ -36,7 +36,8 @@ interface Client {
 class Play {
   readonly schedule: Schedule;
   readonly operations: Operations;
-  readonly messages: Change[] = [];
+  /** What the subscribers of each door are told. */
+  readonly messages: Change[][];
   /** Replies that have told of a write which was not saved. */
   readonly unsaved: string[] = [];
   readonly isLogged: boolean;
@@ -59,9 +60,11 @@ class Play {
     this.#clients = Array.from({ length: clientCount }, (_, i) => ({ rigged: rig.connect('tcp', i % doorCount), door: i % doorCount, open: [], replies: [], parsed: 0 }));
     this.schedule.onStep = () => { for (const client of this.#clients) this.#takeReplies(client); };
     if (this.hasSubscribers) rig.control.settings[Setting.eventClasses] = KeyEvent.set.classes | KeyEvent.lpop.classes;
-    if (this.hasSubscribers) rig.control.audience.setInterest(Interest.keyEvents, 0, true);
-    rig.onNews = (news) => {
-      while (news.next()) this.messages.push({ key: Buffer.from(news.first()).toString(), name: undefined, isPop: news.event === KeyEvent.lpop.index });
+    for (let door = 0; door < doorCount; door++) rig.control.audience.setInterest(Interest.keyEvents, door, this.hasSubscribers);
+    for (const { rigged } of this.#clients) rigged.session.modes.isRedirectTarget = this.hasSubscribers && random.below(3) === 0;
+    this.messages = rig.doors.map(() => []);
+    rig.onNews = (news, door) => {
+      while (news.next()) this.messages[door]!.push({ key: Buffer.from(news.first()).toString(), name: undefined, isPop: news.event === KeyEvent.lpop.index });
     };
   }
 
@@ -135,7 +138,8 @@ function popsOutOfTurn(operations: readonly Operation[], changes: readonly Chang
 
 test.each(Array.from({ length: scheduleCount }, (_, i) => firstSeed + i))('all observers see a serial order, with seed %i', async (seed) => {
   const play = new Play(seed);
-  const { schedule, messages, operations: { all } } = play;
+  const { schedule, operations: { all } } = play;
+  const messages = play.messages[0]!;
   const { rig } = schedule;
   await schedule.openStream();
   play.run();
@@ -151,6 +155,7 @@ test.each(Array.from({ length: scheduleCount }, (_, i) => firstSeed + i))('all o
   // A command over several shards is in the logs of all of them.
   const logs = schedule.files.map((file, shard) => changesIn(file).filter(({ key }) => play.shardOf(key) === shard));
   expect([stream.length, messages.length, logs.flat().length]).toEqual([changeCount, play.hasSubscribers ? changeCount : 0, play.isLogged ? changeCount : 0]);
+  expect(play.messages).toEqual(play.messages.map(() => messages));
   expect(popsOutOfTurn(all, stream)).toEqual([]);
   for (const [observer, changes] of Object.entries({ stream, messages })) {
     const history = new History(all, stream).observe(changes, observer);

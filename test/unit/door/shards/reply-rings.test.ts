@@ -85,6 +85,34 @@ describe('messages', () => {
     expect(told).toEqual([b]);
   });
 
+  it('have the order in which their shards were done, also for a door that looks only after both', async () => {
+    const { rig, told, a, b } = open();
+    for (const key of [a, b]) {
+      rig.connect().send(`SET ${key} 1`);
+      await rig.settle();
+    }
+    rig.node.work(1);
+    rig.node.work(0);
+    await rig.settle();
+    expect(told).toEqual([b, a]);
+  });
+
+  it('are written before the reply to their command leaves, also if a large reply follows it', async () => {
+    const { rig, a } = open();
+    const [writer, reader] = [rig.connect(), rig.connect()];
+    writer.send(`SETRANGE ${a} 3000000 x`);
+    await rig.drain();
+    writer.send(`SET {${a}}2 1`);
+    reader.send(`GET ${a}`);
+    const wasAnswered: boolean[] = [];
+    rig.node.onFullReplies = () => {
+      rig.door.deliveries.deliverAll();
+      wasAnswered.push(writer.session.replies.isSettled);
+    };
+    await rig.drain();
+    expect([new Set(wasAnswered), writer.received]).toEqual([new Set([false]), ':3000001\r\n+OK\r\n']);
+  });
+
   it('keep their order if they come while the door looks from one ring to the next', async () => {
     const { rig, told, a, b } = open();
     for (const key of [a, b]) {
