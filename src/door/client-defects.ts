@@ -6,28 +6,20 @@
  * What is done here may meet the next defect, since the client's state may be broken. So each step stands alone, and none of these methods
  * ever throws: in the end the client is closed, and nobody else notices.
  */
-import { callAt, type Clock } from '../base/clock.ts';
+import { callAt } from '../base/clock.ts';
 import { takeAllSteps } from '../base/guarded.ts';
 import { fullNames } from '../commands/table/table.ts';
 import { defect } from '../protocol/defect-errors.ts';
-import type { Agenda } from './agenda.ts';
 import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
-import type { Waiting } from './clients/waiting.ts';
-import type { DoorServices } from './door-services.ts';
-import type { Send } from './send.ts';
+import type { CommonParts } from './common-parts.ts';
 import type { LoneTransaction } from './transactions/lone-transaction.ts';
 
 /** The longest time that a client has for taking its last replies. */
 const answeringMsMax = 2000;
 
-export interface ClientDefectParts {
-  readonly clock: Clock;
-  readonly send: Pick<Send, 'dropRun'>;
-  readonly waiting: Waiting;
+export interface ClientDefectParts extends CommonParts {
   readonly alone: LoneTransaction;
-  readonly agenda: Agenda;
-  readonly services: DoorServices;
   readonly close: (session: Session) => void;
 }
 

@@ -8,20 +8,17 @@
  */
 import { assert } from '../base/assert.ts';
 import { RequestFlag } from '../channel/records.ts';
-import type { ScriptStore } from '../channel/script-store.ts';
 import { type DoorCommand, type ShardCommand } from '../commands/table/command.ts';
 import { CommandFlag } from '../commands/table/row-facts.ts';
 import { execId, flagsOf, rows } from '../commands/table/table.ts';
 import * as errors from '../protocol/errors.ts';
 import type { Request } from '../protocol/request.ts';
 import { ParseStatus } from '../protocol/request-parser.ts';
-import type { Agenda } from './agenda.ts';
 import type { KeyWaits } from './clients/key-waits.ts';
 import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
-import type { Waiting } from './clients/waiting.ts';
+import type { CommonParts } from './common-parts.ts';
 import type { Deliveries } from './deliveries.ts';
-import type { DoorServices } from './door-services.ts';
 import type { Judge } from './judge/judge.ts';
 import { goesToShard, needsMainThread } from './judge/main-commands.ts';
 import { Outcome } from './judge/outcome.ts';
@@ -38,11 +35,9 @@ import type { LoneTransaction } from './transactions/lone-transaction.ts';
 import type { Step } from './transactions/transaction.ts';
 import type { Upkeep } from './upkeep.ts';
 
-export interface DispatcherParts {
+export interface DispatcherParts extends CommonParts {
   readonly judge: Judge;
-  readonly send: Send;
   readonly local: LocalCommands;
-  readonly waiting: Waiting;
   readonly keyWaits: KeyWaits;
   readonly throttle: Throttle;
   readonly prefetch: Prefetch;
@@ -50,12 +45,6 @@ export interface DispatcherParts {
   readonly upkeep: Upkeep;
   readonly monitors: Monitors;
   readonly deliveries: Pick<Deliveries, 'lastKnownRank'>;
-  readonly agenda: Agenda;
-  readonly services: DoorServices;
-  readonly scripts: ScriptStore;
-  readonly shardCount: number;
-  /** Called when a command that takes its time has met a defect of ours. */
-  readonly onDefect: (session: Session, error: unknown) => void;
 }
 
 export class Dispatcher {
@@ -165,7 +154,7 @@ export class Dispatcher {
       case Outcome.forward:
         return this.#forward(session, request);
       case Outcome.conditions: {
-        const refusal = addConditions(session, request, this.#parts.services, this.#parts.shardCount);
+        const refusal = addConditions(session, request, this.#parts.services, this.#parts.control.shardCount);
         return refusal === '' ? this.#execute(session, request) : this.#carryOut(session, request, this.#judge.verdict.reject(execId, refusal));
       }
       case Outcome.foreign:
@@ -286,7 +275,7 @@ export class Dispatcher {
 
   /** Adds a command to the client's transaction, or answers what has no place in one. */
   #queue(session: Session, request: Request): void {
-    const { services, scripts, shardCount, local } = this.#parts;
+    const { services, control: { scripts, shardCount }, local } = this.#parts;
     const { id } = request;
     const { inTransaction } = rows[id]!;
     const answer = typeof inTransaction === 'object' ? inTransaction.answer : undefined;

@@ -12,7 +12,6 @@ import type { Request } from '../protocol/request.ts';
 import type { Connection, ConnectionKind } from '../socket/connection.ts';
 import { DirectConnection } from '../socket/direct-connection.ts';
 import { Agenda } from './agenda.ts';
-import { Allowances } from './allowances.ts';
 import { ClientDefects } from './client-defects.ts';
 import { ClientPause } from './client-pause.ts';
 import { KeyWaits } from './clients/key-waits.ts';
@@ -21,6 +20,7 @@ import { type ConnectionEvents, SessionOwner } from './clients/session-owner.ts'
 import { Sessions } from './clients/sessions.ts';
 import { Wait } from './clients/wait.ts';
 import { Waiting } from './clients/waiting.ts';
+import type { CommonParts } from './common-parts.ts';
 import { Deliveries } from './deliveries.ts';
 import { Dispatcher } from './dispatcher.ts';
 import type { DoorServices } from './door-services.ts';
@@ -118,29 +118,24 @@ export class Door {
       admits: (shards) => links.batches.admits(shards), isReadingFor: (position) => Atomics.load(control.pendingReads, position) > 0,
       hasDelivered: (rank) => deliveries.hasDelivered(rank),
     }, attempt, this.#goOn);
-    const throttle = new Throttle(clock, new Allowances(control.allowances), waiting, resume);
-    const monitors = new Monitors({ send, audience: control.audience, clock, refusals: this.refusals, services, push: (session, bytes) => this.push(session, bytes) });
-    const local = new LocalCommands({
-      services, stats, clock, control, waiting, onEnd: resume, onUnanswered: (session, error) => defects.ofReply(session, error),
-    });
+    const common: CommonParts = {
+      clock, control, stats, services, refusals: this.refusals, send, waiting, agenda, resume, onDefect: (session, error) => defects.ofReply(session, error),
+    };
+    const throttle = new Throttle(common);
+    const monitors = new Monitors({ ...common, push: (session, bytes) => this.push(session, bytes) });
+    const local = new LocalCommands(common);
     const alone = new LoneTransaction({
-      waiting, services, clock, control, shardCount, monitors, resume,
+      ...common, monitors,
       perform: (session, step) => dispatcher.perform(session, step),
       onBegin: onStricter,
       onEnd: (session, isLeft) => this.#endTransaction(session, isLeft),
     });
-    const defects = new ClientDefects({ clock, send, waiting, alone, agenda, services, close });
+    const defects = new ClientDefects({ ...common, alone, close });
     const shardsPublish = (): boolean => control.doorCount > 1 || (control.settings[Setting.clusterEnabled] !== 1 && (links.linkOf(0).effects?.streamNumber ?? 0) !== 0);
     const judge = new Judge({ shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone, shardsPublish });
-    const keyWaits = new KeyWaits({
-      door: links.door, waiting, agenda, upkeep, judge, patience: local.patience, clock, control, stats, attempt,
-    });
+    const keyWaits = new KeyWaits({ ...common, door: links.door, upkeep, judge, patience: local.patience, attempt });
     const deliveries = new Deliveries({ links, sessions, keyWaits, agenda, defects, services, control, stats, close });
-    const dispatcher = new Dispatcher({
-      judge, send, local, waiting, keyWaits, throttle, alone, upkeep, monitors, deliveries, agenda, services, scripts, shardCount,
-      prefetch: new Prefetch(send, waiting, limits, this.refusals),
-      onDefect: (session, error) => defects.ofReply(session, error),
-    });
+    const dispatcher = new Dispatcher({ ...common, judge, local, keyWaits, throttle, alone, upkeep, monitors, deliveries, prefetch: new Prefetch(common, limits) });
     const intake = new Intake(dispatcher, services);
     const turn = new Turn({
       agenda, intake, dispatcher, links, deliveries, defects, departures: sessions.departures, waiting, keyWaits, alone, local, upkeep, services, control, stats,

@@ -2,9 +2,8 @@
  * What the door answers itself: its own commands, refusals, and what a transaction takes up. Each reply takes its place among
  * those of the shards, and leaves when the caller settles the session.
  */
-import type { Clock } from '../base/clock.ts';
-import { type Control, Setting } from '../channel/control.ts';
-import { Counter, type ShardStats } from '../channel/shard-stats.ts';
+import { Setting } from '../channel/control.ts';
+import { Counter } from '../channel/shard-stats.ts';
 import { DoorCall } from '../commands/call/door-call.ts';
 import { CommandFlag, type DoorCommand } from '../commands/table/command.ts';
 import { flagsOf, fullNames, rows, topLevelCount } from '../commands/table/table.ts';
@@ -15,33 +14,20 @@ import type { Request } from '../protocol/request.ts';
 import type { Session } from './clients/session.ts';
 import { Patience } from './clients/patience.ts';
 import { Wait } from './clients/wait.ts';
-import type { Waiting } from './clients/waiting.ts';
-import type { DoorServices } from './door-services.ts';
+import type { CommonParts } from './common-parts.ts';
 
 /** The number of replies' writers that are kept for the next commands. Asynchronous commands hold one each. */
 const pooledReplies = 8;
 const queuedReply = Buffer.from('+QUEUED\r\n');
 
-export interface LocalCommandParts {
-  readonly services: DoorServices;
-  readonly stats: ShardStats;
-  readonly clock: Clock;
-  readonly control: Control;
-  readonly waiting: Waiting;
-  /** Called when a command has ended that took its time. */
-  readonly onEnd: (session: Session) => void;
-  /** Called when such a command could not be answered because of a defect of ours. */
-  readonly onUnanswered: (session: Session, error: unknown) => void;
-}
-
 export class LocalCommands {
   readonly patience: Patience;
-  readonly #parts: LocalCommandParts;
+  readonly #parts: CommonParts;
   readonly #errorSink = new BufferSink();
   readonly #errorReply = new ReplyWriter(this.#errorSink);
   readonly #replies: ReplyWriter[] = [];
 
-  constructor(parts: LocalCommandParts) {
+  constructor(parts: CommonParts) {
     this.#parts = parts;
     this.patience = new Patience(parts.clock);
   }
@@ -66,7 +52,7 @@ export class LocalCommands {
     if (this.#waitsForReplicas(session, request.id)) outcome = this.#commit(session, outcome);
     if (session.transaction !== undefined) session.modes.asking ||= asking;
     if (outcome === undefined) this.#finish(session, call, from);
-    else this.#finishLater(session, call, outcome, from).catch((error: unknown) => this.#parts.onUnanswered(session, error));
+    else this.#finishLater(session, call, outcome, from).catch((error: unknown) => this.#parts.onDefect(session, error));
     session.replies.releasePushes();
   }
 
@@ -147,7 +133,7 @@ export class LocalCommands {
       waiting.end(session);
     }
     this.#finish(session, call, from);
-    this.#parts.onEnd(session);
+    this.#parts.resume(session);
   }
 
   #finish(session: Session, call: DoorCall, from: number): void {

@@ -4,8 +4,7 @@
  * A client's door writes the lines, and has a shard publish them, right before the command if that is the shard's. So they have their place in
  * the sequence, and reach the monitors of all doors in the order of execution.
  */
-import type { Clock } from '../base/clock.ts';
-import { type Audience, Interest } from '../channel/audience.ts';
+import { Interest } from '../channel/audience.ts';
 import type { DoorCall } from '../commands/call/door-call.ts';
 import { CommandFlag } from '../commands/table/row-facts.ts';
 import { execId, flagsOf, fullNames } from '../commands/table/table.ts';
@@ -15,17 +14,10 @@ import { quotedText } from '../protocol/quoted-text.ts';
 import { Request } from '../protocol/request.ts';
 import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
-import type { DoorServices } from './door-services.ts';
-import type { Refusals } from './refusals.ts';
-import type { Send } from './send.ts';
+import type { CommonParts } from './common-parts.ts';
 import { conditionId } from './transactions/exec-conditions.ts';
 
-export interface MonitorParts {
-  readonly send: Send;
-  readonly audience: Audience;
-  readonly clock: Clock;
-  readonly refusals: Refusals;
-  readonly services: Pick<DoorServices, 'showAtOnce'>;
+export interface MonitorParts extends CommonParts {
   readonly push: (session: Session, bytes: Uint8Array) => void;
 }
 
@@ -42,7 +34,7 @@ export class Monitors {
 
   /** Whether any door has a monitor. */
   get areSome(): boolean {
-    return this.#parts.audience.doorsWith(Interest.commands) !== 0;
+    return this.#parts.control.audience.doorsWith(Interest.commands) !== 0;
   }
 
   add(session: Session): void {
@@ -96,7 +88,7 @@ export class Monitors {
   }
 
   #noteInterest(): void {
-    this.#parts.audience.setInterest(Interest.commands, this.#parts.send.links.door, this.#clients.size > 0);
+    this.#parts.control.audience.setInterest(Interest.commands, this.#parts.send.links.door, this.#clients.size > 0);
   }
 
   /** Commands of the door never wait for a shard. If none is free, their lines do without a place. */

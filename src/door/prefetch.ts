@@ -11,33 +11,27 @@ import type { RequestLimits } from '../protocol/request-limits.ts';
 import { ParseStatus, RequestParser } from '../protocol/request-parser.ts';
 import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
-import type { Waiting } from './clients/waiting.ts';
+import type { CommonParts } from './common-parts.ts';
 import { KeyHomes } from './judge/key-homes.ts';
-import type { Refusals } from './refusals.ts';
-import type { Send } from './send.ts';
 
 /** The most bytes that are looked through at a time. */
 const lookedBytes = 64 * 1024;
 const asterisk = 0x2a;
 
 export class Prefetch {
-  readonly #send: Send;
-  readonly #waiting: Waiting;
-  readonly #refusals: Refusals;
+  readonly #parts: CommonParts;
   readonly #parser: RequestParser;
   readonly #homes = new KeyHomes();
 
-  constructor(send: Send, waiting: Waiting, limits: RequestLimits, refusals: Refusals) {
-    this.#send = send;
-    this.#waiting = waiting;
-    this.#refusals = refusals;
+  constructor(parts: CommonParts, limits: RequestLimits) {
+    this.#parts = parts;
     this.#parser = new RequestParser(limits);
     this.#parser.authenticated = true;
   }
 
   /** Whether the client's commands are to be looked at before they are taken up. Shards that load data would answer only at its end. */
   concerns({ who }: Session): boolean {
-    return who.authenticated && !who.isInternal && this.#send.links.hasColdValues && !this.#refusals.isLoading;
+    return who.authenticated && !who.isInternal && this.#parts.send.links.hasColdValues && !this.#parts.refusals.isLoading;
   }
 
   /** Looks at the commands from `bytes[start]` on, unless that has been done. Returns whether the client has to wait for their values. */
@@ -56,15 +50,15 @@ export class Prefetch {
     }
     parser.request.release();
     wait.isPrefetched = wait.prefetched > 0;
-    this.#send.begin(session);
-    if (hasAsked) this.#waiting.begin(session, Wait.disk);
+    this.#parts.send.begin(session);
+    if (hasAsked) this.#parts.waiting.begin(session, Wait.disk);
     return hasAsked;
   }
 
   /** Asks the shards of the parsed command. Returns false if none was asked. */
   #ask(): boolean {
     const { request } = this.#parser;
-    const { links } = this.#send;
+    const { links } = this.#parts.send;
     const id = lookupForClient(request.bytes, request.offset(0), request.length(0));
     if (id < 0 || id === execId || placeOf[id] !== Place.shard || (flagsOf[id]! & leavesValues) !== 0) return false;
     if (arityOf[id]! > 0 ? request.argc !== arityOf[id] : request.argc < -arityOf[id]!) return false;
@@ -73,7 +67,7 @@ export class Prefetch {
     request.slot = this.#homes.slot;
     let hasAsked = false;
     for (const shard of this.#homes.shards) {
-      if (links.linkOf(shard).cold!.valueCount > 0 && this.#send.fetch(request, shard) === Wait.nothing) hasAsked = true;
+      if (links.linkOf(shard).cold!.valueCount > 0 && this.#parts.send.fetch(request, shard) === Wait.nothing) hasAsked = true;
     }
     return hasAsked;
   }

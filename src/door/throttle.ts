@@ -4,12 +4,12 @@
  *
  * The main thread sees all connections. For commands the doors share allowances (allowances.ts).
  */
-import { callAt, type Clock } from '../base/clock.ts';
+import { callAt } from '../base/clock.ts';
 import { Allowance } from './allowance.ts';
-import type { Allowances } from './allowances.ts';
+import { Allowances } from './allowances.ts';
 import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
-import type { Waiting } from './clients/waiting.ts';
+import type { CommonParts } from './common-parts.ts';
 
 /** The rates that are allowed, each a second; 0 is no limit. */
 export interface Rates {
@@ -62,11 +62,9 @@ export class Throttle {
   /** The numbers of connections and of commands that had to wait or were refused. */
   connectionCount = 0;
   commandCount = 0;
-  readonly #clock: Clock;
+  readonly #parts: CommonParts;
   readonly #startedMs: number;
   readonly #allowances: Allowances;
-  readonly #waiting: Waiting;
-  readonly #resume: (session: Session) => void;
   readonly #parties = { address: new Map<string, Party>(), user: new Map<string, Party>() };
   #rates: Rates = { connectionsPerAddress: 0, commandsPerAddress: 0, commandsPerUser: 0, refuses: false };
   /** The clients whose next command is paid for, so that each who waits comes to its turn. */
@@ -75,13 +73,10 @@ export class Throttle {
   /** The client that was looked at last, with its address and user. */
   #last: ClientParties | undefined;
 
-  /** `resume` lets a client go on that has waited. */
-  constructor(clock: Clock, allowances: Allowances, waiting: Waiting, resume: (session: Session) => void) {
-    this.#clock = clock;
-    this.#startedMs = clock.now();
-    this.#allowances = allowances;
-    this.#waiting = waiting;
-    this.#resume = resume;
+  constructor(parts: CommonParts) {
+    this.#parts = parts;
+    this.#startedMs = parts.clock.now();
+    this.#allowances = new Allowances(parts.control.allowances);
   }
 
   set rates(rates: Rates) {
@@ -119,7 +114,7 @@ export class Throttle {
   /** Makes the client wait if its next command comes too early. */
   holds(session: Session): boolean {
     if (this.#rates.refuses || this.#called.has(session) || !this.#isTooFast(session, true)) return false;
-    this.#waiting.begin(session, Wait.rate);
+    this.#parts.waiting.begin(session, Wait.rate);
     this.#planStep();
     return true;
   }
@@ -171,7 +166,7 @@ export class Throttle {
 
   #hasToWait(party: Party, perSecond: number, isNoted: boolean): boolean {
     if (perSecond === 0 || party.credit > 0) return false;
-    party.credit = this.#allowances.take(party.key, perSecond, this.#clock.now());
+    party.credit = this.#allowances.take(party.key, perSecond, this.#parts.clock.now());
     if (party.credit === 0 && isNoted) party.commandCount++;
     return party.credit === 0;
   }
@@ -195,7 +190,7 @@ export class Throttle {
   #planStep(): void {
     if (this.#isStepPlanned) return;
     this.#isStepPlanned = true;
-    callAt(this.#clock, this.#clock.now() + stepMs, () => {
+    callAt(this.#parts.clock, this.#parts.clock.now() + stepMs, () => {
       this.#isStepPlanned = false;
       this.#step();
     });
@@ -203,19 +198,19 @@ export class Throttle {
 
   /** Lets those go on whose turn has come. */
   #step(): void {
-    const clients = this.#waiting.for(Wait.rate);
+    const clients = this.#parts.waiting.for(Wait.rate);
     for (const session of clients) {
       if (!this.#rates.refuses && this.#isTooFast(session, false)) continue;
       this.#use(session);
       this.#called.add(session);
-      this.#waiting.end(session);
-      this.#resume(session);
+      this.#parts.waiting.end(session);
+      this.#parts.resume(session);
     }
     if (clients.size > 0) this.#planStep();
   }
 
   #now(): number {
-    return this.#clock.now() - this.#startedMs;
+    return this.#parts.clock.now() - this.#startedMs;
   }
 }
 

@@ -5,23 +5,21 @@
  *
  *   sent to its shards -> answered, or told to wait -> answered by a shard, or ended here; then the shards forget the wait
  */
-import { callAt, type Clock } from '../../base/clock.ts';
-import { claimOf, type Control } from '../../channel/control.ts';
-import type { ShardStats } from '../../channel/shard-stats.ts';
+import { callAt } from '../../base/clock.ts';
+import { claimOf } from '../../channel/control.ts';
 import type { ShardCommand } from '../../commands/table/command.ts';
 import { rows } from '../../commands/table/table.ts';
 import { latin1 } from '../../protocol/ascii.ts';
 import { BufferSink } from '../../protocol/buffer-sink.ts';
 import { ReplyWriter } from '../../protocol/reply-writer.ts';
 import { Request } from '../../protocol/request.ts';
-import type { Agenda } from '../agenda.ts';
+import type { CommonParts } from '../common-parts.ts';
 import type { Judge } from '../judge/judge.ts';
 import type { KeyWait } from './key-wait.ts';
 import type { Session } from './session.ts';
 import type { Upkeep } from '../upkeep.ts';
 import type { Patience } from './patience.ts';
 import { Wait } from './wait.ts';
-import type { Waiting } from './waiting.ts';
 
 /** What shards are to be told about a client's wait. */
 interface Errand {
@@ -31,17 +29,12 @@ interface Errand {
   readonly isCall: boolean;
 }
 
-export interface KeyWaitParts {
+export interface KeyWaitParts extends CommonParts {
   /** The number of the door. */
   readonly door: number;
-  readonly waiting: Waiting;
-  readonly agenda: Agenda;
   readonly upkeep: Upkeep;
   readonly judge: Judge;
   readonly patience: Patience;
-  readonly clock: Clock;
-  readonly control: Control;
-  readonly stats: ShardStats;
   /** Does something for a client of which a defect may end only the client. */
   readonly attempt: (session: Session, action: (session: Session) => void) => void;
 }

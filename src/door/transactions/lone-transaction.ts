@@ -11,8 +11,7 @@
  * the main thread.
  */
 import { assert } from '../../base/assert.ts';
-import type { Clock } from '../../base/clock.ts';
-import { type Control, Setting } from '../../channel/control.ts';
+import { Setting } from '../../channel/control.ts';
 import type { DoorCommand } from '../../commands/table/command.ts';
 import { DoorCall } from '../../commands/call/door-call.ts';
 import { rows } from '../../commands/table/table.ts';
@@ -20,22 +19,14 @@ import { BufferSink } from '../../protocol/buffer-sink.ts';
 import { ReplyWriter } from '../../protocol/reply-writer.ts';
 import type { Request } from '../../protocol/request.ts';
 import type { Session } from '../clients/session.ts';
+import type { CommonParts } from '../common-parts.ts';
 import { failAfterDefect } from '../local-commands.ts';
 import { Wait } from '../clients/wait.ts';
-import type { Waiting } from '../clients/waiting.ts';
-import type { DoorServices } from '../door-services.ts';
 import type { Monitors } from '../monitors.ts';
 import type { Step, Transaction } from './transaction.ts';
 
-export interface LoneTransactionParts {
-  readonly waiting: Waiting;
-  readonly services: DoorServices;
-  readonly clock: Clock;
-  readonly control: Control;
-  readonly shardCount: number;
+export interface LoneTransactionParts extends CommonParts {
   readonly monitors: Monitors;
-  /** Lets a client go on whose command has taken its time. */
-  readonly resume: (session: Session) => void;
   /** Executes a step. If it has to wait, the client is left with a held command. */
   readonly perform: (session: Session, step: Step) => void;
   /** Called before the first step of each transaction is queued. */
@@ -126,7 +117,7 @@ export class LoneTransaction {
 
   /** Returns the next step; undefined if a command about clients takes its time. */
   #makeStep(session: Session, transaction: Transaction): Step | undefined {
-    const making = this.#making ??= transaction.stepFrom(this.#next, session, this.#parts.shardCount);
+    const making = this.#making ??= transaction.stepFrom(this.#next, session, this.#parts.control.shardCount);
     for (let next = making.next(this.#reply); ; next = making.next(this.#reply)) {
       if (next.done === true) {
         this.#making = undefined;

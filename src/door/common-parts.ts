@@ -1,0 +1,25 @@
+/** What most parts of a door work with. door.ts makes it once, and each part names only what it needs besides. */
+import type { Clock } from '../base/clock.ts';
+import type { Control } from '../channel/control.ts';
+import type { ShardStats } from '../channel/shard-stats.ts';
+import type { Agenda } from './agenda.ts';
+import type { Session } from './clients/session.ts';
+import type { Waiting } from './clients/waiting.ts';
+import type { DoorServices } from './door-services.ts';
+import type { Refusals } from './refusals.ts';
+import type { Send } from './send.ts';
+
+export interface CommonParts {
+  readonly clock: Clock;
+  readonly control: Control;
+  readonly stats: ShardStats;
+  readonly services: DoorServices;
+  readonly refusals: Refusals;
+  readonly send: Send;
+  readonly waiting: Waiting;
+  readonly agenda: Agenda;
+  /** Lets a client go on that has waited, or whose command has taken its time. */
+  readonly resume: (session: Session) => void;
+  /** Called when a command that takes its time has met a defect of ours, and cannot be answered. */
+  readonly onDefect: (session: Session, error: unknown) => void;
+}
