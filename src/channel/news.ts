@@ -221,11 +221,6 @@ export class NewsReader {
   first(): Uint8Array {
     return this.#bytes.subarray(this.offset, this.offset + this.firstLength);
   }
-
-  second(): Uint8Array {
-    const at = this.offset + this.firstLength;
-    return this.#bytes.subarray(at, at + this.secondLength);
-  }
 }
 
 /** Returns the bytes of an entry whose texts have so many. */

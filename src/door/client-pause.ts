@@ -19,7 +19,7 @@ export class ClientPause {
   #isFollowing = false;
 
   /** `onEnd` lets the clients try again that were held back. */
-  constructor(clock: Clock, { settings }: Pick<Control, 'settings'>, onEnd: () => void, onBegin: () => void = () => {}) {
+  constructor(clock: Clock, { settings }: Pick<Control, 'settings'>, onEnd: () => void, onBegin: () => void) {
     this.#onBegin = onBegin;
     this.#clock = clock;
     this.#settings = settings;

@@ -107,7 +107,7 @@ export class Dispatcher {
   /** Executes a step of a transaction that has the door to itself. */
   perform(session: Session, { exec, command, context }: Step): void {
     this.#begin(session, context);
-    if (exec !== undefined) this.#sendExec(session, exec, exec.request, this.#judge.ofPart(session, exec));
+    if (exec !== undefined) this.#sendExec(session, exec, exec.request, this.#judge.keys.ofKeys(session, exec.request, exec));
     if (command !== undefined) this.#execute(session, command);
     this.#send.closeRun();
   }

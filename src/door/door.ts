@@ -24,7 +24,6 @@ import type { CommonParts } from './common-parts.ts';
 import { Deliveries } from './deliveries.ts';
 import { Dispatcher } from './dispatcher.ts';
 import type { DoorServices } from './door-services.ts';
-import type { Forwarding } from './forwarding.ts';
 import { Intake } from './intake.ts';
 import { Judge } from './judge/judge.ts';
 import { KeyLocks } from './key-locks.ts';
@@ -181,11 +180,6 @@ export class Door {
     this.services.onSlots();
   }
 
-  /** Has commands for other nodes passed on from now on. */
-  forwardBy(forwarding: Forwarding): void {
-    this.judge.forwarding = forwarding;
-  }
-
   /** Returns what other doors have to know of this one. */
   view(): Omit<NodeView, 'values' | 'slots' | 'isChanging'> {
     return {
@@ -226,10 +220,6 @@ export class Door {
     return this.refusals.reasons.unsaved;
   }
 
-  set writeRefusal(text: string) {
-    this.refusals.set({ unsaved: text });
-  }
-
   // Connections.
 
   /**
@@ -256,7 +246,7 @@ export class Door {
   }
 
   /** Has files read for shards that have values on disk. `resumeElsewhere` is told of the clients of other doors that may go on. */
-  readFor(reads: ColdReads, resumeElsewhere: (position: number) => void = () => {}): void {
+  readFor(reads: ColdReads, resumeElsewhere: (position: number) => void): void {
     this.#turn.coldReads = reads;
     reads.onReady = (position) => {
       const session = this.sessions.at(position);

@@ -39,7 +39,6 @@ type AnswerName = keyof typeof SlotAnswer;
 
 /** What a command adds to its slot's situation. */
 export const SlotInput = {
-  noKeys: 0,
   /** One key, however often it is named. */
   oneKey: 1 << 5,
   /** Several keys of one slot. */

@@ -106,7 +106,7 @@ export class DoorForwarding {
     const parts = this.#makeParts(() => this.#view!.socket, () => this.#view!.settings);
     const events = new KeyEvents(parts);
     const router = new ClusterRouter({ ...parts, events, random: new Random(systemRandom(4).readUInt32LE()) });
-    parts.door.forwardBy(this.#forwarder = new Forwarder(parts, router));
+    parts.door.judge.forwarding = this.#forwarder = new Forwarder(parts, router);
     return { router, events };
   }
 
@@ -118,7 +118,7 @@ export class DoorForwarding {
       () => ({ login: this.#route!.login ?? loginWords(values), handshakeSecondsMax: Infinity, idleSecondsMax: spareSecondsMax }),
     );
     const router = new GroupRouter({ ...parts, hasData: !values.witness, waitMsMax: waitMsMaxOf(values), retiringMs: values['group-timeout'] });
-    parts.door.forwardBy(this.#forwarder = new Forwarder(parts, router));
+    parts.door.judge.forwarding = this.#forwarder = new Forwarder(parts, router);
     return router;
   }
 }

@@ -57,7 +57,7 @@ export class Services extends DoorDuties implements DoorServices {
     const errno = logControl.refusal;
     if (errno === this.#logErrno) return;
     this.#logErrno = errno;
-    door.writeRefusal = errno === 0 ? '' : unsavedError(logControl);
+    door.refusals.set({ unsaved: errno === 0 ? '' : unsavedError(logControl) });
   }
 
   /**

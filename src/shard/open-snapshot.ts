@@ -14,23 +14,15 @@ const keysAtOnceMax = 20_000;
 
 export class OpenSnapshot implements EffectReader {
   readonly id: string;
+  readonly own: SnapshotShare;
   readonly #shares: readonly SnapshotShare[];
-  readonly #own: SnapshotShare;
 
   constructor(handle: SnapshotHandle, keyspaces: readonly Keyspace[], own: number, nodeWide: NodeWide) {
     this.id = handle.id;
     const reader = new SnapshotReader(handle.reader);
     this.#shares = handle.logs.map((log, shard) => new SnapshotShare(keyspaces[shard]!, EffectLog.attach(log, reader), reader, handle));
-    this.#own = this.#shares[own]!;
-    if (own === 0 && handle.slots[0] === 1) this.#own.saveNodeWide(nodeWide);
-  }
-
-  get canWalk(): boolean {
-    return this.#own.canWalk;
-  }
-
-  walk(): void {
-    this.#own.walk();
+    this.own = this.#shares[own]!;
+    if (own === 0 && handle.slots[0] === 1) this.own.saveNodeWide(nodeWide);
   }
 
   /** Saves a key that is about to change. */
@@ -63,9 +55,5 @@ export class OpenSnapshot implements EffectReader {
 
   publish(shard: number): void {
     this.#shares[shard]!.publish();
-  }
-
-  close(): void {
-    this.#own.close();
   }
 }

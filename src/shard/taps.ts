@@ -68,7 +68,7 @@ export class Taps {
   close(id: string): void {
     noteGarbage(this.#logBytes.get(id) ?? 0);
     this.#logBytes.delete(id);
-    this.#snapshots.find((snapshot) => snapshot.id === id)?.close();
+    this.#snapshots.find((snapshot) => snapshot.id === id)?.own.close();
     this.#set(this.#taps.filter((tap) => tap.id !== id), this.#snapshots.filter((snapshot) => snapshot.id !== id));
   }
 
@@ -114,9 +114,9 @@ export class Taps {
     let hasWorked = false;
     for (let canWalk = true; canWalk && clock.now() < endMs;) {
       canWalk = false;
-      for (const snapshot of this.#snapshots) {
-        if (!snapshot.canWalk) continue;
-        snapshot.walk();
+      for (const { own } of this.#snapshots) {
+        if (!own.canWalk) continue;
+        own.walk();
         canWalk = true;
         hasWorked = true;
       }

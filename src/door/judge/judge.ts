@@ -88,11 +88,6 @@ export class Judge {
       this.#ofPlace(session, request);
   }
 
-  /** Judges what an EXEC carries, all of it or a part. */
-  ofPart(session: Session, exec: ExecRequest): Outcome {
-    return this.keys.ofKeys(session, exec.request, exec);
-  }
-
   /** Judges a transaction as a whole, as `exec` carries it. */
   ofTransaction(session: Session, transaction: Transaction, exec: ExecRequest): Outcome {
     const refusal = this.#refusals.now(session.who, exec.flags) || this.#refusalByNewRules(session, transaction);

@@ -6,7 +6,10 @@ function read(writer: NewsWriter): string[] {
   const reader = new NewsReader();
   reader.start(new Int32Array(writer.bytes.buffer), writer.bytes, 0, writer.length);
   const found: string[] = [];
-  while (reader.next()) found.push([reader.kind, reader.event, reader.db, Buffer.from(reader.first()), Buffer.from(reader.second())].join(' '));
+  while (reader.next()) {
+    const second = reader.bytes.subarray(reader.offset + reader.firstLength).subarray(0, reader.secondLength);
+    found.push([reader.kind, reader.event, reader.db, Buffer.from(reader.first()), Buffer.from(second)].join(' '));
+  }
   return found;
 }
 

@@ -61,7 +61,7 @@ function forwardingDoor() {
   });
   const router = new ClusterRouter({ door: slots, links, events: { holds: () => false }, random: new Random(1) });
   router.follow(routes);
-  door.forwardBy(new Forwarder({ door, links, blockingCalls, after, uptimeMs: () => time.nowMs }, router));
+  door.judge.forwarding = new Forwarder({ door, links, blockingCalls, after, uptimeMs: () => time.nowMs }, router);
   const socketOf = (host: string): FakeSocket => sockets.findLast(([name]) => name === host)![1];
   /** Has a node answer, and returns what it was sent before that. */
   const answer = async (host: string, ...replies: string[]): Promise<string[]> => {

@@ -65,7 +65,7 @@ describe('of several guards', () => {
   it('a refusal comes before the end of a pause', () => {
     rig.door.pause.begin('client', Infinity, true);
     expect(outcomeOf('SET k v')).toBe('wait: pause');
-    rig.door.writeRefusal = 'MISCONF';
+    rig.door.refusals.set({ unsaved: 'MISCONF' });
     expect(outcomeOf('SET k v')).toBe('refusal: MISCONF');
     expect(outcomeOf('SET k')).toBe("refusal: ERR wrong number of arguments for 'set' command");
   });
@@ -73,7 +73,7 @@ describe('of several guards', () => {
   it('a slot that moves away lets no write pass that cannot be saved', () => {
     moveAllSlots();
     expect(outcomeOf('SET k v')).toBe('shardsDecide');
-    rig.door.writeRefusal = 'MISCONF';
+    rig.door.refusals.set({ unsaved: 'MISCONF' });
     expect(outcomeOf('SET k v')).toBe('refusal: MISCONF');
     expect(outcomeOf('GET k')).toBe('shardsDecide');
   });
