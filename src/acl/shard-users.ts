@@ -8,7 +8,8 @@ export class ShardUsers {
   readonly #users = new Map<number, User>();
   /** A user that may do nothing. It stands in for a user whose rules are not known. */
   readonly #stranger = new User('', false);
-  #version = -1;
+  /** The lines from which `#users` was made. */
+  #lines: readonly string[] = [];
 
   constructor(rules: UserRules) {
     this.#rules = rules;
@@ -18,14 +19,14 @@ export class ShardUsers {
   of(client: number): User | undefined {
     const number = this.#rules.userOfClient[client]!;
     if (number === 0) return undefined;
-    if (this.#version !== this.#rules.version) this.#read();
+    if (this.#lines !== this.#rules.read()) this.#read();
     return this.#users.get(number) ?? this.#stranger;
   }
 
   #read(): void {
-    this.#version = this.#rules.version;
+    this.#lines = this.#rules.read();
     this.#users.clear();
-    for (const line of this.#rules.read()) {
+    for (const line of this.#lines) {
       const [number, , ...words] = line.split(' ');
       this.#users.set(Number(number), readUser(words, false));
     }

@@ -14,6 +14,8 @@ const nothing = new Uint8Array(0);
 export class ArgumentCache<Value> {
   readonly #arguments: Uint8Array[] = Array.from({ length: places }, () => nothing);
   readonly #values: (Value | undefined)[] = Array.from({ length: places }, () => undefined);
+  #generation = 0;
+  #changeCount = 0;
 
   /** Returns the value, or undefined if the argument is not known here. */
   find(bytes: Uint8Array, offset: number, length: number): Value | undefined {
@@ -30,6 +32,14 @@ export class ArgumentCache<Value> {
     const place = placeOf(bytes, offset, length);
     this.#arguments[place] = copyOf(bytes, offset, offset + length);
     this.#values[place] = value;
+  }
+
+  /** Forgets all values if their store has another generation, or has counted other changes, than at the last call. */
+  follow(generation: number, changeCount: number): void {
+    if (generation === this.#generation && changeCount === this.#changeCount) return;
+    this.#generation = generation;
+    this.#changeCount = changeCount;
+    this.clear();
   }
 
   clear(): void {

@@ -60,10 +60,8 @@ export class FunctionStore {
   /** The names, as calls have them, for which `keepsStateAt` has been asked. */
   readonly #keepsState = new ArgumentCache<boolean>();
   #hasState = false;
-  /** The traits of functions by their names, as calls have them, and what they were read at. */
+  /** The traits of functions by their names, as calls have them. */
   readonly #traits = new ArgumentCache<number>();
-  #traitsGeneration = 0;
-  #traitsOftenCount = 0;
 
   constructor(buffer: SharedArrayBuffer, byteOffset: number) {
     this.#words = new Int32Array(buffer, byteOffset, wordCount);
@@ -117,9 +115,7 @@ export class FunctionStore {
   /** Returns the ScriptTrait bits of the function whose name lies in these bytes, if it is called often; else 0. */
   traitsAt(bytes: Uint8Array, offset: number, length: number): number {
     const oftenCount = Atomics.load(this.#words, oftenCountWord);
-    if (this.#traitsGeneration !== this.generation || this.#traitsOftenCount !== oftenCount) this.#traits.clear();
-    this.#traitsGeneration = this.generation;
-    this.#traitsOftenCount = oftenCount;
+    this.#traits.follow(this.generation, oftenCount);
     const known = this.#traits.find(bytes, offset, length);
     if (known !== undefined) return known;
     const name = latin1Of(bytes, offset, length);

@@ -104,8 +104,6 @@ export class ScriptStore {
   /** The traits of scripts, by their digests and by their texts. */
   readonly #traitsByDigest = new ArgumentCache<number>();
   readonly #traitsByText = new ArgumentCache<number>();
-  #cachedGeneration = 0;
-  #cachedChanges = 0;
 
   constructor(buffer: SharedArrayBuffer, byteOffset: number) {
     this.#words = new Int32Array(buffer, byteOffset, headBytes / 4);
@@ -160,14 +158,14 @@ export class ScriptStore {
 
   /** Returns the traits of the script whose digest lies in these bytes, or 0 if there is none. */
   traitsAt(bytes: Uint8Array, offset: number, length: number): number {
-    this.#forgetChanged();
+    this.#traitsByDigest.follow(this.generation, this.#words[changesWord]!);
     return this.#traitsByDigest.find(bytes, offset, length) ??
       this.#keepTraits(this.#traitsByDigest, bytes.subarray(offset, offset + length), latin1Of(bytes, offset, length).toLowerCase());
   }
 
   /** Returns the traits of the script whose text lies in these bytes, or 0 if nobody has evaluated it yet. */
   traitsOfText(bytes: Uint8Array, offset: number, length: number): number {
-    this.#forgetChanged();
+    this.#traitsByText.follow(this.generation, this.#words[changesWord]!);
     const known = this.#traitsByText.find(bytes, offset, length);
     if (known !== undefined) return known;
     // What Node hashes must not be shared memory.
@@ -281,15 +279,6 @@ export class ScriptStore {
       this.#readNew();
       return work();
     });
-  }
-
-  #forgetChanged(): void {
-    const changes = this.#words[changesWord]!;
-    if (this.#cachedGeneration === this.generation && this.#cachedChanges === changes) return;
-    this.#cachedGeneration = this.generation;
-    this.#cachedChanges = changes;
-    this.#traitsByDigest.clear();
-    this.#traitsByText.clear();
   }
 
   #keepTraits(cache: ArgumentCache<number>, argument: Uint8Array, digest: string): number {

@@ -18,16 +18,12 @@ export class UserRules {
     this.#lines = new SharedValue<readonly string[]>(buffer, byteOffset, UserRules.byteLength, []);
   }
 
-  /** A number that changes with the lines. */
-  get version(): number {
-    return this.#lines.generation;
-  }
-
   /** Writes the lines, one character a byte. Those for which there is no room are left out: without rules nothing is allowed. */
   write(lines: readonly string[]): void {
     for (let count = lines.length; !this.#lines.set(lines.slice(0, count));) count = Math.floor(count * 0.9);
   }
 
+  /** The array is the same until the lines change. */
   read(): readonly string[] {
     return this.#lines.value;
   }
