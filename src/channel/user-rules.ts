@@ -9,7 +9,7 @@ export class UserRules {
   /** The address space that is reserved. Memory is taken as there are lines. */
   static readonly byteLength = 16 * 1024 * 1024;
 
-  /** The number of each client's user, at the client's position among the door's sessions. */
+  /** The number of each client's user, at the client's position among the door's sessions; 0 if the user may do everything. */
   readonly userOfClient: Uint32Array;
   readonly #lines: SharedValue<readonly string[]>;
 

@@ -28,7 +28,7 @@ export class KeyLocks {
   readonly #settings: Float64Array;
   readonly #onRelease: () => void;
   readonly #onLock: () => void;
-  #waiters: (() => void)[] = [];
+  readonly #waiters: (() => void)[] = [];
 
   /** `onRelease` lets the clients go on whose commands waited. */
   constructor({ settings }: Pick<Control, 'settings'>, onRelease: () => void, onLock: () => void = () => {}) {
@@ -102,9 +102,7 @@ export class KeyLocks {
 
   #released(): void {
     this.#count(-1);
-    const waiters = this.#waiters;
-    this.#waiters = [];
-    for (const resolve of waiters) resolve();
+    for (const resolve of this.#waiters.splice(0)) resolve();
     this.#onRelease();
   }
 

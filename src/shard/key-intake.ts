@@ -2,7 +2,7 @@
  * Puts keys that are read from files straight into a shard: what SET and RESTORE would make of them, without the words of a
  * command. Nothing expires meanwhile, and nobody is told.
  */
-import { Counter, type ShardStats } from '../channel/shard-stats.ts';
+import { Counter } from '../channel/shard-stats.ts';
 import type { Call } from '../commands/call/call.ts';
 import { clockAfterUse } from '../commands/call/clock-after-use.ts';
 import { payer } from '../keyspace/accounts.ts';
@@ -16,7 +16,6 @@ import { restorePayload } from '../persistence/rdb/value-codec.ts';
 
 export class KeyIntake implements KeyTarget {
   readonly #keyspace: Keyspace;
-  readonly #stats: ShardStats;
   readonly #placeOf: (db: number) => number;
   readonly #call: Call;
   readonly #afterEach: () => void;
@@ -28,7 +27,6 @@ export class KeyIntake implements KeyTarget {
   constructor(keyspace: Keyspace, call: Call, placeOf: (db: number) => number, afterEach: () => void) {
     this.#keyspace = keyspace;
     this.#afterEach = afterEach;
-    this.#stats = call.stats;
     this.#placeOf = placeOf;
     this.#call = call;
   }
@@ -48,9 +46,9 @@ export class KeyIntake implements KeyTarget {
     const expiry = expiresAt === 0n ? 'none' : expiresAt <= BigInt(Number.MAX_SAFE_INTEGER) ? Number(expiresAt) : expiresAt;
     const entry = restorePayload(payload, 0, payload.length, {
       keyspace, db, slot, key, keyAt: 0, keyBytes: key.length, expiry, old: keyspace.find(db, slot, key, 0, key.length), isStored: true,
-      onMended: () => this.#stats.add(Counter.mendedValues, 1),
+      onMended: () => this.#call.stats.add(Counter.mendedValues, 1),
     });
-    if (entry === 0) this.#stats.add(Counter.emptyValues, 1);
+    if (entry === 0) this.#call.stats.add(Counter.emptyValues, 1);
     else setAccessClock(keyspace.arena, entry, this.#clockOf(db, found));
     if (entry !== 0 && found.isBlessed) keyspace.blessings.set(db, entry, true);
     this.#afterEach();

@@ -1,5 +1,6 @@
 /** What the door knows of one client: who it is, its modes, what it waits for, and how far its connection and its transaction are. */
 import type { User } from '../../acl/user.ts';
+import type { Control } from '../../channel/control.ts';
 import { packContext, RequestFlag } from '../../channel/records.ts';
 import type { Client } from '../../commands/call/client.ts';
 import { fullNames } from '../../commands/table/table.ts';
@@ -35,10 +36,7 @@ export interface SessionParts {
   readonly account: User;
   readonly authenticated: boolean;
   readonly nowMs: number;
-  /** Holds 1 for each session that watches a key which has been changed. */
-  readonly brokenWatches: Uint8Array;
-  /** The number of each session's user if there is something that they may not do, else 0. Shards ask for it when they run scripts. */
-  readonly restrictedUsers: Uint32Array;
+  readonly control: Pick<Control, 'brokenWatches' | 'userRules'>;
   /** The door's sessions that watch keys. */
   readonly watchers: Set<Session>;
 }
@@ -93,13 +91,12 @@ export class Session implements Client {
   /** What the client watches; undefined while that is nothing, as most clients never watch keys. */
   #watchedShards: Set<number> | undefined;
   #watchedKeys: Set<string> | undefined;
-  readonly #brokenWatches: Uint8Array;
-  readonly #restrictedUsers: Uint32Array;
+  readonly #control: SessionParts['control'];
   readonly #watchers: Set<Session>;
   #takenBytes = 0;
   #subscriptions: Subscriptions | undefined;
 
-  constructor({ id, index, connection, limits, account, authenticated, nowMs, brokenWatches, restrictedUsers, watchers }: SessionParts) {
+  constructor({ id, index, connection, limits, account, authenticated, nowMs, control, watchers }: SessionParts) {
     this.id = id;
     this.index = index;
     this.connection = connection;
@@ -108,10 +105,9 @@ export class Session implements Client {
     this.who = new Identity(account, authenticated, nowMs);
     this.isOrdinary = authenticated;
     this.parser.authenticated = authenticated;
-    this.#restrictedUsers = restrictedUsers;
+    this.#control = control;
     this.heedRules();
     this.lastInteractionMs = nowMs;
-    this.#brokenWatches = brokenWatches;
     this.#watchers = watchers;
   }
 
@@ -180,7 +176,7 @@ export class Session implements Client {
   heedRules(): void {
     const { who } = this;
     who.isRestricted = who.account.isRestricted;
-    this.#restrictedUsers[this.index] = who.isRestricted ? who.account.number : 0;
+    this.#control.userRules.userOfClient[this.index] = who.isRestricted ? who.account.number : 0;
     this.judgeOrdinary();
   }
 
@@ -211,7 +207,7 @@ export class Session implements Client {
 
   /** Whether a key that the client watches has been changed, so that EXEC will fail. */
   get isWatchBroken(): boolean {
-    return this.watchedShards.size > 0 && this.#brokenWatches[this.index] === 1;
+    return this.watchedShards.size > 0 && this.#control.brokenWatches[this.index] === 1;
   }
 
   /** The keys that the client watches, with their databases. There are none any more once one of them has been changed, as in Redis. */

@@ -90,10 +90,7 @@ export class Sessions {
   /** Opens the session of a client. Its position and id are new unless they are given. */
   open(parts: Pick<SessionParts, 'connection' | 'authenticated' | 'nowMs'> & Partial<Pick<SessionParts, 'index' | 'id' | 'limits'>>): Session {
     const { index = this.#takeIndex(), id = this.#nextId++ } = parts;
-    const { brokenWatches, userRules } = this.#control;
-    const session = new Session({
-      limits: this.#limits, ...parts, index, id, account: this.defaultUser, brokenWatches, restrictedUsers: userRules.userOfClient, watchers: this.watchers,
-    });
+    const session = new Session({ limits: this.#limits, ...parts, index, id, account: this.defaultUser, control: this.#control, watchers: this.watchers });
     while (this.#sessions.length < index) this.#sessions.push(undefined);
     this.#count++;
     session.door = this.door;

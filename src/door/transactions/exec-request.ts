@@ -67,12 +67,7 @@ export class ExecRequest {
 
   /** Adds the reply of a command that has been executed. */
   addReply(reply: Uint8Array): void {
-    const added = new Request(Int32Array.of(0, reply.length));
-    added.id = replyId;
-    added.bytes = reply;
-    added.next = reply.length;
-    added.argc = 1;
-    this.#part(added, 0);
+    this.#part(Request.of(replyId, [reply]), 0);
   }
 
   /** Forgets the commands. */
