@@ -1,7 +1,7 @@
 /**
  * The one order of everything that a node executes. A door gives each batch a place, and puts its parts into the queues of their shards. It
  * holds a lock meanwhile, for a few stores a shard, so all queues agree on the order. An entry of a queue is the number of the door in whose
- * lane the part lies.
+ * lane the part lies. With an atomic addition alone, a shard could not tell a place that is still to come from one that is for others.
  *
  * Shards do not wait for each other, so some parts of a batch may be done before others. Each door therefore publishes two horizons:
  * whoever must not see half a batch takes only what lies before the horizons of all doors.

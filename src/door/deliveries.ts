@@ -20,7 +20,7 @@ import type { Sessions } from './clients/sessions.ts';
 import type { DoorServices } from './door-services.ts';
 import { type Batch, Progress } from './shards/batch.ts';
 import { nobody } from './shards/part-replies.ts';
-import { Verdict } from './shards/reply-gate.ts';
+import { Verdict } from './shards/reply-verdict.ts';
 import type { ShardMessage } from './shards/reply-rings.ts';
 import type { ShardLinks } from './shards/shard-links.ts';
 

@@ -10,7 +10,7 @@ import { withRoom } from '../../base/with-room.ts';
 import { RunEnd, Trait } from '../../channel/records.ts';
 import type { PartBuilder } from './part-builder.ts';
 import type { PartReplies, Receiver } from './part-replies.ts';
-import { Verdict } from './reply-gate.ts';
+import { Verdict } from './reply-verdict.ts';
 
 /** The values of `onlyShard` that are no shard. */
 export const [anyShard, noShard] = [-1, -2];

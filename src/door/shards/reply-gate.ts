@@ -15,22 +15,8 @@ import { LogWord } from '../../effects/effect-log.ts';
 import type { LogControl } from '../../effects/log-control.ts';
 import type { Batch } from './batch.ts';
 import type { ShardMessage } from './reply-rings.ts';
+import { Verdict } from './reply-verdict.ts';
 import type { ShardLink } from './shard-link.ts';
-
-export const Verdict = {
-  leaves: 0,
-  /** It waits for the files, and so does everything behind it. */
-  waits: 1,
-  /** It waits for shards. What is behind it may go first. */
-  later: 2,
-  /** The effects cannot be saved, so that no reply to a write would be true. */
-  unsaved: 3,
-  /** It waits for replicas. What is behind it may go first. */
-  uncommitted: 4,
-  /** It may be lost with a change of primary, so that no reply would be true. */
-  void: 5,
-} as const;
-export type Verdict = (typeof Verdict)[keyof typeof Verdict];
 
 export class ReplyGate {
   /** Called with a crossed batch that may have written, just before the horizon passes it. */

@@ -9,7 +9,7 @@ import type { Ring } from '../../channel/ring.ts';
 import type { Batch } from './batch.ts';
 import type { Batches } from './batches.ts';
 import type { PartReplies } from './part-replies.ts';
-import { Verdict } from './reply-gate.ts';
+import { Verdict } from './reply-verdict.ts';
 
 /** Small messages are copied into pieces of memory of this size. */
 const slabBytes = 64 * 1024;
