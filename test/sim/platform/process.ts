@@ -100,6 +100,8 @@ export class Thread {
   blockedSinceMs = Infinity;
   /** Set while it is in the `sleep` of a loop, and called when that sleep ends. */
   onLoopWoken: (() => void) | undefined;
+  /** The connections that it has opened. */
+  readonly connections: { abandon(isSilent: boolean): void }[] = [];
   #tasks: (() => void)[] = [];
   #callsLeft = 1000;
 
@@ -165,6 +167,9 @@ export class Thread {
     this.#tasks = [];
     this.#callsLeft = 0;
     this.process.threads.delete(this);
+    // Node closes the sockets of a worker that ends.
+    if (this.process.ending === undefined) for (const connection of this.connections) connection.abandon(false);
+    this.connections.length = 0;
     if (this.state !== 'running') this.realm.release();
   }
 }

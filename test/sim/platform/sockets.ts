@@ -255,6 +255,7 @@ function connect({ host, port, ...options }: { host: string; port: number; onrea
     endpoint.onChange();
   });
   const socket = new Socket({ ...options, handle: new Handle(endpoint, sockets) });
+  thread.connections.push(socket._handle!);
   return socket;
 }
 
