@@ -18,8 +18,6 @@ export class LookAhead {
   readonly #roots: SlotRoots;
   readonly #table: Table;
   readonly #found = new Prefetch(lookAheadMax);
-  readonly #warmed = new Prefetch(lookAheadMax);
-  #warmedCount = 0;
   /** The database and the slot of the key at each place. */
   readonly #databases = new Int32Array(lookAheadMax);
   readonly #slots = new Int32Array(lookAheadMax);
@@ -45,17 +43,9 @@ export class LookAhead {
     this.#found.run(this.#arena.i32);
   }
 
-  /** Notes a key that is only to be brought into the processor's cache, by `warm` at the latest. */
-  addToWarm(db: number, slot: number, key: Uint8Array, offset: number, length: number): void {
-    const root = this.#roots.of(db, slot);
-    if (root === 0) return;
-    this.#warmed.add(root, this.#hash.hash(key, offset, length));
-    if (++this.#warmedCount === lookAheadMax) this.warm();
-  }
-
-  warm(): void {
-    if (this.#warmedCount > 0) this.#warmed.run(this.#arena.i32);
-    this.#warmedCount = 0;
+  /** Returns the Int32 index of a slot's table root, or 0 in an empty database. */
+  rootOf(db: number, slot: number): number {
+    return this.#roots.of(db, slot);
   }
 
   /** Returns the entry that is likely that of the key at `place` and still in its table, or 0. */

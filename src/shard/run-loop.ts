@@ -4,7 +4,6 @@
  * What costs time is shared by all runs of the part, so that a run of one command costs hardly more than a command in a long run: keys are
  * looked up ahead across runs, and the clock is read once for a stretch of equal quick commands, whichever clients have sent them.
  */
-import { keySlot } from '../base/crc16.ts';
 import {
   commandArgc, commandId, contextDb, contextFlags, contextResp, firstCommandOf, RequestFlag, requestWord, runWord, Trait,
 } from '../channel/records.ts';
@@ -25,8 +24,6 @@ import type { Waiters } from './waiters.ts';
 
 /** Runs with these flags have no commands in the ring that are to be executed. */
 const unusual = RequestFlag.big | RequestFlag.fetch | RequestFlag.rejected;
-/** Of commands with several keys, about so many are brought into the cache at a time. */
-const warmedKeysMax = 128;
 /** The first byte of an error reply. */
 const minus = 0x2d;
 
@@ -193,6 +190,7 @@ export class RunLoop {
       if (this.#nextPlace === this.#placeCount) this.#lookAhead(at, left);
       at = call.load(i32, at, u8, base);
       call.keyAhead = this.#places[this.#nextPlace++]!;
+      if (call.keyAhead < 0 && keyStepOf[call.id] !== 0) call.fetchKeys(keyStepOf[call.id]!);
       if (hasExtras) executor.executeWithExtras();
       else executor.execute();
     }
@@ -200,7 +198,7 @@ export class RunLoop {
 
   #executeBig(): void {
     const { index, bytes } = this.#shard.worker!.takeBig(this.#part.door);
-    this.#call.loadBig(index, bytes);
+    this.#call.point(index[0]!, index[2]!, index[1]!, index.subarray(3), bytes);
     this.#executor.executeWithExtras();
     this.#accounting.endOne();
   }
@@ -236,52 +234,33 @@ export class RunLoop {
     this.endStretch();
   }
 
-  /** Finds the keys of the next commands that have a single one, and warms those of the others. The first is at `first`, and its run has `count` from there on. */
+  /** Finds the keys of the next commands that have a single one. The first is at `first`, and its run has `count` from there on. */
   #lookAhead(first: number, count: number): void {
     const { i32, u8 } = this.#part;
     const places = this.#places;
     this.#nextPlace = 0;
-    if (count === 1 && this.runsLeft === 1 && keyStepOf[commandId(i32[first]!)] === 0) {
+    if (count === 1 && this.runsLeft === 1) {
       places[0] = -1;
       this.#placeCount = 1;
       return;
     }
     const { ahead } = this.#shard.keyspaces[this.#shard.index]!;
     let found = 0;
-    let warmed = 0;
     for (let run = this.run, runsLeft = this.runsLeft, at = first, left = count; ;) {
       const db = contextDb(i32[run + runWord.context]!);
       const base = this.#bytesOffset + i32[run + runWord.base]!;
-      for (; left > 0 && found < lookAheadMax && warmed < warmedKeysMax; left--) {
+      for (; left > 0 && found < lookAheadMax; left--) {
         const head = i32[at]!;
-        const key = singleKeyOf[commandId(head)]! * 2;
+        const key = (commandArgc(head) === 2 && keyStepOf[commandId(head)] === 1 ? 1 : singleKeyOf[commandId(head)]!) * 2;
         places[found++] = key === 0 ? -1 : ahead.add(db, i32[at + 1]! & 0x3fff, u8, base + i32[at + 2 + key]!, i32[at + 3 + key]!);
-        if (key === 0) warmed += this.#addToWarm(run, at, base);
         at += 2 + commandArgc(head) * 2;
       }
       run += i32[run + runWord.words]!;
-      if (found === lookAheadMax || warmed >= warmedKeysMax || --runsLeft === 0 || (contextFlags(i32[run + runWord.context]!) & unusual) !== 0) break;
+      if (found === lookAheadMax || --runsLeft === 0 || (contextFlags(i32[run + runWord.context]!) & unusual) !== 0) break;
       at = firstCommandOf(i32, run);
       left = i32[run + runWord.commands]!;
     }
     this.#placeCount = found;
     ahead.run();
-    if (warmed > 0) for (const keyspace of this.#shard.keyspaces) keyspace.ahead.warm();
-  }
-
-  /** Notes the keys of the command at `at` of a run, and returns their number. */
-  #addToWarm(run: number, at: number, base: number): number {
-    const { i32, u8 } = this.#part;
-    const { keyspaces, index } = this.#shard;
-    const step = keyStepOf[commandId(i32[at]!)]!;
-    const argc = step === 0 ? 0 : commandArgc(i32[at]!);
-    const db = contextDb(i32[run + runWord.context]!);
-    let count = 0;
-    for (let i = 1; i < argc && count < warmedKeysMax; i += step, count++) {
-      const offset = base + i32[at + 2 + i * 2]!;
-      const slot = keySlot(u8, offset, i32[at + 3 + i * 2]!);
-      keyspaces[i32[run + runWord.shardCount] === 0 ? index : slot % keyspaces.length]!.ahead.addToWarm(db, slot, u8, offset, i32[at + 3 + i * 2]!);
-    }
-    return count;
   }
 }

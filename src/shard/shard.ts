@@ -34,6 +34,7 @@ import { Waiters } from './waiters.ts';
 
 export class Shard {
   index = 0;
+  readonly keyspaces: readonly Keyspace[];
   readonly call: Call;
   readonly queue: ShardQueue;
   readonly waitOrder: WaitOrder;
@@ -67,6 +68,7 @@ export class Shard {
     const effects = parts.effectWriters[index]!;
     const news = new NewsWriter();
     this.index = index;
+    this.keyspaces = keyspaces;
     this.#parts = parts;
     this.#keyspace = keyspaces[index]!;
     this.#effects = this.#chosenEffects = effects;

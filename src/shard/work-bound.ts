@@ -33,6 +33,7 @@ export const plainArgcOf: Uint8Array = quickArgcOf.map((argc, id) => (weighOf[id
 
 /** Whether the quick commands of a database take a few steps, whatever their keys are. */
 export function isPlain(keyspace: Keyspace, db: number): boolean {
+  keyspace.arena.refresh();
   return !keyspace.arena.hasLargeValues && keyspace.expiringFieldsCount(db) === 0;
 }
 

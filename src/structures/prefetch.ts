@@ -18,7 +18,6 @@ export class Prefetch {
   readonly #roots: Uint32Array;
   readonly #hashes: Int32Array;
   readonly #buckets: Uint32Array;
-  readonly #patterns: Int32Array;
   readonly #records: Int32Array;
   /** The indexes of the records' first words. */
   readonly #words: Uint32Array;
@@ -32,7 +31,6 @@ export class Prefetch {
     this.#roots = new Uint32Array(capacity);
     this.#hashes = new Int32Array(capacity);
     this.#buckets = new Uint32Array(capacity);
-    this.#patterns = new Int32Array(capacity);
     this.#records = new Int32Array(capacity);
     this.#words = new Uint32Array(capacity);
   }
@@ -93,42 +91,28 @@ export class Prefetch {
   }
 
   #findBuckets(i32: Int32Array, count: number): void {
-    const roots = this.#roots;
-    const hashes = this.#hashes;
-    const buckets = this.#buckets;
-    const patterns = this.#patterns;
-    for (let at = 0; at < count; at++) {
-      const segment = segmentOf(i32, roots[at]!, hashes[at]!);
-      const shape = i32[segment + SHAPE]!;
-      const tag = tagOf(hashes[at]!, depthOf(shape));
-      const bucket = i32[segment + BUCKETS]! * 2 + homeOf(tag, shape & N_MASK) * BUCKET_WORDS;
-      patterns[at] = tag | (tag << 16);
-      buckets[at] = bucket;
-    }
+    for (let at = 0; at < count; at++) this.#buckets[at] = homeBucketOf(i32, this.#roots[at]!, this.#hashes[at]!);
   }
 
   #findRecords(i32: Int32Array, count: number): void {
-    const buckets = this.#buckets;
-    const patterns = this.#patterns;
-    const records = this.#records;
-    const words = this.#words;
-    for (let at = 0; at < count; at++) {
-      const bucket = buckets[at]!;
-      const pattern = patterns[at]!;
-      let record = 0;
-      for (let word = 0; word < REFERENCES; word++) {
-        const difference = i32[bucket + word]! ^ pattern;
-        if ((difference & 0xffff) === 0) {
-          record = i32[bucket + REFERENCES + word * 2]!;
-          break;
-        }
-        if (difference >>> 16 === 0) {
-          record = i32[bucket + REFERENCES + 1 + word * 2]!;
-          break;
-        }
-      }
-      records[at] = record;
-      words[at] = record * 2;
-    }
+    for (let at = 0; at < count; at++) this.#words[at] = (this.#records[at] = likelyRecordOf(i32, this.#roots[at]!, this.#hashes[at]!, this.#buckets[at]!)) * 2;
   }
+}
+
+/** Returns the index of the bucket in which the search for a hash begins, in the table at `root`. */
+export function homeBucketOf(i32: Int32Array, root: number, hash: number): number {
+  const segment = segmentOf(i32, root, hash);
+  const shape = i32[segment + SHAPE]!;
+  return i32[segment + BUCKETS]! * 2 + homeOf(tagOf(hash, depthOf(shape)), shape & N_MASK) * BUCKET_WORDS;
+}
+
+/** Returns the first record of that bucket with the hash's tag, or 0. */
+export function likelyRecordOf(i32: Int32Array, root: number, hash: number, bucket: number): number {
+  const tag = tagOf(hash, depthOf(i32[segmentOf(i32, root, hash) + SHAPE]!));
+  for (let word = 0; word < REFERENCES; word++) {
+    const difference = i32[bucket + word]! ^ (tag | (tag << 16));
+    if ((difference & 0xffff) === 0) return i32[bucket + REFERENCES + word * 2]!;
+    if (difference >>> 16 === 0) return i32[bucket + REFERENCES + 1 + word * 2]!;
+  }
+  return 0;
 }

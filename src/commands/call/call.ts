@@ -12,21 +12,20 @@ import { keySlot } from '../../base/crc16.ts';
 import { empty } from '../../base/empty.ts';
 import { Random } from '../../base/random.ts';
 import { Interest } from '../../channel/audience.ts';
-import { ChangedKey } from '../../effects/changed-key.ts';
 import type { Effects } from '../../effects/effect-writer.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
-import { Counter, type ShardStats } from '../../channel/shard-stats.ts';
+import type { ShardStats } from '../../channel/shard-stats.ts';
 import { NewsKind, type NewsWriter } from '../../channel/news.ts';
 import { type Control, Setting } from '../../channel/control.ts';
 import { commandArgc, commandId } from '../../channel/records.ts';
 import { countReceivers } from '../../messages/count-receivers.ts';
 import { clockAfterUse } from './clock-after-use.ts';
-import { expireFields, noteAllExpired } from './expire-fields.ts';
+import { expireFields, expireKey } from './expire-fields.ts';
 import type { CommandHost } from './command-host.ts';
 import { CommandFlag, leavesValues } from '../table/command.ts';
-import { changeMark } from '../../keyspace/change-mark.ts';
+import { CommandKeys, knownArgumentsMax } from '../../keyspace/command-keys.ts';
 import {
-  accessClock, coldFlag, expiryFlag, expiryMs, expiryOwner, fieldExpiryFlag, keyLength, keyOffset, ownExpiryFlag, setAccessClock, typeOf,
+  accessClock, coldFlag, expiryFlag, expiryMs, expiryOwner, fieldExpiryFlag, ownExpiryFlag, setAccessClock, typeOf,
 } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { comeBack } from '../../persistence/cold-values.ts';
@@ -53,7 +52,7 @@ export interface CallContext {
 }
 
 const executePart = (call: Call): void => call.host.executePart();
-const changed = new ChangedKey();
+const known = new CommandKeys();
 /** What a look-up has to see to. */
 const specialFlags = expiryFlag | fieldExpiryFlag | coldFlag;
 
@@ -90,6 +89,8 @@ export class Call {
   /** The argument whose slot was asked for last, and that slot. */
   #slotArgument = 0;
   #slotOfArgument = 0;
+  /** The keys before this argument are in `known`. */
+  #knownEnd = 0;
   /** The place in the keyspace's LookAhead of the only key that the command names; -1 if it was not looked up ahead. */
   keyAhead = -1;
   /** Not 0 while the slot is moving, when the presence of the keys decides what becomes of the command (slot-decision.ts). */
@@ -164,11 +165,6 @@ export class Call {
     this.#point(id, argc, slot, 0);
   }
 
-  /** Points the call at a big request's command. */
-  loadBig(index: Int32Array, bytes: Uint8Array): void {
-    this.point(index[0]!, index[2]!, index[1]!, index.subarray(3), bytes);
-  }
-
   #point(id: number, argc: number, slot: number, first: number): number {
     this.id = id;
     this.argc = argc;
@@ -179,7 +175,7 @@ export class Call {
     this.isMade = false;
     this.changes = 0;
     this.keyAhead = -1;
-    this.#slotArgument = 0;
+    this.#slotArgument = this.#knownEnd = 0;
     return first + argc * 2;
   }
 
@@ -327,9 +323,22 @@ export class Call {
     return this.#keyspaces.length;
   }
 
+  /** Prepares the look-ups of a command whose keys are every `step`th argument from 1 on. */
+  fetchKeys(step: number): void {
+    const end = Math.min(this.argc, knownArgumentsMax);
+    let i = 1;
+    for (; i < end; i += step) {
+      const shard = (known.slots[i] = this.slotOf(i)) % this.#keyspaces.length;
+      if (!this.#holds(shard)) break;
+      known.hashes[i] = (known.keyspaces[i] = this.#keyspaces[shard]!).hashOf(this.bytes, this.offset(i), this.length(i));
+    }
+    known.fetch(this.db, this.#knownEnd = Math.min(i, end), step);
+  }
+
   /** Returns the slot of key argument `i`. A key at argument 1 is always the first, whose slot came with the request. */
   slotOf(i: number): number {
     if (i === 1) return this.slot;
+    if (i < this.#knownEnd) return known.slots[i]!;
     if (i !== this.#slotArgument) {
       this.#slotArgument = i;
       this.#slotOfArgument = keySlot(this.bytes, this.offset(i), this.length(i));
@@ -340,13 +349,12 @@ export class Call {
   /** Returns the keyspace that key argument `i` belongs to. Throws UndeclaredKeyError, as everything does that looks for a key. */
   keyspaceOf(i: number): Keyspace {
     if (i === 1 && this.participants.length === 1) return this.#keyspaces[this.#own]!;
-    return this.keyspaceOfSlot(this.slotOf(i));
+    return i < this.#knownEnd ? known.keyspaces[i]! : this.keyspaceOfSlot(this.slotOf(i));
   }
 
   keyspaceOfSlot(slot: number): Keyspace {
     const shard = slot % this.#keyspaces.length;
-    const { participants } = this;
-    if (shard !== this.#own && participants.length < this.#keyspaces.length && !participants.includes(shard)) throw new UndeclaredKeyError();
+    if (!this.#holds(shard)) throw new UndeclaredKeyError();
     return this.#keyspaces[shard]!;
   }
 
@@ -379,11 +387,8 @@ export class Call {
     const slot = this.slotOf(i);
     const entry = this.#live(keyspace, slot, this.#find(keyspace, slot, i));
     this.stats.countLookUp(this.db, entry !== 0);
-    if (entry === 0) {
-      if (isTold && (this.control.settings[Setting.eventClasses]! & KeyEvent.keyMiss.classes) !== 0) {
-        this.news?.to(this.control.audience.doorsWith(Interest.keyEvents)).keyEvent(KeyEvent.keyMiss.index, this.db, this.bytes, this.offset(i), this.length(i));
-      }
-      return 0;
+    if (entry === 0 && isTold && (this.control.settings[Setting.eventClasses]! & KeyEvent.keyMiss.classes) !== 0) {
+      this.news?.to(this.control.audience.doorsWith(Interest.keyEvents)).keyEvent(KeyEvent.keyMiss.index, this.db, this.bytes, this.offset(i), this.length(i));
     }
     return entry;
   }
@@ -432,23 +437,7 @@ export class Call {
 
   /** Removes an expired entry and leaves its DEL as an effect. */
   expire(keyspace: Keyspace, slot: number, entry: number, db: number = this.db): void {
-    if (this.isExpiryHeldBack && !this.#isOwn(keyspace, entry)) return;
-    const hasChanged = changeMark.isSet;
-    changeMark.isSet = true;
-    const { arena } = keyspace;
-    const [offset, length] = [keyOffset(arena, entry), keyLength(arena, entry)];
-    const isKeyOver = this.#isKeyOver(keyspace, entry);
-    changed.at(db, slot, arena.u8, offset, length);
-    if (isKeyOver) this.effects.change(KeyEvent.expired, changed);
-    else noteAllExpired(this, keyspace, entry, changed);
-    this.effects.command(db, 'DEL', 1);
-    this.effects.bytes(arena.u8, offset, length);
-    if (!isKeyOver) this.effects.change(KeyEvent.del, changed);
-    if (isKeyOver) this.stats.f64[Counter.expiredKeys]! += 1;
-    else this.stats.f64[Counter.expiredFields]! += keyspace.expiringKindOf(entry).length(entry);
-    keyspace.remove(db, slot, entry);
-    // The removal is whole, whatever becomes of the command, and so is no change of its own.
-    changeMark.isSet = hasChanged;
+    if (!this.isExpiryHeldBack || this.#isOwn(keyspace, entry)) expireKey(this, db, slot, entry, this.#isKeyOver(keyspace, entry));
   }
 
   // Replies.
@@ -471,6 +460,10 @@ export class Call {
     return false;
   }
 
+  #holds(shard: number): boolean {
+    return shard === this.#own || this.participants.length === this.#keyspaces.length || this.participants.includes(shard);
+  }
+
   /** Whether this node follows a primary that knows nothing of the key's expiry. */
   #isOwn({ arena }: Keyspace, entry: number): boolean {
     return (arena.i32[entry * 2]! & ownExpiryFlag) !== 0 && this.control.settings[Setting.followsPrimary] === 1;
@@ -484,7 +477,7 @@ export class Call {
     const offset = this.offset(i);
     const length = this.length(i);
     if (this.keyAhead >= 0) return keyspace.ahead.find(this.keyAhead, this.bytes, offset, length);
-    return keyspace.find(this.db, slot, this.bytes, offset, length);
+    return i < this.#knownEnd ? known.find(i, this.db, this.bytes, offset, length) : keyspace.find(this.db, slot, this.bytes, offset, length);
   }
 
   #live(keyspace: Keyspace, slot: number, entry: number, db: number = this.db): number {

@@ -1,6 +1,6 @@
 /**
- * Removing the fields of a hash and the members of a set whose time is over: as a command meets the key, so that no command ever sees
- * one of them, and by the expiry cycle. They leave as HDEL and SREM. What is said of fields here holds for members too.
+ * Removing keys, the fields of a hash and the members of a set whose time is over: as a command meets the key, so that no command ever sees
+ * one of them, and by the expiry cycle. They leave as DEL, HDEL and SREM. What is said of fields here holds for members too.
  */
 import { Counter } from '../../channel/shard-stats.ts';
 import { ChangedKey } from '../../effects/changed-key.ts';
@@ -43,6 +43,26 @@ export function expireFields(call: Call, db: number, slot: number, entry: number
   return count;
 }
 
+/** Removes a whole key: its own time is over, or that of all its fields. */
+export function expireKey(call: Call, db: number, slot: number, entry: number, isKeyOver: boolean): void {
+  const keyspace = call.keyspaceOfSlot(slot);
+  const hasChanged = changeMark.isSet;
+  changeMark.isSet = true;
+  const { arena } = keyspace;
+  const [offset, length] = [keyOffset(arena, entry), keyLength(arena, entry)];
+  changed.at(db, slot, arena.u8, offset, length);
+  if (isKeyOver) call.effects.change(KeyEvent.expired, changed);
+  else noteAllExpired(call, keyspace, entry);
+  call.effects.command(db, 'DEL', 1);
+  call.effects.bytes(arena.u8, offset, length);
+  if (!isKeyOver) call.effects.change(KeyEvent.del, changed);
+  if (isKeyOver) call.stats.f64[Counter.expiredKeys]! += 1;
+  else call.stats.f64[Counter.expiredFields]! += keyspace.expiringKindOf(entry).length(entry);
+  keyspace.remove(db, slot, entry);
+  // The removal is whole, whatever becomes of the command, and so is no change of its own.
+  changeMark.isSet = hasChanged;
+}
+
 /** Removes the `count` fields that expire first from the hash that is the changed key. */
 function removeFirst(call: Call, keyspace: Keyspace, entry: number, count: number): void {
   const { effects } = call;
@@ -64,11 +84,11 @@ function expiredEvent({ arena }: Keyspace, entry: number): KeyEvent {
 }
 
 /** Tells that the time of all fields of a hash, which is the key `all`, is over. */
-export function noteAllExpired(call: Call, keyspace: Keyspace, entry: number, all: ChangedKey): void {
+function noteAllExpired(call: Call, keyspace: Keyspace, entry: number): void {
   const kind = keyspace.expiringKindOf(entry);
   kind.startExpiring(entry);
   for (let left = kind.length(entry); left > 0; left -= fieldsPerEvent) {
-    call.effects.change(expiredEvent(keyspace, entry), all);
+    call.effects.change(expiredEvent(keyspace, entry), changed);
     if (call.news?.takesFields !== true) return;
     for (let i = Math.min(left, fieldsPerEvent); i > 0; i--) {
       kind.nextExpiring();

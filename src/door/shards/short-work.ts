@@ -42,13 +42,12 @@ export class ShortWork {
 }
 
 /** Whether each command of the part takes a few steps, whatever its keys hold. Nothing is looked up for that. */
-function isAllPlain({ call, index, queue: { first: part } }: Shard): boolean {
+function isAllPlain(shard: Shard): boolean {
+  const part = shard.queue.first;
   const { i32 } = part;
-  const keyspace = call.keyspaceOfSlot(index);
-  keyspace.arena.refresh();
   for (let runs = part.word(requestWord.runs), run = part.firstRun, plainDb = -1; runs > 0; runs--, run += i32[run + runWord.words]!) {
     const db = contextDb(i32[run + runWord.context]!);
-    if (i32[run + runWord.shardCount] !== 0 || (db !== plainDb && !isPlain(keyspace, db))) return false;
+    if (db !== plainDb && !arePlain(shard, db)) return false;
     plainDb = db;
     for (let left = i32[run + runWord.commands]!, at = firstCommandOf(i32, run); left > 0; left--) {
       const argc = commandArgc(i32[at]!);
@@ -56,6 +55,13 @@ function isAllPlain({ call, index, queue: { first: part } }: Shard): boolean {
       at += 2 + argc * 2;
     }
   }
+  return true;
+}
+
+/** Whether a database is plain in all shards that the part may use. */
+function arePlain({ keyspaces, index, queue: { first: part } }: Shard, db: number): boolean {
+  if ((part.traits & Trait.joint) === 0) return isPlain(keyspaces[index]!, db);
+  for (let i = 0; i < part.word(requestWord.shardCount); i++) if (!isPlain(keyspaces[part.word(requestWord.shards + i)]!, db)) return false;
   return true;
 }
 

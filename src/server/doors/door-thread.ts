@@ -222,8 +222,9 @@ export class DoorThread {
     const clock = this.#clock;
     const services = this.#services;
     lookAtAlarms();
-    services.figures.figures[Figure.busyMs]! += (usedUs() - this.#usedUs) / 1000;
+    const beforeUs = this.#usedUs;
     this.#usedUs = usedUs();
+    services.figures.figures[Figure.busyMs]! += (this.#usedUs - beforeUs) / 1000;
     if (!services.hasView) return;
     services.tick();
     services.main.pump();
