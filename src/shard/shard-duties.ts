@@ -44,11 +44,12 @@ const recentMs = 10;
 const freeingMs = 0.2;
 /** The clock is read once for so many blocks freed. */
 const blocksPerReading = 256;
+const usualRingBytes = 1024 * 1024;
 
 export class ShardDuties {
   readonly index: number;
   readonly taps: Taps;
-  /** Whether work is left from the last step, or the second is over after which the worker looks at everything. */
+  /** Whether work is left from the last step, or it is time for the worker to look at everything. */
   mustTend = true;
   /** Whether libraries that keep state have run here. They stay in this thread. */
   keepsLibraries = false;
@@ -122,10 +123,12 @@ export class ShardDuties {
     else post({ ...this.#orders.execute(order), shard: this.index });
   }
 
+  /** A shard without indexes, and without memory to give back, is looked at only when its rings are due. */
   everySecond(): void {
+    const hasSpareMemory = this.#keyspace.arena.heldFreePages > 0 || this.#stats.get(Counter.ringBytes) > usualRingBytes;
+    if (++this.#secondsSinceShrink < ringShrinkSeconds && !hasSpareMemory && !this.#control.locks.owners.isSettled) return;
     const rings = this.#shard.queue.lanes.filter(({ replies }) => !replies.isUnused).flatMap(({ requests, replies }) => [requests.memory, replies.memory]);
     this.mustTend = true;
-    this.#secondsSinceShrink++;
     this.#stats.set(Counter.ringBytes, residentBytesOf([...rings, ...this.#logs().map(({ ring }) => ring)]));
   }
 
