@@ -164,12 +164,11 @@ export class ShardStats {
     this.f64[known < 0 ? this.#otherError(prefix) : counterCount + known]! += 1;
   }
 
-  /** Returns the counts of errors by their prefixes. */
-  errors(): Map<string, number> {
-    const counts = new Map<string, number>(errorPrefixes.map((prefix, i) => [prefix, this.f64[counterCount + i]!]));
+  /** Calls `add` for each prefix with which errors have been counted. */
+  eachError(add: (prefix: string, count: number) => void): void {
+    for (let i = 0; i < errorPrefixes.length; i++) if (this.f64[counterCount + i] !== 0) add(errorPrefixes[i]!, this.f64[counterCount + i]!);
     // A prefix takes the first place that is free, and is counted at once.
-    for (let i = 0, at = firstOtherError; i < otherErrorsMax && this.f64[at] !== 0; i++, at += perOtherError) counts.set(this.#otherPrefix(i), this.f64[at]!);
-    return counts;
+    for (let i = 0, at = firstOtherError; i < otherErrorsMax && this.f64[at] !== 0; i++, at += perOtherError) add(this.#otherPrefix(i), this.f64[at]!);
   }
 
   /** Returns the place of the count of errors with a prefix that is not ours. */

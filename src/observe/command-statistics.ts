@@ -79,7 +79,9 @@ export class CommandStatistics {
 
   /** Returns the names and ids of the commands that were called or rejected. Most never are, and to add up their zeros would take most of the time. */
   #used(): (readonly [string, readonly number[]])[] {
-    const names = this.#namesById.filter((_, id) => this.#stats.some((stats) => stats.hasCounted(id)));
+    const isUsed = new Uint8Array(this.#namesById.length);
+    for (const stats of this.#stats) for (let id = 0; id < isUsed.length; id++) if (stats.hasCounted(id)) isUsed[id] = 1;
+    const names = this.#namesById.filter((_, id) => isUsed[id] === 1);
     return Array.from(new Set(names), (name) => [name, this.#idsByName.get(name)!]);
   }
 }

@@ -13,22 +13,26 @@ export class Exposition {
   /** Adds a figure, unless its series has one. `part` is what a summary or histogram puts behind its name, such as `_sum`. */
   add(kind: Kind, rawName: string, value: number, labels: Labels = {}, part = ''): void {
     if (Number.isNaN(value)) return;
-    const name = rawName.replaceAll(/\W/g, '_');
+    const name = this.#families.has(rawName) ? rawName : rawName.replaceAll(/\W/g, '_');
     let family = this.#families.get(name);
     if (family === undefined) this.#families.set(name, family = { kind, series: new Map() });
-    const pairs = Object.entries(labels).map(([label, text]) => `${label}="${escaped(text)}"`).join(',');
+    let pairs = '';
+    for (const label of Object.keys(labels)) pairs += `${pairs && ','}${label}="${escaped(labels[label]!)}"`;
     const series = `${name}${part}${pairs === '' ? '' : `{${pairs}}`}`;
     if (!family.series.has(series)) family.series.set(series, value);
   }
 
   toString(): string {
-    return [...this.#families].flatMap(([name, { kind, series }]) => [
-      `# HELP ${name} ${helpOf(name) ?? 'A field of INFO or CLUSTER INFO.'}\n# TYPE ${name} ${kind}\n`,
-      ...Array.from(series, ([text, value]) => `${text} ${value === Infinity ? '+Inf' : value}\n`),
-    ]).join('');
+    let text = '';
+    for (const [name, { kind, series }] of this.#families) {
+      text += `# HELP ${name} ${helpOf(name) ?? 'A field of INFO or CLUSTER INFO.'}\n# TYPE ${name} ${kind}\n`;
+      for (const [each, value] of series) text += `${each} ${value === Infinity ? '+Inf' : value}\n`;
+    }
+    return text;
   }
 }
 
 function escaped(text: string): string {
+  if (!/[\\"\n]/.test(text)) return text;
   return text.replaceAll('\\', String.raw`\\`).replaceAll('"', String.raw`\"`).replaceAll('\n', String.raw`\n`);
 }

@@ -28,9 +28,8 @@ export function latencyFields({ source, commands }: InfoContext): readonly Field
 
 export function errorCounts({ source }: InfoContext): { prefix: string; count: number }[] {
   const counts = new Map<string, number>();
-  for (const stats of allStats(source)) for (const [prefix, count] of stats.errors()) counts.set(prefix, (counts.get(prefix) ?? 0) + count);
+  for (const stats of allStats(source)) stats.eachError((prefix, count) => counts.set(prefix, (counts.get(prefix) ?? 0) + count));
   return [...counts]
     .map(([prefix, count]) => ({ prefix, count }))
-    .filter(({ count }) => count > 0)
     .toSorted((a, b) => (a.prefix < b.prefix ? -1 : 1));
 }

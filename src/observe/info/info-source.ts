@@ -156,8 +156,9 @@ export function usedBytesOf({ pool }: InfoSource): number {
 }
 
 /** Returns a counter summed over all shards and doors. */
-export function counted(source: InfoSource, counter: number): number {
-  return allStats(source).reduce((sum, stats) => sum + stats.get(counter), 0);
+export function counted({ pool, stats, doors }: InfoSource, counter: number): number {
+  const add = (sum: number, each: ShardStats): number => sum + each.get(counter);
+  return stats.get(counter) + doors.stats.reduce(add, 0) + pool.stats.reduce(add, 0);
 }
 
 /** Returns the counters of every door and shard. */
