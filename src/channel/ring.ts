@@ -137,11 +137,6 @@ export class Ring {
     Atomics.store(this.i32, this.#base + tailWord, this.#position);
   }
 
-  /** The position of the record in hand, or of the next one. */
-  get position(): number {
-    return this.#position;
-  }
-
   /** Bytes published and not yet released, as any thread sees them. */
   get filledBytes(): number {
     return ((Atomics.load(this.i32, this.#base + tailWord) - Atomics.load(this.i32, this.#base + headWord)) | 0) * 8;

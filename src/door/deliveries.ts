@@ -5,34 +5,27 @@
  * A client that gets push messages gets them and its replies in one order, which is the same in all doors (channel/sequence.ts). So a cache never
  * sees a write before it has been told of an earlier one.
  */
-import type { Control } from '../channel/control.ts';
 import { NewsReader } from '../channel/news.ts';
 import { ReplyKind } from '../channel/records.ts';
 import { Horizon } from '../channel/sequence.ts';
-import type { ShardStats } from '../channel/shard-stats.ts';
 import { latin1 } from '../protocol/ascii.ts';
-import type { Agenda } from './agenda.ts';
 import { rejectQueuedRuns } from './busy-replies.ts';
 import type { ClientDefects } from './client-defects.ts';
 import type { KeyWaits } from './clients/key-waits.ts';
 import type { Session } from './clients/session.ts';
 import type { Sessions } from './clients/sessions.ts';
-import type { DoorServices } from './door-services.ts';
+import type { CommonParts } from './common-parts.ts';
 import { type Batch, Progress } from './shards/batch.ts';
 import { nobody } from './shards/part-replies.ts';
 import { Verdict } from './shards/reply-verdict.ts';
 import type { ShardMessage } from './shards/reply-rings.ts';
 import type { ShardLinks } from './shards/shard-links.ts';
 
-export interface DeliveryParts {
+export interface DeliveryParts extends CommonParts {
   readonly links: ShardLinks;
   readonly sessions: Sessions;
   readonly keyWaits: KeyWaits;
-  readonly agenda: Agenda;
   readonly defects: ClientDefects;
-  readonly services: DoorServices;
-  readonly control: Control;
-  readonly stats: ShardStats;
   readonly close: (session: Session) => void;
 }
 

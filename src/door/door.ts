@@ -133,13 +133,10 @@ export class Door {
     const shardsPublish = (): boolean => control.doorCount > 1 || (control.settings[Setting.clusterEnabled] !== 1 && (links.linkOf(0).effects?.streamNumber ?? 0) !== 0);
     const judge = new Judge({ shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone, shardsPublish });
     const keyWaits = new KeyWaits({ ...common, door: links.door, upkeep, judge, patience: local.patience, attempt });
-    const deliveries = new Deliveries({ links, sessions, keyWaits, agenda, defects, services, control, stats, close });
+    const deliveries = new Deliveries({ ...common, links, sessions, keyWaits, defects, close });
     const dispatcher = new Dispatcher({ ...common, judge, local, keyWaits, throttle, alone, upkeep, monitors, deliveries, prefetch: new Prefetch(common, limits) });
     const intake = new Intake(dispatcher, services);
-    const turn = new Turn({
-      agenda, intake, dispatcher, links, deliveries, defects, departures: sessions.departures, waiting, keyWaits, alone, local, upkeep, services, control, stats,
-      soon: given.soon, close,
-    });
+    const turn = new Turn({ ...common, intake, dispatcher, links, deliveries, defects, departures: sessions.departures, keyWaits, alone, local, upkeep, soon: given.soon, close });
     sessions.onChange = this.refusals.onChange = onStricter;
     sessions.door = links.door;
     this.sessions = sessions;

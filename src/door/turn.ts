@@ -7,19 +7,16 @@
  * A wake-up from a worker or the log thread starts a turn of its own.
  */
 import { callAt } from '../base/clock.ts';
-import type { Control } from '../channel/control.ts';
 import { Figure } from '../channel/door-figures.ts';
 import { Counter, type ShardStats } from '../channel/shard-stats.ts';
-import type { Agenda } from './agenda.ts';
 import type { ClientDefects } from './client-defects.ts';
 import type { KeyWaits } from './clients/key-waits.ts';
 import type { Session } from './clients/session.ts';
 import type { Departures } from './clients/departures.ts';
 import { Wait } from './clients/wait.ts';
-import type { Waiting } from './clients/waiting.ts';
+import type { CommonParts } from './common-parts.ts';
 import type { Deliveries } from './deliveries.ts';
 import type { Dispatcher } from './dispatcher.ts';
-import type { DoorServices } from './door-services.ts';
 import type { Intake } from './intake.ts';
 import type { LocalCommands } from './local-commands.ts';
 import type { ColdReads } from './shards/cold-reads.ts';
@@ -33,22 +30,17 @@ const maxWaitingInputBytes = 64 * 1024;
 const pacedBytes = 2 * 1024 * 1024;
 const stalledAfterMs = 100;
 
-export interface TurnParts {
-  readonly agenda: Agenda;
+export interface TurnParts extends CommonParts {
   readonly intake: Intake;
   readonly dispatcher: Dispatcher;
   readonly links: ShardLinks;
   readonly deliveries: Deliveries;
   readonly defects: ClientDefects;
   readonly departures: Departures;
-  readonly waiting: Waiting;
   readonly keyWaits: KeyWaits;
   readonly alone: LoneTransaction;
   readonly local: LocalCommands;
   readonly upkeep: Upkeep;
-  readonly services: DoorServices;
-  readonly control: Control;
-  readonly stats: ShardStats;
   /** Calls a function once the sockets that are readable now have been read. */
   readonly soon: (callback: () => void) => void;
   /** Closes a client's connection at once. */

@@ -136,7 +136,7 @@ export class ShardDuties {
   #hasChores(): boolean {
     const { unlinked, waits, cold } = this.#keyspace;
     const { locks } = this.#control;
-    return this.mustTend || this.taps.areOpen || unlinked.hasAny || waits.hasReady || cold !== undefined || this.#shard.isOverLimit ||
+    return this.mustTend || this.taps.areOpen || unlinked.hasAny || waits.hasReady || cold !== undefined || this.#shard.eviction.isNeeded() ||
       (locks.owners.isSettled && this.#indexes.hasNews) || locks.longCount(this.index, false) > 0;
   }
 
@@ -145,15 +145,16 @@ export class ShardDuties {
     const shard = this.#shard;
     if (this.#secondsSinceShrink >= ringShrinkSeconds) this.#shrinkRings();
     const indexed = this.#control.locks.owners.isSettled && this.#indexes.step();
-    const evicted = shard.evict();
+    const evicted = shard.eviction.free();
+    if (evicted) shard.publishEffects();
     // Those who wait have to know of keys whose time was over, or that were evicted.
     shard.serveWaiters();
     const walked = this.taps.step(this.#clock, fromMs);
     const returned = this.#pageReturn.step(fromMs);
-    const tidied = this.#keyspace.cold !== undefined && shard.tidy();
+    const tidied = this.#keyspace.cold !== undefined && shard.eviction.tidy();
     const hasToFree = this.#keyspace.unlinked.hasAny;
     if (hasToFree) this.#freeUnlinked(fromMs);
-    return shard.goOn() || hasToFree || evicted || walked || returned || tidied || indexed;
+    return shard.long.goOn() || hasToFree || evicted || walked || returned || tidied || indexed;
   }
 
   #hasRecentCommands(nowMs: number): boolean {

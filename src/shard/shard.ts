@@ -38,6 +38,7 @@ export class Shard {
   readonly call: Call;
   readonly queue: ShardQueue;
   readonly waitOrder: WaitOrder;
+  readonly long: LongRuns;
   /** The effects of the joint batches that this shard coordinates. */
   readonly jointEffects: JointEffects;
   /** Whether the worker has stopped between two runs of the first part. */
@@ -53,7 +54,6 @@ export class Shard {
   readonly #readers: EffectReaders;
   readonly #waiters: Waiters;
   readonly #evictions: (Eviction | undefined)[];
-  readonly #long: LongRuns;
   readonly #loop: RunLoop;
   /** The effects of commands end here, whoever reads them on the way. */
   #chosenEffects: Effects;
@@ -91,7 +91,7 @@ export class Shard {
     const waiters = new Waiters(call, control, stream, parts.clock, news);
     const use = new CommandUse(parts, call);
     const accounting = new Accounting(parts, call, use);
-    const executor = new Executor(parts, { call, reply, stream, accounting, use, readers, waiters, eviction: () => this.#eviction });
+    const executor = new Executor(parts, { call, reply, stream, accounting, use, readers, waiters, eviction: () => this.eviction });
     const cold = this.#keyspace.cold === undefined ? undefined : new ColdKeys(call, this.#keyspace, control);
     const scripts = parts.scripts ?? scriptsOf(parts);
     for (const { watches } of keyspaces) watches.broken = control.brokenWatches;
@@ -103,14 +103,14 @@ export class Shard {
     this.#readers = readers;
     this.#waiters = waiters;
     this.#accounting = accounting;
-    this.#long = new LongRuns(parts, accounting, (part) => this.#executeLong(part));
+    this.long = new LongRuns(parts, accounting, (part) => this.#executeLong(part));
     this.#loop = new RunLoop(parts, { call, stream, news, accounting, use, executor, readers, waiters, cold });
     call.host = {
       refusalOfWrite: (flags) => executor.refusalOf(flags),
-      fullDatabase: () => this.#eviction.fullDatabase(call),
+      fullDatabase: () => this.eviction.fullDatabase(call),
       executePart: () => (waiters.isServing ? executor.executeAllowed() : executor.executePart()),
       waits: waiters,
-      tasks: this.#long,
+      tasks: this.long,
       watchesChanged: () => {
         const before = call.effects;
         this.#chooseEffects(this.#chosenEffects);
@@ -179,7 +179,7 @@ export class Shard {
     const part = queue.first;
     queue.take();
     if ((part.traits & Trait.long) !== 0) {
-      this.#long.add(part.copy());
+      this.long.add(part.copy());
       return queue.pop();
     }
     if ((part.traits & Trait.order) !== 0) this.#executeOrder();
@@ -279,28 +279,6 @@ export class Shard {
 
   // What the worker does between parts.
 
-  /** Does a step of the long commands; false if there are none. */
-  goOn(): boolean {
-    return this.#long.goOn();
-  }
-
-  /** Whether all shards together use more memory than allowed. This can be asked without the lock. */
-  get isOverLimit(): boolean {
-    return this.#eviction.isNeeded();
-  }
-
-  /** Frees memory for a moment if all shards together use too much; false if there was nothing to do. */
-  evict(): boolean {
-    if (!this.#eviction.free()) return false;
-    this.publishEffects();
-    return true;
-  }
-
-  /** Goes on with what values on disk leave behind; false if there is nothing to do. */
-  tidy(): boolean {
-    return this.#eviction.tidy();
-  }
-
   /** Serves clients for whom something has come about outside of requests. */
   serveWaiters(): void {
     if (!this.#keyspace.waits.hasReady) return;
@@ -321,7 +299,7 @@ export class Shard {
     this.#stream.sendMessages(place);
   }
 
-  get #eviction(): Eviction {
+  get eviction(): Eviction {
     return (this.#evictions[this.index] ??= new Eviction(this.call, this.#parts.keyspaces, this.#keyspace, this.#parts.clock));
   }
 
@@ -340,10 +318,10 @@ export class Shard {
     const loop = this.#loop;
     part.place = this.#parts.control.sequence.placeBetween(this.index);
     this.begin(part);
-    this.#long.begin();
+    this.long.begin();
     loop.executeRun();
     loop.endStretch();
-    if (this.#long.isPutOff) {
+    if (this.long.isPutOff) {
       this.#setBusySince(0);
       this.publishEffects();
       return false;
@@ -374,7 +352,7 @@ export class Shard {
   }
 
   #saveEffects(): void {
-    if (hasLimit(this.#parts.control) || this.#parts.control.ceilings.areAnyKnown) this.#eviction.noteUse();
+    if (hasLimit(this.#parts.control) || this.#parts.control.ceilings.areAnyKnown) this.eviction.noteUse();
     const { log, position } = this.#effects;
     if (position !== this.#savedPosition) {
       this.#savedPosition = position;

@@ -135,7 +135,7 @@ class Conversation {
   turn(): void {
     this.drain();
     if (this.longCount > 0) turnsBetween++;
-    this.rig.workers[0]!.step(() => this.rig.shard.goOn());
+    this.rig.workers[0]!.step(() => this.rig.shard.long.goOn());
   }
 
   finish(): void {
@@ -213,7 +213,7 @@ function turnsOfSearch(isClientGone: boolean): number {
   conversation.turn();
   if (isClientGone) rig.control.goneClients[0] = 1;
   let turns = 0;
-  for (; conversation.longCount > 0; turns++) rig.workers[0]!.step(() => rig.shard.goOn());
+  for (; conversation.longCount > 0; turns++) rig.workers[0]!.step(() => rig.shard.long.goOn());
   return turns;
 }
 

@@ -141,7 +141,7 @@ it("the node's own commands wait for a long command before them, and those of cl
   own.send(`EXISTS ${a}`);
   await rig.drain();
   expect([other.received, own.received]).toEqual([':0\r\n', '']);
-  worker.step(() => worker.shard.goOn());
+  worker.step(() => worker.shard.long.goOn());
   await rig.drain();
   expect(own.received).toBe(':1\r\n');
 });
