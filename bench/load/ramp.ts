@@ -1,4 +1,4 @@
-/** Has the load rise from nothing to saturation and fall again, and looks how doors follow. The commands cost the generator little, so it leaves the server a core. */
+/** Has the load rise from nothing to saturation and fall again, and looks how doors follow. Long pipelines cost the generator little, so it leaves the server a core. */
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -8,8 +8,10 @@ import { type Contestant, withServers } from '../support/contestants.ts';
 import { grouped, type Report, round } from '../support/report.ts';
 import type { Effort } from '../support/workloads.ts';
 
-const [clientCount, pipeline, valueBytes] = [12, 32, 8192];
-const [restMs, risingMs, fullMs, afterMs] = [6000, 5000, 5000, 30_000];
+const [clientCount, pipeline] = [8, 512];
+/** Clients pause between their pipelines: so long at first, and not at all once the load has risen. */
+const firstPauseMs = 200;
+const [restMs, risingMs, settlingMs, fullMs, afterMs] = [6000, 5000, 5000, 5000, 60_000];
 
 export async function measureRamp(contestant: Contestant, { hurry }: Effort, report: Report): Promise<void> {
   report.section(`Load that rises and falls: ${contestant.name}`);
@@ -22,7 +24,7 @@ export async function measureRamp(contestant: Contestant, { hurry }: Effort, rep
     await sleep(afterMs / hurry);
     const megabytes = [restBytes, loadedBytes, server!.residentBytes()].map((bytes) => grouped(bytes / 2 ** 20));
     report.table(['', 'doors on demand', 'two doors that always run'], [
-      ['ms until a second door runs', grouped(secondDoorMs), ''],
+      ['ms from the full load until a second door runs', grouped(secondDoorMs), ''],
       ['requests a second', grouped(perSecond), grouped(steady!.perSecond)],
       ['slowest reply in ms', round(slowestMs), round(steady!.slowestMs)],
       [`MB at rest, under load, and ${afterMs / 1000} s later`, megabytes.join(', '), ''],
@@ -32,26 +34,29 @@ export async function measureRamp(contestant: Contestant, { hurry }: Effort, rep
 
 async function saturate(server: Server, hurry: number): Promise<{ perSecond: number; slowestMs: number; secondDoorMs: number }> {
   const admin = await RespClient.connect(server.address);
-  const keys = Array.from({ length: pipeline }, (_, i) => `key:${i}`);
-  await admin.pipeline(keys.map((key) => ['SET', key, '\0'.repeat(valueBytes)]));
-  const requests = Buffer.concat(keys.map((key) => encodeCommand(['BITCOUNT', key])));
+  const requests = Buffer.concat(Array.from({ length: pipeline }, (_, i) => encodeCommand(['SET', `key:${i}`, 'value'])));
   let [count, slowestMs, secondDoorMs] = [0, 0, Number.NaN];
-  const sockets = await Promise.all(Array.from({ length: clientCount }, async () => {
+  const fullFromMs = performance.now() + risingMs / hurry;
+  const sockets = await Promise.all(Array.from({ length: clientCount }, async (_, i) => {
     const socket = connect(server.address.port, server.address.host).setNoDelay();
     await once(socket, 'connect');
     let [sentMs, bytes] = [performance.now(), 0];
-    return socket.on('data', ({ length }: Buffer) => {
-      if ((bytes += length) < pipeline * ':0\r\n'.length) return;
-      count += pipeline;
-      slowestMs = Math.max(slowestMs, performance.now() - sentMs);
+    const send = (): void => {
       [sentMs, bytes] = [performance.now(), 0];
       socket.write(requests);
+    };
+    setTimeout(send, (firstPauseMs * i) / clientCount);
+    return socket.on('data', ({ length }: Buffer) => {
+      if ((bytes += length) < pipeline * '+OK\r\n'.length) return;
+      count += pipeline;
+      slowestMs = Math.max(slowestMs, performance.now() - sentMs);
+      const pauseMs = (firstPauseMs * (fullFromMs - performance.now())) / risingMs;
+      if (pauseMs > 0) setTimeout(send, pauseMs);
+      else send();
     });
   }));
-  const startMs = performance.now();
-  for (const socket of sockets) socket.write(requests);
-  while (performance.now() - startMs < risingMs / hurry) {
-    if (Number.isNaN(secondDoorMs) && !String(await admin.call('INFO', 'shards')).includes('running_doors:1\r')) secondDoorMs = performance.now() - startMs;
+  while (performance.now() - fullFromMs < settlingMs / hurry) {
+    if (Number.isNaN(secondDoorMs) && !String(await admin.call('INFO', 'shards')).includes('running_doors:1\r')) secondDoorMs = performance.now() - fullFromMs;
     await sleep(100);
   }
   const [countBefore, beforeMs] = [count, performance.now()];
