@@ -8,7 +8,7 @@ import { type Contestant, withServers } from '../support/contestants.ts';
 import { grouped, type Report, round } from '../support/report.ts';
 import type { Effort } from '../support/workloads.ts';
 
-const [clientCount, pipeline] = [8, 512];
+const [clientCount, pipeline] = [8, 128];
 /** Clients pause between their pipelines: so long at first, and not at all once the load has risen. */
 const firstPauseMs = 200;
 const [restMs, risingMs, settlingMs, fullMs, afterMs] = [6000, 5000, 5000, 5000, 60_000];
