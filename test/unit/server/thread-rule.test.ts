@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { type Load, ThreadRule } from '../../../src/server/threads/thread-rule.ts';
+import recorded from './recorded-loads.json' with { type: 'json' };
 
 /** Plays a load, in cores for each tenth of a second, on doors that share it evenly. Returns their number after each sample. */
 function play(loads: readonly number[], cores = 16): number[] {
@@ -38,6 +39,15 @@ test.each([0.45, 0.6, 0.75, 1, 1.5, 3])('a noisy load of about %d cores does not
 
 test('a burst every ten seconds keeps its doors', () => {
   expect(changes(play(Array.from({ length: 20 }, () => [...seconds(2, 1), ...seconds(8, 0)]).flat()))).toEqual([2]);
+});
+
+// Each is the CPU time of all doors of a node with `cores 16`, in percent of a core for each tenth of a second, on a host with two cores.
+test.each([
+  ['5,000 GETs a second from the start on', recorded.light, []],
+  ['jobs of BullMQ', recorded.jobs, []],
+  ['four bursts of redis-benchmark', recorded.bursts, [2, 1]],
+])('the recorded load of %s, and a rest', (_, percents, counts) => {
+  expect(changes(play([...percents.map((percent) => percent / 100), ...seconds(20, 0)], 2))).toEqual(counts);
 });
 
 test('clients move from the busiest door to the least busy, and not again at once', () => {
