@@ -83,7 +83,7 @@ function expiredEvent({ arena }: Keyspace, entry: number): KeyEvent {
   return typeOf(arena, entry) === ValueType.set ? KeyEvent.sexpired : KeyEvent.hexpired;
 }
 
-/** Tells that the time of all fields of a hash, which is the key `all`, is over. */
+/** Tells that the time of all fields of a hash, which is the changed key, is over. */
 function noteAllExpired(call: Call, keyspace: Keyspace, entry: number): void {
   const kind = keyspace.expiringKindOf(entry);
   kind.startExpiring(entry);
