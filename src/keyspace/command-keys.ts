@@ -10,7 +10,7 @@ export const knownArgumentsMax = 256;
 
 export class CommandKeys {
   /** These are by argument. */
-  readonly keyspaces: (Keyspace | undefined)[] = Array.from({ length: knownArgumentsMax }, () => undefined);
+  readonly shards = new Uint8Array(knownArgumentsMax);
   readonly slots = new Int32Array(knownArgumentsMax);
   readonly hashes = new Int32Array(knownArgumentsMax);
   readonly #roots = new Uint32Array(knownArgumentsMax);
@@ -19,28 +19,21 @@ export class CommandKeys {
   read = 0;
 
   /** Fetches the entries of every `step`th argument from 1 to before `end`. */
-  fetch(db: number, end: number, step: number): void {
-    const { keyspaces, slots, hashes } = this;
+  fetch(keyspaces: readonly Keyspace[], db: number, end: number, step: number): void {
+    const { shards, slots, hashes } = this;
     const roots = this.#roots;
     const words = this.#words;
-    for (let i = 1; i < end; i += step) words[i] = roots[i] = keyspaces[i]!.ahead.rootOf(db, slots[i]!);
-    this.#touch(end, step);
-    for (let i = 1; i < end; i += step) if (roots[i] !== 0) words[i] = homeBucketOf(keyspaces[i]!.arena.i32, roots[i]!, hashes[i]!);
-    this.#touch(end, step);
-    for (let i = 1; i < end; i += step) if (roots[i] !== 0) words[i] = likelyRecordOf(keyspaces[i]!.arena.i32, roots[i]!, hashes[i]!, words[i]!) * 2;
-    this.#touch(end, step);
+    for (let i = 1; i < end; i += step) words[i] = roots[i] = keyspaces[shards[i]!]!.ahead.rootOf(db, slots[i]!);
+    this.#touch(keyspaces, end, step);
+    for (let i = 1; i < end; i += step) if (roots[i] !== 0) words[i] = homeBucketOf(keyspaces[shards[i]!]!.arena.i32, roots[i]!, hashes[i]!);
+    this.#touch(keyspaces, end, step);
+    for (let i = 1; i < end; i += step) if (roots[i] !== 0) words[i] = likelyRecordOf(keyspaces[shards[i]!]!.arena.i32, roots[i]!, hashes[i]!, words[i]!) * 2;
+    this.#touch(keyspaces, end, step);
   }
 
-  /** Returns the entry of argument `i`, whose bytes these are, or 0. */
-  find(i: number, db: number, key: Uint8Array, offset: number, length: number): number {
-    const { ahead, table } = this.keyspaces[i]!;
-    const root = ahead.rootOf(db, this.slots[i]!);
-    return root === 0 ? 0 : table.find(root, this.hashes[i]!, key, offset, length);
-  }
-
-  #touch(end: number, step: number): void {
+  #touch(keyspaces: readonly Keyspace[], end: number, step: number): void {
     let read = 0;
-    for (let i = 1; i < end; i += step) read ^= this.keyspaces[i]!.arena.i32[this.#words[i]!]!;
+    for (let i = 1; i < end; i += step) read ^= keyspaces[this.shards[i]!]!.arena.i32[this.#words[i]!]!;
     this.read ^= read;
   }
 }

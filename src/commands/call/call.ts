@@ -328,11 +328,11 @@ export class Call {
     const end = Math.min(this.argc, knownArgumentsMax);
     let i = 1;
     for (; i < end; i += step) {
-      const shard = (known.slots[i] = this.slotOf(i)) % this.#keyspaces.length;
+      const shard = known.shards[i] = (known.slots[i] = this.slotOf(i)) % this.#keyspaces.length;
       if (!this.#holds(shard)) break;
-      known.hashes[i] = (known.keyspaces[i] = this.#keyspaces[shard]!).hashOf(this.bytes, this.offset(i), this.length(i));
+      known.hashes[i] = this.#keyspaces[shard]!.hashOf(this.bytes, this.offset(i), this.length(i));
     }
-    known.fetch(this.db, this.#knownEnd = Math.min(i, end), step);
+    known.fetch(this.#keyspaces, this.db, this.#knownEnd = Math.min(i, end), step);
   }
 
   /** Returns the slot of key argument `i`. A key at argument 1 is always the first, whose slot came with the request. */
@@ -349,7 +349,7 @@ export class Call {
   /** Returns the keyspace that key argument `i` belongs to. Throws UndeclaredKeyError, as everything does that looks for a key. */
   keyspaceOf(i: number): Keyspace {
     if (i === 1 && this.participants.length === 1) return this.#keyspaces[this.#own]!;
-    return i < this.#knownEnd ? known.keyspaces[i]! : this.keyspaceOfSlot(this.slotOf(i));
+    return i < this.#knownEnd ? this.#keyspaces[known.shards[i]!]! : this.keyspaceOfSlot(this.slotOf(i));
   }
 
   keyspaceOfSlot(slot: number): Keyspace {
@@ -477,7 +477,9 @@ export class Call {
     const offset = this.offset(i);
     const length = this.length(i);
     if (this.keyAhead >= 0) return keyspace.ahead.find(this.keyAhead, this.bytes, offset, length);
-    return i < this.#knownEnd ? known.find(i, this.db, this.bytes, offset, length) : keyspace.find(this.db, slot, this.bytes, offset, length);
+    if (i >= this.#knownEnd) return keyspace.find(this.db, slot, this.bytes, offset, length);
+    const root = keyspace.ahead.rootOf(this.db, slot);
+    return root === 0 ? 0 : keyspace.table.find(root, known.hashes[i]!, this.bytes, offset, length);
   }
 
   #live(keyspace: Keyspace, slot: number, entry: number, db: number = this.db): number {
