@@ -19,7 +19,7 @@ import type { NodeInfo } from '../node-info.ts';
 import { maxEpoch } from '../state.ts';
 import { isInSync, takeOver } from '../sync/bid.ts';
 import { rosterOf } from '../sync/register.ts';
-import { replacePrimary, stand } from './candidacy.ts';
+import { replacePrimary, stand, votingMs } from './candidacy.ts';
 import { composeHeader, sendPing } from './compose.ts';
 import type { CoreContext } from './context.ts';
 
@@ -27,6 +27,8 @@ export type FailoverKind = 'agreed' | 'force' | 'takeover';
 
 /** Writes are paused for this many times the longest duration of a failover, so that its end is known before they go on. */
 const pauseTime = 2;
+/** A paused primary says so at each tick. One that has not for this time may have restarted, and take writes again. */
+const pauseTrustedMs = 1000;
 
 /** A manual failover that is under way, as either side sees it. */
 export interface ManualFailover {
@@ -37,6 +39,8 @@ export interface ManualFailover {
   isPaused: boolean;
   /** The offset at which the primary's stream ends, as this replica knows it; undefined until the primary tells it. */
   endOffset: bigint | undefined;
+  /** When the primary last said that it is paused. */
+  heardMs: number;
   mayStart: boolean;
 }
 
@@ -86,8 +90,9 @@ export function notePaused(core: CoreContext): void {
 /** Notes where the primary's stream ends, if the header tells it. */
 export function noteEndOffset(core: CoreContext, sender: NodeInfo, header: MessageHeader): void {
   const { manual } = core;
-  const isAwaited = manual !== undefined && manual.endOffset === undefined && !manual.mayStart && sender.id === core.me.primaryId;
-  if (!isAwaited || (header.messageFlags & MessageFlag.paused) === 0) return;
+  if (manual === undefined || sender.id !== core.me.primaryId || (header.messageFlags & MessageFlag.paused) === 0) return;
+  manual.heardMs = core.nowMs;
+  if (manual.endOffset !== undefined || manual.mayStart) return;
   manual.endOffset = header.replicationOffset;
   core.log('notice', `Received replication offset for paused master manual failover: ${header.replicationOffset}`);
 }
@@ -101,10 +106,17 @@ export function advanceFailover(core: CoreContext): void {
     if (!isStranded) core.log('warning', 'Manual failover timed out.');
     endFailover(core);
   } else if (manual.isPaused) sendPing(core, core.peer(manual.replicaId).outLink, 'ping');
+  else if (isPauseDoubtful(core, manual)) [manual.endOffset, manual.mayStart] = [undefined, false];
   else if (manual.endOffset !== undefined && !manual.mayStart && BigInt(core.progress().offset) >= manual.endOffset) {
     core.log('notice', 'All master replication stream processed, manual failover can start.');
     manual.mayStart = true;
   }
+}
+
+/** Whether the primary has to tell its offset anew before another election. One that is under way goes on, since its voters would not vote again. */
+function isPauseDoubtful(core: CoreContext, { endOffset, heardMs }: ManualFailover): boolean {
+  const isVoting = core.candidacy !== undefined && core.nowMs <= core.candidacy.askAtMs + votingMs(core);
+  return endOffset !== undefined && !isVoting && core.nowMs > heardMs + pauseTrustedMs;
 }
 
 export function endFailover(core: CoreContext): void {
@@ -113,5 +125,5 @@ export function endFailover(core: CoreContext): void {
 }
 
 function newFailover({ nowMs, settings }: CoreContext, replicaId: string, mayStart: boolean): ManualFailover {
-  return { untilMs: nowMs + settings.manualFailoverMs, replicaId, isPaused: false, endOffset: undefined, mayStart };
+  return { untilMs: nowMs + settings.manualFailoverMs, replicaId, isPaused: false, endOffset: undefined, heardMs: 0, mayStart };
 }

@@ -114,6 +114,26 @@ describe('CLUSTER FAILOVER', () => {
     expect(play.lastSent('b', 'auth-req')?.header?.messageFlags).toBe(MessageFlag.forceAck | MessageFlag.extensions);
   });
 
+  test('is tried again only if the primary still says that it is paused', () => {
+    const play = replica({ manualFailoverMs: 100 * nodeTimeoutMs }, 120);
+    const paused = { configEpoch: 2n, slots: [5, 6], replicationOffset: 120n, messageFlags: MessageFlag.paused };
+    play.core.failOver(play.nowMs, 'agreed');
+    play.from('c', 'ping', paused);
+    expect(asksAfter(play, 500)).toBe(1);
+    expect(asksAfter(play, 10 * nodeTimeoutMs)).toBe(0);
+    play.from('c', 'ping', paused);
+    expect(asksAfter(play, 500)).toBe(1);
+  });
+
+  test('does not begin on what the primary has said long ago', () => {
+    const play = replica({ manualFailoverMs: 100 * nodeTimeoutMs });
+    play.core.failOver(play.nowMs, 'agreed');
+    play.from('c', 'ping', { configEpoch: 2n, slots: [5, 6], replicationOffset: 120n, messageFlags: MessageFlag.paused });
+    play.pass(2000, 'bcde');
+    play.progress = { offset: 130, isConnected: true, heardMs: play.nowMs };
+    expect(asksAfter(play, 500)).toBe(0);
+  });
+
   test('is over when the primary does not answer in time', () => {
     const play = replica({ manualFailoverMs: 1000 });
     play.core.failOver(play.nowMs, 'agreed');
