@@ -137,6 +137,8 @@ function* episode(world: World, pairs: readonly Pair[], lots: readonly Fault[]):
   Object.assign(scheduler.timing, { preemptEvery: chosen[0]!.needsQuiet === true ? Infinity : plan.preemptEvery, lateChance: scheduler.pick([0, 0.05, 0.3]) });
   if (plan.isCold) for (const node of nodes) yield* node.ask(['DEBUG', 'SET-ALL-COLD', 1]);
   const [usual, spreadMs] = [scheduler.chance(0.3) ? scheduler.pick(pairs).primary : scheduler.pick(nodes), scheduler.pick([20, 100, 100, 1500])];
+  // The scheduler may kill a node before a fault begins.
+  const { endCount } = world;
   const threadChanges = world.spawn(changeThreads(world, usual, spreadMs));
   yield* world.all(chosen.map(function* (fault, i) {
     yield* world.sleep(scheduler.random.float() * spreadMs);
@@ -146,7 +148,7 @@ function* episode(world: World, pairs: readonly Pair[], lots: readonly Fault[]):
     yield* world.sleep(changed === undefined ? scheduler.spread(5, 25) : scheduler.spread(0.01, 5));
     const node = scheduler.chance(0.6) ? changed ?? usual : scheduler.pick(nodes);
     world.record(fault.name, node.name);
-    yield* fault.play({ world, node, pairs, isAlone: chosen.length === 1 });
+    yield* fault.play({ world, node, pairs, isAlone: chosen.length === 1 && world.endCount === endCount });
   }));
   yield* threadChanges;
   yield* world.sleep(30);
