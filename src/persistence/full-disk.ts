@@ -3,9 +3,9 @@ import { constants } from 'node:os';
 import { errnoText } from './errno-text.ts';
 import { PersistenceError } from './persistence-error.ts';
 
-const fullErrnos = [constants.errno.ENOSPC, constants.errno.EDQUOT];
+const fullErrnos = [constants.errno.ENOSPC, constants.errno.EDQUOT, constants.errno.EFBIG];
 
-/** Returns the errno (positive) if `error` says that a disk or a quota is full. Failures of shards arrive as the texts of file-error.ts. */
+/** Returns the errno (positive) if `error` says that a disk, a quota or a file is full. Failures of shards arrive as the texts of file-error.ts. */
 export function fullDiskErrno(error: unknown): number | undefined {
   if (error instanceof PersistenceError) return fullErrnos.find((errno) => error.message.endsWith(`: ${errnoText(errno)}`));
   return fullErrnos.find((errno) => (error as NodeJS.ErrnoException).errno === -errno);
