@@ -79,7 +79,7 @@ export class ClientLimits {
     // A closed client stays among the sessions, with its output, until the kernel is done with its socket.
     if (session.connection.isClosed) return true;
     this.#host.stats.add(Counter.outputLimitClosures, 1);
-    this.#host.logger.warning('Client closed for overcoming of output buffer limits.', { client: session.id });
+    this.#host.logger.warning('Client closed for overcoming of output buffer limits.', { client: session.id, address: session.connection.peerAddress });
     return true;
   }
 }
