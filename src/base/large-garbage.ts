@@ -7,6 +7,7 @@
  * Node must have been started with `--expose-gc`, as src/launch.sh does. Otherwise nothing happens.
  */
 import { linuxFfi } from './ffi.ts';
+import { v8 } from './lazy-modules.ts';
 
 /** A second in which a thread goes through this much memory is part of a burst. It is more than the room for young objects. */
 const burstBytes = 24 * 1024 * 1024;
@@ -68,8 +69,9 @@ export class LargeGarbage {
 
 const threadHeap: Heap = {
   usedBytes() {
-    const { heapUsed, external } = process.memoryUsage();
-    return heapUsed + external;
+    // process.memoryUsage() opens a file, which fails when the process has no descriptor left.
+    const heap = v8().getHeapStatistics();
+    return heap.used_heap_size + heap.external_memory;
   },
   collect: (type) => globalThis.gc?.({ type }),
   trim: trimAllocator,

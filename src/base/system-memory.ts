@@ -42,6 +42,15 @@ export function residentBytesOf(ranges: readonly MemoryRange[]): number {
   return ranges.reduce((sum, range) => sum + (systemPages()?.residentBytesOf(range) ?? 0), 0);
 }
 
+/** Returns the resident memory of the process. Its peak stands in while no descriptor is left to read that with. */
+export function processResidentBytes(): number {
+  try {
+    return process.memoryUsage.rss();
+  } catch {
+    return process.resourceUsage().maxRSS * 1024;
+  }
+}
+
 /** Returns the resident memory that maps files, which are Node and its libraries, or undefined where the system does not tell. */
 export function residentFileBytes(): number | undefined {
   try {

@@ -7,6 +7,7 @@
  *
  * `maxmemory` limits what is used. Fragmentation is what is held and not used; Node's own memory does not count as such.
  */
+import { processResidentBytes } from '../base/system-memory.ts';
 import { type InfoSource, usedBytesOf } from './info/info-source.ts';
 import type { ReplicationFigures } from './replication-figures.ts';
 
@@ -57,7 +58,7 @@ export function memoryFigures(source: InfoSource, sampled: { readonly peakBytes:
   }, 0);
   const datasetBytes = usedBytes - overheadBytes;
   const heldBytes = keyspaces.reduce((sum, { arena }) => sum + arena.residentBytes, 0);
-  const residentBytes = process.memoryUsage.rss();
+  const residentBytes = processResidentBytes();
   const fragmentationBytes = heldBytes - usedBytes;
   return {
     usedBytes, peakBytes, startupBytes, overheadBytes, datasetBytes,

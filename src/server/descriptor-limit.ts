@@ -3,15 +3,18 @@ import { readFileSync } from 'node:fs';
 import type { Logger } from '../base/logger.ts';
 import type { Config } from '../config/config.ts';
 import type { ConfigValues } from '../config/options.ts';
+import { doorThreadCount } from './doors/door-count.ts';
 
 /**
  * Files that are not clients' connections: listeners, logs, links to other nodes, and what each thread waits on, be it a shard's
  * or one for sockets.
  */
 const ownFiles = 48;
-const filesPerThread = 6;
+const filesPerThread = 8;
 /** Segments of values that are on disk. */
 const coldFilesPerShard = 128;
+/** `group` may be one name for all members. */
+const usualMemberCount = 3;
 
 /** Returns how many files this process may have open, as Linux tells; Infinity on other systems. */
 export function openFilesMax(): number {
@@ -42,12 +45,23 @@ export async function limitClients(config: Config, filesMax: number, logger: Log
       "If you need higher maxclients increase 'ulimit -n'.");
     await config.configSet([['maxclients', String(clientsMax)]], { isLocal: true, isLoading: false });
   }
+  const memberFiles = reserved + config.values.maxclients * Math.max(usualMemberCount, config.values.group.length);
+  if (config.values.group.length > 0 && memberFiles > filesMax) {
+    logger.warning(`With the links for forwarded clients, a member of this group may need ${memberFiles} file descriptors. Increase 'ulimit -n' from ${filesMax}, or lower maxclients.`);
+  }
   config.onChange(['maxclients'], ({ maxclients }) => {
     if (maxclients <= clientsMax) return;
     throw new Error(`The operating system is not able to handle the specified number of clients, try with ${clientsMax}`);
   });
 }
 
-function reservedFiles({ shards, 'io-threads': doors, 'cold-directory': coldDirectory }: ConfigValues): number {
-  return ownFiles + (coldDirectory === '' ? 0 : coldFilesPerShard * shards) + filesPerThread * (shards + (doors === 1 ? 0 : doors));
+/** Whether further threads are sure to get their files. Links for forwarded clients may have taken those, since maxclients does not bound them. */
+export function hasFilesForThreads(values: ConfigValues, filesMax: number, clientCount: number, leadsGroup: boolean): boolean {
+  const forwards = values.group.length > 0 && !leadsGroup;
+  return reservedFiles(values) + clientCount * (forwards ? 2 : 1) <= filesMax;
+}
+
+function reservedFiles(values: ConfigValues): number {
+  const { shards, 'cold-directory': coldDirectory } = values;
+  return ownFiles + (coldDirectory === '' ? 0 : coldFilesPerShard * shards) + filesPerThread * (shards + doorThreadCount(values));
 }

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { certificates } from '../support/certificates.ts';
 import { CLOSED, RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
-import { connect, startSubject } from '../support/start-server.ts';
+import { connect, startSubject, startTessera } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
 
 /** The server of the tests whose limits can be set while it runs. */
@@ -84,6 +84,18 @@ test('running out of open files does not stop it from accepting', async () => {
   for (let i = 0; i < 20; i++) expect(await pingsOnce(server)).toBe(true);
   first.close();
   await server.stop();
+});
+
+test('all threads can start beside as many clients as the open files allow', async () => {
+  const server = await startTessera({ openFilesMax: 300, shards: 2, config: { 'io-threads': '16', 'io-threads-always-active': 'no', appendonly: 'yes' } });
+  onTestFinished(() => server.kill());
+  const first = await connect(server);
+  const [, most] = await first.call('CONFIG', 'GET', 'maxclients') as string[];
+  const crowd = await Promise.all(Array.from({ length: Number(most) - 2 }, () => connect(server)));
+  expect(await first.call('CONFIG', 'SET', 'io-threads-always-active', 'yes')).toBe('OK');
+  expect(await first.call('SAVE')).toBe('OK');
+  expect(await first.call('INFO', 'shards')).toContain('running_doors:16');
+  for (const client of [first, ...crowd]) client.close();
 });
 
 describe('TLS clients', () => {

@@ -106,7 +106,7 @@ describe('a start fails', () => {
 
   it('with fewer open files than it needs itself', async () => {
     expect(await start([], ['sh', '-c', 'ulimit -n 40 && exec "$@"', 'sh'])).toEqual({
-      status: 1, lines: ["Your current 'ulimit -n' of 40 is not enough for the server to start. Please increase your open file limit to at least 10054. Exiting."],
+      status: 1, lines: ["Your current 'ulimit -n' of 40 is not enough for the server to start. Please increase your open file limit to at least 10056. Exiting."],
     });
   });
 

@@ -4,6 +4,7 @@ import { FreeCores } from '../../base/free-cores.ts';
 import { OneAtATime } from '../../base/one-at-a-time.ts';
 import { Figure } from '../../channel/door-figures.ts';
 import { Counter } from '../../channel/shard-stats.ts';
+import { hasFilesForThreads, openFilesMax } from '../descriptor-limit.ts';
 import type { DoorLink } from '../doors/door-link.ts';
 import type { DoorThreads } from '../doors/door-threads.ts';
 import type { Host } from '../host.ts';
@@ -26,6 +27,7 @@ export class ThreadKeeper {
   readonly #workers: Workers;
   readonly #rule: ThreadRule;
   readonly #freeCores = new FreeCores();
+  readonly #filesMax = openFilesMax();
   readonly #changes = new OneAtATime();
   /** The uptime and the busy time of each thread and shard, at the last sample and a second ago. */
   #sample: Times;
@@ -83,12 +85,13 @@ export class ThreadKeeper {
 
   /** Has to be called each `samplePeriodMs`. */
   tick(): void {
-    const { config: { values }, pool: { control: { definitions } }, onFault } = this.#host;
+    const { config: { values }, pool: { control: { definitions } }, door, onFault } = this.#host;
     const load = this.#measure();
     const isSecond = ++this.#sampleCount % samplesPerSecond === 0;
     if (isSecond) this.#publish();
     if (load.workers.length === 0) return;
-    const { doors, workers, moves } = this.#rule.decide(load);
+    let { doors, workers, moves } = this.#rule.decide(load);
+    if (!hasFilesForThreads(values, this.#filesMax, door.sessions.count, door.leadsGroup)) [doors, workers, moves] = [load.doors.length, load.workers.length, []];
     if (!definitions.isEmpty) this.#workers.settle().catch(onFault);
     else if (workers !== load.workers.length) (workers > load.workers.length ? this.#workers.grow(workers) : this.#workers.shrink(workers)).catch(onFault);
     const hasWork = doors !== load.doors.length || moves.length > 0 || (isSecond && this.#doors.retiring.length > 0);

@@ -40,7 +40,7 @@ const simulatedProcess = {
   getBuiltinModule: (name: string) => modules[name.replace(/^node:/, '')],
   cpuUsage: noUsage,
   threadCpuUsage: noUsage,
-  memoryUsage: Object.assign(() => ({ heapUsed: usedBytes, external: 0 }), { rss: () => usedBytes }),
+  memoryUsage: { rss: () => usedBytes },
 };
 
 /** Hands the log's lines to the process. */
