@@ -232,11 +232,11 @@ export class Dispatcher {
     return this.#send.begin(session);
   }
 
-  /** Whether push messages have to be delivered first, since the client listens or may begin to. It waits only for those that have come by now. */
+  /** Whether push messages have to be delivered first, since the client listens, may begin to, or publishes. It waits only for those that have come by now. */
   #waitsForMessages(session: Session, { id }: Request): boolean {
     const { wait } = session;
     const hasWaited = wait.messageRank >= 0;
-    const listens = session.listens || (needsMainThread[id] === 0 && (flagsOf[id]! & (CommandFlag.pubsub | CommandFlag.admin)) !== 0);
+    const listens = session.listens || goesToShard[id] === 1 || (needsMainThread[id] === 0 && (flagsOf[id]! & (CommandFlag.pubsub | CommandFlag.admin)) !== 0);
     wait.messageRank = listens && !hasWaited && !wait.isAlone ? this.#parts.deliveries.lastKnownRank() : -1;
     return wait.messageRank >= 0;
   }

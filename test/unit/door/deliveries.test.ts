@@ -128,6 +128,21 @@ it.each(['PING', 'NOSUCH', 'CLIENT NOSUCH'])('the answer to %s comes behind a me
   expect(listener.received).toMatch(/^\+OK\r\n\+told\r\n(\+PONG|-ERR unknown)/);
 });
 
+it('a PUBLISH that the door executes comes behind a message that is on its way', async () => {
+  const { rig, a } = open();
+  rig.control.settings[Setting.eventClasses] = KeyEvent.set.classes;
+  rig.control.audience.setInterest(Interest.keyEvents, 0, true);
+  const order: string[] = [];
+  rig.onNews = () => order.push('event');
+  rig.door.local.execute = () => order.push('publish');
+  send(rig, `SET ${a} 1`);
+  await rig.settle();
+  rig.node.work();
+  send(rig, 'PUBLISH channel text');
+  await finish(rig);
+  expect(order).toEqual(['event', 'publish']);
+});
+
 describe.each([
   ['a pipeline over two shards', (a: string, b: string) => [`GET ${a}`, `GET ${b}`, 'PING', `GET ${a}`]],
   ['a command over two shards', (a: string, b: string) => [`MGET ${a} ${b}`]],
