@@ -1,8 +1,9 @@
 /**
  * Calls functions of the system and of Node's event loop that Node does not offer, through `node:ffi`, which Node has from
- * version 26.9 on. Each is declared here, with its signature. Calls cost 20 to 50 nanoseconds with up to three arguments, and some 200 with more.
- * They cost as much if a thread has called another function with as many, since both share a wrapper of Node's. So each of those that
- * are called all the time has a number of its own, and the others have four or more, some of which mean nothing to them.
+ * version 26.9 on. Each is declared here, with its signature.
+ *
+ * Every function has at least four arguments, some of which may mean nothing to it. A call then costs some 200 nanoseconds. With fewer V8 compiles
+ * a direct call in the background, and the process crashes if the thread ends meanwhile (Node 26.10).
  */
 export type Ffi = typeof import('node:ffi');
 
@@ -82,7 +83,7 @@ export function openBatchCalls(ffi: Ffi) {
 export function openEventCalls(ffi: Ffi) {
   return ffi.dlopen(null, {
     eventfd: { arguments: fourNumbers, return: 'int32' },
-    eventfd_write: { arguments: ['int32', 'uint64', 'int32'], return: 'int32' },
+    eventfd_write: { arguments: ['int32', 'uint64', 'int32', 'int32'], return: 'int32' },
   }).functions;
 }
 
@@ -122,7 +123,7 @@ export function openReadCalls(ffi: Ffi) {
 export function openLoopCalls(ffi: Ffi) {
   return ffi.dlopen(null, {
     uv_backend_fd: { arguments: ['pointer', 'int32', 'int32', 'int32'], return: 'int32' },
-    uv_backend_timeout: { arguments: ['pointer'], return: 'int32' },
-    uv_update_time: { arguments: ['pointer', 'int32'], return: 'void' },
+    uv_backend_timeout: { arguments: ['pointer', 'int32', 'int32', 'int32'], return: 'int32' },
+    uv_update_time: { arguments: ['pointer', 'int32', 'int32', 'int32'], return: 'void' },
   }).functions;
 }

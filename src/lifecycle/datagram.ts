@@ -6,16 +6,17 @@ const [doNotWait, noSignal] = [0x40, 0x4000];
 export function sendDatagram(path: string, text: string): void {
   const ffi = process.getBuiltinModule('node:ffi') as typeof import('node:ffi') | undefined;
   if (ffi === undefined) throw new Error(`Node ${process.version} cannot send datagrams; Node 26.9 and newer can`);
+  // Each has at least four arguments, as base/ffi.ts explains.
   using library = ffi.dlopen(null, {
-    socket: { arguments: ['int32', 'int32', 'int32'], return: 'int32' },
+    socket: { arguments: ['int32', 'int32', 'int32', 'int32'], return: 'int32' },
     sendto: { arguments: ['int32', 'buffer', 'uint64', 'int32', 'buffer', 'uint32'], return: 'int64' },
-    close: { arguments: ['int32'], return: 'int32' },
+    close: { arguments: ['int32', 'int32', 'int32', 'int32'], return: 'int32' },
   });
   const { socket, sendto, close } = library.functions;
   const [bytes, address] = [Buffer.from(text), socketAddress(path)];
-  const file = socket(unixFamily, datagramType | closeOnExec, 0);
+  const file = socket(unixFamily, datagramType | closeOnExec, 0, 0);
   const sentBytes = sendto(file, bytes, BigInt(bytes.length), doNotWait | noSignal, address, address.length);
-  close(file);
+  close(file, 0, 0, 0);
   if (Number(sentBytes) !== bytes.length) throw new Error(`nobody takes datagrams at ${path}`);
 }
 

@@ -61,7 +61,7 @@ export class NodeLoop {
 
   /** Tells the loop the time, by which it judges its timers. */
   noteTime(): void {
-    this.#calls.uv_update_time(this.#address, 0);
+    this.#calls.uv_update_time(this.#address, 0, 0, 0);
   }
 
   /**
@@ -74,7 +74,7 @@ export class NodeLoop {
 
   /** Whether the loop has to have its turn now. */
   hasWork(): boolean {
-    const dueMs = this.#calls.uv_backend_timeout(this.#address);
+    const dueMs = this.#calls.uv_backend_timeout(this.#address, 0, 0, 0);
     this.dueMs = dueMs < 0 ? sleepMsMax : Math.min(dueMs, sleepMsMax);
     if (!this.#isReady && dueMs !== 0 && this.#newWatchers[0] === this.#emptyListLow) return false;
     this.#isReady = false;
