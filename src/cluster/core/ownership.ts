@@ -52,7 +52,9 @@ export function takeClaim(core: CoreContext, claimant: NodeInfo, { configEpoch, 
   core.state = { ...core.state, owners: owners.with(taken, claimant.id) };
   // With synchronous replication a shard stays together, since its roster has to learn that the slots are gone.
   const isOusted = lostCount > 0 && !core.ownsSlots(mainId) && (core.sync === undefined || claimant.shardId === core.me.shardId);
-  if (isOusted && (core.settings.allowReplicaMigration || slotsIn(claimed).length === lostCount)) follow(core, claimant.id);
+  // A successor may have a slot that this node has never heard of, or has forgotten in a power failure.
+  const isFailover = (claimant.shardId !== '' && claimant.shardId === core.me.shardId) || slotsIn(claimed).length === lostCount;
+  if (isOusted && (core.settings.allowReplicaMigration || isFailover)) follow(core, claimant.id);
   else if (dirty.length > 0) core.outputs.push({ do: 'drop-slots', slots: dirty });
 }
 

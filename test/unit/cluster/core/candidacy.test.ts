@@ -202,3 +202,12 @@ describe('a replica that is not needed where it is', () => {
     }
   });
 });
+
+test('a primary follows its successor that has a slot of which it knew nothing, also without replica migration', () => {
+  const shardId = idOf('f');
+  const members = stateWith({ id: me, shardId }, peerOf('b', { flags: NodeFlag.replica, primaryId: me, shardId }), peerOf('c'));
+  const play = new Play(owning(members, { 1: me, 2: idOf('c'), 3: idOf('c') }), { allowReplicaMigration: false });
+  play.pass(100, 'bc');
+  play.from('b', 'ping', { flags: NodeFlag.primary, primaryId: '', currentEpoch: 9n, configEpoch: 9n, slots: [1, 2] });
+  expect(play.node('a')!.primaryId).toBe(idOf('b'));
+});
