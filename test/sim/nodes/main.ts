@@ -6,7 +6,7 @@
  *   --topology NAME                           single, pair, cluster, sync-cluster or group, instead of the one that each seed draws
  *   --faults 'kill -9,BGSAVE'                 these alone (faults.ts)
  *   --with doors,caches                       only seeds that have all these: doors, subscribers, caches, monitors, forwarding
- *   --jobs 2                                  plays in so many processes at a time, of up to 5 GB each
+ *   --jobs 2                                  plays in so many processes at a time, of up to 7 GB each
  *   --minutes 30                              stops after that time
  *   --keep-going                              goes on after a failure
  *   --traces DIR                              writes the trace of each failure into that directory

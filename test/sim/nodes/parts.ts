@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 
-export const partSeeds = 250;
+export const partSeeds = 100;
 
 /** How often each fault has happened, and other sums over seeds. */
 export class Totals {
