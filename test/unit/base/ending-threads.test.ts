@@ -6,7 +6,7 @@ import { readSources } from '../source-tree.ts';
 test.runIf(linuxFfi() !== undefined)('a thread can end while V8 optimizes its calls of C functions', () => {
   const flags = ['--allow-natives-syntax', '--max-inlined-bytecode-size=900', '--max-inlined-bytecode-size-cumulative=4500'];
   const { status, stderr } = spawnSync(process.execPath, [...flags, `${import.meta.dirname}/ending-threads-fixture.ts`], { encoding: 'utf8' });
-  expect(status, stderr).toBe(0);
+  expect({ status, stderr }).toMatchObject({ status: 0 });
 }, 60_000);
 
 test('every C function is declared with at least four arguments', () => {
