@@ -394,9 +394,9 @@ function* changePlaces({ world, pairs: [pair], isAlone }: Scene): Task {
 
 function* failOver({ world, node, pairs, isAlone }: Scene): Task {
   const replica = pairs.find((pair) => pair.primary === node || pair.replica === node)?.replica ?? pairs[0]!.replica!;
+  const { endCount } = world;
   // Primaries do not vote for two replicas of one primary within twice the node timeout.
   if (isAlone) yield* world.sleep(2 * Number(node.directives['cluster-node-timeout']));
-  const { endCount } = world;
   world.rush(50);
   const reply = yield* replica.ask(['CLUSTER', 'FAILOVER']);
   if (world.scheduler.chance(0.5)) for (const thread of replica.process?.threads ?? []) thread.stall(400);
