@@ -13,6 +13,7 @@ import { Wait } from '../../door/clients/wait.ts';
 import type { Transaction } from '../../door/transactions/transaction.ts';
 import { SubscriptionKind } from '../../messages/subscriptions.ts';
 import { encodeRequest, encodeWords } from '../../protocol/encode-request.ts';
+import { wrongPass } from '../../protocol/errors.ts';
 import { linkRefused, noSuchUser, notPrimary, primaryUnreachable } from '../../protocol/forward-errors.ts';
 import type { Request } from '../../protocol/request.ts';
 import { writeRequest } from '../command.ts';
@@ -234,7 +235,9 @@ export class Relay implements SessionRelay, LinkOwner {
     const session = this.#session;
     const { address } = this.link!.peer;
     const isUnreached = this.#isTelling && !this.isOutdated;
-    if (refusal !== undefined && this.#isTelling) this.failure = refusal === noSuchUser(session.who.user) ? refusal : linkRefused(address, refusal);
+    // A member that does not know the group's key has lost its disk, and another will be elected.
+    const isDeposed = refusal === wrongPass && this.#primary.route.login !== undefined;
+    if (refusal !== undefined && this.#isTelling && !isDeposed) this.failure = refusal === noSuchUser(session.who.user) ? refusal : linkRefused(address, refusal);
     this.#detach(this.link!);
     if (session.closing || this.isMoving) return undefined;
     if (this.isListening) return this.#onLost();
