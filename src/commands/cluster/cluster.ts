@@ -240,7 +240,8 @@ function clusterRow(name: string, { execute, ...facts }: Omit<DoorFacts, 'execut
     ...facts, ...(facts.flags === admin ? { isNotForScripts: true } : {}),
     execute(call) {
       const { cluster } = call.server;
-      if (cluster === undefined) return call.fail(clusterErrors.clusterDisabled);
+      // A server outside the cluster may replay a primary's stream, as in a restore from its archive.
+      if (cluster === undefined) return namesSuccessor(call) ? call.reply.ok() : call.fail(clusterErrors.clusterDisabled);
       return execute(call, cluster);
     },
   });
@@ -333,8 +334,12 @@ async function reset(call: DoorCall, cluster: ClusterNode): Promise<void> {
 }
 
 /** Only a primary that stops may name the replica that is to lead, which it does in its stream. All its replicas get that. */
+function namesSuccessor(call: DoorCall): boolean {
+  return call.session.who.isReplaying && call.argc === FIRST + 3 && call.latin1(FIRST + 1).toLowerCase() === 'replicaid';
+}
+
 function failOver(call: DoorCall, cluster: ClusterNode): void {
-  if (call.session.who.isReplaying && call.argc === FIRST + 3 && call.latin1(FIRST + 1).toLowerCase() === 'replicaid') {
+  if (namesSuccessor(call)) {
     if (call.latin1(FIRST + 2) === cluster.state.myId) answer(call, cluster.failOver('force'));
     else call.reply.ok();
     return;
