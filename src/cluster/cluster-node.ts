@@ -373,8 +373,8 @@ export class ClusterNode {
 
   /** Whether the node at the other end of a link is a member of the cluster. */
   isMemberLink(link: number): boolean {
-    const id = this.#core.link(link)?.nodeId ?? '';
-    return this.state.nodes.has(id);
+    const known = this.#core.link(link);
+    return known !== undefined && this.state.nodes.has(known.nodeId || known.saidId);
   }
 
   // These methods show the state to commands.

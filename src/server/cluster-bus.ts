@@ -166,15 +166,20 @@ export class ClusterBus implements BusDriver {
 
   #take(id: number, link: BusLink): void {
     this.#links.set(id, link);
+    // The sender may become a member by its own packet, or by gossip between two of them.
+    const raiseLimit = (): void => { if (this.#node.isMemberLink(id)) assembler.bytesMax = MEMBER_BYTES_MAX; };
     const assembler = new PacketAssembler((packet) => {
       if (!this.#links.has(id)) return;
       const message = readPacket(packet);
       if (this.#isDropped(id, message)) return;
       this.#node.receive(id, message);
-      if (this.#node.isMemberLink(id)) assembler.bytesMax = MEMBER_BYTES_MAX;
+      raiseLimit();
     });
     link.start({
-      onBytes: (bytes) => this.#feed(id, link, assembler, bytes),
+      onBytes: (bytes) => {
+        raiseLimit();
+        this.#feed(id, link, assembler, bytes);
+      },
       onEnd: () => this.#ended(id),
     });
   }
