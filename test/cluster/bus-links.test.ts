@@ -8,6 +8,7 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { Random } from '../../src/base/random.ts';
 import { NodeFlag } from '../../src/cluster/node-info.ts';
 import { printNodesConf } from '../../src/cluster/nodes-conf.ts';
+import { readPacket } from '../../src/cluster/bus/packet-reader.ts';
 import { writePacket } from '../../src/cluster/bus/packet-writer.ts';
 import { claimPort } from '../support/free-port.ts';
 import { isLong, sized } from '../support/long-run.ts';
@@ -104,6 +105,19 @@ async function sourceOf(client: RespClient, command: 'MEET' | 'MIGRATE' = 'MEET'
 function field(info: Buffer, name: string): number {
   return Number(new RegExp(`${name}:(\\d+)`).exec(info.toString())?.[1]);
 }
+
+test('a large message is taken over a link whose sender has become a member since its last packet', async () => {
+  const [node, sender] = await Promise.all([startNode(startTessera), startNode(startTessera)]);
+  const header = { ...readPacket(ping).header!, sender: String(await sender.client.call('CLUSTER', 'MYID')) };
+  const link = (await openDeafLink(node.busPort)).resume();
+  link.write(writePacket({ kind: 'ping', gossip: [], extensions: {}, header }));
+  await once(link, 'data');
+  await node.client.call('CLUSTER', 'MEET', '127.0.0.1', sender.server.address.port, sender.busPort);
+  await until('the sender is a member', async () => String(await node.client.call('CLUSTER', 'NODES')).includes(header.sender));
+  await node.client.call('SUBSCRIBE', 'news');
+  link.write(writePacket({ kind: 'publish', channel: Buffer.from('news'), message: Buffer.alloc(300_000) }));
+  expect(String(await node.client.readReply())).toContain('news\r\n$300000\r\n');
+});
 
 describe('cluster-link-sendbuf-limit', () => {
   const pings = Buffer.concat(Array.from({ length: 200 }, () => ping));

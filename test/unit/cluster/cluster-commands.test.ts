@@ -12,6 +12,14 @@ const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;
 const disabled = '-ERR This instance has cluster support disabled\r\n';
 
 describe('without cluster-enabled', () => {
+  test("a primary's request for a successor is no error in a stream that is replayed", async () => {
+    const client = new ClusterClient(undefined);
+    const words = ['CLUSTER', 'FAILOVER', 'FORCE', 'REPLICAID', other];
+    expect(await client.call(...words)).toBe(disabled);
+    client.session.who.isReplaying = true;
+    expect(await client.call(...words)).toBe('+OK\r\n');
+  });
+
   test.each([['ASKING'], ['READONLY'], ['READWRITE'], ['CLUSTER', 'INFO'], ['CLUSTER', 'HELP'], ['CLUSTER', 'RESET', 'a', 'b'], ['CLUSTER', 'KEYSLOT', 'x']])(
     '%s %s refuses',
     async (...words) => expect(await new ClusterClient(undefined).call(...words)).toBe(disabled),
