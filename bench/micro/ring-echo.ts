@@ -7,7 +7,7 @@ import { Ring } from '../../src/channel/ring.ts';
 const { control: block, requests: requestMemory, replies: replyMemory, way } = workerData as {
   readonly control: SharedArrayBuffer; readonly requests: MemoryRange; readonly replies: MemoryRange; readonly way: string;
 };
-const control = new Control(block, 1);
+const control = Control.attach(block, 1);
 const requests = new Ring(requestMemory, 'consumer');
 const replies = new Ring(replyMemory, 'producer');
 

@@ -1,7 +1,9 @@
 /** The users of the clients whose scripts a shard runs. It knows the rules of those users that are restricted. */
-import type { UserRules } from '../channel/user-rules.ts';
+import type { Control } from '../channel/control.ts';
 import { User } from './user.ts';
 import { readUser } from './user-lines.ts';
+
+type UserRules = Pick<Control, 'userOfClient' | 'userLines'>;
 
 export class ShardUsers {
   readonly #rules: UserRules;
@@ -19,16 +21,21 @@ export class ShardUsers {
   of(client: number): User | undefined {
     const number = this.#rules.userOfClient[client]!;
     if (number === 0) return undefined;
-    if (this.#lines !== this.#rules.read()) this.#read();
+    if (this.#lines !== this.#rules.userLines.value) this.#read();
     return this.#users.get(number) ?? this.#stranger;
   }
 
   #read(): void {
-    this.#lines = this.#rules.read();
+    this.#lines = this.#rules.userLines.value;
     this.#users.clear();
     for (const line of this.#lines) {
       const [number, , ...words] = line.split(' ');
       this.#users.set(Number(number), readUser(words, false));
     }
   }
+}
+
+/** Gives shards the lines of users. Those for which there is no room are left out: without rules nothing is allowed. */
+export function shareUserLines({ userLines }: UserRules, lines: readonly string[]): void {
+  for (let count = lines.length; !userLines.set(lines.slice(0, count));) count = Math.floor(count * 0.9);
 }

@@ -10,6 +10,7 @@
  * A set of doors is a word with the bit `1 << door`. With more than 32 doors several share a bit, and get messages that they have no use for.
  */
 import { MurmurHash64A } from '../base/murmur-hash64a.ts';
+import type { Layout } from './layout.ts';
 import { SequenceLock } from './sequence-lock.ts';
 
 /** The kinds of names. The first three are those of subscriptions, and prefixes are those of keys that caching clients are told of. */
@@ -45,9 +46,6 @@ const listHeadBytes = 16;
 const listBytesMax = 16 * 1024 * 1024;
 
 export class Audience {
-  /** The address space that is reserved. Memory is taken as names come. */
-  static readonly byteLength: number = listAt + listBytesMax;
-
   /** The doors of the clients that were counted last. */
   doors = 0;
 
@@ -56,10 +54,11 @@ export class Audience {
   readonly #bytes: Buffer;
   readonly #hash = new MurmurHash64A(0);
 
-  constructor(buffer: SharedArrayBuffer, byteOffset: number) {
-    this.#lock = new SequenceLock(buffer, byteOffset);
-    this.#words = new Int32Array(buffer, byteOffset, Audience.byteLength / 4);
-    this.#bytes = Buffer.from(buffer, byteOffset, Audience.byteLength);
+  /** Memory is taken as names come. */
+  constructor(layout: Layout) {
+    this.#words = layout.words((listAt + listBytesMax) / 4);
+    this.#bytes = Buffer.from(this.#words.buffer, this.#words.byteOffset, this.#words.byteLength);
+    this.#lock = new SequenceLock(this.#words);
   }
 
   /**
@@ -69,13 +68,7 @@ export class Audience {
   count(topic: Topic, bytes: Uint8Array, offset: number, length: number, matches?: Matches): number {
     const version = this.#lock.beginRead();
     const count = this.#count(topic, bytes, offset, length, matches);
-    if (this.#lock.isValid(version)) return count;
-    this.#lock.lock();
-    try {
-      return this.#count(topic, bytes, offset, length, matches);
-    } finally {
-      this.#lock.unlock();
-    }
+    return this.#lock.isValid(version) ? count : this.#countLocked(topic, bytes, offset, length, matches);
   }
 
   /** Returns the number of different names that have clients. */
@@ -90,7 +83,7 @@ export class Audience {
   setInterest(interest: Interest, door: number, isWanted: boolean): void {
     const first = interestsAt + interest * doorsMax;
     if (this.#bytes[first + door] === Number(isWanted)) return;
-    this.#write(() => {
+    this.#lock.write(() => {
       this.#bytes[first + door] = Number(isWanted);
       this.#words[interestsWord + interest] = this.#bytes.subarray(first, first + doorsMax).reduce((doors, wants, each) => doors | (wants << each), 0);
     });
@@ -108,7 +101,7 @@ export class Audience {
     const text = Buffer.from(name, 'latin1');
     this.#hash.hash(text, 0, text.length);
     const [hi, lo] = [this.#hash.hi ^ topic, this.#hash.lo];
-    this.#write(() => {
+    this.#lock.write(() => {
       const wasKnown = this.#sum(hi, lo) > 0;
       if (!wasKnown && clientCount > 0 && isListed(topic)) this.#list(topic, text, hi, lo);
       if (clientCount > 0) this.#put(hi, lo, door + 1, clientCount);
@@ -119,13 +112,8 @@ export class Audience {
     });
   }
 
-  #write(change: () => void): void {
-    this.#lock.beginWrite();
-    try {
-      change();
-    } finally {
-      this.#lock.endWrite();
-    }
+  #countLocked(topic: Topic, bytes: Uint8Array, offset: number, length: number, matches: Matches | undefined): number {
+    return this.#lock.locked(() => this.#count(topic, bytes, offset, length, matches));
   }
 
   #count(topic: Topic, bytes: Uint8Array, offset: number, length: number, matches: Matches | undefined): number {

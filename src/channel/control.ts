@@ -5,9 +5,7 @@
  *     line 0            node: [0] 1 = workers must stop, [1] the number of doors
  *     line 1 + d        door d: [0] signal, [1] DoorState, [2] the bell that wakes it instead of the signal, or 0, [3] 1 while it waits
  *                       for a horizon or for the AOF, [4] to [7] a bit for each shard that has written into its reply ring
- *   then the shards' locks, the sequence, the rounds, the memory ceilings, the limits of databases, float64 settings (see `Setting`), two bytes for each slot (see `SlotMark` and `SlotAccess`), three for
- *   each client, the scripts, who is subscribed, three words for each client (see `claims`, `pendingReads` and `userRules`), the rules of users,
- *   the tracked keys, the doors' figures, the rate limits, and each shard's hot keys
+ *   then the parts that the constructor names
  *
  * Sleeping is announced before the last look at the work, and work is published before the look at
  * the announcement, so no wake-up is lost and an awake thread is never notified.
@@ -22,6 +20,7 @@ import { DefinitionStore } from './definition-store.ts';
 import { DoorFigures } from './door-figures.ts';
 import { HotKeys, hotKeyUsers } from './hot-keys.ts';
 import { KeyAccesses } from './key-accesses.ts';
+import { Layout } from './layout.ts';
 import { MemoryCeilings } from './memory-ceilings.ts';
 import { Rounds } from './rounds.ts';
 import { ScriptStore } from './script-store.ts';
@@ -29,7 +28,6 @@ import { Sequence } from './sequence.ts';
 import { ShardLocks } from './shard-locks.ts';
 import { SharedValue } from './shared-value.ts';
 import { TrackedKeys } from './tracked-keys.ts';
-import { UserRules } from './user-rules.ts';
 
 export const Setting = {
   /** The value of maxmemory in bytes; 0 for no limit. */
@@ -102,6 +100,8 @@ export const Setting = {
   valueLimits: 48,
   /** The first of the families' directives, which follow in the order of families/list.ts. */
   familyDirectives: 64,
+  /** 1 if the node persists its data, so that indexes keep files that speed up the next start. */
+  indexesKeepFiles: 46,
   /** The value of DEBUG QUICKLIST-PACKED-THRESHOLD in bytes; 0 for none. */
   listPlainBytes: 26,
   /** The value of busy-reply-threshold in milliseconds. With 0 clients are never told that a script takes long. */
@@ -164,6 +164,8 @@ export const settingCount = 96;
 export const clientCount = 1 << 20;
 const allowanceBytes = 1024 * 1024;
 const textsBytes = 128 * 1024;
+const userLinesBytes = 16 * 1024 * 1024;
+
 export class Control {
   readonly buffer: SharedArrayBuffer;
   readonly shardCount: number;
@@ -202,62 +204,63 @@ export class Control {
   readonly figures: DoorFigures;
   /** The memory of door/allowances.ts. */
   readonly allowances: Int32Array;
-  readonly userRules: UserRules;
+  /** Holds at a client's position the number of its user; 0 if that may do everything. The door writes it before the client's script is sent. */
+  readonly userOfClient: Int32Array;
+  /** The rules of the other users, for scripts: each user's number, a space, and its line as in an ACL file. */
+  readonly userLines: SharedValue<readonly string[]>;
+  /** These return where a shard's hot keys are counted, in the order of `hotKeyUsers`, and how often its keys are used. */
+  readonly hotKeysOf: (shard: number) => readonly HotKeys[];
+  readonly keyAccessesOf: (shard: number) => KeyAccesses;
 
   static create(shardCount: number, doorCount = 1): Control {
-    const buffer = new SharedArrayBuffer(placesOf(shardCount, doorCount).end);
+    const buffer = new SharedArrayBuffer(Layout.bytesOf((layout) => new Control(layout, shardCount, doorCount)));
     new Int32Array(buffer)[doorCountWord] = doorCount;
-    const control = new Control(buffer, shardCount);
+    const control = Control.attach(buffer, shardCount);
     control.sequence.format();
     control.settings[Setting.largeRequestBytes] = control.settings[Setting.largeReplyBytes] = Infinity;
     return control;
   }
 
-  constructor(buffer: SharedArrayBuffer, shardCount: number) {
-    const doorCount = new Int32Array(buffer)[doorCountWord]!;
-    const places = placesOf(shardCount, doorCount);
-    this.buffer = buffer;
+  static attach(buffer: SharedArrayBuffer, shardCount: number): Control {
+    const control = new Control(new Layout(buffer), shardCount, new Int32Array(buffer)[doorCountWord]!);
+    shareMovedTime(control.settings.subarray(Setting.timeAheadMs, Setting.timeHeldAtMs + 1));
+    return control;
+  }
+
+  private constructor(layout: Layout, shardCount: number, doorCount: number) {
+    this.buffer = layout.buffer!;
     this.shardCount = shardCount;
     this.doorCount = doorCount;
-    this.i32 = new Int32Array(buffer, 0, places.locks / 4);
-    this.locks = new ShardLocks(buffer, places.locks, shardCount);
-    this.sequence = new Sequence(buffer, places.sequence, shardCount, doorCount);
-    this.rounds = new Rounds(buffer, places.rounds, shardCount);
-    this.ceilings = new MemoryCeilings(buffer, places.ceilings, shardCount);
-    this.databaseLimits = new DatabaseLimits(buffer, places.databaseLimits, shardCount);
-    this.settings = new Float64Array(buffer, places.settings, settingCount);
-    shareMovedTime(this.settings.subarray(Setting.timeAheadMs, Setting.timeHeldAtMs + 1));
-    this.slotMarks = new Uint8Array(buffer, places.slotMarks, SLOT_COUNT);
-    this.slotAccess = new Uint8Array(buffer, places.slotAccess, SLOT_COUNT);
-    this.brokenWatches = new Uint8Array(buffer, places.brokenWatches, clientCount);
-    this.goneClients = new Uint8Array(buffer, places.goneClients, clientCount);
-    this.doorOfClient = new Uint8Array(buffer, places.doorOfClient, clientCount);
-    this.scripts = new ScriptStore(buffer, places.scripts);
-    this.definitions = new DefinitionStore(buffer, places.definitions);
-    this.texts = new SharedValue(buffer, places.texts, textsBytes, {});
-    this.audience = new Audience(buffer, places.audience);
-    this.claims = new Int32Array(buffer, places.claims, clientCount);
-    this.pendingReads = new Int32Array(buffer, places.pendingReads, clientCount);
-    this.trackedKeys = new TrackedKeys(buffer, places.trackedKeys, doorCount, clientCount);
-    this.figures = new DoorFigures(buffer, places.figures, doorCount);
-    this.allowances = new Int32Array(buffer, places.allowances, allowanceBytes / 4);
-    this.userRules = new UserRules(buffer, places.userRules, new Uint32Array(buffer, places.restrictedUsers, clientCount));
+    this.i32 = layout.words(doorLine(doorCount));
+    this.locks = new ShardLocks(layout, shardCount);
+    this.sequence = new Sequence(layout, shardCount, doorCount);
+    this.rounds = new Rounds(layout, shardCount);
+    this.ceilings = new MemoryCeilings(layout, shardCount);
+    this.databaseLimits = new DatabaseLimits(layout, shardCount);
+    this.settings = layout.floats(settingCount);
+    this.slotMarks = layout.bytes(SLOT_COUNT);
+    this.slotAccess = layout.bytes(SLOT_COUNT);
+    this.brokenWatches = layout.bytes(clientCount);
+    this.goneClients = layout.bytes(clientCount);
+    this.doorOfClient = layout.bytes(clientCount);
+    this.scripts = new ScriptStore(layout);
+    this.definitions = new DefinitionStore(layout);
+    this.texts = new SharedValue(layout, textsBytes, {});
+    this.audience = new Audience(layout);
+    this.claims = layout.words(clientCount);
+    this.pendingReads = layout.words(clientCount);
+    this.trackedKeys = new TrackedKeys(layout, doorCount, clientCount);
+    this.figures = new DoorFigures(layout, doorCount);
+    this.allowances = layout.words(allowanceBytes / 4);
+    this.userOfClient = layout.words(clientCount);
+    this.userLines = new SharedValue<readonly string[]>(layout, userLinesBytes, []);
+    this.hotKeysOf = layout.each(shardCount, (ofShard) => hotKeyUsers.map(() => new HotKeys(ofShard)));
+    this.keyAccessesOf = layout.each(shardCount, (ofShard) => new KeyAccesses(ofShard));
   }
 
   /** Ends a client's wait for keys. Returns false if that has been done, or the client waits for something else. */
   claim(client: number, claim: number): boolean {
     return Atomics.compareExchange(this.claims, client, claim, 0) === claim;
-  }
-
-  /** Returns where a shard's hot keys are counted, in the order of `hotKeyUsers`. */
-  hotKeysOf(shard: number): readonly HotKeys[] {
-    const first = placesOf(this.shardCount, this.doorCount).hotKeys + shard * hotKeyUsers.length * HotKeys.byteLength;
-    return hotKeyUsers.map((_, i) => new HotKeys(this.buffer, first + i * HotKeys.byteLength));
-  }
-
-  /** Returns where a shard counts how often its keys are used. */
-  keyAccessesOf(shard: number): KeyAccesses {
-    return new KeyAccesses(this.buffer, placesOf(this.shardCount, this.doorCount).keyAccesses + shard * KeyAccesses.byteLength);
   }
 
   /** Returns a database's own policy of eviction, or else maxmemory-policy. */
@@ -346,7 +349,7 @@ export class Control {
   // Workers.
 
   wakeShard(shard: number): void {
-    this.locks.wake(shard);
+    this.locks.owners.call(shard);
   }
 
   get stopping(): boolean {
@@ -357,38 +360,6 @@ export class Control {
     Atomics.store(this.i32, stopWord, 1);
     for (let shard = 0; shard < this.shardCount; shard++) this.wakeShard(shard);
   }
-}
-
-/** The offset of each part, in bytes. */
-function placesOf(shardCount: number, doorCount: number) {
-  const locks = doorLine(doorCount) * 4;
-  const sequence = locks + ShardLocks.byteLength(shardCount);
-  const rounds = sequence + Sequence.byteLength(shardCount, doorCount);
-  const ceilings = rounds + Rounds.byteLength(shardCount);
-  const databaseLimits = ceilings + MemoryCeilings.byteLength(shardCount);
-  const settings = databaseLimits + DatabaseLimits.byteLength(shardCount);
-  const slotMarks = settings + settingCount * 8;
-  const slotAccess = slotMarks + SLOT_COUNT;
-  const brokenWatches = slotAccess + SLOT_COUNT;
-  const goneClients = brokenWatches + clientCount;
-  const doorOfClient = goneClients + clientCount;
-  const scripts = doorOfClient + clientCount;
-  const definitions = scripts + ScriptStore.byteLength;
-  const texts = definitions + DefinitionStore.byteLength;
-  const audience = texts + textsBytes;
-  const claims = audience + Audience.byteLength;
-  const pendingReads = claims + clientCount * 4;
-  const restrictedUsers = pendingReads + clientCount * 4;
-  const userRules = restrictedUsers + clientCount * 4;
-  const trackedKeys = userRules + UserRules.byteLength;
-  const figures = trackedKeys + TrackedKeys.byteLength(doorCount, clientCount);
-  const allowances = figures + DoorFigures.byteLength(doorCount);
-  const hotKeys = allowances + allowanceBytes;
-  const keyAccesses = hotKeys + shardCount * hotKeyUsers.length * HotKeys.byteLength;
-  return {
-    locks, sequence, rounds, ceilings, databaseLimits, settings, slotMarks, slotAccess, brokenWatches, goneClients, doorOfClient, scripts, definitions, texts, audience, claims,
-    pendingReads, restrictedUsers, userRules, trackedKeys, figures, allowances, hotKeys, keyAccesses, end: keyAccesses + shardCount * KeyAccesses.byteLength,
-  };
 }
 
 function doorLine(door: number): number {

@@ -1,30 +1,22 @@
-/**
- * The values of database-maxmemory as all threads read them. The main thread writes them.
- *
- *   int32 [0] the end   [1] the generation | float64 for each database: its limit | a byte for each: 1 + the place of its policy, or 0 | the ceilings of each
- */
+/** The values of database-maxmemory as all threads read them. The main thread writes them. */
 import { type EvictionPolicy, evictionPolicies, limitedDatabasesMax } from '../base/eviction-policy.ts';
+import type { Layout } from './layout.ts';
 import { MemoryCeilings } from './memory-ceilings.ts';
 
-const headerBytes = 64;
 const [endWord, generationWord] = [0, 1];
-const ceilingsAt = headerBytes + limitedDatabasesMax * 9;
 
 export class DatabaseLimits {
-  readonly #words: Int32Array<SharedArrayBuffer>;
+  readonly openCeilings: (db: number) => MemoryCeilings;
+  readonly #words: Int32Array;
   readonly #limits: Float64Array;
+  /** Holds for each database 1 + the place of its policy, or 0. */
   readonly #policies: Uint8Array;
-  readonly #shardCount: number;
 
-  static byteLength(shardCount: number): number {
-    return ceilingsAt + limitedDatabasesMax * MemoryCeilings.byteLength(shardCount);
-  }
-
-  constructor(buffer: SharedArrayBuffer, byteOffset: number, shardCount: number) {
-    this.#words = new Int32Array(buffer, byteOffset, 2);
-    this.#limits = new Float64Array(buffer, byteOffset + headerBytes, limitedDatabasesMax);
-    this.#policies = new Uint8Array(buffer, byteOffset + headerBytes + limitedDatabasesMax * 8, limitedDatabasesMax);
-    this.#shardCount = shardCount;
+  constructor(layout: Layout, shardCount: number) {
+    this.#words = layout.words(2);
+    this.#limits = layout.floats(limitedDatabasesMax);
+    this.#policies = layout.bytes(limitedDatabasesMax);
+    this.openCeilings = layout.each(limitedDatabasesMax, (ofDatabase) => new MemoryCeilings(ofDatabase, shardCount));
   }
 
   /** No database from this one on has ever had a limit or a policy of its own. */
@@ -45,11 +37,6 @@ export class DatabaseLimits {
   /** Returns undefined for a database that has no policy of its own. */
   policy(db: number): EvictionPolicy | undefined {
     return db < this.end && this.#policies[db] !== 0 ? evictionPolicies[this.#policies[db]! - 1] : undefined;
-  }
-
-  openCeilings(db: number): MemoryCeilings {
-    const { buffer, byteOffset } = this.#words;
-    return new MemoryCeilings(buffer, byteOffset + ceilingsAt + db * MemoryCeilings.byteLength(this.#shardCount), this.#shardCount);
   }
 
   /** Puts these limits in the place of all others. */

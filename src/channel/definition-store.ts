@@ -1,9 +1,8 @@
 /**
  * The definitions of the node's indexes, as all threads see them. What a
  * definition means beyond its prefixes is the affair of the family that has indexes (families/family.ts).
- *
- *   int32 words: [0] the last id   [1] whether indexes may keep files   then the definitions
  */
+import type { Layout } from './layout.ts';
 import { SharedValue } from './shared-value.ts';
 
 export interface StoredDefinition {
@@ -20,19 +19,16 @@ interface Definitions {
   readonly prefixes: readonly string[];
 }
 
-const Word = { lastId: 0, keepsFiles: 1 } as const;
-const headBytes = 8;
+/** The address space that is reserved. Memory is taken as definitions come. */
+const definitionsBytes = 16 * 1024 * 1024;
 
 export class DefinitionStore {
-  /** The address space that is reserved. Memory is taken as definitions come. */
-  static readonly byteLength = 16 * 1024 * 1024;
-
-  readonly #words: Int32Array;
+  readonly #lastId: Int32Array;
   readonly #shared: SharedValue<Definitions>;
 
-  constructor(buffer: SharedArrayBuffer, byteOffset: number) {
-    this.#words = new Int32Array(buffer, byteOffset, headBytes / 4);
-    this.#shared = new SharedValue<Definitions>(buffer, byteOffset + headBytes, DefinitionStore.byteLength - headBytes, { all: [], version: '', prefixes: [] });
+  constructor(layout: Layout) {
+    this.#lastId = layout.words(1);
+    this.#shared = new SharedValue<Definitions>(layout, definitionsBytes, { all: [], version: '', prefixes: [] });
   }
 
   /** A number that changes with the definitions. It is 0 as long as there has never been one. */
@@ -54,15 +50,6 @@ export class DefinitionStore {
     return this.#shared.value.version;
   }
 
-  /** Whether the node persists its data, so that it is worth keeping files that speed up the next start. */
-  get keepsFiles(): boolean {
-    return this.#words[Word.keepsFiles] === 1;
-  }
-
-  set keepsFiles(keeps: boolean) {
-    this.#words[Word.keepsFiles] = keeps ? 1 : 0;
-  }
-
   /** Whether some index covers a key of database 0. */
   covers(key: Uint8Array, offset: number, length: number): boolean {
     return hasPrefix(this.#shared.value.prefixes, key, offset, length);
@@ -71,7 +58,7 @@ export class DefinitionStore {
   /** Sets all definitions; those with the id 0 get a new one. Returns false if there is no room for them. */
   replace(definitions: readonly StoredDefinition[], version: string = this.version): boolean {
     if (definitions.length === 0 && this.isEmpty && version === this.version) return true;
-    const numbered = definitions.map((each) => (each.id === 0 ? { ...each, id: Atomics.add(this.#words, Word.lastId, 1) + 1 } : each));
+    const numbered = definitions.map((each) => (each.id === 0 ? { ...each, id: Atomics.add(this.#lastId, 0, 1) + 1 } : each));
     return this.#shared.set({ all: numbered, version, prefixes: [...new Set(numbered.flatMap(({ prefixes }) => prefixes))] });
   }
 }

@@ -1,4 +1,5 @@
 /** What INFO tells of each door's clients. Doors keep it in shared memory, so that nobody has to ask them. */
+import type { Layout } from './layout.ts';
 
 export const Figure = {
   /** The traffic of all sockets since the start. */
@@ -27,18 +28,12 @@ export const Figure = {
 } as const;
 export type Figure = (typeof Figure)[keyof typeof Figure];
 
-const figuresMax = 24;
-
 export class DoorFigures {
   /** The figures of each door. Only that door writes them. */
   readonly ofDoors: readonly Float64Array[];
 
-  static byteLength(doorCount: number): number {
-    return doorCount * figuresMax * 8;
-  }
-
-  constructor(buffer: SharedArrayBuffer, byteOffset: number, doorCount: number) {
-    this.ofDoors = Array.from({ length: doorCount }, (_, door) => new Float64Array(buffer, byteOffset + DoorFigures.byteLength(door), figuresMax));
+  constructor(layout: Layout, doorCount: number) {
+    this.ofDoors = Array.from({ length: doorCount }, () => layout.floats(Object.keys(Figure).length));
   }
 
   sum(figure: Figure): number {

@@ -3,10 +3,10 @@
  * those that it calls. They are changed with the locks of all shards, so two changes never meet.
  *
  *   int32 words: [0] functions that have become called often, ever   [4 .. 15] a bit for each of the first functions that is called often
- *   then for each shard the function that it runs, and then the libraries
  */
 import { assert } from '../base/assert.ts';
 import { ArgumentCache } from './argument-cache.ts';
+import type { Layout } from './layout.ts';
 import { SharedValue } from './shared-value.ts';
 
 export interface StoredFunction {
@@ -45,13 +45,13 @@ const firstOftenWord = 4;
 const wordCount = 16;
 const shardsMax = 128;
 const runningBytes = 8192;
-const headBytes = wordCount * 4 + shardsMax * runningBytes;
+/** The address space that is reserved. Memory is taken as libraries come. */
+export const librariesBytes = 15 * 1024 * 1024;
 
 export class FunctionStore {
-  /** The address space that is reserved. Memory is taken as libraries come. */
-  static readonly byteLength = 16 * 1024 * 1024;
-
   readonly #words: Int32Array;
+  /** Returns the function that a shard runs. */
+  readonly #runningOn: (shard: number) => SharedValue<RunningFunction | null>;
   readonly #shared: SharedValue<readonly StoredLibrary[]>;
   /** The libraries from which the next fields follow. */
   #libraries: readonly StoredLibrary[] = [];
@@ -63,9 +63,10 @@ export class FunctionStore {
   /** The traits of functions by their names, as calls have them. */
   readonly #traits = new ArgumentCache<number>();
 
-  constructor(buffer: SharedArrayBuffer, byteOffset: number) {
-    this.#words = new Int32Array(buffer, byteOffset, wordCount);
-    this.#shared = new SharedValue(buffer, byteOffset + headBytes, FunctionStore.byteLength - headBytes, this.#libraries);
+  constructor(layout: Layout) {
+    this.#words = layout.words(wordCount);
+    this.#runningOn = layout.each(shardsMax, (ofShard) => new SharedValue<RunningFunction | null>(ofShard, runningBytes, null));
+    this.#shared = new SharedValue(layout, librariesBytes, this.#libraries);
   }
 
   /** A number that changes with the libraries. */
@@ -158,10 +159,6 @@ export class FunctionStore {
   /** The function that some shard runs, if it takes long. */
   get running(): RunningFunction | undefined {
     return Array.from({ length: shardsMax }, (_, shard) => this.#runningOn(shard).value).find((running) => running !== null);
-  }
-
-  #runningOn(shard: number): SharedValue<RunningFunction | null> {
-    return new SharedValue(this.#words.buffer as SharedArrayBuffer, this.#words.byteOffset + wordCount * 4 + shard * runningBytes, runningBytes, null);
   }
 
   #refresh(): void {

@@ -4,11 +4,10 @@
  * stays if it comes often. What it inherited is not told, so a key is never said to have more weight than it has. A key with more than
  * a few thousandths of the whole weight is found, and one that was always there has its exact weight.
  *
- *   float64 weights | float64 inherited weights | int32 hashes | int32 lengths | int32 databases | the first bytes of each name
- *
  * Weights are handed over in `weight`, since a fraction that is an argument may be put on the JavaScript heap.
  */
 import { copyBytes } from '../base/copy-bytes.ts';
+import type { Layout } from './layout.ts';
 
 const groupBits = 7;
 const groupSize = 8;
@@ -23,8 +22,6 @@ export interface HeavyKey {
 }
 
 export class HeaviestKeys {
-  static readonly byteLength = entryCount * (8 + 8 + 4 + 4 + 4 + nameBytesMax);
-
   /** The database of the keys that are added; always 0 where those of all databases count as one. */
   db = 0;
   readonly #weights: Float64Array;
@@ -34,13 +31,13 @@ export class HeaviestKeys {
   readonly #dbs: Int32Array;
   readonly #names: Uint8Array;
 
-  constructor(buffer: SharedArrayBuffer, byteOffset: number) {
-    this.#weights = new Float64Array(buffer, byteOffset, entryCount);
-    this.#inherited = new Float64Array(buffer, byteOffset + entryCount * 8, entryCount);
-    this.#hashes = new Int32Array(buffer, byteOffset + entryCount * 16, entryCount);
-    this.#lengths = new Int32Array(buffer, byteOffset + entryCount * 20, entryCount);
-    this.#dbs = new Int32Array(buffer, byteOffset + entryCount * 24, entryCount);
-    this.#names = new Uint8Array(buffer, byteOffset + entryCount * 28, entryCount * nameBytesMax);
+  constructor(layout: Layout) {
+    this.#weights = layout.floats(entryCount);
+    this.#inherited = layout.floats(entryCount);
+    this.#hashes = layout.words(entryCount);
+    this.#lengths = layout.words(entryCount);
+    this.#dbs = layout.words(entryCount);
+    this.#names = layout.bytes(entryCount * nameBytesMax);
   }
 
   /** Adds `weight[0]` to the weight of a key. */

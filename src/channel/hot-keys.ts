@@ -2,12 +2,10 @@
  * What one shard counts of its hot keys for somebody: a session of HOTKEYS, or the live page. Whoever executes on the shard counts
  * (shard/key-use.ts). The shard's thread begins anew and tells the results, as an order of the door, so each has its place among the
  * commands.
- *
- *   float64 totals (see `HotKeyTotal`) | int32 sample ratio, run ratio, commands looked at, unused | a byte for each slot: 1 if it is
- *   selected | the heaviest keys by time | by bytes
  */
 import { SLOT_COUNT } from '../base/crc16.ts';
 import { type HeavyKey, HeaviestKeys } from './heaviest-keys.ts';
+import type { Layout } from './layout.ts';
 
 /** For whom shards count, as bits of Setting.hotKeys. */
 export const HotKeyUser = {
@@ -53,27 +51,21 @@ export interface HotKeyQuestion {
   readonly looksWanted: number;
 }
 
-const ratiosAt = totalCount * 8;
-const slotsAt = ratiosAt + 16;
-const tablesAt = slotsAt + SLOT_COUNT;
-
 export class HotKeys {
-  /** The address space that is reserved. Memory is taken with the first session. */
-  static readonly byteLength = tablesAt + 2 * HeaviestKeys.byteLength;
-
   readonly totals: Float64Array;
   readonly byTime: HeaviestKeys;
   readonly byBytes: HeaviestKeys;
   /** The sample ratio, the run ratio, and how many commands were looked at since the last question. */
   readonly #ratios: Int32Array;
+  /** Holds 1 for each slot that is selected. */
   readonly #slots: Uint8Array;
 
-  constructor(buffer: SharedArrayBuffer, byteOffset: number) {
-    this.totals = new Float64Array(buffer, byteOffset, totalCount);
-    this.#ratios = new Int32Array(buffer, byteOffset + ratiosAt, 3);
-    this.#slots = new Uint8Array(buffer, byteOffset + slotsAt, SLOT_COUNT);
-    this.byTime = new HeaviestKeys(buffer, byteOffset + tablesAt);
-    this.byBytes = new HeaviestKeys(buffer, byteOffset + tablesAt + HeaviestKeys.byteLength);
+  constructor(layout: Layout) {
+    this.totals = layout.floats(totalCount);
+    this.#ratios = layout.words(3);
+    this.#slots = layout.bytes(SLOT_COUNT);
+    this.byTime = new HeaviestKeys(layout);
+    this.byBytes = new HeaviestKeys(layout);
   }
 
   /** One command in so many is counted. */

@@ -1,10 +1,9 @@
 /**
  * Counts how often clients use the keys of one shard, in one window of time after the other. Whoever executes on the shard counts
  * (shard/key-use.ts). The shard's thread ends a window and begins the next, as an order of the door.
- *
- *   float64 begin of the window | int32 percentage of runs that are looked at, accesses counted | the keys by their accesses
  */
 import { type HeavyKey, HeaviestKeys } from './heaviest-keys.ts';
+import type { Layout } from './layout.ts';
 
 export interface KeyWindowWish {
   /** So many of a hundred runs of commands are looked at. */
@@ -22,23 +21,18 @@ export interface KeyWindow {
   readonly keys: readonly HeavyKey[];
 }
 
-const countersAt = 8;
-const tableAt = 16;
 const one = Float64Array.of(1);
 
 export class KeyAccesses {
-  /** The address space that is reserved. Memory is taken with the first window. */
-  static readonly byteLength = tableAt + HeaviestKeys.byteLength;
-
   readonly #beganMs: Float64Array;
   /** The percentage, and the accesses counted. */
   readonly #counters: Int32Array;
   readonly #keys: HeaviestKeys;
 
-  constructor(buffer: SharedArrayBuffer, byteOffset: number) {
-    this.#beganMs = new Float64Array(buffer, byteOffset, 1);
-    this.#counters = new Int32Array(buffer, byteOffset + countersAt, 2);
-    this.#keys = new HeaviestKeys(buffer, byteOffset + tableAt);
+  constructor(layout: Layout) {
+    this.#beganMs = layout.floats(1);
+    this.#counters = layout.words(2);
+    this.#keys = new HeaviestKeys(layout);
   }
 
   get percentage(): number {

@@ -4,6 +4,8 @@
  *
  *   int32 [0] the sum   [1] the number of shards that have a ceiling   [16 + s] the ceiling of shard s, or 0 while it has none
  */
+import type { Layout } from './layout.ts';
+
 const sumWord = 0;
 const countWord = 1;
 const firstCeilingWord = 16;
@@ -18,12 +20,8 @@ export class MemoryCeilings {
   readonly #words: Int32Array;
   readonly #shardCount: number = 0;
 
-  static byteLength(shardCount: number): number {
-    return (firstCeilingWord + ((shardCount + 15) & ~15)) * 4;
-  }
-
-  constructor(buffer: SharedArrayBuffer, byteOffset: number, shardCount: number) {
-    this.#words = new Int32Array(buffer, byteOffset, MemoryCeilings.byteLength(shardCount) / 4);
+  constructor(layout: Layout, shardCount: number) {
+    this.#words = layout.words(firstCeilingWord + shardCount);
     this.#shardCount = shardCount;
   }
 

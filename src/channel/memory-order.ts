@@ -16,14 +16,14 @@ export function fence(): void {
   Atomics.load(ownLine, ownWord);
 }
 
-/** Floats that are `strideBytes` apart. They are aligned, so each is read and written whole. */
+/** Floats that are `stride` places apart. They are aligned, so each is read and written whole. */
 export class OrderedFloats {
   readonly #f64: Float64Array;
   readonly #stride: number = 0;
 
-  constructor(buffer: SharedArrayBuffer, byteOffset: number, count = 1, strideBytes = 8) {
-    this.#stride = strideBytes / 8;
-    this.#f64 = new Float64Array(buffer, byteOffset, (count - 1) * this.#stride + 1);
+  constructor(floats: Float64Array, stride = 1) {
+    this.#stride = stride;
+    this.#f64 = floats;
   }
 
   get(index: number): number {

@@ -11,6 +11,7 @@
  * Rounds are odd numbers that wrap around, so 0 stands for no stamp.
  */
 import type { Clock } from '../base/clock.ts';
+import { floatsOver, type Layout } from './layout.ts';
 import { OrderedFloats } from './memory-order.ts';
 
 const [onWord, openWord, wantedWord, releasedWord] = [0, 1, 2, 3];
@@ -22,13 +23,9 @@ export class Rounds {
   readonly #floats: OrderedFloats;
   readonly #shardCount: number = 0;
 
-  static byteLength(shardCount: number): number {
-    return changesWord(shardCount) * 4;
-  }
-
-  constructor(buffer: SharedArrayBuffer, byteOffset: number, shardCount: number) {
-    this.#i32 = new Int32Array(buffer, byteOffset, changesWord(shardCount));
-    this.#floats = new OrderedFloats(buffer, byteOffset + lineWords * 4, 2);
+  constructor(layout: Layout, shardCount: number) {
+    this.#i32 = layout.words(changesWord(shardCount));
+    this.#floats = new OrderedFloats(floatsOver(this.#i32).subarray(lineWords / 2));
     this.#shardCount = shardCount;
   }
 
@@ -51,6 +48,7 @@ export class Rounds {
     }
     return clock.uptimeMs() < this.#floats.get(leaseEnd) ? Atomics.load(this.#i32, releasedWord) : 0;
   }
+
   /** Returns the open round. The caller has to wake the main thread. */
   stamp(): number {
     const round = Atomics.load(this.#i32, openWord);

@@ -17,6 +17,7 @@ import { copyOf } from '../base/copy-bytes.ts';
 import { crypto } from '../base/lazy-modules.ts';
 import { ArgumentCache } from './argument-cache.ts';
 import { FunctionStore, latin1Of } from './function-store.ts';
+import type { Layout } from './layout.ts';
 import { locked } from './shared-lock.ts';
 
 export const ScriptState = {
@@ -82,7 +83,8 @@ const firstJsonWord = 1040;
 const jsonWords = 16;
 const kindBit = ScriptKind.function;
 const headWords = 4096;
-const headBytes = headWords * 4;
+/** The address space that is reserved. Memory is taken as texts come. */
+export const recordsBytes = 64 * 1024 * 1024;
 const digestBytes = 40;
 const traitsAt = 40;
 const lengthAt = 44;
@@ -91,9 +93,6 @@ const textAt = 48;
 const evaluatedKept = 500;
 
 export class ScriptStore {
-  /** The address space that is reserved. Memory is taken as texts come. */
-  static readonly byteLength = 64 * 1024 * 1024 + FunctionStore.byteLength;
-
   readonly functions: FunctionStore;
   readonly #words: Int32Array;
   readonly #records: Buffer;
@@ -105,11 +104,10 @@ export class ScriptStore {
   readonly #traitsByDigest = new ArgumentCache<number>();
   readonly #traitsByText = new ArgumentCache<number>();
 
-  constructor(buffer: SharedArrayBuffer, byteOffset: number) {
-    this.#words = new Int32Array(buffer, byteOffset, headBytes / 4);
-    const functionsAt = ScriptStore.byteLength - FunctionStore.byteLength;
-    this.#records = Buffer.from(buffer, byteOffset + headBytes, functionsAt - headBytes);
-    this.functions = new FunctionStore(buffer, byteOffset + functionsAt);
+  constructor(layout: Layout) {
+    this.#words = layout.words(headWords);
+    this.#records = layout.text(recordsBytes);
+    this.functions = new FunctionStore(layout);
   }
 
   /** The memory for the state of `math.random`. */

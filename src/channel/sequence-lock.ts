@@ -6,17 +6,16 @@
  *   int32 [0] the lock   [1] the version, odd while somebody writes
  */
 import { fence } from './memory-order.ts';
-import { lock, unlock } from './shared-lock.ts';
+import { locked } from './shared-lock.ts';
 
 const lockWord = 0;
 const versionWord = 1;
 
 export class SequenceLock {
-  static readonly byteLength = 8;
   readonly #words: Int32Array;
 
-  constructor(buffer: SharedArrayBuffer, byteOffset: number) {
-    this.#words = new Int32Array(buffer, byteOffset, SequenceLock.byteLength / 4);
+  constructor(words: Int32Array) {
+    this.#words = words;
   }
 
   /** Returns the version for `isValid`. */
@@ -30,23 +29,20 @@ export class SequenceLock {
     return (version & 1) === 0 && Atomics.load(this.#words, versionWord) === version;
   }
 
-  /** Keeps writers out until `unlock`. */
-  lock(): void {
-    lock(this.#words, lockWord);
+  /** Keeps writers out during the work. */
+  locked<Result>(work: () => Result): Result {
+    return locked(this.#words, lockWord, work);
   }
 
-  unlock(): void {
-    unlock(this.#words, lockWord);
-  }
-
-  beginWrite(): void {
-    this.lock();
-    Atomics.add(this.#words, versionWord, 1);
-    fence();
-  }
-
-  endWrite(): void {
-    Atomics.add(this.#words, versionWord, 1);
-    this.unlock();
+  write(change: () => void): void {
+    this.locked(() => {
+      Atomics.add(this.#words, versionWord, 1);
+      fence();
+      try {
+        change();
+      } finally {
+        Atomics.add(this.#words, versionWord, 1);
+      }
+    });
   }
 }

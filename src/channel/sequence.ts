@@ -16,6 +16,7 @@
  *   then float64, which are read together: each door's first horizon, its second, and the place of the messages that each shard is sending
  *   then the entries of each queue, one byte each
  */
+import { floatsOver, type Layout } from './layout.ts';
 import { OrderedFloats } from './memory-order.ts';
 import { maxLaneParts } from './records.ts';
 import { lock, unlock } from './shared-lock.ts';
@@ -50,23 +51,18 @@ export class Sequence {
   readonly #queueLength: number = 0;
   #isKept = false;
 
-  static byteLength(shardCount: number, doorCount: number): number {
-    return headBytes(shardCount, doorCount) + shardCount * queueLength(doorCount);
-  }
-
-  constructor(buffer: SharedArrayBuffer, byteOffset: number, shardCount: number, doorCount: number) {
-    const bytes = headBytes(shardCount, doorCount);
-    this.#i32 = new Int32Array(buffer, byteOffset, bytes / 4);
-    this.#f64 = new Float64Array(buffer, byteOffset, bytes / 8);
-    const floats = byteOffset + this.#lineOf(shardCount) * 4;
-    this.#horizons = Object.values(Horizon).map((horizon) => new OrderedFloats(buffer, floats + horizon * bytesOfFloats(doorCount), doorCount));
-    this.#sending = new OrderedFloats(buffer, floats + 2 * bytesOfFloats(doorCount), shardCount);
-    this.#lastPlace = new OrderedFloats(buffer, byteOffset + lastPlace * 8);
+  constructor(layout: Layout, shardCount: number, doorCount: number) {
+    this.#i32 = layout.words(this.#lineOf(shardCount));
+    this.#f64 = floatsOver(this.#i32);
+    this.#lastPlace = new OrderedFloats(this.#f64.subarray(lastPlace));
+    this.#nextPlaces = new OrderedFloats(this.#f64.subarray((this.#lineOf(0) + nextPlaceWord) / 2), lineWords);
+    this.#horizons = Object.values(Horizon).map(() => new OrderedFloats(layout.floats(doorCount)));
+    this.#sending = new OrderedFloats(layout.floats(shardCount));
     this.#shardCount = shardCount;
     this.#doorCount = doorCount;
-    this.#nextPlaces = new OrderedFloats(buffer, byteOffset + (this.#lineOf(0) + nextPlaceWord) * 4, shardCount, 2 * lineWords * 4);
-    this.#queueLength = queueLength(doorCount);
-    this.#entries = new Uint8Array(buffer, byteOffset + bytes, shardCount * this.#queueLength);
+    // A part leaves its queue only after it has been answered, so the queue has room beyond what all lanes hold.
+    this.#queueLength = 2 ** Math.ceil(Math.log2(doorCount * maxLaneParts + 1));
+    this.#entries = layout.bytes(shardCount * this.#queueLength);
   }
 
   /** Prepares new memory. */
@@ -199,17 +195,4 @@ export class Sequence {
   #lineOf(shard: number): number {
     return (2 + shard * 2) * lineWords;
   }
-}
-
-function headBytes(shardCount: number, doorCount: number): number {
-  return (2 + shardCount * 2) * lineWords * 4 + 2 * bytesOfFloats(doorCount) + bytesOfFloats(shardCount);
-}
-
-function bytesOfFloats(count: number): number {
-  return Math.ceil(count / 8) * lineWords * 4;
-}
-
-/** A part leaves its queue only after it has been answered, so the queue has room beyond what all lanes hold. */
-function queueLength(doorCount: number): number {
-  return 2 ** Math.ceil(Math.log2(doorCount * maxLaneParts + 1));
 }

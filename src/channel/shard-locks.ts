@@ -10,6 +10,7 @@
  *   then two float64 a shard, which all doors read in each turn: [0] since when its worker executes a part, or 0   [1] 1 while it has one that may be slow
  *   then the shards' owners
  */
+import type { Layout } from './layout.ts';
 import { ShardOwners } from './shard-owners.ts';
 
 const Lock = {
@@ -31,14 +32,10 @@ export class ShardLocks {
   readonly #shardCount: number = 0;
   readonly #parkedWord: number = 0;
 
-  static byteLength(shardCount: number): number {
-    return (shardCount + 1 + Math.ceil(shardCount / 4)) * lineWords * 4 + ShardOwners.byteLength(shardCount);
-  }
-
-  constructor(buffer: SharedArrayBuffer, byteOffset: number, shardCount: number) {
-    this.#i32 = new Int32Array(buffer, byteOffset, (shardCount + 1) * lineWords);
-    this.#busySince = new Float64Array(buffer, byteOffset + this.#i32.byteLength, Math.ceil(shardCount / 4) * 8);
-    this.owners = new ShardOwners(buffer, byteOffset + this.#i32.byteLength + this.#busySince.byteLength, shardCount);
+  constructor(layout: Layout, shardCount: number) {
+    this.#i32 = layout.words((shardCount + 1) * lineWords);
+    this.#busySince = layout.floats(shardCount * 2);
+    this.owners = new ShardOwners(layout, shardCount);
     this.#shardCount = shardCount;
     this.#parkedWord = shardCount * lineWords;
   }
@@ -56,7 +53,7 @@ export class ShardLocks {
 
   unlock(shard: number): void {
     Atomics.store(this.#i32, shard * lineWords + Word.lock, Lock.free);
-    if (this.isWanted(shard)) this.wake(shard);
+    if (this.isWanted(shard)) this.owners.call(shard);
   }
 
   /** Unlocks a shard so that its worker has it next. */
@@ -68,7 +65,7 @@ export class ShardLocks {
   /** Gives the coordinator's worker all locks of the joint batch that is first in its queue. */
   handOver(coordinator: number): void {
     Atomics.store(this.#i32, coordinator * lineWords + Word.lock, Lock.handedOver);
-    this.wake(coordinator);
+    this.owners.call(coordinator);
   }
 
   /** Has the workers of all parked shards look again whether they may go on. */
@@ -80,10 +77,6 @@ export class ShardLocks {
     const lock = shard * lineWords + Word.lock;
     if (Atomics.load(this.#i32, lock) !== Lock.parked || Atomics.compareExchange(this.#i32, lock, Lock.parked, Lock.handedOver) !== Lock.parked) return;
     Atomics.sub(this.#i32, this.#parkedWord, 1);
-    this.wake(shard);
-  }
-
-  wake(shard: number): void {
     this.owners.call(shard);
   }
 

@@ -11,6 +11,8 @@
  *
  * Sleep is announced before the last look at the calls, and a call is published before the look at the announcements. So no wake-up is lost.
  */
+import { floatsOver, type Layout } from './layout.ts';
+
 const lineWords = 16;
 const [countWord, settledWord] = [0, 1];
 const Word = { signal: 0, sleeping: 1, shard: 2 } as const;
@@ -26,17 +28,12 @@ export class ShardOwners {
   readonly #calls: Int32Array;
   readonly #holds: Int32Array;
 
-  static byteLength(shardCount: number): number {
-    return (1 + shardCount + Math.ceil(shardCount / 4)) * lineWords * 4;
-  }
-
-  constructor(buffer: SharedArrayBuffer, byteOffset: number, shardCount: number) {
-    const shardsAt = byteOffset + lineOf(shardCount) * 4;
-    this.#i32 = new Int32Array(buffer, byteOffset, lineOf(shardCount));
-    this.#f64 = new Float64Array(buffer, byteOffset, lineOf(shardCount) / 2);
-    this.#shardMs = new Float64Array(buffer, shardsAt, shardCount);
-    this.#calls = new Int32Array(buffer, shardsAt + shardCount * 8, shardCount);
-    this.#holds = new Int32Array(buffer, shardsAt + shardCount * 12, shardCount);
+  constructor(layout: Layout, shardCount: number) {
+    this.#i32 = layout.words(lineOf(shardCount));
+    this.#f64 = floatsOver(this.#i32);
+    this.#shardMs = layout.floats(shardCount);
+    this.#calls = layout.words(shardCount);
+    this.#holds = layout.words(shardCount);
   }
 
   /** The workers from 0 up to this number take shards. Others only finish with those that they own. */

@@ -3,10 +3,10 @@
  *
  *   int32 [0] the lock   [1] the generation   [2] the bytes of the JSON   then the JSON
  */
+import type { Layout } from './layout.ts';
 import { locked } from './shared-lock.ts';
 
 const Word = { lock: 0, generation: 1, length: 2 } as const;
-const headBytes = 16;
 
 export class SharedValue<Value> {
   readonly #words: Int32Array;
@@ -14,9 +14,9 @@ export class SharedValue<Value> {
   #generation = 0;
   #value: Value;
 
-  constructor(buffer: SharedArrayBuffer, byteOffset: number, byteLength: number, initial: Value) {
-    this.#words = new Int32Array(buffer, byteOffset, headBytes / 4);
-    this.#json = Buffer.from(buffer, byteOffset + headBytes, byteLength - headBytes);
+  constructor(layout: Layout, jsonBytes: number, initial: Value) {
+    this.#words = layout.words(3);
+    this.#json = layout.text(jsonBytes);
     this.#value = initial;
   }
 

@@ -5,6 +5,8 @@
  * A shard adds 1 when it executes a tracked read, under its lock, so the next write to that key sees it. The door subtracts 1 when it forgets the
  * key, or finds that it has it already. So a count is never less than the keys in the door's table and the reads on their way there.
  */
+import type { Layout } from './layout.ts';
+
 const hashBits = 18;
 
 export class TrackedKeys {
@@ -13,13 +15,9 @@ export class TrackedKeys {
   readonly #counts: Int32Array;
   readonly #doorCount: number = 0;
 
-  static byteLength(doorCount: number, clientCount: number): number {
-    return (4 << hashBits) * doorCount + clientCount;
-  }
-
-  constructor(buffer: SharedArrayBuffer, byteOffset: number, doorCount: number, clientCount: number) {
-    this.#counts = new Int32Array(buffer, byteOffset, doorCount << hashBits);
-    this.doorOfReader = new Uint8Array(buffer, byteOffset + this.#counts.byteLength, clientCount);
+  constructor(layout: Layout, doorCount: number, clientCount: number) {
+    this.#counts = layout.words(doorCount << hashBits);
+    this.doorOfReader = layout.bytes(clientCount);
     this.#doorCount = doorCount;
   }
 

@@ -23,7 +23,7 @@ export interface LogTask {
 
 /** Runs the log thread. Resolves when the log control block says stop and all is written, or cannot be. */
 export function runLogThread(task: LogTask): Promise<void> {
-  const control = new Control(task.control, task.effectLogs.length);
+  const control = Control.attach(task.control, task.effectLogs.length);
   return runLoop(new LogWriter({
     files: diskFiles,
     control: new LogControl(task.logControl),

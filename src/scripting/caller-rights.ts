@@ -24,7 +24,7 @@ export class CallerRights {
 
   constructor(call: Call) {
     this.call = call;
-    this.#users = new ShardUsers(call.control.userRules);
+    this.#users = new ShardUsers(call.control);
   }
 
   /** Has to be called when a script begins: rights do not change while it runs. */

@@ -4,7 +4,7 @@ import { Piscina } from 'piscina';
 import type { Clock } from '../base/clock.ts';
 import { threadEntry } from '../base/thread-entry.ts';
 import { threadLimits } from '../base/thread-limits.ts';
-import type { Control } from '../channel/control.ts';
+import { type Control, Setting } from '../channel/control.ts';
 import type { IndexCode, Indexes } from '../commands/call/indexes.ts';
 import { loadIndexCode } from '../keyspace/family-types.ts';
 import { encodeWords } from '../protocol/encode-request.ts';
@@ -57,10 +57,10 @@ export class NodeIndexes implements Indexes {
 
   async #everySecond(): Promise<void> {
     const { config: { values }, door } = this.#host;
-    const { definitions, stopping } = this.control;
+    const { definitions, settings, stopping } = this.control;
     this.peers.everySecond();
     if (definitions.isEmpty || stopping || door.loading || this.#isBusy) return;
-    definitions.keepsFiles = values.appendonly || values.save.length > 0;
+    settings[Setting.indexesKeepFiles] = Number(values.appendonly || values.save.length > 0);
     this.#isBusy = true;
     await loadIndexCode<IndexCode>().everySecond(this).catch((error: unknown) => this.#host.noteDefect('the upkeep of indexes', error));
     this.#isBusy = false;

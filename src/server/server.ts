@@ -1,4 +1,5 @@
 /** Makes the parts of a node. Nothing is opened yet, and no client is served (open-server.ts). */
+import { shareUserLines } from '../acl/shard-users.ts';
 import type { Piscina } from 'piscina';
 import type { AccessControl } from '../acl/access-control.ts';
 import type { Clock } from '../base/clock.ts';
@@ -148,7 +149,7 @@ export function makeServer({ config, logger, clock, pool, workerThreads, logCont
   const services = new Services(node, {
     door: 0, soon, report,
     passOn: (message, others) => doors.passOn(message, others),
-    guard: { shared: control.userRules, onChange: (changed, gone) => doors.tellUsers(changed, gone), isCalling: (session) => groupMembership.settings.callers.has(session) },
+    guard: { shared: { write: (lines) => shareUserLines(control, lines) }, onChange: (changed, gone) => doors.tellUsers(changed, gone), isCalling: (session) => groupMembership.settings.callers.has(session) },
     disconnectPrimary: () => replication.disconnectPrimary(),
   });
   const membership = new Membership(node);

@@ -40,7 +40,7 @@ export interface AttachedShards extends Pick<ShardMemory, 'lanes'> {
 export function attachShards(memory: ShardMemory, clock: Clock): AttachedShards {
   const { shardCount, databaseCount, cold, lanes } = memory;
   renameForClients(memory.commandNames);
-  const control = new Control(memory.control, shardCount);
+  const control = Control.attach(memory.control, shardCount);
   const hash = new KeyHash(...memory.hashSeeds);
   const limits = sharedLimits(control);
   const keyspaces = memory.arenas.map((arena, shard) =>

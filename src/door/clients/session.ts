@@ -36,7 +36,7 @@ export interface SessionParts {
   readonly account: User;
   readonly authenticated: boolean;
   readonly nowMs: number;
-  readonly control: Pick<Control, 'brokenWatches' | 'userRules'>;
+  readonly control: Pick<Control, 'brokenWatches' | 'userOfClient'>;
   /** The door's sessions that watch keys. */
   readonly watchers: Set<Session>;
 }
@@ -176,7 +176,7 @@ export class Session implements Client {
   heedRules(): void {
     const { who } = this;
     who.isRestricted = who.account.isRestricted;
-    this.#control.userRules.userOfClient[this.index] = who.isRestricted ? who.account.number : 0;
+    this.#control.userOfClient[this.index] = who.isRestricted ? who.account.number : 0;
     this.judgeOrdinary();
   }
 

@@ -56,7 +56,7 @@ const shortSleepMs = 2;
 
 export async function runSnapshotThread({ control, logs, reader, form, lateFacts, to, spoolPath }: SnapshotTask): Promise<SnapshotResult> {
   const output: SnapshotOutput = 'path' in to ? new FileOutput(to) : new PortOutput(to);
-  const intake = new Intake(new Control(control, logs.length), logs, new SnapshotReader(reader));
+  const intake = new Intake(Control.attach(control, logs.length), logs, new SnapshotReader(reader));
   const spool = new Spool(spoolPath);
   try {
     const encoder = new SnapshotEncoder(form, (block) => output.put(block));

@@ -132,7 +132,7 @@ export class DoorThreads implements AllDoors, SocketTakers {
     to.now('adoptMovers', [port2]);
     for (const shard of locked) {
       locks.unlock(shard);
-      if (sequence.first(shard) >= 0) locks.wake(shard);
+      if (sequence.first(shard) >= 0) locks.owners.call(shard);
     }
     from.takeNames();
     this.movedCount += positions.length;

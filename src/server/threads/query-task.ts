@@ -12,5 +12,5 @@ export interface QueryTask {
 }
 
 export function serveQueries({ control, shardCount, port }: QueryTask): void {
-  loadIndexCode<IndexCode>().serveQueries(new Control(control, shardCount), new Clock(), port);
+  loadIndexCode<IndexCode>().serveQueries(Control.attach(control, shardCount), new Clock(), port);
 }

@@ -33,10 +33,10 @@ const reserves: Readonly<Record<string, number>> = {
   'src/channel/audience.ts#listBytesMax': 16_384,
   'src/channel/tracked-keys.ts#hashBits': 6,
   'src/channel/control.ts#allowanceBytes': 4096,
-  'src/channel/script-store.ts#byteLength': 2 ** 20,
-  'src/channel/function-store.ts#byteLength': 65_536,
-  'src/channel/definition-store.ts#byteLength': 65_536,
-  'src/channel/user-rules.ts#byteLength': 65_536,
+  'src/channel/script-store.ts#recordsBytes': 2 ** 20,
+  'src/channel/function-store.ts#librariesBytes': 65_536,
+  'src/channel/definition-store.ts#definitionsBytes': 65_536,
+  'src/channel/control.ts#userLinesBytes': 65_536,
   'src/memory/shared-pages.ts#GROWTH_PAGES': 16,
   // Simulated clients are too slow for long pieces of the replication stream.
   'src/server/replication/stream-router.ts#routedCommandsMin': 2,
@@ -92,7 +92,7 @@ function prepare(path: string, source: string, patches: readonly Patch[]): strin
   const redeclare = (place: string, change: (declaration: string) => string): string | undefined => {
     const [file, name] = place.split('#');
     if (file !== path) return undefined;
-    code = replaceOnce(code, new RegExp(`(?<=^|^export |static )(?:const|readonly) ${name} = [^;]+;`, 'gm'), change,
+    code = replaceOnce(code, new RegExp(`(?<=^|^export )const ${name} = [^;]+;`, 'gm'), change,
       `${path} no longer has the constant ${name}. Put its new name into test/sim/platform/program.ts.`);
     return name;
   };

@@ -1,12 +1,13 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Audience, Interest, Topic } from '../../../src/channel/audience.ts';
+import { twoViews } from './two-views.ts';
 
 const matches = (pattern: Uint8Array, offset: number, length: number, channel: Uint8Array): boolean =>
   Buffer.from(pattern.subarray(offset, offset + length)).equals(channel);
 
 function emptyAudience(): Audience {
-  return new Audience(new SharedArrayBuffer(Audience.byteLength), 0);
+  return twoViews((layout) => new Audience(layout))[0];
 }
 
 /** Returns the number of clients and their doors. */

@@ -1,11 +1,8 @@
 import { expect, test } from 'vitest';
-import { FunctionStore, type StoredLibrary } from '../../../src/channel/function-store.ts';
+import { FunctionStore, librariesBytes, type StoredLibrary } from '../../../src/channel/function-store.ts';
+import { twoViews } from './two-views.ts';
 
-/** Two threads' views of the same memory. */
-function twoStores(): [FunctionStore, FunctionStore] {
-  const buffer = new SharedArrayBuffer(FunctionStore.byteLength + 64);
-  return [new FunctionStore(buffer, 64), new FunctionStore(buffer, 64)];
-}
+const twoStores = () => twoViews((layout) => new FunctionStore(layout));
 
 function library(name: string, source: string, ...functions: readonly string[]): StoredLibrary {
   return { name, source, usesOnlyGivenKeys: true, keepsState: false, generation: 0, functions: functions.map((each) => ({ name: each, flags: ['no-writes'] })) };
@@ -26,7 +23,7 @@ test('all threads find the libraries that one has set', () => {
 test('libraries that do not fit are refused, and the others stay', () => {
   const [store] = twoStores();
   store.replace([library('a', 'text', 'f')]);
-  expect(store.replace([library('b', 'x'.repeat(FunctionStore.byteLength))])).toBe(false);
+  expect(store.replace([library('b', 'x'.repeat(librariesBytes))])).toBe(false);
   expect(store.ownerOf('f')?.name).toBe('a');
 });
 

@@ -4,11 +4,12 @@ import { Random } from '../../../src/base/random.ts';
 import { HeaviestKeys, nameBytesMax } from '../../../src/channel/heaviest-keys.ts';
 import { KeyHash } from '../../../src/structures/key-hash.ts';
 import { seed } from '../base/seed.ts';
+import { twoViews } from './two-views.ts';
 
 const hash = new KeyHash(1, 2);
 
 function emptyTable(): HeaviestKeys {
-  return new HeaviestKeys(new SharedArrayBuffer(HeaviestKeys.byteLength), 0);
+  return twoViews((layout) => new HeaviestKeys(layout))[0];
 }
 
 function add(table: HeaviestKeys, name: string, weight: number): void {

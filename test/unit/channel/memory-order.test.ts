@@ -11,7 +11,7 @@ const plainFloats: Record<string, string> = {
   'src/channel/heaviest-keys.ts': 'figures',
   'src/channel/hot-keys.ts': 'figures',
   'src/channel/key-accesses.ts': 'figures',
-  'src/channel/memory-order.ts': 'has the fences',
+  'src/channel/layout.ts': 'makes the views',
   'src/channel/ring.ts': 'the tail hands records over',
   'src/channel/sequence.ts': 'the lock of the sequence or of a shard hands places over',
   'src/channel/shard-locks.ts': 'the time since which a shard is busy is a hint',
@@ -38,7 +38,7 @@ afterEach(() => void vi.restoreAllMocks());
 
 describe('shared memory', () => {
   it('has plain floats only where their order does not matter', () => {
-    const paths = shared.filter(({ code }) => /new Float64Array\([^)]*(buffer|marks|Shared)/i.test(code)).map(({ path }) => path);
+    const paths = shared.filter(({ code }) => /new Float64Array\([^)]*(buffer|marks|Shared)|(?<!new OrderedFloats\()(layout\.floats|floatsOver)\(/i.test(code)).map(({ path }) => path);
     expect(paths.filter((path) => !(path in plainFloats))).toEqual([]);
   });
 });
@@ -46,7 +46,7 @@ describe('shared memory', () => {
 describe('ordered floats', () => {
   const buffer = new SharedArrayBuffer(3 * 64);
   const plain = new Float64Array(buffer);
-  const floats = new OrderedFloats(buffer, 8, 3, 64);
+  const floats = new OrderedFloats(plain.subarray(1), 8);
 
   it.each([['get', () => floats.get(1)], ['lowest', () => floats.lowest()]])('are read between two fences by %s', (_, read) => {
     plain.fill(100);
@@ -65,13 +65,11 @@ describe('ordered floats', () => {
 });
 
 describe('a sequence lock', () => {
-  const lock = new SequenceLock(new SharedArrayBuffer(SequenceLock.byteLength), 0);
+  const lock = new SequenceLock(new Int32Array(new SharedArrayBuffer(8)));
 
   it('rejects what was read during or across a write', () => {
     const before = lock.beginRead();
-    lock.beginWrite();
-    expect(lock.isValid(lock.beginRead())).toBe(false);
-    lock.endWrite();
+    lock.write(() => expect(lock.isValid(lock.beginRead())).toBe(false));
     expect([lock.isValid(before), lock.isValid(lock.beginRead())]).toEqual([false, true]);
   });
 
@@ -82,14 +80,12 @@ describe('a sequence lock', () => {
       vi.restoreAllMocks();
       versions.push(lock.beginRead());
     });
-    lock.beginWrite();
-    lock.endWrite();
+    lock.write(() => undefined);
     expect(versions).toEqual([version + 1]);
 
     atFences(() => {
       vi.restoreAllMocks();
-      lock.beginWrite();
-      lock.endWrite();
+      lock.write(() => undefined);
     });
     expect(lock.isValid(version + 2)).toBe(false);
   });

@@ -1,14 +1,9 @@
 import { expect, test } from 'vitest';
-import { FunctionStore } from '../../../src/channel/function-store.ts';
-import { ScriptKind, ScriptStore, ScriptTrait } from '../../../src/channel/script-store.ts';
+import { recordsBytes, ScriptKind, ScriptStore, ScriptTrait } from '../../../src/channel/script-store.ts';
+import { twoViews } from './two-views.ts';
 
 const digestOf = (n: number): string => String(n).padStart(40, '0');
-
-/** Two threads' views of the same memory. */
-function twoStores(): [ScriptStore, ScriptStore] {
-  const buffer = new SharedArrayBuffer(ScriptStore.byteLength + 64);
-  return [new ScriptStore(buffer, 64), new ScriptStore(buffer, 64)];
-}
+const twoStores = () => twoViews((layout) => new ScriptStore(layout));
 
 test('what one thread adds, others find', () => {
   const [one, other] = twoStores();
@@ -43,7 +38,7 @@ test('the oldest evaluated scripts go, loaded ones stay', () => {
 
 test('evaluated scripts make room; what does not fit beside loaded ones is refused', () => {
   const [store] = twoStores();
-  const text = 'x'.repeat((ScriptStore.byteLength - FunctionStore.byteLength) * 0.4);
+  const text = 'x'.repeat(recordsBytes * 0.4);
   expect(store.add(digestOf(1), { text, traits: 0 })).toBe(true);
   expect(store.add(digestOf(2), { text, traits: ScriptTrait.loaded })).toBe(true);
   expect(store.add(digestOf(3), { text, traits: ScriptTrait.loaded })).toBe(true);

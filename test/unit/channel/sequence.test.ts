@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { maxLaneParts } from '../../../src/channel/records.ts';
 import { Horizon, Sequence } from '../../../src/channel/sequence.ts';
+import { twoViews } from './two-views.ts';
 
 /** Returns one sequence as each of two threads has it. */
 function open(shardCount: number, doorCount: number): [Sequence, Sequence] {
-  const buffer = new SharedArrayBuffer(64 + Sequence.byteLength(shardCount, doorCount));
-  const [one, other] = [0, 1].map(() => new Sequence(buffer, 64, shardCount, doorCount));
-  one!.format();
-  return [one!, other!];
+  const [one, other] = twoViews((layout) => new Sequence(layout, shardCount, doorCount));
+  one.format();
+  return [one, other];
 }
 
 function enqueue(sequence: Sequence, door: number, shards: readonly number[]): number {

@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { ShardLocks } from '../../../src/channel/shard-locks.ts';
+import { twoViews } from './two-views.ts';
 
 /** A sleep that is not ended fails the test by its timeout. */
 const forEverMs = 600_000;
@@ -8,8 +9,7 @@ let door: ShardLocks;
 let worker: ShardLocks;
 
 beforeEach(() => {
-  const buffer = new SharedArrayBuffer(ShardLocks.byteLength(2));
-  [door, worker] = [new ShardLocks(buffer, 0, 2), new ShardLocks(buffer, 0, 2)];
+  [door, worker] = twoViews((layout) => new ShardLocks(layout, 2));
 });
 
 /** Has the worker sleep, and another thread do something right after the worker's last look at its work. */

@@ -6,6 +6,7 @@ import { defaultValues } from '../../../src/config/options.ts';
 import type { ConfigValues } from '../../../src/config/options.ts';
 import type { InfoSource, ShardKeys } from '../../../src/observe/info/info-source.ts';
 import type { ReplicationFigures } from '../../../src/observe/replication-figures.ts';
+import { twoViews } from '../channel/two-views.ts';
 
 export const commandNames = ['get', 'set', 'config', 'debug', 'config|get', 'debug', 'debug'];
 
@@ -39,7 +40,7 @@ export class FakeNode implements InfoSource {
   };
   /** The main thread's door, and one more. */
   readonly threads = { workerPercents: [], movedCount: 0 };
-  readonly doors = { figures: new DoorFigures(new SharedArrayBuffer(DoorFigures.byteLength(2)), 0, 2), links: [], stats: [], each: () => [], ask: () => Promise.resolve([]) };
+  readonly doors = { figures: twoViews((layout) => new DoorFigures(layout, 2))[0], links: [], stats: [], each: () => [], ask: () => Promise.resolve([]) };
   readonly door = {
     loading: false,
     sessions: { count: 3 },

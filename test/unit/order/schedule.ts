@@ -110,7 +110,7 @@ export class Schedule {
   #addWorker(worker: RigWorker): void {
     const { runner, shard } = worker;
     let [isAwake, hasLock] = [false, false];
-    before(this.rig.control.locks, 'wake', (index) => { isAwake ||= index === shard.index; });
+    before(this.rig.control.locks.owners, 'call', (index) => { isAwake ||= index === shard.index; });
     this.#add(false, () => isAwake, () => {
       if (hasLock) {
         shard.serveWaiters();

@@ -25,11 +25,11 @@ function open() {
 test('a worker asks for the lock only if it has something to do', () => {
   const { control: { locks, settings }, work } = open();
   expect(locks.tryLock(0)).toBe(true);
-  locks.wake(0);
+  locks.owners.call(0);
   work[0]!();
   expect(locks.isWanted(0)).toBe(false);
   settings[Setting.maxmemory] = 1;
-  locks.wake(0);
+  locks.owners.call(0);
   work[0]!();
   expect(locks.isWanted(0)).toBe(true);
 });

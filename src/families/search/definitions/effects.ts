@@ -146,9 +146,9 @@ function handlerOf(change: Change, effectsOf: EffectsOf, versionOf?: VersionOf):
 
 function anyHandlerOf(change: Change<Definition>, effectsOf: EffectsOf, versionOf?: VersionOf): Handler {
   return (call) => {
-    const { definitions, userRules } = call.control;
+    const { definitions, userOfClient } = call.control;
     // A user with restrictions has to send FT.CREATE and its kind, which check their rights.
-    if (call.news !== undefined && userRules.userOfClient[call.connection] !== 0) return call.fail(noKeyPermission);
+    if (call.news !== undefined && userOfClient[call.connection] !== 0) return call.fail(noKeyPermission);
     const words = Array.from({ length: call.argc - 1 }, (_, i) => call.latin1(i + 1));
     const before = definitions.all as readonly Definition[];
     try {

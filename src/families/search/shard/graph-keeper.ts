@@ -3,6 +3,7 @@
  * has changed. The files are in `search-graphs` in the data directory, which is the working directory.
  */
 import { crc32 } from 'node:zlib';
+import { Setting } from '../../../channel/control.ts';
 import type { ShardIndexesParts } from '../../../commands/call/indexes.ts';
 import { diskFiles } from '../../../persistence/files.ts';
 import { restoreGraph, saveGraph } from './graph-file.ts';
@@ -52,7 +53,7 @@ export class GraphKeeper {
   #isSaveDue(): boolean {
     const { unsavedCount, linkedCount, hasChores } = this.#vectors;
     const isResting = !hasChores && this.#parts.clock.uptimeMs() - this.#changedAtMs > restMs;
-    return this.#parts.control.definitions.keepsFiles && unsavedCount - this.#failedCount >= Math.max(savedChangesMin, linkedCount * (isResting ? restingShare : busyShare));
+    return this.#parts.control.settings[Setting.indexesKeepFiles] === 1 && unsavedCount - this.#failedCount >= Math.max(savedChangesMin, linkedCount * (isResting ? restingShare : busyShare));
   }
 
   *#save(): Steps {

@@ -269,7 +269,7 @@ function behaveAsWire(wire: Wire): void {
     const worker = new Worker(`
       const { workerData } = require('node:worker_threads');
       import(${JSON.stringify(path)}).then(({ Control }) => {
-        const control = new Control(workerData, 1);
+        const control = Control.attach(workerData, 1);
         while (!control.stopping) control.wakeDoor();
       });`, { eval: true, workerData: control.buffer });
     let rings = 0;
