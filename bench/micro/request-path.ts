@@ -210,7 +210,7 @@ function openDoor(): { door: Door; work: () => boolean } {
     onSlow: () => undefined,
   };
   const partsOf = (index: number): ShardParts => ({
-    ...shared, index, stats: ShardStats.create(rows.length), hotKeys: control.hotKeysOf(index),
+    ...shared, index, stats: ShardStats.create(rows.length),
     lanes: attachLanes([{ requests: links[index]!.requests.memory, replies: links[index]!.replies.memory }]),
   });
   const door = new Door({

@@ -1,14 +1,16 @@
 /**
  * Accounts the time that commands take. A reading of the clock takes about as long as a quick command, so it is read at the end of each
- * stretch of one quick command's executions, and after each slower command.
+ * stretch of one quick command's executions, and after each slower command. Quick commands that a script or EXEC carries share the time
+ * between two readings.
  */
 import { Setting } from '../channel/control.ts';
-import { Counter } from '../channel/shard-stats.ts';
+import { bucketOf, Counter } from '../channel/shard-stats.ts';
 import type { Call } from '../commands/call/call.ts';
 import { quickArgcOf } from '../commands/table/table.ts';
 import { type CommandUse, countsKeys, countsTime } from './command-use.ts';
-import { QuickParts } from './quick-parts.ts';
 import type { ShardParts } from './shard-parts.ts';
+
+const quickPartsMax = 64;
 
 export class Accounting {
   /** The clock's last reading. */
@@ -22,7 +24,10 @@ export class Accounting {
   readonly #parts: ShardParts;
   readonly #call: Call;
   readonly #use: CommandUse;
-  readonly #quickParts = new QuickParts();
+  /** The quick commands that have been carried since `#partsFromMs`. */
+  readonly #quickParts = new Int32Array(quickPartsMax);
+  #quickPartCount = 0;
+  #partsFromMs = 0;
 
   constructor(parts: ShardParts, call: Call, use: CommandUse) {
     this.#parts = parts;
@@ -33,12 +38,12 @@ export class Accounting {
 
   /** Reads the clock after time that was no command's. */
   startOver(): void {
-    this.nowMs = this.#quickParts.fromMs = this.#parts.clock.now();
+    this.nowMs = this.#partsFromMs = this.#parts.clock.now();
   }
 
   /** Goes on from another shard's last reading, which this thread has just taken. */
   continueFrom(other: Accounting): void {
-    this.nowMs = this.#quickParts.fromMs = other.nowMs;
+    this.nowMs = this.#partsFromMs = other.nowMs;
   }
 
   /** Whether each command of the run in hand has its time read by itself. */
@@ -70,33 +75,44 @@ export class Accounting {
    */
   beginPart(): boolean {
     const { argc, id } = this.#call;
-    const quickParts = this.#quickParts;
-    const { clock, control, stats } = this.#parts;
+    const { clock, control } = this.#parts;
     const isQuick = this.extras === 0 && !this.isInternal && argc <= quickArgcOf[id]! && control.settings[Setting.slowerThanUs] !== 0;
-    if (!quickParts.isEmpty && (!isQuick || quickParts.isFull)) quickParts.end(clock.now(), stats, control);
+    if (this.#quickPartCount > 0 && (!isQuick || this.#quickPartCount === quickPartsMax)) this.#endQuickParts(clock.now());
     return isQuick;
   }
 
   endQuickPart(): void {
-    this.#quickParts.add(this.#call.id);
+    this.#quickParts[this.#quickPartCount++] = this.#call.id;
   }
 
   endSlowPart(): void {
-    const quickParts = this.#quickParts;
     const carrierMs = this.nowMs;
-    this.nowMs = quickParts.fromMs;
+    this.nowMs = this.#partsFromMs;
     this.#account(this.#call.id, 1);
     this.nowMs = carrierMs;
+  }
+
+  #endQuickParts(nowMs: number): void {
+    const { stats, control } = this.#parts;
+    const us = Math.max(0, ((nowMs - this.#partsFromMs) * 1000) / this.#quickPartCount);
+    const bucket = control.settings[Setting.latencyTracking] === 1 ? bucketOf(us) : -1;
+    for (let i = 0; i < this.#quickPartCount; i++) {
+      stats.countCalls(this.#quickParts[i]!, 1, us);
+      if (bucket >= 0) stats.countLatencyIn(bucket, this.#quickParts[i]!, 1);
+    }
+    stats.f64[Counter.commandsProcessed]! += this.#quickPartCount;
+    this.#quickPartCount = 0;
+    this.#partsFromMs = nowMs;
   }
 
   /** Reads the clock, and accounts the time since its last reading to `count` commands `id`, as far as clients have called them. */
   #account(id: number, count: number): void {
     const { stats, callStats = stats, clock, control } = this.#parts;
     const now = clock.now();
-    if (!this.#quickParts.isEmpty) this.#quickParts.end(now, stats, control);
+    if (this.#quickPartCount > 0) this.#endQuickParts(now);
     const passedUs = Math.max(0, (now - this.nowMs) * 1000);
     const calls = count - this.uncalled;
-    this.nowMs = this.#quickParts.fromMs = now;
+    this.nowMs = this.#partsFromMs = now;
     this.#use.passedUs[0] = passedUs;
     this.uncalled = 0;
     if (calls === 0 || this.isInternal) return;

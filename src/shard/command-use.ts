@@ -44,8 +44,8 @@ export class CommandUse {
   }
 
   get #keys(): KeyUse {
-    const { index, clock, control, keyspaces, hotKeys } = this.#shard;
-    return (this.#keysOfShards[index] ??= new KeyUse(hotKeys ?? [], control.keyAccessesOf(index), keyspaces[index]!, clock));
+    const { index, clock, control, keyspaces } = this.#shard;
+    return (this.#keysOfShards[index] ??= new KeyUse(control.hotKeysOf(index), control.keyAccessesOf(index), keyspaces[index]!, clock));
   }
 
   /** Whether keys are counted for a sample of the runs, which `begin` draws. */

@@ -5,7 +5,7 @@
  * Where the walk is stands in the log (effects/tap.ts): under a lease another thread goes on with it.
  */
 import type { EffectLog } from '../effects/effect-log.ts';
-import { endWalk, PartWord, readWalk, setWalk, type TapOptions, type WalkPlace } from '../effects/tap.ts';
+import { endWalk, isWalkOver, PartWord, readWalk, setWalk, type TapOptions, type WalkPlace } from '../effects/tap.ts';
 import { fieldExpiryFlag, typeOf, valueLength, ValueType } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { partsEnd } from '../keyspace/value-parts.ts';
@@ -13,6 +13,7 @@ import { mayGoCold } from '../persistence/cold-values.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { scanEnd } from '../structures/scan-end.ts';
 import { touchRecords } from '../structures/touch-records.ts';
+import type { SavedKeys } from './saved-keys.ts';
 
 /** A step ends after so many keys or so, or with the bucket in which it has come to so many bytes. */
 const stepKeys = 64;
@@ -27,9 +28,8 @@ export type WalkPath = Pick<TapOptions, 'slots' | 'databases'>;
 export interface KeyOutput {
   /** The position of the log's writer. */
   readonly position: number;
-  /** Whether some keys were written before their turn, and whether this is one of them. */
-  readonly hasEarly: boolean;
-  isEarly(db: number, slot: number, hash: number): boolean;
+  /** The keys that were written before their turn. */
+  readonly early?: SavedKeys;
   write(db: number, entry: number): void;
   /** Writes the part of a key at `position` (keyspace/value-parts.ts). Returns the position of the next part. */
   writePart(db: number, entry: number, position: number): number;
@@ -54,6 +54,12 @@ export class KeyWalk {
     this.#log = log;
     this.#path = path;
     this.#output = output;
+  }
+
+  /** Whether there is something to walk through, and the log is at most half full. */
+  get mayStep(): boolean {
+    const log = this.#log;
+    return !isWalkOver(log) && !log.isLost && log.freeBytes >= log.capacityBytes / 2;
   }
 
   /** Whether a key is being written in parts. */
@@ -148,9 +154,9 @@ export class KeyWalk {
 
   /** A key may come again: its table has shrunk since the step before, or that step has ended within its bucket. */
   #isDue({ database, slot, position }: WalkPlace, entry: number): boolean {
-    if (position === 0 && !this.#output.hasEarly) return true;
+    if (position === 0 && (this.#output.early?.count ?? 0) === 0) return true;
     const hash = this.#hashOf(entry);
-    return hash >= position && !this.#output.isEarly(database, slot, hash | 0);
+    return hash >= position && this.#output.early?.has(database, slot, hash | 0) !== true;
   }
 
   /** Returns the hash of a key as a position of the walk. */

@@ -64,8 +64,6 @@ export class ShardDuties {
   readonly #indexes: IndexUpkeep;
   readonly #pageReturn: PageReturn;
   readonly #runner: Runner;
-  /** Whether data is being loaded beside the shard's own, of which its orders keep the state. */
-  #isLoading = false;
   #secondsSinceShrink = 0;
   /** The shard's place in the sequence at the last pause, and when commands were last seen to have come behind it. */
   #seenPlace = 0;
@@ -91,7 +89,7 @@ export class ShardDuties {
 
   /** Whether no other worker could go on with the shard. */
   get hasState(): boolean {
-    return this.keepsLibraries || this.#isLoading || this.taps.areOpen || this.#shard.isMidway || this.#control.locks.longCount(this.index, false) > 0;
+    return this.keepsLibraries || this.#orders.isLoading || this.taps.areOpen || this.#shard.isMidway || this.#control.locks.longCount(this.index, false) > 0;
   }
 
   /** Whether a step may find something to do. */
@@ -117,8 +115,6 @@ export class ShardDuties {
 
   executeOrder(order: NumberedOrder): void {
     const { post } = this.#parts;
-    if (order.order === 'stage-dump' || order.order === 'set-aside') this.#isLoading = true;
-    if (order.order === 'end-staging' || order.order === 'end-aside') this.#isLoading = false;
     if (order.order === 'ask-indexes') this.#indexes.ask(order.question, (result) => post({ kind: 'order', number: order.number, shard: this.index, result }));
     else post({ ...this.#orders.execute(order), shard: this.index });
   }

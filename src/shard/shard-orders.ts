@@ -5,8 +5,8 @@
 import type { Clock } from '../base/clock.ts';
 import { keySlot } from '../base/crc16.ts';
 import type { EffectLog } from '../effects/effect-log.ts';
-import type { HotKeyFigures, HotKeyQuestion, HotKeyWish } from '../channel/hot-keys.ts';
-import type { KeyWindow, KeyWindowWish } from '../channel/key-accesses.ts';
+import type { HotKeyQuestion, HotKeyWish } from '../channel/hot-keys.ts';
+import type { KeyWindowWish } from '../channel/key-accesses.ts';
 import { noEffects } from '../effects/effects.ts';
 import type { TapHandle } from '../effects/tap.ts';
 import { noKeyWaits } from '../commands/call/key-waits.ts';
@@ -16,10 +16,9 @@ import type { CommandHost } from '../commands/call/command-host.ts';
 import type { ShardCommand } from '../commands/table/command.ts';
 import { firstKeyOf, lookup, lookupSubcommand, Place, placeOf, rows } from '../commands/table/table.ts';
 import { payer } from '../keyspace/accounts.ts';
-import type { Keyspace } from '../keyspace/keyspace.ts';
-import { slotCount } from '../keyspace/keyspace.ts';
+import { type Keyspace, slotCount } from '../keyspace/keyspace.ts';
 import { Arrival, filesWith } from '../persistence/arrival.ts';
-import { type BatchCut, cutIncomplete } from '../persistence/batch-cut.ts';
+import { cutIncomplete } from '../persistence/batch-cut.ts';
 import { type BatchSurvey, surveyShard } from '../persistence/batch-survey.ts';
 import { readableError } from '../persistence/file-error.ts';
 import { diskFiles } from '../persistence/files.ts';
@@ -33,9 +32,9 @@ import { BufferSink } from '../protocol/buffer-sink.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
 import { emitKeyspace, emitNodeWide } from './base-emitter.ts';
 import { reliefWhileLoading } from '../eviction/cold-shift.ts';
-import { measureSlots, type SlotMeasurement, type SlotMeasures } from './slot-memory.ts';
+import { measureSlots, type SlotMeasurement } from './slot-memory.ts';
 import { KeyIntake } from './key-intake.ts';
-import { type KeySizes, scanKeySizes, type SizeCursor } from './key-sizes.ts';
+import { scanKeySizes, type SizeCursor } from './key-sizes.ts';
 import { scriptsOf } from './shard-scripts.ts';
 import type { StreamHandle } from './stream-output.ts';
 import type { Taps } from './taps.ts';
@@ -45,52 +44,12 @@ const stagingMs = 3;
 /** Memory is measured in steps of so many blocks, for a fraction of a millisecond, in which commands wait. */
 const blocksPerMeasurement = 2048;
 
+type Handlers = ShardOrders['handlers'];
+
+/** The name of a handler with what that takes, or a question to the shard's indexes, which answer when they are done (index-upkeep.ts). */
 export type ShardOrder =
-  /** Answered as soon as the shard is there. */
-  | { readonly order: 'hello' }
-  /** Begins to write keys and effects for a reader, or ends it (effects/tap.ts). */
-  | { readonly order: 'open-tap'; readonly tap: TapHandle }
-  | { readonly order: 'close-tap'; readonly id: string }
-  /** Begins to write effects for replicas, marks a moment in them, or ends them with it (effects/stream-log.ts). */
-  | { readonly order: 'open-stream'; readonly stream: StreamHandle }
-  | { readonly order: 'mark-stream' | 'close-stream'; readonly moment: number }
-  /** Looks for batches and transactions in the shard's share of the logs. Answers with BatchSurveys. */
-  | { readonly order: 'survey'; readonly plan: OwnPlan }
-  /** Cuts those that are incomplete from all logs, so one shard is given it. Answers with a BatchCut if there are any. */
-  | { readonly order: 'cut'; readonly plan: OwnPlan; readonly surveys: readonly BatchSurvey[] }
-  /** Reads the shard's share of the logs; answers with reports. */
-  | { readonly order: 'load'; readonly plan: OwnPlan }
-  /** Takes the shard's keys from dump.rdb. Answers with a DumpReport. */
-  | { readonly order: 'load-dump'; readonly plan: DumpPlan }
-  /**
-   * Begins to take the shard's keys from such a file into the hidden databases, or goes on for a moment: commands are served in
-   * between. Answers with a DumpReport at the end, before that with nothing. The file may still be coming: `arrival` is of an Arrival.
-   */
-  | { readonly order: 'stage-dump'; readonly plan: DumpPlan; readonly arrival: SharedArrayBuffer }
-  /** Ends that. With `isWanted` what has come takes the place of the data before. The order can be repeated. */
-  | { readonly order: 'end-staging'; readonly isWanted: boolean }
-  /** Keeps all data in the hidden databases, while other data is loaded in its place. */
-  | { readonly order: 'set-aside' }
-  /** Ends that. With `isWanted` the data that was kept comes back in place of the other. The order can be repeated. */
-  | { readonly order: 'end-aside'; readonly isWanted: boolean }
-  /** Makes the shard's log, which it has loaded, ready to be continued. Answers with a LogTarget. */
-  | { readonly order: 'repair-log'; readonly plan: OwnPlan; readonly report: LogReport }
-  /** Writes the shard's whole content as the base of a new log, and logs to it from here on. Answers with a LogTarget. */
-  | { readonly order: 'begin-log'; readonly root: string; readonly appendFilename: string; readonly generation: number; readonly foldedId: number }
-  /** Adds up the memory of slots, for a bounded time. Answers with SlotMeasures. */
-  | { readonly order: 'measure-slots'; readonly measurement: SlotMeasurement }
-  /** Takes a step of the scan for large keys. Answers with KeySizes. */
-  | { readonly order: 'scan-key-sizes'; readonly cursor: SizeCursor; readonly largestCount: number }
-  /** Counts hot keys anew for one of `hotKeyUsers`, by its place there. */
-  | { readonly order: 'count-hot-keys'; readonly user: number; readonly wish: HotKeyWish }
-  /** Tells of the hot keys counted so far. Answers with HotKeyFigures. */
-  | { readonly order: 'tell-hot-keys'; readonly user: number; readonly question: HotKeyQuestion }
-  /** Begins the next window in which the uses of keys are counted. Answers with the KeyWindow that this ends. */
-  | { readonly order: 'turn-key-window'; readonly wish: KeyWindowWish }
-  /** Hands a question to the shard's indexes, which answer when they are done (index-upkeep.ts). */
-  | { readonly order: 'ask-indexes'; readonly question: unknown }
-  /** Logs from here on; nowhere with generation 0. */
-  | { readonly order: 'log-to'; readonly generation: number; readonly sequence: number };
+  | { [Name in keyof Handlers]: { readonly order: Name } & (Parameters<Handlers[Name]> extends [infer Taken] ? Readonly<Taken> : unknown) }[keyof Handlers]
+  | { readonly order: 'ask-indexes'; readonly question: unknown };
 
 /** An order with a number, which the answer has too. */
 export type NumberedOrder = ShardOrder & { readonly number: number };
@@ -98,7 +57,7 @@ export type NumberedOrder = ShardOrder & { readonly number: number };
 export interface OrderAnswer {
   readonly kind: 'order';
   readonly number: number;
-  readonly result: BatchSurvey[] | BatchCut | LogReport[] | DumpReport | LogTarget | SlotMeasures | KeySizes | HotKeyFigures | KeyWindow | undefined;
+  readonly result: ReturnType<Handlers[keyof Handlers]>;
   /** Undefined if all went well. */
   readonly failure: string | undefined;
   /** A defect of ours that has harmed nothing. */
@@ -109,6 +68,8 @@ export interface OrderAnswer {
 const looks: ReadonlySet<ShardOrder['order']> = new Set(['begin-log', 'count-hot-keys', 'measure-slots', 'scan-key-sizes', 'tell-hot-keys', 'turn-key-window']);
 
 export class ShardOrders {
+  /** Whether the hidden databases are in use, since other data is loaded beside the shard's own. */
+  isLoading = false;
   readonly #keyspace: Keyspace;
   readonly #log: EffectLog;
   readonly #taps: Taps;
@@ -118,8 +79,6 @@ export class ShardOrders {
   readonly #clock: Clock;
   readonly #relieve: () => void;
   #staging: DumpLoad | undefined;
-  /** Whether the hidden databases keep the data while other data is loaded. */
-  #isAside = false;
 
   constructor(keyspace: Keyspace, log: EffectLog, taps: Taps, context: Omit<CallContext, 'reply'>, clock: Clock) {
     this.#clock = clock;
@@ -130,87 +89,68 @@ export class ShardOrders {
     this.#call = new Call({ ...context, reply: new ReplyWriter(this.#replies) }, noEffects);
   }
 
-  execute(order: NumberedOrder): OrderAnswer {
+  readonly handlers = {
+    /** Answers as soon as the shard is there. */
+    'hello': () => undefined,
+    /** Begins to write keys and effects for a reader, or ends it (effects/tap.ts). */
+    'open-tap': ({ tap }: { tap: TapHandle }) => this.#taps.open(tap),
+    'close-tap': ({ id }: { id: string }) => this.#taps.close(id),
+    /** Begins to write effects for replicas, marks a moment in them, or ends them with it (effects/stream-log.ts). */
+    'open-stream': ({ stream }: { stream: StreamHandle }) => this.#taps.stream.open(stream),
+    'mark-stream': ({ moment }: { moment: number }) => this.#taps.stream.markMoment(moment),
+    'close-stream': ({ moment }: { moment: number }) => this.#taps.stream.close(moment),
+    /** Looks for batches and transactions in the shard's share of the logs. */
+    'survey': ({ plan }: { plan: OwnPlan }) => surveyShard(diskFiles, plan, this.#keyspace.shard),
+    /** Cuts those that are incomplete from all logs, so one shard is given it. */
+    'cut': ({ plan, surveys }: { plan: OwnPlan; surveys: readonly BatchSurvey[] }) => cutIncomplete(diskFiles, plan, surveys),
+    /** Reads the shard's share of the logs. */
+    'load': ({ plan }: { plan: OwnPlan }) => loadShard(diskFiles, plan, this.#keyspace.shard, this.#replayTarget()),
+    /** Takes the shard's keys from dump.rdb. */
+    'load-dump': ({ plan }: { plan: DumpPlan }) => this.#loadDump(plan),
+    /** Takes keys from such a file into the hidden databases, for a moment each time, and reports at the end. The file may still be coming. */
+    'stage-dump': ({ plan, arrival }: { plan: DumpPlan; arrival: SharedArrayBuffer }) => this.#stage(plan, new Arrival(arrival)),
+    /** Keeps all data in the hidden databases, while other data is loaded in its place. */
+    'set-aside': () => {
+      this.#exchangeDatabases();
+      this.isLoading = true;
+    },
+    /** Ends either. With `isWanted` what is in the hidden databases takes the place of the other data. The order can be repeated. */
+    'end-load': ({ isWanted }: { isWanted: boolean }) => this.#endLoad(isWanted),
+    /** Makes the shard's log, which it has loaded, ready to be continued. */
+    'repair-log': ({ plan, report }: { plan: OwnPlan; report: LogReport }) => repairLog(diskFiles, plan, report),
+    /** Writes the shard's whole content as the base of a new log, and logs to it from here on. */
+    'begin-log': (place: { root: string; appendFilename: string; generation: number; foldedId: number }) => {
+      const { shard } = this.#keyspace;
+      const target = createShardLog(diskFiles, { ...place, shard }, place.foldedId, (effects) => {
+        if (shard === 0) emitNodeWide(this.#call.control, effects);
+        emitKeyspace(this.#keyspace, effects);
+      });
+      this.#log.switchFile(target.generation, target.sequence);
+      return target;
+    },
+    /** Logs from here on; nowhere with generation 0. */
+    'log-to': ({ generation, sequence }: LogTarget) => this.#log.switchFile(generation, sequence),
+    /** Adds up the memory of slots, for a bounded time. */
+    'measure-slots': ({ measurement }: { measurement: SlotMeasurement }) => measureSlots(this.#keyspace, measurement, blocksPerMeasurement),
+    /** Takes a step of the scan for large keys. */
+    'scan-key-sizes': ({ cursor, largestCount }: { cursor: SizeCursor; largestCount: number }) => scanKeySizes(this.#keyspace, cursor, largestCount),
+    /** Counts hot keys anew for one of `hotKeyUsers`, by its place there, or tells of those counted so far. */
+    'count-hot-keys': ({ user, wish }: { user: number; wish: HotKeyWish }) => this.#call.control.hotKeysOf(this.#keyspace.shard)[user]!.begin(wish),
+    'tell-hot-keys': ({ user, question }: { user: number; question: HotKeyQuestion }) => this.#call.control.hotKeysOf(this.#keyspace.shard)[user]!.tell(question),
+    /** Ends a window in which the uses of keys are counted, and begins the next. */
+    'turn-key-window': ({ wish }: { wish: KeyWindowWish }) => this.#call.control.keyAccessesOf(this.#keyspace.shard).turn(wish, this.#clock.now()),
+  };
+
+  execute(order: Exclude<NumberedOrder, { order: 'ask-indexes' }>): OrderAnswer {
     this.#call.setTime(0, this.#clock.now());
     const answer = { kind: 'order', number: order.number, result: undefined, failure: undefined } as const;
     try {
-      return { ...answer, result: this.#carryOut(order) };
+      return { ...answer, result: this.handlers[order.order](order as never) };
     } catch (error) {
       const readable = readableError(error);
       if (readable instanceof PersistenceError) return { ...answer, failure: readable.message };
       if (looks.has(order.order)) return { ...answer, defect: error };
       throw error;
-    }
-  }
-
-  #carryOut(order: ShardOrder): OrderAnswer['result'] {
-    const { shard } = this.#keyspace;
-    switch (order.order) {
-      case 'hello':
-      case 'ask-indexes':
-        return undefined;
-      case 'open-tap':
-        this.#taps.open(order.tap);
-        return undefined;
-      case 'close-tap':
-        this.#taps.close(order.id);
-        return undefined;
-      case 'open-stream':
-        this.#taps.stream.open(order.stream);
-        return undefined;
-      case 'mark-stream':
-      case 'close-stream':
-        this.#taps.stream.markMoment(order.moment);
-        if (order.order === 'close-stream') this.#taps.stream.close();
-        return undefined;
-      case 'survey':
-        return surveyShard(diskFiles, order.plan, shard);
-      case 'cut':
-        return cutIncomplete(diskFiles, order.plan, order.surveys);
-      case 'load':
-        return loadShard(diskFiles, order.plan, shard, this.#replayTarget());
-      case 'load-dump':
-        return this.#loadDump(order.plan);
-      case 'stage-dump':
-        return this.#stage(order.plan, new Arrival(order.arrival));
-      case 'end-staging':
-        this.#staging?.close();
-        if (this.#staging !== undefined) this.#emptyHidden(order.isWanted);
-        this.#staging = undefined;
-        return undefined;
-      case 'set-aside':
-        this.#exchangeDatabases();
-        this.#isAside = true;
-        return undefined;
-      case 'end-aside':
-        if (this.#isAside) this.#emptyHidden(order.isWanted);
-        this.#isAside = false;
-        return undefined;
-      case 'repair-log':
-        return repairLog(diskFiles, order.plan, order.report);
-      case 'begin-log': {
-        const { root, appendFilename, generation, foldedId } = order;
-        const target = createShardLog(diskFiles, { root, generation, shard, appendFilename }, foldedId, (effects) => {
-          if (shard === 0) emitNodeWide(this.#call.control, effects);
-          emitKeyspace(this.#keyspace, effects);
-        });
-        this.#log.switchFile(target.generation, target.sequence);
-        return target;
-      }
-      case 'measure-slots':
-        return measureSlots(this.#keyspace, order.measurement, blocksPerMeasurement);
-      case 'scan-key-sizes':
-        return scanKeySizes(this.#keyspace, order.cursor, order.largestCount);
-      case 'count-hot-keys':
-        this.#call.control.hotKeysOf(shard)[order.user]!.begin(order.wish);
-        return undefined;
-      case 'tell-hot-keys':
-        return this.#call.control.hotKeysOf(shard)[order.user]!.tell(order.question);
-      case 'turn-key-window':
-        return this.#call.control.keyAccessesOf(shard).turn(order.wish, this.#clock.now());
-      case 'log-to':
-        this.#log.switchFile(order.generation, order.sequence);
-        return undefined;
     }
   }
 
@@ -228,6 +168,7 @@ export class ShardOrders {
     const { databaseCount, shard } = this.#keyspace;
     this.#staging ??= new DumpLoad(filesWith(arrival, diskFiles), plan, shard, this.#intake(plan, databaseCount));
     const load = this.#staging;
+    this.isLoading = true;
     for (const endMs = this.#clock.now() + stagingMs; this.#clock.now() < endMs && !arrival.isNear(load.offset);) {
       const report = load.step();
       if (report !== undefined) return report;
@@ -244,11 +185,14 @@ export class ShardOrders {
     }, this.#relieve);
   }
 
-  /** Removes what is in the hidden databases; with `isWanted` they take the place of the others before. */
-  #emptyHidden(isWanted: boolean): void {
+  #endLoad(isWanted: boolean): void {
     const { databaseCount } = this.#keyspace;
+    if (!this.isLoading) return;
+    this.#staging?.close();
     if (isWanted) this.#exchangeDatabases();
     for (let db = 0; db < databaseCount; db++) this.#keyspace.unlinkDatabase(db + databaseCount);
+    this.#staging = undefined;
+    this.isLoading = false;
   }
 
   /**

@@ -2,7 +2,6 @@
 import type { Clock } from '../base/clock.ts';
 import type { Random } from '../base/random.ts';
 import type { Control } from '../channel/control.ts';
-import type { HotKeys } from '../channel/hot-keys.ts';
 import type { BigRequest } from '../channel/records.ts';
 import type { ShardStats } from '../channel/shard-stats.ts';
 import type { Call } from '../commands/call/call.ts';
@@ -42,8 +41,6 @@ export interface ShardParts {
   stats: ShardStats;
   /** Where calls and their times are counted instead: a door has its own figures, which no other core writes. */
   readonly callStats?: ShardStats | undefined;
-  /** Where hot keys are counted, in the order of `hotKeyUsers`. Absent where clients' commands are not executed. */
-  hotKeys?: readonly HotKeys[] | undefined;
   readonly clock: Clock;
   readonly random: Random;
   /** Absent in doors. */

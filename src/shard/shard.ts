@@ -120,7 +120,7 @@ export class Shard {
         call.effects = before;
       },
       noteUncalled: () => { accounting.uncalled++; },
-      keepFromReplicas: (isKept) => parts.stream?.withhold(isKept),
+      keepFromReplicas: (isKept) => parts.stream?.effects.withhold(isKept),
       get scripts() { return scripts(call); },
     };
   }
@@ -129,13 +129,12 @@ export class Shard {
    * Makes this the object of another shard, between two parts. Under a light load each part is for another shard, whose own object would have
    * left the processor's cache. It is not for workers, nor for shards with values on disk: those keep state here.
    */
-  moveTo({ index, lanes, hotKeys, stats, stream }: ShardParts): this {
+  moveTo({ index, lanes, stats, stream }: ShardParts): this {
     const parts = this.#parts;
     this.index = parts.index = index;
     this.#keyspace = parts.keyspaces[index]!;
     this.#effects = this.#stream.effects = parts.effectWriters[index]!;
     parts.lanes = lanes;
-    parts.hotKeys = hotKeys;
     parts.stats = stats;
     parts.stream = stream;
     this.call.moveToShard(index, stats, stream);
@@ -244,13 +243,13 @@ export class Shard {
     const effectCount = effects.count;
     this.#accounting.continueFrom(before.#accounting);
     call.hold(i32, loop.run + runWord.shards, count);
-    if (count > 0) stream?.beginJoint();
+    if (count > 0 && stream?.isOpen === true) stream.effects.beginJoint();
     this.#chooseEffects(this.#effects.enabled && (count > 0 || (traits & Trait.marked) !== 0) ? effects : this.#effects);
     loop.forgetContext();
     loop.executeRun();
     loop.endStretch();
     if (effects.count !== effectCount && (traits & Trait.writes) !== 0) this.#stream.noteEffects();
-    stream?.endJoint();
+    stream?.effects.endJoint();
     this.#endRun();
     taps?.publish(call.participants);
     call.hold(i32, 0, 0);

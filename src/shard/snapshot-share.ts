@@ -7,8 +7,11 @@
  * All state that outlives a command is in the log and in the shard's memory: under a lease another thread saves keys here.
  */
 import { ColdReadError } from '../cold/cold-files.ts';
+import type { ChangedKey } from '../effects/changed-key.ts';
 import type { EffectLog } from '../effects/effect-log.ts';
 import { EffectWriter } from '../effects/effect-writer.ts';
+import type { KeyEvent } from '../effects/key-events.ts';
+import { type EffectReader, isToldBefore } from '../effects/shared-effects.ts';
 import { loseSnapshot, type SnapshotHandle, SnapshotLoss, type SnapshotReader, SnapshotWord, type UseNotes } from '../effects/snapshot-logs.ts';
 import { hasPassed, isWalkOver, readWalk, type WalkPlace } from '../effects/tap.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
@@ -22,8 +25,11 @@ import { KeyWalk } from './key-walk.ts';
 import { PartEmitter } from '../commands/part-emitter.ts';
 import { SavedKeys } from './saved-keys.ts';
 
-export class SnapshotShare {
-  readonly log: EffectLog;
+/** So many keys are saved at once when whole databases are about to change. With more the snapshot is lost. */
+const keysAtOnceMax = 20_000;
+
+export class SnapshotShare implements EffectReader {
+  readonly #log: EffectLog;
   readonly #keyspace: Keyspace;
   readonly #reader: SnapshotReader;
   readonly #handle: SnapshotHandle;
@@ -35,8 +41,17 @@ export class SnapshotShare {
   readonly #place: WalkPlace = { database: 0, slot: 0, position: 0 };
   readonly #found = new AddressList();
 
+  /** Prepares for a change of whole databases, with all shards held: saves the keys that are left, or gives the snapshot up if these are many. */
+  static keepAll(shares: readonly SnapshotShare[]): void {
+    const areFew = shares.reduce((sum, share) => sum + share.#keysLeft(), 0) <= keysAtOnceMax;
+    for (const share of shares) {
+      if (areFew) while (!isWalkOver(share.#log) && !share.#log.isLost) share.#goOn();
+      else share.changeDatabases();
+    }
+  }
+
   constructor(keyspace: Keyspace, log: EffectLog, reader: SnapshotReader, handle: SnapshotHandle) {
-    this.log = log;
+    this.#log = log;
     this.#keyspace = keyspace;
     this.#reader = reader;
     this.#handle = handle;
@@ -45,12 +60,10 @@ export class SnapshotShare {
     this.#pieces.dialect = handle.dialect;
     this.#commands = new CommandPieces(this.#pieces);
     this.#commandParts = new PartEmitter(keyspace, this.#commands);
-    const saved = new SavedKeys(keyspace.arena, log);
-    this.#saved = saved;
+    this.#saved = new SavedKeys(keyspace.arena, log);
     this.#walk = new KeyWalk(keyspace, log, handle, {
       get position() { return writer.position; },
-      get hasEarly() { return saved.count > 0; },
-      isEarly: (db, slot, hash) => saved.has(db, slot, hash),
+      early: this.#saved,
       write: (db, entry) => this.#save(db, entry),
       writePart: (db, entry, position) => this.#savePart(db, entry, position),
       end: () => this.publish(),
@@ -68,33 +81,35 @@ export class SnapshotShare {
     this.#pieces.endRecord();
   }
 
-  get isOver(): boolean {
-    return isWalkOver(this.log);
+  /** Goes on for some dozens of keys, or for a part of one. Returns false if there is nothing to do, or no room for it. */
+  step(): boolean {
+    const mayStep = this.#walk.mayStep && Atomics.load(this.#log.words, SnapshotWord.isHeld) === 0;
+    if (mayStep) this.#goOn();
+    return mayStep;
   }
 
-  /** Whether there is something to walk through, and room for it. */
-  get canWalk(): boolean {
-    const { log } = this;
-    return !isWalkOver(log) && !log.isLost && Atomics.load(log.words, SnapshotWord.isHeld) === 0 && log.freeBytes >= log.capacityBytes / 2;
+  /** A key that has changed and was not saved before would be wrong in the snapshot: better none than that. */
+  change(event: KeyEvent, key: ChangedKey): undefined {
+    const { db, slot, bytes, offset, length } = key;
+    if (isToldBefore(event, key)) this.keep(db, slot, bytes, offset, length);
+    else if (!this.#isSaved(db, slot, bytes, offset, length)) loseSnapshot(this.#log, SnapshotLoss.keyMissed);
   }
 
-  /** Goes on for some dozens of keys, or for a part of one. */
-  walk(): void {
+  changeDatabases(): void {
+    if (!isWalkOver(this.#log)) loseSnapshot(this.#log, SnapshotLoss.databasesChanged);
+  }
+
+  #goOn(): void {
     this.#walk.step();
-    if (!isWalkOver(this.log)) return;
+    if (!isWalkOver(this.#log)) return;
     this.#reader.interrupt();
     this.#saved.drop();
   }
 
-  /** Goes on to the end, however long it takes. */
-  finish(): void {
-    while (!isWalkOver(this.log) && !this.log.isLost) this.walk();
-  }
-
-  /** The most keys that may still have to be saved. */
-  get keysLeft(): number {
-    if (isWalkOver(this.log)) return 0;
-    readWalk(this.log, this.#place);
+  /** Returns the most keys that may still have to be saved. */
+  #keysLeft(): number {
+    if (isWalkOver(this.#log)) return 0;
+    readWalk(this.#log, this.#place);
     let count = 0;
     for (let db = this.#place.database; db < this.#keyspace.databaseCount; db++) {
       if (this.#handle.databases[db] === 1) count += this.#keyspace.keyCount(db);
@@ -104,7 +119,7 @@ export class SnapshotShare {
 
   /** The key is about to change: it is saved now, unless it has been. */
   keep(db: number, slot: number, key: Uint8Array, offset: number, length: number): void {
-    if (this.isSaved(db, slot, key, offset, length)) return;
+    if (this.#isSaved(db, slot, key, offset, length)) return;
     const hash = this.#keyspace.hashOf(key, offset, length);
     if (this.#walk.isWithin(db, slot, hash)) {
       this.#walk.settle();
@@ -114,7 +129,7 @@ export class SnapshotShare {
       this.#saved.add(db, slot, hash);
     } catch (error) {
       if (!(error instanceof ArenaFullError)) throw error;
-      loseSnapshot(this.log, SnapshotLoss.noMemory);
+      loseSnapshot(this.#log, SnapshotLoss.noMemory);
       return;
     }
     const found = this.#found;
@@ -124,15 +139,15 @@ export class SnapshotShare {
   }
 
   /** Whether what happens to the key now is of no concern to the snapshot. */
-  isSaved(db: number, slot: number, key: Uint8Array, offset: number, length: number): boolean {
-    if (this.#handle.slots[slot] !== 1 || this.#handle.databases[db] !== 1 || isWalkOver(this.log) || this.log.isLost) return true;
+  #isSaved(db: number, slot: number, key: Uint8Array, offset: number, length: number): boolean {
+    if (this.#handle.slots[slot] !== 1 || this.#handle.databases[db] !== 1 || isWalkOver(this.#log) || this.#log.isLost) return true;
     const hash = this.#keyspace.hashOf(key, offset, length);
-    return (hasPassed(this.log, db, slot, hash) && !this.#walk.isWithin(db, slot, hash)) || this.#saved.has(db, slot, hash);
+    return (hasPassed(this.#log, db, slot, hash) && !this.#walk.isWithin(db, slot, hash)) || this.#saved.has(db, slot, hash);
   }
 
   publish(): void {
     this.#pieces.flush();
-    this.log.publish();
+    this.#log.publish();
   }
 
   /** Gives back what the shard's memory holds for the snapshot. */
@@ -147,7 +162,7 @@ export class SnapshotShare {
       else writeRecord(this.#pieces, this.#keyspace, entry, this.#notesOf(db));
     } catch (error) {
       if (!(error instanceof ColdReadError)) throw error;
-      loseSnapshot(this.log, SnapshotLoss.valueUnreadable);
+      loseSnapshot(this.#log, SnapshotLoss.valueUnreadable);
     }
     this.#pieces.endRecord();
   }

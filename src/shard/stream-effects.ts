@@ -4,8 +4,7 @@
  */
 import type { Call } from '../commands/call/call.ts';
 import type { ChangedKey } from '../effects/changed-key.ts';
-import { noEffects } from '../effects/effects.ts';
-import type { Effects } from '../effects/effects.ts';
+import { type Effects, noEffects } from '../effects/effects.ts';
 import { KeyEvent } from '../effects/key-events.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { HeldMarks } from './held-marks.ts';
@@ -15,6 +14,7 @@ const unasked: readonly KeyEvent[] = [KeyEvent.expired, KeyEvent.hexpired, KeyEv
 const aboutMarks: readonly KeyEvent[] = [KeyEvent.bless, KeyEvent.unbless, KeyEvent.markInherited];
 
 export class StreamEffects implements Effects {
+  readonly enabled = true;
   readonly #marks: HeldMarks;
   #log: Effects = noEffects;
   #stream: Effects = noEffects;
@@ -28,10 +28,6 @@ export class StreamEffects implements Effects {
 
   constructor(keyspaces: readonly Keyspace[]) {
     this.#marks = new HeldMarks(keyspaces);
-  }
-
-  get enabled(): boolean {
-    return true;
   }
 
   /** Has the stream begin anew. */

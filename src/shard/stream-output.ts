@@ -21,18 +21,18 @@ export interface StreamHandle {
 }
 
 export class StreamOutput {
+  readonly effects: StreamEffects;
+  isOpen = false;
   readonly #own: number;
   readonly #shardLog: EffectLog;
   readonly #control: Control;
-  readonly #effects: StreamEffects;
   /** The newest stream that this thread knows, and the shard's log in it. */
   #handle: StreamHandle | undefined;
   #log: StreamLog | undefined;
-  #isOpen = false;
 
   /** `keyspaces` are those of all shards, `shardLog` is the log of the shard `own`. */
   constructor(keyspaces: readonly Keyspace[], own: number, shardLog: EffectLog, control: Control) {
-    this.#effects = new StreamEffects(keyspaces);
+    this.effects = new StreamEffects(keyspaces);
     this.#own = own;
     this.#shardLog = shardLog;
     this.#control = control;
@@ -44,7 +44,7 @@ export class StreamOutput {
     this.#handle = handle;
     this.#log = StreamLog.attach(handle.logs[this.#own]!, doorAsStreamReader(this.#control));
     this.#log.log.onFull = makeRoom;
-    this.#effects.writeTo(new EffectWriter(this.#log.log));
+    this.effects.writeTo(new EffectWriter(this.#log.log));
   }
 
   open(handle: StreamHandle): void {
@@ -53,15 +53,17 @@ export class StreamOutput {
     this.takeOver();
   }
 
-  close(): void {
+  /** Ends the stream with a last moment. */
+  close(moment: number): void {
+    this.markMoment(moment);
     this.#shardLog.streamNumber = 0;
     this.takeOver();
   }
 
   /** Another thread has had the shard. The log is used from its beginning again if the door has read all of it. */
   takeOver(): void {
-    this.#isOpen = this.#shardLog.streamNumber === this.#handle?.number;
-    if (this.#isOpen) this.#log!.log.startOver();
+    this.isOpen = this.#shardLog.streamNumber === this.#handle?.number;
+    if (this.isOpen) this.#log!.log.startOver();
   }
 
   /** Whether a part with so many bytes of effects can be written without waiting for the door. */
@@ -75,41 +77,23 @@ export class StreamOutput {
     return this.#log?.log;
   }
 
-  get isOpen(): boolean {
-    return this.#isOpen;
-  }
-
   /** `effects`, and the stream if it is open. */
   along(effects: Effects): Effects {
-    return this.#isOpen ? this.#effects.along(effects) : effects;
+    return this.isOpen ? this.effects.along(effects) : effects;
   }
 
   /** Adds the message that a command publishes. In a cluster, messages go over the bus instead. */
   publish(call: Call, isSharded: boolean): void {
-    if (this.#isOpen && this.#control.settings[Setting.clusterEnabled] !== 1) this.#effects.publish(call, isSharded ? 'SPUBLISH' : 'PUBLISH');
-  }
-
-  /** Keeps what commands change from replicas, or no more. */
-  withhold(isWithheld: boolean): void {
-    this.#effects.withhold(isWithheld);
-  }
-
-  /** What is written until `endJoint` may happen on several shards at once, and is one transaction. */
-  beginJoint(): void {
-    if (this.#isOpen) this.#effects.beginJoint();
-  }
-
-  endJoint(): void {
-    this.#effects.endJoint();
+    if (this.isOpen && this.#control.settings[Setting.clusterEnabled] !== 1) this.effects.publish(call, isSharded ? 'SPUBLISH' : 'PUBLISH');
   }
 
   /** Lets the door have what was written up to the end of a run, at a place in the sequence. Returns false if that is nothing. */
   mark(place: number, run: number): boolean {
-    return this.#isOpen && this.#log!.mark(place, run);
+    return this.isOpen && this.#log!.mark(place, run);
   }
 
   /** Marks a moment that every shard marks with the same number, below 0. */
   markMoment(moment: number): void {
-    if (this.#isOpen) this.#log!.markMoment(this.#control.sequence.placeBetween(this.#own), moment);
+    if (this.isOpen) this.#log!.markMoment(this.#control.sequence.placeBetween(this.#own), moment);
   }
 }

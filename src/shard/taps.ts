@@ -5,17 +5,18 @@
 import type { Clock } from '../base/clock.ts';
 import { noteGarbage } from '../base/large-garbage.ts';
 import type { Control } from '../channel/control.ts';
-import { bytesOfLogs, type EffectLog } from '../effects/effect-log.ts';
-import type { SharedEffects } from '../effects/shared-effects.ts';
+import { bytesOfLogs, EffectLog } from '../effects/effect-log.ts';
+import type { EffectReader, SharedEffects } from '../effects/shared-effects.ts';
+import { SnapshotReader } from '../effects/snapshot-logs.ts';
 import { doorAsReader, type TapHandle } from '../effects/tap.ts';
 import type { Call } from '../commands/call/call.ts';
 import type { ShardCommand } from '../commands/table/command.ts';
 import { Place, placeOf, rows } from '../commands/table/table.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { keysOf } from './call-keys.ts';
-import { OpenSnapshot } from './open-snapshot.ts';
-import { OpenTap } from './open-tap.ts';
+import { SnapshotShare } from './snapshot-share.ts';
 import type { StreamOutput } from './stream-output.ts';
+import { TapShare } from './tap-share.ts';
 
 /**
  * The walks for snapshots take so long at a time, or half as long as the commands before it if that is more, but never so long that
@@ -23,6 +24,13 @@ import type { StreamOutput } from './stream-output.ts';
  */
 const walkMs = 0.5;
 const walkMsMax = 4;
+
+/** A change feed or a snapshot. The thread walks through its own shard's share, and writes what changes into that of each shard it holds. */
+interface OpenTap extends EffectReader {
+  readonly handle: TapHandle;
+  readonly shares: readonly (TapShare | SnapshotShare)[];
+  readonly own: TapShare | SnapshotShare;
+}
 
 export class Taps {
   /** The keyspaces of all shards. */
@@ -33,9 +41,6 @@ export class Taps {
   /** What replicas are sent. */
   readonly stream: StreamOutput;
   #taps: readonly OpenTap[] = [];
-  #snapshots: readonly OpenSnapshot[] = [];
-  /** The size of the logs of each, by its id. They are freed only when every thread that has seen them has collected its garbage. */
-  readonly #logBytes = new Map<string, number>();
   /** Whether the last step went through keys for a snapshot. */
   isSaving = false;
 
@@ -50,40 +55,39 @@ export class Taps {
 
   /** While any are, `keep` has to be called before commands that write. */
   get areOpen(): boolean {
-    return this.#taps.length > 0 || this.#snapshots.length > 0;
+    return this.#taps.length > 0;
   }
 
   open(handle: TapHandle): void {
-    this.#logBytes.set(handle.id, bytesOfLogs(handle.logs));
-    if ('reader' in handle) {
-      const snapshot = new OpenSnapshot(handle, this.#keyspaces, this.#own, this.#control);
-      this.#set(this.#taps, [...this.#snapshots, snapshot]);
-    } else {
-      const tap = new OpenTap(handle, this.#keyspaces, this.#own, doorAsReader(this.#control, handle.mayFallBehind));
-      this.#set([...this.#taps, tap], this.#snapshots);
-    }
+    const shares = this.#sharesOf(handle);
+    this.#set([...this.#taps, {
+      handle, shares, own: shares[this.#own]!,
+      change: (event, key) => shares[key.slot % shares.length]!.change(event, key),
+      changeDatabases: () => shares.forEach((share) => share.changeDatabases()),
+    }]);
   }
 
-  /** What has been written can still be read. */
+  /** What has been written can still be read. The logs are freed only when every thread that has seen them has collected its garbage. */
   close(id: string): void {
-    noteGarbage(this.#logBytes.get(id) ?? 0);
-    this.#logBytes.delete(id);
-    this.#snapshots.find((snapshot) => snapshot.id === id)?.own.close();
-    this.#set(this.#taps.filter((tap) => tap.id !== id), this.#snapshots.filter((snapshot) => snapshot.id !== id));
+    const closed = this.#taps.find(({ handle }) => handle.id === id);
+    if (closed === undefined) return;
+    noteGarbage(bytesOfLogs(closed.handle.logs));
+    if (closed.own instanceof SnapshotShare) closed.own.close();
+    this.#set(this.#taps.filter((tap) => tap !== closed));
   }
 
   /** Has each walk go on a little, after a batch of commands that began at `fromMs`. False if none has anything to do, or room for it. */
   step(clock: Clock, fromMs: number): boolean {
     let hasWorked = false;
-    for (const { walk } of this.#taps) if (walk.step()) hasWorked = true;
-    this.isSaving = this.#snapshots.length > 0 && this.#walk(clock, fromMs);
+    for (const { own } of this.#taps) if (own instanceof TapShare && own.step()) hasWorked = true;
+    this.isSaving = this.areOpen && this.#save(clock, fromMs);
     return hasWorked || this.isSaving;
   }
 
   /** Has snapshots and taps write what they still need of the keys of a command that is about to write. Throws UndeclaredKeyError. */
   keep(call: Call): void {
     if (placeOf[call.id] === Place.everyShard) {
-      for (const snapshot of this.#snapshots) snapshot.keepAll();
+      for (const { shares } of this.#taps) SnapshotShare.keepAll(shares.filter((share) => share instanceof SnapshotShare));
       return;
     }
     const keys = keysOf(call);
@@ -92,53 +96,50 @@ export class Taps {
 
   /** Tells readers that all databases have changed, of which no command has told. */
   changeDatabases(): void {
-    for (const reader of [...this.#taps, ...this.#snapshots]) reader.changeDatabases();
+    for (const tap of this.#taps) tap.changeDatabases(true);
   }
 
   readAlong(effects: SharedEffects): void {
     for (const tap of this.#taps) effects.add(tap);
-    for (const snapshot of this.#snapshots) effects.add(snapshot);
   }
 
   /** Hands what was written of these shards to the readers. */
   publish(shards: readonly number[]): void {
-    for (const shard of shards) {
-      for (const tap of this.#taps) tap.publish(shard);
-      for (const snapshot of this.#snapshots) snapshot.publish(shard);
-    }
+    for (const { shares } of this.#taps) for (const shard of shards) shares[shard]!.publish();
   }
 
-  #walk(clock: Clock, fromMs: number): boolean {
+  #sharesOf(handle: TapHandle): OpenTap['shares'] {
+    const keyspaces = this.#keyspaces;
+    if (!('reader' in handle)) return handle.logs.map((log, shard) => new TapShare(keyspaces[shard]!, EffectLog.attach(log, doorAsReader(this.#control, handle.mayFallBehind)), handle));
+    const reader = new SnapshotReader(handle.reader);
+    const shares = handle.logs.map((log, shard) => new SnapshotShare(keyspaces[shard]!, EffectLog.attach(log, reader), reader, handle));
+    if (this.#own === 0 && handle.slots[0] === 1) shares[0]!.saveNodeWide(this.#control);
+    return shares;
+  }
+
+  /** Has the walks of snapshots go on by turns. */
+  #save(clock: Clock, fromMs: number): boolean {
     const startMs = clock.now();
     const endMs = startMs + Math.min(walkMsMax, Math.max(walkMs, (startMs - fromMs) / 2));
     let hasWorked = false;
-    for (let canWalk = true; canWalk && clock.now() < endMs;) {
-      canWalk = false;
-      for (const { own } of this.#snapshots) {
-        if (!own.canWalk) continue;
-        own.walk();
-        canWalk = true;
-        hasWorked = true;
-      }
+    for (let goesOn = true; goesOn && clock.now() < endMs; hasWorked ||= goesOn) {
+      goesOn = false;
+      for (const { own } of this.#taps) if (own instanceof SnapshotShare && own.step()) goesOn = true;
     }
-    if (hasWorked) for (const snapshot of this.#snapshots) snapshot.publish(this.#own);
+    if (hasWorked) this.publish([this.#own]);
     return hasWorked;
   }
 
   #keepKey(call: Call, i: number): void {
-    call.keyspaceOf(i);
+    const { databaseCount } = call.keyspaceOf(i);
     const slot = call.slotOf(i);
     const isInOthers = (rows[call.id] as ShardCommand).changesOtherDatabases === true;
-    const [first, last] = isInOthers ? [0, this.#keyspaces[0]!.databaseCount - 1] : [call.db, call.db];
-    for (let db = first; db <= last; db++) {
-      for (const snapshot of this.#snapshots) snapshot.keep(db, slot, call.bytes, call.offset(i), call.length(i));
-      for (const tap of this.#taps) tap.keep(db, slot, call.bytes, call.offset(i), call.length(i));
-    }
+    const [first, last] = isInOthers ? [0, databaseCount - 1] : [call.db, call.db];
+    for (let db = first; db <= last; db++) for (const { shares } of this.#taps) shares[slot % shares.length]!.keep(db, slot, call.bytes, call.offset(i), call.length(i));
   }
 
-  #set(taps: readonly OpenTap[], snapshots: readonly OpenSnapshot[]): void {
+  #set(taps: readonly OpenTap[]): void {
     this.#taps = taps;
-    this.#snapshots = snapshots;
     this.#log.setTapped(this.areOpen);
   }
 }

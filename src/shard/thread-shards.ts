@@ -46,7 +46,6 @@ export class ThreadShards {
       lanes: attachLanes(lanes[index]!),
       stream: this.streams[index]!,
       stats: stats[index]!,
-      hotKeys: control.hotKeysOf(index),
       onSlow: (call, us) => this.#onReport(slowCommand(call, us)),
       onLarge: this.#onReport,
       onDefect: this.#onReport,

@@ -26,7 +26,7 @@ export async function loadInPlace<Result>(host: Surroundings, load: () => Promis
       await insist(host, 'a change of all data', async () => {
         if (!isLoaded) functions.replace(libraries);
         if (!isLoaded) definitions.replace(indexes, version);
-        await host.order(() => ({ order: 'end-aside', isWanted: !isLoaded }));
+        await host.order(() => ({ order: 'end-load', isWanted: !isLoaded }));
       });
       host.doors.each('flushCaches');
     }

@@ -64,7 +64,7 @@ async function takeStaged(host: TakeOverHost, file: ComingFile, beforeChange: ()
 }
 
 async function endStaging(host: TakeOverHost, isWanted: boolean): Promise<void> {
-  await insist(host, 'the end of a data set that was loaded', () => host.order(() => ({ order: 'end-staging', isWanted })));
+  await insist(host, 'the end of a data set that was loaded', () => host.order(() => ({ order: 'end-load', isWanted })));
 }
 
 /** Takes over a file that is complete. Throws PersistenceError. */

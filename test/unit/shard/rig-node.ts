@@ -134,7 +134,6 @@ export class RigNode {
         ...shared, index, stream,
         lanes: attachLanes(this.#lanes.map((links) => ({ requests: links[index]!.requests.memory, replies: links[index]!.replies.memory }))),
         stats: this.shardStats[index]!,
-        hotKeys: control.hotKeysOf(index),
         onSlow: ({ id }, us) => this.slow.push({ id, us }),
         onLarge: (command) => this.large.push(command),
         onDefect: (defect) => this.defects.push(defect),
