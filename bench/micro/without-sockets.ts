@@ -46,7 +46,6 @@ export function services(rules: readonly string[]): DoorServices {
     onQueryBufferLimit: () => undefined,
     onForeignProtocol: () => undefined,
     outputLimitReached: () => false,
-    slotInput: () => 0,
     endpointOf: () => '',
     countPresent: () => Promise.resolve(0),
     whenFreed: () => undefined,

@@ -20,7 +20,6 @@ const answeringMsMax = 2000;
 
 export interface ClientDefectParts extends CommonParts {
   readonly alone: LoneTransaction;
-  readonly close: (session: Session) => void;
 }
 
 export class ClientDefects {

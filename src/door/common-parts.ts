@@ -4,10 +4,12 @@ import type { Control } from '../channel/control.ts';
 import type { ShardStats } from '../channel/shard-stats.ts';
 import type { Agenda } from './agenda.ts';
 import type { Session } from './clients/session.ts';
+import type { Sessions } from './clients/sessions.ts';
 import type { Waiting } from './clients/waiting.ts';
 import type { DoorServices } from './door-services.ts';
 import type { Refusals } from './refusals.ts';
 import type { Send } from './send.ts';
+import type { ShardLinks } from './shards/shard-links.ts';
 
 export interface CommonParts {
   readonly clock: Clock;
@@ -15,11 +17,18 @@ export interface CommonParts {
   readonly stats: ShardStats;
   readonly services: DoorServices;
   readonly refusals: Refusals;
+  readonly links: ShardLinks;
   readonly send: Send;
+  readonly sessions: Sessions;
   readonly waiting: Waiting;
   readonly agenda: Agenda;
   /** Lets a client go on that has waited, or whose command has taken its time. */
   readonly resume: (session: Session) => void;
+  /** Sends a client something that is no reply to a command. */
+  readonly push: (session: Session, bytes: Uint8Array) => void;
+  readonly close: (session: Session) => void;
+  /** Does something for a client of which a defect may end only the client. */
+  readonly attempt: (session: Session, action: (session: Session) => void) => void;
   /** Called when a command that takes its time has met a defect of ours, and cannot be answered. */
   readonly onDefect: (session: Session, error: unknown) => void;
 }

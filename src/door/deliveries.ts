@@ -10,23 +10,16 @@ import { ReplyKind } from '../channel/records.ts';
 import { Horizon } from '../channel/sequence.ts';
 import { latin1 } from '../protocol/ascii.ts';
 import { rejectQueuedRuns } from './busy-replies.ts';
-import type { ClientDefects } from './client-defects.ts';
 import type { KeyWaits } from './clients/key-waits.ts';
 import type { Session } from './clients/session.ts';
-import type { Sessions } from './clients/sessions.ts';
 import type { CommonParts } from './common-parts.ts';
 import { type Batch, Progress } from './shards/batch.ts';
 import { nobody } from './shards/part-replies.ts';
 import { Verdict } from './shards/reply-verdict.ts';
 import type { ShardMessage } from './shards/reply-rings.ts';
-import type { ShardLinks } from './shards/shard-links.ts';
 
 export interface DeliveryParts extends CommonParts {
-  readonly links: ShardLinks;
-  readonly sessions: Sessions;
   readonly keyWaits: KeyWaits;
-  readonly defects: ClientDefects;
-  readonly close: (session: Session) => void;
 }
 
 export class Deliveries {
@@ -178,14 +171,14 @@ export class Deliveries {
       this.#parts.agenda.touch(session);
       return progress;
     } catch (error) {
-      this.#parts.defects.ofReply(session, error);
+      this.#parts.onDefect(session, error);
       return batch.deliver(client, nobody, false);
     }
   }
 
   /** Ends a client's part in a batch. */
   #finish(session: Session, batch: Batch, client: number, progress: Progress): void {
-    const { keyWaits, defects, sessions, agenda } = this.#parts;
+    const { keyWaits, onDefect, sessions, agenda } = this.#parts;
     try {
       session.replies.leave();
       if (progress === Progress.blocked) {
@@ -195,7 +188,7 @@ export class Deliveries {
     } catch (error) {
       // A transaction that has the door to itself ends only when its client is in no batch.
       session.replies.batch = undefined;
-      defects.ofReply(session, error);
+      onDefect(session, error);
     }
   }
 
@@ -218,7 +211,7 @@ export class Deliveries {
   }
 
   #deliverMessage({ kind, batch, connection, bytes, words, offset, length }: ShardMessage, verdict: Verdict): void {
-    const { sessions, services, keyWaits, defects, agenda } = this.#parts;
+    const { sessions, services, keyWaits, attempt, agenda } = this.#parts;
     if (batch !== undefined) {
       batch.giveTurn(connection);
       return this.#deliverReplies(batch, connection);
@@ -230,10 +223,10 @@ export class Deliveries {
       return services.node.tell(this.#news);
     }
     const session = sessions.at(connection);
-    if (kind === ReplyKind.call) return session === undefined ? undefined : defects.attempt(session, () => keyWaits.onCall(session));
+    if (kind === ReplyKind.call) return session === undefined ? undefined : attempt(session, () => keyWaits.onCall(session));
     if (session !== undefined) {
       if (verdict !== Verdict.leaves && length > 0) this.#cutOff(session);
-      else defects.attempt(session, () => session.replies.unblock(bytes, offset, length));
+      else attempt(session, () => session.replies.unblock(bytes, offset, length));
       agenda.touch(session);
     }
     const known = session ?? sessions.departures.at(connection);
@@ -245,7 +238,7 @@ export class Deliveries {
    * did not.
    */
   #cutOff(session: Session | undefined): void {
-    if (session !== undefined) this.#parts.defects.attempt(session, this.#parts.close);
+    if (session !== undefined) this.#parts.attempt(session, this.#parts.close);
   }
 }
 

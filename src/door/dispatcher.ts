@@ -33,7 +33,6 @@ import { addConditions } from './transactions/exec-conditions.ts';
 import type { ExecRequest } from './transactions/exec-request.ts';
 import type { LoneTransaction } from './transactions/lone-transaction.ts';
 import type { Step } from './transactions/transaction.ts';
-import type { Upkeep } from './upkeep.ts';
 
 export interface DispatcherParts extends CommonParts {
   readonly judge: Judge;
@@ -42,7 +41,6 @@ export interface DispatcherParts extends CommonParts {
   readonly throttle: Throttle;
   readonly prefetch: Prefetch;
   readonly alone: LoneTransaction;
-  readonly upkeep: Upkeep;
   readonly monitors: Monitors;
   readonly deliveries: Pick<Deliveries, 'lastKnownRank'>;
 }
@@ -110,6 +108,11 @@ export class Dispatcher {
     if (exec !== undefined) this.#sendExec(session, exec, exec.request, this.#judge.keys.ofKeys(session, exec.request, exec));
     if (command !== undefined) this.#execute(session, command);
     this.#send.closeRun();
+  }
+
+  discardTransaction(session: Session): void {
+    session.endTransaction();
+    this.#send.unwatch(session);
   }
 
   #begin(session: Session, context?: number): void {
@@ -314,7 +317,7 @@ export class Dispatcher {
   /** Answers with the judge's error in the order of the commands, of which `count` are refused together. */
   #refuse(session: Session, count = 1): void {
     const { id, text, isCalled } = this.#judge.verdict;
-    const { local, monitors, upkeep } = this.#parts;
+    const { local, monitors } = this.#parts;
     assert(text !== '', 'an error has a text');
     this.#send.closeRun();
     if (isCalled) monitors.noteExec(session);
@@ -323,7 +326,7 @@ export class Dispatcher {
       return this.#endOneCommand(session);
     }
     local.answerQueued(session, id, text, isCalled);
-    if (id === execId) upkeep.discardTransaction(session);
+    if (id === execId) this.discardTransaction(session);
     else session.transaction.isBroken = true;
     return undefined;
   }

@@ -32,8 +32,6 @@ export interface DoorServices {
   onQueryBufferLimit(session: Session): void;
   /** Whether the client owes more than client-output-buffer-limit allows. */
   outputLimitReached(session: Session): boolean;
-  /** Returns the SlotInput bits of the session and command for a slot in this situation. */
-  slotInput(session: Session, flags: number, situation: number): number;
   /** Returns the host:port that MOVED or ASK names. */
   endpointOf(session: Session, slot: number, answer: number): string;
   /** Resolves with how many of the keys, in database 0, are here. */

@@ -15,8 +15,7 @@ import { Agenda } from './agenda.ts';
 import { ClientDefects } from './client-defects.ts';
 import { ClientPause } from './client-pause.ts';
 import { KeyWaits } from './clients/key-waits.ts';
-import type { Session, StandInLink } from './clients/session.ts';
-import { type ConnectionEvents, SessionOwner } from './clients/session-owner.ts';
+import type { ConnectionEvents, Session, StandInLink } from './clients/session.ts';
 import { Sessions } from './clients/sessions.ts';
 import { Wait } from './clients/wait.ts';
 import { Waiting } from './clients/waiting.ts';
@@ -37,7 +36,6 @@ import type { NodeView } from './threads/node-view.ts';
 import { Throttle } from './throttle.ts';
 import { LoneTransaction } from './transactions/lone-transaction.ts';
 import { Turn } from './turn.ts';
-import { Upkeep } from './upkeep.ts';
 
 export interface DoorParts {
   readonly links: Send['links'];
@@ -76,10 +74,10 @@ export class Door {
   onChange: (isStricter: boolean) => void = () => {};
   readonly #defects: ClientDefects;
   readonly #dispatcher: Dispatcher;
-  readonly #upkeep: Upkeep;
-  readonly #agenda: Agenda;
+  readonly #send: Send;
+  readonly #agenda = new Agenda(() => this.planTurn());
   readonly #turn: Turn;
-  readonly #events: ConnectionEvents;
+
   constructor(given: DoorParts) {
     const { links, control, stats, clock, limits, services } = given;
     const { main } = services;
@@ -97,70 +95,53 @@ export class Door {
     const onStricter = (): void => this.onChange(true);
     // Only the main thread tells shards of pauses and locks.
     const told = main === undefined ? control : { settings: new Float64Array(control.settings.length) };
-    const agenda = new Agenda(() => this.planTurn());
     const attempt = (session: Session, action: (session: Session) => void): void => defects.attempt(session, action);
-    const resume = (session: Session): void => this.resume(session);
-    const close = (session: Session): void => this.closeNow(session);
-    const send = new Send(links, scripts);
-    const upkeep = new Upkeep(send);
-    const sessions = new Sessions(limits, control, main && ((position) => main.free(position)));
-    const pause = new ClientPause(clock, told, whenOver(Wait.pause), () => {
+    const events: ConnectionEvents = {
+      bytes: (session, bytes, start, end) => turn.read(session, bytes, start, end),
+      writable: (session) => { if (!session.connection.isClosed) this.resume(session); },
+      end: (session) => attempt(session, (ended) => turn.end(ended)),
+      close: (session) => this.#forget(session, true),
+    };
+    const send = this.#send = new Send(links, scripts);
+    const sessions = this.sessions = new Sessions({ limits, events }, control, main && ((position) => main.free(position)));
+    const pause = this.pause = new ClientPause(clock, told, whenOver(Wait.pause), () => {
       // Whoever reads during the pause sees all writes that were taken up before it.
       send.barrier();
       onStricter();
     });
-    const locks = new KeyLocks(told, () => {
+    const locks = this.locks = new KeyLocks(told, () => {
       this.#turn.putRepliesFirst();
       whenOver(Wait.locks)();
     }, onStricter);
-    const waiting = new Waiting({
+    const waiting = this.waiting = new Waiting({
       admits: (shards) => links.batches.admits(shards), isReadingFor: (position) => Atomics.load(control.pendingReads, position) > 0,
       hasDelivered: (rank) => deliveries.hasDelivered(rank),
     }, attempt, this.#goOn);
     const common: CommonParts = {
-      clock, control, stats, services, refusals: this.refusals, send, waiting, agenda, resume, onDefect: (session, error) => defects.ofReply(session, error),
+      clock, control, stats, services, refusals: this.refusals, links, send, sessions, waiting, agenda: this.#agenda, attempt,
+      resume: (session) => this.resume(session),
+      push: (session, bytes) => this.push(session, bytes),
+      close: (session) => this.closeNow(session),
+      onDefect: (session, error) => defects.ofReply(session, error),
     };
-    const throttle = new Throttle(common);
-    const monitors = new Monitors({ ...common, push: (session, bytes) => this.push(session, bytes) });
-    const local = new LocalCommands(common);
-    const alone = new LoneTransaction({
-      ...common, monitors,
+    const throttle = this.throttle = new Throttle(common);
+    const monitors = this.monitors = new Monitors(common);
+    const local = this.local = new LocalCommands(common);
+    const alone = this.alone = new LoneTransaction({
+      ...common, local, monitors,
       perform: (session, step) => dispatcher.perform(session, step),
       onBegin: onStricter,
       onEnd: (session, isLeft) => this.#endTransaction(session, isLeft),
     });
-    const defects = new ClientDefects({ ...common, alone, close });
+    const defects = this.#defects = new ClientDefects({ ...common, alone });
     const shardsPublish = (): boolean => control.doorCount > 1 || (control.settings[Setting.clusterEnabled] !== 1 && (links.linkOf(0).effects?.streamNumber ?? 0) !== 0);
-    const judge = new Judge({ shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone, shardsPublish });
-    const keyWaits = new KeyWaits({ ...common, door: links.door, upkeep, judge, patience: local.patience, attempt });
-    const deliveries = new Deliveries({ ...common, links, sessions, keyWaits, defects, close });
-    const dispatcher = new Dispatcher({ ...common, judge, local, keyWaits, throttle, alone, upkeep, monitors, deliveries, prefetch: new Prefetch(common, limits) });
-    const intake = new Intake(dispatcher, services);
-    const turn = new Turn({ ...common, intake, dispatcher, links, deliveries, defects, departures: sessions.departures, keyWaits, alone, local, upkeep, soon: given.soon, close });
+    const judge = this.judge = new Judge({ shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone, shardsPublish });
+    const keyWaits = this.keyWaits = new KeyWaits({ ...common, judge, patience: local.patience });
+    const deliveries = this.deliveries = new Deliveries({ ...common, keyWaits });
+    const dispatcher = this.#dispatcher = new Dispatcher({ ...common, judge, local, keyWaits, throttle, alone, monitors, deliveries, prefetch: new Prefetch(common, limits) });
+    const turn = this.#turn = new Turn({ ...common, intake: new Intake(dispatcher, services), dispatcher, deliveries, defects, keyWaits, alone, local, soon: given.soon });
     sessions.onChange = this.refusals.onChange = onStricter;
     sessions.door = links.door;
-    this.sessions = sessions;
-    this.pause = pause;
-    this.locks = locks;
-    this.waiting = waiting;
-    this.keyWaits = keyWaits;
-    this.throttle = throttle;
-    this.alone = alone;
-    this.local = local;
-    this.deliveries = deliveries;
-    this.#defects = defects;
-    this.judge = judge;
-    this.monitors = monitors;
-    this.#dispatcher = dispatcher;
-    this.#upkeep = upkeep;
-    this.#agenda = agenda;
-    this.#turn = turn;
-    this.#events = {
-      bytes: (session, bytes, start, end) => turn.read(session, bytes, start, end),
-      writable: (session) => { if (!session.connection.isClosed) resume(session); },
-      end: (session) => defects.attempt(session, (ended) => turn.end(ended)),
-      close: (session) => this.#forget(session, true),
-    };
     void turn.listen();
   }
 
@@ -180,7 +161,7 @@ export class Door {
   /** Returns what other doors have to know of this one. */
   view(): Omit<NodeView, 'values' | 'slots' | 'isChanging'> {
     return {
-      ...this.pause.ends, locks: this.locks.locked, refusals: this.refusals.reasons, isExclusive: this.alone.session !== undefined,
+      ...this.pause.ends, locks: this.locks.locks, refusals: this.refusals.reasons, isExclusive: this.alone.session !== undefined,
       isClosed: this.sessions.isClosed,
     };
   }
@@ -192,7 +173,7 @@ export class Door {
     judge.isExclusive = view.isExclusive;
     judge.verdict.isNodeChanging = view.isChanging;
     this.pause.follow(view);
-    this.locks.follow(view.locks);
+    this.locks.set(view.locks);
     this.refusals.set(view.refusals);
     if (view.slots !== undefined) {
       this.situations = view.slots.situations;
@@ -220,25 +201,25 @@ export class Door {
   // Connections.
 
   /**
-   * Opens the session of a client, with the position and id that the main thread has given it if this is another door. What is returned has to be
+   * Opens the session of a client, with the position and id that the main thread has given it if this is another door. It has to be
    * told what the client's connection does.
    */
-  welcome(connection: Connection, given?: Pick<Session, 'index' | 'id'>): SessionOwner {
+  welcome(connection: Connection, given?: Pick<Session, 'index' | 'id'>): Session {
     const session = this.sessions.open({ ...given, connection, authenticated: !this.services.authenticationRequired(), nowMs: Math.floor(this.clock.now()) });
     this.#defects.attempt(session, () => this.services.onConnect(session));
-    return new SessionOwner(session, this.#events);
+    return session;
   }
 
   /** Opens the session that stands in for a client of another door. */
-  welcomeStandIn(connection: Connection & StandInLink, id: number): SessionOwner {
-    return new SessionOwner(this.sessions.openStandIn(connection, id, Math.floor(this.clock.now())), this.#events);
+  welcomeStandIn(connection: Connection & StandInLink, id: number): Session {
+    return this.sessions.openStandIn(connection, id, Math.floor(this.clock.now()));
   }
 
   /** Opens the session of a client within this process, which is served while the data is loaded. */
   acceptInternal(socket: Socket, kind: ConnectionKind = 'unix'): { session: Session; receive: (bytes: Uint8Array) => void } {
     const connection = new DirectConnection(socket, kind, 'internal');
     const session = this.sessions.openInternal(connection, Math.floor(this.clock.now()));
-    connection.start(new SessionOwner(session, this.#events));
+    connection.start(session);
     return { session, receive: (bytes) => this.#turn.receive(session, bytes, 0, bytes.length) };
   }
 
@@ -286,12 +267,12 @@ export class Door {
   // What commands and the node ask for.
 
   discardTransaction(session: Session): void {
-    this.#upkeep.discardTransaction(session);
+    this.#dispatcher.discardTransaction(session);
   }
 
   /** Ends all watches of a client. */
   unwatch(session: Session): void {
-    this.#upkeep.unwatch(session);
+    this.#send.unwatch(session);
   }
 
   /**

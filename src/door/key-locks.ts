@@ -5,26 +5,25 @@
  * Every door heeds a lock once it is set, so what was sent to the shards before it is executed
  * before anything that its holder sends. Keys are locked in all databases. The node's own clients heed no locks.
  */
-import { SLOT_COUNT, keySlot } from '../base/crc16.ts';
+import { keySlot } from '../base/crc16.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import { mayWrite } from '../commands/table/command.ts';
 import { latin1 } from '../protocol/ascii.ts';
 import type { Session } from './clients/session.ts';
 
-/** All that is locked, as plain data. */
-export interface LockedKeys {
-  readonly held: number;
+/** One lock, as plain data: keys with one character a byte, and slots whose writes wait. */
+export interface KeyLock {
   readonly names: readonly string[];
-  /** The slots whose writes wait. */
   readonly slots: readonly number[];
 }
 
 export class KeyLocks {
   /** The number of locks that are held. While it is 0, nothing needs to be asked. */
   held = 0;
-  readonly #names = new Set<string>();
-  readonly #keysOfSlot = new Int32Array(SLOT_COUNT);
-  readonly #writesOfSlot = new Int32Array(SLOT_COUNT);
+  locks: readonly KeyLock[] = [];
+  #names = new Set<string>();
+  #slotsOfKeys = new Set<number>();
+  #slotsOfWrites = new Set<number>();
   readonly #settings: Float64Array;
   readonly #onRelease: () => void;
   readonly #onLock: () => void;
@@ -39,49 +38,24 @@ export class KeyLocks {
 
   /** Locks the keys once nobody else holds one of them. Resolves with a function that releases them. */
   async lockKeys(keys: readonly Uint8Array[]): Promise<() => void> {
-    const names = new Set(keys.map((key) => latin1(key, 0, key.length)));
-    while (!names.isDisjointFrom(this.#names)) await new Promise<void>((resolve) => { this.#waiters.push(resolve); });
-    const slots = [...names].map((name) => keySlot(Buffer.from(name, 'latin1'), 0, name.length));
-    for (const name of names) this.#names.add(name);
-    for (const slot of slots) this.#keysOfSlot[slot]! += 1;
-    this.#count(1);
-    this.#onLock();
-    return () => {
-      for (const name of names) this.#names.delete(name);
-      for (const slot of slots) this.#keysOfSlot[slot]! -= 1;
-      this.#released();
-    };
+    const names = keys.map((key) => latin1(key, 0, key.length));
+    while (names.some((name) => this.#names.has(name))) await new Promise<void>((resolve) => { this.#waiters.push(resolve); });
+    return this.#add({ names, slots: [] });
   }
 
   /** Makes writes to the slots wait. Returns a function that lets them go on. */
   lockWrites(slots: readonly number[]): () => void {
-    for (const slot of slots) this.#writesOfSlot[slot]! += 1;
-    this.#count(1);
-    this.#onLock();
-    return () => {
-      for (const slot of slots) this.#writesOfSlot[slot]! -= 1;
-      this.#released();
-    };
+    return this.#add({ names: [], slots });
   }
 
-  get locked(): LockedKeys {
-    const slots: number[] = [];
-    if (this.held > 0) for (let slot = 0; slot < SLOT_COUNT; slot++) if (this.#writesOfSlot[slot] !== 0) slots.push(slot);
-    return { held: this.held, names: [...this.#names], slots };
-  }
-
-  /** Takes over another door's locks. */
-  follow({ held, names, slots }: LockedKeys): void {
-    if (held === 0 && this.held === 0) return;
-    this.held = held;
-    this.#names.clear();
-    this.#keysOfSlot.fill(0);
-    this.#writesOfSlot.fill(0);
-    for (const name of names) {
-      this.#names.add(name);
-      this.#keysOfSlot[keySlot(Buffer.from(name, 'latin1'), 0, name.length)] = 1;
-    }
-    for (const slot of slots) this.#writesOfSlot[slot] = 1;
+  /** Puts these locks in the place of all. While there are any, shards leave those clients to the door that wait to write to further keys. */
+  set(locks: readonly KeyLock[]): void {
+    const names = locks.flatMap((lock) => lock.names);
+    this.locks = locks;
+    this.#settings[Setting.keyLocks] = this.held = locks.length;
+    this.#names = new Set(names);
+    this.#slotsOfKeys = new Set(names.map((name) => keySlot(Buffer.from(name, 'latin1'), 0, name.length)));
+    this.#slotsOfWrites = new Set(locks.flatMap(({ slots }) => slots));
   }
 
   /** Whether a command with these CommandFlag bits, which may write any key, has to wait. */
@@ -91,24 +65,21 @@ export class KeyLocks {
 
   /** Whether a command with this key has to wait. */
   holds(slot: number, isWrite: boolean, bytes: Uint8Array, offset: number, length: number): boolean {
-    if (isWrite && this.#writesOfSlot[slot] !== 0) return true;
-    return this.#keysOfSlot[slot] !== 0 && this.#names.has(latin1(bytes, offset, length));
+    return (isWrite && this.#slotsOfWrites.has(slot)) || (this.holdsKeyOf(slot) && this.#names.has(latin1(bytes, offset, length)));
   }
 
   /** Whether any key of a slot is locked. */
   holdsKeyOf(slot: number): boolean {
-    return this.#keysOfSlot[slot] !== 0;
+    return this.#slotsOfKeys.has(slot);
   }
 
-  #released(): void {
-    this.#count(-1);
-    for (const resolve of this.#waiters.splice(0)) resolve();
-    this.#onRelease();
-  }
-
-  /** Counts locks. While there are any, shards leave those clients to the door that wait to write to further keys. */
-  #count(change: number): void {
-    this.held += change;
-    this.#settings[Setting.keyLocks] = this.held;
+  #add(lock: KeyLock): () => void {
+    this.set([...this.locks, lock]);
+    this.#onLock();
+    return () => {
+      this.set(this.locks.filter((other) => other !== lock));
+      for (const resolve of this.#waiters.splice(0)) resolve();
+      this.#onRelease();
+    };
   }
 }

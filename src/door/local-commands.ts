@@ -2,6 +2,7 @@
  * What the door answers itself: its own commands, refusals, and what a transaction takes up. Each reply takes its place among
  * those of the shards, and leaves when the caller settles the session.
  */
+import { copyOf } from '../base/copy-bytes.ts';
 import { Setting } from '../channel/control.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import { DoorCall } from '../commands/call/door-call.ts';
@@ -34,26 +35,27 @@ export class LocalCommands {
 
   /** Executes a command; what the client sends next waits until it has ended. */
   execute(session: Session, request: Request): void {
-    const reply = this.#replies.pop() ?? new ReplyWriter(new BufferSink());
-    const call = new DoorCall(session, this.#parts.services.node, reply, request);
-    const from = this.#parts.clock.now();
+    const fromMs = session.lastInteractionMs = this.#parts.clock.now();
+    const call = this.#callOf(session, request, fromMs);
     const { asking } = session.modes;
     session.modes.asking = false;
-    session.lastInteractionMs = from;
     session.commandCount++;
-    call.nowMs = Math.floor(from);
-    reply.resp = session.modes.resp;
-    const row = rows[request.id] as DoorCommand;
-    const refusal = row.refusal?.(session, this.#parts.services.node, request);
+    const refusal = (rows[request.id] as DoorCommand).refusal?.(session, this.#parts.services.node, request);
     if (refusal !== undefined) call.fail(refusal);
     // What the command itself has its client told leaves behind the reply.
     session.replies.holdPushes();
-    let outcome = refusal === undefined ? this.#start(session, call, row) : undefined;
+    let outcome = refusal === undefined ? this.#start(session, call) : undefined;
     if (this.#waitsForReplicas(session, request.id)) outcome = this.#commit(session, outcome);
     if (session.transaction !== undefined) session.modes.asking ||= asking;
-    if (outcome === undefined) this.#finish(session, call, from);
-    else this.#finishLater(session, call, outcome, from).catch((error: unknown) => this.#parts.onDefect(session, error));
+    this.#finishAfter(outcome, call, fromMs, this.#deliverReply);
     session.replies.releasePushes();
+  }
+
+  /** Executes a command of a transaction, which takes the reply. The client waits if that is not done at once. */
+  executeFor(session: Session, request: Request, take: (reply: Uint8Array) => void): void {
+    const fromMs = this.#parts.clock.now();
+    const call = this.#callOf(session, request, fromMs);
+    this.#finishAfter(this.#start(session, call), call, fromMs, ({ reply }) => take(copyOf(reply.bytes, 0, reply.pos)));
   }
 
   /**
@@ -103,9 +105,16 @@ export class LocalCommands {
     if (!await node.replication.sync.commit(outcome)) node.door.closeNow(session);
   }
 
-  #start(session: Session, call: DoorCall, row: DoorCommand): Promise<void> | undefined {
+  #callOf(session: Session, request: Request, nowMs: number): DoorCall {
+    const call = new DoorCall(session, this.#parts.services.node, this.#replies.pop() ?? new ReplyWriter(new BufferSink()), request);
+    call.nowMs = Math.floor(nowMs);
+    call.reply.resp = session.modes.resp;
+    return call;
+  }
+
+  #start(session: Session, call: DoorCall): Promise<void> | undefined {
     try {
-      return row.execute(call) ?? undefined;
+      return (rows[call.id] as DoorCommand).execute(call) ?? undefined;
     } catch (error) {
       this.#answerDefect(session, call, error);
       return undefined;
@@ -113,16 +122,25 @@ export class LocalCommands {
   }
 
   /**
-   * Answers a command after a defect of ours, and ends its client, whose own state may be half changed. A transaction that has the door to
-   * itself goes on, since others wait for its end.
+   * Puts an error in place of a command's reply after a defect of ours, and ends its client, whose own state may be half changed. A transaction that
+   * has the door to itself goes on, since others wait for its end.
    */
   #answerDefect(session: Session, call: DoorCall, error: unknown): void {
     session.closing ||= !session.wait.isAlone;
-    return failAfterDefect(call, error);
+    call.server.noteDefect(fullNames[call.id]!, error);
+    call.reply.endAllDeferred();
+    (call.reply.sink as BufferSink).clear();
+    call.fail(defect(fullNames[call.id]!));
   }
 
-  async #finishLater(session: Session, call: DoorCall, outcome: Promise<void>, from: number): Promise<void> {
-    const { waiting } = this.#parts;
+  #finishAfter(outcome: Promise<void> | undefined, call: DoorCall, fromMs: number, take: (call: DoorCall) => void): void {
+    if (outcome === undefined) this.#finish(call, fromMs, take);
+    else this.#finishLater(outcome, call, fromMs, take).catch((error: unknown) => this.#parts.onDefect(call.session as Session, error));
+  }
+
+  async #finishLater(outcome: Promise<void>, call: DoorCall, fromMs: number, take: (call: DoorCall) => void): Promise<void> {
+    const { waiting, resume } = this.#parts;
+    const session = call.session as Session;
     call.keepArguments();
     waiting.begin(session, Wait.command);
     try {
@@ -132,29 +150,25 @@ export class LocalCommands {
     } finally {
       waiting.end(session);
     }
-    this.#finish(session, call, from);
-    this.#parts.resume(session);
+    this.#finish(call, fromMs, take);
+    resume(session);
   }
 
-  #finish(session: Session, call: DoorCall, from: number): void {
+  #finish(call: DoorCall, fromMs: number, take: (call: DoorCall) => void): void {
     const { reply } = call;
-    const us = Math.max(0, this.#parts.clock.now() - from) * 1000;
-    this.#parts.services.onDoorCommand(session, call, us);
-    if (!session.connection.isClosed) this.#deliver(session, reply.bytes, reply.pos);
-    session.endCommand(call.id >= topLevelCount);
+    this.#parts.services.onDoorCommand(call.session as Session, call, Math.max(0, this.#parts.clock.now() - fromMs) * 1000);
+    take(call);
     (reply.sink as BufferSink).clear();
     if (this.#replies.length < pooledReplies) this.#replies.push(reply);
   }
 
+  readonly #deliverReply = ({ id, reply, session: client }: DoorCall): void => {
+    const session = client as Session;
+    if (!session.connection.isClosed) this.#deliver(session, reply.bytes, reply.pos);
+    session.endCommand(id >= topLevelCount);
+  };
+
   #deliver(session: Session, bytes: Uint8Array, length: number): void {
     if (!session.modes.isSilent) session.replies.deliverLocal(bytes, length);
   }
-}
-
-/** Logs the defect that a command has met, and puts an error in place of whatever it has replied. */
-export function failAfterDefect(call: DoorCall, error: unknown): void {
-  call.server.noteDefect(fullNames[call.id]!, error);
-  call.reply.endAllDeferred();
-  (call.reply.sink as BufferSink).clear();
-  call.fail(defect(fullNames[call.id]!));
 }

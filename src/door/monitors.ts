@@ -17,18 +17,14 @@ import { Wait } from './clients/wait.ts';
 import type { CommonParts } from './common-parts.ts';
 import { conditionId } from './transactions/exec-conditions.ts';
 
-export interface MonitorParts extends CommonParts {
-  readonly push: (session: Session, bytes: Uint8Array) => void;
-}
-
 const publishId = fullNames.indexOf('publish');
 const publishWord = Buffer.from('PUBLISH');
 
 export class Monitors {
   readonly #clients = new Set<Session>();
-  readonly #parts: MonitorParts;
+  readonly #parts: CommonParts;
 
-  constructor(parts: MonitorParts) {
+  constructor(parts: CommonParts) {
     this.#parts = parts;
   }
 
@@ -88,7 +84,7 @@ export class Monitors {
   }
 
   #noteInterest(): void {
-    this.#parts.control.audience.setInterest(Interest.commands, this.#parts.send.links.door, this.#clients.size > 0);
+    this.#parts.control.audience.setInterest(Interest.commands, this.#parts.links.door, this.#clients.size > 0);
   }
 
   /** Commands of the door never wait for a shard. If none is free, their lines do without a place. */

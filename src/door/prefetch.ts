@@ -31,7 +31,7 @@ export class Prefetch {
 
   /** Whether the client's commands are to be looked at before they are taken up. Shards that load data would answer only at its end. */
   concerns({ who }: Session): boolean {
-    return who.authenticated && !who.isInternal && this.#parts.send.links.hasColdValues && !this.#parts.refusals.isLoading;
+    return who.authenticated && !who.isInternal && this.#parts.links.hasColdValues && !this.#parts.refusals.isLoading;
   }
 
   /** Looks at the commands from `bytes[start]` on, unless that has been done. Returns whether the client has to wait for their values. */
@@ -58,7 +58,7 @@ export class Prefetch {
   /** Asks the shards of the parsed command. Returns false if none was asked. */
   #ask(): boolean {
     const { request } = this.#parser;
-    const { links } = this.#parts.send;
+    const { links } = this.#parts;
     const id = lookupForClient(request.bytes, request.offset(0), request.length(0));
     if (id < 0 || id === execId || placeOf[id] !== Place.shard || (flagsOf[id]! & leavesValues) !== 0) return false;
     if (arityOf[id]! > 0 ? request.argc !== arityOf[id] : request.argc < -arityOf[id]!) return false;

@@ -19,6 +19,7 @@ import { traitsOfScript } from '../commands/call/extent.ts';
 import { Extent } from '../commands/call/extent-kinds.ts';
 import { CommandFlag } from '../commands/table/command.ts';
 import { execId, extentOf, flagsOf, quickArgcOf } from '../commands/table/table.ts';
+import { PlanMode } from '../commands/transactions/plan.ts';
 import { Request } from '../protocol/request.ts';
 import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
@@ -27,6 +28,7 @@ import type { Batches } from './shards/batches.ts';
 import { toBigRequest } from './shards/big-request.ts';
 import type { PartBuilder, Sender } from './shards/part-builder.ts';
 import { Load, type ShardLinks } from './shards/shard-links.ts';
+import { ExecRequest } from './transactions/exec-request.ts';
 
 /** Holds Trait.writes for each command that is not known to only read. */
 const writesOf = Uint8Array.from(flagsOf, (flags) => ((flags & CommandFlag.readonly) === 0 ? Trait.writes : 0));
@@ -35,6 +37,8 @@ const writesOf = Uint8Array.from(flagsOf, (flags) => ((flags & CommandFlag.reado
 const ownContext = packContext(0, 2, RequestFlag.silent | RequestFlag.internal);
 /** Has no keys, so that to fetch its values is only to wait for a shard. */
 const keyless = Request.of(execId, [Buffer.from('EXEC')]);
+/** These carry no commands (commands/transactions/plan.ts). */
+const [release, settlement] = [PlanMode.part, PlanMode.waits].map((mode) => new ExecRequest().as(mode).request);
 
 export class Send {
   readonly links: ShardLinks;
@@ -105,7 +109,7 @@ export class Send {
   /** Sends such a command in a batch of its own, for which only later messages wait. Returns false if no shard can take it now. */
   notice(session: Session, request: Request): boolean {
     const shard = isLarge(request) ? -1 : this.links.freeShard(session.index);
-    if (shard >= 0) this.unasked(session, request, [shard], true);
+    if (shard >= 0) this.#unasked(session, request, [shard], true);
     return shard >= 0;
   }
 
@@ -114,11 +118,22 @@ export class Send {
     return this.#uncounted(this.#alone(request, [shard], 0, this.#context | ((RequestFlag.fetch | RequestFlag.silent) << 20)));
   }
 
+  /** Ends all watches of a client, and what is left of its waits. Its earlier commands have been sent. */
+  unwatch(session: Session): void {
+    for (const shard of session.watchedShards) this.#unasked(session, release!, [shard]);
+    session.forgetWatches();
+  }
+
+  /** Ends waits of the client that are over, and serves who is next: each shard for itself, or all held together. */
+  settleWaits(session: Session, shards: readonly number[], isTogether: boolean): void {
+    for (const each of isTogether ? [shards] : shards.map((shard) => [shard])) this.#unasked(session, settlement!, each);
+  }
+
   /**
    * Has shards do something for a client that it has not asked for and gets no reply to, behind its commands so far. It is a few words, for
    * which there is room.
    */
-  unasked(session: Session, request: Request, shards: readonly number[], isNotice = false): void {
+  #unasked(session: Session, request: Request, shards: readonly number[], isNotice = false): void {
     this.barrier();
     const batch = this.links.privateBatch();
     const context = isNotice ? ownContext : session.context | (RequestFlag.silent << 20);

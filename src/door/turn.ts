@@ -12,7 +12,6 @@ import { Counter, type ShardStats } from '../channel/shard-stats.ts';
 import type { ClientDefects } from './client-defects.ts';
 import type { KeyWaits } from './clients/key-waits.ts';
 import type { Session } from './clients/session.ts';
-import type { Departures } from './clients/departures.ts';
 import { Wait } from './clients/wait.ts';
 import type { CommonParts } from './common-parts.ts';
 import type { Deliveries } from './deliveries.ts';
@@ -22,7 +21,6 @@ import type { LocalCommands } from './local-commands.ts';
 import type { ColdReads } from './shards/cold-reads.ts';
 import type { ShardLinks } from './shards/shard-links.ts';
 import type { LoneTransaction } from './transactions/lone-transaction.ts';
-import type { Upkeep } from './upkeep.ts';
 
 /** The most bytes that are read of a client whose shards have work enough. */
 const maxWaitingInputBytes = 64 * 1024;
@@ -33,18 +31,13 @@ const stalledAfterMs = 100;
 export interface TurnParts extends CommonParts {
   readonly intake: Intake;
   readonly dispatcher: Dispatcher;
-  readonly links: ShardLinks;
   readonly deliveries: Deliveries;
   readonly defects: ClientDefects;
-  readonly departures: Departures;
   readonly keyWaits: KeyWaits;
   readonly alone: LoneTransaction;
   readonly local: LocalCommands;
-  readonly upkeep: Upkeep;
   /** Calls a function once the sockets that are readable now have been read. */
   readonly soon: (callback: () => void) => void;
-  /** Closes a client's connection at once. */
-  readonly close: (session: Session) => void;
 }
 
 export class Turn {
@@ -141,7 +134,7 @@ export class Turn {
 
   #run(): void {
     this.#isRunning = true;
-    const { services, departures, defects, keyWaits, alone, agenda } = this.#parts;
+    const { services, sessions: { departures }, defects, keyWaits, alone, agenda } = this.#parts;
     const putsOff = this.#putsRepliesFirst;
     this.#putsRepliesFirst = false;
     services.beforeTurn();
@@ -159,7 +152,7 @@ export class Turn {
     if (putsOff) this.plan();
   }
 
-  readonly #unwatch = (session: Session): void => this.#parts.upkeep.unwatch(session);
+  readonly #unwatch = (session: Session): void => this.#parts.send.unwatch(session);
 
   /** Announces that the door may sleep, unless there is something to do. */
   #rest(): void {

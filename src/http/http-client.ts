@@ -135,7 +135,7 @@ class RequestConnection extends DirectConnection {
     this.#below = below;
   }
 
-  get heldBytes(): number {
+  override get heldBytes(): number {
     const { requestBytes, socket } = this.#client;
     // What the door has read of the request counts there.
     return Math.max(0, requestBytes - this.input.length) + socket.replyBytes + this.#below.writableLength + waitingBytes(this.#below);

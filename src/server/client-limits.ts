@@ -66,7 +66,7 @@ export class ClientLimits {
 
   /** A request over HTTP that is sending its body or reading its response is timed there, since the door sees nothing of it. */
   #isIdle(session: Session): boolean {
-    return session.isIdle && (session.connection.heldBytes ?? 0) === 0;
+    return session.isIdle && session.connection.heldBytes === 0;
   }
 
   /** Forgets a client that has gone, and frees what it has left unfinished. */

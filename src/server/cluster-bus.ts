@@ -66,7 +66,7 @@ export class ClusterBus implements BusDriver {
     clearInterval(this.#timer);
     this.#server.due.atMs = Infinity;
     this.#server.setting(Setting.tickDueMs, 0);
-    await this.#sockets.close();
+    this.#sockets.close();
     for (const link of this.#links.values()) link.close();
     this.#links.clear();
     const failure = this.#node.close();

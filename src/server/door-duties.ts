@@ -11,7 +11,6 @@ import { channelSlot } from '../commands/pubsub/shard-channels.ts';
 import { CommandFlag } from '../commands/table/row-facts.ts';
 import { flagsOf, fullNames } from '../commands/table/table.ts';
 import type { Session } from '../door/clients/session.ts';
-import { slotInputOf } from '../door/slot-decision.ts';
 import { canFree } from '../eviction/freeing.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { Message } from '../messages/message.ts';
@@ -174,10 +173,6 @@ export abstract class DoorDuties {
 
   outputLimitReached(session: Session): boolean {
     return this.#limits.isOver(session);
-  }
-
-  slotInput(session: Session, flags: number, situation: number): number {
-    return slotInputOf(session.modes, flags, this.#node.config.values['cluster-allow-reads-when-down'], situation);
   }
 
   /** Ends subscriptions to sharded channels whose slots have gone to another shard of the cluster. */

@@ -7,7 +7,7 @@ import type { Group } from '../commands/call/group.ts';
 import type { Config } from '../config/config.ts';
 import type { ConfigValues } from '../config/options.ts';
 import { Wait } from '../door/clients/wait.ts';
-import { type ForwardingView, type GroupRoute, socketOptions } from '../door/threads/forwarding-view.ts';
+import { type ForwardingView, type GroupRoute, socketOptions } from '../forward/view.ts';
 import { BlockingCalls } from '../forward/blocking-calls.ts';
 import { ClusterRouter } from '../forward/cluster-router.ts';
 import { clusterRoutes } from '../forward/cluster-routes.ts';

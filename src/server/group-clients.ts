@@ -8,7 +8,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { GroupView, Handover, MemberView } from '../commands/call/group.ts';
-import type { GroupRoute, Standing } from '../door/threads/forwarding-view.ts';
+import type { GroupRoute, Standing } from '../forward/view.ts';
 import { Message } from '../messages/message.ts';
 import { encodeRequest } from '../protocol/encode-request.ts';
 import { memberStops, primaryUnreachable } from '../protocol/forward-errors.ts';

@@ -13,8 +13,7 @@ import { Events, eventSections } from '../http/live/events.ts';
 import { History, historyPeriodMs, historySections } from '../http/live/history.ts';
 import { encodeRequest } from '../protocol/encode-request.ts';
 import { beginListening } from '../socket/accept.ts';
-import { isSkippable } from '../socket/bind-address.ts';
-import { listenError, listenFailureLine } from '../socket/listen-error.ts';
+import { listenOrSkip } from '../socket/listen-error.ts';
 import { listenPlan, type PlannedPort } from '../socket/listen-plan.ts';
 import { openNodeSocket } from '../socket/node-connection.ts';
 import { tlsServerOptions } from '../socket/tls-settings.ts';
@@ -74,17 +73,10 @@ export class HttpPort {
     const opened: Listener[] = [];
     this.#open = opened;
     for (const planned of plan) {
-      const { address } = planned;
       const listener = createServer({ pauseOnConnect: true, noDelay: true }, (socket) => void this.#take(socket, tls));
       listener.maxConnections = values.maxclients;
-      try {
-        await beginListening(listener, { host: address.host, port, ipv6Only: address.isIpv6, backlog: values['tcp-backlog'] });
-        opened.push(listener);
-      } catch (caught) {
-        const error = caught as NodeJS.ErrnoException;
-        if (!isSkippable(address, error.code)) throw listenError(planned, error);
-        this.#host.logger.warning(listenFailureLine(planned, error));
-      }
+      const where = { host: planned.address.host, port, ipv6Only: planned.address.isIpv6, backlog: values['tcp-backlog'] };
+      if (await listenOrSkip(planned, this.#host.logger, () => beginListening(listener, where))) opened.push(listener);
     }
     this.#values = values;
     // A server that is alone has no events that a slow look would miss.

@@ -2,7 +2,7 @@
 import { callAt } from '../base/clock.ts';
 import { SLOT_COUNT } from '../base/crc16.ts';
 import type { Peers, Primary } from '../commands/call/peers.ts';
-import type { ForwardingView } from '../door/threads/forwarding-view.ts';
+import type { ForwardingView } from '../forward/view.ts';
 import { Links } from '../forward/links.ts';
 import { errorOf } from '../forward/replies.ts';
 import { encodeWords } from '../protocol/encode-request.ts';

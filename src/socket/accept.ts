@@ -13,6 +13,9 @@ import { linuxFfi, openSocketCalls, type SocketCalls } from '../base/ffi.ts';
 
 /** A connection of Node's system layer, from which one socket can be made with `socketOver`. */
 export interface ConnectionHandle {
+  readonly fd?: number;
+  /** The bytes of a write that the kernel has yet to take. */
+  readonly writeQueueSize?: number;
   readonly close: () => void;
   /** Fills in the address of the other end. Unix sockets do not have this function. */
   readonly getpeername?: (address: { address?: string }) => number;
@@ -26,10 +29,12 @@ export interface Acceptor {
 }
 
 /** Listens at `where`. Resolves once connections can come. Rejects with the system's error. */
-export async function acceptOn(where: ListenOptions, acceptor: Acceptor): Promise<Server> {
-  const server = createServer();
-  await beginListening(server, where);
-  takeOver(server, acceptor);
+export async function acceptOn(where: ListenOptions, { take, failed }: Acceptor): Promise<Server> {
+  const server = await beginListening(createServer(), where);
+  // This is the turn of the event loop in which listening began, so no connection has gone the usual way.
+  const internals = (server as unknown as ServerInternals)._handle;
+  assert(typeof internals?.onconnection === 'function', 'a listening server has a handle with an onconnection hook');
+  internals.onconnection = (errno: number, handle: ConnectionHandle | undefined) => (handle === undefined ? failed(errno) : take(handle));
   return server;
 }
 
@@ -38,12 +43,13 @@ export async function acceptOn(where: ListenOptions, acceptor: Acceptor): Promis
  * name, and asks whether another process listens for this one: at a start that costs 20 ms, for the modules and a regular expression.
  * An IPv4 address needs neither.
  */
-export async function beginListening(server: Server, where: ListenOptions): Promise<void> {
+export async function beginListening(server: Server, where: ListenOptions): Promise<Server> {
   const { host = '', port, backlog } = where;
   const { _listen2: listenHere } = server as unknown as ServerInternals;
   if (isIpv4(host) && listenHere !== undefined) listenHere.call(server, host, port, 4, backlog);
   else server.listen({ ...where, exclusive: true });
   await once(server, 'listening');
+  return server;
 }
 
 function isIpv4(host: string): boolean {
@@ -69,12 +75,16 @@ export function idleSocketOver(handle: ConnectionHandle): Socket {
   return new Socket({ handle, pauseOnCreate: true } as unknown as SocketConstructorOpts);
 }
 
+/** Returns null once a socket or a server is closed. */
+export function handleOf(socket: Socket | Server): ConnectionHandle | null {
+  return (socket as unknown as { _handle: ConnectionHandle | null })._handle;
+}
+
 /** Takes the connection out of a socket that has come from another thread. The socket is of no use after that. */
 export function takeHandle(socket: Socket): ConnectionHandle {
-  const internals = socket as unknown as { _handle: ConnectionHandle | null };
-  const handle = internals._handle;
+  const handle = handleOf(socket);
   assert(handle !== null, 'a socket that was handed over has a handle');
-  internals._handle = null;
+  Object.assign(socket, { _handle: null });
   return handle;
 }
 
@@ -87,7 +97,7 @@ export function canTakeDescriptors(): boolean {
 
 /** Closes an idle socket, and returns a descriptor of its connection. Throws if there are none left. */
 export function takeDescriptor(socket: Socket): number {
-  const descriptor = (socketCalls ??= openSocketCalls(linuxFfi()!)).dup((socket as unknown as { readonly _handle: { readonly fd: number } })._handle.fd);
+  const descriptor = (socketCalls ??= openSocketCalls(linuxFfi()!)).dup(handleOf(socket)!.fd!);
   if (descriptor < 0) throw new Error('too many open files');
   takeHandle(socket).close();
   return descriptor;
@@ -108,17 +118,4 @@ interface ServerInternals {
   readonly _handle: { onconnection: unknown } | null;
   /** Listens at an address of family 4 or 6. */
   readonly _listen2?: (host: string, port: number | undefined, family: 4 | 6, backlog: number | undefined) => void;
-}
-
-/**
- * Replaces the hook. This has to happen in the same turn of the event loop in which listening began, so that no connection goes
- * the usual way.
- */
-function takeOver(server: Server, { take, failed }: Acceptor): void {
-  const internals = (server as unknown as ServerInternals)._handle;
-  assert(typeof internals?.onconnection === 'function', 'a listening server has a handle with an onconnection hook');
-  internals.onconnection = (errno: number, handle: ConnectionHandle | undefined) => {
-    if (handle === undefined) failed(errno);
-    else take(handle);
-  };
 }

@@ -8,11 +8,9 @@ import { tls } from '../base/lazy-modules.ts';
 import type { Logger } from '../base/logger.ts';
 import type { ConfigValues } from '../config/options.ts';
 import { beginListening } from './accept.ts';
-import { isSkippable } from './bind-address.ts';
 import { BusLink } from './bus-link.ts';
-import { listenError, listenFailureLine } from './listen-error.ts';
-import { listenPlan } from './listen-plan.ts';
-import type { PlannedPort } from './listen-plan.ts';
+import { listenOrSkip } from './listen-error.ts';
+import { listenPlan, type PlannedPort } from './listen-plan.ts';
 import { cuttable } from './partition.ts';
 import { tlsClientOptions, tlsServerOptions } from './tls-settings.ts';
 import type { TlsClientValues } from './tls-settings.ts';
@@ -25,7 +23,7 @@ const inboundLinksMax = 4096;
 export class BusSockets {
   readonly #logger: Logger;
   readonly #onLink: (link: BusLink) => void;
-  #servers: Server[] = [];
+  readonly #servers: Server[] = [];
   #connect: (to: TcpNetConnectOpts) => Socket = (to) => connectTcp(to);
   /** The address from which connections are made; '' if the system may choose. */
   #sourceAddress = '';
@@ -44,7 +42,7 @@ export class BusSockets {
     const overTls = values['tls-cluster'];
     const outgoing = overTls ? tlsClientOptions(values) : undefined;
     const incoming = overTls ? tlsServerOptions({ ...values, 'tls-auth-clients': 'yes' }) : undefined;
-    await this.close();
+    this.close();
     this.#connect = (to) => (outgoing === undefined ? connectTcp(to) : tls().connect({ ...outgoing, ...to }));
     this.#sourceAddress = this.#checkedSource(values['bind-source-addr']);
     const plan = listenPlan({ bind: values.bind, port, 'tls-port': 0, unixsocket: '' }) as PlannedPort[];
@@ -52,7 +50,12 @@ export class BusSockets {
       const server = incoming === undefined ? createTcpServer() : tls().createServer(incoming);
       server.maxConnections = inboundLinksMax;
       server.on(incoming === undefined ? 'connection' : 'secureConnection', (socket: Socket) => this.#onLink(new BusLink(socket)));
-      await this.#listen(server, planned, values['tcp-backlog']);
+      const where = { host: planned.address.host, port, backlog: values['tcp-backlog'], ipv6Only: planned.address.isIpv6 };
+      const listening = await listenOrSkip(planned, this.#logger, () => beginListening(server, where)).catch((error: unknown) => {
+        this.close();
+        throw error;
+      });
+      if (listening !== undefined) this.#servers.push(server.on('error', (error) => this.#logger.warning(`Accepting cluster node: ${error.message}`)));
     }
   }
 
@@ -88,27 +91,7 @@ export class BusSockets {
   }
 
   /** Stops listening. */
-  async close(): Promise<void> {
-    const servers = this.#servers;
-    this.#servers = [];
-    for (const server of servers) server.close();
-    await Promise.resolve();
-  }
-
-  async #listen(server: Server, planned: PlannedPort, backlog: number): Promise<void> {
-    const { address, port } = planned;
-    try {
-      await beginListening(server, { host: address.host, port, backlog, ipv6Only: address.isIpv6 });
-    } catch (caught) {
-      const error = caught as NodeJS.ErrnoException;
-      if (!isSkippable(address, error.code)) {
-        await this.close();
-        throw listenError(planned, error);
-      }
-      this.#logger.warning(listenFailureLine(planned, error));
-      return;
-    }
-    server.on('error', (error) => this.#logger.warning(`Accepting cluster node: ${error.message}`));
-    this.#servers.push(server);
+  close(): void {
+    for (const server of this.#servers.splice(0)) server.close();
   }
 }

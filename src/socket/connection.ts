@@ -2,7 +2,8 @@
  * A client's connection as sessions and commands see it: bytes in, bytes out, and back-pressure in both directions. It knows
  * nothing about commands. Its socket is Node's (direct-connection.ts) or the wire's (wire/wire-connection.ts).
  */
-import type { InputBuffer } from './input-buffer.ts';
+import { InputBuffer } from './input-buffer.ts';
+import type { Output } from './output.ts';
 
 export type ConnectionKind = 'tcp' | 'tls' | 'unix';
 
@@ -18,56 +19,58 @@ export interface ConnectionOwner {
   onProbation?(refusal: string): void;
 }
 
-export interface Connection {
+export type Addresses = Pick<Connection, 'kind' | 'peerAddress' | 'localAddress' | 'isIpv6'>;
+
+/** Most clients have no certificate. What they have in its place is one object for all of them. */
+const noNames: readonly string[] = [];
+
+export abstract class Connection {
   readonly kind: ConnectionKind;
-  readonly input: InputBuffer;
-  readonly output: Output;
   /** The client's address as CLIENT LIST shows it: `ip:port`, `[ip]:port` or `path:0`. */
   readonly peerAddress: string;
   readonly localAddress: string;
-  /** Whether the client has connected over IPv6. */
   readonly isIpv6: boolean;
   /** The names in the client's certificate, one of which may be that of its user. */
   readonly certifiedNames: readonly string[];
-  readonly receivedBytes: number;
-  /** The memory that is held for the client outside of `input` and `output`, such as the body of an HTTP request. */
-  readonly heldBytes?: number;
+  readonly input = new InputBuffer();
+  abstract readonly output: Output;
   /** The file descriptor; undefined if the system has none or does not tell it. */
-  readonly descriptor: number | undefined;
-  readonly isClosed: boolean;
-  /** Whether bytes are read. Reading stops while this is false. */
-  reading: boolean;
-  /** Closes the connection once everything written has been sent. */
-  closeAfterFlush(): void;
-  closeNow(): void;
-}
+  abstract readonly descriptor: number | undefined;
+  abstract readonly isClosed: boolean;
+  receivedBytes = 0;
+  #isWanted = true;
+  #isHeld = false;
 
-/** Replies on their way to a client. `append` collects them, and `flush` sends them once in each turn of the event loop. */
-export interface Output {
-  append(source: Uint8Array, offset: number, length: number): void;
-  /** Sends what was collected. A client that is slow to read gets only a part of it at once. */
-  flush(): void;
-  /** Whether `flush` would send anything. */
-  readonly hasNews: boolean;
-  readonly isEmpty: boolean;
-  /** The number of bytes that the client has not taken yet, as far as is known. */
-  readonly pendingBytes: number;
-  /** Like `pendingBytes`, but it also changes while the kernel has taken only a part of a large write. */
-  readonly backlogBytes: number;
-  /** The number of bytes that the client has taken since the connection began, as far as is known. */
-  readonly takenBytes: number;
-  /** The size of the memory for replies that are being collected, and how much of it is used. */
-  readonly chunkBytes: number;
-  readonly collectedBytes: number;
-  /** The number of full chunks, and the number of bytes that wait in them or in the socket. */
-  readonly queuedChunks: number;
-  readonly queuedBytes: number;
-  /** The most bytes that were sent at once in the last second or two. */
-  readonly recentPeakBytes: number;
-  /** Forgets older peaks. Called once a second. */
-  agePeak(): void;
-  /** The number of bytes sent since the connection began. */
-  readonly writtenBytes: number;
-  /** The number of bytes that were appended since the door last counted them. */
-  uncountedBytes: number;
+  constructor(addresses: Addresses, certifiedNames = noNames) {
+    ({ kind: this.kind, peerAddress: this.peerAddress, localAddress: this.localAddress, isIpv6: this.isIpv6 } = addresses);
+    this.certifiedNames = certifiedNames;
+  }
+
+  /** The memory that is held for the client outside of `input` and `output`, such as the body of an HTTP request. */
+  get heldBytes(): number {
+    return 0;
+  }
+
+  /** Whether bytes are read. Reading stops while this is false. */
+  get reading(): boolean {
+    return this.#isWanted && !this.#isHeld;
+  }
+
+  set reading(isWanted: boolean) {
+    if (isWanted === this.#isWanted) return;
+    this.#isWanted = isWanted;
+    this.followReading();
+  }
+
+  /** Stops reading whatever the owner wants, or no more. */
+  hold(isHeld: boolean): void {
+    this.#isHeld = isHeld;
+    this.followReading();
+  }
+
+  /** Closes the connection once everything written has been sent. */
+  abstract closeAfterFlush(): void;
+  abstract closeNow(): void;
+  /** Begins or stops to read, as `reading` says. */
+  protected abstract followReading(): void;
 }

@@ -3,36 +3,21 @@
  * client that is slow to read can be written to again.
  */
 import type { Socket } from 'node:net';
-import { type ConnectionHandle, takeDescriptor, takeHandle } from './accept.ts';
-import type { Connection, ConnectionKind, ConnectionOwner } from './connection.ts';
-import { InputBuffer } from './input-buffer.ts';
+import { type ConnectionHandle, handleOf, takeDescriptor, takeHandle } from './accept.ts';
+import { Connection, type ConnectionKind, type ConnectionOwner } from './connection.ts';
 import { OutputBuffer } from './output-buffer.ts';
-import { hostOf, printableAddress } from './peer-address.ts';
+import { addressesOf } from './peer-address.ts';
 
-/** Most clients have no certificate. What they have in its place is one object for all of them. */
-const noNames: readonly string[] = [];
-
-export class DirectConnection implements Connection {
+export class DirectConnection extends Connection {
   readonly socket: Socket;
-  readonly kind: ConnectionKind;
-  readonly input = new InputBuffer();
   readonly output: OutputBuffer;
-  readonly peerAddress: string;
-  readonly isIpv6: boolean;
-  readonly certifiedNames: readonly string[];
-  receivedBytes = 0;
   #owner: ConnectionOwner | undefined;
-  #reading = true;
-  #isHeld = false;
   #closed = false;
 
-  constructor(socket: Socket, kind: ConnectionKind, unixPath: string, certifiedNames = noNames) {
+  constructor(socket: Socket, kind: ConnectionKind, unixPath: string, certifiedNames?: readonly string[]) {
+    super(addressesOf(socket, kind, unixPath), certifiedNames);
     this.socket = socket;
-    this.kind = kind;
-    this.certifiedNames = certifiedNames;
     this.output = new OutputBuffer(socket);
-    this.peerAddress = kind === 'unix' ? `${unixPath}:0` : printableAddress(socket.remoteAddress, socket.remotePort);
-    this.isIpv6 = hostOf(socket.remoteAddress).includes(':');
   }
 
   /** Begins to report to `owner`. What the socket reads has to come by `take` or `readChunks`. */
@@ -61,34 +46,16 @@ export class DirectConnection implements Connection {
     return this.reading;
   }
 
-  /** This is rarely needed, so the text is only made then: there may be many thousands of clients. */
-  get localAddress(): string {
-    return this.kind === 'unix' ? this.peerAddress : printableAddress(this.socket.localAddress, this.socket.localPort);
-  }
-
   get descriptor(): number | undefined {
-    const handle = (this.socket as { readonly _handle?: { readonly fd?: number } | null })._handle;
-    return handle?.fd === undefined || handle.fd < 0 ? undefined : handle.fd;
+    const descriptor = handleOf(this.socket)?.fd ?? -1;
+    return descriptor < 0 ? undefined : descriptor;
   }
 
   get isClosed(): boolean {
     return this.#closed || this.socket.destroyed;
   }
 
-  set reading(wanted: boolean) {
-    if (wanted === this.#reading) return;
-    this.#reading = wanted;
-    if (this.reading) this.socket.resume();
-    else this.socket.pause();
-  }
-
-  get reading(): boolean {
-    return this.#reading && !this.#isHeld;
-  }
-
-  /** Stops reading whatever the owner wants, or no more. */
-  hold(isHeld: boolean): void {
-    this.#isHeld = isHeld;
+  protected followReading(): void {
     if (this.reading) this.socket.resume();
     else this.socket.pause();
   }

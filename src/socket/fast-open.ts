@@ -5,6 +5,7 @@
 import type { Server } from 'node:net';
 import { linuxFfi } from '../base/ffi.ts';
 import { readText } from '../base/host-limits.ts';
+import { handleOf } from './accept.ts';
 
 export type FastOpenState = 'off' | 'on' | 'unavailable';
 
@@ -20,7 +21,7 @@ const fastOpenOption = 23;
  */
 export function acceptFastOpen(server: Server, clientsMax: number): string {
   const ffi = linuxFfi();
-  const descriptor = (server as unknown as { readonly _handle: { readonly fd?: number } | null })._handle?.fd ?? -1;
+  const descriptor = handleOf(server)?.fd ?? -1;
   if (ffi === undefined || descriptor < 0) return 'it needs Linux and Node 26.9 or newer';
   if ((Number(readText(settingPath)) & forServers) === 0) return 'the system does not allow it: net.ipv4.tcp_fastopen has to be 2 or 3';
   using library = ffi.dlopen(null, { setsockopt: { arguments: ['int32', 'int32', 'int32', 'buffer', 'uint32'], return: 'int32' } });

@@ -2,7 +2,10 @@
  * Tells why the server does not listen as configured. `lines` are for the log, in the words that supervisors and the test suites
  * of Redis look for; `message` is the reason for CONFIG SET.
  */
+import type { Server } from 'node:net';
+import type { Logger } from '../base/logger.ts';
 import { systemReason } from '../config/system-reason.ts';
+import { isSkippable } from './bind-address.ts';
 import type { PlannedSocket } from './listen-plan.ts';
 
 export class ListenError extends Error {
@@ -15,17 +18,20 @@ export class ListenError extends Error {
   }
 }
 
-/** Returns the first log line about a socket that could not be opened. */
-export function listenFailureLine(planned: PlannedSocket, error: NodeJS.ErrnoException): string {
-  if (planned.kind === 'unix') return `Failed opening Unix socket: ${reason(error)}: ${planned.path}`;
-  const { address, port } = planned;
-  return `Warning: Could not create server TCP listening socket ${address.text}:${port}: ${reason(error)}`;
-}
-
-export function listenError(planned: PlannedSocket, error: NodeJS.ErrnoException): ListenError {
-  const line = listenFailureLine(planned, error);
-  const summary = planned.kind === 'unix' ? [] : [`Failed listening on port ${planned.port} (${planned.kind}), aborting.`];
-  return new ListenError('Unable to listen on this port. Check server logs.', [line, ...summary], { cause: error });
+/** Resolves with the server that `listen` opens, or with undefined if the host lacks an address that is optional. Rejects with ListenError. */
+export async function listenOrSkip(planned: PlannedSocket, logger: Logger, listen: () => Promise<Server>): Promise<Server | undefined> {
+  const message = 'Unable to listen on this port. Check server logs.';
+  try {
+    return await listen();
+  } catch (cause) {
+    const error = cause as NodeJS.ErrnoException;
+    if (error.code === undefined) throw error;
+    if (planned.kind === 'unix') throw new ListenError(message, [`Failed opening Unix socket: ${reason(error)}: ${planned.path}`], { cause });
+    const { address, port, kind } = planned;
+    const line = `Warning: Could not create server TCP listening socket ${address.text}:${port}: ${reason(error)}`;
+    if (!isSkippable(address, error.code)) throw new ListenError(message, [line, `Failed listening on port ${port} (${kind}), aborting.`], { cause });
+    return void logger.warning(line);
+  }
 }
 
 /** The C library's words for names that cannot be resolved. */

@@ -13,10 +13,9 @@ import type { Acceptor, ConnectionHandle } from './accept.ts';
 import { isFinal, probationSign, refuseForOrigin, refuseForRoom, turnAway } from './admission.ts';
 import type { Admission, Refusal } from './admission.ts';
 import { maxNewConnections } from '../protocol/errors.ts';
-import { isSkippable } from './bind-address.ts';
 import type { ConnectionKind } from './connection.ts';
 import { acceptFastOpen, type FastOpenState } from './fast-open.ts';
-import { ListenError, listenError, listenFailureLine } from './listen-error.ts';
+import { ListenError, listenOrSkip } from './listen-error.ts';
 import { collide, listenPlan } from './listen-plan.ts';
 import type { PlannedSocket, PlanValues } from './listen-plan.ts';
 import { type NewSocket, type NewSocketHooks, NewSockets } from './new-sockets.ts';
@@ -60,6 +59,10 @@ interface Newcomer {
 }
 
 export class Listeners {
+  /** The number of connections that were turned away, for whatever reason. */
+  rejectedCount = 0;
+  /** Whether clients may send data with their first packet, as tcp-fast-open asks for. */
+  fastOpen: FastOpenState = 'off';
   readonly #hooks: ListenerHooks;
   readonly #own: NewSockets<NewSocket>;
   readonly #open = new Map<string, OpenSocket>();
@@ -67,23 +70,11 @@ export class Listeners {
   /** Connections from addresses that connect too fast. */
   readonly #delayed = new Set<Newcomer>();
   #keepAliveMs = 0;
-  #rejectedCount = 0;
-  #fastOpen: FastOpenState = 'off';
   readonly #changes = new OneAtATime();
 
   constructor(hooks: ListenerHooks) {
     this.#hooks = hooks;
     this.#own = new NewSockets(hooks);
-  }
-
-  /** The number of connections that were turned away, for whatever reason. */
-  get rejectedCount(): number {
-    return this.#rejectedCount;
-  }
-
-  /** Whether clients may send data with their first packet, as tcp-fast-open asks for. */
-  get fastOpen(): FastOpenState {
-    return this.#fastOpen;
   }
 
   /** Opens the sockets. Rejects with ListenError if there is not at least one; nothing is open then. */
@@ -158,16 +149,9 @@ export class Listeners {
     await this.#shut(gone.filter((socket) => !inTheWay.includes(socket)));
   }
 
-  /** Opens a socket. If the host lacks its address and the address is optional, nothing is opened. */
   async #listen(planned: PlannedSocket, values: ListenValues): Promise<void> {
-    try {
-      this.#open.set(planned.key, { planned, server: await this.#serverFor(planned, values) });
-    } catch (caught) {
-      const error = caught as NodeJS.ErrnoException;
-      if (error.code === undefined) throw error;
-      if (planned.kind === 'unix' || !isSkippable(planned.address, error.code)) throw listenError(planned, error);
-      this.#hooks.logger.warning(listenFailureLine(planned, error));
-    }
+    const server = await listenOrSkip(planned, this.#hooks.logger, () => this.#serverFor(planned, values));
+    if (server !== undefined) this.#open.set(planned.key, { planned, server });
   }
 
   async #serverFor(planned: PlannedSocket, values: ListenValues): Promise<Server> {
@@ -185,8 +169,8 @@ export class Listeners {
 
   #askForFastOpen(server: Server, backlog: number): void {
     const refusal = acceptFastOpen(server, backlog);
-    if (refusal !== '' && this.#fastOpen !== 'unavailable') this.#hooks.logger.warning(`TCP fast open is off: ${refusal}`);
-    this.#fastOpen = refusal === '' ? 'on' : 'unavailable';
+    if (refusal !== '' && this.fastOpen !== 'unavailable') this.#hooks.logger.warning(`TCP fast open is off: ${refusal}`);
+    this.fastOpen = refusal === '' ? 'on' : 'unavailable';
   }
 
   async #shut(sockets: readonly OpenSocket[]): Promise<void> {
@@ -220,7 +204,7 @@ export class Listeners {
     const { threads } = this.#hooks;
     const socket = idleSocketOver(handle);
     const refusal = isFinal(early) ? early : refuseForOrigin(this.#hooks, kind, socket.remoteAddress) ?? early;
-    if (isFinal(refusal)) this.#rejectedCount++;
+    if (isFinal(refusal)) this.rejectedCount++;
     if (isFinal(refusal) && kind !== 'tls') return turnAway(socket, refusal);
     if (isFinal(early)) return void socket.destroy();
     if (kind !== 'unix') this.#tune(socket);

@@ -1,10 +1,11 @@
 /** Makes connections of the sockets that a thread is to serve: after their TLS handshake, or on the wire, or with Node's own reading. */
 import type { Socket } from 'node:net';
 import type { Logger } from '../base/logger.ts';
-import { idleSocketOf, socketOver, takeHandle } from './accept.ts';
+import { idleSocketOf, socketOver, takeDescriptor, takeHandle } from './accept.ts';
 import { isFinal, probationSign, turnAway } from './admission.ts';
 import type { Connection, ConnectionKind, ConnectionOwner } from './connection.ts';
 import { DirectConnection } from './direct-connection.ts';
+import { addressesOf } from './peer-address.ts';
 import { TlsGate } from './tls-gate.ts';
 import type { Wire } from './wire/wire.ts';
 
@@ -50,13 +51,23 @@ export class NewSockets<Client extends NewSocket> {
     const socket = typeof client.socket === 'number' ? idleSocketOf(client.socket) : client.socket;
     if (socket.destroyed) return onLost?.(client);
     if (client.via === 'tls') return this.tls.enter(client, takeHandle(socket));
-    if (wire !== undefined) {
-      const adopted = wire.adopt(socket, client.via, unixPath());
-      return adopted === undefined ? onLost?.(client) : void this.#start(client, adopted);
-    }
+    if (wire !== undefined) return this.#adopt(client, socket, wire);
     const reading = socketOver(takeHandle(socket), { buffer: readBuffer, callback: (length): boolean => connection.take(readBuffer, length) });
     const connection = new DirectConnection(reading, client.via, unixPath());
     return void this.#start(client, connection);
+  }
+
+  /** A connection takes two descriptors for a moment, and is closed if the process has none left. */
+  #adopt(client: Client, socket: Socket, wire: Wire): void {
+    const addresses = addressesOf(socket, client.via, this.#hooks.unixPath());
+    let descriptor: number;
+    try {
+      descriptor = takeDescriptor(socket);
+    } catch {
+      socket.destroy();
+      return this.#hooks.onLost?.(client);
+    }
+    return void this.#start(client, wire.adopt(descriptor, addresses));
   }
 
   #start<Started extends Connection & { start(owner: ConnectionOwner): void }>(client: Client, connection: Started): Started {

@@ -3,9 +3,9 @@
  * written to piece by piece, and the memory is freed as it reads.
  */
 import type { Socket } from 'node:net';
+import { handleOf } from './accept.ts';
 import { type Chunk, ChunkPool } from './chunk-pool.ts';
-import { ChunkedOutput } from './chunked-output.ts';
-import type { Output } from './connection.ts';
+import { Output } from './output.ts';
 
 /** The length up to which a view of a chunk's beginning is kept for replies, since most replies have the same few lengths. */
 const keptViewBytes = 256;
@@ -13,7 +13,7 @@ const keptViewBytes = 256;
 const pieceChunks = 16;
 const pool = new ChunkPool();
 
-export class OutputBuffer extends ChunkedOutput implements Output {
+export class OutputBuffer extends Output {
   /** Told when a client that was slow to read can be written to again. */
   owner: { onWritable(): void } | undefined;
   readonly #socket: Socket;
@@ -25,13 +25,10 @@ export class OutputBuffer extends ChunkedOutput implements Output {
     this.#socket = socket;
   }
 
-  get backlogBytes(): number {
+  /** Node counts a write as pending until the kernel has taken all of it, and its handle knows what is left of that. */
+  override get backlogBytes(): number {
     const { pendingBytes } = this;
-    return pendingBytes === 0 ? 0 : pendingBytes + this.#queuedByNode();
-  }
-
-  get takenBytes(): number {
-    return this.writtenBytes - (this.pendingBytes === 0 ? 0 : this.unsentBytes() + this.#queuedByNode());
+    return pendingBytes === 0 ? 0 : pendingBytes + (handleOf(this.#socket)?.writeQueueSize ?? 0);
   }
 
   get hasNews(): boolean {
@@ -57,11 +54,6 @@ export class OutputBuffer extends ChunkedOutput implements Output {
 
   protected unsentBytes(): number {
     return this.#socket.writableLength;
-  }
-
-  /** Returns the bytes of a write that the kernel has taken only in part. */
-  #queuedByNode(): number {
-    return (this.#socket as { readonly _handle?: { readonly writeQueueSize?: number } | null })._handle?.writeQueueSize ?? 0;
   }
 
   #writeSeveral(isSlow: boolean): void {

@@ -34,9 +34,10 @@ const firstBytesMax = 4096;
 const patienceMs = 120_000;
 
 export class TlsGate<Client> {
+  /** Those that `use` has put in force. */
+  settings: TlsSettings | undefined;
   readonly #logger: Logger;
   readonly #hooks: TlsGateHooks<Client>;
-  #settings: TlsSettings | undefined;
   /** The server that does the handshakes. It is made with the first connection after the settings have changed. */
   #server: Server | undefined;
   /** The clients that have entered and are not reported yet, by the socket below the TLS socket. */
@@ -53,14 +54,9 @@ export class TlsGate<Client> {
     return this.#handshaking.size;
   }
 
-  /** The settings that are in force. */
-  get settings(): TlsSettings | undefined {
-    return this.#settings;
-  }
-
   /** Sets the settings for later connections. With undefined, no connections are accepted. */
   use(settings: TlsSettings | undefined): void {
-    this.#settings = settings;
+    this.settings = settings;
     this.#server = undefined;
     if (settings !== undefined) this.#turnstile.perTurn = settings.handshakesPerTurn;
   }
@@ -79,7 +75,7 @@ export class TlsGate<Client> {
     socket.on('error', () => socket.destroy());
     socket.once('close', onGone);
     socket.setTimeout(patienceMs, () => socket.destroy());
-    if (this.#settings === undefined) socket.destroy();
+    if (this.settings === undefined) socket.destroy();
   }
 
   /** Ends all handshakes. */
@@ -88,12 +84,12 @@ export class TlsGate<Client> {
   }
 
   #shakeHands({ socket, bytes, onGone }: Greeting): void {
-    if (this.#settings === undefined) socket.destroy();
+    if (this.settings === undefined) socket.destroy();
     if (socket.destroyed) return;
     socket.off('close', onGone);
     socket.setTimeout(0);
     socket.unshift(bytes);
-    this.#server ??= this.#serverFor(this.#settings!);
+    this.#server ??= this.#serverFor(this.settings!);
     this.#server.emit('connection', socket);
   }
 
@@ -103,7 +99,7 @@ export class TlsGate<Client> {
       socket.on('error', () => socket.destroy());
       if (isCertificateOptional && !socket.authorized && socket.getPeerX509Certificate() !== undefined) {
         this.#turnAway(socket, String(socket.authorizationError));
-      } else if (this.#settings === undefined) this.#turnAway(socket, 'there is no TLS port any more');
+      } else if (this.settings === undefined) this.#turnAway(socket, 'there is no TLS port any more');
       else this.#welcome(socket, certifiedNames(socket, userField));
     });
     server.on('tlsClientError', (error, socket) => this.#turnAway(socket, error.message));

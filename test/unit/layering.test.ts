@@ -57,8 +57,8 @@ const mayImport: Record<string, readonly string[]> = {
 const mayKnow: Record<string, readonly string[]> = {
   main: ['workers'],
   commands: ['memory', 'cluster', 'socket', 'observe', 'config'],
-  door: ['config', 'forward'],
-  forward: ['socket', 'channel'],
+  door: ['config'],
+  forward: ['socket', 'channel', 'config'],
   http: ['acl', 'door'],
   observe: ['commands'],
   testing: ['health'],

@@ -117,7 +117,7 @@ function fieldsOf(
 
 /** Returns the bytes that a client takes, without those that are kept for every one. */
 export function clientBytes({ connection, replies, transaction, wait: { held } }: Client, argumentBytes = bytesOf(held)): number {
-  const { input, output, heldBytes = 0 } = connection;
+  const { input, output, heldBytes } = connection;
   return heldBytes + input.capacityBytes + argumentBytes + (transaction?.byteLength ?? 0) + output.chunkBytes + output.queuedBytes + replies.earlyBytes;
 }
 

@@ -17,7 +17,6 @@ import type { CommonParts } from '../common-parts.ts';
 import type { Judge } from '../judge/judge.ts';
 import type { KeyWait } from './key-wait.ts';
 import type { Session } from './session.ts';
-import type { Upkeep } from '../upkeep.ts';
 import type { Patience } from './patience.ts';
 import { Wait } from './wait.ts';
 
@@ -30,13 +29,8 @@ interface Errand {
 }
 
 export interface KeyWaitParts extends CommonParts {
-  /** The number of the door. */
-  readonly door: number;
-  readonly upkeep: Upkeep;
   readonly judge: Judge;
   readonly patience: Patience;
-  /** Does something for a client of which a defect may end only the client. */
-  readonly attempt: (session: Session, action: (session: Session) => void) => void;
 }
 
 export class KeyWaits {
@@ -45,6 +39,7 @@ export class KeyWaits {
   #errands: Errand[] = [];
   /** The waits that have a timeout. */
   readonly #timed = new Set<KeyWait>();
+
   constructor(parts: KeyWaitParts) {
     this.#parts = parts;
   }
@@ -58,7 +53,7 @@ export class KeyWaits {
     session.wait.keys = {
       run, request: request.copy(), shards: [...shards], isSilent, untilMs: 0, stopTimer: undefined, decision: undefined, isLeft: false, isOver: false,
     };
-    this.#parts.control.doorOfClient[session.index] = this.#parts.door;
+    this.#parts.control.doorOfClient[session.index] = this.#parts.links.door;
     Atomics.store(this.#parts.control.claims, session.index, claimOf(run));
     this.#parts.waiting.begin(session, Wait.answer);
   }
@@ -196,7 +191,7 @@ export class KeyWaits {
       if (session.connection.isClosed) continue;
       // Whoever is served now writes, so it waits while keys are locked or writes are paused.
       if (isCall && this.#parts.judge.keys.holdsWrites) this.#errands.push(errand);
-      else this.#parts.attempt(session, () => this.#parts.upkeep.settleWaits(session, shards, isCall && shards.length > 1));
+      else this.#parts.attempt(session, () => this.#parts.send.settleWaits(session, shards, isCall && shards.length > 1));
     }
   }
 

@@ -8,7 +8,7 @@ import type { Subscriptions } from '../../messages/subscriptions.ts';
 import type { RequestLimits } from '../../protocol/request-limits.ts';
 import { RequestParser } from '../../protocol/request-parser.ts';
 import type { Request } from '../../protocol/request.ts';
-import type { Connection } from '../../socket/connection.ts';
+import type { Connection, ConnectionOwner } from '../../socket/connection.ts';
 import { Transaction } from '../transactions/transaction.ts';
 import type { RemoteWatch, SessionRelay } from './forwarded.ts';
 import { Identity } from './identity.ts';
@@ -20,13 +20,22 @@ import { WaitState } from './wait-state.ts';
 const noKeys: ReadonlySet<string> = new Set();
 const noShards: ReadonlySet<number> = new Set();
 
-/** What stands in the main thread for a client of another door (door/threads/stand-in.ts). */
+/** What stands in the main thread for a client of another door (server/doors/stand-in.ts). */
 export interface StandInLink {
   /** Called whenever the main thread has looked at the session, whose command may have ended. */
   look(): void;
 }
 
+/** What a door does about the connections of all its clients. */
+export interface ConnectionEvents {
+  readonly bytes: (session: Session, bytes: Uint8Array, start: number, end: number) => void;
+  readonly writable: (session: Session) => void;
+  readonly end: (session: Session) => void;
+  readonly close: (session: Session) => void;
+}
+
 export interface SessionParts {
+  readonly events: ConnectionEvents;
   readonly id: number;
   /** The position in the door's table of sessions, by which records name it. */
   readonly index: number;
@@ -41,7 +50,7 @@ export interface SessionParts {
   readonly watchers: Set<Session>;
 }
 
-export class Session implements Client {
+export class Session implements Client, ConnectionOwner {
   readonly id: number = 0;
   readonly index: number = 0;
   /** The number of the client's door; 0 is the main thread's. */
@@ -93,10 +102,11 @@ export class Session implements Client {
   #watchedKeys: Set<string> | undefined;
   readonly #control: SessionParts['control'];
   readonly #watchers: Set<Session>;
+  readonly #events: ConnectionEvents;
   #takenBytes = 0;
   #subscriptions: Subscriptions | undefined;
 
-  constructor({ id, index, connection, limits, account, authenticated, nowMs, control, watchers }: SessionParts) {
+  constructor({ id, index, connection, limits, account, authenticated, nowMs, control, watchers, events }: SessionParts) {
     this.id = id;
     this.index = index;
     this.connection = connection;
@@ -109,6 +119,28 @@ export class Session implements Client {
     this.heedRules();
     this.lastInteractionMs = nowMs;
     this.#watchers = watchers;
+    this.#events = events;
+  }
+
+  onBytes(bytes: Uint8Array, start: number, end: number): void {
+    this.#events.bytes(this, bytes, start, end);
+  }
+
+  onWritable(): void {
+    this.#events.writable(this);
+  }
+
+  onEnd(): void {
+    this.#events.end(this);
+  }
+
+  onClose(): void {
+    this.#events.close(this);
+  }
+
+  onProbation(refusal: string): void {
+    this.who.probation = refusal;
+    this.judgeOrdinary();
   }
 
   /** How shards execute and answer the client's commands: its database, protocol and flags, as records have them. */

@@ -7,7 +7,7 @@ import { assert } from '../../base/assert.ts';
 import type { Control } from '../../channel/control.ts';
 import type { ClientName } from '../../commands/call/doors.ts';
 import { isGroupId } from '../../commands/call/other-members.ts';
-import { internalRequestLimits, type RequestLimits } from '../../protocol/request-limits.ts';
+import { internalRequestLimits } from '../../protocol/request-limits.ts';
 import type { Connection } from '../../socket/connection.ts';
 import { Departures } from './departures.ts';
 import { Session, type SessionParts, type StandInLink } from './session.ts';
@@ -20,29 +20,25 @@ export class Sessions {
   defaultUser: User = ordinaryUser('default');
   /** The number of the door. */
   door = 0;
+  /** The number of clients from outside of this process. The main thread counts those of all doors. */
+  count = 0;
+  isClosed = false;
   readonly departures: Departures;
   readonly watchers = new Set<Session>();
   /** Called when `isClosed` has changed. */
   onChange: () => void = () => {};
-  readonly #limits: RequestLimits;
+  readonly #common: Pick<SessionParts, 'limits' | 'events'>;
   readonly #control: Control;
   readonly #sessions: (Session | undefined)[] = [];
   readonly #freeIndexes: number[] = [];
   #nextIndex = 0;
   #nextId = 1;
-  #count = 0;
-  #isClosed = false;
 
   /** `onFree` is given by a door that has its positions from the main thread. It is told of each that the door has done with. */
-  constructor(limits: RequestLimits, control: Control, onFree?: (index: number) => void) {
+  constructor(common: Pick<SessionParts, 'limits' | 'events'>, control: Control, onFree?: (index: number) => void) {
     this.departures = new Departures(onFree ?? ((index) => this.free(index)));
-    this.#limits = limits;
+    this.#common = common;
     this.#control = control;
-  }
-
-  /** The number of clients from outside of this process. The main thread counts those of all doors. */
-  get count(): number {
-    return this.#count;
   }
 
   *[Symbol.iterator](): Iterator<Session> {
@@ -69,7 +65,7 @@ export class Sessions {
 
   /** Counts a client of another door until `noteLeft`, and returns its id and its position, which is its own until `free`. */
   reserve(): Pick<SessionParts, 'index' | 'id'> {
-    this.#count++;
+    this.count++;
     return { index: this.#takeIndex(), id: this.#nextId++ };
   }
 
@@ -79,7 +75,7 @@ export class Sessions {
   }
 
   noteLeft(): void {
-    this.#count--;
+    this.count--;
   }
 
   free(index: number): void {
@@ -90,11 +86,11 @@ export class Sessions {
   /** Opens the session of a client. Its position and id are new unless they are given. */
   open(parts: Pick<SessionParts, 'connection' | 'authenticated' | 'nowMs'> & Partial<Pick<SessionParts, 'index' | 'id' | 'limits'>>): Session {
     const { index = this.#takeIndex(), id = this.#nextId++ } = parts;
-    const session = new Session({ limits: this.#limits, ...parts, index, id, account: this.defaultUser, control: this.#control, watchers: this.watchers });
+    const session = new Session({ ...this.#common, ...parts, index, id, account: this.defaultUser, control: this.#control, watchers: this.watchers });
     while (this.#sessions.length < index) this.#sessions.push(undefined);
-    this.#count++;
+    this.count++;
     session.door = this.door;
-    session.closing = this.#isClosed;
+    session.closing = this.isClosed;
     this.#sessions[index] = session;
     return session;
   }
@@ -105,7 +101,7 @@ export class Sessions {
     session.authenticate(nodeItself);
     session.who.isInternal = true;
     session.closing = false;
-    this.#count--;
+    this.count--;
     return session;
   }
 
@@ -114,13 +110,13 @@ export class Sessions {
     const session = this.open({ connection, id, authenticated: true, nowMs });
     session.standIn = connection;
     session.isListed = false;
-    this.#count--;
+    this.count--;
     return session;
   }
 
   /** Has no command of any client taken up any more, nor of clients to come, but for replicas and those within this process. */
   close(): void {
-    this.#isClosed = true;
+    this.isClosed = true;
     for (const session of this) if (!session.who.isInternal && !session.who.isReplica) session.closing = true;
     this.onChange();
   }
@@ -135,14 +131,10 @@ export class Sessions {
     Atomics.store(this.#control.goneClients, index, 1);
   }
 
-  get isClosed(): boolean {
-    return this.#isClosed;
-  }
-
   /** Takes a session out of this door. Its position stays the client's. */
   remove(session: Session): void {
     assert(this.#sessions[session.index] === session, 'a session is forgotten once');
-    if (!session.who.isInternal && session.standIn === undefined) this.#count--;
+    if (!session.who.isInternal && session.standIn === undefined) this.count--;
     this.watchers.delete(session);
     this.#sessions[session.index] = undefined;
     session.closing = true;

@@ -19,7 +19,7 @@ import type { DoorServices } from '../door-services.ts';
 import type { KeyLocks } from '../key-locks.ts';
 import type { Refusals } from '../refusals.ts';
 import { flagsOfCall, haveManyKeys } from '../requests.ts';
-import { decideSlot, isHeldBack, SlotAnswer, SlotInput, slotErrorText } from '../slot-decision.ts';
+import { decideSlot, isHeldBack, SlotAnswer, SlotInput, slotErrorText, slotInputOf } from '../slot-decision.ts';
 import type { ExecRequest } from '../transactions/exec-request.ts';
 import { Home, type Transaction } from '../transactions/transaction.ts';
 import { Outcome, type Verdict } from './outcome.ts';
@@ -164,7 +164,7 @@ export class KeyJudge {
 
   /** Returns the bits of SlotInput that tell of the client, of its command with these flags, and of the slot. */
   slotInput(session: Session, flags: number, slot: number): number {
-    return this.#services.slotInput(session, flags, this.situations![slot]! & ~HOLDS);
+    return slotInputOf(session.modes, flags, this.#services.node.config.values['cluster-allow-reads-when-down'], this.situations![slot]! & ~HOLDS);
   }
 
   /** Judges commands whose keys do not tell the shard. */

@@ -6,7 +6,7 @@
 import type { UserChanges } from '../../acl/access-control.ts';
 import type { Request } from '../../protocol/request.ts';
 import type { StreamHandle } from '../../shard/stream-output.ts';
-import type { Connection } from '../../socket/connection.ts';
+import type { Addresses, Connection } from '../../socket/connection.ts';
 import type { NewSocket } from '../../socket/new-sockets.ts';
 import type { TlsSettings } from '../../socket/tls-settings.ts';
 import type { Modes } from '../clients/modes.ts';
@@ -27,7 +27,7 @@ export interface MainCall {
   readonly modes: Pick<Modes, 'db' | 'resp' | 'noTouch' | 'readonlyMode' | 'redirects' | 'asking'>;
 }
 
-export type SocketFacts = Pick<Connection, 'kind' | 'peerAddress' | 'localAddress' | 'isIpv6' | 'descriptor'>;
+export type SocketFacts = Addresses & Pick<Connection, 'descriptor'>;
 
 export type ToClient = { readonly client: number } & (
   /**

@@ -3,7 +3,7 @@
  * change that forbids something is done only when every door has it (server/doors/door-threads.ts).
  */
 import type { ConfigValues } from '../../config/options.ts';
-import type { LockedKeys } from '../key-locks.ts';
+import type { KeyLock } from '../key-locks.ts';
 import type { Reasons } from '../refusals.ts';
 
 export interface SlotView {
@@ -23,7 +23,7 @@ export interface NodeView {
   /** Writes wait until then, and all commands until `allUntilMs`. */
   readonly writesUntilMs: number;
   readonly allUntilMs: number;
-  readonly locks: LockedKeys;
+  readonly locks: readonly KeyLock[];
   readonly refusals: Reasons;
   /** Whether a transaction has the node to itself. */
   readonly isExclusive: boolean;

@@ -12,20 +12,15 @@
  */
 import { assert } from '../../base/assert.ts';
 import { Setting } from '../../channel/control.ts';
-import type { DoorCommand } from '../../commands/table/command.ts';
-import { DoorCall } from '../../commands/call/door-call.ts';
-import { rows } from '../../commands/table/table.ts';
-import { BufferSink } from '../../protocol/buffer-sink.ts';
-import { ReplyWriter } from '../../protocol/reply-writer.ts';
-import type { Request } from '../../protocol/request.ts';
 import type { Session } from '../clients/session.ts';
 import type { CommonParts } from '../common-parts.ts';
-import { failAfterDefect } from '../local-commands.ts';
+import type { LocalCommands } from '../local-commands.ts';
 import { Wait } from '../clients/wait.ts';
 import type { Monitors } from '../monitors.ts';
 import type { Step, Transaction } from './transaction.ts';
 
 export interface LoneTransactionParts extends CommonParts {
+  readonly local: LocalCommands;
   readonly monitors: Monitors;
   /** Executes a step. If it has to wait, the client is left with a held command. */
   readonly perform: (session: Session, step: Step) => void;
@@ -123,36 +118,9 @@ export class LoneTransaction {
         this.#making = undefined;
         return next.value;
       }
-      this.#answer(session, next.value);
+      this.#parts.local.executeFor(session, next.value, (reply) => { this.#reply = reply; });
       if (session.wait.reason === Wait.command) return undefined;
     }
-  }
-
-  /** Executes a command about clients, and keeps its reply. */
-  #answer(session: Session, request: Request): void {
-    const { services, clock, waiting, resume } = this.#parts;
-    const sink = new BufferSink();
-    const reply = new ReplyWriter(sink);
-    reply.resp = session.modes.resp;
-    const fromMs = clock.now();
-    const call = new DoorCall(session, services.node, reply, request);
-    call.nowMs = Math.floor(fromMs);
-    const finish = (): void => {
-      services.onDoorCommand(session, call, Math.max(0, clock.now() - fromMs) * 1000);
-      this.#reply = sink.take();
-    };
-    let outcome;
-    try {
-      outcome = (rows[request.id] as DoorCommand).execute(call);
-    } catch (error) {
-      failAfterDefect(call, error);
-    }
-    if (outcome === undefined) return finish();
-    waiting.begin(session, Wait.command);
-    return void outcome.catch((error: unknown) => failAfterDefect(call, error)).then(finish).catch(() => this.giveUp()).finally(() => {
-      waiting.end(session);
-      resume(session);
-    });
   }
 
   #end(session: Session): void {

@@ -7,10 +7,10 @@
  */
 import { CommandFlag } from '../../commands/table/command.ts';
 import { execId, rows } from '../../commands/table/table.ts';
-import { subscriptionChangeOf } from '../../door/clients/remote-subscriptions.ts';
+import { subscriptionChangeOf } from './remote-subscriptions.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { Wait } from '../../door/clients/wait.ts';
-import type { GroupRoute } from '../../door/threads/forwarding-view.ts';
+import type { GroupRoute } from '../view.ts';
 import { mixedSubscriptions, redirect } from '../../protocol/forward-errors.ts';
 import { becomesReplica } from '../../protocol/replication-errors.ts';
 import type { Request } from '../../protocol/request.ts';

@@ -1,7 +1,7 @@
 /** Which commands a member of a group leaves to the primary, and what it has to know of those that change the connection. */
 import { CommandFlag, type CommandRow } from '../../commands/table/command.ts';
 import { flagsOf, fullNames, Place, placeOf, rows } from '../../commands/table/table.ts';
-import { subscriptionChangeOf } from '../../door/clients/remote-subscriptions.ts';
+import { subscriptionChangeOf } from './remote-subscriptions.ts';
 import type { Subscriptions } from '../../messages/subscriptions.ts';
 import type { TrackingMode } from '../../messages/tracking.ts';
 import type { Request } from '../../protocol/request.ts';

@@ -1,6 +1,6 @@
 /** The primary as a member that passes commands on knows it: where it is, and how long clients have been without it. */
 import { Wait } from '../../door/clients/wait.ts';
-import type { GroupRoute } from '../../door/threads/forwarding-view.ts';
+import type { GroupRoute } from '../view.ts';
 import type { ForwarderParts } from '../parts.ts';
 import type { Peer } from '../router.ts';
 

@@ -7,7 +7,7 @@
  */
 import { execId } from '../../commands/table/table.ts';
 import type { RemoteWatch, SessionRelay } from '../../door/clients/forwarded.ts';
-import { noteConfirmed, type SubscriptionChange, subscriptionChangeOf } from '../../door/clients/remote-subscriptions.ts';
+import { noteConfirmed, type SubscriptionChange, subscriptionChangeOf } from './remote-subscriptions.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { Wait } from '../../door/clients/wait.ts';
 import type { Transaction } from '../../door/transactions/transaction.ts';

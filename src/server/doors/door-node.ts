@@ -6,7 +6,7 @@ import type { ShardStats } from '../../channel/shard-stats.ts';
 import type { Doors, DoorTasks } from '../../commands/call/doors.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import type { Door } from '../../door/door.ts';
-import type { ForwardingView, GroupRoute } from '../../door/threads/forwarding-view.ts';
+import type { ForwardingView, GroupRoute } from '../../forward/view.ts';
 import type { Party } from '../../door/throttle.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { StreamHandle } from '../../shard/stream-output.ts';

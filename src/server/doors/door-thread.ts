@@ -129,7 +129,7 @@ export class DoorThread {
       welcome: ({ index, id, socket, addresses }) => {
         const idle = typeof socket === 'number' ? socket : idleSocketOver(socket);
         if (wire === undefined) return this.#sockets.take({ kind: 'socket', client: index, id, socket: idle, via: addresses.kind, refusal: undefined });
-        const connection = wire.adoptDescriptor(socket as number, addresses);
+        const connection = wire.adopt(socket as number, addresses);
         return connection.start(door.welcome(connection, { index, id }));
       },
     });

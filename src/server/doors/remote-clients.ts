@@ -4,7 +4,7 @@ import type { AccessControl } from '../../acl/access-control.ts';
 import type { FromClient, SocketFacts } from '../../door/threads/letters.ts';
 import { takeDescriptor } from '../../socket/accept.ts';
 import type { ConnectionKind } from '../../socket/connection.ts';
-import { printableAddress } from '../../socket/peer-address.ts';
+import { peerOf } from '../../socket/peer-address.ts';
 import type { DoorLink } from './door-link.ts';
 import type { DoorNode } from './door-node.ts';
 import { StandIn } from './stand-in.ts';
@@ -41,7 +41,7 @@ export class RemoteClients {
   /** Hands a door a socket that nobody has read or written yet. Throws if the system cannot do that, since there are no file descriptors left. */
   add(link: DoorLink, socket: Socket, via: ConnectionKind, refusal: string | undefined): void {
     const { door: { sessions }, config } = this.#parts.node;
-    const address = via === 'unix' ? `${config.values.unixsocket}:0` : printableAddress(socket.remoteAddress, socket.remotePort);
+    const address = peerOf(socket, via, config.values.unixsocket);
     const { index, id } = sessions.reserve();
     try {
       if (via === 'unix') link.mailbox.post({ kind: 'socket', client: index, id, via, refusal, socket: takeDescriptor(socket) });

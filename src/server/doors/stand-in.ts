@@ -3,16 +3,16 @@
  * state with each command, and its output goes to the client's door. The link of another node is served here for good.
  */
 import { User } from '../../acl/user.ts';
-import type { SessionOwner } from '../../door/clients/session-owner.ts';
-import type { StandInLink } from '../../door/clients/session.ts';
+import type { Session, StandInLink } from '../../door/clients/session.ts';
 import { nodeItself } from '../../door/clients/sessions.ts';
 import { Wait } from '../../door/clients/wait.ts';
 import type { Door } from '../../door/door.ts';
 import type { MainCall, SocketFacts, ToClient, ToDoor, ToMain } from '../../door/threads/letters.ts';
 import type { Mailbox } from '../../door/threads/mailbox.ts';
 import { Request } from '../../protocol/request.ts';
-import type { Connection, ConnectionKind, Output } from '../../socket/connection.ts';
-import { InputBuffer } from '../../socket/input-buffer.ts';
+import { ChunkPool } from '../../socket/chunk-pool.ts';
+import { Connection } from '../../socket/connection.ts';
+import { Output } from '../../socket/output.ts';
 
 export interface StandInParts {
   readonly door: Door;
@@ -21,38 +21,31 @@ export interface StandInParts {
   readonly userNamed: (name: string) => User | undefined;
 }
 
-export class StandIn implements Connection, StandInLink {
-  readonly kind: ConnectionKind;
-  readonly peerAddress: string;
-  readonly localAddress: string;
-  readonly isIpv6: boolean;
+export class StandIn extends Connection implements StandInLink {
   readonly descriptor: number | undefined;
-  readonly certifiedNames = [];
-  readonly input = new InputBuffer();
   readonly output: StandInOutput;
-  receivedBytes = 0;
   isClosed = false;
   readonly #client: number;
   readonly #parts: StandInParts;
-  readonly #owner: SessionOwner;
+  readonly #session: Session;
   #state: 'idle' | 'calling' | 'blocked' | 'finishing' | 'gone' = 'idle';
-  #isReading = true;
 
   /** `client` is the position of the client, and `id` its id. */
   constructor(client: number, id: number, socket: SocketFacts, parts: StandInParts) {
-    ({ kind: this.kind, peerAddress: this.peerAddress, localAddress: this.localAddress, isIpv6: this.isIpv6, descriptor: this.descriptor } = socket);
+    super(socket);
+    this.descriptor = socket.descriptor;
     this.#client = client;
     this.#parts = parts;
     this.output = new StandInOutput((bytes, offset, length) => { if (!this.isClosed) parts.mailbox().postBytes(client, bytes, offset, length); });
-    this.#owner = parts.door.welcomeStandIn(this, id);
-    this.#owner.session.authenticate(nodeItself);
+    this.#session = parts.door.welcomeStandIn(this, id);
+    this.#session.authenticate(nodeItself);
   }
 
   // What the client's door has sent.
 
   execute({ request, user, name, isSilent, modes }: MainCall): void {
     const { door, userNamed } = this.#parts;
-    const { session } = this.#owner;
+    const session = this.#session;
     // A user who has been deleted meanwhile may do nothing.
     session.authenticate(userNamed(user) ?? new User(user, false));
     session.who.name = name;
@@ -67,18 +60,18 @@ export class StandIn implements Connection, StandInLink {
     const { alone } = this.#parts.door;
     while (alone.session !== undefined) await alone.ended();
     if (this.isClosed) return;
-    alone.begin(this.#owner.session);
+    alone.begin(this.#session);
     beforeGrant();
     this.#post({ kind: 'granted', client: this.#client });
   }
 
   releaseNode(): void {
-    this.#parts.door.alone.release(this.#owner.session);
+    this.#parts.door.alone.release(this.#session);
   }
 
   receive(bytes: Uint8Array, start: number, end: number): void {
     this.receivedBytes += end - start;
-    if (!this.isClosed) this.#owner.onBytes(bytes, start, end);
+    if (!this.isClosed) this.#session.onBytes(bytes, start, end);
   }
 
   onClose(): void {
@@ -86,13 +79,13 @@ export class StandIn implements Connection, StandInLink {
     this.isClosed = true;
     this.#state = 'gone';
     this.releaseNode();
-    this.#owner.onClose();
+    this.#session.onClose();
   }
 
   // What the main thread's door does with the session.
 
   look(): void {
-    const { session } = this.#owner;
+    const session = this.#session;
     const { who, wait } = session;
     if (this.#state === 'calling' && wait.isPatient) {
       this.#state = 'blocked';
@@ -107,14 +100,8 @@ export class StandIn implements Connection, StandInLink {
     return this.#post({ kind: 'done', client: this.#client });
   }
 
-  get reading(): boolean {
-    return this.#isReading;
-  }
-
-  set reading(isWanted: boolean) {
-    if (isWanted === this.#isReading || !this.#owner.session.isListed) return;
-    this.#isReading = isWanted;
-    this.#post({ kind: 'flow', client: this.#client, isReading: isWanted });
+  protected followReading(): void {
+    this.#post({ kind: 'flow', client: this.#client, isReading: this.reading });
   }
 
   closeAfterFlush(): void {
@@ -127,7 +114,7 @@ export class StandIn implements Connection, StandInLink {
     if (!this.isClosed) this.#post({ kind: 'close', client: this.#client, isAfterFlush: false });
     this.isClosed = true;
     // Another node is forgotten before it can see its link closed.
-    if (this.#owner.session.isListed) queueMicrotask(() => this.onClose());
+    if (this.#session.isListed) queueMicrotask(() => this.onClose());
   }
 
   #post(letter: ToClient): void {
@@ -135,24 +122,22 @@ export class StandIn implements Connection, StandInLink {
   }
 }
 
-/** The mailbox sends all at the end of the turn, and the client's door keeps what the client has not taken. */
-class StandInOutput implements Output {
-  readonly append: Output['append'];
+const noChunks = new ChunkPool();
+
+/** Collects nothing: the mailbox sends all at the end of the turn, and the client's door keeps what the client has not taken. */
+class StandInOutput extends Output {
   readonly hasNews = false;
-  readonly isEmpty = true;
-  readonly chunkBytes = 0;
-  readonly collectedBytes = 0;
-  readonly queuedChunks = 0;
-  readonly recentPeakBytes = 0;
-  writtenBytes = 0;
-  uncountedBytes = 0;
+  readonly #post: Output['append'];
   #progress: Float64Array | undefined;
 
   constructor(post: Output['append']) {
-    this.append = (bytes, offset, length) => {
-      this.writtenBytes += length;
-      post(bytes, offset, length);
-    };
+    super(noChunks);
+    this.#post = post;
+  }
+
+  override append(bytes: Uint8Array, offset: number, length: number): void {
+    this.writtenBytes += length;
+    this.#post(bytes, offset, length);
   }
 
   /** Returns the memory in which the door tells from now on how far the client has read (letters.ts). */
@@ -163,21 +148,11 @@ class StandInOutput implements Output {
 
   flush(): void {}
 
-  agePeak(): void {}
-
-  get pendingBytes(): number {
-    return this.#progress === undefined ? 0 : this.writtenBytes - this.#progress[0]!;
-  }
-
-  get backlogBytes(): number {
+  override get backlogBytes(): number {
     return this.#progress === undefined ? 0 : this.writtenBytes - this.#progress[1]!;
   }
 
-  get queuedBytes(): number {
-    return this.pendingBytes;
-  }
-
-  get takenBytes(): number {
-    return this.writtenBytes - this.backlogBytes;
+  protected unsentBytes(): number {
+    return this.#progress === undefined ? 0 : this.writtenBytes - this.#progress[0]!;
   }
 }

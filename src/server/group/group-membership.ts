@@ -4,7 +4,7 @@ import { systemRandom } from '../../base/system-random.ts';
 import { memberUser } from '../../commands/acl/access.ts';
 import { groupIdMin } from '../../commands/call/other-members.ts';
 import type { ConfigValues } from '../../config/options.ts';
-import type { GroupRoute } from '../../door/threads/forwarding-view.ts';
+import type { GroupRoute } from '../../forward/view.ts';
 import { addressOf, compareRosters, fitsList, type Status } from '../../group/status.ts';
 import { attempt, StartError } from '../../lifecycle/start-error.ts';
 import { loginWords } from '../../socket/node-connection.ts';

@@ -1,6 +1,6 @@
 /** Looks for the primary while this member loads its data and takes no part in its group yet, so that it can pass commands on meanwhile. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { GroupRoute, Standing } from '../../door/threads/forwarding-view.ts';
+import type { GroupRoute, Standing } from '../../forward/view.ts';
 import { addressOf, addressText, type Status } from '../../group/status.ts';
 import { loading } from '../../protocol/errors.ts';
 import type { Host } from '../host.ts';

@@ -113,6 +113,7 @@ export class Epoll implements SocketDriver {
   forget(socket: number): void {
     this.#await(socket, 0);
   }
+
   watch(purpose: number, descriptor: number, isForGood: boolean): void {
     // The event loop's descriptor stays readable until the loop has had its turn, which it gets at once. So it is watched for good, too.
     this.#await(descriptor, isForGood ? readable | edgeTriggered : readable, purpose);

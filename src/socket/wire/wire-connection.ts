@@ -1,10 +1,6 @@
 /** A connection that the wire serves (wire.ts). Its socket has no object of Node's: what there is of it stands here. */
-import type { Connection, ConnectionKind, ConnectionOwner } from '../connection.ts';
-import { InputBuffer } from '../input-buffer.ts';
+import { type Addresses, Connection, type ConnectionOwner } from '../connection.ts';
 import { type OutputWire, WireOutput } from './wire-output.ts';
-
-/** Clients of a TCP connection through the wire have no certificate. */
-const noNames: readonly string[] = [];
 
 export interface ConnectionWire extends OutputWire {
   /** Begins or stops to receive from the connection's socket, as its `reading` says. */
@@ -15,22 +11,13 @@ export interface ConnectionWire extends OutputWire {
   release(connection: WireConnection): void;
 }
 
-export type Addresses = Pick<Connection, 'kind' | 'peerAddress' | 'localAddress' | 'isIpv6'>;
-
-export class WireConnection implements Connection {
-  readonly kind: ConnectionKind;
-  readonly input = new InputBuffer();
+export class WireConnection extends Connection {
   readonly output: WireOutput;
-  readonly peerAddress: string;
-  readonly localAddress: string;
-  readonly isIpv6: boolean;
-  readonly certifiedNames = noNames;
   readonly #wire: ConnectionWire;
   /** The place of the connection in the wire's list. It is given to another one only when the kernel has no more to do with this. */
   readonly position: number;
   readonly socket: number;
   owner: ConnectionOwner | undefined;
-  receivedBytes = 0;
   /** Whether the kernel is receiving for the connection. */
   isReceiving = false;
   /** Whether the kernel waits until the client takes a piece. */
@@ -42,11 +29,9 @@ export class WireConnection implements Connection {
   isClosed = false;
   /** Whether the connection ends once everything has been sent. */
   isFinishing = false;
-  #reading = true;
-  #isHeld = false;
 
   constructor(wire: ConnectionWire, position: number, socket: number, addresses: Addresses) {
-    ({ kind: this.kind, peerAddress: this.peerAddress, localAddress: this.localAddress, isIpv6: this.isIpv6 } = addresses);
+    super(addresses);
     this.#wire = wire;
     this.output = new WireOutput(wire, this);
     this.position = position;
@@ -63,19 +48,7 @@ export class WireConnection implements Connection {
     return this.isClosed ? undefined : this.socket;
   }
 
-  set reading(wanted: boolean) {
-    if (wanted === this.#reading) return;
-    this.#reading = wanted;
-    if (!this.isClosed) this.#wire.follow(this);
-  }
-
-  get reading(): boolean {
-    return this.#reading && !this.#isHeld;
-  }
-
-  /** Stops reading whatever the owner wants, or no more. */
-  hold(isHeld: boolean): void {
-    this.#isHeld = isHeld;
+  protected followReading(): void {
     if (!this.isClosed) this.#wire.follow(this);
   }
 

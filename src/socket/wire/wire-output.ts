@@ -6,8 +6,7 @@
  * once the client has made room, while further replies are collected behind it.
  */
 import type { Chunk, ChunkPool } from '../chunk-pool.ts';
-import { ChunkedOutput } from '../chunked-output.ts';
-import type { Output } from '../connection.ts';
+import { Output } from '../output.ts';
 import type { Piece } from './socket-driver.ts';
 import type { WireConnection } from './wire-connection.ts';
 
@@ -20,7 +19,7 @@ export interface OutputWire {
   willSend(connection: WireConnection): void;
 }
 
-export class WireOutput extends ChunkedOutput implements Output {
+export class WireOutput extends Output {
   readonly #wire: OutputWire;
   readonly #connection: WireConnection;
   /** The chunk that is being sent, and how much of it was taken. */
@@ -89,14 +88,6 @@ export class WireOutput extends ChunkedOutput implements Output {
 
   get hasNews(): boolean {
     return !this.#isQueued && this.#sending === undefined && !this.isEmpty;
-  }
-
-  get backlogBytes(): number {
-    return this.pendingBytes;
-  }
-
-  get takenBytes(): number {
-    return this.writtenBytes - this.unsentBytes();
   }
 
   protected unsentBytes(): number {

@@ -6,21 +6,18 @@
  *
  * The thread sleeps there, and Node's event loop has its turn when that has something to do (node-loop.ts).
  */
-import type { Socket } from 'node:net';
 import { assert } from '../../base/assert.ts';
 import { makeBell } from '../../base/bell.ts';
 import { type Ffi, linuxFfi, openSocketCalls, type SocketCalls } from '../../base/ffi.ts';
-import { takeHandle } from '../accept.ts';
 import { ChunkPool } from '../chunk-pool.ts';
-import type { ConnectionKind } from '../connection.ts';
-import { hostOf, printableAddress } from '../peer-address.ts';
+import type { Addresses } from '../connection.ts';
 import { Epoll } from './epoll.ts';
 import { unmapAll } from './mapped-memory.ts';
 import { NodeLoop } from './node-loop.ts';
 import { testSockets } from './self-test.ts';
 import { cancelled, type Completion, fileBytesMax, noBuffers, type Piece, Purpose, type SocketDriver, tryAgain } from './socket-driver.ts';
 import { Uring } from './uring.ts';
-import { type Addresses, type ConnectionWire, WireConnection } from './wire-connection.ts';
+import { type ConnectionWire, WireConnection } from './wire-connection.ts';
 
 const bothDirections = 2;
 
@@ -37,12 +34,12 @@ export class Wire implements ConnectionWire {
   #attempts: WireConnection[] = [];
   /** The connections that are closed as soon as the kernel has no more to do with them. */
   readonly #ending = new Set<WireConnection>();
-  #planned: (() => void)[] = [];
+  readonly #planned: (() => void)[] = [];
   /** What is to be called for each read of a file, by its position. */
   readonly #onFileRead: ((() => void) | undefined)[] = [];
   readonly #freeReads: number[] = [];
   /** Reads that the driver has not been told of: to begin one takes longer than to answer a client, so replies go first. */
-  #newReads: (() => void)[] = [];
+  readonly #newReads: (() => void)[] = [];
   #isDriving = false;
   #onClosed: (() => void) | undefined;
   /** Wakes this thread for `onBell`, from any thread (base/bell.ts). */
@@ -81,25 +78,8 @@ export class Wire implements ConnectionWire {
     return this.#driver.name;
   }
 
-  /**
-   * Takes over an accepted connection, which does not read yet. Returns undefined, and closes it, if the process has no descriptor
-   * left: it takes two for a moment.
-   */
-  adopt(accepted: Socket, kind: ConnectionKind, unixPath: string): WireConnection | undefined {
-    const handle = accepted as unknown as { readonly _handle: { readonly fd: number } };
-    const socket = this.#calls.dup(handle._handle.fd);
-    if (socket < 0) {
-      accepted.destroy();
-      return undefined;
-    }
-    const peerAddress = kind === 'unix' ? `${unixPath}:0` : printableAddress(accepted.remoteAddress, accepted.remotePort);
-    const localAddress = kind === 'unix' ? peerAddress : printableAddress(accepted.localAddress, accepted.localPort);
-    const isIpv6 = hostOf(accepted.remoteAddress).includes(':');
-    takeHandle(accepted).close();
-    return this.adoptDescriptor(socket, { kind, peerAddress, localAddress, isIpv6 });
-  }
-
-  adoptDescriptor(socket: number, addresses: Addresses): WireConnection {
+  /** Takes over a socket, which does not read yet. */
+  adopt(socket: number, addresses: Addresses): WireConnection {
     const position = this.#freePositions.pop() ?? this.#connections.length;
     return (this.#connections[position] = new WireConnection(this, position, socket, addresses));
   }
@@ -131,14 +111,8 @@ export class Wire implements ConnectionWire {
 
   /** Has the kernel begin with all that was asked for. */
   submit(): void {
-    if (this.#newReads.length > 0) this.#beginReads();
+    callAll(this.#newReads);
     this.#driver.submit();
-  }
-
-  #beginReads(): void {
-    const reads = this.#newReads;
-    this.#newReads = [];
-    for (const begin of reads) begin();
   }
 
   // These methods are ConnectionWire.
@@ -193,14 +167,14 @@ export class Wire implements ConnectionWire {
     if (this.#attempts.length > 0) this.#takeAll();
     // An attempt that succeeds wakes nobody, so there is no waiting if more is to follow it.
     const hasMoreToSend = this.#willSend.length > 0 && this.#send();
-    if (this.#newReads.length > 0) this.#beginReads();
+    callAll(this.#newReads);
     const waits = mayWait && !hasMoreToSend && this.#planned.length === 0 && this.#ending.size === 0;
     if (waits && this.#loop.needsTimer()) this.#driver.wakeAfter(this.#loop.dueMs);
     this.#driver.enter(waits);
     this.#loop.noteTime();
     this.#takeAll();
     if (this.#ending.size > 0) this.#close();
-    if (this.#planned.length > 0) this.#runPlanned();
+    callAll(this.#planned);
     this.#loop.runPromises();
   }
 
@@ -217,12 +191,6 @@ export class Wire implements ConnectionWire {
     }
     driver.buffers.publish();
     this.#settle();
-  }
-
-  #runPlanned(): void {
-    const planned = this.#planned;
-    this.#planned = [];
-    for (const callback of planned) callback();
   }
 
   #take(completion: Completion): void {
@@ -351,4 +319,9 @@ export class Wire implements ConnectionWire {
     connection.isReceiving = true;
     this.#driver.receive(connection.position, connection.socket);
   }
+}
+
+/** Empties a list of callbacks. Those that are added meanwhile stay for the next time. */
+function callAll(callbacks: (() => void)[]): void {
+  if (callbacks.length > 0) for (const callback of callbacks.splice(0)) callback();
 }

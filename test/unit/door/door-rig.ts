@@ -124,7 +124,6 @@ export class DoorRig {
         this.doors[door]!.closeNow(session);
       },
       outputLimitReached: () => false,
-      slotInput: () => 0,
       endpointOf: () => '',
       countPresent: () => Promise.resolve(0),
       whenFreed: () => undefined,

@@ -4,7 +4,6 @@ import { describe, expect, it } from 'vitest';
 import { SlotOpen, SlotOwner } from '../../../src/cluster/slot-table.ts';
 import { Wait } from '../../../src/door/clients/wait.ts';
 import { encodeRequest } from '../../../src/protocol/encode-request.ts';
-import { slotInputOf } from '../../../src/door/slot-decision.ts';
 import { roundsOf } from '../../support/long-run.ts';
 import { DoorRig, type RigClient } from './door-rig.ts';
 
@@ -170,9 +169,6 @@ describe('full rings', () => {
     fillRing(rig, 'key');
     await rig.settle();
     rig.door.situations = new Uint8Array(16384).fill(SlotOwner.me | SlotOpen.migrating);
-    Object.assign(rig.door.services, {
-      slotInput: (session: RigClient['session'], flags: number, situation: number) => slotInputOf(session.modes, flags, false, situation),
-    });
     waiting.send('STRLEN key');
     await rig.settle();
     expect(waiting.session.wait.reason).toBe(Wait.room);

@@ -2,7 +2,6 @@
 import { expect, test } from 'vitest';
 import { keySlot } from '../../../../src/base/crc16.ts';
 import { SlotOpen, SlotOwner } from '../../../../src/cluster/slot-table.ts';
-import { slotInputOf } from '../../../../src/door/slot-decision.ts';
 import { DoorRig, type RigClient } from '../door-rig.ts';
 
 async function answers(rig: DoorRig, client: RigClient, ...lines: readonly string[]): Promise<string> {
@@ -74,10 +73,7 @@ test('in a cluster it is redirected like any other, and served in a slot that mo
   situations[slotOf(moving)] = SlotOwner.me | SlotOpen.migrating;
   situations[slotOf(gone)] = SlotOwner.other;
   rig.door.situations = situations;
-  Object.assign(rig.door.services, {
-    slotInput: (session: RigClient['session'], flags: number, situation: number) => slotInputOf(session.modes, flags, false, situation),
-    endpointOf: () => 'there:1',
-  });
+  rig.door.services.endpointOf = () => 'there:1';
   expect(await answers(rig, client, `HIMPORT SET ${gone} fs 1 2`)).toBe(`-MOVED ${slotOf(gone)} there:1\r\n`);
   expect(await answers(rig, client, `HIMPORT SET ${moving} fs 3 4`, `HGETALL ${moving}`))
     .toBe('+OK\r\n*4\r\n$1\r\na\r\n$1\r\n3\r\n$1\r\nb\r\n$1\r\n4\r\n');

@@ -3,7 +3,6 @@ import { beforeEach, describe, expect, it, test } from 'vitest';
 import { SlotOpen, SlotOwner } from '../../../../src/cluster/slot-table.ts';
 import { Judge } from '../../../../src/door/judge/judge.ts';
 import { Outcome } from '../../../../src/door/judge/outcome.ts';
-import { slotInputOf } from '../../../../src/door/slot-decision.ts';
 import { Wait } from '../../../../src/door/clients/wait.ts';
 import { Subscriptions } from '../../../../src/messages/subscriptions.ts';
 import { Request } from '../../../../src/protocol/request.ts';
@@ -35,7 +34,6 @@ function nameIn(table: Record<string, number>, value: number): string {
 
 function moveAllSlots(): void {
   judge.keys.situations = new Uint8Array(16384).fill(SlotOwner.me | SlotOpen.migrating);
-  rig.door.services.slotInput = (session, flags, situation) => slotInputOf(session.modes, flags, false, situation);
 }
 
 test.each([

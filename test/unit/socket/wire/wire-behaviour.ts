@@ -7,8 +7,9 @@ import { Worker } from 'node:worker_threads';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
 import { Control } from '../../../../src/channel/control.ts';
-import { acceptOn, idleSocketOver, stopAccepting } from '../../../../src/socket/accept.ts';
+import { acceptOn, idleSocketOver, stopAccepting, takeDescriptor } from '../../../../src/socket/accept.ts';
 import type { ConnectionOwner } from '../../../../src/socket/connection.ts';
+import { addressesOf } from '../../../../src/socket/peer-address.ts';
 import { fileBytesMax, type SocketDriver } from '../../../../src/socket/wire/socket-driver.ts';
 import { Wire } from '../../../../src/socket/wire/wire.ts';
 import type { WireConnection } from '../../../../src/socket/wire/wire-connection.ts';
@@ -65,7 +66,9 @@ function behaveAsWire(wire: Wire): void {
   let port = 0;
 
   const take = (handle: Parameters<typeof idleSocketOver>[0]): void => {
-    const connection = wire.adopt(idleSocketOver(handle), 'tcp', '')!;
+    const accepted = idleSocketOver(handle);
+    const addresses = addressesOf(accepted, 'tcp', '');
+    const connection = wire.adopt(takeDescriptor(accepted), addresses);
     const owner = new Owner(connection);
     owners.push(owner);
     connection.start(owner);

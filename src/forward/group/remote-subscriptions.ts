@@ -4,7 +4,7 @@
  */
 import { fullNames } from '../../commands/table/table.ts';
 import { SubscriptionKind, Subscriptions } from '../../messages/subscriptions.ts';
-import type { Session } from './session.ts';
+import type { Session } from '../../door/clients/session.ts';
 
 export interface SubscriptionChange {
   readonly kind: SubscriptionKind;

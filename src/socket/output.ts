@@ -1,6 +1,6 @@
 /**
- * Collects the replies for one socket in chunks, for Node's sockets (output-buffer.ts) and for the wire (wire/wire-output.ts). Idle connections
- * hold none. What a slow client has yet to get waits here, packed. connection.ts says what the figures mean.
+ * Replies on their way to a client. `append` collects them in chunks, and `flush` sends them once in each turn of the event loop, over Node's sockets
+ * (output-buffer.ts) or the wire (wire/wire-output.ts). Idle connections hold no chunk. What a slow client has yet to get waits here, packed.
  */
 import { copyBytes } from '../base/copy-bytes.ts';
 import { type Chunk, type ChunkPool, mediumBytes, smallBytes } from './chunk-pool.ts';
@@ -8,7 +8,8 @@ import { type Chunk, type ChunkPool, mediumBytes, smallBytes } from './chunk-poo
 /** The full chunks of a client that has none, which is one array for all of them. Nothing is put into it. */
 const noChunks: Chunk[] = [];
 
-export abstract class ChunkedOutput {
+export abstract class Output {
+  /** The number of bytes sent since the connection began, and of those appended since the door last counted them. */
   writtenBytes = 0;
   uncountedBytes = 0;
   readonly #pool: ChunkPool;
@@ -23,6 +24,12 @@ export abstract class ChunkedOutput {
   constructor(pool: ChunkPool) {
     this.#pool = pool;
   }
+
+  /** Sends what was collected. A client that is slow to read gets only a part of it at once. */
+  abstract flush(): void;
+
+  /** Whether `flush` would send anything. */
+  abstract get hasNews(): boolean;
 
   /** Returns the number of bytes that have come from `takeChunk`, and that the system has not taken yet. */
   protected abstract unsentBytes(): number;
@@ -47,8 +54,18 @@ export abstract class ChunkedOutput {
     return this.#used === 0 && this.#fullBytes === 0;
   }
 
+  /** The number of bytes that the client has not taken yet, as far as is known. */
   get pendingBytes(): number {
     return this.#used + this.queuedBytes;
+  }
+
+  /** Like `pendingBytes`, but it also changes while the kernel has taken only a part of a large write. */
+  get backlogBytes(): number {
+    return this.pendingBytes;
+  }
+
+  get takenBytes(): number {
+    return this.writtenBytes + this.#used + this.#fullBytes - this.backlogBytes;
   }
 
   get chunkBytes(): number {
@@ -63,6 +80,7 @@ export abstract class ChunkedOutput {
     return this.#full.length;
   }
 
+  /** The number of bytes that wait in full chunks or in the socket. */
   get queuedBytes(): number {
     return this.#fullBytes + this.unsentBytes();
   }
@@ -71,6 +89,7 @@ export abstract class ChunkedOutput {
     return Math.max(this.#peakBytes, this.#earlierPeakBytes);
   }
 
+  /** Has to be called once a second. */
   agePeak(): void {
     this.#earlierPeakBytes = this.#peakBytes;
     this.#peakBytes = 0;

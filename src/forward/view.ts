@@ -1,8 +1,8 @@
 /** What a front door has to know to forward commands (src/forward). The main thread sends it whenever it changes. */
-import type { ConfigValues } from '../../config/options.ts';
-import type { ClusterRoutes } from '../../forward/cluster-routes.ts';
-import type { LinkSettings } from '../../forward/links.ts';
-import type { Peer } from '../../forward/router.ts';
+import type { ConfigValues } from '../config/options.ts';
+import type { ClusterRoutes } from './cluster-routes.ts';
+import type { LinkSettings } from './links.ts';
+import type { Peer } from './router.ts';
 
 /** What a member is to its group at the moment. `error` is what commands get, at once or when they have waited long enough. */
 export type Standing =
