@@ -82,8 +82,8 @@ if (topology !== undefined && !possible.includes(topology)) refuse(`these faults
 if (wantedFeatures.includes(features.forwarding) && (topology === 'single' || topology === 'pair')) refuse('forwarding needs a cluster or a group');
 const bugs = { ...pastBugs, ...brokenRules };
 if (values.bug === 'all' || values.bug === 'rules') findBugs(Object.keys(values.bug === 'all' ? pastBugs : brokenRules));
-else if (values.bug !== undefined || values.with !== undefined || values.coverage || (runCount <= partSeeds && jobCount === 1)) await run();
-else if (!await playInParts({ firstSeed, runCount, jobCount, endMs, keepsGoing: values['keep-going'] })) process.exitCode = 1;
+else if (values.bug !== undefined || values.coverage || (runCount <= partSeeds && jobCount === 1)) await run();
+else if (!await playInParts({ seeds: seedsFor(undefined), runCount, jobCount, endMs, keepsGoing: values['keep-going'] })) process.exitCode = 1;
 
 async function run(): Promise<void> {
   const bug = values.bug === undefined ? undefined : bugs[oneOf('bug', values.bug, Object.keys(bugs))];

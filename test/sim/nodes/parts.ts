@@ -27,7 +27,8 @@ export class Totals {
 }
 
 export interface Range {
-  readonly firstSeed: number;
+  /** Those that the options choose, without an end. */
+  readonly seeds: Iterator<number>;
   readonly runCount: number;
   /** The number of processes at a time. */
   readonly jobCount: number;
@@ -36,13 +37,14 @@ export interface Range {
 }
 
 /** Runs this program again for each part, with the same options. Returns whether all seeds have passed. */
-export async function playInParts({ firstSeed, runCount, jobCount, endMs, keepsGoing }: Range): Promise<boolean> {
+export async function playInParts({ seeds, runCount, jobCount, endMs, keepsGoing }: Range): Promise<boolean> {
   const totals = new Totals();
   const size = Math.min(partSeeds, Math.ceil(runCount / jobCount));
   let [begunCount, hasPassed] = [0, true];
   const job = async (): Promise<void> => {
     while (begunCount < runCount && performance.now() < endMs) {
-      const [seed, count] = [firstSeed + begunCount, Math.min(size, runCount - begunCount)];
+      const count = Math.min(size, runCount - begunCount);
+      const [seed] = Array.from({ length: count }, () => seeds.next().value as number);
       begunCount += count;
       const part = ['--seed', seed, '--runs', count, '--jobs', 1, '--minutes', Math.max(1, endMs - performance.now()) / 60_000].map(String);
       const child = spawn(process.execPath, [...process.execArgv, ...process.argv.slice(1), ...part], { stdio: ['ignore', 'pipe', 'inherit'] });
