@@ -43,6 +43,7 @@ export class EffectWriter implements Effects {
   #name = '';
   #argc = -1;
   #prefix: Uint8Array = crlf;
+  #isInLoneBatch = false;
 
   constructor(log: EffectLog) {
     this.log = log;
@@ -134,11 +135,13 @@ export class EffectWriter implements Effects {
   }
 
   beginTransaction(): void {
+    if (this.#isInLoneBatch) return;
     assert(!this.isInTransaction, 'transactions do not nest');
     this.#words[LogWord.transaction] = TransactionState.due;
   }
 
   endTransaction(): void {
+    if (this.#isInLoneBatch) return;
     const isOpen = this.#words[LogWord.transaction] === TransactionState.open;
     this.#words[LogWord.transaction] = TransactionState.none;
     if (isOpen) this.#put(exec, 0, exec.length);
@@ -173,8 +176,17 @@ export class EffectWriter implements Effects {
     this.#words[LogWord.head] = head;
   }
 
+  /** Begins a batch of a node's only shard, as one transaction: a start does not look for the lines of batches in a single log. */
+  beginLoneBatch(): void {
+    this.beginTransaction();
+    this.#isInLoneBatch = true;
+  }
+
   endBatch(): void {
-    if (this.#words[LogWord.enabled] !== 0) this.#put(batchEnd, 0, batchEnd.length);
+    const isLone = this.#isInLoneBatch;
+    this.#isInLoneBatch = false;
+    if (isLone) this.endTransaction();
+    else if (this.#words[LogWord.enabled] !== 0) this.#put(batchEnd, 0, batchEnd.length);
   }
 
   /** The number for `shards` has as many digits as shard `highest` needs. */

@@ -223,7 +223,8 @@ export class Shard {
     if (before === undefined) this.#accounting.startOver();
     else this.#accounting.continueFrom(before.#accounting);
     this.#setBusySince(this.#accounting.nowMs);
-    if (isMarkedAlone(part)) this.#effects.beginBatch(this.#batchId(), this.#listShards());
+    if (isMarkedAlone(part) && this.#parts.keyspaces.length === 1) this.#effects.beginLoneBatch();
+    else if (isMarkedAlone(part)) this.#effects.beginBatch(this.#batchId(), this.#listShards());
     this.#loop.begin(part);
     this.#stream.begin(this.call.reply, part);
   }

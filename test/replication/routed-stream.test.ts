@@ -1,5 +1,6 @@
 /** Long pieces of the stream, which a replica's workers execute side by side. Readers see them as if one thread had. */
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { globSync, statSync, truncateSync } from 'node:fs';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { Random } from '../../src/base/random.ts';
 import type { RespClient, Word } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
@@ -104,4 +105,23 @@ it('has the same data in memory and in its files after commands of all kinds and
   expect(await reader.call('DEBUG', 'DIGEST')).toBe(digest);
   expect(await reader.pipeline([['DEBUG', 'LOADAOF'], ['DEBUG', 'DIGEST']])).toEqual(['OK', digest]);
   expect(String(await writer.call('INFO', 'stats'))).toContain('sync_full:1\r');
+}, timeoutMs);
+
+it.each([1, 2])('keeps no part of a transaction that is torn in the files of %d shards', async (shards) => {
+  const config = { appendonly: 'yes' };
+  const torn = await startTessera({ shards, config: { ...config, replicaof: ['127.0.0.1', String(primary.address.port)] } });
+  onTestFinished(() => torn.kill());
+  await writer.call('SET', 'before', shards);
+  expect(await writer.call('WAITAOF', 0, 2, 0)).toEqual([0, 2]);
+  await writer.call('EVAL', "for i = 1, 100 do redis.call('SET', 'torn' .. ARGV[1] .. ':' .. i, i) end", 0, shards);
+  expect(await writer.call('WAITAOF', 0, 2, 0)).toEqual([0, 2]);
+  await torn.kill();
+  const [log] = globSync(`${torn.dir}/appendonlydir/gen-*/shard-0/*.incr.aof`);
+  truncateSync(log!, statSync(log!).size - 200);
+
+  const again = await startTessera({ shards, config, dir: torn.dir });
+  onTestFinished(() => again.kill());
+  const client = await connect(again);
+  expect(await client.pipeline([['GET', 'before'], ['KEYS', `torn${shards}:*`]])).toEqual([`${shards}`, []]);
+  client.close();
 }, timeoutMs);
