@@ -8,6 +8,7 @@
  *     [0] Lock   [1] 1 while the worker wants it   [2] long commands that are not done   [3] those of them that write
  *   then a line with the number of shards that are parked
  *   then two float64 a shard, which all doors read in each turn: [0] since when its worker executes a part, or 0   [1] 1 while it has one that may be slow
+ *   then a word a shard: the parts with slow commands that doors have queued, and had no answer to
  *   then the shards' owners
  */
 import type { Layout } from './layout.ts';
@@ -29,12 +30,14 @@ export class ShardLocks {
   readonly owners: ShardOwners;
   readonly #i32: Int32Array;
   readonly #busySince: Float64Array;
+  readonly #slowCounts: Int32Array;
   readonly #shardCount: number = 0;
   readonly #parkedWord: number = 0;
 
   constructor(layout: Layout, shardCount: number) {
     this.#i32 = layout.words((shardCount + 1) * lineWords);
     this.#busySince = layout.floats(shardCount * 2);
+    this.#slowCounts = layout.words(shardCount);
     this.owners = new ShardOwners(layout, shardCount);
     this.#shardCount = shardCount;
     this.#parkedWord = shardCount * lineWords;
@@ -85,15 +88,19 @@ export class ShardLocks {
     return this.#busySince[shard * 2]!;
   }
 
-  /** Whether the worker executes a part that may be slow, or is about to. */
+  /** Whether the worker executes a part that may be slow, or has one in its queue. */
   mayBeSlow(shard: number): boolean {
-    return this.#busySince[shard * 2 + 1] === 1;
+    return this.#busySince[shard * 2 + 1] === 1 || this.#slowCounts[shard] !== 0;
+  }
+
+  countSlow(shard: number, change: number): void {
+    Atomics.add(this.#slowCounts, shard, change);
   }
 
   // The holder of the lock.
 
   setMayBeSlow(shard: number, mayBeSlow: boolean): void {
-    if (mayBeSlow !== this.mayBeSlow(shard)) this.#busySince[shard * 2 + 1] = Number(mayBeSlow);
+    if (this.#busySince[shard * 2 + 1] !== Number(mayBeSlow)) this.#busySince[shard * 2 + 1] = Number(mayBeSlow);
   }
 
   setBusySince(shard: number, ms: number): void {

@@ -2,8 +2,8 @@
  * Which worker sees to which shard, and the sleep of workers.
  *
  * A shard has an owner only while somebody holds it for one: the worker itself during a step, and for as long as its heap has state of the shard;
- * and whoever has sent it a message for the shard, until that is read. Any worker takes a shard without an owner. So one that is busy with a
- * slow command keeps no other shard from being served.
+ * and whoever has sent it a message or a batch over all shards, until that is taken. Any worker takes a shard without an owner. So one that is
+ * busy with a slow command keeps no other shard from being served.
  *
  *   line 0            [0] the number of workers that take shards   [1] 1 once each shard is held for a worker of its own
  *   a line a worker   [0] signal   [1] 1 while it sleeps   [2] the shard of its step   float64 [2] since when that lasts, or 0   [3] the time of all its steps
@@ -51,7 +51,7 @@ export class ShardOwners {
 
   /** Holds each shard for good, for the worker of its number unless it has an owner. */
   settle(): void {
-    for (let shard = 0; shard < this.#holds.length; shard++) this.#hold(shard, shard % this.count, false);
+    for (let shard = 0; shard < this.#holds.length; shard++) this.holdFor(shard, shard % this.count);
     Atomics.store(this.#i32, settledWord, 1);
   }
 
@@ -68,12 +68,21 @@ export class ShardOwners {
       const other = (shard + i) % count;
       if (this.sinceMs(other) === 0 || this.sinceMs(other) > this.sinceMs(chosen)) chosen = other;
     }
-    return this.#hold(shard, chosen, false);
+    return this.holdFor(shard, chosen);
   }
 
   /** Holds a shard for a worker, unless another owns it. */
   tryHold(shard: number, worker: number): boolean {
-    return this.#hold(shard, worker, true) === worker;
+    return this.holdFor(shard, worker, true) === worker;
+  }
+
+  /** Holds a shard for its owner, which is returned. One without gets `worker`. With `isOnlyFor` no other one gets the hold. */
+  holdFor(shard: number, worker: number, isOnlyFor = false): number {
+    for (;;) {
+      const holds = Atomics.load(this.#holds, shard);
+      const owner = holds === 0 ? worker : holds % oneHold;
+      if ((isOnlyFor && owner !== worker) || Atomics.compareExchange(this.#holds, shard, holds, (holds || worker) + oneHold) === holds) return owner;
+    }
   }
 
   drop(shard: number): void {
@@ -154,15 +163,6 @@ export class ShardOwners {
     const seen = Atomics.load(this.#i32, lineOf(worker) + Word.signal);
     Atomics.store(this.#i32, lineOf(worker) + Word.sleeping, 1);
     return seen;
-  }
-
-  /** Returns the owner. With `isOnlyFor` no other one gets the hold. */
-  #hold(shard: number, worker: number, isOnlyFor: boolean): number {
-    for (;;) {
-      const holds = Atomics.load(this.#holds, shard);
-      const owner = holds === 0 ? worker : holds % oneHold;
-      if ((isOnlyFor && owner !== worker) || Atomics.compareExchange(this.#holds, shard, holds, (holds || worker) + oneHold) === holds) return owner;
-    }
   }
 }
 

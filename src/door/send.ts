@@ -9,7 +9,8 @@
  *   - before or behind one that is large, or may take long
  *
  * A batch that is queued behind a slow command would hold up others: a joint one keeps its other shards locked, and one with writes to several
- * shards keeps all later replies waiting for the AOF. So its client first waits at that shard alone. It does so twice at most, lest it starve.
+ * shards keeps all later replies waiting for the AOF. So its client first waits at that shard alone. Lest it starve, it does so twice at
+ * most, or some times more if the waits are long.
  *
  * A defect stops nobody else: a run counts only once it is closed.
  */
@@ -33,6 +34,8 @@ import { ExecRequest } from './transactions/exec-request.ts';
 /** Holds Trait.writes for each command that is not known to only read. */
 const writesOf = Uint8Array.from(flagsOf, (flags) => ((flags & CommandFlag.readonly) === 0 ? Trait.writes : 0));
 
+/** So many long waits count as one. */
+const longWaitsInOne = 4;
 /** The door's own commands are neither answered nor counted. */
 const ownContext = packContext(0, 2, RequestFlag.silent | RequestFlag.internal);
 /** Has no keys, so that to fetch its values is only to wait for a shard. */
@@ -244,7 +247,7 @@ export class Send {
 
   /** Returns the shard at which a command has to wait alone, or `anyShard`. */
   #awaitedShard(shard: number, shards: readonly number[] | undefined, traits: number): number {
-    const { replies: { shardWaits }, who, wait } = this.#session!;
+    const { replies: { shardWaits, shardWaitFromMs }, who, wait } = this.#session!;
     const { loads, gate } = this.links;
     if (who.isInternal || wait.isAlone) return anyShard;
     if (shards === undefined) return loads[shard]! > shardWaits && (traits & (Trait.writes | Trait.slow)) === Trait.writes && gate.isLogging() ? shard : anyShard;
@@ -254,13 +257,15 @@ export class Send {
       if (loads[each]! > loads[worst]!) worst = each;
       hasFree ||= loads[each] === Load.none;
     }
-    return hasFree && loads[worst]! > shardWaits ? worst : anyShard;
+    const waits = shardWaits > 0 && this.links.isLongAgo(shardWaitFromMs) ? shardWaits / longWaitsInOne : shardWaits;
+    return hasFree && loads[worst]! > waits ? worst : anyShard;
   }
 
   /** Has the client wait until a shard has done what is queued for it. */
   #waitFor(shard: number): Wait {
     const wait = this.fetch(keyless, shard);
     this.#session!.replies.waitsForShard = wait !== Wait.room;
+    this.#session!.replies.shardWaitFromMs = this.links.clock.now();
     return wait || Wait.replies;
   }
 

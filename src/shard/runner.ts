@@ -71,6 +71,7 @@ export class Runner {
     } else {
       shard.queue.peek();
       if (!this.#isTurnOfJoint(shard)) return this.#park(shard);
+      if (shard.queue.first.word(requestWord.shardCount) === this.#shardCount) this.#locks.owners.drop(index);
       this.#executeJoint(shard, index);
       this.#passOnAll();
     }
@@ -166,8 +167,9 @@ export class Runner {
 
   #handOver({ queue, index }: Shard, count: number): void {
     queue.peek();
-    // Behind a batch over all shards nothing is left that another could hold up.
-    if (count < this.#shardCount && mayBeSlow(queue.first)) for (let i = 0; i < count; i++) this.#locks.setMayBeSlow(queue.first.word(requestWord.shards + i), true);
+    // Nothing runs beside a batch over all shards, so the first worker is free for it. A new one would compile its scripts while all wait.
+    if (count === this.#shardCount) this.#locks.owners.holdFor(index, 0);
+    else if (mayBeSlow(queue.first)) for (let i = 0; i < count; i++) this.#locks.setMayBeSlow(queue.first.word(requestWord.shards + i), true);
     this.#locks.handOver(index);
   }
 

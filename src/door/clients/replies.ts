@@ -32,6 +32,8 @@ export class Replies implements Receiver {
   /** How many batches in a row the client's next command has waited for a shard that may be slow, and whether it does so in this one. */
   shardWaits = 0;
   waitsForShard = false;
+  /** When a command over several shards last began such a wait. */
+  shardWaitFromMs = 0;
   /** Whether further commands wait while the client reads large replies, and how much it had taken when it was last seen not to read. */
   isPaced = false;
   stalledAtBytes = -1;

@@ -126,6 +126,7 @@ export class Batches {
     this.#takenBytes[shard]! -= part.roomBytes;
     batch.unanswered--;
     if (part.isMarked) batch.unansweredMarked--;
+    if (part.isSlow) this.#control.locks.countSlow(shard, -1);
   }
 
   /** Takes the batches back that everybody has done with. */
@@ -173,9 +174,13 @@ export class Batches {
     const bytesAt = builder.writeTo(ring, at + headWords);
     const isMarked = batch.writesAcross && (batch.isJoint || (builder.traits & Trait.writes) !== 0);
     const barriers = batch.isJoint ? batch.traits & (Trait.behindLong | Trait.behindLongWrites) : 0;
-    batch.replies[shard]!.record = at;
-    batch.replies[shard]!.isMarked = isMarked;
+    const part = batch.replies[shard]!;
+    part.record = at;
+    part.isMarked = isMarked;
     if (isMarked) batch.unansweredMarked++;
+    const holdsAll = batch.isJoint && listed.length === this.#rings.length;
+    part.isSlow = (builder.traits & (Trait.slow | Trait.long | Trait.order | Trait.routed)) === Trait.slow && !holdsAll;
+    if (part.isSlow) this.#control.locks.countSlow(shard, 1);
     i32[at + requestWord.state] = PartState.queued;
     i32[at + requestWord.traits] = builder.traits | barriers | (batch.isJoint ? Trait.joint : 0) | (isMarked ? Trait.marked : 0) | (batch.isCrossed ? Trait.crossed : 0);
     i32[at + requestWord.batch] = batch.number;

@@ -44,6 +44,8 @@ export class PartReplies {
   record = 0;
   roomBytes = 0;
   isMarked = false;
+  /** Whether the part has a slow command, behind which a command over several shards would hold up the others. */
+  isSlow = false;
   isAnswered = false;
   /** Whether the part's messages come before its last record. */
   awaitsNews = false;

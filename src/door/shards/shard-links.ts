@@ -45,6 +45,7 @@ export interface ShardLinksParts {
 export class ShardLinks {
   readonly door: number = 0;
   readonly control: Control;
+  readonly clock: ShardLinksParts['clock'];
   readonly batches: Batches;
   readonly replies: ReplyRings;
   readonly gate: ReplyGate;
@@ -54,7 +55,6 @@ export class ShardLinks {
   hasLoads = false;
 
   readonly #links: readonly ShardLink[];
-  readonly #clock: ShardLinksParts['clock'];
   readonly #runner: Runner | undefined;
   /** The open batches. The shared ones are queued first, so that none stands behind a slow command of the same turn. */
   readonly #shared: Batch[] = [];
@@ -68,7 +68,7 @@ export class ShardLinks {
     this.door = door;
     this.#links = links;
     this.control = control;
-    this.#clock = clock;
+    this.clock = clock;
     this.batches = new Batches(door, control, links.map(({ requests }) => requests));
     this.replies = new ReplyRings(door, control, links.map(({ replies }) => replies), this.batches);
     this.gate = new ReplyGate(door, links, control, logControl, clock);
@@ -124,6 +124,11 @@ export class ShardLinks {
       this.loads[shard] = this.#isBusyNow(shard) ? Load.busy : this.control.locks.mayBeSlow(shard) ? Load.mayBeSlow : Load.none;
       this.hasLoads ||= this.loads[shard] !== Load.none;
     }
+  }
+
+  /** Whether a shard that has been at one part since then counts as busy. */
+  isLongAgo(ms: number): boolean {
+    return this.clock.now() - ms >= busyAfterMs;
   }
 
   get hasBusyShard(): boolean {
@@ -226,7 +231,7 @@ export class ShardLinks {
 
   #isBusyNow(shard: number): boolean {
     const sinceMs = this.control.locks.busySinceMs(shard);
-    return sinceMs !== 0 && this.#clock.now() - sinceMs >= busyAfterMs;
+    return sinceMs !== 0 && this.isLongAgo(sinceMs);
   }
 }
 

@@ -1,5 +1,6 @@
 /** Who executes what: a door, a shard's worker, or the worker that coordinates a joint batch. */
 import { describe, expect, it } from 'vitest';
+import { noOwner } from '../../../src/channel/shard-owners.ts';
 import { Counter } from '../../../src/channel/shard-stats.ts';
 import { DoorRig, type RigClient } from '../door/door-rig.ts';
 
@@ -75,13 +76,21 @@ describe('a command over several shards, of which one has a slow command', () =>
     expect(joint.received.split('\r')[0]).toBe(reply);
   });
 
-  it('has its turn though that shard never runs out of them', async () => {
+  it('holds no other while that command is queued behind another', async () => {
     const { rig, send, a, b } = open();
-    const { locks } = rig.control;
-    locks.mayBeSlow = (shard) => shard === 1;
+    rig.control.locks.tryLock(1);
+    await send(`SORT ${b} STORE ${b}`);
+    const joint = await send('DBSIZE');
+    expect([joint.received, (await send(`GET ${a}`)).received]).toEqual(['', '$-1\r\n']);
+  });
+
+  it.each([['short', 1], ['long', 4]])('has its turn though that shard never runs out of them, after %s waits', async (length, waits) => {
+    const { rig, send, a, b } = open();
+    rig.control.locks.mayBeSlow = (shard) => shard === 1;
+    rig.doors[0]!.links.isLongAgo = () => length === 'long';
     const joint = await send(`MSET ${a} 1 ${b} 1`);
-    for (let i = 0; i < 2; i++) await rig.drain();
-    expect(joint.received).toBe('+OK\r\n');
+    for (let i = 0; i <= waits; i++) await rig.drain();
+    expect([joint.received, rig.node.shardStats[1]!.get(Counter.batches)]).toEqual(['+OK\r\n', waits + 1]);
   });
 });
 
@@ -90,7 +99,7 @@ describe('a joint batch', () => {
     const { rig, send, turns, a, b, c } = open();
     await send(`SORT ${b} STORE ${b}`);
     // As if another door had queued that a moment after this one has looked.
-    rig.control.locks.setMayBeSlow(1, false);
+    rig.control.locks.mayBeSlow = () => false;
     const joint = await send(`MSET ${a} 1 ${b} 1`);
     const [behind, other] = [await send(`GET ${a}`), await send(`GET ${c}`)];
     expect([joint.received, behind.received, other.received, turns()]).toEqual(['', '', '$-1\r\n', [false, true, false]]);
@@ -104,12 +113,21 @@ describe('a joint batch', () => {
   it('with a slow command goes to the worker of its coordinator, whoever comes last', async () => {
     const { rig, send, turns, a, b } = open();
     await send(`SORT ${b} STORE ${b}`);
-    rig.control.locks.setMayBeSlow(1, false);
+    rig.control.locks.mayBeSlow = () => false;
     const joint = await send(`SORT ${a} STORE ${b}`);
     await rig.drain(1);
     expect([joint.received, turns()]).toEqual(['', [true, false, false]]);
     await rig.drain(0);
     expect(joint.received).toBe(':0\r\n');
+  });
+
+  it('over all shards is kept for the first worker, which has compiled its scripts', async () => {
+    const { rig, send, a, b, c } = open();
+    const { owners } = rig.control.locks;
+    const joint = await send(slowSet('1', c, b, a));
+    expect([0, 1, 2].map((shard) => owners.ownerOf(shard)).toSorted()).toEqual([noOwner, noOwner, 0]);
+    await rig.drain();
+    expect([joint.received, ...[0, 1, 2].map((shard) => owners.ownerOf(shard))]).toEqual(['$-1\r\n', noOwner, noOwner, noOwner]);
   });
 
   it('of each door has the same place on all its shards, so that none waits for the other', async () => {
