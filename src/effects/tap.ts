@@ -1,6 +1,6 @@
 /**
  * A tap: the keys of some slots and databases, and every later effect on them, for a reader in another thread. Each shard has
- * a log of its own for it. While the tap is open the shard walks through its keys (shard/slot-walk.ts), database after
+ * a log of its own for it. While the tap is open the shard walks through its keys (shard/key-walk.ts), database after
  * database, slot after slot and in the order of their hashes, and writes what makes each of them; every later effect on a key
  * that the walk has passed follows. Effects on keys that are still to come are left out: the walk will see what they made. So
  * what a tap says of a key is complete and in order, though effects such as APPEND are none that could be applied twice.
