@@ -7,7 +7,10 @@ import { writeFully } from './write-fully.ts';
 /** The codes with which the system says that there is no such file, or that its directory is not a directory. */
 const absent = ['ENOENT', 'ENOTDIR'];
 
-/** Returns the file's text, or undefined if there is no such file. */
+/**
+ * Returns the file's text, or undefined if there is no such file. Whoever replaced it may have died before syncing the directory, and a power loss
+ * would bring the old text back after the caller has relied on the new one. So the directory is synced here.
+ */
 export function readTextFile(files: Files, path: string): string | undefined {
   let file: number;
   try {
@@ -17,6 +20,8 @@ export function readTextFile(files: Files, path: string): string | undefined {
     throw error;
   }
   try {
+    // A failing disk can still be read, and takes no writes that would rely on the text.
+    errnoOf(() => files.syncDirectory(dirname(path)));
     const bytes = Buffer.alloc(files.sizeBytes(file));
     let length = 0;
     while (length < bytes.length) {

@@ -5,9 +5,10 @@ import type { Effects } from '../../../src/effects/effects.ts';
 import { JointEffects } from '../../../src/effects/joint-effects.ts';
 import { KeyEvent } from '../../../src/effects/key-events.ts';
 import type { FsyncPolicyName } from '../../../src/effects/log-control.ts';
+import { addIncrement } from '../../../src/persistence/compaction.ts';
 import { roundsOf } from '../../support/long-run.ts';
 import { crashes, FaultyFiles } from './faulty-files.ts';
-import { LogRig } from './log-rig.ts';
+import { appendFilename, LogRig, root } from './log-rig.ts';
 import { allKeys, slotOf, startNode } from './model-node.ts';
 
 /** A write that has been executed: its keys, one a participant, and what its reply waits for. */
@@ -131,4 +132,22 @@ describe('a node that crashes anywhere', () => {
     expect(problems).toEqual([]);
     expect(acknowledgedCount).toBeGreaterThan(runs);
   });
+});
+
+test('a power loss takes nothing that was synced since a crash at the beginning of a compaction', () => {
+  const before = new FaultyFiles(1);
+  startNode(before, 1);
+  for (let step = 1, hasCrashed = true; hasCrashed; step++) {
+    const dying = before.settle().copy();
+    dying.faults = { crashAt: dying.operationCount + step };
+    hasCrashed = crashes(() => addIncrement(dying, { root, generation: 1, shard: 0, appendFilename }, false));
+    const files = dying.afterCrash(step, false);
+    const [{ generation, sequence }] = startNode(files, 1).targets;
+    const rig = new LogRig(files, 1, 'always', 256);
+    rig.logs[0].switchFile(generation, sequence);
+    set(rig.writers[0], 'synced', new Random(step));
+    rig.writers[0].publish();
+    rig.logWriter.round();
+    for (let seed = 0; seed < 10; seed++) expect(Object.keys(allKeys(startNode(files.afterCrash(seed, true), 1))), `step ${step}`).toEqual(['0 synced']);
+  }
 });
