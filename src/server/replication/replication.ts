@@ -435,16 +435,19 @@ export class Replication implements Commands, StreamSource {
 
   async atMoment<T>(hold: (position: number) => void, action: (db: number) => T): Promise<T> {
     const { history } = this;
-    // The offset of a former primary lags behind its data until its own stream has ended.
-    if (this.#follower !== undefined && this.#stream !== undefined) await this.#settled;
-    if (this.#follower !== undefined) {
-      return await this.#follower.atRest(() => {
-        hold(history.offset);
-        return action(history.db);
-      });
-    }
-    await this.#openStream();
-    const marked = this.#stream!.mark(hold);
+    // A change of role may close the stream as soon as it is open, and shards mark a closed stream no more.
+    do {
+      // The offset of a former primary lags behind its data until its own stream has ended.
+      if (this.#follower !== undefined && (this.#stream ?? this.#opening) !== undefined) await this.#settled;
+      if (this.#follower !== undefined) {
+        return await this.#follower.atRest(() => {
+          hold(history.offset);
+          return action(history.db);
+        });
+      }
+      await (this.#closing ?? this.#openStream());
+    } while (this.#stream === undefined || this.#closing !== undefined);
+    const marked = this.#stream.mark(hold);
     const result = action(0);
     await marked;
     // Readers get everything that comes before the moment now.
