@@ -400,18 +400,11 @@ export class Replication implements Commands, StreamSource {
     await this.#opening;
   }
 
+  /** Closes the stream. Whoever needs it meanwhile waits, and gets a new one. */
   async #endStream(): Promise<void> {
     await this.#opening;
-    const stream = this.#stream;
-    if (stream === undefined) return;
-    this.#closing ??= this.#close(stream).finally(() => { this.#closing = undefined; });
+    this.#closing ??= this.#stream?.close().then(() => { this.#stream = undefined; }).finally(() => { this.#closing = undefined; });
     await this.#closing;
-  }
-
-  /** Closes the stream. Whoever needs it meanwhile waits, and gets a new one. */
-  async #close(stream: ShardStream): Promise<void> {
-    await stream.close();
-    this.#stream = undefined;
   }
 
   /** Frees the backlog after nobody has asked for the stream for a long time. */

@@ -142,11 +142,11 @@ test('a power loss takes nothing that was synced since a crash at the beginning 
     dying.faults = { crashAt: dying.operationCount + step };
     hasCrashed = crashes(() => addIncrement(dying, { root, generation: 1, shard: 0, appendFilename }, false));
     const files = dying.afterCrash(step, false);
-    const [{ generation, sequence }] = startNode(files, 1).targets;
+    const { generation, sequence } = startNode(files, 1).targets[0]!;
     const rig = new LogRig(files, 1, 'always', 256);
-    rig.logs[0].switchFile(generation, sequence);
-    set(rig.writers[0], 'synced', new Random(step));
-    rig.writers[0].publish();
+    rig.logs[0]!.switchFile(generation, sequence);
+    set(rig.writers[0]!, 'synced', new Random(step));
+    rig.writers[0]!.publish();
     rig.logWriter.round();
     for (let seed = 0; seed < 10; seed++) expect(Object.keys(allKeys(startNode(files.afterCrash(seed, true), 1))), `step ${step}`).toEqual(['0 synced']);
   }
