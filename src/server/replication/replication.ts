@@ -403,7 +403,11 @@ export class Replication implements Commands, StreamSource {
   /** Closes the stream. Whoever needs it meanwhile waits, and gets a new one. */
   async #endStream(): Promise<void> {
     await this.#opening;
-    this.#closing ??= this.#stream?.close().then(() => { this.#stream = undefined; }).finally(() => { this.#closing = undefined; });
+    if (this.#stream === undefined) return;
+    this.#closing ??= (async () => {
+      await this.#stream!.close();
+      this.#stream = undefined;
+    })().finally(() => { this.#closing = undefined; });
     await this.#closing;
   }
 
