@@ -59,8 +59,8 @@ export const Setting = {
   clusterEnabled: 9,
   /** The value of hll-sparse-max-bytes, up to which HyperLogLogs stay sparse. */
   hllSparseMaxBytes: 20,
-  /** The number of slots that are hidden. */
-  hiddenSlots: 21,
+  /** 1 while some slot is hidden. */
+  hasHiddenSlots: 21,
   /** The number of times that databases were emptied. */
   flushes: 22,
   /** 1 if lazyfree-lazy-user-flush is on. */
@@ -126,7 +126,7 @@ export const SlotMetric = {
   net: 2,
 } as const;
 
-/** What is going on with a slot; the door writes it. */
+/** What is going on with a slot. The main thread changes it without a lock, so it may change during a command. */
 export const SlotMark = {
   /** The slot's keys are not there for clients and do not expire: they are coming from or have gone to another node. */
   hidden: 1,

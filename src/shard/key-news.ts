@@ -78,7 +78,7 @@ export class KeyNews implements EffectReader {
   /** A key that is on its way from or to another node has its events there. */
   #subscribedDoorsOf(event: KeyEvent, key: Uint8Array, offset: number, length: number): number {
     const doors = this.#doorsOf(event.classes);
-    return doors !== 0 && this.#control.settings[Setting.hiddenSlots] !== 0 && this.#control.isHidden(keySlot(key, offset, length)) ? 0 : doors;
+    return doors !== 0 && this.#control.settings[Setting.hasHiddenSlots] !== 0 && this.#control.isHidden(keySlot(key, offset, length)) ? 0 : doors;
   }
 
   /** Returns the doors that may have subscribers to events of these classes. */

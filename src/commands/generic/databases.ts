@@ -1,5 +1,5 @@
 /** DBSIZE, FLUSHDB, FLUSHALL, SWAPDB, RANDOMKEY: commands about whole databases, on every shard at once. */
-import { keySlot } from '../../base/crc16.ts';
+import { keySlot, SLOT_COUNT } from '../../base/crc16.ts';
 import { Setting } from '../../channel/control.ts';
 import { keyLength, keyOffset } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
@@ -23,7 +23,7 @@ export const dbsize = shardRow('dbsize', {
   arity: 1, flags: ['readonly', 'fast'],
   group: 'server', since: '1.0.0', summary: 'Counts the keys of the database.', syntax: 'DBSIZE',
   tips: ['request_policy:all_shards', 'response_policy:agg_sum'], place: 'every-shard',
-  execute: (call) => call.reply.integer(countKeys(call)),
+  execute: (call) => call.reply.integer(countKeys(call) - countHiddenKeys(call)),
 });
 
 export const flushdb = shardRow('flushdb', {
@@ -112,16 +112,18 @@ export const randomkey = shardRow('randomkey', {
   },
 });
 
+/** Counts hidden keys too. */
 function countKeys(call: Call): number {
   let count = 0;
   for (const keyspace of call.heldKeyspaces()) count += keyspace.keyCount(call.db);
+  return count;
+}
+
+function countHiddenKeys(call: Call): number {
   const { control } = call;
-  let hidden = control.settings[Setting.hiddenSlots]!;
-  for (let slot = 0; hidden > 0; slot++) {
-    if (!control.isHidden(slot)) continue;
-    count -= call.keyspaceOfSlot(slot).slotKeyCount(call.db, slot);
-    hidden--;
-  }
+  if (control.settings[Setting.hasHiddenSlots] === 0) return 0;
+  let count = 0;
+  for (let slot = 0; slot < SLOT_COUNT; slot++) if (control.isHidden(slot)) count += call.keyspaceOfSlot(slot).slotKeyCount(call.db, slot);
   return count;
 }
 

@@ -401,7 +401,7 @@ export class SlotMigrations implements JobHost {
     }
     if (Buffer.compare(marks, control.slotMarks) === 0) return;
     control.slotMarks.set(marks);
-    this.server.setting(Setting.hiddenSlots, marks.reduce((count, mark) => count + (mark & SlotMark.hidden), 0));
+    this.server.setting(Setting.hasHiddenSlots, Number(marks.some((mark) => (mark & SlotMark.hidden) !== 0)));
   }
 
   #hold(): void {

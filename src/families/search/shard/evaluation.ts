@@ -192,7 +192,7 @@ export function* tagsOf(parts: EvaluationParts, field: string, reader: string | 
 /** A key is not found while its slot is hidden by a migration, nor by a user who may not read it. */
 function visibilityOf({ index: { documents }, control, reader: search }: EvaluationParts, reader: string | undefined): (document: number) => boolean {
   const globs = reader === undefined ? undefined : (JSON.parse(reader) as string[]).map((pattern) => new Glob().of(Buffer.from(pattern, 'latin1')));
-  const hidden = control.settings[Setting.hiddenSlots] === 0 ? undefined : Array.from(control.slotMarks, (_, slot) => control.isHidden(slot));
+  const hidden = control.settings[Setting.hasHiddenSlots] === 0 ? undefined : Array.from(control.slotMarks, (_, slot) => control.isHidden(slot));
   return (document) => search.sees(document) && hidden?.[documents.word(document, DocumentWord.slot)] !== true
     && (globs === undefined || globs.some((glob) => glob.matches(documents.arena.u8, documents.keyOffset(document), documents.keyLength(document))));
 }
