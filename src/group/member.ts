@@ -223,7 +223,8 @@ export class Member {
     const candidates = isFree ? this.candidates() : undefined;
     const rank = candidates?.names.indexOf(name) ?? -1;
     if (rank < 0 || (rank > 0 && !this.#parts.holdings().isEligible)) {
-      this.#waitedTicks = this.primary === undefined ? Math.min(0, this.#waitedTicks) : 0;
+      // A primary of an earlier epoch does not end the time that a candidate has to win.
+      this.#waitedTicks = (this.primary?.kept?.epoch ?? -1) >= this.kept!.epoch ? 0 : Math.min(0, this.#waitedTicks);
       return;
     }
     if (this.#waitedTicks < rank * rankTicks) return;
