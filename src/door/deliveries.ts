@@ -80,10 +80,11 @@ export class Deliveries {
 
   /**
    * Returns the rank of the newest message that has come and that others may know of; -1 if there is none. A command that the door executes
-   * for a listening client has to wait for it.
+   * for a listening client has to wait for it. A change of subscriptions also waits for batches that are not whole, whose writes others may have read.
    */
-  lastKnownRank(): number {
+  lastKnownRank(changesSubscriptions: boolean): number {
     const { links: { replies }, control } = this.#parts;
+    if (changesSubscriptions && control.sequence.horizon(Horizon.executed) !== Infinity) return replies.addBarrier();
     if (replies.hasMore) {
       replies.take();
       replies.release();
@@ -206,12 +207,14 @@ export class Deliveries {
   #ofMessage(message: ShardMessage): Verdict {
     const { links: { gate }, control } = this.#parts;
     if (message.rank >= this.#horizon || message.place >= this.#heldPlace) return Verdict.later;
+    if (message.kind === ReplyKind.barrier) return Verdict.leaves;
     if (message.batch !== undefined) return message.batch.verdict;
     return control.rounds.isOn ? gate.ofRound(message, gate.ofMessage(message)) : gate.ofMessage(message);
   }
 
   #deliverMessage({ kind, batch, connection, bytes, words, offset, length }: ShardMessage, verdict: Verdict): void {
     const { sessions, services, keyWaits, attempt, agenda } = this.#parts;
+    if (kind === ReplyKind.barrier) return undefined;
     if (batch !== undefined) {
       batch.giveTurn(connection);
       return this.#deliverReplies(batch, connection);

@@ -34,6 +34,9 @@ import type { ExecRequest } from './transactions/exec-request.ts';
 import type { LoneTransaction } from './transactions/lone-transaction.ts';
 import type { Step } from './transactions/transaction.ts';
 
+/** Only the commands that subscribe and unsubscribe have both. */
+const subscriptionFlags = CommandFlag.pubsub | CommandFlag.noscript;
+
 export interface DispatcherParts extends CommonParts {
   readonly judge: Judge;
   readonly local: LocalCommands;
@@ -235,12 +238,12 @@ export class Dispatcher {
     return this.#send.begin(session);
   }
 
-  /** Whether push messages have to be delivered first, since the client listens, may begin to, or publishes. It waits only for those that have come by now. */
+  /** Whether push messages have to be delivered first, since the client listens, may begin to, or publishes. It waits once for each command. */
   #waitsForMessages(session: Session, { id }: Request): boolean {
     const { wait } = session;
     const hasWaited = wait.messageRank >= 0;
     const listens = session.listens || goesToShard[id] === 1 || (needsMainThread[id] === 0 && (flagsOf[id]! & (CommandFlag.pubsub | CommandFlag.admin)) !== 0);
-    wait.messageRank = listens && !hasWaited && !wait.isAlone ? this.#parts.deliveries.lastKnownRank() : -1;
+    wait.messageRank = listens && !hasWaited && !wait.isAlone ? this.#parts.deliveries.lastKnownRank((flagsOf[id]! & subscriptionFlags) === subscriptionFlags) : -1;
     return wait.messageRank >= 0;
   }
 

@@ -84,6 +84,17 @@ export class ReplyRings {
     while (this.#read.length > 0) this.#read.pop()!.release();
   }
 
+  /** Adds an empty message behind those of all batches so far, and returns its rank. Shards give none above the last place and a half. */
+  addBarrier(): number {
+    const rank = this.#control.sequence.lastPlace + 0.75;
+    this.messages.push({
+      kind: ReplyKind.barrier, batch: undefined, connection: -1, run: 0, place: 0, rank, ticket: 0,
+      shard: 0, effectPosition: 0, round: -1, bytes: this.#slab, words: this.#slabWords, offset: 0, length: 0,
+    });
+    this.#control.wakeDoor(this.#door);
+    return rank;
+  }
+
   #takeRing(shard: number): void {
     const ring = this.#rings[shard]!;
     this.#read.push(ring);

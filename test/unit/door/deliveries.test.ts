@@ -143,6 +143,22 @@ it('a PUBLISH that the door executes comes behind a message that is on its way',
   expect(order).toEqual(['event', 'publish']);
 });
 
+describe.each(['SUBSCRIBE', 'UNSUBSCRIBE', 'PSUBSCRIBE', 'SSUBSCRIBE'])('%s comes behind the messages of a pipeline that is half executed', (name) => {
+  it.each([[0, 0], [0, 1], [1, 0], [1, 1]])('in door %i, if shard %i is first', async (door, shard) => {
+    const { rig, a, b } = open({ doorCount: 2 });
+    rig.control.settings[Setting.eventClasses] = KeyEvent.del.classes;
+    rig.control.audience.setInterest(Interest.keyEvents, door, true);
+    const order: string[] = [];
+    rig.onNews = () => order.push('event');
+    rig.doors[door]!.local.execute = () => order.push('command');
+    send(rig, `SET ${a} 1`, `DEL ${a}`, `SET ${b} 1`);
+    await rig.drain(shard);
+    rig.connect('tcp', door).send(`${name} channel`);
+    await finish(rig);
+    expect(order).toEqual(['event', 'command']);
+  });
+});
+
 describe.each([
   ['a pipeline over two shards', (a: string, b: string) => [`GET ${a}`, `GET ${b}`, 'PING', `GET ${a}`]],
   ['a command over two shards', (a: string, b: string) => [`MGET ${a} ${b}`]],
