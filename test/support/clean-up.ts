@@ -1,11 +1,20 @@
 /** Runs with each test file. Ends what the file has left running and removes its directories: the next file may run in the same process. */
 import { configureGlobal } from 'fast-check';
-import { afterAll, expect } from 'vitest';
+import { afterAll, afterEach, expect } from 'vitest';
 import { seed } from '../unit/base/seed.ts';
 import { cleanUp } from './at-exit.ts';
+import { Server } from './server.ts';
 import { varyThreadsOf } from './thread-mix.ts';
 
 // Without a seed, fast-check would try other values in each run.
 configureGlobal({ seed });
 varyThreadsOf(expect.getState().testPath!, seed);
 afterAll(cleanUp);
+
+// A client only sees that its connection has closed. The reason is in the log of one of the newest servers.
+afterEach(async ({ task }) => {
+  const error = task.result?.errors?.[0];
+  if (error === undefined) return;
+  const reports = [...Server.inUse].slice(-6).map(async (server) => `\n\nThe server on port ${server.address.port} said last:\n${await server.lastWords()}`);
+  error.message += (await Promise.all(reports)).join('');
+});

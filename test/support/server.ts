@@ -39,6 +39,8 @@ const WITHOUT_CALLS = new URL('without-system-calls.ts', import.meta.url).pathna
 const lastWordsLength = 3000;
 
 export class Server {
+  /** The servers of the current test file that it has neither stopped nor killed. */
+  static readonly inUse = new Set<Server>();
   readonly address: ServerAddress;
   readonly dir: string;
   readonly pid: number;
@@ -58,7 +60,8 @@ export class Server {
       cwd: launch.dir, stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...launch.environment },
     });
     this.pid = this.#child.pid ?? 0;
-    atExit(() => this.#child.kill('SIGKILL'));
+    Server.inUse.add(this);
+    atExit(() => void this.kill());
     const collect = (text: Buffer): void => {
       this.#log += text.toString();
       this.#onLog?.();
@@ -111,6 +114,7 @@ export class Server {
 
   /** Ordered shutdown: SIGTERM must lead to exit code 0. */
   async stop(): Promise<void> {
+    Server.inUse.delete(this);
     this.#child.kill('SIGTERM');
     try {
       const code = await within('the server stops after SIGTERM', this.#exited);
@@ -123,6 +127,7 @@ export class Server {
 
   /** kill -9, as a crash. */
   async kill(): Promise<void> {
+    Server.inUse.delete(this);
     this.#child.kill('SIGKILL');
     await this.#exited;
   }
