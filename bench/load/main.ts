@@ -6,7 +6,7 @@
  *                      [--only TEXT] [--rounds N] [--cores N] [--shards N] [--keys N] [--requests N] [--vectors N] [--whole COPY,SADD,...]
  *                      [--kills N] [--quiet-minutes N] [--node-timeout MS] [--fleet-nodes N] [--fleet-of tessera,redis] [--fleet-timeouts MS,...]
  *
- * --queues-from names a folder with the package bullmq, and adds the part `queues`. --only runs the workloads whose names contain a text.
+ * --queues-from names a folder with the packages bullmq and ioredis, and adds the part `queues`. --only runs the workloads whose names contain a text.
  * --quick does a fifth of the work, and --smoke only shows that the parts run. These three save nothing unless --out names a directory.
  */
 import { spawnSync } from 'node:child_process';

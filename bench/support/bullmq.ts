@@ -1,4 +1,4 @@
-/** A queue of BullMQ. The package comes from a folder outside of this tree: `npm install --prefix DIR bullmq`. */
+/** A queue of BullMQ. The package comes from a folder outside of this tree: `npm install --prefix DIR bullmq ioredis`. */
 import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 
@@ -28,8 +28,11 @@ export function bullMqVersion(folder: string): string {
 export async function openQueue(folder: string, port: number): Promise<WorkedQueue> {
   const { Queue, Worker } = load(folder, 'bullmq') as Record<'Queue' | 'Worker', ClientClass>;
   const [name, connection] = [`queue${queueCount++}`, { host: '127.0.0.1', port, maxRetriesPerRequest: null }];
-  const [adder, worker] = [new Queue(name, { connection }), new Worker(name, () => Promise.resolve(), { connection, concurrency })];
-  await Promise.all([adder.waitUntilReady(), worker.waitUntilReady()]);
+  const adder = new Queue(name, { connection });
+  // If ioredis is missing this fails, whereas a worker would print the error in an endless loop.
+  await adder.waitUntilReady();
+  const worker = new Worker(name, () => Promise.resolve(), { connection, concurrency });
+  await worker.waitUntilReady();
   return {
     doJobs: async (count) => {
       let missing = count;
