@@ -82,6 +82,13 @@ test('subscribers of all members miss no message, and those that listen to Senti
   for (const client of watchers.flat()) expect(await next(client)).toContain(`$14 +switch-master $${text.length} ${text}`);
 });
 
+test('a former primary confirms a SUBSCRIBE that comes late over the link of a subscriber', async () => {
+  const link = await open((await settled(servers))[0]!);
+  expect(await say(link, 'CLIENT RELAY member 7 default name 0 2 0 0', 'SUBSCRIBE early')).toEqual([expect.stringMatching(/^:/), '*3 $9 subscribe $5 early :1']);
+  await handOver();
+  expect(await say(link, 'SUBSCRIBE late', 'UNSUBSCRIBE early')).toEqual(['*3 $9 subscribe $4 late :2', '*3 $11 unsubscribe $5 early :1']);
+});
+
 test('subscribers are counted rightly throughout a handover', async () => {
   await openEach('SUBSCRIBE counted');
   const run = { isOver: false };

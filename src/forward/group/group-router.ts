@@ -117,6 +117,8 @@ export class GroupRouter implements Router {
     const relay = session.relay as Relay | undefined;
     const change = subscriptionChangeOf[id];
     if (isForPrimary[id] === 0) return false;
+    // Another member's subscriber stays with a former primary until that member takes it along, with all that has been confirmed here.
+    if (change !== undefined && session.who.relayed !== undefined && session.subscriptions !== undefined) return relay?.isSubscribed === true;
     if (change !== undefined) return relay?.isSubscribed === true || (change.isEnd ? session.subscriptions === undefined : !namesSentinelChannels(request));
     // The primary has to see the reads of a client that watches or tracks keys.
     if (!session.modes.readonlyMode || isReplicaRead[id] === 0 || session.remoteWatch !== undefined || relay?.isBound === true) return true;
