@@ -24,7 +24,7 @@ export const Interest = {
   commands: 1,
   /** It has caching clients. */
   changes: 2,
-  /** All that is published, for the cluster bus. */
+  /** All that is published, for the cluster bus or a client that is about to subscribe. */
   messages: 3,
 } as const;
 export type Interest = (typeof Interest)[keyof typeof Interest];

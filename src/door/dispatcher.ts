@@ -34,8 +34,9 @@ import type { ExecRequest } from './transactions/exec-request.ts';
 import type { LoneTransaction } from './transactions/lone-transaction.ts';
 import type { Step } from './transactions/transaction.ts';
 
-/** Only the commands that subscribe and unsubscribe have both. */
+/** Only the commands that subscribe and unsubscribe have both, and only the former have all three. */
 const subscriptionFlags = CommandFlag.pubsub | CommandFlag.noscript;
+const subscribeFlags = subscriptionFlags | CommandFlag.denyoom;
 
 export interface DispatcherParts extends CommonParts {
   readonly judge: Judge;
@@ -99,10 +100,14 @@ export class Dispatcher {
   /** Executes the command with which the client has waited; it may have to wait for something else. */
   retry(session: Session): void {
     const held = session.wait.held!;
+    const hasWaitedForMessages = session.wait.messageRank >= 0;
     this.#parts.waiting.end(session);
     this.#begin(session);
     this.#execute(session, held);
     this.#send.closeRun();
+    if (!hasWaitedForMessages) return;
+    session.wait.messageRank = -1;
+    this.#parts.services.node.messages.setJoining(session, false);
   }
 
   /** Executes a step of a transaction that has the door to itself. */
@@ -226,15 +231,18 @@ export class Dispatcher {
 
   /** Executes a command of the door, or has the main thread do so, mostly behind the replies to the client's earlier commands. */
   #executeHere(session: Session, request: Request): void {
-    const { services: { main }, local } = this.#parts;
+    const { services: { main, node }, local } = this.#parts;
     const { isImmediate, needsOnlySession } = rows[request.id] as DoorCommand;
     this.#send.closeRun();
     // Monitors would see MULTI before earlier commands.
     const mayOvertake = isImmediate === true && !(needsOnlySession === true && session.modes.isMonitored);
     if (!session.replies.isSettled && !mayOvertake) return this.#hold(session, request, Wait.replies);
+    const subscribes = (flagsOf[request.id]! & subscribeFlags) === subscribeFlags;
+    if (subscribes) node.messages.setJoining(session, true);
     if (!mayOvertake && this.#waitsForMessages(session, request)) return this.#hold(session, request, Wait.messages);
     if (main === undefined || needsMainThread[request.id] === 0) local.execute(session, request);
     else main.execute(session, request);
+    if (subscribes) node.messages.setJoining(session, false);
     return this.#send.begin(session);
   }
 

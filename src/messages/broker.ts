@@ -48,6 +48,7 @@ export class Broker<Client extends Subscriber = Subscriber> {
   readonly #patterns = new Map<string, Pattern<Client>>();
   readonly #encoder = new MessageEncoder();
   readonly #listeners: PublishListener[] = [];
+  readonly #joining = new Set<Client>();
   /** Clients with subscriptions. */
   clientCount = 0;
   /** Defined if only some clients get this node's own keyspace events. */
@@ -69,7 +70,18 @@ export class Broker<Client extends Subscriber = Subscriber> {
   /** Adds a listener to all that this node's clients publish. */
   onPublish(listener: PublishListener): void {
     this.#listeners.push(listener);
-    this.#parts.audience.setInterest(Interest.messages, this.#parts.door, true);
+    this.#noteInterests();
+  }
+
+  /**
+   * While a client is about to subscribe, this door gets all messages and events. Shards execute the parts of a pipeline at different times,
+   * so the client could otherwise miss some from its middle.
+   */
+  setJoining(client: Client, isJoining: boolean): void {
+    if (this.#joining.has(client) === isJoining) return;
+    if (isJoining) this.#joining.add(client);
+    else this.#joining.delete(client);
+    this.#noteInterests();
   }
 
   /** Publishes what a client of this node has sent, without a shard. Returns how many clients of this node get it. */
@@ -141,6 +153,7 @@ export class Broker<Client extends Subscriber = Subscriber> {
 
   /** Ends all subscriptions of a client. */
   leave(client: Client): void {
+    this.setJoining(client, false);
     for (const kind of Object.values(SubscriptionKind)) {
       for (const name of client.subscriptions?.of(kind) ?? []) this.unsubscribe(client, kind, name);
     }
@@ -190,8 +203,14 @@ export class Broker<Client extends Subscriber = Subscriber> {
   #noteCount(kind: SubscriptionKind, name: string, count: number, change: 1 | -1): void {
     const { audience, door } = this.#parts;
     if (mayNameEvents(kind, name)) this.#eventNameCount += change;
-    audience.setInterest(Interest.keyEvents, door, this.#eventNameCount > 0);
+    this.#noteInterests();
     audience.set(kind, name, door, count);
+  }
+
+  #noteInterests(): void {
+    const { audience, door } = this.#parts;
+    audience.setInterest(Interest.keyEvents, door, this.#eventNameCount > 0 || this.#joining.size > 0);
+    audience.setInterest(Interest.messages, door, this.#listeners.length > 0 || this.#joining.size > 0);
   }
 
   #tableOf(kind: SubscriptionKind): Map<string, unknown> {

@@ -264,8 +264,10 @@ export class Call {
   publish(isSharded: boolean): number {
     const { audience } = this.control;
     const isForMonitors = this.argc === 2;
+    // This is read first, since a door gives its interest up once its new subscriber counts.
+    const interested = audience.doorsWith(isForMonitors ? Interest.commands : Interest.messages);
     const count = isForMonitors ? 0 : countReceivers(audience, isSharded, this.bytes, this.offset(1), this.length(1));
-    const doors = isForMonitors ? audience.doorsWith(Interest.commands) : audience.doors | audience.doorsWith(Interest.messages);
+    const doors = isForMonitors ? interested : audience.doors | interested;
     if (doors !== 0) this.news?.to(doors).arguments(isForMonitors ? NewsKind.commands : isSharded ? NewsKind.shardMessage : NewsKind.message, this);
     if (!isForMonitors) this.#replicas?.publish(this, isSharded);
     return count;

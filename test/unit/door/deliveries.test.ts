@@ -159,6 +159,42 @@ describe.each(['SUBSCRIBE', 'UNSUBSCRIBE', 'PSUBSCRIBE', 'SSUBSCRIBE'])('%s come
   });
 });
 
+/** Shard 0 holds up the subscriber, and shard 2 has executed its part of a later pipeline. */
+async function beginToSubscribe(command: (key: string) => string) {
+  const rig = new DoorRig(3, { doorCount: 2 });
+  const keys = [rig.keyOf(1), rig.keyOf(2), rig.keyOf(1, 1)];
+  const heard: string[] = [];
+  rig.control.settings[Setting.eventClasses] = KeyEvent.set.classes;
+  rig.onNews = (news) => { while (news.next()) heard.push(Buffer.from(news.first()).toString()); };
+  send(rig, `GET ${rig.keyOf(0)}`, `GET ${keys[1]}`);
+  await rig.settle();
+  const subscriber = rig.connect('tcp', 1);
+  subscriber.send('PSUBSCRIBE *');
+  send(rig, ...keys.map(command));
+  await rig.drain(2);
+  return { rig, keys, heard, subscriber };
+}
+
+describe('while PSUBSCRIBE waits for earlier messages', () => {
+  it.each(['SET', 'PUBLISH'])('its door misses no %s of a later pipeline', async (name) => {
+    const { rig, keys, heard, subscriber } = await beginToSubscribe((key) => `${name} ${key} 1`);
+    await rig.drain(0);
+    expect(subscriber.received).toContain('psubscribe');
+    await finish(rig);
+    expect(heard).toEqual(keys);
+    expect(rig.control.audience.doorsWith(Interest.messages)).toBe(0);
+  });
+
+  it('its door wants all messages, but no longer once the command is paused', async () => {
+    const { rig } = await beginToSubscribe((key) => `GET ${key}`);
+    const doors = () => [Interest.messages, Interest.keyEvents].map((interest) => rig.control.audience.doorsWith(interest));
+    expect(doors()).toEqual([2, 2]);
+    rig.doors[1]!.pause.begin('failover', Infinity, true);
+    await finish(rig);
+    expect(doors()).toEqual([0, 0]);
+  });
+});
+
 describe.each([
   ['a pipeline over two shards', (a: string, b: string) => [`GET ${a}`, `GET ${b}`, 'PING', `GET ${a}`]],
   ['a command over two shards', (a: string, b: string) => [`MGET ${a} ${b}`]],

@@ -14,6 +14,7 @@ import type { LogControl } from '../../../src/effects/log-control.ts';
 import { ShardStats } from '../../../src/channel/shard-stats.ts';
 import type { Node } from '../../../src/commands/call/node.ts';
 import { rows } from '../../../src/commands/table/table.ts';
+import { Broker } from '../../../src/messages/broker.ts';
 import { defaultRequestLimits } from '../../../src/protocol/request-limits.ts';
 import type { DoorServices } from '../../../src/door/door-services.ts';
 import { Door } from '../../../src/door/door.ts';
@@ -99,6 +100,7 @@ export class DoorRig {
     control.figures.ofDoors[links.door]![Figure.isRunning] = 1;
     const node = {
       config: { values }, stats, clock, version: '8.6.3', access: new DoorAccess(values), replication, pool: { control },
+      messages: new Broker({ door: links.door, audience: control.audience, deliver() {}, passOn() {} }),
       noteDefect: (command: string) => { this.defects.push(command); },
       tell: (news: NewsReader) => this.onNews(news, links.door),
     };
