@@ -66,7 +66,8 @@ export class TestGroup extends TestNodes {
     await this.until(async () => {
       const states = await this.#states();
       primary = [...states].find(([, { state }]) => state === 'leading')?.[0];
-      return this.#unaware(states) ?? (primary === undefined ? 'there is no primary' : this.#dissent(states, primary));
+      const errors = [...states].map(([{ port }, { error }]) => `${port}: ${error}`).join('; ');
+      return this.#unaware(states) ?? (primary === undefined ? `there is no primary (${errors})` : this.#dissent(states, primary));
     });
     return primary!;
   }

@@ -99,13 +99,17 @@ export abstract class TestNodes {
     return this.nodes.filter(({ isRunning }) => isRunning);
   }
 
+  /** Replicas are told last. A primary that loses one while it reaches a majority stores that it is out of sync, and then it cannot take over. */
   async #tellCuts(): Promise<void> {
     const { answering } = this;
     const names = new Map(await Promise.all(answering.map(async (node) => [node, await this.partitionName(node)] as const)));
-    await Promise.all(answering.map((node) => {
+    const follows = await Promise.all(answering.map(async (node) => String(await node.command('INFO', 'replication')).includes('master_link_status:up')));
+    const tell = (node: TestServer): Promise<unknown> => {
       const missed = answering.filter((other) => other !== node && !this.reaches(node, other));
       return node.command('DEBUG', 'PARTITION', ...missed.map((other) => names.get(other)!));
-    }));
+    };
+    await Promise.all(answering.filter((_, i) => !follows[i]).map(tell));
+    await Promise.all(answering.filter((_, i) => follows[i]).map(tell));
   }
 }
 

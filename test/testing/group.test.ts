@@ -1,7 +1,8 @@
 /** Groups for tests: what is done to their members and links, and what clients and supervisors see meanwhile. */
 import { readdirSync } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
 import { Redis } from 'ioredis';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { startGroup } from '../../src/testing/library.ts';
 import type { TestGroup, TestServer } from '../../src/testing/library.ts';
 import { firstFrame } from '../support/live-frames.ts';
@@ -47,7 +48,13 @@ test('a primary that hangs is replaced', async () => {
 
 test('a primary that is cut off is not ready, and the others go on', async () => {
   const first = await group.primary();
+  // The primary and the witness are slow to take the cut, as on a busy machine.
+  const slow = [first, group.nodes[2]!].map((node) => {
+    const command = node.command.bind(node) as (...words: unknown[]) => Promise<never>;
+    return vi.spyOn(node, 'command').mockImplementation((...words: unknown[]) => delay(200).then(() => command(...words)));
+  });
   await group.cut(first);
+  for (const spy of slow) spy.mockRestore();
   const second = await group.primary();
   expect(second).not.toBe(first);
   await until('it says why', async () => await readiness(first) === 'this member has no majority that can vote\n');
