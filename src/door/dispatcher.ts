@@ -37,6 +37,10 @@ import type { Step } from './transactions/transaction.ts';
 /** Only the commands that subscribe and unsubscribe have both, and only the former have all three. */
 const subscriptionFlags = CommandFlag.pubsub | CommandFlag.noscript;
 const subscribeFlags = subscriptionFlags | CommandFlag.denyoom;
+/** Holds 1 for each command of the door that publishes, or by which a client may begin to listen. */
+const concernsMessages = Uint8Array.from(rows, (row, id) => Number(
+  'beginsListening' in row || goesToShard[id] === 1 || (needsMainThread[id] === 0 && (flagsOf[id]! & (CommandFlag.pubsub | CommandFlag.admin)) !== 0),
+));
 
 export interface DispatcherParts extends CommonParts {
   readonly judge: Judge;
@@ -250,7 +254,7 @@ export class Dispatcher {
   #waitsForMessages(session: Session, { id }: Request): boolean {
     const { wait } = session;
     const hasWaited = wait.messageRank >= 0;
-    const listens = session.listens || goesToShard[id] === 1 || (needsMainThread[id] === 0 && (flagsOf[id]! & (CommandFlag.pubsub | CommandFlag.admin)) !== 0);
+    const listens = session.listens || concernsMessages[id] === 1;
     wait.messageRank = listens && !hasWaited && !wait.isAlone ? this.#parts.deliveries.lastKnownRank((flagsOf[id]! & subscriptionFlags) === subscriptionFlags) : -1;
     return wait.messageRank >= 0;
   }

@@ -51,7 +51,9 @@ export function makeTasks(node: DoorNode, { news: { broker, tracking }, forwardi
       return target === undefined ? -1 : tracking.door;
     },
     takeGuest(guest, target, hasMoved) {
-      if (guest.mode.door === tracking.door) tracking.takeGuest(guest, node.door.sessions.byName(target), hasMoved);
+      if (guest.mode.door !== tracking.door) return;
+      node.door.catchUp();
+      tracking.takeGuest(guest, node.door.sessions.byName(target), hasMoved);
     },
     dropGuest: (id) => tracking.dropGuest(id),
     breakRedirect(id) {

@@ -128,19 +128,19 @@ it.each(['PING', 'NOSUCH', 'CLIENT NOSUCH'])('the answer to %s comes behind a me
   expect(listener.received).toMatch(/^\+OK\r\n\+told\r\n(\+PONG|-ERR unknown)/);
 });
 
-it('a PUBLISH that the door executes comes behind a message that is on its way', async () => {
+it.each(['PUBLISH channel text', 'CLIENT TRACKING on', 'MONITOR'])('%s in the door comes behind a message that is on its way', async (line) => {
   const { rig, a } = open();
   rig.control.settings[Setting.eventClasses] = KeyEvent.set.classes;
   rig.control.audience.setInterest(Interest.keyEvents, 0, true);
   const order: string[] = [];
   rig.onNews = () => order.push('event');
-  rig.door.local.execute = () => order.push('publish');
+  rig.door.local.execute = () => order.push('command');
   send(rig, `SET ${a} 1`);
   await rig.settle();
   rig.node.work();
-  send(rig, 'PUBLISH channel text');
+  send(rig, line);
   await finish(rig);
-  expect(order).toEqual(['event', 'publish']);
+  expect(order).toEqual(['event', 'command']);
 });
 
 describe.each(['SUBSCRIBE', 'UNSUBSCRIBE', 'PSUBSCRIBE', 'SSUBSCRIBE'])('%s comes behind the messages of a pipeline that is half executed', (name) => {
