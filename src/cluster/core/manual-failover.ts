@@ -92,9 +92,9 @@ export function noteEndOffset(core: CoreContext, sender: NodeInfo, header: Messa
   const { manual } = core;
   if (manual === undefined || sender.id !== core.me.primaryId || (header.messageFlags & MessageFlag.paused) === 0) return;
   manual.heardMs = core.nowMs;
-  if (manual.endOffset !== undefined || manual.mayStart) return;
+  if (manual.mayStart) return;
+  if (manual.endOffset === undefined) core.log('notice', `Received replication offset for paused master manual failover: ${header.replicationOffset}`);
   manual.endOffset = header.replicationOffset;
-  core.log('notice', `Received replication offset for paused master manual failover: ${header.replicationOffset}`);
 }
 
 /** Takes the next step of a manual failover. Called at each tick, before `stand`. */
@@ -107,10 +107,16 @@ export function advanceFailover(core: CoreContext): void {
     endFailover(core);
   } else if (manual.isPaused) sendPing(core, core.peer(manual.replicaId).outLink, 'ping');
   else if (isPauseDoubtful(core, manual)) [manual.endOffset, manual.mayStart] = [undefined, false];
-  else if (manual.endOffset !== undefined && !manual.mayStart && BigInt(core.progress().offset) >= manual.endOffset) {
+  else if (!manual.mayStart && hasWholeStream(core, manual)) {
     core.log('notice', 'All master replication stream processed, manual failover can start.');
     manual.mayStart = true;
   }
+}
+
+/** A primary that has restarted counts its stream anew, so a higher offset, or one from a former link, says nothing. */
+function hasWholeStream(core: CoreContext, { endOffset }: ManualFailover): boolean {
+  const { offset, isConnected } = core.progress();
+  return isConnected && BigInt(offset) === endOffset;
 }
 
 /** Whether the primary has to tell its offset anew before another election. One that is under way goes on, since its voters would not vote again. */

@@ -114,8 +114,21 @@ describe('CLUSTER FAILOVER', () => {
     expect(play.lastSent('b', 'auth-req')?.header?.messageFlags).toBe(MessageFlag.forceAck | MessageFlag.extensions);
   });
 
+  test.each([[100, false], [100, true], [0, false]])('waits for the data of a primary that has restarted, at offset %i and connected: %s', (offset, isConnected) => {
+    const play = replica();
+    const paused = { configEpoch: 2n, slots: [5, 6], messageFlags: MessageFlag.paused };
+    play.progress = { offset, isConnected, heardMs: play.nowMs };
+    play.core.failOver(play.nowMs, 'agreed');
+    play.from('c', 'ping', { ...paused, replicationOffset: 0n });
+    expect(asksAfter(play, 500)).toBe(0);
+    play.progress = { offset: 14, isConnected: true, heardMs: play.nowMs };
+    play.from('c', 'ping', { ...paused, replicationOffset: 14n });
+    expect(asksAfter(play, 500)).toBe(1);
+  });
+
   test('is tried again only if the primary still says that it is paused', () => {
-    const play = replica({ manualFailoverMs: 100 * nodeTimeoutMs }, 120);
+    const play = replica({ manualFailoverMs: 100 * nodeTimeoutMs });
+    play.progress = { offset: 120, isConnected: true, heardMs: play.nowMs };
     const paused = { configEpoch: 2n, slots: [5, 6], replicationOffset: 120n, messageFlags: MessageFlag.paused };
     play.core.failOver(play.nowMs, 'agreed');
     play.from('c', 'ping', paused);
@@ -130,7 +143,7 @@ describe('CLUSTER FAILOVER', () => {
     play.core.failOver(play.nowMs, 'agreed');
     play.from('c', 'ping', { configEpoch: 2n, slots: [5, 6], replicationOffset: 120n, messageFlags: MessageFlag.paused });
     play.pass(2000, 'bcde');
-    play.progress = { offset: 130, isConnected: true, heardMs: play.nowMs };
+    play.progress = { offset: 120, isConnected: true, heardMs: play.nowMs };
     expect(asksAfter(play, 500)).toBe(0);
   });
 
@@ -138,7 +151,7 @@ describe('CLUSTER FAILOVER', () => {
     const play = replica({ manualFailoverMs: 1000 });
     play.core.failOver(play.nowMs, 'agreed');
     expect(play.pass(1200, 'bcde')).toContain('log Manual failover timed out.');
-    play.progress = { offset: 200, isConnected: true, heardMs: play.nowMs };
+    play.progress = { offset: 120, isConnected: true, heardMs: play.nowMs };
     play.from('c', 'ping', { configEpoch: 2n, slots: [5, 6], replicationOffset: 120n, messageFlags: MessageFlag.paused });
     expect(asksAfter(play, 500)).toBe(0);
   });
