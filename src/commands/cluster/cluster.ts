@@ -340,8 +340,10 @@ function namesSuccessor(call: DoorCall): boolean {
 
 function failOver(call: DoorCall, cluster: ClusterNode): void {
   if (namesSuccessor(call)) {
-    if (call.latin1(FIRST + 2) === cluster.state.myId) answer(call, cluster.failOver('force'));
-    else call.reply.ok();
+    // An error reply in the stream would count as a sign that the data differs.
+    const refusal = call.latin1(FIRST + 2) === cluster.state.myId ? cluster.failOver('force') : undefined;
+    if (refusal !== undefined) call.server.logger.warning('This replica cannot take over the slots, as its primary asks', { error: refusal });
+    call.reply.ok();
     return;
   }
   const kind = call.argc === FIRST ? 'agreed' : call.latin1(FIRST).toLowerCase();

@@ -124,7 +124,7 @@ export class Node {
 
   #read({ message, error }: LogLine): void {
     const world = this.#world;
-    if (!routineLine.test(message)) world.note(this.name, `${message.trim()}${error === undefined ? '' : `: ${(error as Error).message}`}`);
+    if (!routineLine.test(message)) world.note(this.name, `${message.trim()}${error === undefined ? '' : `: ${typeof error === 'string' ? error : (error as Error).message}`}`);
     if (changeLine.test(message)) world.noteChange(this);
     if (message === readyLine) this.isReady = true;
     // A node that cannot save nodes.conf ends, with the line of a bug.

@@ -64,6 +64,13 @@ describe('REPLICATE and FAILOVER', () => {
     expect(followed).toEqual([{ ip: '10.0.0.2', port: 7002, overTls: false }, 'nobody']);
   });
 
+  test("a primary's request for a successor that is refused is logged, and is no error in the stream", async () => {
+    const client = linked(stateWith(member));
+    client.session.who.isReplaying = true;
+    expect(await client.call('CLUSTER', 'FAILOVER', 'FORCE', 'REPLICAID', me)).toBe('+OK\r\n');
+    expect(client.warnings).toEqual([{ error: 'ERR You should send CLUSTER FAILOVER to a replica' }]);
+  });
+
   test('a primary, and a replica whose primary is not reached, do not fail over', async () => {
     const client = linked(stateWith(member));
     expect(await client.call('CLUSTER', 'FAILOVER')).toBe('-ERR You should send CLUSTER FAILOVER to a replica\r\n');

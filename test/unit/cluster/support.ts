@@ -130,6 +130,7 @@ export class ClusterClient {
   readonly node: ClusterNode | undefined;
   readonly host: TestHost;
   readonly session = { who: { isReplaying: false }, modes: { asking: false, readonlyMode: false }, connection: { kind: 'tcp', isIpv6: false } };
+  readonly warnings: unknown[] = [];
   resp: 2 | 3 = 2;
 
   constructor(node: ClusterNode | undefined, host = new TestHost()) {
@@ -163,7 +164,8 @@ export class ClusterClient {
 
   #doorCall(reply: ReplyWriter, words: readonly string[]): DoorCall {
     const config = { values: { 'cluster-enabled': this.node !== undefined, group: [] } };
-    const server = { cluster: this.node, config, stats: { countError: () => undefined }, settleWrites: async () => () => undefined };
+    const logger = { warning: (_: string, details: unknown) => this.warnings.push(details) };
+    const server = { cluster: this.node, config, logger, stats: { countError: () => undefined }, settleWrites: async () => () => undefined };
     return new DoorCall(this.session as unknown as Session, server as unknown as Node, reply, Request.of(0, words.map((word) => Buffer.from(word, 'latin1'))));
   }
 }
