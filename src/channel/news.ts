@@ -171,7 +171,7 @@ export class NewsWriter {
 export class NewsReader {
   /** The position of the client whose commands the news come from; -1 if there is none. */
   connection = -1;
-  /** Whether the commands may be lost with a change of primary. They may also stay, so caches have to hear of them. */
+  /** Whether the commands may be lost with a change of primary. They may also stay, so caches and monitors hear of them, and subscribers are closed. */
   isVoid = false;
   kind = 0;
   /** Whether an event is only for clients that cache its key, and not for subscribers. */

@@ -3,7 +3,7 @@ import { takeAllSteps } from '../base/guarded.ts';
 import { NewsKind, type NewsReader } from '../channel/news.ts';
 import { KeyEvent, keyEvents } from '../effects/key-events.ts';
 import { latin1 } from '../protocol/ascii.ts';
-import { Broker, type BrokerParts, type Subscriber } from './broker.ts';
+import { Broker, type BrokerParts, type Hears, type Subscriber } from './broker.ts';
 import { KeyNotifications } from './key-notifications.ts';
 import { Message } from './message.ts';
 import { type TrackedClient, Tracking, type TrackingParts } from './tracking.ts';
@@ -13,6 +13,8 @@ export interface NewsDeskParts<Client extends Subscriber & TrackedClient> extend
   readonly onCommands: (lines: Uint8Array) => void;
   /** Takes a command that a script has called, as MONITOR shows it. */
   readonly onScriptCall: (db: number, command: string) => void;
+  /** Closes a subscriber that misses a message, so that it knows. */
+  readonly onMissed: (client: Client) => void;
   /** Takes a defect of ours that has kept news from somebody. */
   readonly onDefect: (error: unknown) => void;
 }
@@ -23,6 +25,7 @@ export class NewsDesk<Client extends Subscriber & TrackedClient> {
   readonly notifications: KeyNotifications;
   readonly #parts: NewsDeskParts<Client>;
   readonly #message = new Message();
+  #isVoid = false;
 
   constructor(parts: NewsDeskParts<Client>) {
     this.#parts = parts;
@@ -30,12 +33,13 @@ export class NewsDesk<Client extends Subscriber & TrackedClient> {
     this.tracking = new Tracking(parts);
     this.notifications = new KeyNotifications({
       get clientCount() { return broker.clientCount; },
-      deliverHere: (message) => broker.deliverHere(message, broker.hearsOwnEvents),
+      deliverHere: (message) => this.#deliver(message, broker.hearsOwnEvents),
     });
   }
 
   /** Hands on all that shards tell. Whatever fails with one piece of news, the others reach those who wait for them. */
   take(news: NewsReader): void {
+    this.#isVoid = news.isVoid;
     while (news.next()) {
       try {
         this.#handOn(news);
@@ -57,10 +61,9 @@ export class NewsDesk<Client extends Subscriber & TrackedClient> {
   }
 
   #handOn(news: NewsReader): void {
-    if (news.isVoid && news.kind !== NewsKind.keyEvent && news.kind !== NewsKind.databases) return undefined;
     switch (news.kind) {
       case NewsKind.keyEvent:
-        if (this.broker.clientCount > 0 && !news.isForCaches && !news.isVoid) this.notifications.tell(news);
+        if (this.broker.clientCount > 0 && !news.isForCaches) this.notifications.tell(news);
         return this.#noteChange(news);
       case NewsKind.databases:
         return this.tracking.noteFlush();
@@ -78,8 +81,20 @@ export class NewsDesk<Client extends Subscriber & TrackedClient> {
   #publish({ kind, bytes, offset, firstLength, secondLength }: NewsReader): void {
     const message = this.#message.to(bytes, offset, firstLength).of(bytes, offset + firstLength, secondLength);
     message.isSharded = kind === NewsKind.shardMessage;
-    this.broker.deliverHere(message);
-    this.broker.tellListeners(message);
+    this.#deliver(message, undefined);
+    if (!this.#isVoid) this.broker.tellListeners(message);
+  }
+
+  #deliver(message: Message, hears: Hears<Client> | undefined): void {
+    this.broker.deliverHere(message, this.#isVoid ? this.#closing(hears) : hears);
+  }
+
+  /** Returns a filter that lets nobody hear a message, and closes those who would have. */
+  #closing(hears: Hears<Client> | undefined): Hears<Client> {
+    return (client, pattern) => {
+      if (hears?.(client, pattern) !== false) this.#parts.onMissed(client);
+      return false;
+    };
   }
 
   #noteChange(news: NewsReader): void {

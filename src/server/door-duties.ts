@@ -59,6 +59,7 @@ export abstract class DoorDuties {
     const news = this.news = new NewsDesk<Client>({
       door, audience, trackedKeys, passOn,
       deliver: (client, bytes, length) => node.door.push(client as Session, bytes, length),
+      onMissed: (client) => node.door.closeNow(client as Session),
       onBroken: (id) => tellDoors(node, 'breakRedirect', id),
       onLeft: (id) => tellDoors(node, 'dropGuest', id),
       onCommands: (lines) => node.door.monitors.deliver(lines),
