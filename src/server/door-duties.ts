@@ -109,6 +109,13 @@ export abstract class DoorDuties {
     this.forwarding.everySecond();
   }
 
+  /** Sets the timestamp that the AOF gets before the next write. Each door does so for its own commands, since the others may sleep. */
+  protected stampLogs(): void {
+    const { logControl, config, clock } = this.#node;
+    const second = config.values['aof-timestamp-enabled'] ? Math.floor(clock.now() / 1000) | 0 : 0;
+    if (second !== logControl.second) logControl.setSecond(second);
+  }
+
   // These methods are DoorServices.
 
   authenticationRequired(): boolean {

@@ -46,14 +46,15 @@ export class Services extends DoorDuties implements DoorServices {
     const { clock, due } = this.node;
     const nowMs = clock.now();
     if (nowMs > due.atMs) due.act();
+    this.stampLogs();
     return nowMs;
   }
 
   /** Does what is overdue before commands go on that have waited, tells the logs the time, and has writes refused while they cannot be saved. */
   beforeTurn(): void {
-    const { logControl, config, clock, door, due } = this.node;
+    const { logControl, clock, door, due } = this.node;
     if (due.atMs !== Infinity && clock.now() > due.atMs) due.act();
-    logControl.setSecond(config.values['aof-timestamp-enabled'] ? Math.floor(clock.now() / 1000) : 0);
+    this.stampLogs();
     const errno = logControl.refusal;
     if (errno === this.#logErrno) return;
     this.#logErrno = errno;

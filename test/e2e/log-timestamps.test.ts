@@ -1,11 +1,29 @@
 /** aof-timestamp-enabled: files that tell the time can be cut at a moment. */
 import { execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { globSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { hasRedis } from '../support/redis-binary.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+
+test.each(['1', '2'])('a write after a quiet time has the timestamp of its own second, with io-threads %s', async (doors) => {
+  const dir = makeTempDir('timestamps');
+  const server = await startTessera({ dir, shards: 1, config: { appendonly: 'yes', 'aof-timestamp-enabled': 'yes', 'io-threads': doors } });
+  const client = await connect(server);
+  for (let i = 0; i < 2; i++) {
+    await delay(1020 - (Date.now() % 1000));
+    // A thread's clock may be a few milliseconds behind the system's.
+    await client.call('SET', 'sent', Math.floor((Date.now() - 10) / 1000));
+  }
+  client.close();
+  await server.stop();
+  const [path] = globSync(join(dir, '**/*.incr.aof'));
+  const text = readFileSync(path!, 'latin1');
+  const stampBefore = (index: number) => Number.parseInt(text.slice(text.lastIndexOf('#TS:', index) + 4), 10);
+  expect([...text.matchAll(/sent\r\n\$10\r\n(\d+)/g)].map(({ index, 1: sent }) => stampBefore(index) >= Number(sent))).toEqual([true, true]);
+});
 
 test.runIf(hasRedis())('redis-check-aof takes the files back to a moment', async () => {
   const dir = makeTempDir('timestamps');

@@ -6,6 +6,7 @@ import type { ShardStats } from '../../channel/shard-stats.ts';
 import type { Doors, DoorTasks } from '../../commands/call/doors.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import type { Door } from '../../door/door.ts';
+import type { LogControl } from '../../effects/log-control.ts';
 import type { ForwardingView, GroupRoute } from '../../forward/view.ts';
 import type { Party } from '../../door/throttle.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
@@ -66,6 +67,7 @@ export interface DoorNode {
   readonly config: { readonly values: ConfigValues };
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly logControl: LogControl;
   readonly stats: ShardStats;
   readonly pool: { readonly control: Control; readonly keyspaces: readonly Keyspace[] };
   readonly door: Door;

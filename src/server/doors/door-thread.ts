@@ -78,6 +78,7 @@ export class DoorThread {
     const clock = this.#clock;
     const shards = attachShards(task.shards, clock);
     const { control, keyspaces, effectLogs } = shards;
+    const logControl = effectLogs[0]!.control;
     const logger = threadLogger(task.loggerPort);
     const stats = new ShardStats(task.stats, rows.length, 0);
     const opened = task.driver === undefined ? undefined : Wire.open(task.driver, task.bell);
@@ -90,7 +91,7 @@ export class DoorThread {
     this.#answered = new Int32Array(task.answered);
     this.#shards = new ThreadShards(shards, clock, (report) => task.reports.postMessage(report));
     const links = new ShardLinks({
-      door: task.door, control, clock, logControl: effectLogs[0]!.control, partsOf: (index) => this.#shards.partsOf(index, stats),
+      door: task.door, control, clock, logControl, partsOf: (index) => this.#shards.partsOf(index, stats),
       links: linksOf(shards, task.door, (shard, content) => postToOwner(control.locks.owners, portOf, shard, content)),
     });
     const mailbox = this.#mailbox = new Mailbox<ToMain, ToDoor>(task.mail, {
@@ -102,7 +103,7 @@ export class DoorThread {
     const main = new MainCalls(() => door, mailbox);
     const calls = this.#calls = new TaskCalls((letter) => mailbox.post(letter), (name, args) => this.#perform(name, args));
     const node = {
-      config: { values: {} }, clock, logger, stats, pool: { control, keyspaces },
+      config: { values: {} }, clock, logger, stats, logControl, pool: { control, keyspaces },
       doors: { count: control.doorCount, ask: (name: string, ...args: unknown[]) => calls.call(name, args) },
       noteDefect: (command: string, error: unknown, details?: object) => logDefect(logger, command, error, details),
     } as unknown as DoorNode;

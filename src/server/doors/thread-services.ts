@@ -99,6 +99,7 @@ export class ThreadServices extends DoorDuties implements DoorServices {
     const { clock, door: { judge }, pool: { control } } = this.#node;
     const nowMs = clock.now();
     const dueMs = control.settings[Setting.tickDueMs]!;
+    if (this.hasView) this.stampLogs();
     if (dueMs === 0 || nowMs <= dueMs || judge.isOverdue) return nowMs;
     judge.isOverdue = true;
     this.#parts.onOverdue();
@@ -107,6 +108,7 @@ export class ThreadServices extends DoorDuties implements DoorServices {
 
   beforeTurn(): void {
     if (this.#node.pool.control.settings[Setting.tickDueMs] !== 0) this.noteArrival();
+    else if (this.hasView) this.stampLogs();
   }
 
   afterReplies(): void {
