@@ -93,7 +93,7 @@ test('pipelines and messages stay whole and in order while doors and workers com
 });
 
 test('slow commands on more shards than there are workers leave another shard its scripts', async () => {
-  const server = await startTessera({ shards: 4 });
+  const server = await startTessera({ shards: 4, config: { 'io-threads-always-active': 'no' } });
   const [admin, ...sleepers] = await Promise.all(Array.from({ length: 4 }, () => connect(server))) as [RespClient, ...RespClient[]];
   expect(await figure(admin, 'running_workers')).toBe(2);
   for (const [shard, sleeper] of sleepers.entries()) sleeper.write(`DEBUG SLEEP 20 SHARD ${shard}\r\n`);

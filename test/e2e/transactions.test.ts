@@ -77,14 +77,15 @@ test('large transactions and large values', async () => {
   expect(await execute(client, ...many, ['CONFIG', 'GET', 'nothing'])).toHaveLength(30_001);
 });
 
+// The last transactions may be executed during the next test, so no other test uses their keys.
 test('a client that goes in the middle holds nobody up', async () => {
   const [other] = crowd.clients as [RespClient];
   for (let i = 0; i < 30; i++) {
     const client = await connect(crowd.server);
-    client.write(Buffer.from('WATCH a b c\r\nMULTI\r\nINCR a\r\nCONFIG GET port\r\nINCR b\r\nCONFIG GET port\r\nINCR c\r\nEXEC\r\n'));
+    client.write(Buffer.from('WATCH {a}1 {b}1 {c}1\r\nMULTI\r\nINCR {a}1\r\nCONFIG GET port\r\nINCR {b}1\r\nCONFIG GET port\r\nINCR {c}1\r\nEXEC\r\n'));
     if (i % 3 === 0) await delay(1);
     client.close();
-    const [a, b, c] = await other.call('MGET', 'a', 'b', 'c') as string[];
+    const [a, b, c] = await other.call('MGET', '{a}1', '{b}1', '{c}1') as string[];
     expect([b, c]).toEqual([a, a]);
   }
 });
