@@ -73,12 +73,10 @@ test('pipelines and messages stay whole and in order while doors and workers com
     }
     return count;
   }));
-  const descriptors: number[] = [];
   for (let round = 0; round < 2; round++) {
     for (let moved = 0; moved < 12;) moved += Number(await admin.call('DEBUG', 'THREADS', 2, 3));
     await admin.call('DEBUG', 'THREADS', 1, 1);
     await until('the second door has ended', async () => await figure(admin, 'running_doors') === 1);
-    if (process.platform === 'linux') descriptors.push(readdirSync(`/proc/${server.pid}/fd`).length);
   }
   end.abort();
   const sent = await counts;
@@ -89,7 +87,21 @@ test('pipelines and messages stay whole and in order while doors and workers com
       expect(Number(count)).toBe(heard[Number(sender)]!++);
     }
   }
-  if (process.platform === 'linux') await until('an ended door has left no descriptor', () => readdirSync(`/proc/${server.pid}/fd`).length <= descriptors[0]!);
+});
+
+// With one shard no worker starts or ends, which would change the count too.
+test.runIf(process.platform === 'linux')('a door that has ended leaves no descriptor', async () => {
+  const server = await startTessera({ shards: 1, config: { ...onDemand, 'io-threads': '2' } });
+  const [admin] = await Promise.all(Array.from({ length: 4 }, () => connect(server))) as [RespClient];
+  const count = () => readdirSync(`/proc/${server.pid}/fd`).length;
+  const counts: number[] = [];
+  for (let round = 0; round < 3; round++) {
+    await until('clients have moved', async () => Number(await admin.call('DEBUG', 'THREADS', 2, 1)) > 0);
+    await admin.call('DEBUG', 'THREADS', 1, 1);
+    await until('the second door has ended', async () => await figure(admin, 'running_doors') === 1);
+    counts.push(count());
+  }
+  await until('there are no more than after the first round', () => count() <= counts[0]!);
 });
 
 test('slow commands on more shards than there are workers leave another shard its scripts', async () => {
