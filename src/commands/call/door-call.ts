@@ -87,7 +87,11 @@ export class DoorCall {
     const { bytes } = this.#request;
     message.isSharded = isSharded;
     message.to(bytes, this.#request.offset(1), this.#request.length(1)).of(bytes, this.#request.offset(2), this.#request.length(2));
-    return this.server.messages.publish(message);
+    const { messages, doors } = this.server;
+    const receivers = messages.publish(message);
+    // No shard orders this message, so other doors have to have it before the reply leaves.
+    if (receivers > 0 && doors.count > 1) doors.each('confirm');
+    return receivers;
   }
 
   /** Answers with argument `i`. */

@@ -18,6 +18,8 @@ export interface ClientName {
 }
 
 export interface DoorTasks {
+  /** Does nothing. A door that has answered has read all that it was sent before. */
+  confirm(): void;
   /** Returns the id and the line of each client that matches. */
   listClients(filter: ClientFilter): (readonly [id: number, line: string])[];
   /** Closes the clients that match, and resolves with their number. The one that asks gets its reply first. */

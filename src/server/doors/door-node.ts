@@ -14,7 +14,6 @@ import type { StreamHandle } from '../../shard/stream-output.ts';
 
 /** The tasks of commands, and those of the node itself (door-tasks.ts). */
 export interface NodeTasks extends DoorTasks, ForwardingTasks {
-  confirm(): void;
   /** Whether some command that the door has taken up is not answered yet. */
   isAnswering(): boolean;
   /** Closes all connections once their replies are out. */
