@@ -101,7 +101,7 @@ test.runIf(process.platform === 'linux')('a door that has ended leaves no descri
     await until('the second door has ended', async () => await figure(admin, 'running_doors') === 1);
     counts.push(count());
   }
-  await until('there are no more than after the first round', () => count() <= counts[0]!);
+  await expect.poll(count).toBeLessThanOrEqual(counts[0]!);
 });
 
 test('slow commands on more shards than there are workers leave another shard its scripts', async () => {
