@@ -6,7 +6,7 @@ import { usageText, versionText } from './config/version.ts';
 const commands = ['cluster', 'group', 'backup', 'archive', 'restore', 'check', 'import', 'compare'];
 const words = process.argv.slice(2);
 if (words[0] === 'cluster') {
-  const { runClusterCommand } = await import('./cli/cluster-command.ts');
+  const { runClusterCommand } = await import('./cli/cluster/cluster-command.ts');
   await runClusterCommand(words.slice(1));
 } else if (words[0] === 'group') {
   const { runGroupCommand } = await import('./cli/group/group-command.ts');

@@ -1,5 +1,5 @@
 /** Runs a command of `tessera cluster` or `tessera group`, and turns its outcome into the exit code and a message. */
-import type { Kind } from './local-nodes.ts';
+import type { Kind } from './local/local-nodes.ts';
 import { processTerminal } from './terminal.ts';
 import type { Terminal } from './terminal.ts';
 import { failureText, UsageError } from './usage.ts';

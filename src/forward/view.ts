@@ -22,7 +22,7 @@ export interface GroupRoute {
   readonly login: readonly string[] | undefined;
   /** Whether the primary is of a release that takes part in handovers. */
   readonly isPrimaryRecent: boolean;
-  /** The step of a planned handover (server/group-clients.ts). */
+  /** The step of a planned handover (server/group/group-clients.ts). */
   readonly handover: 'none' | 'holding' | 'moving';
   /** What a Sentinel would publish about this primary. */
   readonly announcements: readonly (readonly [channel: string, text: string])[];

@@ -18,10 +18,10 @@ import { listenPlan, type PlannedPort } from '../socket/listen-plan.ts';
 import { openNodeSocket } from '../socket/node-connection.ts';
 import { tlsServerOptions } from '../socket/tls-settings.ts';
 import type { Host } from './host.ts';
-import type { HotKeyHost } from './hot-keys.ts';
-import { InternalClient } from './internal-client.ts';
-import { LargeKeys } from './large-keys.ts';
-import { RecentHotKeys } from './recent-hot-keys.ts';
+import type { HotKeyHost } from './observe/hot-keys.ts';
+import { InternalClient } from './doors/internal-client.ts';
+import { LargeKeys } from './observe/large-keys.ts';
+import { RecentHotKeys } from './observe/recent-hot-keys.ts';
 
 /** What is needed of the node. */
 type Surroundings = HotKeyHost & Pick<Host, 'config' | 'clock' | 'door' | 'logger' | 'observer' | 'cluster'>;

@@ -9,8 +9,8 @@ import type { IndexCode, Indexes } from '../commands/call/indexes.ts';
 import { loadIndexCode } from '../keyspace/family-types.ts';
 import { encodeWords } from '../protocol/encode-request.ts';
 import type { Host } from './host.ts';
-import { InternalClient } from './internal-client.ts';
-import { NodePeers } from './node-peers.ts';
+import { InternalClient } from './doors/internal-client.ts';
+import { NodePeers } from './cluster/node-peers.ts';
 import type { QueryTask } from './threads/query-task.ts';
 
 /** What is needed of the node. */

@@ -13,7 +13,7 @@ import { ReplyWriter } from '../protocol/reply-writer.ts';
 import { Request } from '../protocol/request.ts';
 import { replyTooLarge } from '../protocol/script-errors.ts';
 import type { Host } from './host.ts';
-import { ReplySink } from './reply-sink.ts';
+import { ReplySink } from './doors/reply-sink.ts';
 
 /** What is needed of the node: all that commands may use, and the whole door. */
 type Surroundings = Node & Pick<Host, 'door'>;

@@ -1,6 +1,6 @@
 /** Brings the counts of keys up to date with the writes before them. */
 import type { Door } from '../door/door.ts';
-import { runInternally } from './internal-client.ts';
+import { runInternally } from './doors/internal-client.ts';
 
 /**
  * Holds back writes to the slots and waits until earlier ones are in the key counts. Resolves with the function that lets

@@ -180,7 +180,7 @@ export class ShardDuties {
 
   /**
    * A ring takes as many pages as were ever in flight at once, which after a large value or a stalled disk is all of them. So whoever writes a ring
-   * gives them back now and then. Doors do that for their requests (server/client-memory.ts).
+   * gives them back now and then. Doors do that for their requests (server/doors/client-memory.ts).
    */
   #shrinkRings(): void {
     this.#secondsSinceShrink = 0;

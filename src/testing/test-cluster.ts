@@ -1,7 +1,7 @@
 /** A cluster of real nodes for tests. It is formed over their ports, in the same way as `tessera cluster create` does it. */
 import { slotOfKey } from '../base/slot-of-key.ts';
-import { formCluster } from '../cli/form-cluster.ts';
-import type { LocalNode } from '../cli/local-nodes.ts';
+import { formCluster } from '../cli/cluster/form-cluster.ts';
+import type { LocalNode } from '../cli/local/local-nodes.ts';
 import type { Directives } from './directives.ts';
 import { allStarted, TestNodes } from './test-nodes.ts';
 import { TestServer } from './test-server.ts';

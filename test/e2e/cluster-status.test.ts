@@ -1,8 +1,8 @@
 /** Tests what `tessera cluster status` finds out over each transport, and about other servers. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { viewCluster } from '../../src/cli/cluster-view.ts';
-import type { ClusterView } from '../../src/cli/cluster-view.ts';
-import { collectCluster } from '../../src/cli/collect-cluster.ts';
+import { viewCluster } from '../../src/cli/cluster/cluster-view.ts';
+import type { ClusterView } from '../../src/cli/cluster/cluster-view.ts';
+import { collectCluster } from '../../src/cli/cluster/collect-cluster.ts';
 import type { Access } from '../../src/cli/connect.ts';
 import { MixedCluster } from '../cluster/mixed-cluster.ts';
 import { certificates } from '../support/certificates.ts';

@@ -143,9 +143,9 @@ describe('the parts of the server', () => {
   /** Who may take the whole Host, and why. */
   const takeAll: Record<string, string> = {
     'src/server/server.ts': 'makes the node',
-    'src/server/services.ts': 'hands the node to commands, which may use nearly all of it',
-    'src/server/slot-migration/job.ts': 'is the one way to the node for jobs on both sides of a move',
-    'src/server/slot-migration/slot-migrations.ts': 'hands the node to these jobs',
+    'src/server/doors/services.ts': 'hands the node to commands, which may use nearly all of it',
+    'src/server/cluster/slot-migration/job.ts': 'is the one way to the node for jobs on both sides of a move',
+    'src/server/cluster/slot-migration/slot-migrations.ts': 'hands the node to these jobs',
   };
 
   it('name what they need of the node', () => {

@@ -5,7 +5,7 @@ import { FileWindow } from '../../persistence/file-window.ts';
 import { diskFiles } from '../../persistence/files.ts';
 import { RdbFile, type RdbKey, type RdbKeyName } from '../../persistence/rdb/rdb-file.ts';
 import { Glob } from '../../structures/glob.ts';
-import { slotOfName } from '../fleet/backup-files.ts';
+import { slotOfName } from '../cluster/backup-files.ts';
 import type { Place } from './archive-arguments.ts';
 import { withPoint } from './scratch-server.ts';
 

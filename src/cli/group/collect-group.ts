@@ -2,10 +2,10 @@
 import type { GroupMember, GroupState } from '../../health/group-state.ts';
 import type { Problem } from '../../health/problem.ts';
 import { parseAddress, type StatusRequest } from '../arguments.ts';
-import { type Seed, seedName } from '../collect-cluster.ts';
+import { type Seed, seedName } from '../cluster/collect-cluster.ts';
 import { type Access, type Address, isErrorReply, memberAccess } from '../connect.ts';
-import { readLocalNodes } from '../local-nodes.ts';
-import { figuresOf, type NodeFigures } from '../node-figures.ts';
+import { readLocalNodes } from '../local/local-nodes.ts';
+import { figuresOf, type NodeFigures } from '../cluster/node-figures.ts';
 import { firstContactReason, reasonOf, wrongPassword } from '../reason.ts';
 import { CommandError } from '../usage.ts';
 import { type Answer, askGroup, NoMemberError } from './ask-group.ts';

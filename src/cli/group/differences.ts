@@ -3,7 +3,7 @@ import { groupWideNames, isSensitive } from '../../config/options.ts';
 import type { GroupState } from '../../health/group-state.ts';
 import type { Fields } from '../../health/info-fields.ts';
 import { type Client, isErrorReply } from '../connect.ts';
-import { figuresOf } from '../node-figures.ts';
+import { figuresOf } from '../cluster/node-figures.ts';
 import { parsePairs } from '../replies.ts';
 
 /** What a member has answered. */

@@ -1,6 +1,6 @@
 /** Draws a group for a terminal: who leads, who is in sync, the lag, and each member's load. */
 import { formatAmount, formatCount, plural } from '../amounts.ts';
-import { problemLines } from '../draw-cluster.ts';
+import { problemLines } from '../cluster/draw-cluster.ts';
 import { type Column, type Part, paintParts, type StretchCell, tableLines } from '../table.ts';
 import type { Terminal } from '../terminal.ts';
 import type { GroupStatus, MemberStatus } from './collect-group.ts';

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { withClient } from '../connect.ts';
 import { reasonOf } from '../reason.ts';
 import { runCommand } from '../run-command.ts';
-import { stopNodes } from '../stop-nodes.ts';
+import { stopNodes } from '../local/stop-nodes.ts';
 import type { Terminal } from '../terminal.ts';
 import { CommandError, groupUsage } from '../usage.ts';
 import { collectGroup, contact, primaryOf, seedsOf, wayTo } from './collect-group.ts';

@@ -1,10 +1,10 @@
 /** Runs `tessera group create` and `start`, for a group in a directory of this machine. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { addressText } from '../cluster-view.ts';
-import { createNodes } from '../create-nodes.ts';
-import { type LocalNode, readLocalNodes } from '../local-nodes.ts';
-import { nextSteps } from '../next-steps.ts';
-import { startStopped } from '../start-nodes.ts';
+import { addressText } from '../cluster/cluster-view.ts';
+import { createNodes } from '../local/create-nodes.ts';
+import { type LocalNode, readLocalNodes } from '../local/local-nodes.ts';
+import { nextSteps } from '../local/next-steps.ts';
+import { startStopped } from '../local/start-nodes.ts';
 import type { Terminal } from '../terminal.ts';
 import { CommandError } from '../usage.ts';
 import { collectGroup, type GroupStatus } from './collect-group.ts';

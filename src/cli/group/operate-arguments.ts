@@ -1,7 +1,7 @@
 /** Reads the arguments of `tessera group backup`, `restore` and `restart`. */
 import { parseArgs } from 'node:util';
 import { type Environment, integer, inWords, sourceOf, sourceOptions, type StatusRequest } from '../arguments.ts';
-import type { BackupTask, RestoreTask } from '../fleet/fleet-arguments.ts';
+import type { BackupTask, RestoreTask } from '../cluster/fleet-arguments.ts';
 import { UsageError } from '../usage.ts';
 
 export interface OperateRequest extends Pick<StatusRequest, 'from' | 'access'> {

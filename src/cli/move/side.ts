@@ -8,7 +8,7 @@ import { keySlot, SLOT_COUNT } from '../../base/crc16.ts';
 import { groupStateOf } from '../../health/group-state.ts';
 import { type Fields, fieldsOf, pairsOf } from '../../health/info-fields.ts';
 import { parseAddress } from '../arguments.ts';
-import { addressText } from '../cluster-view.ts';
+import { addressText } from '../cluster/cluster-view.ts';
 import { type Access, type Address, memberAccess } from '../connect.ts';
 import { CommandError } from '../usage.ts';
 import { Link, LinkError, Refusal } from './link.ts';

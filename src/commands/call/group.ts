@@ -3,7 +3,7 @@ import type { Client } from './client.ts';
 
 export type Words = readonly (string | Uint8Array)[];
 
-/** What members do for their clients when the primary hands its role over (server/group-clients.ts). */
+/** What members do for their clients when the primary hands its role over (server/group/group-clients.ts). */
 export interface Handover {
   /** On the primary, before it holds commands back: has all members stop sending. */
   announce(): Promise<void>;

@@ -140,7 +140,7 @@ function shown(ranges: readonly Range[]): string {
 }
 
 /**
- * CLUSTER SYNCSLOTS word task …; see server/slot-migration/migration-link.ts. What it leads to, such as executing commands of
+ * CLUSTER SYNCSLOTS word task …; see server/cluster/slot-migration/migration-link.ts. What it leads to, such as executing commands of
  * the other node, begins once the door is through with this command.
  */
 async function syncSlots(call: DoorCall, migrations: SlotMigrations): Promise<void> {

@@ -1,6 +1,6 @@
 /**
  * MIGRATE: moves or copies keys to another server. It runs on the door, since it waits for that server; the keys are
- * locked meanwhile, and what is said of their slot holds from then on. server/key-migration/ does the work.
+ * locked meanwhile, and what is said of their slot holds from then on. server/cluster/key-migration/ does the work.
  */
 import * as clusterErrors from '../../protocol/cluster-errors.ts';
 import * as errors from '../../protocol/errors.ts';

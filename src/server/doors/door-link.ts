@@ -6,7 +6,7 @@ import type { TaskLetter, ToDoor, ToMain } from '../../door/threads/letters.ts';
 import { Mailbox, mailboxEnds, type MailboxParts } from '../../door/threads/mailbox.ts';
 import { TaskCalls } from '../../door/threads/task-calls.ts';
 import type { CommandReport } from '../../shard/thread-shards.ts';
-import type { DenialReport } from '../guard.ts';
+import type { DenialReport } from './guard.ts';
 import { startThread } from '../threads/start-thread.ts';
 import type { DoorTask } from './door-thread.ts';
 

@@ -38,7 +38,7 @@ export interface NodeTasks extends DoorTasks, ForwardingTasks {
   clientSizes(): { readonly id: number; readonly bytes: number; readonly noEvict: boolean }[];
 }
 
-/** What doors do that pass commands on to other nodes (server/forwarding.ts). */
+/** What doors do that pass commands on to other nodes (server/doors/forwarding.ts). */
 export interface ForwardingTasks {
   followCluster(view: ForwardingView): void;
   followGroup(route: GroupRoute): void;

@@ -6,8 +6,8 @@ import { clientBytes, clientLine } from '../../commands/connection/client-line.t
 import type { Session } from '../../door/clients/session.ts';
 import { closeAll, isAnswering } from '../../door/closing.ts';
 import type { NewsDesk } from '../../messages/news-desk.ts';
-import type { DoorForwarding } from '../forwarding.ts';
-import { runInternally } from '../internal-client.ts';
+import type { DoorForwarding } from './forwarding.ts';
+import { runInternally } from './internal-client.ts';
 import { countsForLimit } from './client-figures.ts';
 import type { DoorNode, NodeTasks } from './door-node.ts';
 

@@ -27,7 +27,7 @@ import { idleSocketOver } from '../../socket/accept.ts';
 import { NewSockets } from '../../socket/new-sockets.ts';
 import type { SocketDriver } from '../../socket/wire/socket-driver.ts';
 import { Wire } from '../../socket/wire/wire.ts';
-import { logDefect } from '../door-duties.ts';
+import { logDefect } from './door-duties.ts';
 import type { DoorNode } from './door-node.ts';
 import { orderBatches } from '../replication/order-batches.ts';
 import { Movers } from '../threads/movers.ts';

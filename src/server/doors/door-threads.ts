@@ -25,7 +25,7 @@ import type { SocketTakers } from '../../socket/listeners.ts';
 import type { TlsSettings } from '../../socket/tls-settings.ts';
 import type { Wire } from '../../socket/wire/wire.ts';
 import type { Host } from '../host.ts';
-import type { Services } from '../services.ts';
+import type { Services } from './services.ts';
 import type { Movers, MoveOutcome } from '../threads/movers.ts';
 import { DoorLink, type DoorLinkParts } from './door-link.ts';
 import type { AllDoors } from './door-node.ts';

@@ -10,7 +10,7 @@ import { endCommands } from '../../door/closing.ts';
 import type { DoorServices } from '../../door/door-services.ts';
 import { SlotAnswer } from '../../door/slot-decision.ts';
 import type { NodeView, SlotView } from '../../door/threads/node-view.ts';
-import { DoorDuties, type DutyParts } from '../door-duties.ts';
+import { DoorDuties, type DutyParts } from './door-duties.ts';
 import type { DoorNode } from './door-node.ts';
 import type { MainCalls } from './main-calls.ts';
 

@@ -6,7 +6,7 @@ import type { Member } from '../../group/member.ts';
 import { addressOf, addressText, type Status } from '../../group/status.ts';
 import { encodeWords } from '../../protocol/encode-request.ts';
 import { connectToNode, loginWords } from '../../socket/node-connection.ts';
-import { after } from '../forwarding.ts';
+import { after } from '../doors/forwarding.ts';
 import type { Host } from '../host.ts';
 
 type Surroundings = Pick<Host, 'config'>;

@@ -7,7 +7,7 @@ import { errorOf, errorReply } from '../../forward/replies.ts';
 import type { Member } from '../../group/member.ts';
 import type { Settings, Status } from '../../group/status.ts';
 import * as errors from '../../protocol/group-errors.ts';
-import { waitMsMaxOf } from '../forwarding.ts';
+import { waitMsMaxOf } from '../doors/forwarding.ts';
 import type { Host } from '../host.ts';
 import { type GroupSettings, withNextKey } from './group-settings.ts';
 import type { MemberCalls } from './member-calls.ts';

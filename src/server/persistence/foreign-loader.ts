@@ -12,7 +12,7 @@ import { diskFiles } from '../../persistence/files.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
 import { LeftOut } from '../../persistence/rdb/left-out.ts';
 import * as errors from '../../protocol/errors.ts';
-import { InternalClient } from '../internal-client.ts';
+import { InternalClient } from '../doors/internal-client.ts';
 import type { Host } from '../host.ts';
 import { loadInPlace } from './load-in-place.ts';
 import { tellLeftOut, watchValues } from './odd-values.ts';

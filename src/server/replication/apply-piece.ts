@@ -5,7 +5,7 @@ import { followsLinks } from '../../commands/table/command.ts';
 import { execId } from '../../commands/table/table.ts';
 import type { Piece } from '../../replication/received-stream.ts';
 import type { Host } from '../host.ts';
-import type { ReplayClient } from '../slot-migration/replay-client.ts';
+import type { ReplayClient } from '../cluster/slot-migration/replay-client.ts';
 import type { Routing } from './routing.ts';
 import { multiId, selectId } from './stream-router.ts';
 

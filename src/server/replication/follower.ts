@@ -19,7 +19,7 @@ import { type Piece, ReceivedStream, TooLongError } from '../../replication/rece
 import { loginWords } from '../../socket/node-connection.ts';
 import type { Host } from '../host.ts';
 import { type Loss, lossTo } from '../../replication/loss.ts';
-import { ReplayClient } from '../slot-migration/replay-client.ts';
+import { ReplayClient } from '../cluster/slot-migration/replay-client.ts';
 import { applyPiece, copiedBytesMax, inSlices } from './apply-piece.ts';
 import type { Feed } from './feed.ts';
 import { type PrimaryAddress, PrimaryConnection } from './primary-connection.ts';

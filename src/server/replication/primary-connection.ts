@@ -9,7 +9,7 @@ import { encodeRequest } from '../../protocol/encode-request.ts';
 import { pieceBytes } from '../../replication/received-stream.ts';
 import { openNodeSocket } from '../../socket/node-connection.ts';
 import { isSourceRefused } from '../../socket/source-address.ts';
-import type { SocketAddress } from '../reply-sink.ts';
+import type { SocketAddress } from '../doors/reply-sink.ts';
 
 export interface PrimaryAddress {
   readonly host: string;

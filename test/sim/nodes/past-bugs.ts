@@ -81,7 +81,7 @@ export const pastBugs: Record<string, PastBug> = {
   },
   'trimmed-keys-come-back': {
     topology: 'sync-cluster', faults: ['slot moved whole', 'power loss of all'], needs: (plan) => plan.nodeCount > 3 && plan.directives['appendfsync'] === 'no',
-    patches: [['src/server/slot-migration/slot-migrations.ts', '!await this.sync().then(() => true, () => false)', 'false']],
+    patches: [['src/server/cluster/slot-migration/slot-migrations.ts', '!await this.sync().then(() => true, () => false)', 'false']],
   },
   'empty-shard-stays-down': {
     topology: 'sync-cluster', faults: ['slot moved whole', 'primary killed while a replica is cut off'],

@@ -22,7 +22,7 @@ export const sizes = {
   spoolBytes: 'src/persistence/snapshot/spool.ts#memoryBytesMax',
   walkStepBytes: 'src/shard/key-walk.ts#stepBytes',
   streamLogBytes: 'src/server/replication/shard-stream.ts#logBytes',
-  migrationWindowBytes: 'src/server/slot-migration/export-job.ts#windowBytes',
+  migrationWindowBytes: 'src/server/cluster/slot-migration/export-job.ts#windowBytes',
 } as const;
 export type Sizes = Partial<Record<keyof typeof sizes, number>>;
 

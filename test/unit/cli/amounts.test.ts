@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { formatCount } from '../../../src/cli/amounts.ts';
 import { shareBar, slotBar } from '../../../src/cli/bars.ts';
-import { selfName } from '../../../src/cli/next-steps.ts';
+import { selfName } from '../../../src/cli/local/next-steps.ts';
 
 it.each([
   [0, '0'], [9999, '9999'], [10_000, '10.0k'], [99_949, '99.9k'], [99_960, '100k'], [999_400, '999k'], [999_500, '1.00M'], [1_234_567, '1.23M'], [5e15, '5000T'],

@@ -1,6 +1,6 @@
 /** Clusters for the tests of the drawing: what their nodes would have answered. */
-import type { Collected, NodeAnswer } from '../../../src/cli/cluster-view.ts';
-import { figuresOf } from '../../../src/cli/node-figures.ts';
+import type { Collected, NodeAnswer } from '../../../src/cli/cluster/cluster-view.ts';
+import { figuresOf } from '../../../src/cli/cluster/node-figures.ts';
 import { parseInfo, parseNodeLines } from '../../../src/cli/replies.ts';
 import type { MigrationLine } from '../../../src/cli/replies.ts';
 import { healthOf } from '../../../src/health/health.ts';

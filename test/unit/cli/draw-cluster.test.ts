@@ -1,8 +1,8 @@
 /** The drawings are files to look at, in drawings/. */
 import { describe, expect, it } from 'vitest';
-import { viewCluster } from '../../../src/cli/cluster-view.ts';
-import type { Collected } from '../../../src/cli/cluster-view.ts';
-import { drawCluster } from '../../../src/cli/draw-cluster.ts';
+import { viewCluster } from '../../../src/cli/cluster/cluster-view.ts';
+import type { Collected } from '../../../src/cli/cluster/cluster-view.ts';
+import { drawCluster } from '../../../src/cli/cluster/draw-cluster.ts';
 import { evenRanges, rangesText } from '../../../src/cli/slot-ranges.ts';
 import { idOf, sampleCluster, tesseraInfo } from './cluster-sample.ts';
 import type { SampleNode } from './cluster-sample.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { parseFleetArguments } from '../../../src/cli/fleet/fleet-arguments.ts';
-import type { FleetAction } from '../../../src/cli/fleet/fleet-arguments.ts';
-import { planReplicas } from '../../../src/cli/fleet/plan-replicas.ts';
-import { planSlots } from '../../../src/cli/fleet/plan-slots.ts';
-import type { Distribution } from '../../../src/cli/fleet/plan-slots.ts';
+import { parseFleetArguments } from '../../../src/cli/cluster/fleet-arguments.ts';
+import type { FleetAction } from '../../../src/cli/cluster/fleet-arguments.ts';
+import { planReplicas } from '../../../src/cli/cluster/plan-replicas.ts';
+import { planSlots } from '../../../src/cli/cluster/plan-slots.ts';
+import type { Distribution } from '../../../src/cli/cluster/plan-slots.ts';
 import { evenRanges, rangesOf, slotsIn } from '../../../src/cli/slot-ranges.ts';
 
 const threeOwners = evenRanges(3).flatMap((range, at) => slotsIn([range]).map(() => 'abc'[at]!));

@@ -1,11 +1,11 @@
 /** The waits of the commands that operate a cluster last as long as there is progress, and no longer. */
 import { expect, test, vi } from 'vitest';
-import { Fleet } from '../../../src/cli/fleet/fleet.ts';
-import type { Member } from '../../../src/cli/fleet/members.ts';
-import { moveAtomically } from '../../../src/cli/fleet/move-atomically.ts';
-import { untilNoneMigrates } from '../../../src/cli/fleet/move-slots.ts';
-import type { Report } from '../../../src/cli/fleet/report.ts';
-import { figuresOf } from '../../../src/cli/node-figures.ts';
+import { Fleet } from '../../../src/cli/cluster/fleet.ts';
+import type { Member } from '../../../src/cli/cluster/members.ts';
+import { moveAtomically } from '../../../src/cli/cluster/move-atomically.ts';
+import { untilNoneMigrates } from '../../../src/cli/cluster/move-slots.ts';
+import type { Report } from '../../../src/cli/cluster/report.ts';
+import { figuresOf } from '../../../src/cli/cluster/node-figures.ts';
 
 /** This many looks take longer than the timeout, since the pause between two is at least 25 ms. */
 const lookCount = 8;

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { TlsFiles } from '../../../src/cli/arguments.ts';
-import { checkDirectives, hostOf, nodeConfText, notedPid, readLocalNodes } from '../../../src/cli/local-nodes.ts';
+import { checkDirectives, hostOf, nodeConfText, notedPid, readLocalNodes } from '../../../src/cli/local/local-nodes.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 
 function makeNode(root: string, port: number, directives: readonly string[] = [], tls?: TlsFiles): void {

@@ -1,7 +1,7 @@
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { lastLines } from '../../../src/cli/log-tail.ts';
+import { lastLines } from '../../../src/cli/local/log-tail.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 
 const path = join(makeTempDir('log'), 'tessera.log');

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { LocalNode } from '../../../src/cli/local-nodes.ts';
-import { nextSteps } from '../../../src/cli/next-steps.ts';
+import type { LocalNode } from '../../../src/cli/local/local-nodes.ts';
+import { nextSteps } from '../../../src/cli/local/next-steps.ts';
 
 describe('what can be done with a cluster', () => {
   it.each([

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { figuresOf } from '../../../src/cli/node-figures.ts';
+import { figuresOf } from '../../../src/cli/cluster/node-figures.ts';
 import { parseInfo, parseMigrations, parseNodeLines } from '../../../src/cli/replies.ts';
 
 const [a, b] = ['a'.repeat(40), 'b'.repeat(40)];

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { checkClusterDirectives } from '../../../src/server/cluster-directives.ts';
+import { checkClusterDirectives } from '../../../src/server/cluster/cluster-directives.ts';
 import { loadText } from './support.ts';
 
 const valuesOf = (text: string) => loadText(text).config.values;

@@ -4,7 +4,7 @@ import { expect, it, vi } from 'vitest';
 import type { DoorCall } from '../../../src/commands/call/door-call.ts';
 import type { DoorCommand } from '../../../src/commands/table/command.ts';
 import { lookup, rows } from '../../../src/commands/table/table.ts';
-import { ReplySink } from '../../../src/server/reply-sink.ts';
+import { ReplySink } from '../../../src/server/doors/reply-sink.ts';
 import { DoorRig } from './door-rig.ts';
 
 it('replies stay in order when a command has the node execute much of its own', async () => {

@@ -1,7 +1,7 @@
 /** A client that is closed at its output limit counts once, however long its socket takes to close. */
 import { expect, test } from 'vitest';
 import type { Session } from '../../../src/door/clients/session.ts';
-import { ClientLimits } from '../../../src/server/client-limits.ts';
+import { ClientLimits } from '../../../src/server/doors/client-limits.ts';
 
 test('a client at its output limit is counted and logged once', () => {
   const session = { connection: { isClosed: false, output: { pendingBytes: 200 } }, replies: { earlyBytes: 0 }, who: {}, modes: {}, isListed: true, noteTaken: () => {} } as unknown as Session;

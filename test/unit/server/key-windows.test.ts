@@ -4,7 +4,7 @@ import { advanceClocks } from '../../../src/base/clock.ts';
 import { Control, Setting } from '../../../src/channel/control.ts';
 import { HotKeyUser } from '../../../src/channel/hot-keys.ts';
 import type { KeyWindowWish } from '../../../src/channel/key-accesses.ts';
-import { KeyWindows } from '../../../src/server/key-windows.ts';
+import { KeyWindows } from '../../../src/server/observe/key-windows.ts';
 
 const shardCount = 2;
 let nowMs = 1000;

@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import type { SourceMessage } from '../../../src/cluster/migration/message.ts';
 import { newNode } from '../../../src/cluster/state.ts';
 import { defaultValues } from '../../../src/config/options.ts';
-import { MigrationLink } from '../../../src/server/slot-migration/migration-link.ts';
+import { MigrationLink } from '../../../src/server/cluster/slot-migration/migration-link.ts';
 import { tlsServerOptions } from '../../../src/socket/tls-settings.ts';
 import { certificates } from '../../support/certificates.ts';
 

@@ -4,7 +4,7 @@ import { Worker } from 'node:worker_threads';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Clock } from '../../../src/base/clock.ts';
 import type { ConfigValues } from '../../../src/config/options.ts';
-import { Target } from '../../../src/server/key-migration/target.ts';
+import { Target } from '../../../src/server/cluster/key-migration/target.ts';
 
 const timeoutMs = 10;
 /** The first word tells the other side to answer, and the second that it has. */

@@ -5,7 +5,7 @@ import { Control, Setting } from '../../../src/channel/control.ts';
 import { HotKeyTotal, HotKeyUser } from '../../../src/channel/hot-keys.ts';
 import type { HotKeyQuestion, HotKeyWish } from '../../../src/channel/hot-keys.ts';
 import type { Host } from '../../../src/server/host.ts';
-import { RecentHotKeys } from '../../../src/server/recent-hot-keys.ts';
+import { RecentHotKeys } from '../../../src/server/observe/recent-hot-keys.ts';
 
 const shardCount = 2;
 const control = Control.create(shardCount);

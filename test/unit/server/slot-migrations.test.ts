@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { ClusterNode } from '../../../src/cluster/cluster-node.ts';
 import { defaultValues } from '../../../src/config/options.ts';
-import { SlotMigrations } from '../../../src/server/slot-migration/slot-migrations.ts';
+import { SlotMigrations } from '../../../src/server/cluster/slot-migration/slot-migrations.ts';
 import type { Host } from '../../../src/server/host.ts';
 import { until } from '../../support/until.ts';
 import { TestHost, me, other, owningAll, settings, stateWith } from '../cluster/support.ts';

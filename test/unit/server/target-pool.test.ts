@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Target } from '../../../src/server/key-migration/target.ts';
-import { TargetPool } from '../../../src/server/key-migration/target-pool.ts';
+import type { Target } from '../../../src/server/cluster/key-migration/target.ts';
+import { TargetPool } from '../../../src/server/cluster/key-migration/target-pool.ts';
 
 interface FakeTarget {
   readonly address: string;

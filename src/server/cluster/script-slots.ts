@@ -1,0 +1,16 @@
+/** Tells the shards, which know no slot table, what scripts may do with keys that they were not called with. */
+import { SlotAccess } from '../../channel/control.ts';
+import { CLUSTER_DOWN, SlotHold, SlotOwner } from '../../cluster/slot-table.ts';
+
+const ownerBits = 3;
+
+/** Returns what scripts may do with keys of a slot in this situation (cluster/slot-table.ts). */
+export function slotAccess(situation: number, allowsReadsWhenDown: boolean): number {
+  const owner = situation & ownerBits;
+  if (situation === 0) return SlotAccess.all;
+  if (owner === SlotOwner.nobody) return SlotAccess.none;
+  if ((situation & CLUSTER_DOWN) !== 0 && !allowsReadsWhenDown) return SlotAccess.down;
+  if (situation === CLUSTER_DOWN) return SlotAccess.downForWrites;
+  // Writes to such a slot wait for a moment, so what a script reads from it is complete.
+  return situation === SlotOwner.myPrimary || situation === SlotHold.writes ? SlotAccess.reads : SlotAccess.none;
+}

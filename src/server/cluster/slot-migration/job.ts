@@ -1,0 +1,24 @@
+/** What the jobs of a migration need of the node, on either side. */
+import type { ClusterNode } from '../../../cluster/cluster-node.ts';
+import type { Host } from '../../host.ts';
+
+export interface JobHost {
+  readonly server: Host;
+  readonly cluster: ClusterNode;
+  now(): number;
+  /** Logs a defect of ours. */
+  noteDefect(error: unknown): void;
+  /** Does what has to be done in any case: again, if a defect prevents it. Resolves with undefined if the node stops before that. */
+  insist<Result>(action: () => Promise<Result>): Promise<Result | undefined>;
+  /** Sets the marks and holds of slots anew, as the states of all tasks require. Called when a task has taken a step. Never throws. */
+  readonly settle: () => void;
+  /** Syncs everything that was executed so far, if there is a log. */
+  sync(): Promise<void>;
+  /** Resolves when all replicas that are connected have what was executed so far. */
+  replicate(): Promise<void>;
+  /**
+   * Deletes the keys of slots that are not this node's, and syncs that. A replica's keys go when its primary deletes them. Resolves with false
+   * if the node stops before that is done; nodes.conf then has the next start go on.
+   */
+  drop(slots: readonly number[]): Promise<boolean>;
+}

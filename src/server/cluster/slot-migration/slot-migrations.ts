@@ -1,0 +1,415 @@
+/**
+ * All atomic slot migrations of this node. Begins what operators and other nodes ask for, one at a time as a source, keeps a
+ * record of those that are over, and sets marks and holds of slots as the state of each migration requires.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import { heldMs } from '../../../base/clock.ts';
+import { guarded } from '../../../base/guarded.ts';
+import { randomHexId } from '../../../base/random-hex.ts';
+import { Setting, SlotMark } from '../../../channel/control.ts';
+import type { ClusterNode } from '../../../cluster/cluster-node.ts';
+import { checkEstablish, checkImport, checkRequest, readExports, readPairs } from '../../../cluster/migration/checks.ts';
+import type { ExportLimits } from '../../../cluster/migration/export-task.ts';
+import type { Answer, SourceMessage } from '../../../cluster/migration/message.ts';
+import { overlap, type Range } from '../../../cluster/migration/ranges.ts';
+import { isNodeId, isPrimary } from '../../../cluster/node-info.ts';
+import { myself } from '../../../cluster/state.ts';
+import type { JobView } from '../../../commands/call/moves.ts';
+import * as clusterErrors from '../../../protocol/cluster-errors.ts';
+import type { Session } from '../../../door/clients/session.ts';
+import { dropSlots } from '../drop-slots.ts';
+import type { Host } from '../../host.ts';
+import { ExportJob } from './export-job.ts';
+import { ImportJob } from './import-job.ts';
+import type { JobHost } from './job.ts';
+import { MigrationLink } from './migration-link.ts';
+import { internalError } from './task-steps.ts';
+import { ValkeySource } from './valkey-source.ts';
+
+/** How a source answers that has still to begin with what it was asked for, or works at it. */
+const underWay = 'the task is under way';
+const tickMs = 50;
+const silenceMsMin = 2000;
+/** The time after which replicas are asked again how far they are. */
+const askAgainMs = 200;
+/** The time after which something is tried again that a defect has prevented. */
+const tryAgainMs = 1000;
+
+export class SlotMigrations implements JobHost {
+  readonly server: Host;
+  readonly cluster: ClusterNode;
+  readonly #exports: ExportJob[] = [];
+  readonly #imports: ImportJob[] = [];
+  readonly #requests = new Map<ImportJob, MigrationLink>();
+  #timer: NodeJS.Timeout | undefined;
+  #isStopped = false;
+  #syncing: Promise<void> = Promise.resolve();
+  #shownHandover = '';
+  /** Where the last defect was. */
+  #defect = '';
+
+  constructor(server: Host, cluster: ClusterNode) {
+    this.server = server;
+    this.cluster = cluster;
+  }
+
+  /** Continues the migrations that were under way according to nodes.conf. */
+  open(): void {
+    this.#restore();
+    let wasPrimary = isPrimary(this.cluster.myself);
+    this.cluster.onChange(guarded((error) => this.noteDefect(error), ({ state }) => {
+      const isLeading = isPrimary(myself(state));
+      // What still comes for an import is no longer executed, since a replica has its primary's data and nothing else.
+      if (wasPrimary && !isLeading) for (const job of this.#imports) job.tick();
+      wasPrimary = isLeading;
+      if (this.cluster.term !== undefined && state.moves.size > 0) queueMicrotask(this.#restore);
+    }));
+  }
+
+  /** Takes up the moves that have no task. Under synchronous replication a primary inherits those of its predecessor, and waits for its term. */
+  readonly #restore = guarded((error) => this.noteDefect(error), (): void => {
+    const { state, term } = this.cluster;
+    if (this.#isStopped || (term?.isOpen === false && isPrimary(myself(state)))) return;
+    const tasks = [...this.#exports, ...this.#imports].map(({ task }) => task).filter((task) => task?.isOver === false);
+    for (const move of [...state.moves.values()].filter(({ id }) => !tasks.some((task) => task!.id === id))) {
+      const parts = { ...move, limits: this.#limits };
+      if (move.role === 'granted' || move.role === 'trimming') this.#exports.unshift(ExportJob.restore(this, parts, move.role));
+      else this.#imports.unshift(ImportJob.restore(this, parts, move.role));
+    }
+    this.settle();
+    this.#keepTicking();
+  });
+
+  stop(): void {
+    this.#isStopped = true;
+    clearInterval(this.#timer);
+  }
+
+  /** Called in each turn of the door, after the replies. */
+  readonly pump = guarded((error) => this.noteDefect(error), (): void => {
+    for (const job of this.#exports) if (job.hasTap) job.pump();
+  });
+
+  // These methods are called by commands of operators.
+
+  /** Reads words as pairs of start and end. Returns the text of an error if they are none. */
+  readRanges(words: readonly string[]): Range[] | string {
+    return readPairs(words);
+  }
+
+  /** Begins a migration to this node. Returns its id, or the text of an error. */
+  requestImport(ranges: readonly Range[]): { readonly id: string } | { readonly error: string } {
+    const checked = checkImport(this.cluster.state, ranges, this.#imports.filter((job) => !job.isOver));
+    if ('error' in checked) return checked;
+    if (this.cluster.isRedis(checked.sourceId)) return { error: clusterErrors.migrationWithRedis };
+    const job = new ImportJob(this, { id: randomHexId(), peerId: checked.sourceId, ranges: checked.ranges }, true);
+    this.#imports.push(job);
+    this.#keepTicking();
+    return { id: job.id };
+  }
+
+  /**
+   * Begins migrations from this node as the words of CLUSTER MIGRATESLOTS say, either all or none. Returns the text of an error
+   * if there is one.
+   */
+  beginExports(words: readonly string[]): string | undefined {
+    const wanted = readExports(this.cluster.state, words, this.#exports.filter(({ task }) => !task.isOver).map(({ task }) => task));
+    if (typeof wanted === 'string') return wanted;
+    if (wanted.some(({ nodeId }) => this.cluster.isRedis(nodeId))) return clusterErrors.migrationWithRedis;
+    for (const { ranges, nodeId } of wanted) {
+      this.#exports.push(ExportJob.begin(this, { id: randomHexId(), peerId: nodeId, ranges, limits: this.#limits }));
+    }
+    this.#keepTicking();
+    this.#startNext();
+    return undefined;
+  }
+
+  /** Cancels the migrations from this node. Returns false if there are none. */
+  cancelExports(): boolean {
+    const active = this.#exports.filter(({ task }) => !task.isOver && task.state !== 'trimming');
+    for (const job of active) job.cancel();
+    return active.length > 0;
+  }
+
+  /** Cancels one task, or all of them if `id` is undefined. Returns how many were cancelled. */
+  cancel(id: string | undefined): number {
+    const exported = this.#exports.filter(({ task }) => id === undefined || task.id === id);
+    const imported = this.#imports.filter((job) => id === undefined || job.id === id);
+    return [...exported, ...imported].filter((job) => job.cancel()).length;
+  }
+
+  /** Returns all migrations, the newest first. */
+  views(): JobView[] {
+    return [...this.#exports, ...this.#imports].map((job) => job.view()).toSorted((a, b) => b.createdMs - a.createdMs);
+  }
+
+  /** Whether keys of the slot are hidden from clients. */
+  hides(slot: number): boolean {
+    return this.server.pool.control.isHidden(slot);
+  }
+
+  /** Returns the lines about migrations in CLUSTER INFO. */
+  infoText(): string {
+    const active = [
+      ...this.#exports.map((job) => !job.task.isPastReturn && !job.task.isOver), ...this.#imports.map((job) => !job.isOver),
+    ].filter(Boolean);
+    const trims = this.#exports.filter(({ task }) => task.state === 'trimming' || task.state === 'ending').length +
+      this.#imports.filter(({ task }) => task?.state === 'dropping').length;
+    return `cluster_slot_migration_active_tasks:${active.length}\r\ncluster_slot_migration_active_trim_running:${trims}\r\n`;
+  }
+
+  /** The kind of migration that is under way, with which CLUSTER SETSLOT would interfere. */
+  get activity(): 'export' | 'import' | undefined {
+    if (this.#exports.some(({ task }) => !task.isOver)) return 'export';
+    return this.#imports.some((job) => !job.isOver) ? 'import' : undefined;
+  }
+
+  // These methods are called by commands of other nodes.
+
+  async establish(session: Session, id: string, sourceId: string, ranges: readonly Range[]): Promise<Answer> {
+    // Slots may come back before their old keys are deleted here. The wait ends well before the source takes this node for silent.
+    const endMs = this.now() + this.#limits.silenceMs / 2;
+    while (this.#isCleaningUp(ranges) && this.now() < endMs) await delay(tickMs, undefined, { ref: false });
+    if (session.closing || this.#isStopped) return { kind: 'aborted', reason: 'the connection was lost' };
+    const busy = this.#imports.filter((job) => job.id !== id && !job.isOver);
+    const known = this.#imports.find((job) => job.id === id);
+    const isBusy = known?.task !== undefined && !known.task.isOver;
+    const failure = isBusy || known?.isCancelled === true
+      ? 'the task is not to be begun now'
+      : checkEstablish(this.cluster.state, sourceId, ranges, busy);
+    if (failure !== undefined) return { kind: 'aborted', reason: failure };
+    const job = known ?? new ImportJob(this, { id, peerId: sourceId, ranges }, false);
+    if (known === undefined) this.#imports.push(job);
+    this.#keepTicking();
+    return await job.establish(session);
+  }
+
+  async establishFromValkey(session: Session, name: string, sourceId: string, ranges: readonly Range[]): Promise<Answer> {
+    // The source has a name of its own for a migration that was requested here.
+    const id = this.#imports.find((job) => job.isWaitingFor(sourceId, ranges))?.id ?? name;
+    if (!isNodeId(id)) return { kind: 'aborted', reason: 'the name of the task is malformed' };
+    const answer = await this.establish(session, id, sourceId, ranges);
+    if (answer.kind === 'ok') new ValkeySource(session, this.#imports.find((job) => job.id === id)!).start();
+    return answer;
+  }
+
+  /** Under synchronous replication the source learns who has the slots only from a primary whose successor would say the same. */
+  async receive(session: Session, id: string, message: SourceMessage): Promise<Answer> {
+    const { term } = this.cluster;
+    const isDecisive = term !== undefined && ['take', 'outcome', 'done'].includes(message.kind);
+    const wasOpen = term?.isOpen;
+    if (isDecisive) this.#restore();
+    const job = this.#imports.find((each) => each.id === id && each.task !== undefined);
+    const answer: Answer = await job?.receive(session, message) ?? { kind: 'aborted', reason: 'no such task' };
+    if (isDecisive && !(wasOpen === true && await term.commit())) this.server.door.closeNow(session);
+    return answer;
+  }
+
+  apply(session: Session, id: string, shard: number, bytes: Uint8Array): Promise<Answer> {
+    const job = this.#imports.find((each) => each.id === id);
+    return job === undefined ? Promise.resolve({ kind: 'aborted', reason: 'no such task' }) : job.apply(session, shard, bytes);
+  }
+
+  /** Begins a migration that the destination asks for. Returns the text of what speaks against it, if anything does. */
+  requested(id: string, targetId: string, ranges: readonly Range[]): string | undefined {
+    const active = this.#exports.filter((job) => !job.task.isOver || job.hasTap).map(({ task }) => task);
+    const failure = active.some((task) => task.id === id) ? underWay : checkRequest(this.cluster.state, targetId, ranges, active);
+    if (failure !== undefined) return failure;
+    const former = this.#exports.findIndex(({ task }) => task.id === id);
+    if (former >= 0) this.#exports.splice(former, 1);
+    this.#exports.push(ExportJob.begin(this, { id, peerId: targetId, ranges, limits: this.#limits }));
+    this.#keepTicking();
+    this.#startNext();
+    return undefined;
+  }
+
+  onDisconnect(session: Session): void {
+    for (const job of this.#imports) job.onDisconnect(session);
+  }
+
+  // These methods are JobHost.
+
+  now(): number {
+    // Migrations go on while a test has frozen the clock.
+    return Math.floor(this.server.clock.now() + heldMs());
+  }
+
+  /** Logs a defect. One that comes back with every tick is logged once. */
+  noteDefect(error: unknown): void {
+    const defect = String((error as Error).stack);
+    if (defect === this.#defect) return;
+    this.#defect = defect;
+    this.server.noteDefect('a step of a slot migration', error);
+  }
+
+  async insist<Result>(action: () => Promise<Result>): Promise<Result | undefined> {
+    for (;;) {
+      try {
+        return await action();
+      } catch (error) {
+        if (this.#isStopped) return undefined;
+        this.noteDefect(error);
+      }
+      await delay(tryAgainMs, undefined, { ref: false });
+    }
+  }
+
+  /** What a defect prevents is done at the next tick. */
+  readonly settle = guarded((error) => {
+    this.#shownHandover = '';
+    this.noteDefect(error);
+  }, (): void => {
+    this.#mark();
+    this.#hold();
+    this.#startNext();
+  });
+
+  async sync(): Promise<void> {
+    const { persistence } = this.server;
+    const mine = this.#syncing.then(() => persistence.sync());
+    this.#syncing = mine.catch(() => {});
+    await mine;
+  }
+
+  async replicate(): Promise<void> {
+    const { replication } = this.server;
+    await replication.settle();
+    if (await this.cluster.term?.commit() === false) throw new Error('the destination is no longer the primary');
+    const end = await new Promise<number>((resolve) => replication.findEnd(resolve));
+    const isThere = (): boolean => replication.acknowledged(end) === replication.acknowledged(0);
+    while (!this.#isStopped && !isThere()) {
+      replication.askForAcks();
+      const { promise, resolve } = Promise.withResolvers<void>();
+      const stop = replication.onAcknowledged(() => {
+        if (isThere()) resolve();
+      });
+      await Promise.race([promise, delay(askAgainMs)]);
+      stop();
+    }
+  }
+
+  async drop(slots: readonly number[]): Promise<boolean> {
+    return (await this.insist(() => this.#drop(slots))) === true;
+  }
+
+  async #drop(slots: readonly number[]): Promise<boolean> {
+    const { cluster, server } = this;
+    // Once this deletion is over, keys of the slots may come. An earlier one must not still be looking for some.
+    await server.lostSlots.removed;
+    if (this.#isStopped) return false;
+    // Slots without keys are left out by their counts, since an import of many slots begins with this. The counts have to be settled.
+    const release = await server.settleWrites(slots);
+    release();
+    const used = slots.filter((slot) => server.pool.slotKeyCount(slot) > 0);
+    await dropSlots(
+      server.door, used, (slot) => !this.#isStopped && isPrimary(cluster.myself) && cluster.state.owners.at(slot) !== cluster.state.myId,
+    );
+    // nodes.conf forgets the move after this, and a power loss must not bring the keys back then.
+    while (!this.#isStopped && !await this.sync().then(() => true, () => false)) await delay(tryAgainMs, undefined, { ref: false });
+    return !this.#isStopped;
+  }
+
+  /** Whether a migration of any of these slots from this node is past its hand-over, and not over yet. */
+  #isCleaningUp(ranges: readonly Range[]): boolean {
+    return this.#exports.some(({ task }) => task.isPastReturn && !task.isOver && overlap(task.ranges, ranges));
+  }
+
+  get #limits(): ExportLimits {
+    const { values } = this.server.config;
+    return {
+      pauseMs: values['cluster-slot-migration-write-pause-timeout'],
+      lagBytes: values['cluster-slot-migration-handoff-max-lag-bytes'],
+      silenceMs: Math.max(silenceMsMin, this.cluster.settings.nodeTimeoutMs),
+    };
+  }
+
+  /** Starts the timer if there are migrations. A node without any is not woken for them. */
+  #keepTicking(): void {
+    if (!this.#isStopped && this.#exports.length + this.#imports.length > 0) this.#timer ??= setInterval(guarded((error) => this.noteDefect(error), () => this.#tick()), tickMs);
+  }
+
+  #tick(): void {
+    for (const job of this.#exports) job.tick();
+    for (const job of this.#imports) {
+      job.tick();
+      if (!job.isOver && this.now() >= job.requestAtMs) this.#request(job);
+    }
+    this.#forgetOld();
+    this.settle();
+    if (this.#exports.length + this.#imports.length > 0) return;
+    clearInterval(this.#timer);
+    this.#timer = undefined;
+  }
+
+  #startNext(): void {
+    const isBusy = this.#exports.some((job) => job.hasTap || (job.isStarted && !job.task.isPastReturn && !job.task.isOver));
+    if (!isBusy) this.#exports.find((job) => !job.isStarted && !job.task.isOver)?.start();
+  }
+
+  /** Asks the source to begin a migration that was requested on this node. */
+  #request(job: ImportJob): void {
+    const source = this.cluster.state.nodes.get(job.peerId);
+    job.requestAtMs = Infinity;
+    job.retries++;
+    const end = (reason: string): void => {
+      this.#requests.get(job)?.close();
+      this.#requests.delete(job);
+      job.notBegun(reason);
+    };
+    try {
+      if (source === undefined) throw new Error('the source is not known');
+      const link: MigrationLink = new MigrationLink(this.server.config.values, source, job.id, {
+        onAnswer: (_, answer) => {
+          if (answer.kind === 'aborted' && answer.reason !== underWay) return end(answer.reason);
+          this.#requests.delete(job);
+          job.accepted(answer.kind === 'ok');
+          return link.close();
+        },
+        onApplied: () => {},
+        onEnd: end,
+        onDefect: (error) => {
+          this.noteDefect(error);
+          end(internalError);
+          if (job.task === undefined || job.task.isOver) job.end(internalError);
+        },
+        onReady: () => link.request(this.cluster.state.myId, job.ranges),
+      });
+      this.#requests.set(job, link);
+    } catch (error) {
+      end((error as Error).message);
+    }
+  }
+
+  /** Forgets the oldest tasks that are over, and keeps as many as Redis and Valkey do. */
+  #forgetOld(): void {
+    const keepCount = this.server.config.values['cluster-slot-migration-log-max-len'];
+    for (const jobs of [this.#exports, this.#imports] as { readonly length: number }[]) {
+      const list = jobs as (ExportJob | ImportJob)[];
+      const over = list.filter((job) => ('task' in job && job instanceof ExportJob ? job.task.isOver : (job as ImportJob).isOver));
+      for (const job of over.slice(0, Math.max(0, over.length - keepCount))) list.splice(list.indexOf(job), 1);
+    }
+  }
+
+  #mark(): void {
+    const { control } = this.server.pool;
+    const marks = new Uint8Array(control.slotMarks.length);
+    const set = (slots: readonly number[], mark: number): void => { for (const slot of slots) marks[slot]! |= mark; };
+    for (const job of this.#imports) if (job.hides) set(job.slots, SlotMark.hidden);
+    for (const job of this.#exports) {
+      if (job.task.state === 'trimming' && !job.isTrimmed) set(job.slots, SlotMark.hidden);
+      if (job.hasTap) set(job.slots, SlotMark.leaving);
+    }
+    if (Buffer.compare(marks, control.slotMarks) === 0) return;
+    control.slotMarks.set(marks);
+    this.server.setting(Setting.hasHiddenSlots, Number(marks.some((mark) => (mark & SlotMark.hidden) !== 0)));
+  }
+
+  #hold(): void {
+    const paused = this.#exports.filter((job) => job.isPaused);
+    const isPatient = paused.some((job) => job.isPatient);
+    const handover = `${isPatient} ${paused.map(({ task }) => task.id).join(' ')}`;
+    if (handover === this.#shownHandover) return;
+    this.#shownHandover = handover;
+    this.cluster.setHandover({ paused: paused.flatMap(({ task }) => task.ranges), isPatient });
+  }
+}

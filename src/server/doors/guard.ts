@@ -1,0 +1,173 @@
+/**
+ * Applies the rights of users to the clients of one door: recognises users by their certificates, notes what is refused, and
+ * closes clients that a change of rules concerns.
+ */
+import { resolve } from 'node:path';
+import { AccessControl, type AccessParts } from '../../acl/access-control.ts';
+import type { NewDenial } from '../../acl/denials.ts';
+import type { Role } from '../../acl/role.ts';
+import { ordinaryUser, type User } from '../../acl/user.ts';
+import { UserLineError } from '../../acl/user-lines.ts';
+import { byteText, fromBytes } from '../../base/text-file.ts';
+import { Counter } from '../../channel/shard-stats.ts';
+import type { Client } from '../../commands/call/client.ts';
+import { clientLine } from '../../commands/connection/client-line.ts';
+import type { Config } from '../../config/config.ts';
+import type { UserLine, WrittenUser } from '../../config/user-lines.ts';
+import { quoteReadably } from '../../base/words.ts';
+import { StartError } from '../../lifecycle/start-error.ts';
+import type { Session } from '../../door/clients/session.ts';
+import type { DoorNode } from './door-node.ts';
+
+/** What is needed of the node. */
+type Surroundings = Pick<DoorNode, 'config' | 'clock' | 'door' | 'logger' | 'stats'>;
+
+export interface GuardParts {
+  /** The memory from which shards read the rules. */
+  readonly shared: AccessParts['shared'];
+  /** Called when this door's clients go by changed rules. */
+  readonly onChange?: (changed: ReadonlySet<User>, gone: ReadonlySet<User>) => void;
+  /** Whether the main thread has a command of the client, which may be the one that changes the rules. */
+  readonly isCalling?: (session: Session) => boolean;
+  readonly onDenial: (denial: NewDenial) => void;
+}
+
+/** An entry for ACL LOG on its way to the main thread. */
+export interface DenialReport {
+  readonly kind: 'denial';
+  readonly denial: NewDenial;
+}
+
+/** Why something is refused: the name that ACL LOG gives it, and the counter for it. */
+type Reason = readonly [name: string, counter: number];
+
+/** The reason for each Denial, in their order. */
+const reasons: readonly Reason[] = [
+  ['auth', Counter.refusedLogins], ['database', Counter.refusedDatabases], ['command', Counter.refusedCommands],
+  ['key', Counter.refusedKeys], ['channel', Counter.refusedChannels], ['key', Counter.refusedKeys],
+];
+const wrongCertificate: Reason = ['tls-cert', Counter.refusedCertificates];
+
+export class Guard {
+  readonly access: AccessControl;
+  readonly #host: Surroundings;
+  readonly #parts: GuardParts;
+
+  constructor(host: Surroundings, parts: GuardParts) {
+    this.#host = host;
+    this.#parts = parts;
+    const { values } = host.config;
+    this.access = new AccessControl({
+      filePath: values.aclfile ? resolve(values.aclfile) : '',
+      hasAllChannels: () => values['acl-pubsub-default'] === 'allchannels',
+      onChange: (changed, gone, by) => this.#onChange(changed, gone, by),
+      onRefusal: (client, denial, object, user) => this.#note(client, reasons[denial]!, object, user),
+      log: (text) => host.logger.warning(text),
+      shared: parts.shared,
+    });
+  }
+
+  /** Reads the users and roles from the configuration or the ACL file. Throws StartError. */
+  open(config: Config): void {
+    const { access } = this;
+    const setPasswords = (): void => access.setDefaultPassword(byteText(config.values.requirepass), byteText(config.values['requirepass-second']));
+    setPasswords();
+    config.onChange(['requirepass', 'requirepass-second'], setPasswords);
+    config.users = () => (access.hasFile ? [] : [...access.roles().map(writtenRole), ...access.listedUsers().map((user) => this.#written(user))]);
+    const refusal = access.hasFile ? access.load() : undefined;
+    if (refusal !== undefined) throw new StartError(refusal);
+    // Roles come first: a user's line may stand before those of the user's roles.
+    for (const kind of ['role', 'user']) for (const line of config.userLines) if (line.kind === kind) this.#add(line);
+    // A line for the default user may have the password of an earlier day.
+    if (config.values['requirepass-file'] !== '' && !access.hasFile) setPasswords();
+  }
+
+  /** Makes a new client the first user that its certificate names and that is on. If there is none, the client stays who it is. */
+  recognise(client: Client): void {
+    const names = client.connection.certifiedNames;
+    if (names.length === 0) return;
+    const user = names.map((name) => this.access.find(name)).find((known) => known?.isOn === true);
+    if (user === undefined) this.#note(client, wrongCertificate, '', names.at(-1)!);
+    else client.authenticate(user);
+  }
+
+  #add({ kind, name, rules, place }: UserLine): void {
+    try {
+      this.access.addLine(kind, [name, ...rules].map(byteText));
+    } catch (error) {
+      if (!(error instanceof UserLineError)) throw error;
+      throw new StartError(`The ${kind} '${name}' at line ${place.lineNumber} of ${place.source} cannot be made: ${error.message}`, { cause: error });
+    }
+  }
+
+  /**
+   * Returns how CONFIG REWRITE writes the user. The default user needs no line if it may do everything with the password of
+   * requirepass.
+   */
+  #written({ name, line }: User): WrittenUser {
+    const usual = ordinaryUser('default');
+    const { requirepass, 'requirepass-second': second } = this.#host.config.values;
+    if (requirepass !== '') for (const password of [requirepass, second || requirepass]) usual.apply(`>${byteText(password)}`, true);
+    return { kind: 'user', name: fromBytes(name), line: quoted(line), isNeeded: line !== usual.line };
+  }
+
+  /** Ends the wait of a client whose blocking command is no longer allowed. */
+  #judgeBlocked(session: Session): void {
+    const request = session.blockedBy;
+    if (request === undefined || session.connection.isClosed || !session.who.isRestricted) return;
+    const refusal = this.access.refusalOf(session, request);
+    if (refusal !== '') void this.#host.door.unblock(session, refusal);
+  }
+
+  /**
+   * Applies changed rules of users to their clients. They are closed if the user is gone, or may no longer hear what they have
+   * subscribed to. The client `by`, which has made the change, gets its reply first.
+   */
+  #onChange(changed: ReadonlySet<User>, gone: ReadonlySet<User>, by: Client | undefined): void {
+    const { door } = this.#host;
+    const heed = (session: Session): void => {
+      const { subscriptions, who: { account: user } } = session;
+      if (!gone.has(user) && (subscriptions === undefined || mayHear(user, subscriptions))) session.heedRules();
+      else if (session === by || this.#parts.isCalling?.(session) === true) session.closing = true;
+      else door.closeNow(session);
+      this.#judgeBlocked(session);
+    };
+    for (const session of door.sessions) {
+      if (!changed.has(session.who.account) && !gone.has(session.who.account)) continue;
+      try {
+        heed(session);
+      } catch {
+        // The defect may be that of whoever changes the rules. Only a client that cannot be given its own is ended.
+        try {
+          heed(session);
+        } catch (error) {
+          door.endAfterDefect(session, error);
+        }
+      }
+    }
+    this.#parts.onChange?.(changed, gone);
+  }
+
+  #note(client: Client, [reason, counter]: Reason, object: string, user: string): void {
+    const { stats, clock } = this.#host;
+    stats.add(counter, 1);
+    const updatedMs = Math.floor(clock.now());
+    const context = client.transaction === undefined ? 'toplevel' : 'multi';
+    this.#parts.onDenial({ reason, context, object, user, updatedMs, client: clientLine(client, updatedMs) });
+  }
+}
+
+/** Returns how CONFIG REWRITE writes the role. */
+function writtenRole({ name, line }: Role): WrittenUser {
+  return { kind: 'role', name, line: quoted(line), isNeeded: true };
+}
+
+/** Returns a line of an ACL file as one of a configuration file. */
+function quoted(line: string): string {
+  return fromBytes(line).split(' ').map(quoteReadably).join(' ');
+}
+
+/** Whether a client's user may still listen to all that the client has subscribed to. */
+function mayHear(user: User, { channels, shardChannels, patterns }: NonNullable<Session['subscriptions']>): boolean {
+  return user.mayHear([...channels, ...shardChannels], patterns);
+}

@@ -1,0 +1,73 @@
+/** What the main thread's door asks of the rest of the node, and tells it. */
+import type { ShardCommand } from '../../commands/table/command.ts';
+import { rows } from '../../commands/table/table.ts';
+import type { Session } from '../../door/clients/session.ts';
+import type { DoorServices } from '../../door/door-services.ts';
+import { SlotAnswer } from '../../door/slot-decision.ts';
+import type { Request } from '../../protocol/request.ts';
+import { DoorDuties, type DutyParts } from './door-duties.ts';
+import { whenFreed } from '../freed-memory.ts';
+import type { Host } from '../host.ts';
+import type { Membership } from '../cluster/membership.ts';
+import { unsavedError } from '../persistence/unsaved-error.ts';
+import type { Replication } from '../replication/replication.ts';
+
+interface ServicesNode extends Host {
+  readonly membership: Membership;
+  readonly replication: Host['replication'] & Replication;
+}
+
+export class Services extends DoorDuties implements DoorServices {
+  readonly node: ServicesNode;
+  #logErrno = 0;
+
+  constructor(node: ServicesNode, parts: DutyParts) {
+    super(node, parts);
+    this.node = node;
+    this.forgetters.unshift((session) => node.membership.migrations?.onDisconnect(session), (session) => node.replication.onDisconnect(session));
+  }
+
+  override onConnect(session: Session): void {
+    this.node.connectionsReceived++;
+    super.onConnect(session);
+  }
+
+  endpointOf(session: Session, slot: number, answer: number): string {
+    const { kind, isIpv6 } = session.connection;
+    return this.node.cluster!.redirectEndpoint(answer === SlotAnswer.ask ? 'ask' : 'moved', slot, kind === 'tls', isIpv6);
+  }
+
+  whenFreed(request: Request): Promise<void> | undefined {
+    const isLazyByDefault = this.node.config.values['lazyfree-lazy-user-flush'];
+    return (rows[request.id] as ShardCommand).awaitsFreeing!(request, isLazyByDefault) ? whenFreed(this.node) : undefined;
+  }
+
+  noteArrival(): number {
+    const { clock, due } = this.node;
+    const nowMs = clock.now();
+    if (nowMs > due.atMs) due.act();
+    this.stampLogs();
+    return nowMs;
+  }
+
+  /** Does what is overdue before commands go on that have waited, tells the logs the time, and has writes refused while they cannot be saved. */
+  beforeTurn(): void {
+    const { logControl, clock, door, due } = this.node;
+    if (due.atMs !== Infinity && clock.now() > due.atMs) due.act();
+    this.stampLogs();
+    const errno = logControl.refusal;
+    if (errno === this.#logErrno) return;
+    this.#logErrno = errno;
+    door.refusals.set({ unsaved: errno === 0 ? '' : unsavedError(logControl) });
+  }
+
+  /**
+   * Sends what was written to replicas and to the destinations of migrations, together with the answers. That includes writes
+   * that the door itself has executed in this turn.
+   */
+  afterReplies(): void {
+    this.node.doors.takeBytes();
+    this.node.membership.migrations?.pump();
+    this.node.replication.pump();
+  }
+}
