@@ -1,7 +1,7 @@
 /**
  * Bundles the program into dist, with the libraries that it uses: an entry for each kind of thread and what they share. It starts in little more than
  * half the time of the source tree, whose hundreds of modules every thread would look for one by one. It needs no other package, and
- * runs from an archive of these files (src/base/archive.ts).
+ * runs from an archive of these files (src/base/program-files.ts).
  *
  * `npm ci` makes it (as `prepare`), and so does packing; one that is newer than the sources is left alone. src/launch.sh
  * takes no other. With `--types`, as packing does it, the types of what tests import (src/testing) are added. With `--testing` the
@@ -151,7 +151,7 @@ async function writeArchive(rolldown: typeof import('rolldown').rolldown, paths:
   // Another version has another name, so even one that is copied over this one leaves the open file as it is.
   const name = `program-${shortHash(whole)}.archive`;
   writeFileSync(`${next}/${name}`, whole);
-  await writeStart(rolldown, 'src/archived-main', { archiveName: name, archiveIndex: index }, 'src/main');
+  await writeStart(rolldown, 'src/boot/archived-main', { archiveName: name, archiveIndex: index }, 'src/main');
 }
 
 function shortHash(content: string | Buffer): string {
@@ -164,13 +164,13 @@ function withoutSources(map: string): string {
 }
 
 /**
- * Makes the program of a test's server, and that of its shards' threads, each in one file that src/kept-program.ts runs as a script. They lie among
+ * Makes the program of a test's server, and that of its shards' threads, each in one file that src/boot/kept-program.ts runs as a script. They lie among
  * the others, since they find the threads' files from there.
  */
 async function bundleQuickPrograms(rolldown: typeof import('rolldown').rolldown): Promise<void> {
-  const main = await writeProgram(rolldown, 'src/quick-main');
-  await writeStart(rolldown, 'src/quick-start', { programName: main });
-  await writeStart(rolldown, 'src/quick-shard', { programName: await writeProgram(rolldown, 'workers/shard') });
+  const main = await writeProgram(rolldown, 'src/boot/quick-main');
+  await writeStart(rolldown, 'src/boot/quick-start', { programName: main }, 'src/quick-start');
+  await writeStart(rolldown, 'src/boot/quick-shard', { programName: await writeProgram(rolldown, 'workers/shard') }, 'src/quick-shard');
 }
 
 /** Returns the name of the file. */
@@ -197,8 +197,8 @@ async function writeProgram(rolldown: typeof import('rolldown').rolldown, entry:
   return name;
 }
 
-/** Makes one file of `entry`, with the values of the constants that it declares. */
-async function writeStart(rolldown: typeof import('rolldown').rolldown, entry: string, constants: Record<string, unknown>, target = entry): Promise<void> {
+/** Makes the one file `target` of `entry`, with the values of the constants that it declares. */
+async function writeStart(rolldown: typeof import('rolldown').rolldown, entry: string, constants: Record<string, unknown>, target: string): Promise<void> {
   const define = Object.fromEntries(Object.entries(constants).map(([name, value]) => [name, JSON.stringify(value)]));
   const start = await rolldown({ input: `${root}/${entry}.ts`, platform: 'node', external: [/^node:/], transform: { define } });
   const { output: [{ code }] } = await start.generate({ format: 'esm', comments: false });

@@ -2,7 +2,7 @@
  * Names the sources in the stack of an error. The program runs from a few bundled files, each of which has a source map beside it. They
  * are read here, when an error is told, so that they cost nothing before.
  */
-import { readProgramFile } from './archive.ts';
+import { readProgramFile } from './program-files.ts';
 
 const place = /(file:\/\/\S+\.js):(\d+):(\d+)/g;
 

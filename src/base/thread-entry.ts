@@ -4,7 +4,7 @@
  */
 const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js';
 
-/** Where the shards' threads begin in the server of a test, which build.ts fills in (src/quick-shard.ts). All others do without. */
+/** Where the shards' threads begin in the server of a test, which build.ts fills in (src/boot/quick-shard.ts). All others do without. */
 declare const quickShardEntry: string;
 
 /** Returns the address of `workers/<name>`. */

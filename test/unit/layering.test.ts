@@ -67,7 +67,7 @@ const mayKnow: Record<string, readonly string[]> = {
 /** The edges: who may ask for the time, wait, or throw dice. Everything else is given these as values. */
 const edges = [
   'src/base/clock.ts', 'src/base/server-logger.ts', 'src/lifecycle/', 'src/socket/', 'src/http/', 'src/door/closing.ts', 'src/door/client-pause.ts', 'src/door/clients/key-waits.ts', 'src/door/clients/patience.ts',
-  'src/archive/credentials.ts', 'src/archive/s3-store.ts', 'src/persistence/log-thread.ts', 'src/shard/shard-thread.ts', 'src/server/', 'src/cli/', 'src/testing/', 'src/main.ts', 'src/kept-program.ts', 'workers/',
+  'src/archive/credentials.ts', 'src/archive/s3-store.ts', 'src/persistence/log-thread.ts', 'src/shard/shard-thread.ts', 'src/server/', 'src/cli/', 'src/testing/', 'src/main.ts', 'src/boot/kept-program.ts', 'workers/',
 ];
 
 /** The families whose code another one uses. */
@@ -109,7 +109,7 @@ describe('imports', () => {
   it('use every file but the entries', () => {
     const used = new Set(sources.flatMap(({ imports }) => imports.map(({ target }) => target)));
     const unused = sources.map(({ path }) => path)
-      .filter((path) => !used.has(path) && !['src/main.ts', 'src/archived-main.ts', 'src/node-check.ts', 'src/quick-main.ts', 'src/quick-shard.ts', 'src/quick-start.ts', 'src/testing/library.ts', 'src/testing/vitest.ts', 'src/testing/jest.ts', 'src/testing/started-ioredis.ts', 'src/testing/started-ioredis-setup.ts'].includes(path) && !path.startsWith('workers/'))
+      .filter((path) => !used.has(path) && !['src/main.ts', 'src/boot/archived-main.ts', 'src/node-check.ts', 'src/boot/quick-main.ts', 'src/boot/quick-shard.ts', 'src/boot/quick-start.ts', 'src/testing/library.ts', 'src/testing/vitest.ts', 'src/testing/jest.ts', 'src/testing/started-ioredis.ts', 'src/testing/started-ioredis-setup.ts'].includes(path) && !path.startsWith('workers/'))
       .filter((path) => !/^src\/families\/([\w-]+\/code|family-code)\.ts$/.test(path));
     expect(unused).toEqual([]);
   });
@@ -175,7 +175,7 @@ describe('clocks, timers and dice', () => {
 
 describe('the platform', () => {
   /** What runs outside a node, or is left out of the simulator. */
-  const outside = /^src\/(cli|testing|http|socket\/wire)\/|^src\/[\w-]+\.ts$/;
+  const outside = /^src\/(boot|cli|testing|http|socket\/wire)\/|^src\/[\w-]+\.ts$/;
 
   it('of the simulator has every module of Node that a node uses, or says that it is absent', () => {
     const used = sources.filter(({ path }) => !outside.test(path)).flatMap(({ path, text, imports }) => [
@@ -236,7 +236,7 @@ describe('style', () => {
 function layerOf(path: string): string {
   if (/^src\/families\/(list|load|family|[\w-]+\/(family|[\w-]*rows))\.ts$/.test(path)) return 'family-facts';
   if (/^src\/commands\/(table\/(row-facts|key-specs)|call\/extent-kinds)\.ts$/.test(path)) return 'row-facts';
-  if (path.split('/').length === 2 && path.startsWith('src/')) return 'main';
+  if (/^src\/(boot\/)?[^/]+$/.test(path)) return 'main';
   const [top, second] = path.split('/');
   return top === 'src' ? second! : top!;
 }

@@ -3,7 +3,7 @@
  * page's script, which makes text of it and never markup.
  */
 import type { ServerResponse } from 'node:http';
-import { listProgramFolder, readProgramFile } from '../../base/archive.ts';
+import { listProgramFolder, readProgramFile } from '../../base/program-files.ts';
 import type { HttpClient } from '../http-client.ts';
 import type { HttpHost } from '../http-host.ts';
 import { Collector } from './collector.ts';

@@ -4,6 +4,6 @@ import { runKeptProgram } from './kept-program.ts';
 /** The name of the program's file, which build.ts fills in. */
 declare const programName: string;
 
-const program = runKeptProgram(`${import.meta.dirname}/shared`, programName) as typeof import('../workers/shard.ts');
+const program = runKeptProgram(`${import.meta.dirname}/shared`, programName) as typeof import('../../workers/shard.ts');
 
 export default program.default;
