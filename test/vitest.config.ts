@@ -16,7 +16,7 @@ const withTraces = globSync('test/unit/**/*.test.ts', { cwd: root })
  * rests, and what code allocates, which depends on the uses that V8 has seen of it.
  */
 const alone = ['test/{generator,lua,acl}/**/*.test.ts', 'test/unit/socket/**/*.test.ts', 'test/unit/effects/effect-writer.test.ts'];
-/** These are run by test/e2e/own-network.test.ts, in a network where they disturb nobody. */
+/** These are run by test/e2e/clients/own-network.test.ts, in a network where they disturb nobody. */
 const elsewhere = process.env['OWN_NETWORK'] === undefined ? ['test/own-network/**'] : [];
 
 export default defineConfig({

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { keySlot } from '../../src/base/crc16.ts';
-import { tessera } from '../e2e/cluster-command.ts';
+import { tessera } from '../support/cluster-command.ts';
 import { claimPort } from '../support/free-port.ts';
 import { isLong } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { tessera } from '../e2e/cluster-command.ts';
+import { tessera } from '../support/cluster-command.ts';
 import { claimPort } from '../support/free-port.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import { ClusterMember, MixedCluster } from './mixed-cluster.ts';

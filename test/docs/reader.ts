@@ -6,7 +6,7 @@ import { execFile } from 'node:child_process';
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { quickCommand } from '../../src/testing/launch-command.ts';
-import { processesIn } from '../e2e/cluster-command.ts';
+import { processesIn } from '../support/cluster-command.ts';
 import { atExit } from '../support/at-exit.ts';
 import { claimPort, claimPortRow } from '../support/free-port.ts';
 import { Server } from '../support/server.ts';

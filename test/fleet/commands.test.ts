@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { slotOfKey } from '../../src/base/slot-of-key.ts';
 import { countSlots } from '../../src/cli/slot-ranges.ts';
-import { runProgram, tessera } from '../e2e/cluster-command.ts';
+import { runProgram, tessera } from '../support/cluster-command.ts';
 import { commandsOf, samples } from '../families/samples.ts';
 import { library } from '../formats/dataset.ts';
 import { claimPort } from '../support/free-port.ts';

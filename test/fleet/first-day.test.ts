@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { countSlots } from '../../src/cli/slot-ranges.ts';
-import { runProgram } from '../e2e/cluster-command.ts';
+import { runProgram } from '../support/cluster-command.ts';
 import { certificates } from '../support/certificates.ts';
 import { claimPort } from '../support/free-port.ts';
 import { isLong } from '../support/long-run.ts';

@@ -1,7 +1,7 @@
 /** A cluster that `create` has made: its HTTP ports, and its restart without a supervisor. */
 import { expect, test } from 'vitest';
 import { withClient } from '../../src/cli/connect.ts';
-import { newRoot, processesIn, runProgram, tessera } from '../e2e/cluster-command.ts';
+import { newRoot, processesIn, runProgram, tessera } from '../support/cluster-command.ts';
 import { claimPortRow } from '../support/free-port.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';

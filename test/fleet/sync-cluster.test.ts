@@ -3,7 +3,7 @@ import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { withClient } from '../../src/cli/connect.ts';
-import { newRoot, type Outcome, processesIn, runProgram, tessera } from '../e2e/cluster-command.ts';
+import { newRoot, type Outcome, processesIn, runProgram, tessera } from '../support/cluster-command.ts';
 import { claimPortRow } from '../support/free-port.ts';
 import { sized } from '../support/long-run.ts';
 import { makeTempDir } from '../support/temp-dir.ts';

@@ -158,7 +158,7 @@ export const avoided: readonly Difference[] = [
 export const leftOut: readonly LeftOut[] = [
   {
     what: ['BLMOVE', 'BLMOVEM', 'BLMPOP', 'BLPOP', 'BRPOP', 'BRPOPLPUSH', 'BZMOVE', 'BZMPOP', 'BZPOPMAX', 'BZPOPMIN'],
-    reason: 'wait where there is nothing, for which there are schedules of several clients (test/e2e/waiting-schedule.test.ts)',
+    reason: 'wait where there is nothing, for which there are schedules of several clients (test/e2e/blocking/waiting-schedule.test.ts)',
   },
   {
     what: [

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { Random } from '../../src/base/random.ts';
-import { runProgram } from '../e2e/cluster-command.ts';
+import { runProgram } from '../support/cluster-command.ts';
 import { commandsOf, samples } from '../families/samples.ts';
 import { isLong, longOnly } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';

@@ -1,6 +1,6 @@
 /** Data for moves, and the commands as a person runs them. */
 import { assert, expect } from 'vitest';
-import { type Outcome, runProgram } from '../e2e/cluster-command.ts';
+import { type Outcome, runProgram } from '../support/cluster-command.ts';
 import type { RespClient, Word } from '../support/resp-client.ts';
 import { ReplyError } from '../support/resp-reply.ts';
 import type { Server } from '../support/server.ts';

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Queue, Worker } from 'bullmq';
 import { afterEach, describe, expect, test } from 'vitest';
 import { MixedCluster } from '../cluster/mixed-cluster.ts';
-import { runProgram } from '../e2e/cluster-command.ts';
+import { runProgram } from '../support/cluster-command.ts';
 import { ask, killMembers, startMembers } from '../group/members.ts';
 import { certificates } from '../support/certificates.ts';
 import { isLong } from '../support/long-run.ts';

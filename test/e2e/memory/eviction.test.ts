@@ -1,0 +1,101 @@
+/** A cache with a limit: it takes whatever is written, stays near its limit, and is the same after a restart. */
+import { expect, test } from 'vitest';
+import { Random } from '../../../src/base/random.ts';
+import { isLong } from '../../support/long-run.ts';
+import type { RespClient } from '../../support/resp-client.ts';
+import { connect, startTessera } from '../../support/start-server.ts';
+import { until } from '../../support/until.ts';
+
+const mib = 2 ** 20;
+const keyCount = 40_000;
+const keysPerBatch = 500;
+const value = 'x'.repeat(100);
+
+async function infoNumber(client: RespClient, name: string, section = 'default'): Promise<number> {
+  return Number(new RegExp(`^${name}:(\\d+)`, 'm').exec(String(await client.call('INFO', section)))![1]);
+}
+
+async function keysOf(client: RespClient): Promise<string[]> {
+  return (await client.call('KEYS', '*') as string[]).toSorted();
+}
+
+test('a full cache evicts keys while it is written, and at once when its limit is lowered', async () => {
+  const config = { appendonly: 'yes', appendfsync: 'no', maxmemory: '3mb', 'maxmemory-policy': 'allkeys-lru' };
+  const server = await startTessera({ shards: 2, config });
+  const client = await connect(server);
+  for (let i = 0; i < keyCount; i += keysPerBatch) {
+    const replies = await client.pipelineRaw(Array.from({ length: keysPerBatch }, (_, j) => ['SET', `key:${i + j}`, value]));
+    expect(replies.filter((reply) => reply.toString() !== '+OK\r\n')).toEqual([]);
+  }
+  await until('memory is under its limit', async () => await infoNumber(client, 'used_memory') <= 3 * mib);
+  const kept = await client.call('DBSIZE') as number;
+  expect(kept).toBeGreaterThan(8000);
+  expect(await infoNumber(client, 'evicted_keys')).toBe(keyCount - kept);
+
+  await client.call('CONFIG', 'SET', 'maxmemory', '2mb');
+  await until('memory is under its new limit', async () => await infoNumber(client, 'used_memory') <= 2 * mib);
+  const keys = await keysOf(client);
+  expect(keys.length).toBeLessThan(kept);
+  client.close();
+  await server.stop();
+
+  const again = await startTessera({ dir: server.dir, shards: 2, config: { ...config, maxmemory: '2mb' } });
+  const reader = await connect(again);
+  expect(await keysOf(reader)).toEqual(keys);
+  reader.close();
+  await again.stop();
+});
+
+test.runIf(isLong)('memory is never above the limit by more than a hundredth and what is under way', async () => {
+  const limitBytes = 6 * mib;
+  const server = await startTessera({ shards: 2, config: { maxmemory: String(limitBytes), 'maxmemory-policy': 'allkeys-lru' } });
+  const [writer, watcher] = [await connect(server), await connect(server)];
+  const random = new Random(22);
+  const [batchSize, valueBytesMax] = [50, 4000];
+  const batch = (): string[][] => Array.from({ length: batchSize }, () => {
+    const key = `key:${random.below(keyCount)}`;
+    const text = 'x'.repeat(random.below(valueBytesMax));
+    return [['SET', key, text], ['APPEND', key, text], ['SADD', `set:${key}`, ...Array.from({ length: 20 }, (_, i) => `${i}${text.slice(0, 100)}`)]][random.below(3)]!;
+  });
+  const usedBytes: number[] = [];
+  for (let round = 0; round < 200; round++) {
+    const written = writer.pipelineRaw(batch());
+    usedBytes.push(await infoNumber(watcher, 'used_memory', 'memory'));
+    await written;
+    usedBytes.push(await infoNumber(watcher, 'used_memory', 'memory'));
+  }
+  expect(await infoNumber(watcher, 'evicted_keys')).toBeGreaterThan(1000);
+  expect(Math.max(...usedBytes)).toBeGreaterThan(limitBytes * 0.95);
+  expect(Math.max(...usedBytes)).toBeLessThan(limitBytes * 1.01 + batchSize * valueBytesMax);
+  for (const client of [writer, watcher]) client.close();
+  await server.stop();
+});
+
+test.runIf(isLong)('blessed keys outlive any number of others, also on a restart, and nothing can be written once they fill the memory', async () => {
+  const config = { appendonly: 'yes', 'aof-use-rdb-preamble': 'no', maxmemory: '3mb', 'maxmemory-policy': 'allkeys-random' };
+  const server = await startTessera({ shards: 2, config });
+  const client = await connect(server);
+  const names = Array.from({ length: 200 }, (_, i) => `blessed:${i}`);
+  await client.pipeline(names.flatMap((name) => [['SET', name, value], ['BLESS', 'SET', name, 'NO-EVICT']]));
+  for (let i = 0; i < keyCount; i += keysPerBatch) {
+    await client.pipelineRaw(Array.from({ length: keysPerBatch }, (_, j) => ['SET', `key:${i + j}`, value]));
+  }
+  expect(await client.call('EXISTS', ...names)).toBe(names.length);
+  expect(await infoNumber(client, 'evicted_keys')).toBeGreaterThan(keyCount / 2);
+  await client.call('BGREWRITEAOF');
+  await until('the log is written anew', async () => await infoNumber(client, 'aof_rewrite_in_progress') === 0);
+  client.close();
+  await server.stop();
+
+  const again = await startTessera({ dir: server.dir, shards: 3, config });
+  const reader = await connect(again);
+  expect(await infoNumber(reader, 'blessed_keys')).toBe(names.length);
+  const others = (await keysOf(reader)).filter((name) => !name.startsWith('blessed:'));
+  await reader.pipelineRaw(others.map((name) => ['DEL', name]));
+  await reader.call('CONFIG', 'SET', 'maxmemory', 1000);
+  expect(await reader.call('SET', 'more', value)).toMatchObject({ text: expect.stringMatching(/^OOM /) });
+  expect(await reader.call('BLESS', 'CLEAR', names[0]!, 'NO-EVICT')).toBe(1);
+  await until('the key that may go is gone', async () => await reader.call('EXISTS', ...names) === names.length - 1);
+  reader.close();
+  await again.stop();
+});
