@@ -9,7 +9,7 @@ const root = new URL('..', import.meta.url).pathname;
 process.env['NODE_COMPILE_CACHE'] ??= `${root}node_modules/.cache/tessera`;
 /** What unit tests name that start processes or threads, that listen to signals, or that play the tests of other files, which a process loads only once. */
 const leavesTraces = /\.test\.ts'|node:(child_process|worker_threads)|piscina|process\.(on|once|exit|kill)\(/;
-const withTraces = globSync('test/unit/**/*.test.ts', { cwd: root })
+const withTraces = globSync('test/{unit,agreement}/**/*.test.ts', { cwd: root })
   .filter((path) => /^test\/unit\/(lifecycle|memory|socket)\//.test(path) || leavesTraces.test(readFileSync(root + path, 'utf8')));
 /**
  * These ask which differences between servers have come to pass in their process, how much memory that has left for Lua, whether its event loop
@@ -38,8 +38,8 @@ export default defineConfig({
     coverage: { include: ['src/**/*.ts'], exclude: ['**/*.d.ts'], reporter: ['text-summary', 'html'], reportOnFailure: true },
     projects: [
       // A process for each file takes a second of processor time, which is more than most tests need.
-      { extends: true, test: { name: 'unit', include: ['test/unit/**/*.test.ts'], exclude: [...withTraces, ...alone], isolate: false } },
-      { extends: true, test: { name: 'servers', include: ['test/!(unit)/**/*.test.ts', ...withTraces], exclude: [...alone, ...elsewhere], isolate: false } },
+      { extends: true, test: { name: 'unit', include: ['test/{unit,agreement}/**/*.test.ts'], exclude: [...withTraces, ...alone], isolate: false } },
+      { extends: true, test: { name: 'servers', include: ['test/!(unit|agreement)/**/*.test.ts', ...withTraces], exclude: [...alone, ...elsewhere], isolate: false } },
       { extends: true, test: { name: 'process', include: alone } },
     ],
   },

@@ -21,7 +21,7 @@ import { pick, spoiltPacket } from './spoil-packet.ts';
 
 export const PACKETS_PER_CASE = 100;
 const casesMin = 10_000;
-const recordedUrl = new URL('../unit/cluster/bus/packets.recorded.txt', import.meta.url);
+const recordedUrl = new URL('../agreement/cluster/bus/packets.recorded.txt', import.meta.url);
 
 const primaries = ['a', 'b', 'c'];
 const strangers = ['e', '0'];

@@ -6,7 +6,7 @@ import { splitWords } from '../../support/quoting.ts';
 import { hasReference } from '../../support/redis-binary.ts';
 import type { Server } from '../../support/server.ts';
 import { connect, startSubject } from '../../support/start-server.ts';
-import { eventsOfRedis, eventsOfServer, readEventLines } from '../../unit/commands/redis-events.ts';
+import { eventsOfRedis, eventsOfServer, readEventLines } from '../../agreement/commands/redis-events.ts';
 
 test.each([...longOnly(1), 3])('subscribers are told of every event as by redis-server, with %i shards', async (shards) => {
   const lines = readEventLines();

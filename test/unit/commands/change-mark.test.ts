@@ -6,7 +6,7 @@ import { dumpValue } from '../../../src/persistence/rdb/value-codec.ts';
 import { makeEpisode } from '../../generator/episode.ts';
 import { sized } from '../../support/long-run.ts';
 import { CommandBench, type CommandLine } from './command-bench.ts';
-import { readEventLines } from './redis-events.ts';
+import { readEventLines } from '../../agreement/commands/redis-events.ts';
 
 let bench: CommandBench;
 /** The keys and the number of effects when the mark was unset. */

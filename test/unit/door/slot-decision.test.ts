@@ -1,6 +1,6 @@
 /**
  * The table is compared, input by input, with the same rules written as Redis tells them: as a
- * sequence of judgements over named facts. test/unit/cluster/redirects-redis.test.ts compares it
+ * sequence of judgements over named facts. test/agreement/cluster/redirects-redis.test.ts compares it
  * with redis-server.
  */
 import { describe, expect, test } from 'vitest';
