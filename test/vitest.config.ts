@@ -7,6 +7,8 @@ import { withoutServers } from './support/redis-binary.ts';
 const root = new URL('..', import.meta.url).pathname;
 /** Where Node keeps what it has compiled of the sources, as src/launch.sh has it. Processes that load most of them take half the time. */
 process.env['NODE_COMPILE_CACHE'] ??= `${root}node_modules/.cache/tessera`;
+/** The tests' processes and their servers inherit this (src/base/assert.ts). */
+process.env['TESSERA_ASSERT_ALL'] ??= 'yes';
 /** What unit tests name that start processes or threads, that listen to signals, or that play the tests of other files, which a process loads only once. */
 const leavesTraces = /\.test\.ts'|node:(child_process|worker_threads)|piscina|process\.(on|once|exit|kill)\(/;
 const withTraces = globSync('test/{unit,agreement}/**/*.test.ts', { cwd: root })

@@ -6,6 +6,12 @@ export class InvariantError extends Error {
   override readonly name = 'InvariantError';
 }
 
+/**
+ * Whether the invariants are checked too that would cost time for each command: `if (assertsAll) assert(...)`. Our tests and the simulator turn it on.
+ * What holds for a batch, a round or an election is always checked.
+ */
+export const assertsAll: boolean = process.env['TESSERA_ASSERT_ALL'] === 'yes';
+
 /** Throws InvariantError unless `condition` holds. `invariant` says in words what must be true. */
 export function assert(condition: boolean, invariant: string): asserts condition {
   if (!condition) throw new InvariantError(invariant);
