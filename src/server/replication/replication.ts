@@ -1,7 +1,7 @@
 /**
  * The node's place in replication. If it leads, its shards write the stream for its replicas while there are any. If it follows a
- * primary, it executes the primary's stream and passes it on; clients may not write then, and nothing expires by itself. Changes
- * of place are carried out one after the other, so that the commands of two primaries never mix.
+ * primary, it executes the primary's stream and passes it on; clients may not write then, and nothing expires by itself. role.ts
+ * takes it from one role to the other.
  */
 import type { Client } from '../../commands/call/client.ts';
 import type { ConfigValues } from '../../config/options.ts';
@@ -20,6 +20,7 @@ import type { PrimaryAddress } from './primary-connection.ts';
 import { Replica } from './replica.ts';
 import { type IntakeHost, ReplicaIntake } from './replica-intake.ts';
 import { logDirectory, takeHistory } from './kept-history.ts';
+import { Role } from './role.ts';
 import { beginAtPlace, type PlaceOptions } from './saved-place.ts';
 import { ShardStream } from './shard-stream.ts';
 import { StreamEnd } from './stream-end.ts';
@@ -31,28 +32,11 @@ import { WholeSlots } from './whole-slots.ts';
 /** What is needed of the node: for following a primary, and for having replicas. */
 type Surroundings = FollowingHost & IntakeHost & SyncHost & Pick<Host, 'messages' | 'replication' | 'settleWrites' | 'stopWaits' | 'doors'>;
 
-/** A change of place that is being carried out. */
-interface Change {
-  /** Resolves when the change before this one is carried out. */
-  readonly before: Promise<void>;
-  /** Who was followed until now, and who is from now on; undefined where the node leads. */
-  readonly former: Follower | undefined;
-  readonly follower: Follower | undefined;
-  readonly asksToLead: FollowerParts['asksToLead'];
-}
-
 export class Replication implements Commands, StreamSource {
   readonly history = new History();
   readonly #host: Surroundings;
   readonly #feed: Feed;
-  #follower: Follower | undefined;
-  /** The stream of what this node's own clients change; undefined while nobody needs it. */
-  #stream: ShardStream | undefined;
-  #opening: Promise<void> | undefined;
-  #closing: Promise<void> | undefined;
-  /** Whether the last change of place is complete, so that nothing of the former place goes on any more. */
-  #isSettled = true;
-  #settled: Promise<void> = Promise.resolve();
+  readonly #role: Role;
   /** Clients that have said something about themselves and are no replicas yet. */
   readonly #strangers = new WeakMap<Client, Replica>();
   readonly #waiting = new Set<() => void>();
@@ -67,9 +51,18 @@ export class Replication implements Commands, StreamSource {
   constructor(host: Surroundings) {
     this.#host = host;
     this.#feed = new Feed(host, this.history);
+    this.#role = new Role({
+      feed: this.#feed,
+      openStream: () => this.#newStream(),
+      needsStream: () => this.sync.isOn,
+      isIdKnown: () => this.#intake.counts.full + this.#intake.counts.continued > 0,
+      onLeave: () => this.#leaveRole(),
+      onReached: () => this.#tellDoor(),
+      noteDefect: (what, error) => host.noteDefect(what, error),
+    });
     this.end = new StreamEnd(host, this.#feed);
     this.#diskHandOver = new DiskHandOver(host, this.#feed);
-    this.#wholeSlots = new WholeSlots({ host, feed: this.#feed, isLeading: () => this.#stream !== undefined && !this.isReplica, settle: () => this.settle() });
+    this.#wholeSlots = new WholeSlots({ host, feed: this.#feed, isLeading: () => this.#hasOwnStream(), settle: () => this.settle() });
     this.sync = new SyncReplication(host, { feed: this.#feed, findEnd: (found) => this.findEnd(found), tellDoor: () => this.#tellDoor() });
     this.#feed.onRemoved = (replica) => this.sync.primary?.giveUp(replica);
     this.#intake = new ReplicaIntake(host, {
@@ -117,7 +110,7 @@ export class Replication implements Commands, StreamSource {
     this.sync.begin(syncName);
     if (syncName !== '') return;
     if (replicaof !== undefined && !isInCluster) void this.#change(replicaof, undefined);
-    else if (this.history.isExact) await this.#openStream();
+    else if (this.history.isExact) await this.#role.openStream();
     // In a cluster the data stands still until the node knows its role there.
     if (!isInCluster) this.#tellDoor();
   }
@@ -130,7 +123,7 @@ export class Replication implements Commands, StreamSource {
   /** Stops following a primary, and gives up a failover that has not changed anything yet, as the node stops. */
   async stop(): Promise<void> {
     if (this.#failover.state === 'waiting-for-sync') this.#failover.abort('the server stops');
-    await this.#follower?.stop();
+    await this.follower?.stop();
   }
 
   /**
@@ -138,7 +131,7 @@ export class Replication implements Commands, StreamSource {
    * expires.
    */
   async finish(): Promise<void> {
-    await this.#endStream();
+    await this.#role.closeStream();
     this.end.note();
     await this.end.awaitReplicas();
   }
@@ -147,19 +140,19 @@ export class Replication implements Commands, StreamSource {
   pump(): void {
     this.sync.gather(false);
     this.#wholeSlots.pump();
-    this.#stream?.pump();
+    this.#role.stream?.pump();
     this.sync.pump();
     this.#feed.pump();
     this.sync.gather(true);
   }
 
   everySecond(nowMs: number): void {
-    this.#follower?.everySecond(nowMs);
+    this.follower?.everySecond(nowMs);
     this.#failover.look();
     this.#intake.everySecond();
     this.sync.everySecond();
     this.#diskHandOver.everySecond().catch(this.#host.onFault);
-    const isLeading = this.#stream !== undefined && this.#follower === undefined;
+    const isLeading = this.#hasOwnStream();
     if (this.#feed.everySecond(nowMs, isLeading) && !this.sync.isOn) void (this.#feed.isForReadersAlone ? this.beginAnew() : this.#forget());
     this.#tellDoor();
   }
@@ -172,11 +165,11 @@ export class Replication implements Commands, StreamSource {
   // These methods are called by commands.
 
   figures(): ReplicationFigures {
-    this.#stream?.pump();
+    this.#role.stream?.pump();
     const { backlog } = this.#feed;
     const sizeBytes = this.#host.config.values['repl-backlog-size'];
     return {
-      history: this.history, following: this.#follower, replicas: this.#feed.figures(), failover: this.#failover.state, stopsAtMs: this.end.untilMs, syncs: this.#intake.counts, archive: this.archive,
+      history: this.history, following: this.follower, replicas: this.#feed.figures(), failover: this.#failover.state, stopsAtMs: this.end.untilMs, syncs: this.#intake.counts, archive: this.archive,
       backlog: backlog === undefined ? undefined : {
         sizeBytes, firstByte: backlog.start + 1, keptBytes: backlog.end - backlog.start, usedBytes: backlog.usedBytes,
       },
@@ -188,7 +181,7 @@ export class Replication implements Commands, StreamSource {
   }
 
   async lead(): Promise<void> {
-    const source = this.#follower?.primary.source;
+    const source = this.follower?.primary.source;
     if (source !== undefined) await source.catchUp();
     await this.#change(undefined, { replicaof: undefined });
   }
@@ -199,19 +192,19 @@ export class Replication implements Commands, StreamSource {
   }
 
   get follower(): Follower | undefined {
-    return this.#follower;
+    return this.#role.follower;
   }
 
   get isLeading(): boolean {
-    return !this.isReplica && this.#isSettled && (!this.sync.isOn || this.sync.primary !== undefined);
+    return !this.isReplica && this.#role.isReached && (!this.sync.isOn || this.sync.primary !== undefined);
   }
 
   get isReplica(): boolean {
-    return this.#follower !== undefined;
+    return this.follower !== undefined;
   }
 
   disconnectPrimary(): void {
-    this.#follower?.disconnect();
+    this.follower?.disconnect();
   }
 
   isReplicaOf(client: Client): boolean {
@@ -224,7 +217,7 @@ export class Replication implements Commands, StreamSource {
 
   serve(client: Client, id: string | undefined, next: number): string | undefined {
     if (this.isReplicaOf(client)) return undefined;
-    if (this.#follower !== undefined && !this.#follower.isConnected) return errors.notInSync;
+    if (this.follower !== undefined && !this.follower.isConnected) return errors.notInSync;
     if (this.#failover.state !== 'no-failover') return errors.failingOver;
     const replica = this.#replicaFor(client);
     if (replica.syncName !== '' && this.sync.primary === undefined) return errors.notInTerm;
@@ -240,7 +233,7 @@ export class Replication implements Commands, StreamSource {
   }
 
   async takePlace(id: string): Promise<string | undefined> {
-    if (this.#follower === undefined || this.sync.isOn) return errors.failoverToPrimary;
+    if (this.follower === undefined || this.sync.isOn) return errors.failoverToPrimary;
     if (id !== this.history.id) return errors.failoverOfOtherData;
     this.#host.logger.notice(`MASTER MODE enabled (failover request for replid ${id})`);
     await this.lead();
@@ -283,13 +276,12 @@ export class Replication implements Commands, StreamSource {
   }
 
   settle(): Promise<void> | undefined {
-    // Shards mark a closed stream no more.
-    return this.#closing ?? this.#stream?.mark(() => {});
+    return this.#role.settle();
   }
 
   findEnd(found: (offset: number) => void): void {
-    if (this.#stream === undefined) found(this.history.offset);
-    else this.#stream.findEnd(() => found(this.history.offset));
+    if (this.#role.stream === undefined) found(this.history.offset);
+    else this.#role.stream.findEnd(() => found(this.history.offset));
   }
 
   acknowledged(offset: number): number {
@@ -301,7 +293,7 @@ export class Replication implements Commands, StreamSource {
   }
 
   askForAcks(): void {
-    if (this.#stream !== undefined) this.#feed.askForAcknowledgements();
+    if (this.#role.stream !== undefined) this.#feed.askForAcknowledgements();
   }
 
   onAcknowledged(callback: () => void): () => void {
@@ -318,8 +310,8 @@ export class Replication implements Commands, StreamSource {
       lead: () => void this.#change(undefined, undefined),
       progress: () => ({
         offset: this.isReplica && !this.history.isExact ? 0 : this.history.offset,
-        isConnected: this.#follower?.isConnected === true,
-        heardMs: this.#follower?.heardMs ?? 0,
+        isConnected: this.follower?.isConnected === true,
+        heardMs: this.follower?.heardMs ?? 0,
       }),
       settle: async () => { await this.settle(); },
     };
@@ -327,88 +319,30 @@ export class Replication implements Commands, StreamSource {
 
   // These methods change the node's place.
 
-  /**
-   * Makes the node follow a primary, or lead. What a defect leaves half done is done once more, without relying on the data's history: whoever
-   * needs the data then fetches all of it. `settings` is what the configuration shows from then on.
-   */
+  /** Makes the node follow a primary, or lead. `settings` is what the configuration shows from then on. */
   #change(primary: PrimaryAddress | undefined, settings: Pick<ConfigValues, 'replicaof'> | undefined, asksToLead?: FollowerParts['asksToLead']): Promise<void> {
-    const former = this.#follower;
+    const former = this.follower;
     const follower = primary === undefined ? undefined : new Follower({
       host: this.#host, history: this.history, feed: this.#feed, primary, asksToLead, hasLed: former === undefined && primary.source === undefined, onChange: () => this.#tellDoor(),
       sync: this.sync.isOn && primary.source === undefined ? this.sync.replica : undefined,
     });
-    const before = this.#settled;
+    const changed = this.#role.change(follower, asksToLead);
     Object.assign(this.#host.config.values, settings);
-    this.#follower = follower;
-    this.#isSettled = false;
-    let hasLeft = false;
-    const carryOut = async (): Promise<void> => {
-      if (!hasLeft) this.sync.leaveRole();
-      hasLeft = true;
-      await this.#carryOut({ before, former, follower, asksToLead });
-    };
-    this.#settled = carryOut().catch(async (error: unknown) => {
-      this.#host.noteDefect('a change of place in replication', error);
-      this.history.isExact = false;
-      this.#feed.end();
-      await carryOut();
+    return changed;
+  }
+
+  #leaveRole(): void {
+    this.sync.leaveRole();
+    this.#tellDoor();
+    if (this.isReplica) this.#host.stopWaits(errors.becomesReplica);
+  }
+
+  #newStream(): Promise<ShardStream> {
+    const { history } = this;
+    return ShardStream.open(this.#host, {
+      append: (source, offset, length) => this.#feed.append(source, offset, length),
+      get position() { return history.offset; },
     });
-    return this.#settled;
-  }
-
-  async #carryOut({ before, former, follower, asksToLead }: Change): Promise<void> {
-    this.#tellDoor();
-    if (follower !== undefined) this.#host.stopWaits(errors.becomesReplica);
-    await before;
-    await former?.stop();
-    // Replicas may go on with the data that comes, but have to connect again and ask for that.
-    this.#feed.disconnectAll();
-    if (follower === undefined) await this.#begin();
-    else await this.#endStream();
-    if (follower !== undefined) this.history.follow(this.#intake.counts.full + this.#intake.counts.continued > 0);
-    if (this.#follower !== follower) return;
-    if (asksToLead !== undefined && this.history.offset > asksToLead.knownOffset) {
-      asksToLead.onAnswer('clients wrote something that it does not have');
-      return;
-    }
-    if (follower?.primary.isIdle !== true) follower?.start();
-    this.#isSettled = true;
-    this.#tellDoor();
-  }
-
-  /**
-   * Begins to lead. A node that was a replica goes on with the numbering of the stream that it followed, so that other replicas
-   * can continue with it.
-   */
-  async #begin(): Promise<void> {
-    if (!this.history.isExact) this.#feed.end();
-    if (this.history.isExact || this.sync.isOn) await this.#openStream();
-  }
-
-  async #openStream(): Promise<void> {
-    await this.#closing;
-    if (this.#stream !== undefined) return;
-    this.#opening ??= (async () => {
-      const { history } = this;
-      history.lead();
-      this.#feed.begin();
-      this.#stream = await ShardStream.open(this.#host, {
-        append: (source, offset, length) => this.#feed.append(source, offset, length),
-        get position() { return history.offset; },
-      });
-    })().finally(() => { this.#opening = undefined; });
-    await this.#opening;
-  }
-
-  /** Closes the stream. Whoever needs it meanwhile waits, and gets a new one. */
-  async #endStream(): Promise<void> {
-    await this.#opening;
-    if (this.#stream === undefined) return;
-    this.#closing ??= (async () => {
-      await this.#stream!.close();
-      this.#stream = undefined;
-    })().finally(() => { this.#closing = undefined; });
-    await this.#closing;
   }
 
   /** Frees the backlog after nobody has asked for the stream for a long time. */
@@ -422,44 +356,22 @@ export class Replication implements Commands, StreamSource {
    * stream goes on.
    */
   async beginAnew(): Promise<void> {
-    if (this.isReplica) return;
-    this.history.isExact = false;
-    this.#feed.end();
-    await this.#endStream();
+    if (!this.isReplica) await this.#role.discardStream();
   }
 
   // These methods are StreamSource, which backups use too.
 
   async atMoment<T>(hold: (position: number) => void, action: (db: number) => T): Promise<T> {
-    const { history } = this;
-    // A change of role may close the stream as soon as it is open, and shards mark a closed stream no more.
-    do {
-      // The offset of a former primary lags behind its data until its own stream has ended.
-      if (this.#follower !== undefined && (this.#stream ?? this.#opening) !== undefined) await this.#settled;
-      if (this.#follower !== undefined) {
-        return await this.#follower.atRest(() => {
-          hold(history.offset);
-          return action(history.db);
-        });
-      }
-      await (this.#closing ?? this.#openStream());
-    } while (this.#stream === undefined || this.#closing !== undefined);
-    const marked = this.#stream.mark(hold);
-    const result = action(0);
-    await marked;
-    // Readers get everything that comes before the moment now.
-    this.#feed.pump();
-    return result;
+    return await this.#role.atMoment(hold, action);
   }
 
   async atRest(): Promise<void> {
-    await this.#follower?.atRest(() => undefined);
+    await this.follower?.atRest(() => undefined);
   }
 
   async beginSnapshot<T>(begin: (options: PlaceOptions) => T): Promise<T> {
-    const isCounted = this.#follower === undefined ? this.#stream !== undefined : !this.#follower.isTakingOver;
     const withReach = (options: PlaceOptions): T => begin({ ...options, aux: { ...options.aux, ...this.sync.reach.facts } });
-    return this.history.isExact && isCounted ? await beginAtPlace(this.#host, this, withReach) : withReach({});
+    return this.history.isExact && this.#role.countsChanges ? await beginAtPlace(this.#host, this, withReach) : withReach({});
   }
 
   addReader(reader: StreamReader): void {
@@ -468,6 +380,10 @@ export class Replication implements Commands, StreamSource {
 
   removeReader(reader: StreamReader): void {
     this.#feed.removeReader(reader);
+  }
+
+  #hasOwnStream(): boolean {
+    return this.#role.stream !== undefined && !this.isReplica;
   }
 
   #replicaFor(client: Client): Replica {
@@ -487,10 +403,10 @@ export class Replication implements Commands, StreamSource {
   /** Tells the door what clients may do. */
   #tellDoor(): void {
     const { clock, config } = this.#host;
-    const follower = this.#follower;
+    const follower = this.follower;
     tellDoor(this.#host, {
       isReplica: follower !== undefined,
-      isFollowing: follower !== undefined || !this.#isSettled,
+      isFollowing: follower !== undefined || !this.#role.isReached,
       isCutOff: follower?.isConnected === false,
       goodCount: goodReplicaCount(config.values, this.#feed.figures(), clock.now()),
       sync: this.sync,

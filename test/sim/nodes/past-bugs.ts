@@ -73,7 +73,7 @@ export const pastBugs: Record<string, PastBug> = {
   },
   'stop-hangs-after-a-handover': {
     fix: 'dd88b70f', topology: 'group', faults: ['SIGTERM', 'stalled thread'], needs: (plan) => plan.directives['appendonly'] === 'no',
-    patches: [['src/server/replication/replication.ts', 'return this.#closing ?? ', 'return ']],
+    patches: [['src/server/replication/role.ts', "return state.kind === 'closing' ?", 'return false ?']],
   },
   'import-never-answers-its-source': {
     fix: 'f9155bb7', topology: 'cluster', faults: ['slot moved whole', 'CLUSTER FAILOVER'],
