@@ -21,8 +21,8 @@ export interface DefinitionCodec {
 /** The auxiliary field with the version of the definitions. Redis passes over it. */
 export const versionFact = 'tessera-indexes-version';
 
-/** A module's data says whether it stands before or behind the keys. */
-const beforeKeys = 1;
+/** A module's record is marked as one from before or from behind the keys. Redis goes by the mark, wherever the record stands. */
+const [beforeKeys, behindKeys] = [1, 2];
 
 export function isDefinitionsId(id: bigint): boolean {
   const version = moduleVersion(id);
@@ -34,22 +34,31 @@ export function isDefinitionEffect(name: string): boolean {
   return indexFacts?.effects.includes(name) === true;
 }
 
-/** Writes data of modules, each behind `opcode`. */
+/**
+ * Writes data of modules, each behind `opcode`. Dictionaries have two records in Redis: an empty one, and one that is marked as behind the keys.
+ * Earlier releases of Tessera read them only from the first.
+ */
 export function writeDefinitions(writer: RdbWriter, opcode: number, definitions: readonly StoredDefinition[]): void {
-  loadIndexCode<DefinitionCodec>().write(definitions, (name, version, fill) => {
+  const writeRecord = (id: bigint, mark: number, fill?: (items: ModuleWriter) => void): void => {
     const items = new ModuleWriter(writer);
     writer.byte(opcode);
-    writer.count64(moduleId(name, version));
-    items.unsigned(beforeKeys);
-    fill(items);
+    writer.count64(id);
+    items.unsigned(mark);
+    fill?.(items);
     writer.count(0);
+  };
+  loadIndexCode<DefinitionCodec>().write(definitions, (name, version, fill) => {
+    const isBehind = name === indexFacts!.dictionaries.name && writer.dialect !== 'tessera';
+    if (isBehind) writeRecord(moduleId(name, version), beforeKeys);
+    writeRecord(moduleId(name, version), isBehind ? behindKeys : beforeKeys, fill);
   });
 }
 
-/** Reads what follows the module's id. */
+/** Reads what follows the module's id, whatever its mark is. A record may be empty. */
 export function readDefinitions(reader: RdbReader, id: bigint, onLeftOut: (what: string) => void): StoredDefinition[] {
   const items = new ModuleReader(reader, moduleVersion(id));
-  return items.unsigned() === beforeKeys ? loadIndexCode<DefinitionCodec>().read(moduleName(id), items, onLeftOut) : [];
+  items.unsigned();
+  return items.isAtEnd ? [] : loadIndexCode<DefinitionCodec>().read(moduleName(id), items, onLeftOut);
 }
 
 export function commandsOfDefinitions(definitions: readonly StoredDefinition[], version: string): (readonly string[])[] {

@@ -54,6 +54,11 @@ export class ModuleReader {
     this.version = version;
   }
 
+  /** Whether the mark that ends the items comes next. */
+  get isAtEnd(): boolean {
+    return this.rdb.bytes[this.rdb.pos] === 0;
+  }
+
   /** Reads an integer, which has to be below 2^53. */
   unsigned(): number {
     this.#expect(numberMark);

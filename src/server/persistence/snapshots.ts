@@ -58,7 +58,7 @@ export interface SnapshotOptions {
   /** Whether the file has commands that make the keys, as append-only files may have. */
   readonly isCommands?: boolean;
   /** Who reads the file, where a value needs a newer type: Redis by default. */
-  readonly dialect?: 'redis' | 'valkey';
+  readonly dialect?: SnapshotHandle['dialect'];
 }
 
 export class Snapshots {
