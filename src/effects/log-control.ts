@@ -10,6 +10,7 @@
  *               22   errno of what keeps the files from holding what is in memory, 0 = they do
  *               23   1 while a restart would take the files for all that replies have shown
  *               24   1 while a timer or a replica's answer will wake the main thread, so that the stream need not
+ *               25   errno of a failed sync after which a file may have a hole, 0 = none
  *               32…  file-keeper.ts
  */
 import { FileKeeper } from './file-keeper.ts';
@@ -28,6 +29,7 @@ const slowSyncsWord = 21;
 const staleWord = 22;
 const trustedWord = 23;
 const polledWord = 24;
+const holeWord = 25;
 const firstKeeperWord = 32;
 const wordCount = firstKeeperWord + FileKeeper.wordCount;
 
@@ -67,6 +69,15 @@ export class LogControl {
 
   setStale(errno: number): void {
     Atomics.store(this.#words, staleWord, errno);
+  }
+
+  /** errno of a failed sync whose bytes the log thread cannot write again, so that the files have to be rewritten; 0 = none. */
+  get holeError(): number {
+    return Atomics.load(this.#words, holeWord);
+  }
+
+  setHoleError(errno: number): void {
+    Atomics.store(this.#words, holeWord, errno);
   }
 
   /** errno of the reason for which writes are refused; 0 = none. */

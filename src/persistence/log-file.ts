@@ -4,7 +4,8 @@
  * over.
  *
  * Room in the ring is given back when the bytes are in the file. With `retain` it is given back when they are durable: if a sync
- * fails, the operating system may have dropped the pages, so the bytes since the last good sync are written again.
+ * fails, the operating system may have dropped the pages, so the bytes since the last good sync are written again. If the ring no longer
+ * has them, the file may have a hole that no later sync reports. Nothing in it counts as durable from then on.
  *
  * While the executing threads write (effects/file-keeper.ts), this class only opens and syncs files.
  */
@@ -19,6 +20,8 @@ const noFile = -1;
 
 export class LogFile {
   readonly log: EffectLog;
+  /** errno of the failed sync that may have left a hole in the file; 0 = none. It stands until the log ends. */
+  holeErrno = 0;
   readonly #files: Files;
   readonly #pathOf: (generation: number, sequence: number) => string;
   /** The file's path; undefined while the log goes nowhere. */
@@ -63,17 +66,19 @@ export class LogFile {
   write(target: number, retain: boolean): void {
     const { log } = this;
     if (!log.isSwitched && ((target - log.words[LogWord.switchPosition]!) | 0) >= 0) this.#switch(retain);
-    this.#writeUpTo(target, retain);
-    if (!retain) this.#giveBack();
+    const awaitsSync = retain && this.holeErrno === 0;
+    this.#writeUpTo(target, awaitsSync);
+    if (!awaitsSync) this.#giveBack();
   }
 
   /** Makes durable all that is written, but does not publish that yet. Throws what the file system throws. */
   sync(): void {
-    if (!this.isUnsynced) return;
+    if (!this.isUnsynced || this.holeErrno !== 0) return;
     try {
       this.#files.sync(this.#file);
     } catch (error) {
       this.follow();
+      if (this.isUnsynced) this.holeErrno = Math.abs((error as NodeJS.ErrnoException).errno ?? 0);
       throw error;
     }
     this.#durablePosition = this.#position;
@@ -120,6 +125,10 @@ export class LogFile {
     const { [LogWord.switchPosition]: boundary, [LogWord.fileGeneration]: generation, [LogWord.fileSequence]: sequence } = log.words;
     if (sequence === 0) {
       this.#endLog(boundary!);
+    } else if (this.holeErrno !== 0) {
+      // A start takes a hole for a torn end only in the last file, so the log stays in this one until it ends.
+      log.setSwitched();
+      return;
     } else {
       this.#writeUpTo(boundary!, retain);
       this.sync();
@@ -139,6 +148,7 @@ export class LogFile {
       this.#writeUpTo(boundary, false);
       this.sync();
     });
+    this.holeErrno = 0;
     this.#position = boundary;
     this.#durablePosition = boundary;
     this.#giveBack();

@@ -6,8 +6,8 @@
  *
  * A write or sync that fails is tried again in the next round, from where it stopped; the error stands
  * in the control block meanwhile, and the door answers writes with it. Under `always` the log keeps what
- * is not durable, so that it can be written again after a failed sync. Under the other policies a sync
- * that succeeds after one that failed is believed, as Redis does.
+ * is not durable, so that it can be written again after a failed sync. Under the other policies the error of
+ * a sync stands until the main thread ends the logs, to write the files anew from memory.
  */
 import type { Logger } from '../base/logger.ts';
 import { type Loop, loopEnd } from '../base/loop.ts';
@@ -172,14 +172,17 @@ export class LogWriter implements Loop {
     return errno;
   }
 
-  #setError(errno: number): void {
+  #setError(errnoOfRound: number): void {
     const { control, logger, onProgress } = this.#parts;
+    const holeErrno = this.#files.find((file) => file.holeErrno !== 0)?.holeErrno ?? 0;
+    const errno = errnoOfRound || holeErrno;
+    control.setHoleError(holeErrno);
     const before = control.error;
     if (errno === before) return;
     control.setError(errno);
     if (errno !== 0) logger.warning(`Error writing to the AOF file: ${errnoText(errno)}`);
     else if (this.#files.some((file) => file.isOn)) logger.notice('AOF write error looks solved, writes are accepted again');
-    else logger.warning('The AOF files lack the last writes: logging has ended while they could not be written');
+    else if (control.staleError === 0) logger.warning('The AOF files lack the last writes: logging has ended while they could not be written');
     onProgress();
   }
 

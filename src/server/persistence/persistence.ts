@@ -135,6 +135,8 @@ export class Persistence {
     }
     logControl.setPolicy(config.values.appendfsync);
     if (!isDurable()) throw new PersistenceError(failure!);
+    // Logs that have been ended meanwhile look durable.
+    if (logControl.staleError !== 0) throw new PersistenceError(unsavedError(logControl));
   }
 
   /** Ends the background work that needs the shards: backups, compaction, and snapshots that are under way. */
@@ -209,6 +211,12 @@ export class Persistence {
 
   async #rebase(): Promise<void> {
     if (!this.isOn) return;
+    const { holeError } = this.#server.logControl;
+    if (holeError !== 0) {
+      this.#logger.warning('A failed sync may have left a hole in the append only files. Writes are refused until they are rewritten');
+      this.#setStale(holeError);
+      await this.#endLogs();
+    }
     try {
       await this.#beginGeneration();
       this.#setStale(0);
@@ -252,7 +260,7 @@ export class Persistence {
     const { clock, door, logControl, observer: { logSizes } } = this.#server;
     this.logLengths?.now();
     if (door.loading) return;
-    if (logControl.staleError !== 0) return void this.#retry();
+    if (logControl.staleError !== 0 || logControl.holeError !== 0) return void this.#retry();
     const nowMs = clock.now();
     this.backup.everySecond(nowMs);
     this.saves.saveIfDue(nowMs);

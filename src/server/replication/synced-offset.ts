@@ -32,6 +32,8 @@ export class SyncedOffset {
   }
 
   #isKept({ positions }: Moment): boolean {
+    // Logs that have been ended after a failure look durable.
+    if (this.#logs[0]!.control.staleError !== 0) return false;
     return positions.every((position, shard) => ((this.#logs[shard]!.durable - position) | 0) >= 0);
   }
 }

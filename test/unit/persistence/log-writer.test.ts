@@ -186,6 +186,26 @@ describe('a log writer whose disk fails', () => {
     expect(rig.control.error).toBe(0);
   });
 
+  test.each(['everysec', 'no', 'always'] as const)('believes no sync under %s after one that failed under everysec', (policy) => {
+    const rig = LogRig.fresh(1, 'everysec');
+    const [log] = rig.logs as [EffectLog];
+    rig.set(0, 'a', '1');
+    rig.nowMs = 1000;
+    rig.files.faults.fail = (operation) => (operation === 'sync' ? 'EIO' : undefined);
+    rig.logWriter.round();
+    delete rig.files.faults.fail;
+    rig.control.setPolicy(policy);
+    rig.files.put(incrementPath(0, 1, 2), Buffer.from(''));
+    log.switchFile(1, 2);
+    rig.set(0, 'b', 'x'.repeat(3 * log.capacityBytes));
+    rig.nowMs = 5000;
+    rig.logWriter.round();
+    expect([rig.control.error, rig.control.holeError, log.durable, rig.content(0, 2)]).toEqual([EIO, EIO, 0, '']);
+    log.switchFile(0, 0);
+    rig.logWriter.round();
+    expect([rig.control.error, rig.control.holeError]).toEqual([0, 0]);
+  });
+
   test('at the stop gives up after a while and says what is missing', () => {
     const rig = LogRig.fresh(1, 'everysec');
     rig.files.faults.fail = (operation) => {
