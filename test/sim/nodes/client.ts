@@ -111,7 +111,8 @@ export class Client {
     const { connection } = link;
     const wasInEpisode = world.isInEpisode;
     const leaves = !world.isCalm && scheduler.chance(0.02);
-    connection.send(leaves && scheduler.chance(0.5) ? bytes.subarray(0, scheduler.random.below(bytes.length)) : bytes);
+    const isStepwise = world.plan.pipelineMax === 1 && !leaves && !confirms && requests.length === 1;
+    if (!isStepwise) connection.send(leaves && scheduler.chance(0.5) ? bytes.subarray(0, scheduler.random.below(bytes.length)) : bytes);
     if (leaves) {
       scheduler.count('client that leaves early');
       scheduler.after(scheduler.spread(0.01, 5), () => connection.close());
@@ -120,7 +121,7 @@ export class Client {
     const first = yield* replies(connection, role.length + preface.length);
     const errors: string[] = [];
     for (const [i, request] of requests.entries()) {
-      const own = yield* replies(connection, request.commands.length);
+      const own = yield* isStepwise ? oneByOne(connection, request.commands) : replies(connection, request.commands.length);
       if (own === undefined) break;
       errors.push(this.#finish(operations[i]!, request, own));
       link.cache?.note(operations[i]!);
@@ -149,7 +150,9 @@ export class Client {
     const error = last instanceof ReplyError ? own.find((reply) => reply instanceof ReplyError)!.text : '';
     operation.answeredMs = this.#world.nowMs;
     operation.outcome = error === '' ? 'done' : 'refused';
-    if (error === '') request.read(last);
+    if (request.watched !== undefined && last === null) Object.assign(operation, { outcome: 'refused', abortedBy: request.watched });
+    else if (error === '') request.read(last, own);
+    else if (error.startsWith('OOM ') && this.#world.plan.evictionPolicy !== undefined) this.#world.reach('a write is refused at maxmemory');
     else if (!refusal.test(error)) fail('replies', `${request.commands.at(-1)![0]} is answered with ${error}: ${describe(operation)}`);
     return error;
   }
@@ -174,6 +177,13 @@ export class Client {
     cache?.close();
     this.#links.delete(node);
   }
+}
+
+/** Sends each command when the one before is answered. Returns undefined if the connection ends before the last reply. */
+function* oneByOne(connection: Connection, commands: readonly Words[]): Task<Reply[] | undefined> {
+  const all: Reply[] = [];
+  for (const words of commands) all.push(...yield* connection.call([words]));
+  return all.length === commands.length ? all : undefined;
 }
 
 /** Returns the next replies, or undefined if the connection ends before the last. */

@@ -1,5 +1,4 @@
 /** The connection of a client or an operator. It has no timeout: a request that is never answered keeps it waiting, and the seed fails. */
-import { encodeWords } from '../../../src/protocol/encode-request.ts';
 import { decodeReply, findReplyEnd, type Reply } from '../../support/resp-reply.ts';
 import type { Endpoint } from '../platform/network.ts';
 import type { Task, World } from './world.ts';
@@ -14,7 +13,12 @@ export const noForwarding: Words = ['CLIENT', 'CAPA', 'redirect'];
 const pushMark = '>'.charCodeAt(0);
 
 export function encodeAll(commands: readonly Words[]): Buffer {
-  return Buffer.concat(commands.map((words) => encodeWords(words.map(String))));
+  let text = '';
+  for (const words of commands) {
+    text += `*${words.length}\r\n`;
+    for (const word of words) text += `$${Buffer.byteLength(String(word))}\r\n${word}\r\n`;
+  }
+  return Buffer.from(text);
 }
 
 export class Connection {

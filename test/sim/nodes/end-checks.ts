@@ -2,7 +2,9 @@
 import { fail } from '../violation.ts';
 import { Client } from './client.ts';
 import { clientIp } from './connection.ts';
+import { checkHistory, type Views } from './history.ts';
 import type { Node } from './node.ts';
+import type { Observations } from './observations.ts';
 import { ownerOf, type Pair, settle, slotOf } from './operator.ts';
 import { drawThreads } from './plan.ts';
 import type { Requests } from './requests.ts';
@@ -26,6 +28,14 @@ export function* readEnds(world: World, requests: Requests): Task<Map<string, re
   }
   client.close();
   return ends;
+}
+
+/** Checks the history and what listeners were sent, and forgets the operations. */
+export function checkOperations(world: World, ends: ReadonlyMap<string, readonly string[]>, observations: Observations, views: Views): void {
+  const operations = world.operations.splice(0);
+  world.counts.operations += operations.length;
+  world.counts.checked += checkHistory(operations, world.losses, ends, { ...views, observe: (order) => observations.check(operations, ends, order) });
+  for (const [kind, count] of Object.entries(observations.counts)) world.scheduler.count(`${kind} that were checked`, count);
 }
 
 /** Replicas have what their primaries have, and in a cluster only the owner of a slot serves it. */

@@ -12,9 +12,10 @@ export interface Step {
   /**
    * `append` and `read` are for strings and lists that only grow, `add` and `count` for counters, `swap`, `set` and `get` for registers.
    * `push` adds to a queue, and `pop` moves its first element to the end of the list `<key>:done`.
+   * `give` adds a job to a list, and `take` pops one from the first of several lists that has any (jobs.ts).
    * `publish` sends a message to the channel that is its key, and `notify` writes a key of its own to cause keyspace events.
    */
-  readonly kind: 'append' | 'read' | 'add' | 'count' | 'swap' | 'set' | 'get' | 'push' | 'pop' | 'publish' | 'notify';
+  readonly kind: 'append' | 'read' | 'add' | 'count' | 'swap' | 'set' | 'get' | 'push' | 'pop' | 'give' | 'take' | 'publish' | 'notify';
   readonly key: string;
   /** What it writes. */
   readonly token?: string;
@@ -31,6 +32,8 @@ export interface Operation {
   /** Infinity without a reply. */
   answeredMs: number;
   outcome: 'done' | 'refused' | 'unknown';
+  /** The keys that it has watched, if EXEC has said that one of them has changed. */
+  abortedBy?: readonly string[] | undefined;
   /** The kind of loss that it is confirmed to survive. */
   survives?: Loss['kind'];
   /** Whether it can only have failed because the connection ended before it was executed. */
@@ -54,6 +57,8 @@ export interface Order {
 export interface Views {
   /** The orders in which replicas have got tokens. */
   readonly streams?: readonly (readonly string[])[];
+  /** Adds what holds for every observer. */
+  readonly constrain?: (order: Order) => void;
   /** Adds what subscribers and their kind know. Where no client has ordered two writes, they may see another order than replicas do. */
   readonly observe?: (order: Order) => void;
 }
@@ -76,7 +81,7 @@ type Use = readonly [operation: Operation, step: Step];
 
 /** `ends` are the tokens that each growing key has in the end. Returns the number of operations whose replies were checked. */
 export function checkHistory(
-  operations: readonly Operation[], losses: readonly Loss[], ends: ReadonlyMap<string, readonly string[]>, { streams = [], observe }: Views = {},
+  operations: readonly Operation[], losses: readonly Loss[], ends: ReadonlyMap<string, readonly string[]>, { streams = [], constrain, observe }: Views = {},
 ): number {
   const trusted = new Set(operations.filter((operation) => operation.outcome === 'done' && !losses.some((loss) => concerns(loss, operation))));
   const history = new History(trusted);
@@ -86,10 +91,11 @@ export function checkHistory(
     if (kind === 'append' || kind === 'read') history.addGrowing(key, ofKey, ends.get(key)!);
     else if (kind === 'push' || kind === 'pop') history.addQueue(key, ofKey, ends.get(`${key}:done`)!, ends.get(key)!);
     else if (kind === 'add' || kind === 'count') history.addCounter(key, ofKey);
-    else if (kind !== 'publish' && kind !== 'notify') history.addRegister(key, ofKey);
+    else if (kind === 'swap' || kind === 'set' || kind === 'get') history.addRegister(key, ofKey);
   }
   const effective = operations.filter(({ outcome }) => outcome !== 'refused');
   history.addTime(effective);
+  constrain?.(history);
   const observed = history.copy();
   history.addStreams(uses, streams);
   checkWhole(effective, history.kept, losses);

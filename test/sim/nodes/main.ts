@@ -4,6 +4,8 @@
  *   npm run sim -- --seed 1 --runs 500        plays the seeds 1 to 500, and prints how often each fault has happened
  *   npm run sim -- --seed 17 --runs 1 --trace prints all that happens in one
  *   --topology NAME                           single, pair, cluster, sync-cluster or group, instead of the one that each seed draws
+ *   --topology steady                         one node with 4 doors and 16 shards that stays up, under the commands of applications
+ *   --rounds 30                               the length of a steady seed; a round has about 1,000 operations
  *   --faults 'kill -9,BGSAVE'                 these alone (faults.ts)
  *   --with doors,caches                       only seeds that have all these: doors, subscribers, caches, monitors, forwarding
  *   --jobs 2                                  plays in so many processes at a time, of up to 7 GB each
@@ -34,6 +36,7 @@ import { type PastBug, pastBugs } from './past-bugs.ts';
 import { drawPlan, features, topologies, type Topology } from './plan.ts';
 import type { Outcome } from './play.ts';
 import { Simulator } from './simulator.ts';
+import { steadyFaults } from './steady.ts';
 
 const traceLinesMax = 40;
 const progressSeeds = 50;
@@ -66,20 +69,22 @@ const { values } = toolOptions(import.meta.filename, {
     twice: { type: 'boolean', default: false },
     coverage: { type: 'boolean', default: false },
     bug: { type: 'string' },
+    rounds: { type: 'string', default: '30' },
     rest: { type: 'string', default: '0' },
   },
 });
 const [firstSeed, runCount, restMs] = [wholeNumber('seed', 0), wholeNumber('runs', 1), 1000 * wholeNumber('rest', 0)];
-const jobCount = wholeNumber('jobs', 1);
+const [jobCount, roundCount] = [wholeNumber('jobs', 1), wholeNumber('rounds', 1)];
 const endMs = values.minutes === undefined ? Infinity : 60_000 * Number(values.minutes);
 if (!(endMs > 0)) refuse(`--minutes ${values.minutes} is not a number above 0`);
-const topology = values.topology === undefined ? undefined : oneOf('topology', values.topology, topologies);
+const topology = values.topology === undefined ? undefined : oneOf('topology', values.topology, [...topologies, 'steady'] as const);
 const wantedFaults = values.faults?.split(',').map((fault) => oneOf('faults', fault, faults.map(({ name }) => name)));
 const wantedFeatures = values.with?.split(',').map((name) => features[oneOf('with', name, Object.keys(features) as (keyof typeof features)[])]) ?? [];
 const possible = topologies.filter((each) => faults.every((fault) => wantedFaults?.includes(fault.name) !== true || (fault.topologies?.includes(each) ?? true)));
 if (possible.length === 0) refuse('no topology has all these faults');
-if (topology !== undefined && !possible.includes(topology)) refuse(`these faults need --topology ${possible.join(' or ')}`);
-if (wantedFeatures.includes(features.forwarding) && (topology === 'single' || topology === 'pair')) refuse('forwarding needs a cluster or a group');
+if (topology === 'steady') wantedFaults?.forEach((fault) => oneOf('faults', fault, steadyFaults));
+else if (topology !== undefined && !possible.includes(topology)) refuse(`these faults need --topology ${possible.join(' or ')}`);
+if (wantedFeatures.includes(features.forwarding) && ['single', 'pair', 'steady'].includes(topology!)) refuse('forwarding needs a cluster or a group');
 const bugs = { ...pastBugs, ...brokenRules };
 if (values.bug === 'all' || values.bug === 'rules') findBugs(Object.keys(values.bug === 'all' ? pastBugs : brokenRules));
 else if (values.bug !== undefined || values.coverage || (runCount <= partSeeds && jobCount === 1)) await run();
@@ -94,7 +99,7 @@ async function run(): Promise<void> {
   for (const seed of seedsFor(bug).take(runCount)) {
     if (performance.now() > endMs) break;
     playedCount++;
-    const options = { topology: topology ?? bug?.topology ?? topologyForFaults(seed), faults: wantedFaults ?? bug?.faults, restMs };
+    const options = { topology: topology ?? bug?.topology ?? topologyForFaults(seed), faults: wantedFaults ?? bug?.faults, restMs, roundCount };
     const outcome = await simulator.play(seed, options);
     const differs = values.twice && (await simulator.play(seed, options)).digest !== outcome.digest;
     const failure = differs ? new Error('the same seed gives another trace') : outcome.failure;
@@ -156,7 +161,8 @@ function explain(seed: number, outcome: Outcome): void {
   if (!values.trace && !values['keep-going']) console.log(outcome.trace.filter((line) => !/^ *[\d.]+ ([cms]\d[\d.]*|last) /.test(line)).slice(-traceLinesMax).join('\n'));
   console.log(`seed ${seed} (${outcome.topology}): ${textOf(outcome.failure)}`);
   const options = (['topology', 'faults', 'bug'] as const).map((name) => (values[name] === undefined ? '' : ` --${name} '${values[name]}'`)).join('');
-  if (!values['keep-going']) console.log(`the whole trace: npm run sim -- --seed ${seed} --runs 1 --trace${options}${restMs > 0 ? ` --rest ${values.rest}` : ''}`);
+  const length = outcome.topology === 'steady' ? ` --rounds ${roundCount}` : restMs > 0 ? ` --rest ${values.rest}` : '';
+  if (!values['keep-going']) console.log(`the whole trace: npm run sim -- --seed ${seed} --runs 1 --trace${options}${length}`);
 }
 
 function cpuSeconds(): number {
@@ -168,7 +174,7 @@ function textOf(failure: unknown): string {
   return failure instanceof Violation ? failure.message : (failure as Error).stack ?? String(failure);
 }
 
-function wholeNumber(name: 'seed' | 'runs' | 'rest' | 'jobs', least: number): number {
+function wholeNumber(name: 'seed' | 'runs' | 'rest' | 'jobs' | 'rounds', least: number): number {
   const text = values[name];
   if (!/^\d{1,10}$/.test(text) || Number(text) < least) refuse(`--${name} ${text} is not a whole number of at least ${least}`);
   return Number(text);

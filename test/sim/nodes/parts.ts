@@ -2,6 +2,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
+import { markedStates, statePrefix } from '../platform/rare-states.ts';
+import { seenStates } from './seen-states.ts';
 
 export const partSeeds = 100;
 
@@ -18,11 +20,14 @@ export class Totals {
   read(line: string): boolean {
     const [, count, name] = /^ *(\d+) {2}(\S.*)/.exec(line) ?? [];
     if (name !== undefined) this.add(name, Number(count));
-    return name !== undefined;
+    return name !== undefined || /^(never reached|speed): /.test(line);
   }
 
   print(): void {
     for (const name of [...this.#counts.keys()].toSorted()) console.log(`${Math.round(this.#counts.get(name)!).toString().padStart(9)}  ${name}`);
+    for (const state of [...seenStates, ...markedStates()]) if (!this.#counts.has(statePrefix + state)) console.log(`never reached: ${state}`);
+    const speed = this.#counts.get('operations whose replies were checked')! / this.#counts.get('seconds of CPU time')!;
+    if (speed > 0) console.log(`speed: ${speed.toFixed(0)} checked operations a CPU second`);
   }
 }
 

@@ -6,10 +6,14 @@ import type { Scheduler } from '../platform/scheduler.ts';
 export const topologies = ['single', 'pair', 'cluster', 'sync-cluster', 'group'] as const;
 export type Topology = (typeof topologies)[number];
 
+/** `steady` is a single node with many threads that stays up (steady.ts). */
+export type Mode = Topology | 'steady';
+
 export type Directives = Record<string, string | number>;
 
 export interface Plan {
   readonly topology: Topology;
+  readonly isSteady: boolean;
   readonly isCluster: boolean;
   /** Whether replication is synchronous, so that no failover may lose an answered write. */
   readonly isSynchronous: boolean;
@@ -25,6 +29,9 @@ export interface Plan {
   /** The prefixes of keys. A command stays within one, which in a cluster is a hash tag. */
   readonly groups: readonly string[];
   readonly clientCount: number;
+  /** The number of strings, of lists and so on in each group. At most 10. */
+  readonly keysOfKind: number;
+  /** With 1, clients wait for each reply, also within a transaction. */
   readonly pipelineMax: number;
   /** Whether each pipeline is a read and then a write, which ties the orders of two shards together. */
   readonly isChained: boolean;
@@ -36,6 +43,8 @@ export interface Plan {
   readonly episodeCount: number;
   readonly preemptEvery: number;
   readonly isCold: boolean;
+  /** The policy while clients write at `maxmemory`; undefined if they stay below it. */
+  readonly evictionPolicy?: string | undefined;
   /** Whether one more client reads from replicas. */
   readonly readsReplicas: boolean;
   /** Whether a tool follows the stream for replicas. */
@@ -72,7 +81,8 @@ export const features = {
 
 const [kilobyte, megabyte] = [2 ** 10, 2 ** 20];
 
-export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Plan {
+export function drawPlan(scheduler: Scheduler, wanted: Mode | undefined): Plan {
+  if (wanted === 'steady') return drawSteadyPlan(scheduler);
   const pick = <Item>(...items: Item[]): Item => scheduler.pick(items);
   const drawn = pick<Topology>('single', 'single', 'single', 'single', 'pair', 'pair', 'cluster', 'sync-cluster', 'group', 'group');
   const topology = wanted ?? drawn;
@@ -112,6 +122,7 @@ export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Pl
   };
   return {
     topology,
+    isSteady: false,
     isCluster,
     isSynchronous,
     nodeCount,
@@ -130,10 +141,12 @@ export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Pl
       spoolBytes: pick(kilobyte, 16 * megabyte),
       walkStepBytes: pick(256, 64 * kilobyte),
       streamLogBytes,
+      calmSamples: 150,
       migrationWindowBytes: pick(4, 128) * kilobyte,
     },
     groups: isCluster ? ['{a}', '{b}', '{c}', '{d}', '{f}'] : [''],
     clientCount: 2 + scheduler.random.below(5),
+    keysOfKind: 2,
     pipelineMax: pick(3, 8, 16),
     isChained: scheduler.chance(0.12),
     hasLastingNoise: scheduler.chance(0.45),
@@ -153,8 +166,61 @@ export function drawPlan(scheduler: Scheduler, wanted: Topology | undefined): Pl
   };
 }
 
+/** The listeners of this plan are the most that a round has. */
+function drawSteadyPlan(scheduler: Scheduler): Plan {
+  const plan = drawPlan(scheduler, 'single');
+  const hasListeners = scheduler.chance(0.65);
+  const { 'cold-directory': _, ...directives } = plan.directives;
+  // A thread that waits for room in a small buffer causes inversions (platform/scheduler.ts).
+  const logBytes = 2 * megabyte;
+  return {
+    ...plan,
+    isSteady: true,
+    directives: { ...directives, appendonly: scheduler.pick(['yes', 'no', 'no']), 'auto-aof-rewrite-min-size': '64mb', maxmemory: 0, databases: 3 },
+    sizes: {
+      ...plan.sizes,
+      effectLogBytes: logBytes,
+      streamLogBytes: logBytes,
+      doorEffectBytes: logBytes / 2,
+      replyRingBytes: 2 * megabyte,
+      // Simulated threads have no load, so the doors would end.
+      calmSamples: 10_000,
+    },
+    isCold: false,
+    isWatched: scheduler.chance(0.3),
+    subscriberCount: hasListeners ? 4 : 0,
+    cachingCount: hasListeners ? 4 : 0,
+    isMonitored: hasListeners,
+    doorChance: 1,
+  };
+}
+
+/** Returns the plan for one round of a steady seed. A new prefix puts the keys into other shards, and a hash tag all into one. */
+export function drawRound(scheduler: Scheduler, plan: Plan): Plan {
+  const pick = <Item>(...items: Item[]): Item => scheduler.pick(items);
+  const [name, subscriberCount] = [`r${scheduler.random.below(1000)}`, scheduler.random.below(plan.subscriberCount + 1)];
+  const pipelineMax = pick(1, 4, 8, 16, 16, 32, 32, 100);
+  return {
+    ...plan,
+    groups: [scheduler.chance(0.1) ? `{${name}}` : `${name}:`],
+    clientCount: pick(3, 6, 12, 24),
+    keysOfKind: pick(2, 2, 4, 10),
+    pipelineMax,
+    isChained: pipelineMax > 1 && scheduler.chance(0.1),
+    hasLastingNoise: false,
+    valueBytesMax: pick(20, 20, 20, 500, 500, 100 * kilobyte),
+    preemptEvery: pick(Infinity, 3000, 1000, 300, 100),
+    evictionPolicy: scheduler.chance(0.12) ? pick('noeviction', 'volatile-lru', 'volatile-random') : undefined,
+    subscriberCount,
+    hasKeyEvents: subscriberCount > 0 && scheduler.chance(0.4),
+    cachingCount: pick(0, scheduler.random.below(plan.cachingCount + 1)),
+    isMonitored: plan.isMonitored && scheduler.chance(0.1),
+  };
+}
+
 /** Returns the directives that each start of a node may draw anew. */
 export function drawThreads({ scheduler, plan }: { readonly scheduler: Scheduler; readonly plan: Plan }): Directives {
+  if (plan.isSteady) return { shards: 16, 'io-threads': 4, 'io-threads-always-active': 'no' };
   return {
     'shards': scheduler.pick(plan.nodeCount > 2 ? [1, 2, 2, 3] : [1, 2, 2, 3, 3, 4]),
     'io-threads': scheduler.chance(plan.doorChance) ? scheduler.pick([2, 2, 3, 4]) : 1,

@@ -6,21 +6,21 @@ import { fail } from '../violation.ts';
 import { Archive, outageName } from './archive.ts';
 import { checkBallast, loadBallast } from './ballast.ts';
 import { Client } from './client.ts';
-import { checkCopies, checkLeftovers, checkMoves, checkRestart, readEnds, usedBytesOf } from './end-checks.ts';
+import { checkCopies, checkLeftovers, checkMoves, checkOperations, checkRestart, readEnds, usedBytesOf } from './end-checks.ts';
 import { type Fault, faults } from './faults.ts';
-import { checkHistory } from './history.ts';
 import { Monitor } from './monitor.ts';
 import { Observations } from './observations.ts';
 import { form, type Pair, settle } from './operator.ts';
-import type { Topology } from './plan.ts';
+import type { Mode } from './plan.ts';
 import { Requests } from './requests.ts';
+import { steadyStory } from './steady.ts';
 import { StreamWatcher } from './stream-watcher.ts';
 import { Subscriber } from './subscriber.ts';
 import { changeThreads } from './thread-changes.ts';
 import { patienceMs, type Task, World } from './world.ts';
 
 export interface Outcome {
-  readonly topology: Topology;
+  readonly topology: Mode;
   /** What did not hold; undefined if all did. */
   readonly failure: unknown;
   readonly trace: readonly string[];
@@ -34,42 +34,44 @@ export interface Outcome {
 }
 
 export interface PlayOptions {
-  readonly topology?: Topology | undefined;
+  readonly topology?: Mode | undefined;
   /** The names of the faults that happen, instead of those that the seed draws. */
   readonly faults?: readonly string[] | undefined;
   /** How long the clients go on at their ease in the end. */
   readonly restMs?: number;
+  /** The number of rounds of a steady seed. */
+  readonly roundCount?: number;
 }
 
 const seedMsMax = 20 * patienceMs;
 /** One in so many seeds has an archive. */
 const archivedEvery = 10;
 
-export function play(seed: number, realms: Realms, { topology, faults: wanted, restMs = 0 }: PlayOptions = {}): Outcome {
+export function play(seed: number, realms: Realms, { topology, faults: wanted, restMs = 0, roundCount = 1 }: PlayOptions = {}): Outcome {
   const world = new World(seed, realms, topology);
   const { scheduler, plan, trace } = world;
-  let checkedCount = 0;
   const lots = drawLots(world, wanted);
-  if (wanted?.includes(outageName) ?? seed % archivedEvery === archivedEvery - 1) world.archive = new Archive(world);
+  if (wanted?.includes(outageName) ?? (!plan.isSteady && seed % archivedEvery === archivedEvery - 1)) world.archive = new Archive(world);
   if (world.archive !== undefined && wanted === undefined) lots.push(faults.find(({ name }) => name === outageName)!);
   delete environment['TESSERA_ARCHIVE_MOMENT'];
   world.note('--', JSON.stringify(plan));
   world.spawn((function* () {
-    checkedCount = yield* story(world, lots, restMs, new Observations());
+    yield* plan.isSteady ? steadyStory(world, roundCount, wanted) : story(world, lots, restMs, new Observations());
     scheduler.end();
   })());
-  scheduler.after(seedMsMax + restMs, () => fail('answered', 'the seed does not come to its end'));
+  scheduler.after(seedMsMax + (plan.isSteady ? roundCount * patienceMs : restMs), () => fail('answered', 'the seed does not come to its end'));
   scheduler.run();
   if (scheduler.blockedCalls.length > 0) world.note('--', `threads are blocked in ${scheduler.blockedCalls.join(' < ')}`);
   const digest = hash('sha1', `${trace.join('\n')} ${scheduler.taskCount}`).slice(0, 12);
   const outcome = {
-    topology: plan.topology, failure: scheduler.failure, trace: trace.splice(0), digest, simulatedMs: world.nowMs, faults: scheduler.faults, operationCount: world.operations.length, checkedCount,
+    topology: topology ?? plan.topology, failure: scheduler.failure, trace: trace.splice(0), digest, simulatedMs: world.nowMs,
+    faults: scheduler.faults, operationCount: world.counts.operations, checkedCount: world.counts.checked,
   };
   world.forget();
   return outcome;
 }
 
-function* story(world: World, lots: readonly Fault[], restMs: number, observations: Observations): Task<number> {
+function* story(world: World, lots: readonly Fault[], restMs: number, observations: Observations): Task {
   const { scheduler, plan, network } = world;
   Object.assign(network, { windowBytes: scheduler.pick([16_384, 262_144]), splitChance: scheduler.pick([0, 0.2]) });
   scheduler.timing.readingMs = scheduler.pick([0.0005, 0.002, 0.02]);
@@ -110,16 +112,13 @@ function* story(world: World, lots: readonly Fault[], restMs: number, observatio
   for (const listener of listeners) listener.isStopping = true;
   for (const end of ends) yield* end;
   pairs = yield* settle(world);
-  const tokens = yield* readEnds(world, requests);
-  const checkedCount = checkHistory(world.operations, world.losses, tokens, { streams: watcher.orders, observe: (order) => observations.check(world.operations, tokens, order) });
-  for (const [kind, count] of Object.entries(observations.counts)) scheduler.faults.set(`${kind} that were checked`, count);
+  checkOperations(world, yield* readEnds(world, requests), observations, { streams: watcher.orders });
   yield* checkBallast(world, pairs, ballast);
   yield* checkCopies(world, pairs);
   if (!plan.isCluster) yield* checkMoves(pairs[0]!.primary);
   if (plan.topology === 'single') yield* checkRestart(world, pairs[0]!.primary);
   yield* checkLeftovers(world, pairs, emptyBytes);
   if (world.archive !== undefined) yield* world.archive.checkMoments();
-  return checkedCount;
 }
 
 /** Draws the few kinds of faults that a seed has. These then meet each other far more often than if each seed had all (swarm testing). */

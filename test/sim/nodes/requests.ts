@@ -9,15 +9,18 @@ import type { World } from './world.ts';
 export interface Request {
   readonly commands: readonly Words[];
   readonly steps: readonly Step[];
-  readonly read: (reply: Reply) => void;
+  /** Takes the last reply, and all. */
+  readonly read: (reply: Reply, replies?: readonly Reply[]) => void;
+  /** The keys of its WATCH. */
+  readonly watched?: readonly string[];
 }
 
 /** A request of one command. */
-type Command = Request & { readonly commands: readonly [Words]; readonly keyCount: number };
+export type Command = Request & { readonly commands: readonly [Words]; readonly keyCount: number };
 
-const keysOfKind = 2;
 /** All tokens are this long, so that the length of a string tells their number. */
 const tokenBytes = 6;
+const eachToken = new RegExp(`.{1,${tokenBytes}}`, 'gs');
 /** This is more than a reply ring holds. */
 const messageBytesMax = 600_000;
 const kinds = ['text', 'list', 'counter', 'register', 'queue'] as const;
@@ -30,19 +33,18 @@ export class Requests {
   /** The keys that are still to be moved to the second database, once. */
   readonly #unmoved: string[] = [];
   readonly #hasMessages: boolean;
-  #tokenCount = 0;
 
   constructor(world: World) {
     const { scheduler } = world;
     const some = (group: string): Command[] => Array.from({ length: 2 + scheduler.random.below(3) }, () =>
-      (this.#hasMessages && scheduler.chance(0.25) ? this.#message(group) : this.#command(group)));
-    const plain = (group: string): Request => this.#command(group);
+      (this.#hasMessages && scheduler.chance(0.25) ? this.#message(group) : this.command(group)));
+    const plain = (group: string): Request => this.command(group);
     const lasting = (group: string): Request => unchecked(this.#lastingNoise(group));
     const others = [
       (group: string) => transaction(some(group)),
       (group: string) => (scheduler.chance(0.1) ? script : commonScript)(some(group)),
       (group: string) => this.#manyKeys(group),
-      (group: string) => pop(this.#key(group, 'queue'), scheduler.pick([0.005, 0.02])),
+      (group: string) => pop(this.key(group, 'queue'), scheduler.pick([0.005, 0.02])),
       (group: string) => unchecked([this.#noise(group)]),
     ];
     this.#world = world;
@@ -53,28 +55,33 @@ export class Requests {
     this.#kinds = [scheduler.pick(['text', 'list'] as const), ...kinds.filter(() => scheduler.chance(0.5))];
   }
 
+  addForms(forms: readonly (() => Request)[]): void {
+    this.#forms.push(...forms);
+  }
+
   drawPipeline(group: string, onlyReads: boolean): Request[] {
     const { scheduler, plan } = this.#world;
     const drawRead = (): Request => {
       const kind = scheduler.pick(this.#kinds.filter((each) => each !== 'queue'));
-      return read(this.#key(group, kind), kind);
+      return read(this.key(group, kind), kind);
     };
-    if (plan.isChained && !onlyReads) return [drawRead(), this.#hasMessages && scheduler.chance(0.4) ? this.#message(group) : this.#command(group, 0)];
+    if (plan.isChained && !onlyReads) return [drawRead(), this.#hasMessages && scheduler.chance(0.4) ? this.#message(group) : this.command(group, 0)];
     return Array.from({ length: Math.floor(scheduler.spread(1, plan.pipelineMax)) }, () => (onlyReads ? drawRead() : scheduler.pick(this.#forms)(group)));
   }
 
   /** Returns reads of all keys that the history is about. */
   readAll(group: string): Request[] {
+    const { keysOfKind } = this.#world.plan;
     return kinds.flatMap((kind) => Array.from({ length: keysOfKind }, (_, i) => `${group}${kind}${i}`).flatMap((key) =>
       (kind === 'queue' ? [read(key, 'list'), read(`${key}:done`, 'list')] : [read(key, kind)])));
   }
 
-  #key(group: string, kind: string): string {
-    return `${group}${kind}${this.#world.scheduler.random.below(keysOfKind)}`;
+  key(group: string, kind: string): string {
+    return `${group}${kind}${this.#world.scheduler.random.below(this.#world.plan.keysOfKind)}`;
   }
 
-  #token(): string {
-    return `t${(this.#tokenCount++).toString(36).padStart(tokenBytes - 1, '0')}`;
+  token(): string {
+    return `t${(this.#world.tokenCount++).toString(36).padStart(tokenBytes - 1, '0')}`;
   }
 
   /** Most values are small, also where a seed allows large ones. */
@@ -83,13 +90,13 @@ export class Requests {
     return Math.floor(scheduler.spread(1, scheduler.chance(0.1) ? plan.valueBytesMax : Math.min(2000, plan.valueBytesMax))) - 1;
   }
 
-  #command(group: string, readChance = 0.35): Command {
+  command(group: string, readChance = 0.35): Command {
     const { scheduler } = this.#world;
     const kind = scheduler.pick(this.#kinds);
-    const key = this.#key(group, kind);
+    const key = this.key(group, kind);
     if (scheduler.chance(readChance)) return kind === 'queue' ? pop(key) : read(key, kind);
     if (kind === 'counter') return command(['INCR', key], { kind: 'add', key }, Number);
-    const token = this.#token();
+    const token = this.token();
     if (kind === 'text') return command(['APPEND', key, token], { kind: 'append', key, token }, (length) => Number(length) / tokenBytes);
     if (kind === 'register') return command(['SET', key, padded(token, this.#size()), 'GET'], { kind: 'swap', key, token }, tokenOf);
     return command(['RPUSH', key, token], { kind: kind === 'list' ? 'append' : 'push', key, token }, Number);
@@ -98,28 +105,28 @@ export class Requests {
   /** Returns a command that subscribers hear of. No other sets a bit, so the events of SETBIT name the token. */
   #message(group: string): Command {
     const { scheduler, plan } = this.#world;
-    const token = this.#token();
+    const token = this.token();
     if (plan.hasKeyEvents && scheduler.chance(0.35)) return command(['SETBIT', `${group}mark-${token}`, 0, 1], { kind: 'notify', key: `${group}mark`, token }, Number);
     const isSharded = scheduler.chance(0.3);
-    const key = this.#key(group, isSharded ? 'shard' : 'news');
+    const key = this.key(group, isSharded ? 'shard' : 'news');
     const text = padded(token, Math.min(this.#size(), messageBytesMax));
     return command([isSharded ? 'SPUBLISH' : 'PUBLISH', key, text], { kind: 'publish', key, token }, Number, Number(isSharded));
   }
 
   #manyKeys(group: string): Request {
-    const keys = Array.from({ length: keysOfKind }, (_, i) => `${group}register${i}`);
+    const keys = Array.from({ length: this.#world.plan.keysOfKind }, (_, i) => `${group}register${i}`);
     if (this.#world.scheduler.chance(0.5)) {
-      const steps = keys.map((key): Step => ({ kind: 'set', key, token: this.#token() }));
+      const steps = keys.map((key): Step => ({ kind: 'set', key, token: this.token() }));
       return { commands: [['MSET', ...steps.flatMap(({ key, token }) => [key, padded(token!, this.#size())])]], steps, read: () => undefined };
     }
-    const reads = [...keys.map((key) => read(key, 'register')), read(this.#key(group, 'text'), 'text'), read(this.#key(group, 'counter'), 'counter')];
+    const reads = [...keys.map((key) => read(key, 'register')), read(this.key(group, 'text'), 'text'), read(this.key(group, 'counter'), 'counter')];
     return together([['MGET', ...reads.map(({ steps }) => steps[0]!.key)]], reads);
   }
 
   /** Returns a command on other keys. They are checked by comparing a primary with its replica, and with itself after a restart. */
   #noise(group: string): Words {
     const { scheduler } = this.#world;
-    const key = (kind: string): string => this.#key(group, `other-${kind}`);
+    const key = (kind: string): string => this.key(group, `other-${kind}`);
     const [member, value, ttlMs] = [`m${scheduler.random.below(200)}`, 'v'.repeat(this.#size()), scheduler.pick([1, 30, 300, 1e9])];
     return scheduler.pick<() => Words>([
       () => ['SET', key('string'), value, 'PX', ttlMs],
@@ -146,20 +153,20 @@ export class Requests {
   /** Returns commands whose effects nothing overwrites, so that a difference between two copies lasts until they are compared. */
   #lastingNoise(group: string): Words[] {
     const { scheduler, plan } = this.#world;
-    const [key, old] = [`${group}once-${this.#token()}`, `${group}spare${scheduler.random.below(plan.ballastCount + 1)}`];
+    const [key, old] = [`${group}once-${this.token()}`, `${group}spare${scheduler.random.below(plan.ballastCount + 1)}`];
     if (plan.isCluster || scheduler.chance(0.5)) return [['APPEND', old, key]];
     this.#unmoved.push(key);
     return [['RPUSH', key, 'a'], ['MOVE', this.#unmoved.length > 5 ? this.#unmoved.shift()! : 'none', 1]];
   }
 }
 
-function command(words: Words, step: Step, seenIn: (reply: Reply) => NonNullable<Step['seen']> | null, keyCount = 1): Command {
+export function command(words: Words, step: Step, seenIn: (reply: Reply) => NonNullable<Step['seen']> | null, keyCount = 1): Command {
   return { commands: [words], steps: [step], keyCount, read: (reply) => { step.seen = seenIn(reply); } };
 }
 
-function read(key: string, kind: Exclude<(typeof kinds)[number], 'queue'>): Command {
+export function read(key: string, kind: Exclude<(typeof kinds)[number], 'queue'>): Command {
   if (kind === 'list') return command(['LRANGE', key, 0, -1], { kind: 'read', key }, (tokens) => tokens as string[]);
-  if (kind === 'text') return command(['GET', key], { kind: 'read', key }, (text) => (text as string | null)?.match(new RegExp(`.{1,${tokenBytes}}`, 'gs')) ?? []);
+  if (kind === 'text') return command(['GET', key], { kind: 'read', key }, (text) => (text as string | null)?.match(eachToken) ?? []);
   return kind === 'counter' ? command(['GET', key], { kind: 'count', key }, Number) : command(['GET', key], { kind: 'get', key }, tokenOf);
 }
 
@@ -168,11 +175,11 @@ function pop(key: string, waitSeconds?: number): Command {
   return command(waitSeconds === undefined ? ['LMOVE', ...words] : ['BLMOVE', ...words, waitSeconds], { kind: 'pop', key }, (token) => token as string | null, 2);
 }
 
-function unchecked(commands: readonly Words[]): Request {
+export function unchecked(commands: readonly Words[]): Request {
   return { commands, steps: [], read: () => undefined };
 }
 
-function transaction(parts: readonly Command[]): Request {
+export function transaction(parts: readonly Command[]): Request {
   return together([['MULTI'], ...parts.map(({ commands: [words] }) => words), ['EXEC']], parts);
 }
 
@@ -200,7 +207,7 @@ function commonScript(parts: readonly Command[]): Request {
 }
 
 /** Returns a request whose reply is the list of the replies of `parts`. */
-function together(commands: readonly Words[], parts: readonly Command[]): Request {
+export function together(commands: readonly Words[], parts: readonly Command[]): Request {
   return {
     commands,
     steps: parts.flatMap(({ steps }) => steps),

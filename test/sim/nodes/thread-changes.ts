@@ -9,7 +9,7 @@ export function* changeThreads(world: World, usual: Node, apartMs: number): Task
     const node = scheduler.chance(0.7) ? usual : scheduler.pick(world.nodes);
     const { shards, 'io-threads': doors, 'io-threads-always-active': isAlwaysActive } = node.directives;
     const doorCount = isAlwaysActive === 'yes' || scheduler.chance(0.7) ? Number(doors) : 1 + scheduler.random.below(Number(doors));
-    const workerCount = scheduler.chance(0.7) ? 2 : 1 + scheduler.random.below(Number(shards));
+    const workerCount = scheduler.chance(0.7) ? 2 : 1 + scheduler.random.below(Math.min(4, Number(shards)));
     world.rush(15);
     const moved = yield* node.ask(['DEBUG', 'THREADS', doorCount, workerCount]);
     for (let count = typeof moved === 'number' ? moved : 0; count > 0; count--) scheduler.count('client that has moved to another door');

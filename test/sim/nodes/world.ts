@@ -2,13 +2,15 @@
 import { Random } from '../../../src/base/random.ts';
 import { Network } from '../platform/network.ts';
 import type { Site } from '../platform/process.ts';
+import { statePrefix } from '../platform/rare-states.ts';
 import type { Realms } from '../platform/realm.ts';
 import { Scheduler } from '../platform/scheduler.ts';
 import { fail, type Invariant } from '../violation.ts';
 import type { Archive } from './archive.ts';
 import type { Loss, Operation } from './history.ts';
 import { Node } from './node.ts';
-import { drawPlan, type Plan, type Topology } from './plan.ts';
+import { drawPlan, type Mode, type Plan } from './plan.ts';
+import type { SeenState } from './seen-states.ts';
 
 /** What clients and operators do over time. It yields a function that calls back when it may go on. */
 export type Task<Result = void> = Generator<(resume: () => void) => void, Result, void>;
@@ -20,10 +22,15 @@ export class World implements Site {
   readonly scheduler: Scheduler;
   readonly network: Network;
   readonly realms: Realms;
-  readonly plan: Plan;
+  /** Each round of a steady seed has its own. */
+  plan: Plan;
   /** All that run or will start again. */
   nodes: readonly Node[] = [];
   readonly operations: Operation[] = [];
+  /** The number of operations that have been judged and forgotten, and of those among them whose replies were checked. */
+  readonly counts = { operations: 0, checked: 0 };
+  /** The number of tokens that writes have been given. */
+  tokenCount = 0;
   readonly losses: Loss[] = [];
   /** With synchronous replication, what the nodes may each have lost since they were last found well. It is lost only if no copy is left. */
   readonly risks: Loss[] = [];
@@ -47,11 +54,11 @@ export class World implements Site {
   readonly #onRush = new Set<(signal: void) => void>();
   readonly #onChange = new Set<(node: Node) => void>();
 
-  constructor(seed: number, realms: Realms, topology: Topology | undefined) {
+  constructor(seed: number, realms: Realms, mode: Mode | undefined) {
     this.scheduler = new Scheduler(new Random(seed));
     this.network = new Network(this.scheduler);
     this.realms = realms;
-    this.plan = drawPlan(this.scheduler, topology);
+    this.plan = drawPlan(this.scheduler, mode);
     realms.sizes = this.plan.sizes;
     for (let left = this.plan.nodeCount; left > 0; left--) this.addNode(left <= this.plan.witnessCount);
   }
@@ -73,6 +80,10 @@ export class World implements Site {
   record(kind: string, target = ''): void {
     this.scheduler.count(kind);
     this.note('!!', `${kind} ${target}`);
+  }
+
+  reach(state: SeenState): void {
+    this.scheduler.count(statePrefix + state);
   }
 
   /** Says that answered writes may be lost, from `fromMs` until the nodes are found well again. */

@@ -96,6 +96,8 @@ export class Thread {
   state: 'idle' | 'ready' | 'running' = 'idle';
   isAlive = true;
   stalledUntilMs = 0;
+  /** The number of locks of channel/shared-lock.ts that it holds. */
+  lockCount = 0;
   /** When it has first blocked in this task. */
   blockedSinceMs = Infinity;
   /** Set while it is in the `sleep` of a loop, and called when that sleep ends. */
@@ -148,7 +150,8 @@ export class Thread {
     if ((this.#callsLeft -= weight) > 0) return;
     this.assertAlive();
     const { scheduler } = this;
-    const { preemptEvery } = scheduler.timing;
+    const { preemptEvery, avoidsInversions } = scheduler.timing;
+    if (avoidsInversions && this.lockCount > 0) return;
     this.#callsLeft = preemptEvery === Infinity ? 1000 : 1 + scheduler.random.below(2 * preemptEvery);
     if (preemptEvery === Infinity) return;
     scheduler.count('preempted thread');

@@ -1,11 +1,12 @@
 /**
  * Bundles the sources for the simulator. Each chunk becomes a function that is given its globals and its imports, so that the program can reach
- * nothing but the platform. The sources are changed in three ways only: the constants of `sizes` and `reserves` get other values, a realm can
- * save and restore the variables of modules, and a patch may put a bug in.
+ * nothing but the platform. The sources are changed in four ways only: the constants of `sizes` and `reserves` get other values, a realm can
+ * save and restore the variables of modules, locks and rare states are counted, and a patch may put a bug in.
  */
 import { globSync } from 'node:fs';
 import { Script } from 'node:vm';
 import { rolldown } from 'rolldown';
+import { countStates } from './rare-states.ts';
 
 /** A text that stands once in a source file, and what replaces it. */
 export type Patch = readonly [path: string, text: string, replacement: string];
@@ -23,6 +24,7 @@ export const sizes = {
   walkStepBytes: 'src/shard/key-walk.ts#stepBytes',
   streamLogBytes: 'src/server/replication/shard-stream.ts#logBytes',
   migrationWindowBytes: 'src/server/cluster/slot-migration/export-job.ts#windowBytes',
+  calmSamples: 'src/server/threads/thread-rule.ts#calmSamples',
 } as const;
 export type Sizes = Partial<Record<keyof typeof sizes, number>>;
 
@@ -37,6 +39,8 @@ const reserves: Readonly<Record<string, number>> = {
   'src/channel/function-store.ts#librariesBytes': 65_536,
   'src/channel/definition-store.ts#definitionsBytes': 65_536,
   'src/channel/control.ts#userLinesBytes': 65_536,
+  'src/server/address-space.ts#threadBytes': 0,
+  'src/server/address-space.ts#arenaBytesMax': 2 ** 29,
   'src/memory/shared-pages.ts#GROWTH_PAGES': 16,
   // Simulated clients are too slow for long pieces of the replication stream.
   'src/server/replication/stream-router.ts#routedCommandsMin': 2,
@@ -88,7 +92,7 @@ function replaceOnce(source: string, pattern: RegExp, replace: (text: string) =>
 }
 
 function prepare(path: string, source: string, patches: readonly Patch[]): string {
-  let code = patches.filter(([patched]) => patched === path).reduce(applyPatch, source);
+  let code = countStates(patches.filter(([patched]) => patched === path).reduce(applyPatch, source));
   const redeclare = (place: string, change: (declaration: string) => string): string | undefined => {
     const [file, name] = place.split('#');
     if (file !== path) return undefined;
@@ -104,5 +108,6 @@ function prepare(path: string, source: string, patches: readonly Patch[]): strin
   // A variable that is declared without a value is a cache, and may stay.
   const variables = Array.from(code.matchAll(/^(?:export )?let (\w+)\b[^;\n]* = /gm), ([, name]) => `simulator.variable(${name}, (value) => { ${name} = value; });`);
   const collections = Array.from(code.matchAll(/^const (\w+) = new (?:Map|Set)(?:<.*>)?\(\);/gm), ([, name]) => `simulator.collection(${name});`);
+  if (path === 'src/channel/shared-lock.ts') added.push('lock = simulator.countLocks(lock, 1); unlock = simulator.countLocks(unlock, -1);');
   return [code, ...variables, ...added, ...collections].join('\n');
 }

@@ -4,6 +4,7 @@
  */
 import { constants, createContext, Script } from 'node:vm';
 import { globalNames, type Program, type Sizes } from './program.ts';
+import { running } from './scheduler.ts';
 
 /** All that the program can reach outside itself. */
 export interface Platform {
@@ -132,6 +133,14 @@ export class Realm {
   readonly #hooks = {
     variable: (first: unknown, set: (value: unknown) => void) => this.#restorers.push(() => set(first)),
     collection: (collection: Set<unknown>) => this.#collections.push(collection),
+    reach: (state: string, condition: unknown) => {
+      if (condition) running().scheduler.count(state);
+      return condition;
+    },
+    countLocks: (call: (words: Int32Array, word: number) => void, change: number) => (words: Int32Array, word: number) => {
+      call(words, word);
+      running().lockCount += change;
+    },
     size: (name: keyof Sizes, set: (value: number) => void) => {
       const resize = (): void => {
         const value = this.#realms.sizes[name];

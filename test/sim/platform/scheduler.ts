@@ -18,12 +18,18 @@ export interface Timing {
   preemptEvery: number;
   /** The chance that a thread is late when it is woken. */
   lateChance: number;
+  /** Whether inversions are kept rare: no thread is preempted while it holds a lock that others sleep on, and a preempted one waits longer. */
+  avoidsInversions: boolean;
+  /** Whether the main thread begins no task while a door is preempted. It blocks for doors when it moves clients or changes their view. */
+  holdsMainBack: boolean;
 }
 
 /** A thread that stands in the middle of a task. */
 interface Frame {
   readonly thread: Thread;
   readonly isOver: () => boolean;
+  /** Whether it waits for another thread. Otherwise it is preempted. */
+  readonly isBlocked: boolean;
   /** How long threads above it may wait once it could go on. */
   readonly patienceMs: number;
   overSinceMs: number;
@@ -54,7 +60,7 @@ function programCalls(): string[] {
 export class Scheduler {
   readonly events = new EventQueue();
   readonly random: Random;
-  readonly timing: Timing = { readingMs: 0.001, preemptEvery: Infinity, lateChance: 0 };
+  readonly timing: Timing = { readingMs: 0.001, preemptEvery: Infinity, lateChance: 0, avoidsInversions: false, holdsMainBack: false };
   /** How often each kind of fault has happened. */
   readonly faults = new Map<string, number>();
   readonly processes = new Set<Process>();
@@ -66,6 +72,7 @@ export class Scheduler {
   blockedCalls: readonly string[] = [];
   /** The threads that have tasks and may run. */
   readonly #ready: Thread[] = [];
+  readonly #heldBack: Thread[] = [];
   readonly #frames: Frame[] = [];
   #busyCount = 0;
 
@@ -94,8 +101,8 @@ export class Scheduler {
     return items[this.random.below(items.length)]!;
   }
 
-  count(fault: string): void {
-    this.faults.set(fault, (this.faults.get(fault) ?? 0) + 1);
+  count(fault: string, times = 1): void {
+    this.faults.set(fault, (this.faults.get(fault) ?? 0) + times);
   }
 
   /** Runs until `end` is called. */
@@ -123,28 +130,31 @@ export class Scheduler {
   block(isOver: () => boolean): void {
     const thread = running();
     thread.blockedSinceMs = Math.min(thread.blockedSinceMs, this.nowMs);
-    this.#suspend({ thread, isOver, patienceMs: blockedPatienceMs, overSinceMs: Infinity }, true);
+    this.#suspend({ thread, isOver, patienceMs: blockedPatienceMs, overSinceMs: Infinity, isBlocked: true });
   }
 
   /** Takes the processor from the running thread for some time. */
   preempt(forMs: number): void {
     let isOver = false;
     this.after(forMs, () => { isOver = true; });
-    this.#suspend({ thread: running(), isOver: () => isOver, patienceMs: preemptedPatienceMs, overSinceMs: Infinity }, false);
+    const patienceMs = this.timing.avoidsInversions ? blockedPatienceMs : preemptedPatienceMs;
+    this.#suspend({ thread: running(), isOver: () => isOver, patienceMs, overSinceMs: Infinity, isBlocked: false });
   }
 
-  #suspend(frame: Frame, waitsForOthers: boolean): void {
+  #suspend(frame: Frame): void {
     const { thread } = frame;
     this.#frames.push(frame);
+    this.#ready.push(...this.#heldBack.splice(0));
     current = undefined;
     while (thread.isAlive && !frame.isOver()) {
       this.#turn(thread.process);
-      if (waitsForOthers && thread.isAlive && this.#isInverted(thread)) {
+      if (frame.isBlocked && thread.isAlive && this.#isInverted(thread)) {
         this.count('kill -9 of a process whose threads wait in the wrong order');
         thread.process.end('killed by the scheduler');
       }
     }
     this.#frames.pop();
+    this.#ready.push(...this.#heldBack.splice(0));
     current = thread;
     thread.assertAlive();
   }
@@ -178,7 +188,13 @@ export class Scheduler {
     ready[at] = ready.at(-1)!;
     ready.pop();
     if (thread.stalledUntilMs > this.nowMs) this.after(thread.stalledUntilMs - this.nowMs + taskMs, () => ready.push(thread));
+    else if (this.#isHeldBack(thread)) this.#heldBack.push(thread);
     else if (thread.isAlive) this.#runTask(thread);
+  }
+
+  #isHeldBack({ role }: Thread): boolean {
+    const frames = this.#frames;
+    return this.timing.holdsMainBack && role === 'main' && frames.some(({ thread }) => thread.role === 'door') && !frames.at(-1)!.isBlocked;
   }
 
   #runTask(thread: Thread): void {
