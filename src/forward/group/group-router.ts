@@ -69,7 +69,7 @@ export class GroupRouter implements Router {
     const refusal = this.#refusalOf(session, request, relay);
     if (refusal !== undefined) return refusal;
     if (standing.kind !== 'following' || handover === 'holding') return Wait.primary;
-    if (!isReady && relay.failure === undefined) relay.prepare();
+    if (!isReady && relay.failure === undefined) relay.signal('needed');
     const { failure } = relay;
     relay.failure = undefined;
     const hasTargets = isReady && (id === execId ? session.transaction!.commands.every((command) => this.#hasTarget(session, command)) : this.#hasTarget(session, request));
@@ -106,7 +106,7 @@ export class GroupRouter implements Router {
     while (target?.connection.isClosed === false && this.takesAllData && uptimeMs() < endMs) {
       const relay = this.listeners.relayOf(target);
       if (relay.isReady && !relay.isOutdated) return (relay.isTarget = true);
-      if (this.#primary.peer !== undefined && target.replies.forwarded === undefined && !relay.isMoving) relay.prepare();
+      if (this.#primary.peer !== undefined && target.replies.forwarded === undefined) relay.signal('needed');
       await new Promise<void>((resolve) => { after(1, resolve); });
     }
     return false;

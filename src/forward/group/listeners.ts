@@ -1,10 +1,11 @@
 /**
- * What becomes of subscribers and caching clients when the primary changes. Their commands wait meanwhile.
+ * Takes subscribers and caching clients along when the primary changes, in the steps of client-table.ts. Their commands wait meanwhile.
  *
  * In a planned handover each takes all that the former primary has for it, and then listens at the next, which holds writes back until all do and
  * then tells caches to forget everything. So nobody misses a message. A client that comes too late for that is closed, as all are at any other
  * change, so that it knows. One whose subscriptions take in the channels of Sentinel is first told of the new primary.
  */
+import { guarded } from '../../base/guarded.ts';
 import type { Client } from '../../commands/call/client.ts';
 import { DoorCall } from '../../commands/call/door-call.ts';
 import { track } from '../../commands/connection/client-tracking.ts';
@@ -16,17 +17,15 @@ import { BufferSink } from '../../protocol/buffer-sink.ts';
 import { ReplyWriter } from '../../protocol/reply-writer.ts';
 import { Request } from '../../protocol/request.ts';
 import { Glob } from '../../structures/glob.ts';
+import type { MoveAction } from './client-table.ts';
 import { hearsOnlySentinel, trackingId, trackingWords } from './places.ts';
 import type { Primary } from './primary.ts';
 import { Relay } from './relay.ts';
 
 export class Listeners {
   readonly #primary: Primary;
-  readonly #moves = new Set<Promise<void>>();
-  /** The clients that are closed once they have been told of the new primary. */
-  readonly #stranded = new Map<Session, Subscriptions>();
-  /** Resolves when the next primary is known, or the handover has failed. */
-  #next = Promise.withResolvers<void>();
+  /** The subscriptions by which stranded clients are told of the new primary. */
+  readonly #stranded = new WeakMap<Session, Subscriptions>();
 
   constructor(primary: Primary) {
     this.#primary = primary;
@@ -39,70 +38,94 @@ export class Listeners {
   /** Called when the door's clients go by a new route. */
   follow(stopsLeading: boolean): void {
     for (const session of this.#primary.parts.door.sessions) {
-      const relay = session.relay as Relay | undefined;
-      const losesPrimary = relay?.isListening === true ? relay.isOutdated : stopsLeading && hasStateHere(session);
-      if (losesPrimary && !session.closing) this.#takeAlong(session);
-      relay?.retireIfOutdated();
+      this.#signalRoleEnd(session, stopsLeading);
+      if (session.relay?.isMoving === true) this.#signalRoute(session.relay as Relay);
     }
-    if (this.#primary.route.handover === 'holding') return;
-    this.#next.resolve();
-    this.#next = Promise.withResolvers();
-    this.#announce();
   }
 
   async awaitMoved(): Promise<void> {
-    await Promise.all(this.#moves);
+    await Promise.all([...this.#primary.parts.door.sessions].flatMap(({ relay }) => (relay as Relay | undefined)?.moved ?? []));
   }
 
   #newRelay(session: Session): Relay {
-    const relay: Relay = session.relay = new Relay(this.#primary, session, () => this.#strand(session, relay));
-    return relay;
+    const { door } = this.#primary.parts;
+    const move = guarded((error) => door.endAfterDefect(session, error), (action: MoveAction) => this.#move(session, action));
+    return (session.relay = new Relay(this.#primary, session, move));
   }
 
-  /** Sees to a listening client whose primary has given its role up. */
-  #takeAlong(session: Session): void {
-    const { route, parts: { door, after, retiringMs, waitMsMax } } = this.#primary;
-    const isPlanned = route.handover !== 'none';
-    // The member of such a client takes what is left for it here, and then closes the link.
-    if (session.who.relayed !== undefined) return isPlanned ? void after(retiringMs, () => this.#close(session)) : this.#close(session);
+  /** Tells a client's relay if its primary has given the role up. */
+  #signalRoleEnd(session: Session, stopsLeading: boolean): void {
+    const { route, parts: { after, retiringMs } } = this.#primary;
+    const relay = session.relay as Relay | undefined;
+    const event = route.handover === 'none' ? 'failover' : 'handover';
+    const isRemote = relay?.isListening === true;
+    const losesState = !session.closing && (isRemote ? relay.isOutdated : stopsLeading && hasStateHere(session));
+    if (relay !== undefined) relay.failure = undefined;
+    if (losesState && session.who.relayed === undefined) {
+      if (isRemote) relay.signal(event);
+      else this.relayOf(session).signal(event, session.modes.fieldsets === undefined ? 'local' : 'localPinned');
+      return;
+    }
+    // Another member's client is taken along by that member, which reads what is left for it here and then closes the link.
+    if (losesState && event === 'handover') after(retiringMs, () => this.#close(session));
+    else if (losesState) this.#close(session);
+    if (relay?.isOutdated === true) relay.signal(event, 'nothing');
+  }
+
+  #signalRoute(relay: Relay): void {
+    const { handover, standing: { kind } } = this.#primary.route;
+    if (handover === 'moving') relay.signal('successorWaits');
+    if (handover === 'none') relay.signal(kind === 'leading' || kind === 'following' ? 'primaryServes' : 'noPrimary');
+  }
+
+  #move(session: Session, action: MoveAction): void {
+    const { door } = this.#primary.parts;
     const relay = this.relayOf(session);
-    if (!isPlanned || relay.isPinned || session.modes.fieldsets !== undefined) return relay.isListening ? undefined : this.#strand(session, relay);
-    if (relay.isMoving) return undefined;
-    const cancel = after(waitMsMax, () => this.#close(session));
-    relay.isMoving = true;
-    const move = this.#move(session, relay).then((hasMoved) => {
-      if (hasMoved) return relay.endMove();
-      this.#strand(session, relay);
-      return this.#announce();
-    }).catch((error: unknown) => door.endAfterDefect(session, error)).finally(() => {
-      cancel();
-      this.#moves.delete(move);
-    });
-    return void this.#moves.add(move);
+    switch (action) {
+      case 'drain':
+        this.#drainThisNode(session, relay);
+        relay.greet();
+        return relay.retire();
+      case 'park':
+        if (relay.link === undefined) this.#drainThisNode(session, relay);
+        else relay.link.close();
+        return this.#signalRoute(relay);
+      case 'rejoin':
+        return void this.#rejoin(session, relay).catch((error: unknown) => door.endAfterDefect(session, error));
+      case 'strand':
+        return this.#strand(session, relay);
+      case 'giveUp':
+        this.#strand(session, relay);
+        return this.#signalRoute(relay);
+      case 'announce':
+        this.#announce(session);
+        return this.#close(session);
+      case 'close':
+        return this.#close(session);
+    }
   }
 
-  /** Ends a client that may have missed something. */
+  /** Ends a client that may have missed something. One that would hear of the new primary stays for that. */
   #strand(session: Session, relay: Relay): void {
-    const { after, waitMsMax } = this.#primary.parts;
     const subscriptions = this.#leaveThisNode(session, relay);
-    relay.leave();
-    relay.isMoving = session.modes.staysInDoor = true;
-    if (subscriptions === undefined || namesOf(subscriptions, '+switch-master').length === 0) return this.#close(session);
-    this.#stranded.set(session, subscriptions);
-    return void after(waitMsMax, () => this.#stranded.delete(session) && this.#close(session));
+    relay.release();
+    session.modes.staysInDoor = true;
+    if (subscriptions === undefined || namesOf(subscriptions, '+switch-master').length === 0) this.#close(session);
+    else this.#stranded.set(session, subscriptions);
   }
 
-  async #move(session: Session, relay: Relay): Promise<boolean> {
-    const next = this.#primary.route.handover === 'holding' ? this.#next.promise : undefined;
+  async #rejoin(session: Session, relay: Relay): Promise<void> {
+    // Tracking may have to ask the other doors, so the call that brings the route ends first.
+    await Promise.resolve();
+    const { handover, standing } = this.#primary.route;
+    if (handover !== 'moving' || session.closing || relay.state !== 'rejoining') relay.signal('refused');
+    else if (standing.kind === 'leading') relay.signal(await this.#listenHere(session, relay) ? 'rejoinedHere' : 'refused');
+    else relay.signal(await relay.listenAgain() ? 'rejoined' : 'refused');
+  }
+
+  #drainThisNode(session: Session, relay: Relay): void {
     this.#primary.parts.door.catchUp();
     this.#leaveThisNode(session, relay);
-    const hasAll = relay.link === undefined || await relay.tell();
-    relay.link?.close();
-    if (!hasAll) return false;
-    await next;
-    const { handover, standing } = this.#primary.route;
-    if (handover !== 'moving' || session.closing) return false;
-    return standing.kind === 'leading' ? await this.#listenHere(session, relay) : await relay.listenAgain();
   }
 
   /** Makes the relay's what a client has had with this node as the primary. Returns the subscriptions that the relay has. */
@@ -131,7 +154,7 @@ export class Listeners {
     const { node } = door.services;
     const subscriptions = relay.isSubscribed ? session.subscriptions : undefined;
     const { tracking: mode, isCachingSwitched } = session.modes;
-    relay.leave();
+    relay.release();
     for (const kind of Object.values(SubscriptionKind)) for (const name of subscriptions?.of(kind) ?? []) node.messages.subscribe(session as Client, kind, name);
     if (mode === undefined) return true;
     const call = new DoorCall(session, node, new ReplyWriter(new BufferSink()), Request.of(trackingId, trackingWords(mode)));
@@ -140,20 +163,16 @@ export class Listeners {
     return !call.failed && door.awaitsListeners;
   }
 
-  #announce(): void {
-    const { standing: { kind }, announcements } = this.#primary.route;
-    if (kind !== 'leading' && kind !== 'following') return;
+  #announce(session: Session): void {
+    const subscriptions = this.#stranded.get(session);
+    if (subscriptions === undefined) return;
     const encoder = new MessageEncoder();
-    for (const [session, subscriptions] of this.#stranded) {
-      for (const [channel, text] of announcements) {
-        for (const pattern of namesOf(subscriptions, channel)) {
-          encoder.message(pattern === undefined ? 'message' : 'pmessage', pattern, new Message().to(Buffer.from(channel)).of(Buffer.from(text)));
-          session.replies.push(encoder.bytesFor(session.modes), encoder.length);
-        }
+    for (const [channel, text] of this.#primary.route.announcements) {
+      for (const pattern of namesOf(subscriptions, channel)) {
+        encoder.message(pattern === undefined ? 'message' : 'pmessage', pattern, new Message().to(Buffer.from(channel)).of(Buffer.from(text)));
+        session.replies.push(encoder.bytesFor(session.modes), encoder.length);
       }
-      this.#close(session);
     }
-    this.#stranded.clear();
   }
 
   /** Closes a client once it has the replies that have come. */

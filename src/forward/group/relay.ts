@@ -3,8 +3,9 @@
  * own work. The member executes SELECT, HELLO and AUTH itself, and tells the primary their result (CLIENT RELAY) before the next command.
  *
  * No command is sent before the primary has accepted the link. When the link ends, the client is closed if a command is unanswered or the primary
- * has kept something for it (listeners.ts). Otherwise its next command opens another link.
+ * has kept something for it (client-table.ts). Otherwise its next command opens another link.
  */
+import { assert } from '../../base/assert.ts';
 import { execId } from '../../commands/table/table.ts';
 import type { RemoteWatch, SessionRelay } from '../../door/clients/forwarded.ts';
 import { noteConfirmed, type SubscriptionChange, subscriptionChangeOf } from './remote-subscriptions.ts';
@@ -21,6 +22,7 @@ import type { Link, LinkOwner } from '../link.ts';
 import type { Pipeline } from '../pipeline.ts';
 import { contentOf, elementsOf, errorOf, isError, valueOf } from '../replies.ts';
 import { multi, type Watch } from '../transactions.ts';
+import { type ClientEvent, type ClientState, type Kept, type MoveAction, phaseOf, transitionOf } from './client-table.ts';
 import { cachingId, prepareId, selectId, trackingId, trackingModeOf, trackingWords, watchId } from './places.ts';
 import type { Primary } from './primary.ts';
 
@@ -43,15 +45,18 @@ export class Relay implements SessionRelay, LinkOwner {
   isTarget = false;
   /** Whether the primary keeps something for the client that the next one cannot be given: fieldsets, or tracking that a transaction has changed. */
   isPinned = false;
-  isMoving = false;
 
   readonly #primary: Primary;
   readonly #session: Session;
-  /** Called when the link ends while the client listens. */
-  readonly #onLost: () => void;
+  readonly #move: (action: MoveAction) => void;
+  /** Only `signal` changes it. */
+  #state: ClientState = 'unlinked';
+  /** The end of the state's phase, if that has a time limit. */
+  #phaseEnd: PromiseWithResolvers<void> & { readonly cancelTimeout: () => void } | undefined;
   /** What the primary knows of the client; undefined before it has been told. */
   #told: { db: number; readonly resp: number; readonly noTouch: boolean; readonly name: string; readonly user: string } | undefined;
-  #isTelling = false;
+  /** The number of CLIENT RELAY commands sent. Only the answer to the last is an event. */
+  #greetingCount = 0;
   /** The watch for which the link has watched keys. */
   #watch: RemoteWatch | undefined;
   /** The SUBSCRIBE or its kind that is under way, and the number of confirmations that are missing. */
@@ -61,10 +66,23 @@ export class Relay implements SessionRelay, LinkOwner {
   #isCachingSwitched = false;
   #cancelTimeout: (() => void) | undefined;
 
-  constructor(primary: Primary, session: Session, onLost: () => void) {
+  constructor(primary: Primary, session: Session, move: (action: MoveAction) => void) {
     this.#primary = primary;
     this.#session = session;
-    this.#onLost = onLost;
+    this.#move = move;
+  }
+
+  get state(): ClientState {
+    return this.#state;
+  }
+
+  get isMoving(): boolean {
+    return phaseOf[this.#state] !== 'serving';
+  }
+
+  /** Resolves when the client has been taken along to the next primary, or given up. */
+  get moved(): Promise<void> | undefined {
+    return phaseOf[this.#state] === 'moving' ? this.#phaseEnd!.promise : undefined;
   }
 
   get isBound(): boolean {
@@ -88,7 +106,7 @@ export class Relay implements SessionRelay, LinkOwner {
   get isReady(): boolean {
     const { modes, who, remoteWatch } = this.#session;
     const told = this.#told;
-    return told !== undefined && !this.#isTelling && told.db === modes.db && told.resp === modes.resp && told.noTouch === modes.noTouch &&
+    return told !== undefined && this.#state !== 'greeting' && told.db === modes.db && told.resp === modes.resp && told.noTouch === modes.noTouch &&
       told.name === who.name && told.user === who.user && (this.#watch === undefined || this.#watch === remoteWatch);
   }
 
@@ -96,20 +114,37 @@ export class Relay implements SessionRelay, LinkOwner {
     const counts = this.#primary.listenerCounts;
     counts.subscribers += Number(isSubscribed) - Number(this.isSubscribed);
     counts.trackers += Number(isTracking) - Number(this.isTracking);
+    assert(counts.subscribers >= 0 && counts.trackers >= 0, 'a listener leaves the counts once');
     Object.assign(this, { isSubscribed, isTracking });
   }
 
-  /** Opens a link if there is none, and tells the primary of the client. The client's command is tried again when that is over. */
-  prepare(then?: (isAccepted: boolean) => void, resumes = false): void {
-    if (this.#isTelling && !this.isMoving) return undefined;
+  /** Takes the client to its next state, and does what the table says. */
+  signal(event: ClientEvent, kept = this.#kept()): void {
+    const transition = transitionOf(this.#state, event, kept);
+    assert(transition !== undefined, `a client that is ${this.#state} has no event ${event}`);
+    const { next, action } = transition;
+    this.#enter(next);
+    switch (action) {
+      case 'none': return undefined;
+      case 'greet': return this.greet();
+      case 'serve': return this.#serve();
+      case 'wake': return this.#wake();
+      case 'retry': return this.#retry();
+      case 'retire': return this.retire();
+      case 'release': return this.release();
+      default: return this.#move(action);
+    }
+  }
+
+  /** Opens a link if there is none, and tells the primary of the client. All that the primary had for the client comes before its answer. */
+  greet(then?: (isAccepted: boolean) => void, resumes = false): void {
     const link = this.link ?? this.#open();
-    if (link === undefined) return then?.(false);
     const { route } = this.#primary;
     const { id, connection, modes: { db, resp, noTouch }, who: { name, user }, remoteWatch } = this.#session;
     const keepsWatch = this.#watch !== undefined && this.#watch === remoteWatch;
     const words = ['CLIENT', 'RELAY', route.memberId, id, user, name, db, resp, Number(noTouch), Number(keepsWatch)];
     if (!this.isOutdated && route.isPrimaryRecent) words.push(connection.peerAddress, Number(resumes));
-    this.#isTelling = true;
+    const count = ++this.#greetingCount;
     return link.ask(encodeWords(words.map((word) => Buffer.from(String(word), 'latin1'))), (result) => {
       if (link !== this.link || !Array.isArray(result)) return then?.(false);
       const error = errorOf(result[0]);
@@ -119,15 +154,8 @@ export class Relay implements SessionRelay, LinkOwner {
       link.clientId = String(valueOf(result[0]!));
       this.#told = { db, resp, noTouch, name, user };
       if (!keepsWatch) this.#watch = undefined;
-      this.#isTelling = false;
-      if (!this.isMoving) this.#primary.noteReached();
-      return this.isMoving ? undefined : this.#wake();
+      return count === this.#greetingCount ? this.signal('accepted') : undefined;
     });
-  }
-
-  /** Resolves with whether the primary has accepted the client. All that it had for the client before has come by then. */
-  tell(resumes = false): Promise<boolean> {
-    return new Promise((resolve) => { this.prepare(resolve, resumes); });
   }
 
   /** Has the next primary keep what the former one did. Resolves with whether that was in time. */
@@ -137,22 +165,17 @@ export class Relay implements SessionRelay, LinkOwner {
       const reply = await this.link?.replyTo(encodeWords(words));
       return reply !== undefined && !isError(reply);
     };
-    if (!await this.tell() || (tracking !== undefined && !await call(trackingWords(tracking)))) return false;
+    const greet = (resumes: boolean): Promise<boolean> => new Promise((resolve) => { this.greet(resolve, resumes); });
+    if (!await greet(false) || (tracking !== undefined && !await call(trackingWords(tracking)))) return false;
     for (const [word, kind] of subscribing) {
       const names = Array.from(this.isSubscribed ? subscriptions!.of(kind) : [], (name) => Buffer.from(name, 'latin1'));
       this.#change = names.length === 0 ? undefined : { kind, isEnd: false };
       this.#missingCount = names.length;
       if (names.length > 0 && !await call([word, ...names])) return false;
     }
-    if (this.link === undefined || !await this.tell(true)) return false;
+    if (this.link === undefined || !await greet(true)) return false;
     this.#isCachingSwitched = isCachingSwitched;
     return !isCachingSwitched || await call(['CLIENT', 'CACHING', tracking?.option === 'optin' ? 'yes' : 'no']);
-  }
-
-  endMove(): void {
-    this.isMoving = false;
-    if (this.link === undefined && this.isListening) this.#onLost();
-    else this.#wake();
   }
 
   /** Sends what has to come before a command, and sees to it that the member learns what the command does to the connection. */
@@ -160,6 +183,7 @@ export class Relay implements SessionRelay, LinkOwner {
     const { id } = request;
     const session = this.#session;
     const link = this.link!;
+    assert(this.#state === 'linked', 'a command is sent only on a link that the primary has accepted');
     // CLIENT CACHING holds for one command. If the member has answered that one itself, the primary gets another in its place.
     if (this.#isCachingSwitched && !session.modes.isCachingSwitched) link.ask(ping);
     this.#isCachingSwitched = false;
@@ -176,10 +200,9 @@ export class Relay implements SessionRelay, LinkOwner {
   }
 
   /** Ends the link if it leads to a former primary, once that has answered or has had its time. One that is not reachable has had it. */
-  retireIfOutdated(): void {
+  retire(): void {
     const { link } = this;
     const { route, parts: { after, retiringMs } } = this.#primary;
-    this.failure = undefined;
     if (link === undefined || !this.isOutdated) return undefined;
     if ((this.#session.replies.forwarded === undefined && !this.isMoving) || !route.reachable.has(link.peer.address)) return link.close();
     this.#cancelTimeout?.();
@@ -194,11 +217,15 @@ export class Relay implements SessionRelay, LinkOwner {
   }
 
   refresh(): void {
-    if (this.isListening && !this.isReady && !this.isMoving) this.prepare();
+    if (this.isListening && !this.isReady) this.signal('needed');
+  }
+
+  leave(): void {
+    this.signal('left');
   }
 
   /** The link is kept for another client if nothing is subscribed or tracked on it. Commands that are on their way are still executed. */
-  leave(): void {
+  release(): void {
     const { link } = this;
     const { links, after, waitMsMax } = this.#primary.parts;
     const isClean = !this.isListening && !this.isOutdated;
@@ -234,21 +261,49 @@ export class Relay implements SessionRelay, LinkOwner {
   onLinkEnd(refusal: string | undefined): void {
     const session = this.#session;
     const { address } = this.link!.peer;
-    const isUnreached = this.#isTelling && !this.isOutdated;
     // A member that does not know the group's key has lost its disk, and another will be elected.
     const isDeposed = refusal === wrongPass && this.#primary.route.login !== undefined;
-    if (refusal !== undefined && this.#isTelling && !isDeposed) this.failure = refusal === noSuchUser(session.who.user) ? refusal : linkRefused(address, refusal);
+    if (refusal !== undefined && this.#state === 'greeting' && !isDeposed) {
+      this.failure = refusal === noSuchUser(session.who.user) ? refusal : linkRefused(address, refusal);
+    }
     this.#detach(this.link!);
-    if (session.closing || this.isMoving) return undefined;
-    if (this.isListening) return this.#onLost();
-    if (this.failure === undefined && isUnreached && this.#primary.mayWait()) return undefined;
-    if (isUnreached) this.failure ??= primaryUnreachable(address);
-    return this.#wake();
+    this.signal('linkEnded');
   }
 
-  #open(): Link | undefined {
+  #kept(): Kept {
+    if (!this.isListening) return 'nothing';
+    return this.isPinned || this.#session.modes.fieldsets !== undefined ? 'remotePinned' : 'remote';
+  }
+
+  #enter(state: ClientState): void {
+    const [before, phase] = [phaseOf[this.#state], phaseOf[state]];
+    this.#state = state;
+    if (phase === before) return;
+    const { after, waitMsMax } = this.#primary.parts;
+    this.#phaseEnd?.cancelTimeout();
+    this.#phaseEnd?.resolve();
+    const isLimited = phase === 'moving' || phase === 'stranded';
+    this.#phaseEnd = isLimited ? { ...Promise.withResolvers<void>(), cancelTimeout: after(waitMsMax, () => this.signal('timeout')) } : undefined;
+  }
+
+  #serve(): void {
+    this.#primary.noteReached();
+    this.#wake();
+  }
+
+  /** The command that waits for the link is tried again a little later, unless the primary has refused it or has been missing for too long. */
+  #retry(): void {
+    const { peer } = this.#primary;
+    if (this.failure === undefined && peer !== undefined && !this.#session.closing) {
+      if (this.#primary.mayWait()) return;
+      this.failure = primaryUnreachable(peer.address);
+    }
+    this.#wake();
+  }
+
+  #open(): Link {
     const { peer, parts: { links, after, waitMsMax } } = this.#primary;
-    if (peer === undefined) return undefined;
+    assert(peer !== undefined, 'a link is opened only while another member is the primary');
     const link = this.link = links.acquireBare(peer);
     link.owner = this;
     this.#cancelTimeout = after(waitMsMax, () => {
@@ -261,7 +316,6 @@ export class Relay implements SessionRelay, LinkOwner {
   #detach(link: Link): void {
     this.#cancelTimeout?.();
     link.owner = this.link = this.#told = this.#watch = this.#change = undefined;
-    this.#isTelling = false;
   }
 
   /** Sends all of a transaction but its EXEC. */
