@@ -97,7 +97,7 @@ export class RdbFile {
   /** The definitions of indexes met so far. */
   readonly definitions: StoredDefinition[] = [];
   definitionsVersion = '';
-  /** What the file has said so far of its place in replication (replication/place.ts). */
+  /** What the file has said so far of its place in replication (replication/place.ts), and when it was written. */
   readonly facts: Record<string, string> = {};
   #isOver = false;
   #isSealed = true;
@@ -253,7 +253,7 @@ export class RdbFile {
     const scanner = this.#scanner;
     const name = Buffer.from(scanner.string()).toString('latin1');
     if (name === blessedFact) this.#isBlessed = true;
-    if (name.startsWith('repl-')) this.facts[name] = Buffer.from(scanner.string()).toString('latin1');
+    if (name.startsWith('repl-') || name === 'ctime') this.facts[name] = Buffer.from(scanner.string()).toString('latin1');
     else if (name === versionFact) this.definitionsVersion = Buffer.from(scanner.string()).toString('latin1');
     else scanner.skip(['string']);
   }
