@@ -83,7 +83,9 @@ export class S3Store implements Store {
 
   /** Resolves with the body of the answer, or with undefined if there is no such object or the condition is not met. */
   async #request(method: string, path: string, body?: Uint8Array, condition?: Record<string, string>): Promise<Buffer | undefined> {
-    const headers = { 'x-amz-content-sha256': crypto().hash('sha256', body ?? ''), ...condition };
+    // A bucket with Object Lock demands a checksum beside the signature, and this is the one that all providers know.
+    const checksum = body && { 'content-md5': crypto().hash('md5', body, 'base64') };
+    const headers = { 'x-amz-content-sha256': crypto().hash('sha256', body ?? ''), ...checksum, ...condition };
     for (let tries = 1; ; tries++) {
       const answer = await this.#send(method, path, body, headers).catch((error: Error) => error);
       if (answer instanceof Error) {

@@ -5,7 +5,7 @@ export type ArchiveLocation =
   | { readonly kind: 's3'; readonly bucket: string; readonly prefix: string };
 
 export const urlForms = 'An archive is s3://BUCKET/PATH, with letters, digits and . _ - = in its names, or file:///PATH';
-export const endpointForm = 'An endpoint is https://HOST[:PORT] or http://HOST[:PORT], without a user or a path';
+export const endpointForm = 'An endpoint is https://HOST[:PORT][/PATH], or the same with http, without a user or a query';
 export const durationForm = 'A duration is a number with the unit s, m, h or d, such as 7d';
 
 const unitMs: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
@@ -18,7 +18,7 @@ export function parseArchiveUrl(url: string): ArchiveLocation | undefined {
 }
 
 export function isEndpoint(text: string): boolean {
-  return /^https?:\/\/[^/@?#\s]+\/?$/.test(text) && URL.canParse(text);
+  return /^https?:\/\/[^/@?#\s]+(?:\/[\w.~=-]+)*\/?$/.test(text) && URL.canParse(text);
 }
 
 /** Returns the milliseconds of a text such as `7d`. */

@@ -67,6 +67,19 @@ test.each([
   await expect(storeAt(await serve((_, answer) => answer.writeHead(status).end(body))).list({ prefix: 'x/' })).rejects.toThrow(reason);
 });
 
+test('an upload has the checksum that Object Lock demands, and goes to the path of the endpoint', async () => {
+  const seen: unknown[] = [];
+  const origin = await serve((request, answer) => {
+    seen.push([request.url, request.headers['content-md5']]);
+    request.resume().on('end', () => answer.end());
+  });
+  await storeAt(`${origin}/storage/v1/s3`, { prefix: '' }).put('x/one', Buffer.from('abc'));
+  const environment = { ...testKeys, AWS_ENDPOINT_URL: `${origin}/s3/` };
+  await storeAt('', { prefix: '', environment }).putIfNew('x/two', Buffer.from('abc'));
+  expect(seen).toEqual([['/storage/v1/s3/backups/x/one', 'kAFQmDzST7DWlj99KOF/cg=='], ['/s3/backups/x/two', 'kAFQmDzST7DWlj99KOF/cg==']]);
+  expect(() => storeAt(`${origin}/s3?a=1`)).toThrow('the endpoint is not valid');
+});
+
 const credentialsOf = (environment: Environment, usesInstanceMetadata = false): Credentials => new Credentials({ environment, region: 'test', usesInstanceMetadata });
 const jsonKeys = (id: string, forMs: number): string =>
   JSON.stringify({ AccessKeyId: id, SecretAccessKey: 'secret', Token: 'token', Expiration: new Date(Date.now() + forMs).toISOString() });

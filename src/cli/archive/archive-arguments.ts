@@ -7,6 +7,7 @@ import { suggestion } from '../../config/nearest-name.ts';
 import { accessOf, accessOptions, inWords, parseAddress } from '../arguments.ts';
 import type { Access, Address } from '../connect.ts';
 import { UsageError } from '../usage.ts';
+import { parseMoment } from './parse-moment.ts';
 
 /** The archive that is meant. What is not given is ''. */
 export interface Place {
@@ -49,13 +50,14 @@ export const restoreUsage = `Usage: tessera restore URL [--at TIME] [--match PAT
 
 Restores the data of one moment from a server's archive-url: s3://BUCKET/PATH or file:///PATH.
 
-  --at TIME         2026-12-27T09:14:03Z, "10 minutes ago", or seconds since 1970; the latest moment by default
+  --at TIME         2026-12-27T09:14:03Z or as PostgreSQL and date print it, "10 minutes ago", or seconds since 1970;
+                    the latest moment by default
   --match PATTERN   only these keys, as in KEYS, and no functions or indexes
   --output FILE     writes an RDB file
   --into HOST:PORT  sends the keys to a server, a member of a group, or a cluster of any size
   --replace         overwrites keys, functions and indexes that are there, or the file
   --dry-run         says what would be done, and changes nothing
-  --partial         restores a cluster even if the archive has no data for some slots
+  --partial         restores a cluster even if the archive lacks some slots, or the last writes of a shard
   --user, --pass, --tls, --cacert, --cert, --key, --sni, --insecure
                     for --into, as redis-cli takes them; REDISCLI_AUTH also gives the password
 ${placeHelp}
@@ -65,7 +67,6 @@ Exit codes: 0 done, 1 failed, 2 wrong arguments.`;
 
 const [text, flag] = [{ type: 'string', default: '' }, { type: 'boolean', default: false }] as const;
 const placeOptions = { 'archive-endpoint': text, 'archive-region': text, 'archive-key-file': text, 'archive-instance-metadata': { type: 'string', default: 'no' } } as const;
-const unitMs: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
 /** Throws UsageError. */
 export function parseArchiveArguments(argv: readonly string[]): { readonly action: 'list' | 'verify' | 'release'; readonly place: Place; readonly asJson: boolean } {
@@ -87,19 +88,6 @@ export function parseRestoreArguments(argv: readonly string[], environment: Envi
     place, atMs: parseMoment(values.at ?? 'latest', nowMs), pattern: values.match, replaces: values.replace, isDryRun: values['dry-run'], allowsMissingSlots: values.partial,
     to: values.into === '' ? { path: values.output } : { address: parseAddress(values.into), access: accessOf(values, environment['REDISCLI_AUTH']) },
   };
-}
-
-/** Throws UsageError. */
-export function parseMoment(words: string, nowMs: number): number {
-  if (words === 'latest') return Infinity;
-  const [, count, unit] = /^(\d{1,9}) ?(s|m|h|d|secs?|mins?|seconds?|minutes?|hours?|days?) ago$/.exec(words) ?? [];
-  if (count !== undefined) return Math.max(0, nowMs - Number(count) * unitMs[unit![0]!]!);
-  const [, day] = /^(\d{4}-\d\d-\d\d)[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:?\d\d)$/.exec(words) ?? [];
-  // Date would take February 30 for a day in March.
-  const atMs = day !== undefined && new Date(day).toJSON()?.startsWith(day) ? Date.parse(words.replace(' ', 'T')) : /^\d{10}$/.test(words) ? Number(words) * 1000 : NaN;
-  if (Number.isNaN(atMs)) throw new UsageError(`'${words}' is no time: write it with its zone, as 2026-12-27T09:14:03Z, or as "10 minutes ago"`);
-  if (atMs > nowMs) throw new UsageError(`${words} is in the future`);
-  return atMs;
 }
 
 function placeOf(values: Readonly<Record<keyof typeof placeOptions, string>>, [url, surplus]: readonly string[]): Place {

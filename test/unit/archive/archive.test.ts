@@ -10,7 +10,7 @@ import { deleteBefore, deleteEndedLines, oldestNeeded } from '../../../src/archi
 import { seal, unseal } from '../../../src/archive/seal.ts';
 import { isInRange } from '../../../src/archive/store.ts';
 import { type Candidate, decideSuccession } from '../../../src/archive/succession.ts';
-import { parseMoment } from '../../../src/cli/archive/archive-arguments.ts';
+import { parseMoment } from '../../../src/cli/archive/parse-moment.ts';
 import { parseArchiveUrl } from '../../../src/config/archive-url.ts';
 
 /** The data is a text, to which each write adds a letter. The write that ends at offset n is made at the time 10 n. */
@@ -204,6 +204,21 @@ it.each([['plain', undefined], ['encrypted', Buffer.alloc(32, 7)]])('every chang
   for (let at = 0; at < bytes.length; at++) {
     for (const harmed of [Buffer.from(bytes.with(at, bytes[at]! ^ 1)), bytes.subarray(0, at)]) expect(() => unseal('a/b', harmed, secret)).toThrow(/^the object a\/b /);
   }
+});
+
+it.each([
+  ['2026-12-07 09:14:03+00', '09:14:03.000'], ['2026-12-07 09:14:03.123956+00', '09:14:03.123'], [' 2026-12-07 14:44:03.5+05:30\n', '09:14:03.500'],
+  ['2026-12-07 01:14:03-08', '09:14:03.000'], ['2026-12-07 09:14:03 +0000', '09:14:03.000'], ['2026-12-07 09:14:03.120 UTC', '09:14:03.120'],
+  ['2026-12-07T09:14:03,123456789+00:00', '09:14:03.123'], ['2026-12-07T09:14Z', '09:14:00.000'], ['1796634843.25', '09:14:03.250'],
+  ['Mon Dec  7 09:14:03 UTC 2026', '09:14:03.000'], ['Mon Dec  7 12:14:03 AM UTC 2026', '00:14:03.000'],
+  ['Mon  7 Dec 09:14:03 GMT 2026', '09:14:03.000'], ['Mon 07 Dec 2026 09:14:03 PM UTC', '21:14:03.000'],
+  ['Mon, 07 Dec 2026 10:14:03 +0100', '09:14:03.000'],
+])('the time %j is %s in UTC', (text, time) => {
+  expect(new Date(parseMoment(text, Infinity)).toISOString()).toBe(`2026-12-07T${time}Z`);
+});
+
+it.each(['2026-12-07 09:14:03 CST', 'Mon Feb 30 09:14:03 UTC 2026', '2026-12-07 25:14:03+00', '2026-12-07 13:14 AM UTC'])('%j is no time', (text) => {
+  expect(() => parseMoment(text, Infinity)).toThrow('is no time');
 });
 
 it('times and URLs are read, or refused', () => {
