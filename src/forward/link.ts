@@ -3,6 +3,7 @@
  * leaves before the other node has accepted the handshake. So when the link ends, it is known of each command whether it may have been executed.
  * A link that has an owner also carries messages.
  */
+import { assert } from '../base/assert.ts';
 import { guarded } from '../base/guarded.ts';
 import { BufferSink } from '../protocol/buffer-sink.ts';
 import { encodeWords } from '../protocol/encode-request.ts';
@@ -196,13 +197,14 @@ export class Link {
 
   /** Gives the oldest command its reply, which is empty if messages have answered it. */
   answer(bytes = noReply, start = 0, end = 0): void {
+    if (this.#head === this.#sent) return this.close('it answers a command that it was not sent');
     const waiter = this.#waiters[this.#head]!;
     const number = this.#numbers[this.#head]!;
     this.#waiters[this.#head++] = nobody;
     this.quietSeconds = 0;
     if (this.isIdle || (this.#head >= compactedCount && this.#head * 2 >= this.#tail)) this.#compact();
     if (bytes[start] === MINUS && bytes.toString('latin1', start + 1, start + 9) === 'NOSCRIPT') this.scripts.clear();
-    waiter.onReply(number, bytes, start, end);
+    return waiter.onReply(number, bytes, start, end);
   }
 
   setReading(isWanted: boolean): void {
@@ -235,6 +237,7 @@ export class Link {
   readonly #flush = (): void => {
     this.#isFlushPlanned = false;
     if (this.isClosed || (!this.#isEnding && this.#parts.holds?.(this.peer.address, this.#flush) === true)) return;
+    assert(this.isReady, 'no command leaves before the handshake is accepted');
     const sink = this.#sink;
     if (this.#head === this.#sent) this.#noteProgress();
     this.#sent = this.#tail;

@@ -7,6 +7,7 @@
  * A command is sent again only if a node has answered that it did not execute it. If a link ends while a write is on it, the client is closed
  * without a reply, as if it had been connected to that node itself: an error would say that the write did not happen.
  */
+import { assert, assertsAll } from '../base/assert.ts';
 import type { Forwarded } from '../door/clients/forwarded.ts';
 import type { Session } from '../door/clients/session.ts';
 import { Wait } from '../door/clients/wait.ts';
@@ -89,6 +90,7 @@ export class Pipeline implements Forwarded, Waiter {
   }
 
   begin(session: Session, link: Link | undefined): this {
+    assert(this.#count === 0 && session.replies.forwarded === undefined, 'a client has one pipeline at a time, and a pipeline one client');
     this.session = session;
     this.link = link;
     this.isRelayed = session.relay !== undefined;
@@ -191,6 +193,7 @@ export class Pipeline implements Forwarded, Waiter {
   #take(session: Session, number: number, bytes: Buffer, start: number, end: number): void {
     const entry = this.#entries[number]!;
     const length = entry.isSilent ? 0 : end - start;
+    if (assertsAll) assert(number < this.#count && !entry.isAnswered, 'a forwarded command has one reply');
     entry.isAnswered = true;
     if (number === this.#count - 1) this.#observer?.(bytes.subarray(start, end));
     if (number === this.#deliveredCount) {

@@ -9,6 +9,7 @@
  *
  * So a new primary knows the newest stored roster, and it stands only if that lists it as in sync (candidates.ts).
  */
+import { assert } from '../base/assert.ts';
 import type { Logger } from '../base/logger.ts';
 import { nameInCopyId, timeoutTicks } from '../replication/in-sync.ts';
 import { type Candidates, candidatesOf } from './candidates.ts';
@@ -195,6 +196,7 @@ export class Member {
     if (this.kept !== undefined && this.role === 'follower' && !isStopping) this.#standIfDue(this.kept.roster);
     if (this.role === 'candidate') this.#countVotes(this.kept!);
     if (isPrimary(this.role)) this.#govern();
+    assert(this.role !== 'follower' || this.#writes.length === 0, 'a follower has no changes of the roster to write');
     this.#parts.onStep();
   }
 
@@ -243,6 +245,7 @@ export class Member {
 
   #countVotes({ epoch, votedFor, roster }: Kept): void {
     const { name, logger } = this.#parts;
+    assert(votedFor === name, 'a candidate has saved its vote for itself');
     const voters = this.voters();
     if (voters.filter(({ kept }) => kept!.epoch === epoch && kept!.votedFor === name).length < majorityOf(roster.members)) {
       if (this.#waitedTicks >= timeoutTicks) this.#stepDown();
@@ -277,6 +280,7 @@ export class Member {
   }
 
   #writeNext(kept: Kept, change: Change): boolean {
+    assert(kept.roster.primary === this.#parts.name && kept.roster.epoch === kept.epoch, 'only the primary of an epoch writes its rosters');
     const changed = { ...kept.roster, ...change(kept.roster), version: kept.roster.version + 1 };
     const inSync = changed.inSync.filter((copyId) => changed.members.includes(nameInCopyId(copyId)));
     return this.#keep({ ...kept, roster: { ...changed, inSync, witnesses: this.#witnesses(changed) } });
@@ -318,6 +322,9 @@ export class Member {
   }
 
   #keep(kept: Kept): boolean {
+    const { epoch, votedFor } = this.kept ?? kept;
+    assert(kept.epoch >= epoch, "a member's epoch never falls");
+    assert(kept.epoch > epoch || votedFor === '' || kept.votedFor === votedFor, 'a member votes once in an epoch');
     const isSaved = this.#parts.save(kept);
     if (isSaved) this.kept = kept;
     return isSaved;

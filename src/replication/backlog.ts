@@ -3,6 +3,7 @@
  * the beginning of the history, as replicas do. Memory is taken in blocks. A block is used again when nobody needs its bytes
  * any more: V8 collects its whole heap for each 64 MB of new blocks, which takes longer than to fill them.
  */
+import { assert } from '../base/assert.ts';
 import { copyBytes } from '../base/copy-bytes.ts';
 
 const blockBytes = 128 * 1024;
@@ -48,6 +49,7 @@ export class Backlog {
 
   /** Returns bytes from `position` on: as many as lie together, and at most `bytesMax`. They stay valid until they are released. */
   read(position: number, bytesMax: number): Buffer {
+    assert(position >= this.#origin && position <= this.end, 'the backlog keeps what is still read');
     const distance = position - this.#origin;
     const at = distance % blockBytes;
     return this.#blocks[Math.floor(distance / blockBytes)]!.subarray(at, Math.min(blockBytes, at + bytesMax, at + this.end - position));

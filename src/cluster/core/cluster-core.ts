@@ -5,6 +5,7 @@
  * Each call of one of the methods below is a step. After it the caller first saves `state`, and only then carries out the outputs
  * in their order: a vote must be on disk before it leaves.
  */
+import { assert } from '../../base/assert.ts';
 import type { BusMessage, MessageKind } from '../bus/message.ts';
 import { messageKinds } from '../bus/message.ts';
 import type { AnnouncedAddress, NodeInfo } from '../node-info.ts';
@@ -202,6 +203,7 @@ export class ClusterCore {
     if (sync === undefined) settleAsynchronous(this.#core);
     else if (sync.isDue || state !== this.#core.state) advance(this.#core, sync);
     updateServing(this.#core);
+    assert(this.state.currentEpoch >= state.currentEpoch || this.state.myId !== state.myId, 'the current epoch falls only at a hard reset');
   }
 }
 

@@ -3,6 +3,7 @@
  * vote is saved before it leaves. It votes for replicas of the same primary at most once in two node timeouts, and never for a
  * replica whose claim to a slot is older than what the slot's owner still claims.
  */
+import { assert } from '../../base/assert.ts';
 import { MessageFlag } from '../bus/message.ts';
 import type { MessageHeader } from '../bus/message.ts';
 import { hasFailed, isPrimary } from '../node-info.ts';
@@ -36,6 +37,7 @@ export function voteForMyself(core: CoreContext, request: MessageHeader): boolea
 }
 
 function noteVote(core: CoreContext, { primaryId }: NodeInfo): void {
+  assert(core.state.lastVoteEpoch !== core.state.currentEpoch, 'a node votes once in an epoch');
   core.votedMs.set(primaryId, core.nowMs);
   core.state = { ...core.state, lastVoteEpoch: core.state.currentEpoch };
 }

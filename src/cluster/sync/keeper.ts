@@ -3,6 +3,7 @@
  * with the result. So one message asks for a promise, stores a roster, and refuses both. Every Tessera does this, with or without
  * `sync-replication`. Statements go as module messages, which Redis and Valkey pass over.
  */
+import { assert } from '../../base/assert.ts';
 import type { ModuleMessage } from '../bus/message.ts';
 import { composeHeader } from '../core/compose.ts';
 import type { CoreContext } from '../core/context.ts';
@@ -33,6 +34,7 @@ export function takeStatement(core: CoreContext, link: number, message: ModuleMe
   const former = registerToMerge(core, statement);
   if (former === undefined) return;
   const register = merge(former, statement.register);
+  assert(register.epoch >= former.epoch, 'a keeper never takes a promise back');
   if (register !== former) core.state = withRegister(core.state, shardId, register);
   if (statement.wantsAnswer) sendStatement(core, link, shardId, false);
   if (core.sync?.shardId !== shardId) return;

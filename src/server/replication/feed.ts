@@ -4,6 +4,7 @@
  * output limits.
  */
 import { setTimeout as delay } from 'node:timers/promises';
+import { assert } from '../../base/assert.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import type { Client } from '../../commands/call/client.ts';
 import type { ReplicaFigures } from '../../observe/replication-figures.ts';
@@ -120,6 +121,7 @@ export class Feed {
   pump(): void {
     const { backlog } = this;
     if (backlog === undefined) return;
+    assert(backlog.end === this.history.offset, 'the backlog ends at the replication offset');
     let needed = backlog.end - this.#host.config.values['repl-backlog-size'];
     let isBehind = false;
     for (const replica of this.#replicas.values()) {

@@ -1,4 +1,5 @@
 /** Closes and releases the rounds in which replies leave (channel/rounds.ts). Each closed round waits for an offset in the stream. */
+import { assert } from '../../base/assert.ts';
 import type { Rounds } from '../../channel/rounds.ts';
 import type { Host } from '../host.ts';
 
@@ -79,6 +80,7 @@ export class RoundKeeper {
 
   #publish(round: number): void {
     const { door, pool: { control } } = this.#host;
+    assert(!this.#rounds.isReleased(round), 'rounds are released once and in order');
     this.#rounds.release(round);
     door.planTurn();
     control.wakeGatedDoors();
