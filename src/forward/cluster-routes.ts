@@ -4,6 +4,7 @@ import type { ClusterState } from '../cluster/state.ts';
 import type { Peer } from './router.ts';
 
 export interface RouteNode extends Peer {
+  readonly id: string;
   readonly isSelf: boolean;
   /** Whether commands for the whole cluster go to the node. */
   readonly isPrimary: boolean;
@@ -27,7 +28,7 @@ export function clusterRoutes(state: ClusterState, overTls: boolean, self: Pick<
     const isUp = isSelf || (node.flags & unreachableFlags) === 0;
     const ranges = state.owners.rangesOf(node.id).map(({ start, end }) => ({ start, end }));
     return {
-      host, port, address: `${host}:${port}`, isUp, isSelf, ranges,
+      id: node.id, host, port, address: `${host}:${port}`, isUp, isSelf, ranges,
       isPrimary: isPrimary(node) && (isUp || ranges.length > 0), endpoints: endpointsOf(node, overTls),
     };
   });

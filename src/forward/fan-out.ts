@@ -6,27 +6,24 @@ import { fullNames } from '../commands/table/table.ts';
 import { encodeRequest, encodeWords } from '../protocol/encode-request.ts';
 import { unreachable } from '../protocol/forward-errors.ts';
 import type { Request } from '../protocol/request.ts';
+import { askNodes } from './ask-nodes.ts';
 import type { ClusterRouter } from './cluster-router.ts';
 import { commandOf, wordsOf } from './command.ts';
 import type { Exchange } from './exchange.ts';
 import type { Link } from './link.ts';
 import { arrayOf, elementsOf, errorOf, errorReply, isError, sumOf, valueOf, written } from './replies.ts';
-import type { Peer } from './router.ts';
+import { scan } from './scan.ts';
 
 type FanOut = (exchange: Exchange, request: Request, cluster: ClusterRouter) => void;
 
 const BULK = 0x24;
-/** A cursor of SCAN has a node's own cursor in so many bits, and the number of the primary above them. */
-const nodeCursorBits = 46n;
-/** A node that has been silent for so long is not asked what it adds to a count, and nobody waits longer for its answer. */
-const askedMsMax = 1000;
 /** The links to nodes that tell only of those who have named a channel, as Redis does. */
 const lackReceivers = new WeakSet<Link>();
 
 const first = ([reply]: readonly Buffer[]): Buffer => reply!;
 
 const forPrimaries: Record<string, FanOut> = {
-  dbsize: toAll(sumOf), keys: toAll((replies) => arrayOf(replies.flatMap(elementsOf))), randomkey: toAll(anyKey), scan: scanOn,
+  dbsize: toAll(sumOf), keys: toAll((replies) => arrayOf(replies.flatMap(elementsOf))), randomkey: toAll(anyKey), scan,
   flushall: toAll(first), flushdb: toAll(first),
   'script|load': toAll(first), 'script|flush': toAll(first), 'script|exists': toAll(leastOf),
   'function|load': toAll(first), 'function|delete': toAll(first), 'function|flush': toAll(first), 'function|restore': toAll(first),
@@ -83,16 +80,6 @@ async function receiversAt(link: Link, channel: Buffer): Promise<Buffer | undefi
   return await receiversAt(link, channel);
 }
 
-/** Has `ask` put a question to each of some nodes. Resolves with the answers that come in time. */
-async function askNodes({ parts: { links, after } }: Exchange, peers: readonly Peer[], ask: (link: Link) => Promise<Buffer | undefined>): Promise<Buffer[]> {
-  const late = Promise.withResolvers<undefined>();
-  const cancel = after(askedMsMax, () => late.resolve(undefined));
-  const asked = peers.map((peer) => links.shared(peer)).filter(({ silentMs }) => silentMs < askedMsMax);
-  const answers = await Promise.all(asked.map((link) => Promise.race([ask(link), late.promise])));
-  cancel();
-  return answers.filter((answer) => answer !== undefined);
-}
-
 function unionOf(replies: readonly Buffer[]): Buffer {
   return arrayOf([...new Map(replies.flatMap(elementsOf).map((name) => [name.toString('latin1'), name])).values()]);
 }
@@ -128,20 +115,4 @@ function leastOf(replies: readonly Buffer[]): Buffer {
 function anyKey(replies: readonly Buffer[], { parts: { random } }: ClusterRouter): Buffer {
   const found = replies.filter((reply) => reply[0] === BULK && valueOf(reply) !== null);
   return found.length === 0 ? replies[0]! : found[random.below(found.length)]!;
-}
-
-/** Walks through one primary after the other. */
-function scanOn(exchange: Exchange, request: Request, { primaries }: ClusterRouter): void {
-  const words = wordsOf(request);
-  const digits = /^\s*\+?(\d{1,20})$/.exec(request.text(1))?.[1];
-  // What is no cursor goes to the first primary as it is, which answers with the error.
-  const cursor = digits === undefined || BigInt(digits) >= 2n ** 64n ? undefined : BigInt(digits);
-  const index = cursor === undefined ? 0 : Math.min(Number(cursor >> nodeCursorBits), primaries.length - 1);
-  if (cursor !== undefined) words[1] = Buffer.from(String(BigInt.asUintN(Number(nodeCursorBits), cursor)));
-  exchange.gather([[primaries[index]!, commandOf(request.id, words)]], ([reply]) => {
-    const [nodeCursor, found] = elementsOf(reply!);
-    const position = BigInt(String(valueOf(nodeCursor!)));
-    const next = position === 0n ? BigInt((index + 1) % primaries.length) << nodeCursorBits : (BigInt(index) << nodeCursorBits) + position;
-    return arrayOf([written((writer) => writer.bulkString(String(next))), found!]);
-  });
 }

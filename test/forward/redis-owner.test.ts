@@ -15,6 +15,8 @@ test.runIf(hasRedis())('commands reach a redis-server over TLS, and a wrong pass
   expect(await say(client, 'INCR a', 'MSET b 1 {a}x 2', 'DBSIZE', 'WATCH a', 'MULTI', 'INCR a', 'EXEC', 'BLPOP {a}list 0.01')).toEqual([
     ':1', '+OK', ':3', '+OK', '+OK', '+QUEUED', '*1 :2', '*-1',
   ]);
+  const [cursor, here] = await client.call('SCAN', 0) as [string, string[]];
+  expect([here, await client.call('SCAN', cursor, 'MATCH', 'a')]).toEqual([['b'], ['0', ['a']]]);
   await owner.server.kill();
   await client.call('GET', 'a');
   expect(await say(client, 'INCR a', 'INCR b')).toEqual([expect.stringMatching(/^-CLUSTERDOWN The node at .* cannot be reached/), ':2']);

@@ -10,9 +10,12 @@ export class FoundKeys {
   readonly #call: Call;
   readonly #entries = new AddressList();
   readonly #slots: number[] = [];
+  readonly #showsHidden: boolean;
 
-  constructor(call: Call) {
+  /** `showsHidden` is for a walk that has chosen its slots itself. One that is hidden meanwhile would else seem to be empty. */
+  constructor(call: Call, showsHidden = false) {
     this.#call = call;
+    this.#showsHidden = showsHidden;
   }
 
   get length(): number {
@@ -36,7 +39,7 @@ export class FoundKeys {
     let count = 0;
     for (let i = 0; i < this.#entries.length; i++) {
       const slot = this.#slots[i]!;
-      if (this.#call.control.isHidden(slot)) continue;
+      if (!this.#showsHidden && this.#call.control.isHidden(slot)) continue;
       if (visit(this.#call.keyspaceOfSlot(slot), this.#entries.at(i), slot)) count++;
     }
     return count;

@@ -6,16 +6,19 @@
  * there throughout, whatever is added, removed or resized in between. 0 is the beginning and the end.
  */
 import { slotCount, type Keyspace } from '../../keyspace/keyspace.ts';
-import { scanWithType } from '../../protocol/private-options.ts';
+import { scanOneSlot, scanWholeSlots, scanWithType } from '../../protocol/private-options.ts';
 import { scanEnd } from '../../structures/scan-end.ts';
 import type { Call } from '../call/call.ts';
 import { acceptsPattern, isStar, readCursor, ScanOptions } from '../call/scan-arguments.ts';
 import { FoundKeys, matches, replyKey } from './found-keys.ts';
 import { shardRow } from './family.ts';
+import { scanSlots } from './slot-scan.ts';
 
 const options = new ScanOptions();
 const type = options.valued('type');
 const withType = options.flag(scanWithType);
+const wholeSlots = options.flag(scanWholeSlots);
+const oneSlot = options.flag(scanOneSlot);
 
 export const scan = shardRow('scan', {
   arity: -2, flags: ['readonly'],
@@ -25,6 +28,13 @@ export const scan = shardRow('scan', {
   execute(call) {
     const cursor = readCursor(call, 1);
     if (cursor === undefined || !options.read(call, 2)) return;
+    if (wholeSlots.at !== 0 || oneSlot.at !== 0) {
+      const found = new FoundKeys(call, true);
+      call.reply.array(2);
+      call.reply.bulkString(scanSlots(call, found, cursor, options.count, oneSlot.at !== 0));
+      found.reply(options.match, type.at, withType.at !== 0);
+      return;
+    }
     const walk = new KeyWalk(call, cursor);
     walk.collect(options.count);
     call.reply.array(2);

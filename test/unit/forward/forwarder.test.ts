@@ -14,6 +14,7 @@ import { DoorRig } from '../door/door-rig.ts';
 
 /** Key `b` is on the node `low`, and key `a`, of slot 15495, on `high`. */
 const routes = [['low', 0], ['high', 8192]].map(([host, start]) => ({
+  id: String(host),
   host: String(host), port: 1, address: `${host}:1`, isUp: true, isSelf: false, isPrimary: true, endpoints: [`${host}:1`], ranges: [{ start: Number(start), end: Number(start) + 8191 }],
 }));
 
