@@ -25,7 +25,7 @@ groups:
         labels: { severity: warning }
         annotations: { summary: 'The disk of {{ $labels.instance }} has less than 10% free.' }
       - alert: TesseraDiskFailing
-        expr: redis_aof_last_write_status == 0 or redis_rdb_last_bgsave_status == 0 or redis_aof_last_bgrewrite_status == 0
+        expr: redis_aof_last_write_status == 0 or redis_rdb_last_bgsave_status == 0 or redis_aof_last_bgrewrite_status == 0 or tessera_disk_stalled == 1
         for: 1m
         labels: { severity: critical }
         annotations: { summary: '{{ $labels.instance }} cannot write its files. Its log says why.' }

@@ -8,6 +8,7 @@ import type { ClusterHost } from './cluster-node.ts';
 import { printNodesConf } from './nodes-conf.ts';
 import { NodesFile, loadNodesFile } from './nodes-file.ts';
 import type { ClusterSettings } from './settings.ts';
+import type { StateFile } from './state-keeper.ts';
 import { newClusterState } from './state.ts';
 
 export interface OpenedCluster {
@@ -18,16 +19,17 @@ export interface OpenedCluster {
   readonly wasCut: boolean;
 }
 
-/** Opens the node. `path` is that of nodes.conf, and `around` is the server. */
+/** Opens the node. `path` is that of nodes.conf, and `around` is the server. While `isDiskStalled`, the file is not touched. */
 export function openClusterNode(
   path: string,
   settings: ClusterSettings,
   around: Omit<ClusterHost, 'file' | 'newId'>,
+  isDiskStalled: () => boolean = () => false,
 ): OpenedCluster {
   const loaded = loadNodesFile(path, around.now(), randomHexId());
   const state = loaded?.state ?? newClusterState(randomHexId(), randomHexId());
   const host: ClusterHost = {
-    file: new NodesFile(path),
+    file: unlessStalled(new NodesFile(path), isDiskStalled),
     newId: randomHexId,
     keyCount: () => around.keyCount(),
     slotKeyCount: (slot) => around.slotKeyCount(slot),
@@ -44,4 +46,13 @@ export function openClusterNode(
   host.file.write(printNodesConf(node.state));
   host.file.sync();
   return { node, wasKnown: loaded !== undefined, wasCut: loaded?.wasCut === true };
+}
+
+/** Returns a file that fails where it would block the main thread. */
+function unlessStalled(file: StateFile, isDiskStalled: () => boolean): StateFile {
+  const usable = (): StateFile => {
+    if (isDiskStalled()) throw new Error('The disk does not answer');
+    return file;
+  };
+  return { write: (text) => usable().write(text), sync: () => usable().sync(), syncLater: (done) => file.syncLater(done) };
 }

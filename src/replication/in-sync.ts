@@ -93,9 +93,9 @@ export class InSync {
     }
   }
 
-  /** Gives up on those that have not renewed their lease for the timeout. */
-  tick(): void {
-    for (const awaited of this.#awaited.values()) if (++awaited.silentTicks > timeoutTicks) awaited.state = 'leaving';
+  /** Gives up on those that have not renewed their lease for the timeout and `graceTicks`. */
+  tick(graceTicks = 0): void {
+    for (const awaited of this.#awaited.values()) if (++awaited.silentTicks > timeoutTicks + graceTicks) awaited.state = 'leaving';
   }
 
   forget(copyIds: readonly string[]): void {

@@ -13,6 +13,7 @@ import type { LoadedDump } from '../persistence/load-dump.ts';
 import type { OrderAnswer, ShardOrder } from '../shard/shard-orders.ts';
 import type { AllDoors } from './doors/door-node.ts';
 import type { StreamSource } from './replication/stream-source.ts';
+import type { DiskMonitor } from './persistence/disk-monitor.ts';
 import type { Snapshots } from './persistence/snapshots.ts';
 import type { Workers } from './threads/workers.ts';
 
@@ -22,6 +23,7 @@ export interface Host extends Node {
   readonly doors: AllDoors;
   readonly workers: Workers;
   readonly logControl: LogControl;
+  readonly disk: DiskMonitor;
   readonly replication: Node['replication'] & StreamSource & { readonly port: ReplicationPort };
   /** The hidden databases of the shards, in which data is loaded or kept. */
   readonly hiddenDatabases: OneAtATime;

@@ -138,6 +138,7 @@ export async function openServer(
   }, 1000);
   const eviction = new ClientEviction(node);
   const sampling = setInterval(() => {
+    node.disk.sample();
     services.tick();
     node.observer.sample(clock.now());
     eviction.check();

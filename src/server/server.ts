@@ -33,6 +33,7 @@ import { KeyWindows } from './observe/key-windows.ts';
 import { LostSlots } from './cluster/lost-slots.ts';
 import { Membership } from './cluster/membership.ts';
 import { NodeIndexes } from './node-indexes.ts';
+import { DiskMonitor } from './persistence/disk-monitor.ts';
 import { Persistence } from './persistence/persistence.ts';
 import { rejectionsOf } from './observe/rejections.ts';
 import { Replication } from './replication/replication.ts';
@@ -124,6 +125,7 @@ export function makeServer({ config, logger, clock, pool, workerThreads, logCont
     commandIndex: new CommandIndex(config.commandNames),
     commandLogs: makeCommandLogs(values),
     due: { atMs: Infinity, act: () => undefined },
+    disk: new DiskMonitor({ values, logs: pool.effectLogs, logControl, logger }),
     hiddenDatabases: new OneAtATime(),
     connectionsReceived: 0,
     isGroupWide: (name) => findOption(name)?.option.groupWide === true,

@@ -2,7 +2,7 @@
  * Two primaries with a replica each and a witness, all with `sync-replication yes`. A client counts up throughout, and never gets a number twice.
  * test/sim/sync.test.ts has the orders of events that real processes do not show at will.
  */
-import { mkdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -12,6 +12,7 @@ import { claimPort } from '../support/free-port.ts';
 import { isLong } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import { connect, startRedis } from '../support/start-server.ts';
+import { canInjectFaults, faultEnvironment, inject } from '../support/system-faults.ts';
 import { until } from '../support/until.ts';
 import { ClusterMember, MixedCluster } from './mixed-cluster.ts';
 
@@ -73,8 +74,9 @@ beforeAll(async () => {
     'cluster-enabled': 'yes', 'sync-replication': 'yes', 'cluster-node-timeout': '3000', 'cluster-primaries': '2', 'cluster-replicas': '1', 'save': '',
     'cluster-seeds': ports.map((port) => `127.0.0.1:${port}`).join(' '), 'group-timeout': '3000', 'shards': '2', 'repl-diskless-sync-delay': '0',
   };
+  const environment = faultEnvironment();
   for (const [i, port] of ports.entries()) {
-    cluster.members.push(new ClusterMember('tessera', { port, config: { ...shared, 'cluster-port': String(await claimPort()), 'witness': i === 0 ? 'yes' : 'no' } }));
+    cluster.members.push(new ClusterMember('tessera', { port, environment, config: { ...shared, 'cluster-port': String(await claimPort()), 'witness': i === 0 ? 'yes' : 'no' } }));
   }
   await Promise.all(cluster.members.map((member) => member.start()));
   nodes = cluster.members.slice(1);
@@ -128,6 +130,19 @@ test('a primary that cannot write to its disk hands the shard over', async () =>
   expect(primary.server.log).toContain('which cannot write to its disk');
   await say(primary, 'CONFIG', 'SET', 'save', '');
   rmSync(obstacle, { recursive: true });
+}, 120_000);
+
+test.runIf(canInjectFaults)('a primary whose disk hangs hands the shard over, and sends its clients there', async () => {
+  const [primary, replica] = await settled();
+  expect(await say(primary, 'CONFIG', 'SET', 'appendonly', 'yes', 'appendfsync', 'always', 'disk-timeout', '1000')).toBe('+OK\r\n');
+  await countUp();
+  await until('the files say how far they reach', () => existsSync(join(primary.server.dir, 'appendonlydir', 'replication.reach')));
+  const repair = inject(primary.server, 'syncs-hang');
+  expect(await countUp()).toBe(replica);
+  expect(String(await (await connect(primary.server)).callRaw('INCR', key))).toBe(`-MOVED ${slot} 127.0.0.1:${replica.port}\r\n`);
+  await kill(primary);
+  repair();
+  await start(primary);
 }, 120_000);
 
 test.runIf(isLong)('the replica of a destination has a slot that has moved whole', async () => {

@@ -33,6 +33,8 @@ export interface StartOptions {
   /** False to get the process at once, while it is still starting. */
   readonly awaitReady?: boolean;
   readonly openFilesMax?: number;
+  /** Further variables of the environment. */
+  readonly environment?: Readonly<Record<string, string>>;
   /** The numbers of system calls that the kernel refuses to the server, as in a container (without-system-calls.ts). */
   readonly forbiddenCalls?: readonly number[];
 }
@@ -144,7 +146,7 @@ async function launch({ program, words, environment }: LaunchCommand, { args, ad
   const server = new Server({
     command: program,
     args: [...words, ...args],
-    environment,
+    environment: { ...environment, ...options.environment },
     address,
     dir,
     ...(readyTimeoutMs === undefined ? {} : { readyTimeoutMs }),

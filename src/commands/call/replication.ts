@@ -75,6 +75,7 @@ export interface ReplicaFacts {
   readonly syncName?: string;
   readonly isSyncEligible?: boolean;
   readonly knowsLineage?: boolean;
+  readonly hasSlowDisk?: boolean;
   /** Which node of the cluster the replica is. */
   readonly nodeId?: string;
   /** Whether the replica wants the data set and nothing behind it. */

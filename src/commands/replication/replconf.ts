@@ -49,6 +49,7 @@ const options = new CommandOptions<Answering, DoorCall>({ unknown: (call, i) => 
     return endSilently(answering, call);
   })
   .on('lease', 1, (answering, call, i) => {
+    introduce(call, { hasSlowDisk: i + 4 < call.argc && call.latin1(i + 4) === 'slow' });
     if (i + 2 < call.argc) call.server.replication.takeLease(call.session, call.int(i), call.latin1(i + 2));
     return endSilently(answering, call);
   })

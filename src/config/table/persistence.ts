@@ -8,6 +8,7 @@ export const persistenceOptions = {
   dir: directory({ isProtected: true, denyLoading: true, alwaysWritten: true }),
   appendonly: yesNo(false, { denyLoading: true }),
   appendfsync: oneOf('everysec', ['everysec', 'always', 'no']),
+  'disk-timeout': integer(10_000, 0, 3_600_000),
   appenddirname: text('appendonlydir', { ...atStart, check: (name) => baseNameReason('appenddirname', 'dirname', name) }),
   appendfilename: text('appendonly.aof', { ...atStart, check: (name) => baseNameReason('appendfilename', 'filename', name) }),
   'aof-load-truncated': yesNo(true),

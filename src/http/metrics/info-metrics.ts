@@ -83,7 +83,7 @@ const rows: readonly (readonly [RegExp, (metrics: Exposition, name: string, valu
   [/^running_(doors|workers)$/, (metrics, name, value) => metrics.add('gauge', `tessera_running_${name}`, numberOf(value))],
   [/^moved_clients()$/, (metrics, _, value) => metrics.add('counter', 'tessera_moved_clients_total', numberOf(value))],
   [/^mem_process_(.+)/, (metrics, part, value) => metrics.add('gauge', 'tessera_process_memory_bytes', numberOf(value), { part })],
-  [/^(cold_keys)$/, (metrics, name, value) => metrics.add('gauge', `tessera_${name}`, numberOf(value))],
+  [/^(cold_keys|disk_stalled)$/, (metrics, name, value) => metrics.add('gauge', `tessera_${name}`, numberOf(value))],
   [/^throttled_(connections|commands)$/, (metrics, name, value) => metrics.add('counter', `tessera_throttled_${name}_total`, numberOf(value))],
 ];
 

@@ -98,6 +98,7 @@ export interface InfoSource {
   readonly supervisedBy: string;
   readonly startedMs: number;
   readonly logControl: Pick<LogControl, 'refusal' | 'keeper' | 'slowSyncCount'>;
+  readonly disk?: { readonly isStalled: boolean; readonly holdsReplies: boolean };
   readonly pool: {
     readonly keyspaces: readonly ShardKeys[];
     readonly stats: readonly ShardStats[];

@@ -22,6 +22,8 @@ export function persistenceFields(context: InfoContext): readonly Field[] {
     ['aof_last_write_status', source.logControl.refusal === 0 ? 'ok' : 'err'],
     ...nothingOf('aof_last_cow_size', 'module_fork_in_progress', 'module_fork_last_cow_size'),
     ...(appendonly ? logFields(context) : []),
+    ['disk_stalled', Number(source.disk?.isStalled === true)],
+    ['disk_holds_replies', Number(source.disk?.holdsReplies === true)],
     ...loadingFields(context),
   ];
 }

@@ -19,7 +19,7 @@ import { BusSockets } from '../../socket/bus-sockets.ts';
 import type { Host } from '../host.ts';
 
 /** What is needed of the node to run the cluster bus. */
-export interface BusHost extends Pick<Host, 'config' | 'clock' | 'door' | 'logger' | 'messages' | 'due' | 'setting' | 'settleWrites' | 'onFault'> {}
+export interface BusHost extends Pick<Host, 'config' | 'clock' | 'disk' | 'door' | 'logger' | 'messages' | 'due' | 'setting' | 'settleWrites' | 'onFault'> {}
 
 const tickMs = 100;
 const portDistance = 10_000;
@@ -80,6 +80,8 @@ export class ClusterBus implements BusDriver {
   }
 
   failedToSave(reason: string): void {
+    // The node goes on without a vote until its disk answers, since a new process could not start on that either.
+    if (this.#server.disk.isStalled) return;
     this.#server.logger.warning(`Fatal: can't update cluster config file. ${reason}`);
     this.#server.onFault(new Error(reason));
   }

@@ -74,7 +74,7 @@ export class Membership {
       random: new Random(systemRandom(4).readUInt32LE()),
       replication: inBusTime(sync?.port ?? replication.port),
       syncPort: sync,
-    });
+    }, () => sync !== undefined && this.#host.disk.isStalled);
     const wasInSync = rosterOf(node.state, node.state.myId)?.copies.map(nameInCopyId).includes(node.state.myId) === true;
     if (wasInSync && config.values['sync-replication'] === 'auto') {
       throw new StartError(`${configured} says that this node has run with sync-replication yes: set that again, or turn it off with sync-replication no`);

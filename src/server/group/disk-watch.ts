@@ -1,30 +1,39 @@
 /**
  * Knows whether a member can still put its votes on disk. It has nothing to write between elections, so a small file is written now and then:
- * a full disk has to show before the vote is needed.
+ * a disk that is full or hangs has to show before the vote is needed.
  */
 import { fileSystem } from '../../base/lazy-modules.ts';
-import type { Logger } from '../../base/logger.ts';
 import { systemReason } from '../../config/system-reason.ts';
 import { timeoutTicks } from '../../replication/in-sync.ts';
+import type { Host } from '../host.ts';
 
-const probeTicks = 5 * timeoutTicks;
+type Surroundings = Pick<Host, 'config' | 'disk' | 'logger'>;
+
+const probeTicksMax = 5 * timeoutTicks;
 const probeBytes = 1024;
 
 export class DiskWatch {
   /** Why the file cannot be written; '' if it can. */
-  failure = '';
+  #failure = '';
   readonly #path: string;
-  readonly #logger: Pick<Logger, 'notice' | 'warning'>;
+  readonly #host: Surroundings;
   #ticks = 0;
+  /** The tick at which the last probe has begun. */
+  #probedAtTick = 0;
   #probing: Promise<void> | undefined;
 
-  constructor(path: string, logger: Pick<Logger, 'notice' | 'warning'>) {
+  constructor(path: string, host: Surroundings) {
     this.#path = path;
-    this.#logger = logger;
+    this.#host = host;
   }
 
-  /** Calls a function that writes the file. Returns false if that throws. */
+  get hasFailed(): boolean {
+    return this.#failure !== '' || this.#hangs();
+  }
+
+  /** Calls a function that writes the file. Returns false if that throws, or would block the main thread. */
   attempt(write: () => void): boolean {
+    if (this.#hangs()) return false;
     try {
       write();
     } catch (error) {
@@ -37,22 +46,32 @@ export class DiskWatch {
 
   /** After a failure `save` is called at each timeout, until the file itself has been written. */
   tick(save: () => void): void {
+    const { values } = this.#host.config;
+    // When all disks hang, each replica has to know of its own before the primary's timeout is over.
+    const probeTicks = Math.min(probeTicksMax, ((values['disk-timeout'] || Infinity) / 2 / values['group-timeout']) * timeoutTicks);
     this.#ticks++;
-    if (this.failure !== '' && this.#ticks % timeoutTicks === 0) save();
-    else if (this.failure === '' && this.#ticks % probeTicks === 0) void this.probe();
+    if (this.#failure !== '' && this.#ticks % timeoutTicks === 0) save();
+    else if (this.#failure === '' && this.#ticks - this.#probedAtTick >= probeTicks) void this.probe();
   }
 
   /** Tries the disk in the background, since the main thread keeps the leases. */
   probe(): Promise<void> {
-    this.#probing ??= writeAndRemove(`${this.#path}.probe`).catch((error: unknown) => this.#note(systemReason(error))).finally(() => { this.#probing = undefined; });
+    if (this.#probing === undefined) this.#probedAtTick = this.#ticks;
+    this.#probing ??= this.#host.disk.track(writeAndRemove(`${this.#path}.probe`))
+      .catch((error: unknown) => this.#note(systemReason(error))).finally(() => { this.#probing = undefined; });
     return this.#probing;
   }
 
+  /** A long sync of the append-only files alone says nothing about a small file. */
+  #hangs(): boolean {
+    return this.#host.disk.isStalled && this.#probing !== undefined && this.#ticks > this.#probedAtTick + 1;
+  }
+
   #note(failure: string): void {
-    if (failure === this.failure) return;
-    this.failure = failure;
-    if (failure === '') this.#logger.notice(`${this.#path} can be written again`);
-    else this.#logger.warning(`Can't write ${this.#path}, so this member takes no part in decisions: ${failure}`);
+    if (failure === this.#failure) return;
+    this.#failure = failure;
+    if (failure === '') this.#host.logger.notice(`${this.#path} can be written again`);
+    else this.#host.logger.warning(`Can't write ${this.#path}, so this member takes no part in decisions: ${failure}`);
   }
 }
 
@@ -60,6 +79,7 @@ async function writeAndRemove(path: string): Promise<void> {
   const file = await fileSystem().open(path, 'w', 0o600);
   try {
     await file.writeFile(new Uint8Array(probeBytes));
+    await file.datasync();
   } finally {
     await file.close();
     await fileSystem().rm(path, { force: true });

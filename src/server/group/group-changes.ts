@@ -14,7 +14,7 @@ import { type Logins, surveyMember } from './member-link.ts';
 import { memberName } from './member-names.ts';
 
 /** What is needed of the node. */
-export type ChangesHost = Pick<Host, 'clock' | 'config' | 'door' | 'doors' | 'logger' | 'onFault'>;
+export type ChangesHost = Pick<Host, 'clock' | 'config' | 'disk' | 'door' | 'doors' | 'logger' | 'onFault'>;
 
 export interface ChangesParts {
   readonly member: Member;
@@ -75,10 +75,19 @@ export class GroupChanges {
 
   /** Hands the role of a primary whose disk fails to a replica whose disk works, if one can be elected. Resolves with whether it has tried. */
   async giveWay(): Promise<boolean> {
-    const { members } = this.#parts.group.view();
-    if (!canElect(members) || !members.some((other) => other.role === 'replica' && other.isInSync && other.isReachable && hasGoodDisk(other))) return false;
+    const { disk } = this.#host;
+    const { group, member, replication: { sync } } = this.#parts;
+    const { members } = group.view();
+    const successor = members.find((other) => other.role === 'replica' && other.isInSync && other.isReachable && hasGoodDisk(other)
+      && (!disk.isStalled || sync.primary?.hasFastDisk(other.name) === true));
+    if (!canElect(members) || successor === undefined) return false;
     this.#host.logger.warning('This member cannot write to its disk, so another one is to lead');
-    const refusal = await this.handOver(undefined);
+    // Commands in flight cannot be answered, so to clients this has to look like a failure of the primary.
+    if (disk.holdsReplies) {
+      member.resign(successor.name);
+      return true;
+    }
+    const refusal = await this.handOver(successor.name);
     if (refusal !== undefined) this.#host.logger.warning(`The role of primary was not handed over: ${refusal.replace(/^\w+ /, '')}`);
     return true;
   }
@@ -153,7 +162,7 @@ export class GroupChanges {
 
   /** Holds all commands back, and resigns once those under way are answered, so that no client has to be closed. */
   async #handTo(successor: string): Promise<string | undefined> {
-    const { door, doors, logger } = this.#host;
+    const { disk, door, doors, logger } = this.#host;
     const { member, replication: { sync }, group } = this.#parts;
     logger.notice(`Handing the role of primary to ${successor}`);
     await group.handover!.announce();
@@ -162,7 +171,7 @@ export class GroupChanges {
       // WAIT answers while the replicas that it counts are still connected.
       await this.#until(() => ((sync.primary?.lags()[successor] ?? 0) === 0 || this.#isGone(successor))
         && doors.each('endTimedWaits').every((count) => count === 0) && !doors.each('isAnswering').includes(true), 1);
-      await group.handover!.noteStreamEnds();
+      await disk.unlessHeld(group.handover!.noteStreamEnds());
       if (member.role !== 'leading') return errors.primaryChanged;
       member.resign(successor);
     } finally {

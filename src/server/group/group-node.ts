@@ -8,7 +8,7 @@ import { addressOf, type Holdings, type Kept, omitSettings, parseStatus, restore
 import * as errors from '../../protocol/group-errors.ts';
 import { timeoutTicks } from '../../replication/in-sync.ts';
 import type { Reach } from '../../replication/reach.ts';
-import { FailingDisk, refusesWrites } from '../replication/failing-disk.ts';
+import { cannotWrite, FailingDisk } from '../replication/failing-disk.ts';
 import type { Replication } from '../replication/replication.ts';
 import { DiskWatch } from './disk-watch.ts';
 import { GroupChanges, type ChangesHost } from './group-changes.ts';
@@ -79,7 +79,7 @@ export class GroupNode implements Group {
     this.#host = host;
     this.#replication = replication;
     this.#seat = seat;
-    this.#disk = new DiskWatch(seat.path, host.logger);
+    this.#disk = new DiskWatch(seat.path, host);
     this.#failingDisk = new FailingDisk(host);
     this.#hasBackup = (host.persistence.dump?.keyCount ?? 0) > 0 && (seat.kept === undefined || host.config.values.appendonly || replication.sync.reach.reach === undefined);
     const member = new Member({
@@ -193,13 +193,13 @@ export class GroupNode implements Group {
     const { kept, role } = this.#member;
     if (kept !== undefined) this.#disk.tick(() => this.#save(kept));
     this.#failingDisk.look(role === 'leading' && this.#hasFailingDisk(), async () => {
-      await this.#disk.probe();
+      if (!this.#host.disk.isStalled) await this.#disk.probe();
       return await this.changes.giveWay();
     }).catch(this.#host.onFault);
   }
 
   #hasFailingDisk(): boolean {
-    return this.#disk.failure !== '' || refusesWrites(this.#host);
+    return this.#disk.hasFailed || cannotWrite(this.#host);
   }
 
   #holdings(): Holdings {
@@ -209,8 +209,8 @@ export class GroupNode implements Group {
     return {
       copyId: values.witness ? '' : sync.copy.id,
       isEligible: values['sync-eligible'] && !this.changes.isLeaving && !this.#hasFailingDisk(),
-      cannotVote: this.#disk.failure !== '',
-      cannotWrite: refusesWrites(this.#host),
+      cannotVote: this.#disk.hasFailed,
+      cannotWrite: cannotWrite(this.#host),
       offset: history.isExact ? history.offset : -1,
       hasKeys: hasKeys || this.#seat.hasServed,
       isFromLog: sync.copy.isFromLog,

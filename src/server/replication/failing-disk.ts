@@ -1,16 +1,16 @@
-/** Tells when a primary should give its role to a replica, because its disk makes it refuse writes. */
+/** Tells when a primary should give its role to a replica, because its disk fails or hangs. */
 import type { Host } from '../host.ts';
 
-type Surroundings = Pick<Host, 'clock' | 'door' | 'logControl'>;
+type Surroundings = Pick<Host, 'clock' | 'disk' | 'door' | 'logControl'>;
 
 /** A shorter failure is sat out. */
 const failingMsMin = 1000;
 /** The pause after an attempt. */
 const retryMs = 10_000;
 
-/** Whether the append-only files or the snapshot cannot be written, so that clients of a primary get MISCONF. */
-export function refusesWrites({ door, logControl }: Omit<Surroundings, 'clock'>): boolean {
-  return logControl.refusal !== 0 || door.refusals.ofWrites.startsWith('MISCONF');
+/** Whether the append-only files or the snapshot cannot be written, so that clients of a primary get MISCONF or wait. */
+export function cannotWrite({ disk, door, logControl }: Omit<Surroundings, 'clock'>): boolean {
+  return disk.isStalled || logControl.refusal !== 0 || door.refusals.ofWrites.startsWith('MISCONF');
 }
 
 export class FailingDisk {

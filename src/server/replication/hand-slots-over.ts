@@ -13,12 +13,13 @@ import { isReplica, NodeFlag } from '../../cluster/node-info.ts';
 import { votersOf } from '../../cluster/voters.ts';
 import { encodeRequest } from '../../protocol/encode-request.ts';
 import type { Host } from '../host.ts';
-import { FailingDisk, refusesWrites } from './failing-disk.ts';
+import { cannotWrite, FailingDisk } from './failing-disk.ts';
 import type { Feed } from './feed.ts';
 import type { Replica } from './replica.ts';
+import type { SyncPrimary } from './sync-primary.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'config' | 'clock' | 'door' | 'logger' | 'logControl' | 'cluster' | 'replication' | 'settleWrites'>;
+type Surroundings = Pick<Host, 'config' | 'clock' | 'disk' | 'door' | 'logger' | 'logControl' | 'cluster' | 'replication' | 'settleWrites'>;
 
 const lookMs = 10;
 /** How long the election may take. */
@@ -27,7 +28,7 @@ const allSlots = Array.from({ length: SLOT_COUNT }, (_, slot) => slot);
 /** The time for which a replica that has handed the slots back is not asked again. Its disk fails too. */
 const sparedMs = 300_000;
 
-/** Under synchronous replication, hands the slots over while the disk makes this primary refuse writes. */
+/** Under synchronous replication, hands the slots over while this primary's disk fails or hangs. */
 export class DiskHandOver {
   readonly #host: Surroundings;
   readonly #feed: Feed;
@@ -41,13 +42,13 @@ export class DiskHandOver {
     this.#failingDisk = new FailingDisk(host);
   }
 
-  async everySecond(): Promise<void> {
+  async everySecond(primary: SyncPrimary | undefined): Promise<void> {
     const host = this.#host;
     const { cluster, clock } = host;
     if (cluster?.term === undefined) return;
-    const hasFailed = refusesWrites(host);
+    const hasFailed = cannotWrite(host);
     if (!hasFailed) this.#heirs.clear();
-    const isWanted = ({ nodeId }: Replica): boolean =>
+    const isWanted = ({ nodeId }: Replica): boolean => (!host.disk.isStalled || primary?.hasFastDisk(nodeId) === true) &&
       (cluster.state.nodes.get(nodeId)!.flags & NodeFlag.noFailover) === 0 && clock.uptimeMs() > (this.#heirs.get(nodeId) ?? -Infinity) + sparedMs;
     await this.#failingDisk.look(hasFailed && cluster.term.isOpen && cluster.isVoter, async () => {
       if (!heirsOf(host, this.#feed).some(isWanted)) return false;
@@ -68,9 +69,9 @@ export async function handSlotsOver(host: Surroundings, feed: Feed, reason = 'st
   const deadlineMs = clock.now() + values['shutdown-timeout'] * 1000;
   door.pause.begin('clusterFailover', deadlineMs + electionMsMax, false);
   try {
-    const release = await host.settleWrites(allSlots);
-    release();
-    await replication.settle();
+    // An in-sync replica has all acknowledged writes, also without those that wait for the disk.
+    if (cluster.term === undefined) await settle(host);
+    else if (!host.disk.holdsReplies) await host.disk.unlessHeld(settle(host));
     replication.askForAcks();
     const end = feed.answerableOffset;
     const find = (): Replica | undefined => candidates().find(({ acknowledged }) => acknowledged >= end);
@@ -90,6 +91,12 @@ export async function handSlotsOver(host: Surroundings, feed: Feed, reason = 'st
   } finally {
     door.pause.end('clusterFailover');
   }
+}
+
+async function settle(host: Surroundings): Promise<void> {
+  const release = await host.settleWrites(allSlots);
+  release();
+  await host.replication.settle();
 }
 
 function heirsOf({ cluster }: Surroundings, feed: Feed): Replica[] {

@@ -30,6 +30,9 @@ export class Replica {
   knowsLineage = false;
   /** The id of its copy of the data; '' until it has answered a note (sync-primary.ts). */
   copyId = '';
+  /** The uptime at which the last note was sent that it has answered in time, and whether its last answer has called its disk slow. */
+  leasedAtMs = -Infinity;
+  hasSlowDisk = false;
   /** The note that it gets when it has been sent the stream up to `position`. */
   note: { readonly position: number; readonly bytes: Uint8Array } | undefined;
   /** The offset of whose commit it wants to know at once. */

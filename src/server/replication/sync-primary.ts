@@ -3,8 +3,8 @@
  * not counted in it. The answer renews the lease, and shows that the replica has executed all before the note.
  *
  *   to the replica:   REPLCONF COMMIT offset LEASE milliseconds sent-at [lineage]
- *   to the primary:   REPLCONF LEASE sent-at COPY id      it stands for no election for so many milliseconds
- *                     REPLCONF AWAIT-COMMIT offset        it wants a note as soon as this offset is committed
+ *   to the primary:   REPLCONF LEASE sent-at COPY id DISK ok|slow    it stands for no election for so many milliseconds
+ *                     REPLCONF AWAIT-COMMIT offset                   it wants a note as soon as this offset is committed
  */
 import { encodeRequest } from '../../protocol/encode-request.ts';
 import { InSync, nameInCopyId, timeoutTicks } from '../../replication/in-sync.ts';
@@ -15,7 +15,7 @@ import type { Replica } from './replica.ts';
 import { SyncedOffset } from './synced-offset.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'clock' | 'config' | 'logger' | 'pool' | 'onFault'>;
+type Surroundings = Pick<Host, 'clock' | 'config' | 'disk' | 'logger' | 'pool' | 'onFault'>;
 
 /** What the primary is given by those who have elected it. */
 export interface Term {
@@ -39,6 +39,8 @@ export interface PrimaryHooks {
 const leaseShare = 0.9;
 /** A replica has caught up if it answers a note within this share of the timeout. */
 const caughtUpShare = 0.25;
+/** A replica may be silent for so many of the primary's own waits for its disk, beyond the timeout. */
+const diskWaitsMax = 3;
 
 export class SyncPrimary {
   readonly #host: Surroundings;
@@ -98,6 +100,12 @@ export class SyncPrimary {
     return Object.fromEntries(this.#replicas().map(({ syncName, acknowledged }) => [syncName, Math.max(0, offset - acknowledged)]));
   }
 
+  /** Whether a replica has just said that its disk is not slow. One that waits for its disk says nothing. */
+  hasFastDisk(name: string): boolean {
+    const sinceMs = this.#host.clock.uptimeMs() - this.#term.timeoutMs;
+    return this.#replicas().some(({ syncName, leasedAtMs, hasSlowDisk }) => syncName === name && leasedAtMs > sinceMs && !hasSlowDisk);
+  }
+
   /** Sends a note to a replica that has begun to get the stream. */
   greet(replica: Replica): void {
     if (replica.syncName !== '') this.#sendNote(replica);
@@ -116,6 +124,7 @@ export class SyncPrimary {
     const ageMs = this.#host.clock.uptimeMs() - sentAtMs;
     if (!replica.isOnline || nameInCopyId(copyId) !== replica.syncName || !(ageMs >= 0 && ageMs < timeoutMs * leaseShare)) return;
     replica.copyId = copyId;
+    replica.leasedAtMs = sentAtMs;
     this.#inSync.giveUp(replica.syncName, replica.isSyncEligible ? copyId : '');
     if (replica.isSyncEligible && ageMs < timeoutMs * caughtUpShare) this.#inSync.join(copyId, this.#feed.history.offset);
     this.#inSync.renewLease(copyId, sentAtMs + timeoutMs * leaseShare);
@@ -149,8 +158,10 @@ export class SyncPrimary {
     return [...this.#feed.replicas].filter(({ syncName, isOnline }) => syncName !== '' && isOnline);
   }
 
+  /** Replicas get more time while this node's own disk is slow. To store a list without them would block it, and cost it its role. */
   #tick(): void {
-    this.#inSync.tick();
+    const [{ writeWaitMs, recentWriteWaitMs }, { timeoutMs }] = [this.#host.disk, this.#term];
+    if (writeWaitMs < timeoutMs / 2) this.#inSync.tick((diskWaitsMax * recentWriteWaitMs * timeoutTicks) / timeoutMs);
     this.#store();
     for (const replica of this.#replicas()) this.#sendNote(replica);
   }

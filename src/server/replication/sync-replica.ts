@@ -1,9 +1,12 @@
 /** A replica's side of synchronous replication: it grants the primary its lease, and learns what is committed. sync-primary.ts has the messages. */
 import { type Lineage, parseLineage } from '../../replication/reach.ts';
+import type { Host } from '../host.ts';
 import type { Copy } from './copy.ts';
 import type { PrimaryConnection } from './primary-connection.ts';
 import type { ReachKeeper } from './reach-keeper.ts';
 import { type AsideHost, setAside } from './set-aside.ts';
+
+type Surroundings = AsideHost & Pick<Host, 'disk'>;
 
 const notePattern = /^\*[67]\r\n\$8\r\nREPLCONF\r\n\$6\r\nCOMMIT\r\n\$\d+\r\n(-?\d+)\r\n\$5\r\nLEASE\r\n\$\d+\r\n(\d+)\r\n\$\d+\r\n(\d+)\r\n(?:\$\d+\r\n(.*)\r\n)?$/;
 
@@ -24,7 +27,7 @@ export class SyncReplica {
   isFollowing = false;
   readonly copy: Copy;
   readonly reach: ReachKeeper;
-  readonly #host: AsideHost;
+  readonly #host: Surroundings;
   readonly #hooks: ReplicaHooks;
   /** The link, from the first note on. */
   #link: PrimaryConnection | undefined;
@@ -34,7 +37,7 @@ export class SyncReplica {
   /** Whether the present data has been looked after for a full sync, or that has failed. */
   #aside: 'untried' | 'failed' | 'done' = 'untried';
 
-  constructor(host: AsideHost, copy: Copy, reach: ReachKeeper, hooks: ReplicaHooks) {
+  constructor(host: Surroundings, copy: Copy, reach: ReachKeeper, hooks: ReplicaHooks) {
     this.#host = host;
     this.copy = copy;
     this.reach = reach;
@@ -86,7 +89,7 @@ export class SyncReplica {
     this.promisedUntilMs = Math.max(this.promisedUntilMs, this.#host.clock.uptimeMs() + Number(leaseMs));
     this.reach.follow(parseLineage(lineage));
     if (this.#link === undefined) this.copy.keep();
-    link.send('REPLCONF', 'LEASE', sentAt, 'COPY', this.copy.id);
+    link.send('REPLCONF', 'LEASE', sentAt, 'COPY', this.copy.id, 'DISK', this.#host.disk.isSlow ? 'slow' : 'ok');
     this.commitOffset = Number(commit);
     this.executedOffset = offset;
     this.#isAwaiting = false;

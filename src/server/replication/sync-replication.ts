@@ -8,8 +8,10 @@
  *   evidence      what counts instead once no listed copy is left
  *   replica.promisedUntilMs    before which it must not stand. After a start it has to wait a timeout, since it has forgotten its promise
  */
+import type { ClientFilter } from '../../commands/call/doors.ts';
 import * as errors from '../../protocol/replication-errors.ts';
 import type { Evidence } from '../../replication/reach.ts';
+import { tellDoors } from '../doors/door-node.ts';
 import type { Host } from '../host.ts';
 import { Copy } from './copy.ts';
 import type { Feed } from './feed.ts';
@@ -19,7 +21,8 @@ import { SyncPrimary, type Term } from './sync-primary.ts';
 import { SyncReplica } from './sync-replica.ts';
 
 /** What is needed of the node. */
-export type SyncHost = ReachHost & Pick<Host, 'clock' | 'config' | 'door' | 'logControl' | 'logger' | 'onFault' | 'order' | 'persistence' | 'pool'>;
+export type SyncHost = ReachHost &
+  Pick<Host, 'clock' | 'config' | 'disk' | 'door' | 'doors' | 'logControl' | 'logger' | 'noteDefect' | 'onFault' | 'order' | 'persistence' | 'pool'>;
 
 export interface SyncParts {
   readonly feed: Feed;
@@ -31,6 +34,9 @@ export interface SyncParts {
 
 /** A stream is fast if replicas' last answer and those that they owe are for so many bytes together. */
 const gatheringBytes = 32 * 1024;
+const ordinaryClients: ClientFilter = {
+  ids: undefined, skipsMe: undefined, tests: ['primary', 'replica'].map((value) => ({ name: 'type', value, excludes: true })),
+};
 
 export class SyncReplication {
   isOn = false;
@@ -45,6 +51,8 @@ export class SyncReplication {
   readonly #findReplicaEnd: FindEnd = (found) => found(this.replica.isLinked ? this.replica.executedOffset : 0);
   #trouble = errors.noPrimary;
   #lackedReplicas = false;
+  /** Whether the node has left the role of primary, and its files have yet to take the last writes of its clients. */
+  #hasFormerClients = false;
   /** The offsets up to which the last answer of replicas has released replies, and the answer before it. */
   #released = 0;
   #releasedBefore = 0;
@@ -89,6 +97,7 @@ export class SyncReplication {
   }
 
   everySecond(): void {
+    this.#closeFormerClients();
     if (this.isOn) this.reach.everySecond(this.primary?.replicatedOffset ?? -1);
   }
 
@@ -132,6 +141,8 @@ export class SyncReplication {
     this.primary.end();
     this.primary = undefined;
     this.#withdraw();
+    this.#hasFormerClients = true;
+    this.#closeFormerClients();
   }
 
   /** Closes the open round, and releases what is committed. */
@@ -181,6 +192,14 @@ export class SyncReplication {
     this.#lackedReplicas = this.lacksReplicas;
     if (hasBegunToLack) this.#withdraw();
     else this.#parts.tellDoor();
+  }
+
+  /** Clients of a former primary would wait for as long as its disk hangs, so they are closed, as if it had failed. */
+  #closeFormerClients(): void {
+    const { disk, pool } = this.#host;
+    if (!this.#hasFormerClients) return;
+    if (disk.holdsReplies) tellDoors(this.#host, 'killClients', ordinaryClients, -1);
+    this.#hasFormerClients = !disk.holdsReplies && this.primary === undefined && pool.effectLogs.some(({ written, consumed }) => written !== consumed);
   }
 
   #withdraw(): void {

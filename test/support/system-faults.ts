@@ -1,0 +1,39 @@
+/** Faults of the system for a real server. A preloaded library has calls hang or fail while a file of that name is in the server's directory. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Server } from './server.ts';
+import { makeTempDir } from './temp-dir.ts';
+
+export type SystemFault = 'syncs-hang' | 'writes-hang' | 'threads-fail';
+
+export const canInjectFaults = process.platform === 'linux' && spawnSync('cc', ['--version']).status === 0;
+
+const source = `
+  #define _GNU_SOURCE
+  #include <dlfcn.h>
+  #include <errno.h>
+  #include <pthread.h>
+  #include <unistd.h>
+  #define REAL(name) ((__typeof__(&name)) dlsym(RTLD_NEXT, #name))
+  static void hang(const char *fault) { while (access(fault, F_OK) == 0) usleep(10000); }
+  int fsync(int file) { hang("syncs-hang"); return 0; }
+  int fdatasync(int file) { return fsync(file); }
+  ssize_t pwrite64(int file, const void *bytes, size_t count, off64_t at) { hang("writes-hang"); return REAL(pwrite64)(file, bytes, count, at); }
+  int pthread_create(pthread_t *thread, const pthread_attr_t *traits, void *(*run)(void *), void *argument) {
+    return access("threads-fail", F_OK) == 0 ? EAGAIN : REAL(pthread_create)(thread, traits, run, argument);
+  }`;
+
+/** Returns the environment for servers that are to have faults. */
+export function faultEnvironment(): Record<string, string> {
+  if (!canInjectFaults) return {};
+  const path = join(makeTempDir('faults'), 'faults.so');
+  execFileSync('cc', ['-shared', '-fPIC', '-o', path, '-xc', '-', '-ldl'], { input: source });
+  return { LD_PRELOAD: path };
+}
+
+/** Begins a fault, and returns what ends it. */
+export function inject({ dir }: Server, fault: SystemFault): () => void {
+  writeFileSync(join(dir, fault), '');
+  return () => rmSync(join(dir, fault));
+}
