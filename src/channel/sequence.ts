@@ -76,6 +76,10 @@ export class Sequence {
   /** Takes the next place for a door's batch, at which the horizons that it holds stay. The caller has the lock until it calls `end`. */
   begin(door: number, holdsExecuted: boolean, holdsSaved: boolean): number {
     if (!this.#isKept) lock(this.#i32, lockWord);
+    return this.#takePlace(door, holdsExecuted, holdsSaved);
+  }
+
+  #takePlace(door: number, holdsExecuted: boolean, holdsSaved: boolean): number {
     const place = this.#f64[lastPlace]! + 1;
     if (holdsExecuted && this.horizonOf(door, Horizon.executed) === Infinity) this.setHorizon(door, Horizon.executed, place);
     if (holdsSaved && this.horizonOf(door, Horizon.saved) === Infinity) this.setHorizon(door, Horizon.saved, place);
@@ -134,6 +138,32 @@ export class Sequence {
   }
 
   // Whoever holds a shard's lock.
+
+  /** Gives a command that is not queued the next place, unless something is queued for its shards. Returns whether it has one. */
+  takePlaceIfIdle(shards: readonly number[], door: number, command: { place: number; readonly isMarked: boolean }): boolean {
+    if (this.#isKept) return false;
+    lock(this.#i32, lockWord);
+    const isIdle = this.#areEmpty(shards);
+    if (isIdle) command.place = this.#takePlace(door, false, command.isMarked);
+    unlock(this.#i32, lockWord);
+    if (isIdle) for (let i = 0; i < shards.length; i++) this.notePlace(shards[i]!, command.place);
+    return isIdle;
+  }
+
+  /** The same without a write to what all doors share: the command stands between the last batch and the next, beside others of its kind. */
+  sharePlaceIfIdle(shards: readonly number[], command: { place: number }): boolean {
+    const last = this.lastPlace;
+    // While the lock is held, a batch may have been executed on one shard and not be in the queue of another yet.
+    if (Atomics.load(this.#i32, lockWord) !== 0 || !this.#areEmpty(shards)) return false;
+    for (let i = 0; i < shards.length; i++) this.notePlace(shards[i]!, last);
+    command.place = this.placeBetween(shards[0]!);
+    return true;
+  }
+
+  #areEmpty(shards: readonly number[]): boolean {
+    for (let i = 0; i < shards.length; i++) if (this.first(shards[i]!) >= 0) return false;
+    return true;
+  }
 
   /** Returns the rank for the messages of a part that is not crossed. Doors deliver none from its place on until `endMessages`. */
   beginMessages(shard: number, place: number): number {

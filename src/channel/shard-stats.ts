@@ -62,6 +62,8 @@ export const Counter = {
   bufferBytes: 36,
   /** The resident bytes of the shard's lanes and logs. */
   ringBytes: 37,
+  /** The time for which commands have held the shard's lock. */
+  heldUs: 38,
 } as const;
 
 /** These are measured rather than counted, so they stay when statistics are reset. */

@@ -93,6 +93,7 @@ export class Dispatcher {
       if (session.wait.prefetched > 0) session.wait.prefetched--;
       if (status === ParseStatus.Empty) this.#endOneCommand(session);
       if (status !== ParseStatus.Complete) continue;
+      this.#send.bytesBehind = end - at;
       if (throttle?.refuses(session) === true) this.#refuseForRate(session);
       else this.#execute(session, request);
     }
@@ -107,6 +108,7 @@ export class Dispatcher {
     const hasWaitedForMessages = session.wait.messageRank >= 0;
     this.#parts.waiting.end(session);
     this.#begin(session);
+    this.#send.bytesBehind = session.connection.input.length;
     this.#execute(session, held);
     this.#send.closeRun();
     if (!hasWaitedForMessages) return;
@@ -136,6 +138,7 @@ export class Dispatcher {
     const outcome = this.#judge.judge(session, request);
     if (outcome !== Outcome.shard) return this.#carryOut(session, request, outcome);
     const { shard } = this.#judge.verdict;
+    if (this.#send.directlyOn(request, shard)) return this.#endOneCommand(session);
     const wait = this.#show(session, request, shard) || this.#send.toShard(request, shard);
     if (wait !== Wait.nothing) return this.#hold(session, request, wait);
     // What a subscriber publishes to itself comes before the reply to its next command.
@@ -201,13 +204,26 @@ export class Dispatcher {
     if (outcome === Outcome.shardsDecide) sent = this.#withRedirect(session, sent);
     const isLong = mayTakeLong === true && session.mayPutOff;
     const flags = (waits ? RequestFlag.mayWait : 0) | (isLong ? RequestFlag.long : 0);
-    const isApart = flags !== 0 || sent !== request || shards.length > 1;
-    const wait = this.#show(session, request, shards[0]!) || (isApart ? this.#send.apart(sent, shards, flags) : this.#send.toShard(sent, shards[0]!));
+    const isDirect = sent === request && awaitsFreeing === undefined && this.#send.directly(request, shards, flags);
+    const wait = isDirect ? Wait.nothing : this.#queueByKeys(session, request, sent, flags);
     if (wait !== Wait.nothing) return this.#hold(session, request, wait);
     if (awaitsFreeing !== undefined && !session.who.isInternal) this.#answerWhenFreed(session, request);
     if (leavesWatches === true) noteWatches(session, shards, keys, request);
     this.#endOneCommand(session);
-    if (waits) this.#parts.keyWaits.begin(session, request, shards, this.#send.lastRun, isSilent);
+    if (!waits) return;
+    const { keyWaits } = this.#parts;
+    if (!isDirect) return keyWaits.begin(session, request, shards, this.#send.lastRun, isSilent);
+    const { blockedFor } = this.#send;
+    if (blockedFor === undefined) return;
+    keyWaits.note(session, request, shards, this.#send.lastRun, isSilent);
+    keyWaits.onReply(session, blockedFor);
+  }
+
+  /** `sent` is the client's request, or a longer one. */
+  #queueByKeys(session: Session, request: Request, sent: Request, flags: number): Wait {
+    const { shards } = this.#judge.verdict.homes;
+    const isApart = flags !== 0 || sent !== request || shards.length > 1;
+    return this.#show(session, request, shards[0]!) || (isApart ? this.#send.apart(sent, shards, flags) : this.#send.toShard(sent, shards[0]!));
   }
 
   /** Keeps back the reply to a command that has just been sent, if shards will free in steps what it removes. */
@@ -285,7 +301,8 @@ export class Dispatcher {
     if (outcome > Outcome.shardsDecide) return false;
     const sent = outcome === Outcome.shardsDecide ? this.#withRedirect(session, exec.request) : exec.request;
     const { shards } = this.#judge.verdict.homes;
-    const wait = this.#show(session, exec.request, shards[0]!) || this.#send.apart(sent, shards, 0, exec.isQuick);
+    const isDirect = sent === exec.request && session.transaction?.needsDoor === false && this.#send.directly(sent, shards, 0);
+    const wait = isDirect ? Wait.nothing : this.#show(session, exec.request, shards[0]!) || this.#send.apart(sent, shards, 0);
     if (wait === Wait.nothing) this.#endOneCommand(session);
     else this.#hold(session, held, wait);
     return wait === Wait.nothing;

@@ -1,5 +1,5 @@
 /**
- * Puts clients' commands into batches. A client has commands in one batch at a time. What that batch does not take waits until it has been
+ * Has clients' commands executed directly (direct-commands.ts), or else puts them into batches. A client has commands in one batch at a time. What that batch does not take waits until it has been
  * answered, so a client's commands take effect in the order sent, for every observer.
  *
  * A client's batch takes no further command
@@ -20,10 +20,12 @@ import { traitsOfScript } from '../commands/call/extent.ts';
 import { Extent } from '../commands/call/extent-kinds.ts';
 import { CommandFlag } from '../commands/table/command.ts';
 import { execId, extentOf, flagsOf, quickArgcOf } from '../commands/table/table.ts';
-import { PlanMode } from '../commands/transactions/plan.ts';
+import { nextPart, partWord, PlanMode, planWord, replyId } from '../commands/transactions/plan.ts';
 import { Request } from '../protocol/request.ts';
+import { isBoundedOf } from '../shard/work-bound.ts';
 import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
+import { DirectCommands } from './direct-commands.ts';
 import { anyShard, type Batch, noShard } from './shards/batch.ts';
 import type { Batches } from './shards/batches.ts';
 import { toBigRequest } from './shards/big-request.ts';
@@ -34,6 +36,10 @@ import { ExecRequest } from './transactions/exec-request.ts';
 /** Holds Trait.writes for each command that is not known to only read. */
 const writesOf = Uint8Array.from(flagsOf, (flags) => ((flags & CommandFlag.readonly) === 0 ? Trait.writes : 0));
 
+/** With about so many commands behind it, a command is queued: a batch looks their keys up together, and has one place in files and streams. */
+const deepPipeline = 8;
+/** A command with more arguments shares its batch with no other client. */
+const sharedArgcMax = 1024;
 /** So many long waits count as one. */
 const longWaitsInOne = 4;
 /** The door's own commands are neither answered nor counted. */
@@ -45,6 +51,10 @@ const [release, settlement] = [PlanMode.part, PlanMode.waits].map((mode) => new 
 
 export class Send {
   readonly links: ShardLinks;
+  /** The bytes that the client in hand has sent behind its command. */
+  bytesBehind = 0;
+  readonly #direct: DirectCommands | undefined;
+  readonly #oneShard = [0];
   readonly #batches: Batches;
   readonly #scripts: ScriptStore;
   readonly #sender: Sender = { connection: 0, context: 0, number: 0 };
@@ -61,6 +71,7 @@ export class Send {
     this.links = links;
     this.#batches = links.batches;
     this.#scripts = scripts;
+    this.#direct = links.direct && new DirectCommands(links, links.direct);
   }
 
   /** The number of the newest run. */
@@ -78,6 +89,26 @@ export class Send {
     this.closeRun();
     this.#session = session;
     this.#context = context;
+    this.links.direct?.bound.begin();
+  }
+
+  /** Executes a command at once, if that is possible and pays. Returns whether it has. `flags` are bits of RequestFlag that hold for it alone. */
+  directly(request: Request, shards: readonly number[], flags: number): boolean {
+    const session = this.#session!;
+    if (this.#direct === undefined || session.replies.hasQueued || this.bytesBehind >= (request.next - request.at) * deepPipeline) return false;
+    if (!this.#direct.execute(session, request, shards, this.#senderOf(session, this.#context | (flags << 20)))) return false;
+    session.commandCount++;
+    return true;
+  }
+
+  directlyOn(request: Request, shard: number): boolean {
+    this.#oneShard[0] = shard;
+    return this.directly(request, this.#oneShard, 0);
+  }
+
+  /** What the shard has said if the last direct command has blocked its client; else undefined. */
+  get blockedFor(): string | undefined {
+    return this.#direct!.blockedFor;
   }
 
   /** Sends a command to a shard. Returns what its client has to wait for instead, or `Wait.nothing`. */
@@ -94,12 +125,10 @@ export class Send {
 
   /**
    * Sends a command in a run of its own to the first of `shards`, which executes it with the locks of all. `flags` are bits of RequestFlag that
-   * hold for it alone. Without `isQuick` it is slow whatever its row says.
+   * hold for it alone.
    */
-  apart(request: Request, shards: readonly number[], flags: number, isQuick = true): Wait {
-    let traits = this.#traitsOf(request) | (isQuick ? 0 : Trait.slow);
-    // Only a script, or a move of a list's element, is weighed by all its keys.
-    if (shards.length > 1 && (traits & Trait.weighed) !== 0 && extentOf[request.id] !== Extent.end && extentOf[request.id]! < Extent.script) traits |= Trait.slow;
+  apart(request: Request, shards: readonly number[], flags: number): Wait {
+    let traits = request.id === execId ? traitsOfExec(request) : this.#traitsOf(request);
     if ((flags & RequestFlag.long) !== 0 && shards.length === 1) traits |= Trait.long | Trait.slow;
     return this.#alone(request, shards, traits, this.#context | (flags << 20));
   }
@@ -183,7 +212,7 @@ export class Send {
     const { id } = request;
     if (request.argc <= quickArgcOf[id]!) return writesOf[id]!;
     const extent = extentOf[id]!;
-    const isWeighed = extent < Extent.script ? extent !== Extent.unknown
+    const isWeighed = extent < Extent.script ? isBoundedOf[id] === 1 && request.argc <= sharedArgcMax
       : (traitsOfScript(this.#scripts, extent, request.bytes, request.offset(1), request.length(1)) & ScriptTrait.isQuick) !== 0;
     return writesOf[id]! | (isWeighed ? Trait.weighed : Trait.slow);
   }
@@ -238,6 +267,7 @@ export class Send {
     }
     if (replies.batch === undefined) this.#join(session, this.#choose(shard, shards, traits, awaited), shard);
     this.#batch = replies.batch;
+    replies.hasQueued = true;
     this.#part = this.#openIn(replies.batch!, request, shard, shards, this.#senderOf(session, context));
     // The node's own commands rely on it that all before them have been executed. The stream of a primary only has to come behind writes.
     this.#traits = traits | (!who.isInternal ? 0 : who.isPrimary ? Trait.behindLongWrites : Trait.behindLong);
@@ -312,10 +342,10 @@ export class Send {
   }
 
   #openIn(batch: Batch, request: Request, shard: number, shards: readonly number[] | undefined, sender: Sender): PartBuilder {
-    const part = this.#batches.partOf(batch, shard);
+    const part = this.#batches.partForRun(batch, shard);
     part.openRun(sender, request, shards);
     if (shards === undefined) return part;
-    for (let i = 1; i < shards.length; i++) this.#batches.partOf(batch, shards[i]!);
+    for (let i = 1; i < shards.length; i++) this.#batches.partForRun(batch, shards[i]!);
     if (!batch.isJoint) batch.coordinator = shard;
     return part;
   }
@@ -339,6 +369,14 @@ export class Send {
     sender.number = (sender.number + 1) | 0;
     return sender;
   }
+}
+
+/** A transaction of quick commands may share a batch. */
+function traitsOfExec({ args, argc }: Request): number {
+  for (let part: number = planWord.firstCommand; part + partWord.args <= argc * 2; part = nextPart(args, part)) {
+    if (args[part] !== replyId && args[part + partWord.argc]! > quickArgcOf[args[part]!]!) return Trait.writes | Trait.slow;
+  }
+  return argc > sharedArgcMax ? Trait.writes | Trait.slow : Trait.writes;
 }
 
 function isLarge({ at, next, argc }: Request): boolean {

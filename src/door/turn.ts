@@ -106,13 +106,14 @@ export class Turn {
   receive(session: Session, bytes: Uint8Array, start: number, end: number): void {
     session.lastInteractionMs = this.#parts.services.noteArrival();
     session.replies.beginTurn();
+    // This comes first, so that a direct command with messages for this door does not have the kernel wake it.
+    this.plan();
     try {
       this.#intake.take(session, bytes, start, end);
       this.#settle(session);
     } catch (error) {
       this.#parts.defects.ofRequest(session, error);
     }
-    if (this.#links.hasUnpublished) this.plan();
   }
 
   /** Notes that a client has stopped sending. A member that ends a link has closed its client, who may since have written over another. */
@@ -257,7 +258,7 @@ export class Turn {
       this.#write(session);
       return session.isOrphan ? this.#parts.close(session) : connection.closeAfterFlush();
     }
-    if (replies.hasHadItsTurn) setImmediate(this.#resume, session);
+    if (replies.hasHadItsTurn && (connection.input.length > 0 || session.ended)) setImmediate(this.#resume, session);
     if (session.reader === undefined) connection.reading = this.#dispatcher.mayExecute(session) || waitsForOthers(session) || connection.input.length < maxWaitingInputBytes;
     if (this.#parts.services.outputLimitReached(session)) this.#parts.close(session);
     // What shards answer in this turn leaves with it.

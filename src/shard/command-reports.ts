@@ -1,4 +1,5 @@
 /** What the command logs and the latency monitor are told of a command. */
+import { copyOf } from '../base/copy-bytes.ts';
 import { Setting } from '../channel/control.ts';
 import type { Call } from '../commands/call/call.ts';
 
@@ -53,7 +54,7 @@ function reported(call: Call): ReportedCommand {
   const args: Uint8Array[] = [];
   const lengths: number[] = [];
   for (let i = 0; i < call.argc && i < maxArguments; i++) {
-    args.push(call.bytes.slice(call.offset(i), call.offset(i) + Math.min(call.length(i), maxArgumentBytes)));
+    args.push(copyOf(call.bytes, call.offset(i), call.offset(i) + Math.min(call.length(i), maxArgumentBytes)));
     lengths.push(call.length(i));
   }
   return { id: call.id, atMs: call.countedFromMs, args, lengths, argc: call.argc, connection: call.connection };

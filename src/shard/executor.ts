@@ -2,6 +2,7 @@
  * Executes the command that the shard's Call holds: refuses or redirects it if that is due, calls its handler, and answers in the
  * handler's place when memory runs out or the handler has a defect.
  */
+import { maxRingCommandBytes } from '../channel/records.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import { ColdReadError } from '../cold/cold-files.ts';
 import type { Call } from '../commands/call/call.ts';
@@ -133,8 +134,9 @@ export class Executor {
     const { stats } = this.#shard;
     if (call.failed) stats.countFailed(call.id);
     if (changeMark.isSet && !this.#hasParts) stats.f64[Counter.changes]! += call.changes || 1;
-    if (this.#looksAtSizes || (this.#stream.opened !== opened && !this.#accounting.isInternal)) {
-      reportIfLarge(call, this.#stream.isPostponed ? -1 : this.#stream.written(this.#reply) - written, this.#shard.onLarge);
+    const replyBytes = this.#stream.written(this.#reply) - written;
+    if (this.#looksAtSizes || (replyBytes > maxRingCommandBytes && !this.#accounting.isInternal)) {
+      reportIfLarge(call, this.#stream.isPostponed ? -1 : replyBytes, this.#shard.onLarge);
     }
   }
 

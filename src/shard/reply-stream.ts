@@ -39,7 +39,7 @@ export interface ReplyStreamParts {
   readonly hasMessages: () => boolean;
   readonly writeMessages: () => void;
   /** Called in a door when a ring is full. It empties its own rings, so that no door waits for itself, or two for each other. */
-  readonly onFull: ((shard: number) => void) | undefined;
+  readonly onFull: (() => void) | undefined;
 }
 
 /** Something for a client that is no reply to the part in hand: `bytes[start, start + length)`. */
@@ -133,6 +133,13 @@ export class ReplyStream implements ReplySink {
     this.noteNews(number, newsBytes);
   }
 
+  /** Ends the reply to a command that belongs to no part, and that another sink has. Returns its RunEnd bits. */
+  endDirect(writer: ReplyWriter, number: number, newsBytes: number): number {
+    this.#endCount = 0;
+    this.endRun(writer, number, newsBytes);
+    return this.#ends[0]! & ((1 << runEndBits) - 1);
+  }
+
   /** Notes that the news of the part up to `newsBytes` are those of run `number`, unless an earlier run has them. */
   noteNews(number: number, newsBytes: number): void {
     if (newsBytes === this.#newsBytes) return;
@@ -176,6 +183,10 @@ export class ReplyStream implements ReplySink {
     this.#endMessages(takesRank);
     if (this.unanswered === undefined || Atomics.sub(this.unanswered, 0, 1) === 1) this.#parts.control.wakeDoor(door);
     this.unanswered = undefined;
+  }
+
+  get hasMessages(): boolean {
+    return this.#parts.hasMessages();
   }
 
   /** Sends the messages that have come about between two parts. */
@@ -299,7 +310,7 @@ export class ReplyStream implements ReplySink {
       // The filler before a record may be what the door has to take.
       this.#publish();
       control.wakeDoor(this.#door);
-      onFull?.(this.#parts.shard.index);
+      onFull?.();
       if (tries > 0) ring.waitForRoom(onFull === undefined ? workerWaitMs : doorWaitMs);
     }
   }

@@ -5,7 +5,7 @@
  * looked up ahead across runs, and the clock is read once for a stretch of equal quick commands, whichever clients have sent them.
  */
 import {
-  commandArgc, commandId, contextDb, contextFlags, contextResp, firstCommandOf, RequestFlag, requestWord, runWord, Trait,
+  commandArgc, commandId, contextDb, contextFlags, contextResp, firstCommandOf, maxRingCommandBytes, RequestFlag, requestWord, runWord, Trait,
 } from '../channel/records.ts';
 import type { NewsWriter } from '../channel/news.ts';
 import type { Call } from '../commands/call/call.ts';
@@ -14,6 +14,7 @@ import { lookAheadMax } from '../keyspace/look-ahead.ts';
 import type { Accounting } from './accounting.ts';
 import type { ColdKeys } from './cold-keys.ts';
 import type { CommandUse } from './command-use.ts';
+import type { DirectCommand } from './direct-command.ts';
 import type { EffectReaders } from './effect-readers.ts';
 import { type Executor, Extra } from './executor.ts';
 import type { ReplyStream } from './reply-stream.ts';
@@ -120,6 +121,21 @@ export class RunLoop {
     this.runsLeft--;
   }
 
+  /** Executes the command at which the call points, which belongs to no part. */
+  executeDirect(command: DirectCommand): void {
+    const call = this.#call;
+    const { connection, context, number } = command;
+    this.#enter(context | (call.spanBytes > maxRingCommandBytes ? RequestFlag.big << 20 : 0), number);
+    call.connection = connection;
+    this.#parts.waiters.runInHand = number;
+    this.#stream.beginRun(call.reply, connection, (contextFlags(context) & RequestFlag.silent) !== 0);
+    if (keyStepOf[call.id] !== 0 && call.argc > 2) call.fetchKeys(keyStepOf[call.id]!);
+    if (this.#accounting.extras === 0) this.#executor.execute();
+    else this.#executor.executeWithExtras();
+    this.#accounting.endOne();
+    command.end = this.#stream.endDirect(call.reply, number, this.#parts.news.length);
+  }
+
   /** Reads the clock for the commands since its last reading. The next ones are executed at that time. */
   endStretch(): void {
     if (this.#stretch === 0) return;
@@ -138,10 +154,10 @@ export class RunLoop {
     const isAlike = this.#isPlain && context === this.#context;
     // While the call is still that of the stretch's last command, which the slow log may have to show.
     if (!isAlike || this.#endsStretch(head)) this.endStretch();
-    if (!isAlike) this.#enter(context);
+    if (!isAlike) this.#enter(context, this.#part.i32[this.run + runWord.number]!);
   }
 
-  #enter(context: number): void {
+  #enter(context: number, number: number): void {
     const { use, readers, waiters } = this.#parts;
     const accounting = this.#accounting;
     const call = this.#call;
@@ -160,7 +176,7 @@ export class RunLoop {
     this.#parts.cold?.expect((flags & RequestFlag.prefetched) !== 0);
     this.#timesEach = accounting.timesEach;
     this.#executor.begin((flags & RequestFlag.big) !== 0 || this.#isRouted, !this.#isRouted);
-    if ((flags & RequestFlag.mayWait) !== 0) waiters.expect(this.#part.i32[this.run + runWord.number]!, context);
+    if ((flags & RequestFlag.mayWait) !== 0) waiters.expect(number, context);
   }
 
   #setTime(): void {

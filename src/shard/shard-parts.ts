@@ -46,7 +46,7 @@ export interface ShardParts {
   /** Absent in doors. */
   readonly worker?: WorkerParts;
   /** Called in a door when a reply ring of a shard is full. */
-  readonly onFullReplies?: (shard: number) => void;
+  readonly onFullReplies?: () => void;
   /** What the shards of one thread share, so that it compiles each script once. Without it the shard has scripts of its own. */
   readonly scripts?: ThreadScripts;
   /** Called for each command slower than the slow log's threshold, or the latency monitor's. */

@@ -6,7 +6,7 @@
 import { empty } from '../base/empty.ts';
 import { Setting } from '../channel/control.ts';
 import { NewsWriter } from '../channel/news.ts';
-import { requestWord, runWord, Trait } from '../channel/records.ts';
+import { contextDb, requestWord, RunEnd, runWord, Trait } from '../channel/records.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import { Call } from '../commands/call/call.ts';
 import { CommandFlag } from '../commands/table/command.ts';
@@ -17,9 +17,11 @@ import { JointEffects } from '../effects/joint-effects.ts';
 import { WholeEffects } from '../effects/whole-effects.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
+import type { Request } from '../protocol/request.ts';
 import { Accounting } from './accounting.ts';
 import { ColdKeys } from './cold-keys.ts';
 import { CommandUse } from './command-use.ts';
+import type { DirectCommand } from './direct-command.ts';
 import { EffectReaders } from './effect-readers.ts';
 import { Eviction, hasLimit } from '../eviction/eviction.ts';
 import { Executor } from './executor.ts';
@@ -60,6 +62,7 @@ export class Shard {
   /** The position up to which the log has been given to its file. */
   #savedPosition = 0;
   #part = new Part();
+  #beganMs = 0;
   /** The shards that the part in hand lists. */
   readonly #listedShards: number[] = [];
 
@@ -87,8 +90,8 @@ export class Shard {
     });
     const reply = new ReplyWriter(stream);
     const call = new Call({ reply, keyspaces, own: index, stats: parts.stats, control, random: parts.random, flagsOf, news, replicas: parts.stream }, effects);
-    const readers = new EffectReaders(parts, news, () => call.heldKeyspaces(), () => this.#part.place + (this.#part.i32[this.#loop.run + runWord.number]! & 0xffff) / 2 ** 16);
-    const waiters = new Waiters(call, control, stream, parts.clock, news);
+    const readers = new EffectReaders(parts, news, () => call.heldKeyspaces(), () => this.#part.place + (waiters.runInHand & 0xffff) / 2 ** 16);
+    const waiters: Waiters = new Waiters(call, control, stream, parts.clock, news);
     const use = new CommandUse(parts, call);
     const accounting = new Accounting(parts, call, use);
     const executor = new Executor(parts, { call, reply, stream, accounting, use, readers, waiters, eviction: () => this.eviction });
@@ -222,7 +225,8 @@ export class Shard {
     this.takeOver();
     if (before === undefined) this.#accounting.startOver();
     else this.#accounting.continueFrom(before.#accounting);
-    this.#setBusySince(this.#accounting.nowMs);
+    this.#beganMs = this.#accounting.nowMs;
+    this.#setBusySince(this.#beganMs);
     if (isMarkedAlone(part) && this.#parts.keyspaces.length === 1) this.#effects.beginLoneBatch();
     else if (isMarkedAlone(part)) this.#effects.beginBatch(this.#batchId(), this.#listShards());
     this.#loop.begin(part);
@@ -271,10 +275,60 @@ export class Shard {
     const hasMarked = hasWritten || ((part.traits & Trait.joint) !== 0 && stream?.isOpen === true);
     if (hasMarked && (part.traits & Trait.crossed) === 0) control.wakeDoor();
     stats.f64[Counter.batches]! += 1;
+    stats.f64[Counter.heldUs]! += Math.max(0, this.#parts.clock.now() - this.#beganMs) * 1000;
     this.#setBusySince(0);
     this.#stream.end(this.call.reply);
     // Only the shard's own worker frees what is unlinked, and it may be asleep.
     if (this.#keyspace.unlinked.hasAny && (part.traits & Trait.joint) !== 0) control.wakeShard(this.index);
+  }
+
+  // Commands that a door executes directly (direct-execution.ts).
+
+  /** Points the call at a command whose shards are locked, so that it can be weighed. */
+  pointAt(request: Request, shards: readonly number[], context: number): void {
+    const { call } = this;
+    this.#accounting.startOver();
+    call.setTime(Math.floor(this.#accounting.nowMs));
+    call.db = contextDb(context);
+    call.hold(shards, 0, shards.length === 1 ? 0 : shards.length);
+    call.pointAt(request);
+  }
+
+  /** Executes the command at which the call points, and hands on all that it leaves but for the writing of the AOF. */
+  executeDirect(command: DirectCommand): void {
+    const { call, jointEffects } = this;
+    const { stream } = this.#parts;
+    const fromMs = this.#accounting.nowMs;
+    const effectCount = jointEffects.count;
+    const hasSeveralLogs = command.logged.length > 1;
+    this.#part.place = command.place;
+    if (hasSeveralLogs) jointEffects.begin(command.isMarked ? this.#batchId() : 0, command.logged);
+    if (call.participants.length > 1 && stream?.isOpen === true) stream.effects.beginJoint();
+    this.#chooseEffects(hasSeveralLogs ? jointEffects : this.#effects);
+    this.#loop.executeDirect(command);
+    stream?.effects.endJoint();
+    if (hasSeveralLogs) jointEffects.end();
+    if (command.isMarked && jointEffects.count !== effectCount) command.end |= RunEnd.wrote;
+    command.tookUs = Math.max(0, this.#accounting.nowMs - fromMs) * 1000;
+    this.#endDirect(command);
+  }
+
+  #endDirect(command: DirectCommand): void {
+    const { control, stream, stats, effectWriters } = this.#parts;
+    const { participants, id } = this.call;
+    const writes = (flagsOf[id]! & CommandFlag.readonly) === 0;
+    const isLimited = hasLimit(control) || control.ceilings.areAnyKnown;
+    command.isStreamed = stream?.mark(command.place, 0) === true;
+    for (let i = 0; i < participants.length; i++) {
+      const shard = participants[i]!;
+      if (writes || command.isStreamed) control.rounds.noteChange(shard);
+      if (isLimited && writes) this.#evictionOf(shard).noteUse();
+      if (participants.length > 1 && this.keyspaces[shard]!.unlinked.hasAny) control.wakeShard(shard);
+    }
+    if (participants.length > 1) stats.f64[Counter.leases]! += 1;
+    command.keepUnsaved(effectWriters);
+    command.hasMessages = this.#stream.hasMessages;
+    if (command.hasMessages) this.#stream.sendMessages(command.place);
   }
 
   // What the worker does between parts.
@@ -300,7 +354,11 @@ export class Shard {
   }
 
   get eviction(): Eviction {
-    return (this.#evictions[this.index] ??= new Eviction(this.call, this.#parts.keyspaces, this.#keyspace, this.#parts.clock));
+    return this.#evictionOf(this.index);
+  }
+
+  #evictionOf(shard: number): Eviction {
+    return (this.#evictions[shard] ??= new Eviction(this.call, this.keyspaces, this.keyspaces[shard]!, this.#parts.clock));
   }
 
   /** What doors execute is short, so the time stays in all their caches until a worker has a part. */

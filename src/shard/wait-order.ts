@@ -4,16 +4,19 @@
  * all other shards of that kind have executed what comes earlier. Until then it is parked (runner.ts). The earliest write waits for no other,
  * so there is no deadlock.
  */
+import { withRoom } from '../base/with-room.ts';
 import type { Control } from '../channel/control.ts';
 import { commandArgc, commandId, contextDb, contextFlags, firstCommandOf, RequestFlag, requestWord, runWord, Trait } from '../channel/records.ts';
-import { CommandFlag } from '../commands/table/command.ts';
-import { flagsOf, singleKeyOf } from '../commands/table/table.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import { Request } from '../protocol/request.ts';
+import { mayServeWaiters } from './awaited-keys.ts';
 import type { ShardParts } from './shard-parts.ts';
 import type { Part } from './shard-queue.ts';
 
 /** Stands for all runs of a part. */
 const wholePart = -1;
+/** Shows the command in hand. */
+const request = new Request();
 
 export class WaitOrder {
   readonly #parts: ShardParts;
@@ -43,14 +46,18 @@ export class WaitOrder {
 
   /** Whether all runs of a part that is not joint may be executed now. */
   allowsPart(part: Part): boolean {
-    if (!this.isNeeded) return true;
-    for (let runs = part.word(requestWord.runs), run = part.firstRun; runs > 0; runs--, run += part.i32[run + runWord.words]!) {
-      if (this.#mayServe(part, run)) return this.#isFirst(part, wholePart);
-    }
-    return true;
+    return !this.isNeeded || !this.mayServeAny(part) || this.#isFirst(part, wholePart);
   }
 
-  /** Whether a joint batch that writes may be executed now. `part` is any of its parts. */
+  /** Whether some run of a part may serve a waiting client. The locks of all its shards are held. */
+  mayServeAny(part: Part): boolean {
+    for (let runs = part.word(requestWord.runs), run = part.firstRun; runs > 0; runs--, run += part.i32[run + runWord.words]!) {
+      if (this.#mayServe(part, run)) return true;
+    }
+    return false;
+  }
+
+  /** Whether a joint batch that may serve somebody may be executed now. `part` is any of its parts. */
   allowsJoint(part: Part): boolean {
     let isNeeded = false;
     for (let i = 0; i < part.word(requestWord.shardCount); i++) isNeeded ||= this.#keyspaces[part.word(requestWord.shards + i)]!.waits.spanningCount > 0;
@@ -62,15 +69,15 @@ export class WaitOrder {
     if ((traits & Trait.writes) === 0) return false;
     const context = i32[run + runWord.context]!;
     if ((contextFlags(context) & RequestFlag.big) !== 0) return true;
-    const keyspace = this.#keyspaces[this.#parts.index]!;
-    keyspace.arena.refresh();
+    request.bytes = u8;
+    request.at = bytesOffset + i32[run + runWord.base]!;
     for (let left = i32[run + runWord.commands]!, at = firstCommandOf(i32, run); left > 0; left--, at += 2 + commandArgc(i32[at]!) * 2) {
-      const id = commandId(i32[at]!);
-      if ((flagsOf[id]! & CommandFlag.readonly) !== 0) continue;
-      if (singleKeyOf[id] === 0) return true;
-      const offset = bytesOffset + i32[run + runWord.base]! + i32[at + 2 + singleKeyOf[id]! * 2]!;
-      const length = i32[at + 3 + singleKeyOf[id]! * 2]!;
-      if (keyspace.waits.find(contextDb(context), keyspace.hashOf(u8, offset, length), u8, offset, length) !== 0) return true;
+      request.id = commandId(i32[at]!);
+      request.argc = commandArgc(i32[at]!);
+      request.slot = i32[at + 1]!;
+      if (request.argc * 2 > request.args.length) request.args = withRoom(request.args, request.argc * 2);
+      for (let word = 0; word < request.argc * 2; word++) request.args[word] = i32[at + 2 + word]!;
+      if (mayServeWaiters(request, contextDb(context), this.#keyspaces, this.#control.scripts)) return true;
     }
     return false;
   }

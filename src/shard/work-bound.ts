@@ -1,20 +1,26 @@
 /**
- * Bounds the work of commands before they are executed, in elements: about what it takes to read one small element of a collection.
+ * The one rule for what a door executes itself: work whose bound is small. It is counted before commands are executed, in elements: about
+ * what it takes to read one small element of a collection.
  *
- * A row says what its command does with small elements: a few steps (`quickArgc`), or as much as its `extent` or `weigh` tells. Two things can
+ * A row says what its command does with small elements: a few steps for each argument, or as much as its `extent` or `weigh` tells. Two things can
  * make any command long, and are counted here: the bytes of large strings and elements, and fields whose time is over, which go when a command
  * meets their key. A shard knows whether it has either, so keys are looked up only where it does.
  */
 import type { Call } from '../commands/call/call.ts';
-import { copiedBytesPerElement, elementsToRead, removedElement } from '../commands/call/extent.ts';
+import { bytesPerElement, copiedBytesPerElement, elementsToRead, removedElement } from '../commands/call/extent.ts';
 import { Extent } from '../commands/call/extent-kinds.ts';
-import { CommandFlag, type CommandRow, type ShardCommand } from '../commands/table/command.ts';
+import { CommandFlag, type CommandRow, type ShardCommand, usualQuickArgc } from '../commands/table/command.ts';
 import { findKeys, KeyList } from '../commands/table/keys.ts';
 import { execId, extentOf, flagsOf, quickArgcOf, rows, singleKeyOf } from '../commands/table/table.ts';
 import { fieldExpiryFlag, isCold, typeOf, ValueType } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { Request } from '../protocol/request.ts';
 
+/** The most work that is short. It takes about as long as a thousand quick commands; to wake a worker and be woken by it takes some hundred. */
+const shortElements = 32_768;
+const elementsOfArgument = 8;
+/** The bytes of arguments that count as an element, since they may be hashed or compared, and are copied. */
+const argumentBytesPerElement = 64;
 /** The bytes that commands may copy at worst before their keys are looked up to know better. */
 const unseenBytesMax = 16 * 2 ** 20;
 /** The most commands of a quick script (scripting/quick-script.ts). */
@@ -31,6 +37,10 @@ const copiesFromArgcOf = Uint16Array.from(rows, copiesFromArgc);
 /** The number of arguments up to which each command takes a few steps on a plain shard. */
 export const plainArgcOf: Uint8Array = quickArgcOf.map((argc, id) => (weighOf[id] === undefined && id !== execId ? argc : 0));
 
+/** Holds 1 for each command whose work can be bounded whatever its arguments are. */
+export const isBoundedOf = Uint8Array.from(rows, (_, id) =>
+  Number(quickArgcOf[id]! >= usualQuickArgc || weighOf[id] !== undefined || extentOf[id] !== Extent.unknown));
+
 /** Whether the quick commands of a database take a few steps, whatever their keys are. */
 export function isPlain(keyspace: Keyspace, db: number): boolean {
   keyspace.arena.refresh();
@@ -40,26 +50,41 @@ export function isPlain(keyspace: Keyspace, db: number): boolean {
 export class WorkBound {
   readonly #request = new Request();
   readonly #keys = new KeyList();
+  #elements = 0;
   #unseenBytes = 0;
 
   /** Begins commands that are executed together. */
   begin(): void {
-    this.#unseenBytes = 0;
+    this.#elements = this.#unseenBytes = 0;
   }
 
-  /** Returns the bound for the command that the call points at, which is quick or has an extent. Nothing changes. */
-  readonly of = (call: Call): number => {
+  /** Adds the command that the call points at, and `further` elements. Returns whether all since `begin` are still short together. */
+  admits(call: Call, further = 0): boolean {
+    this.#elements += further + this.#of(call);
+    return this.#elements <= shortElements;
+  }
+
+  /** Returns the bound for the command that the call points at; Infinity if there is none. Nothing changes. */
+  readonly #of = (call: Call): number => {
+    const { id, argc } = call;
+    if (id === execId) return call.sumOverParts(this.#of);
+    const isQuick = argc <= quickArgcOf[id]!;
+    if (!isQuick && isBoundedOf[id] === 0) return Infinity;
+    const ofBytes = Math.floor(call.spanBytes / (extentOf[id]! >= Extent.script ? bytesPerElement : argumentBytesPerElement));
+    return ofBytes + (isQuick ? 1 : argc * elementsOfArgument) + this.#ofValues(call, isQuick);
+  };
+
+  #ofValues(call: Call, isQuick: boolean): number {
     const { id } = call;
-    if (id === execId) return call.sumOverParts(this.of);
     const extent = extentOf[id]!;
     const weigh = weighOf[id];
     if (weigh !== undefined) return weigh(call);
-    if (extent === Extent.unknown || call.argc <= quickArgcOf[id]!) return this.#ofKeys(call, Math.max(1, call.argc - 2));
+    if (extent === Extent.unknown || isQuick) return this.#ofKeys(call, Math.max(1, call.argc - 2));
     const elements = elementsToRead(call, extent);
     const removes = (flagsOf[id]! & CommandFlag.write) !== 0 && extent !== Extent.bytes;
     const copies = extent >= Extent.script ? commandsOfScript + elements : extent === Extent.value || extent === Extent.range ? elements : 0;
     return elements === Infinity ? Infinity : elements * (removes ? removedElement : 1) + this.#ofKeys(call, copies);
-  };
+  }
 
   /** Returns what the values of a command's keys add to its work, if it reads up to `count` strings or elements. */
   #ofKeys(call: Call, count: number): number {

@@ -12,7 +12,7 @@ export abstract class Output {
   /** The number of bytes sent since the connection began, and of those appended since the door last counted them. */
   writtenBytes = 0;
   uncountedBytes = 0;
-  readonly #pool: ChunkPool;
+  readonly pool: ChunkPool;
   #chunk: Chunk | undefined;
   #used = 0;
   #full = noChunks;
@@ -22,7 +22,7 @@ export abstract class Output {
   #earlierPeakBytes = 0;
 
   constructor(pool: ChunkPool) {
-    this.#pool = pool;
+    this.pool = pool;
   }
 
   /** Sends what was collected. A client that is slow to read gets only a part of it at once. */
@@ -45,9 +45,22 @@ export abstract class Output {
       at += fitting;
       left -= fitting;
       if (this.#used > 0) this.#fill();
-      this.#chunk = this.#pool.take(left);
+      this.#chunk = this.pool.take(left);
     }
     this.#copy(source, at, left);
+  }
+
+  /** Takes over a chunk of the pool with a reply in it. It is copied only where that saves a write. */
+  appendChunk(chunk: Chunk): void {
+    if (this.#used > 0 && chunk.used < mediumBytes) {
+      this.append(chunk.bytes, 0, chunk.used);
+      return this.pool.giveBack(chunk);
+    }
+    if (this.#used > 0) this.#fill();
+    this.uncountedBytes += chunk.used;
+    this.#chunk = chunk;
+    this.#used = chunk.used;
+    return undefined;
   }
 
   get isEmpty(): boolean {
@@ -127,8 +140,8 @@ export abstract class Output {
 
   /** Moves the replies from a small chunk to a larger one. */
   #widen(small: Chunk): void {
-    this.#chunk = this.#pool.take(mediumBytes);
+    this.#chunk = this.pool.take(mediumBytes);
     copyBytes(this.#chunk.bytes, 0, small.bytes, 0, this.#used);
-    this.#pool.giveBack(small);
+    this.pool.giveBack(small);
   }
 }

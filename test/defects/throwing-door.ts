@@ -18,11 +18,11 @@ interface BrokenSession {
 }
 
 /** Where the door and its connections do their work for a client. */
-const broken = /\/src\/(door|protocol|socket)\/[^]*\.ts$|\/src\/channel\/ring\.ts$/;
+const broken = /\/src\/(door|protocol|socket)\/[^]*\.ts$|\/src\/(channel\/ring|shard\/direct-execution)\.ts$/;
 /** What handles defects. The steps that it takes are broken. */
 const unbroken = /\/src\/door\/client-defects\.ts$/;
 /** What these functions do concerns all clients. */
-const shared = new Set(['enqueue', 'publish', 'publishSoon', 'deliverAll', 'takeAll', 'work', 'plan', 'planTurn', 'soon']);
+const shared = new Set(['enqueue', 'publish', 'publishSoon', 'tryExecute', 'deliverAll', 'takeAll', 'work', 'plan', 'planTurn', 'soon']);
 /** These change numbers alone, and call nothing else before that is done. */
 const sure = new Set(['complete', 'completeOne', 'dropRun']);
 /** The number of calls is told when none has come for this time. */

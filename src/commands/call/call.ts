@@ -165,6 +165,11 @@ export class Call {
     this.#point(id, argc, slot, 0);
   }
 
+  pointAt({ id, argc, slot, args, bytes, at }: Request): void {
+    this.point(id, argc, slot, args, bytes);
+    this.#base = at;
+  }
+
   #point(id: number, argc: number, slot: number, first: number): number {
     this.id = id;
     this.argc = argc;
@@ -191,14 +196,6 @@ export class Call {
   /** A word of the plan that EXEC has among its arguments. */
   planWord(word: number): number {
     return this.#index[this.#first + word]!;
-  }
-
-  /** The number of commands that EXEC carries. */
-  countParts(): number {
-    const end = this.#first + this.argc * 2;
-    let count = 0;
-    for (let part = this.#first + planWord.firstCommand; part < end; part = nextPart(this.#index, part)) count++;
-    return count;
   }
 
   /** Executes the commands that EXEC carries. */
@@ -361,7 +358,7 @@ export class Call {
   }
 
   /** Makes the `count` shards from `index[at]` on the participants. With 0 the call's own shard is the only one. */
-  hold(index: Int32Array, at: number, count: number): void {
+  hold(index: Int32Array | readonly number[], at: number, count: number): void {
     this.participants = count === 0 ? this.#ownShards : this.#heldShards;
     empty(this.#heldShards);
     empty(this.#heldKeyspaces);

@@ -3,16 +3,14 @@ import { typeOfKey } from '../../keyspace/entry.ts';
 import { typeName } from '../../keyspace/family-types.ts';
 import { logDelete } from '../log-change.ts';
 import type { Call } from '../call/call.ts';
+import { usualQuickArgc } from '../table/command.ts';
 import { allKeys } from '../table/key-specs.ts';
 import { shardRow } from './family.ts';
-
-/** The most keys whose removal is quick. Large values are freed later, but small ones take up to a microsecond each. */
-const quickRemovals = 16;
 
 export const del = shardRow('del', {
   arity: -2, flags: ['write'], keys: allKeys('RM delete'),
   since: '1.0.0', summary: 'Deletes one or more keys.', syntax: 'DEL key [key ...]', complexity: 'O(N) with N keys to delete',
-  tips: ['request_policy:multi_shard', 'response_policy:agg_sum'], quickArgc: 1 + quickRemovals,
+  tips: ['request_policy:multi_shard', 'response_policy:agg_sum'], quickArgc: usualQuickArgc,
   leavesValues: true,
   execute: removeKeys,
 });
@@ -21,7 +19,7 @@ export const unlink = shardRow('unlink', {
   arity: -2, flags: ['write', 'fast'], keys: allKeys('RM delete'),
   since: '4.0.0', summary: 'Deletes one or more keys, large values bit by bit.', syntax: 'UNLINK key [key ...]',
   complexity: 'O(N) with N keys to delete',
-  tips: ['request_policy:multi_shard', 'response_policy:agg_sum'], quickArgc: 1 + quickRemovals,
+  tips: ['request_policy:multi_shard', 'response_policy:agg_sum'],
   leavesValues: true,
   execute: removeKeys,
 });

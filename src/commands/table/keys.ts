@@ -6,7 +6,7 @@ import { assert } from '../../base/assert.ts';
 import { equalsIgnoreCase, parseInteger, wordBytes } from '../../protocol/ascii.ts';
 import { Request } from '../../protocol/request.ts';
 import type { KeyLocation, KeySpec } from './command.ts';
-import { execId, rows } from './table.ts';
+import { execId, rows, singleKeyOf } from './table.ts';
 import { nextPart, partWord, planWord, replyId } from '../transactions/plan.ts';
 
 /** Positions of a command's key arguments, and the specification that found each. */
@@ -74,6 +74,10 @@ function findCarriedKeys({ bytes, at, args, argc }: Request, out: KeyList): bool
     part.id = args[word]!;
     if (part.id === replyId) continue;
     const first = word + partWord.args;
+    if (singleKeyOf[part.id] !== 0) {
+      out.push(first / 2 + singleKeyOf[part.id]!, 0);
+      continue;
+    }
     part.args = args.subarray(first);
     part.argc = args[word + partWord.argc]!;
     findKeys(part, keysOfPart);

@@ -9,7 +9,7 @@ import type { Keyspace } from '../../keyspace/keyspace.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
 import { hasConditions, takeConditions } from './conditions.ts';
-import { PlanMode, planWord } from './plan.ts';
+import { partWord, PlanMode, planWord } from './plan.ts';
 
 const whole = new WholeEffects();
 
@@ -52,8 +52,14 @@ function begins(call: Call, mode: number, isChanged: boolean): boolean {
   if (mode === PlanMode.judge) call.control.settings[Setting.transactionGoesOn] = goesOn ? 1 : 0;
   if (refusal !== '') call.fail(errors.execRejected(refusal));
   else if (!goesOn) call.reply.nilArray();
-  else call.reply.array(call.countParts());
+  else call.reply.array(countParts(call));
   return goesOn;
+}
+
+function countParts(call: Call): number {
+  let count = 0;
+  for (let part: number = planWord.firstCommand; part < call.argc * 2; part += partWord.args + call.planWord(part + partWord.argc) * 2) count++;
+  return count;
 }
 
 function refusalOfDatabases(call: Call): string {

@@ -50,12 +50,16 @@ export class KeyWaits {
 
   /** Notes that the command is on its way to `shards`, in run `run`. */
   begin(session: Session, request: Request, shards: readonly number[], run: number, isSilent: boolean): void {
+    this.note(session, request, shards, run, isSilent);
+    this.#parts.links.expectWait(session.index, run);
+    this.#parts.waiting.begin(session, Wait.answer);
+  }
+
+  /** Keeps what the door has to know of a wait. For a direct command that has blocked its client, `onReply` follows at once. */
+  note(session: Session, request: Request, shards: readonly number[], run: number, isSilent: boolean): void {
     session.wait.keys = {
       run, request: request.copy(), shards: [...shards], isSilent, untilMs: 0, stopTimer: undefined, decision: undefined, isLeft: false, isOver: false,
     };
-    this.#parts.control.doorOfClient[session.index] = this.#parts.links.door;
-    Atomics.store(this.#parts.control.claims, session.index, claimOf(run));
-    this.#parts.waiting.begin(session, Wait.answer);
   }
 
   /** Takes what a shard says when it blocks a client: the timeout, and maybe the cursor that the command has come to. */
@@ -87,7 +91,7 @@ export class KeyWaits {
   /** Lets the client go on if it has been answered. */
   goOn(session: Session): void {
     const keyWait = session.wait.keys!;
-    if (!keyWait.isLeft && session.replies.isSettled) this.#end(session, keyWait, keyWait.shards.length > 1);
+    if (!keyWait.isLeft && session.replies.isSettled) this.#end(session, keyWait, keyWait.shards.length > 1 && session.wait.reason === Wait.keys);
   }
 
   /**

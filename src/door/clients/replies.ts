@@ -3,8 +3,9 @@
  * message is no reply to a command: it leaves at once, but never in the middle of a reply.
  */
 import { copyOf } from '../../base/copy-bytes.ts';
+import type { Chunk } from '../../socket/chunk-pool.ts';
 import type { Batch } from '../shards/batch.ts';
-import { nobody, type Receiver } from '../shards/part-replies.ts';
+import { type ChunkReceiver, nobody } from '../shards/part-replies.ts';
 import type { Forwarded } from './forwarded.ts';
 
 /** The most bytes with which the door itself may answer in one turn, before the client's further commands are put off. */
@@ -18,11 +19,13 @@ const windowBytes = 1024 * 1024;
 const initialWindow = 64;
 const maxWindow = 1024;
 
-export class Replies implements Receiver {
+export class Replies implements ChunkReceiver {
   /** The batch in which the client has commands that are not answered, and their number. */
   batch: Batch | undefined;
   commands = 0;
   window = initialWindow;
+  /** Whether some of those are queued, rather than executed directly. */
+  hasQueued = false;
   /** Whether a shard has blocked the client's last command. */
   isBlocked = false;
   /** The number of commands in the batch whose replies wait for more than their shards. All its replies to the client wait with them. */
@@ -40,7 +43,7 @@ export class Replies implements Receiver {
   /** The commands that other nodes have yet to answer. */
   forwarded: Forwarded | undefined;
 
-  #output: Receiver;
+  #output: ChunkReceiver;
   /** The client's position, and its index in the batch. */
   #position = 0;
   #client = 0;
@@ -56,7 +59,7 @@ export class Replies implements Receiver {
   #held: Uint8Array[] | undefined;
   #heldBytes = 0;
 
-  constructor(output: Receiver) {
+  constructor(output: ChunkReceiver) {
     this.#output = output;
   }
 
@@ -74,6 +77,11 @@ export class Replies implements Receiver {
   admits(unsent: number): boolean {
     const hasRoom = this.batch === undefined ? this.#trailing === undefined : this.batch.current === this.#position && this.commands + unsent < this.window;
     return hasRoom && this.#localBytes < maxLocalBytes && !this.isPaced;
+  }
+
+  /** Whether all commands so far have been executed, and a reply can follow theirs. */
+  get takesDirect(): boolean {
+    return this.batch === undefined ? this.forwarded === undefined : !this.hasQueued && this.batch.current === this.#position;
   }
 
   get areLarge(): boolean {
@@ -109,6 +117,11 @@ export class Replies implements Receiver {
     this.#output.append(bytes, offset, length);
   }
 
+  appendChunk(chunk: Chunk): void {
+    this.#replyBytes += chunk.used;
+    this.#output.appendChunk(chunk);
+  }
+
   /** Notes whether a reply has left in part. */
   setMidway(isMidway: boolean): void {
     if (isMidway === this.#isMidway) return;
@@ -119,10 +132,9 @@ export class Replies implements Receiver {
 
   /** Notes that the client has all replies of its batch. */
   leave(): void {
-    const fitting = Math.max(1, Math.floor((windowBytes * this.commands) / Math.max(1, this.#replyBytes)));
-    this.window = Math.min(fitting, maxWindow, this.window * 2);
+    if (this.commands > 0 || this.batch === undefined) this.#fitWindow(this.commands, this.#replyBytes);
     this.shardWaits = this.waitsForShard ? this.shardWaits + 1 : 0;
-    this.waitsForShard = false;
+    this.waitsForShard = this.hasQueued = false;
     this.batch = undefined;
     this.commands = this.#replyBytes = 0;
     if (this.#trailing === undefined) return;
@@ -143,10 +155,12 @@ export class Replies implements Receiver {
     if (commands === 0) this.window = window;
   }
 
-  /** Delivers the reply to the command that has blocked the client. */
+  /** Delivers the reply to the command that has blocked the client. If that was executed directly, its batch may still wait. */
   unblock(bytes: Uint8Array, offset: number, length: number): void {
     this.isBlocked = false;
-    if (length > 0) this.#output.append(bytes, offset, length);
+    if (length === 0) return;
+    if (this.batch === undefined) this.#output.append(bytes, offset, length);
+    else this.deliverLocal(bytes.subarray(offset), length);
   }
 
   /** Delivers a reply of the door's own, behind those to the client's earlier commands. */
@@ -155,6 +169,24 @@ export class Replies implements Receiver {
     if (this.batch === undefined && this.forwarded === undefined) this.#output.append(bytes, 0, length);
     else if (this.batch?.current === this.#position) this.batch.addLocal(bytes, length);
     else (this.#trailing ??= []).push(copyOf(bytes, 0, length));
+  }
+
+  /** The same for a long reply to a direct command. */
+  deliverChunk(chunk: Chunk): void {
+    this.#localBytes += chunk.used;
+    if (this.batch === undefined) this.#output.appendChunk(chunk);
+    else this.batch.addChunk(chunk);
+  }
+
+  /** Counts a direct command, whose reply had so many bytes. */
+  countDirect(replyBytes: number): void {
+    if (this.batch !== undefined) this.commands++;
+    else if (this.areLarge || replyBytes * initialWindow > windowBytes) this.#fitWindow(1, replyBytes);
+  }
+
+  #fitWindow(commands: number, replyBytes: number): void {
+    const fitting = Math.max(1, Math.floor((windowBytes * commands) / Math.max(1, replyBytes)));
+    this.window = Math.min(fitting, maxWindow, this.window * 2);
   }
 
   /** Delivers what the client is told without having asked in this moment. */

@@ -8,8 +8,10 @@ import { copyBytes } from '../../base/copy-bytes.ts';
 import { empty } from '../../base/empty.ts';
 import { withRoom } from '../../base/with-room.ts';
 import { RunEnd, Trait } from '../../channel/records.ts';
+import type { DirectCommand } from '../../shard/direct-command.ts';
+import type { Chunk } from '../../socket/chunk-pool.ts';
 import type { PartBuilder } from './part-builder.ts';
-import type { PartReplies, Receiver } from './part-replies.ts';
+import type { ChunkReceiver, PartReplies, Receiver } from './part-replies.ts';
 import { Verdict } from './reply-verdict.ts';
 
 /** The values of `onlyShard` that are no shard. */
@@ -29,9 +31,17 @@ export const Progress = {
 } as const;
 export type Progress = (typeof Progress)[keyof typeof Progress];
 
-/** A segment is the replies of one run: its shard, and its index in that part. Or it is replies of the door: `local`, their offset and length. */
+/**
+ * A segment is the replies of one run: its shard, and its index in that part. Or it is one of these:
+ *
+ *   local     replies of the door: their offset and length
+ *   chunk     a long reply to a direct command: its index among the chunks, and its length
+ *   awaited   the replies behind it wait for a shard's part: that shard, and 1 if the next one acknowledges a write
+ */
 const segmentWords = 3;
-const local = -1;
+const [local, chunk, awaited] = [-1, -2, -3];
+/** Memory for the door's replies is kept up to this size. */
+const keptLocalBytes = 256 * 1024;
 /** A client's words: its position, or -1 once it is done; its next segment; the end of its segments; and the shard that ranks its replies, or -1. */
 const clientWords = 4;
 
@@ -89,6 +99,9 @@ export class Batch {
   #segmentEnd = 0;
   #local = new Uint8Array(0);
   #localBytes = 0;
+  readonly #chunks: Chunk[] = [];
+  /** The place of the first command that was executed directly, and whose reply waits here. */
+  #directPlace = Infinity;
   /** The shards of the current client's last run, and of its last write. */
   #lastShard = -1;
   #writtenShard = -1;
@@ -111,6 +124,15 @@ export class Batch {
   /** Whether the batch counts only as a whole in the AOF. It holds the horizon back until it is in all its logs, since recovery would drop all that follows. */
   get writesAcross(): boolean {
     return this.#hasCrossedWrites || (this.isJoint && (this.traits & Trait.writes) !== 0);
+  }
+
+  get hasDirect(): boolean {
+    return this.#directPlace !== Infinity;
+  }
+
+  /** The first place at which something was executed that the batch answers. */
+  get firstPlace(): number {
+    return Math.min(this.place, this.#directPlace);
   }
 
   // While the batch is open.
@@ -142,7 +164,26 @@ export class Batch {
     this.traits |= traits;
     if (this.#lastShard !== shard && this.#lastShard >= 0) this.#isCrossed = true;
     this.#lastShard = shard;
-    if ((traits & Trait.writes) === 0) return;
+    if ((traits & Trait.writes) !== 0) this.#noteWrite(shard);
+  }
+
+  /** Notes a command of the current client that has been executed directly. Its reply follows as one of the door. */
+  addDirect({ place, isMarked, hasMessages }: DirectCommand): void {
+    this.#directPlace = Math.min(this.#directPlace, place);
+    this.hasNews ||= hasMessages;
+    this.commands++;
+    if (isMarked) this.keepWhole();
+  }
+
+  /** Has the current client's next reply wait for a shard's part, and so for all that is in that shard's log. */
+  awaitPart(shard: number, wrote: boolean): void {
+    this.#addSegment(awaited, shard, Number(wrote));
+    if (!wrote) return;
+    this.traits |= Trait.writes;
+    this.#noteWrite(shard);
+  }
+
+  #noteWrite(shard: number): void {
     if (this.#writtenShard !== shard && this.#writtenShard >= 0) this.#hasCrossedWrites = true;
     this.#writtenShard = shard;
   }
@@ -162,10 +203,14 @@ export class Batch {
     this.#addSegment(local, this.#keepLocal(bytes, length), length);
   }
 
+  addChunk(added: Chunk): void {
+    this.#addSegment(chunk, this.#chunks.push(added) - 1, added.used);
+  }
+
   /** Writes the shard of each run into `words`, from `at` on. */
   listRuns(words: Int32Array, at: number): void {
     for (let segment = 0, to = at; segment < this.#segmentEnd; segment += segmentWords) {
-      if (this.#segments[segment] !== local) words[to++] = this.#segments[segment]!;
+      if (this.#segments[segment]! >= 0) words[to++] = this.#segments[segment]!;
     }
   }
 
@@ -187,14 +232,17 @@ export class Batch {
   }
 
   /** Gives a client its replies, as far as they have come. With `isUnsaved` that to a write is not given. */
-  deliver(client: number, receiver: Receiver, isUnsaved: boolean): Progress {
+  deliver(client: number, receiver: ChunkReceiver, isUnsaved: boolean): Progress {
     const segments = this.#segments;
     const next = client * clientWords + 1;
     const end = this.#clients[next + 1]!;
     for (let at = this.#clients[next]!; at < end; this.#clients[next] = at += segmentWords) {
       const run = segments[at + 1]!;
-      if (segments[at] === local) {
-        receiver.append(this.#local, run, segments[at + 2]!);
+      if (segments[at]! < 0) {
+        if (segments[at] === local) receiver.append(this.#local, run, segments[at + 2]!);
+        else if (segments[at] === chunk) receiver.appendChunk(this.#chunks[run]!);
+        else if (!this.replies[run]!.hasBegun) return Progress.waiting;
+        else if (isUnsaved && segments[at + 2] === 1) return Progress.cut;
         continue;
       }
       const part = this.replies[segments[at]!]!;
@@ -241,7 +289,7 @@ export class Batch {
     let bytes = -this.#delivered[client]!;
     for (let at = this.#clients[client * clientWords + 1]!; at < this.#clients[client * clientWords + 2]!; at += segmentWords) {
       const shard = this.#segments[at]!;
-      bytes += shard === local ? this.#segments[at + 2]! : this.replies[shard]!.bytesOf(this.#segments[at + 1]!);
+      if (shard !== awaited) bytes += shard < 0 ? this.#segments[at + 2]! : this.replies[shard]!.bytesOf(this.#segments[at + 1]!);
     }
     return bytes;
   }
@@ -253,8 +301,10 @@ export class Batch {
     this.onlyShard = anyShard;
     this.coordinator = this.unaskedFor = -1;
     this.lent = undefined;
+    this.#directPlace = Infinity;
     empty(this.shards);
-    if (this.#local.length > 64 * 1024) this.#local = new Uint8Array(0);
+    empty(this.#chunks);
+    if (this.#local.length > keptLocalBytes) this.#local = new Uint8Array(0);
   }
 
   #deliverPiece(client: number, part: PartReplies, run: number, receiver: Receiver): Progress {

@@ -29,6 +29,8 @@ export class Batches {
   readonly #control: Control;
   readonly #rings: readonly Ring[];
   readonly #takenBytes: Int32Array;
+  /** Holds 1 for each shard that a command of an open batch needs. */
+  readonly #hasOpenRuns: Uint8Array;
   readonly #laneBytes: number = 0;
   /** What a part counts as beside its runs, so that a lane never has more than `maxLaneParts`. */
   readonly #partBytes: number = 0;
@@ -46,6 +48,7 @@ export class Batches {
     this.#control = control;
     this.#rings = rings;
     this.#takenBytes = new Int32Array(rings.length);
+    this.#hasOpenRuns = new Uint8Array(rings.length);
     this.unattended = new Uint8Array(rings.length);
     this.#laneBytes = rings[0]!.capacityBytes;
     this.#partBytes = Math.max(128, this.#laneBytes / 2 / maxLaneParts);
@@ -72,6 +75,12 @@ export class Batches {
     return this.hasRoom(shards[0]!);
   }
 
+  /** Whether a direct command of these shards would overtake one that was read before it, or find no room for its batch. */
+  hasOpenRuns(shards: readonly number[]): boolean {
+    for (let i = 0; i < shards.length; i++) if (this.#hasOpenRuns[shards[i]!] === 1 || !this.hasRoom(shards[i]!)) return true;
+    return false;
+  }
+
   open(): Batch {
     const batch = this.#freeBatches.pop() ?? new Batch(this.#freeNumbers.pop() ?? this.#byNumber.length, this.#rings.length);
     return (this.#byNumber[batch.number] = batch);
@@ -86,6 +95,12 @@ export class Batches {
     return batch.builders[shard] ?? this.#addPart(batch, shard);
   }
 
+  /** The same for a command that needs the shard. */
+  partForRun(batch: Batch, shard: number): PartBuilder {
+    this.#hasOpenRuns[shard] = 1;
+    return this.partOf(batch, shard);
+  }
+
   /** Notes that a shard's part of a batch has grown. */
   take(batch: Batch, shard: number, bytes: number): void {
     batch.replies[shard]!.roomBytes += bytes;
@@ -98,11 +113,14 @@ export class Batches {
     const { shards } = batch;
     batch.current = -1;
     batch.unanswered = shards.length;
-    batch.isDirty = shards.length === 0;
+    batch.isDirty = shards.length === 0 || batch.hasDirect;
+    for (let i = 0; i < shards.length; i++) this.#hasOpenRuns[shards[i]!] = 0;
     this.#list(batch);
     if (batch.isJoint) this.#write(batch, batch.coordinator);
     for (let i = 0; i < shards.length; i++) if (shards[i] !== batch.coordinator) this.#write(batch, shards[i]!);
     this.queued.push(batch);
+    // No shard may answer, and the door has to judge the replies in any case.
+    if (batch.isDirty) this.#control.wakeDoor(this.#door);
 
     const place = batch.place = sequence.begin(this.#door, batch.isCrossed, batch.writesAcross);
     try {

@@ -7,12 +7,18 @@ import { empty } from '../../base/empty.ts';
 import { withRoom } from '../../base/with-room.ts';
 import { replyWord, runEndBits } from '../../channel/records.ts';
 import type { Ring } from '../../channel/ring.ts';
+import type { Chunk as OutputChunk } from '../../socket/chunk-pool.ts';
 
 export interface Receiver {
   append(source: Uint8Array, offset: number, length: number): void;
 }
 
-export const nobody: Receiver = { append: () => undefined };
+export interface ChunkReceiver extends Receiver {
+  /** Takes a chunk over, with the reply in it. */
+  appendChunk(chunk: OutputChunk): void;
+}
+
+export const nobody: ChunkReceiver = { append: () => undefined, appendChunk: () => undefined };
 
 const noBytes = new Uint8Array(0);
 

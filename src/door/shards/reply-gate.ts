@@ -13,6 +13,7 @@ import { Trait } from '../../channel/records.ts';
 import { Horizon } from '../../channel/sequence.ts';
 import { LogWord } from '../../effects/effect-log.ts';
 import type { LogControl } from '../../effects/log-control.ts';
+import type { DirectCommand } from '../../shard/direct-command.ts';
 import type { Batch } from './batch.ts';
 import type { ShardMessage } from './reply-rings.ts';
 import { Verdict } from './reply-verdict.ts';
@@ -21,6 +22,8 @@ import type { ShardLink } from './shard-link.ts';
 export class ReplyGate {
   /** Called with a crossed batch that may have written, just before the horizon passes it. */
   onWhole: ((batch: Batch) => void) | undefined;
+  /** The place of the first direct command that counts only as a whole in the AOF, and whose batch is still open. */
+  openPlace = Infinity;
   readonly #door: number = 0;
   readonly #links: readonly ShardLink[];
   readonly #control: Control;
@@ -33,6 +36,14 @@ export class ReplyGate {
     this.#links = links;
     this.#control = control;
     this.#logControl = logControl;
+  }
+
+  /** Whether the reply to a command that has just been executed directly has nothing to wait for. */
+  letsLeave({ place, logged, isMarked, isLogged, hasMessages }: DirectCommand, shards: readonly number[]): boolean {
+    const { sequence, rounds } = this.#control;
+    if (isLogged && (isMarked || logged.length > 0 || place >= sequence.horizon(Horizon.saved))) return false;
+    if (hasMessages && place >= sequence.horizon(Horizon.executed)) return false;
+    return !rounds.isOn || (rounds.roundOfRead(shards, this.#clock) !== 0 && !rounds.isVoid(place));
   }
 
   /** Judges what has come of a batch. Messages from `newsHorizon` on have to wait. */
@@ -54,7 +65,8 @@ export class ReplyGate {
   /** Stamps what has come of a batch, unless a shard is in the middle of it: what that has written is not in the stream yet. */
   stampBatch(batch: Batch): void {
     if (batch.round !== 0 || isMidway(batch)) return;
-    batch.round = ((batch.traits & Trait.writes) === 0 ? this.#control.rounds.roundOfRead(batch.shards, this.#clock) : 0) || this.#stamp();
+    const isRead = (batch.traits & Trait.writes) === 0 && !batch.hasDirect;
+    batch.round = (isRead ? this.#control.rounds.roundOfRead(batch.shards, this.#clock) : 0) || this.#stamp();
   }
 
   stampMessages(messages: readonly ShardMessage[]): void {
@@ -63,23 +75,23 @@ export class ReplyGate {
   }
 
   /** Judges by its round what the files let leave with `verdict`. */
-  ofRound({ round, place }: Pick<Batch, 'round' | 'place'>, verdict: Verdict): Verdict {
+  ofRound(subject: Batch | ShardMessage, verdict: Verdict): Verdict {
     const { rounds } = this.#control;
     if (verdict === Verdict.waits || verdict === Verdict.later) return verdict;
-    if (!rounds.isReleased(round)) return Verdict.uncommitted;
-    return rounds.isVoid(place) ? Verdict.void : verdict;
+    if (!rounds.isReleased(subject.round)) return Verdict.uncommitted;
+    return rounds.isVoid('firstPlace' in subject ? subject.firstPlace : subject.place) ? Verdict.void : verdict;
   }
 
   /** Moves this door's horizons behind those of its batches that are executed, and saved. */
   moveHorizons(queued: readonly Batch[]): void {
     let executed = Infinity;
-    let saved = Infinity;
+    let saved = this.openPlace;
     for (let i = queued.length - 1; i >= 0; i--) {
       const batch = queued[i]!;
       if (batch.isCrossed && batch.unanswered > 0) executed = batch.place;
       if (!batch.writesAcross || batch.isSaved) continue;
       batch.isSaved = this.#isWhole(batch);
-      if (!batch.isSaved) saved = batch.place;
+      if (!batch.isSaved) saved = Math.min(saved, batch.firstPlace);
     }
     const { sequence, doorCount, rounds } = this.#control;
     const door = this.#door;

@@ -6,9 +6,11 @@
  */
 import type { Clock } from '../../base/clock.ts';
 import { empty } from '../../base/empty.ts';
-import type { Control } from '../../channel/control.ts';
+import { claimOf, type Control } from '../../channel/control.ts';
 import { type BigRequest, Trait } from '../../channel/records.ts';
 import type { LogControl } from '../../effects/log-control.ts';
+import type { DirectCommand } from '../../shard/direct-command.ts';
+import { DirectExecution } from '../../shard/direct-execution.ts';
 import { Runner } from '../../shard/runner.ts';
 import { Shard } from '../../shard/shard.ts';
 import type { NumberedOrder } from '../../shard/shard-orders.ts';
@@ -18,7 +20,7 @@ import { Batches } from './batches.ts';
 import { ReplyGate } from './reply-gate.ts';
 import { ReplyRings } from './reply-rings.ts';
 import type { ShardLink } from './shard-link.ts';
-import { ShortWork } from './short-work.ts';
+import { effectBytesMin, isShortPart } from './short-work.ts';
 
 /** A shared batch takes no further client once it has so many commands or bytes, which stay in the processor's cache. */
 const sharedCommandsMax = 1024;
@@ -49,7 +51,8 @@ export class ShardLinks {
   readonly batches: Batches;
   readonly replies: ReplyRings;
   readonly gate: ReplyGate;
-  readonly shortWork: ShortWork;
+  /** Absent where workers execute everything, or values may be on disk. */
+  readonly direct: DirectExecution | undefined;
   /** The Load of each shard when the first open batch was begun, and whether some had one. */
   readonly loads: Uint8Array;
   hasLoads = false;
@@ -63,6 +66,8 @@ export class ShardLinks {
   readonly #newest: (Batch | undefined)[] = [];
   #hasUnattended = false;
   #knowsBusy = false;
+  /** Whether direct commands have added to the replication stream, for which the main thread is woken once a turn. */
+  #hasStreamed = false;
 
   constructor({ door = 0, links, control, clock, logControl, partsOf }: ShardLinksParts) {
     this.door = door;
@@ -72,11 +77,9 @@ export class ShardLinks {
     this.batches = new Batches(door, control, links.map(({ requests }) => requests));
     this.replies = new ReplyRings(door, control, links.map(({ replies }) => replies), this.batches);
     this.gate = new ReplyGate(door, links, control, logControl, clock);
-    this.shortWork = new ShortWork(links.length);
     this.loads = new Uint8Array(links.length);
     if (partsOf === undefined) return;
-    const onFullReplies = (shard: number): void => {
-      this.shortWork.noteLargeReplies(shard);
+    const onFullReplies = (): void => {
       this.replies.take();
       this.replies.release();
     };
@@ -86,7 +89,8 @@ export class ShardLinks {
     const shardAt = (index: number): Shard => shards[index] ??= make(index);
     const moving = make(0);
     const aloneAt = moving.cold === undefined ? (index: number): Shard => moving.moveTo(parts[index]!) : shardAt;
-    this.#runner = new Runner({ control, shardAt, aloneAt, isShort: this.shortWork.isShort });
+    this.#runner = new Runner({ control, shardAt, aloneAt, isShort: isShortPart });
+    if (moving.cold === undefined) this.direct = new DirectExecution(door, parts, make(0), this.#runner, effectBytesMin);
   }
 
   get count(): number {
@@ -99,7 +103,7 @@ export class ShardLinks {
 
   /** Whether there are commands that no shard knows of. */
   get hasUnpublished(): boolean {
-    return this.#hasUnattended || this.#shared.length > 0 || this.#private.length > 0;
+    return this.#hasUnattended || this.#hasStreamed || this.#shared.length > 0 || this.#private.length > 0;
   }
 
   /** Whether there is so much that shards should begin before the door reads further clients. */
@@ -162,9 +166,22 @@ export class ShardLinks {
     return batch;
   }
 
+  /** Lets shards serve the client at a position, whose command in run `run` may block it. */
+  expectWait(position: number, run: number): void {
+    this.control.doorOfClient[position] = this.door;
+    Atomics.store(this.control.claims, position, claimOf(run));
+  }
+
+  /** Notes what a command that was executed directly has left for the end of the turn. */
+  noteDirect({ isStreamed, isMarked, place }: DirectCommand): void {
+    this.#hasStreamed ||= isStreamed;
+    if (isMarked) this.gate.openPlace = Math.min(this.gate.openPlace, place);
+  }
+
   /** Gives the open batches their places, so that whatever is sent next comes behind them. */
   enqueue(): void {
     this.#knowsBusy = false;
+    this.gate.openPlace = Infinity;
     if (this.#shared.length === 0 && this.#private.length === 0) return;
     empty(this.#newest);
     this.#hasUnattended = true;
@@ -177,6 +194,8 @@ export class ShardLinks {
   /** Queues the open batches, and has them executed. */
   publish(): void {
     this.enqueue();
+    if (this.#hasStreamed) this.control.wakeDoor();
+    this.#hasStreamed = false;
     if (!this.#hasUnattended) return;
     this.#hasUnattended = false;
     const { unattended } = this.batches;

@@ -1,44 +1,19 @@
-/**
- * Tells whether a part of a batch is known to be short, so that a door executes it itself. To wake a worker and be woken by it costs more than
- * some hundred quick commands.
- */
+/** Tells whether a part of a batch is short (shard/work-bound.ts), so that a door executes it itself. */
 import { commandArgc, commandId, contextDb, contextFlags, firstCommandOf, RequestFlag, requestWord, runWord, Trait } from '../../channel/records.ts';
 import type { Shard } from '../../shard/shard.ts';
 import { isPlain, plainArgcOf, WorkBound } from '../../shard/work-bound.ts';
 
-/** The most work of a part, in elements (shard/work-bound.ts). That takes about as long as a thousand quick commands. */
-const elementsMax = 32_768;
 /** The free bytes that an effect log needs, since a door does not wait for the log thread. */
-const effectBytesMin = 4 * 1024 * 1024;
-/** Replies that fill a ring have the door copy them twice. After such replies the worker has so many parts. */
-const partsAfterLargeReplies = 1000;
+export const effectBytesMin = 4 * 1024 * 1024;
+const bound = new WorkBound();
 
-export class ShortWork {
-  /** By shard, the number of parts that are left to its worker whatever they are. */
-  readonly #leftToWorker: Int32Array;
-  readonly #bound = new WorkBound();
-
-  constructor(shardCount: number) {
-    this.#leftToWorker = new Int32Array(shardCount);
-  }
-
-  noteLargeReplies(shard: number): void {
-    this.#leftToWorker[shard] = partsAfterLargeReplies;
-  }
-
-  /** Judges the first part in the queue of a shard whose lock this thread holds. */
-  readonly isShort = (shard: Shard): boolean => {
-    const { traits } = shard.queue.first;
-    if ((traits & Trait.slow) !== 0) return false;
-    if (this.#leftToWorker[shard.index]! > 0) {
-      this.#leftToWorker[shard.index]! -= 1;
-      return false;
-    }
-    if (!shard.hasRoomForEffects(effectBytesMin)) return false;
-    const hasCold = shard.cold?.hasValues === true;
-    if (hasCold && (traits & Trait.joint) !== 0) return false;
-    return (!hasCold && isAllPlain(shard)) || isLight(shard, this.#bound, hasCold);
-  };
+/** Judges the first part in the queue of a shard whose lock this thread holds. */
+export function isShortPart(shard: Shard): boolean {
+  const { traits } = shard.queue.first;
+  if ((traits & (Trait.order | Trait.long | Trait.routed)) !== 0 || !shard.hasRoomForEffects(effectBytesMin)) return false;
+  const hasCold = shard.cold?.hasValues === true;
+  if (hasCold && (traits & Trait.joint) !== 0) return false;
+  return (!hasCold && isAllPlain(shard)) || isLight(shard, hasCold);
 }
 
 /** Whether each command of the part takes a few steps, whatever its keys hold. Nothing is looked up for that. */
@@ -47,6 +22,7 @@ function isAllPlain(shard: Shard): boolean {
   const { i32 } = part;
   for (let runs = part.word(requestWord.runs), run = part.firstRun, plainDb = -1; runs > 0; runs--, run += i32[run + runWord.words]!) {
     const db = contextDb(i32[run + runWord.context]!);
+    if ((contextFlags(i32[run + runWord.context]!) & RequestFlag.big) !== 0) return false;
     if (db !== plainDb && !arePlain(shard, db)) return false;
     plainDb = db;
     for (let left = i32[run + runWord.commands]!, at = firstCommandOf(i32, run); left > 0; left--) {
@@ -66,24 +42,24 @@ function arePlain({ keyspaces, index, queue: { first: part } }: Shard, db: numbe
 }
 
 /** Whether the commands of the part do little work in all, and read nothing from disk. */
-function isLight(shard: Shard, bound: WorkBound, hasCold: boolean): boolean {
+function isLight(shard: Shard, hasCold: boolean): boolean {
   const { call, cold, queue: { first: part } } = shard;
   const { i32, u8, bytesOffset } = part;
-  let elements = 0;
+  let isShort = true;
   shard.readClock();
   bound.begin();
-  for (let runs = part.word(requestWord.runs), run = part.firstRun; runs > 0 && elements <= elementsMax; runs--, run += i32[run + runWord.words]!) {
+  for (let runs = part.word(requestWord.runs), run = part.firstRun; runs > 0 && isShort; runs--, run += i32[run + runWord.words]!) {
     const context = i32[run + runWord.context]!;
+    if ((contextFlags(context) & RequestFlag.big) !== 0) isShort = false;
     if ((contextFlags(context) & RequestFlag.fetch) !== 0) continue;
     call.db = contextDb(context);
     call.hold(i32, run + runWord.shards, i32[run + runWord.shardCount]!);
     for (const { arena } of call.heldKeyspaces()) arena.refresh();
-    for (let left = i32[run + runWord.commands]!, at = firstCommandOf(i32, run); left > 0 && elements <= elementsMax; left--) {
+    for (let left = i32[run + runWord.commands]!, at = firstCommandOf(i32, run); left > 0 && isShort; left--) {
       at = call.load(i32, at, u8, bytesOffset + i32[run + runWord.base]!);
-      if (hasCold) elements += cold!.weigh((contextFlags(context) & RequestFlag.prefetched) !== 0);
-      elements += bound.of(call);
+      isShort = bound.admits(call, hasCold ? cold!.weigh((contextFlags(context) & RequestFlag.prefetched) !== 0) : 0);
     }
   }
   call.hold(i32, 0, 0);
-  return elements <= elementsMax;
+  return isShort;
 }

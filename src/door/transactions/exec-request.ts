@@ -6,7 +6,7 @@ import { copyBytes } from '../../base/copy-bytes.ts';
 import { empty } from '../../base/empty.ts';
 import { withRoom } from '../../base/with-room.ts';
 import { followsLinks, type ShardCommand } from '../../commands/table/command.ts';
-import { execId, flagsOf, quickArgcOf, rows } from '../../commands/table/table.ts';
+import { execId, flagsOf, rows } from '../../commands/table/table.ts';
 import { partWord, type PlanMode, planWord, replyId } from '../../commands/transactions/plan.ts';
 import { Request } from '../../protocol/request.ts';
 
@@ -23,15 +23,13 @@ export class ExecRequest {
   readonly request = new Request(new Int32Array(initialWords));
   /** The number of commands and replies in the plan. */
   count = 0;
-  /** Whether all commands are quick. */
-  isQuick = true;
   /** The shards that are needed besides those of the keys. */
   readonly shards: number[] = [];
 
   constructor() {
     const { request } = this;
     request.id = execId;
-    request.bytes = Buffer.allocUnsafeSlow(initialBytes);
+    request.bytes = new Uint8Array(initialBytes);
     request.bytes.set(execName);
     request.args[1] = execName.length;
     this.clear();
@@ -58,10 +56,9 @@ export class ExecRequest {
 
   /** Adds a command with these CommandFlag bits, which is to be executed in database `db`. */
   add(added: Request, db: number, shardCount: number, flags = flagsOf[added.id]!): void {
-    const { id, argc } = added;
+    const { id } = added;
     this.#part(added, db);
     this.request.args[planWord.flags]! |= flags | (flagsOf[id]! & followsLinks);
-    if (argc > quickArgcOf[id]!) this.isQuick = false;
     if (mayNeedMore[id] === 1) this.#addShards(added, shardCount);
   }
 
@@ -78,7 +75,6 @@ export class ExecRequest {
     request.argc = planWord.firstCommand / 2;
     request.args[planWord.flags] = 0;
     this.count = 0;
-    this.isQuick = true;
     empty(this.shards);
   }
 

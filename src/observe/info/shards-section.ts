@@ -54,6 +54,7 @@ function work(stats: ShardStats, perSecond: number): Record<string, number> {
     widened_scripts: 0,
     ops_per_sec: Math.floor(perSecond),
     busy_percent: stats.get(Counter.busyPercent),
+    held_usec: Math.round(stats.get(Counter.heldUs)),
   };
 }
 

@@ -87,6 +87,7 @@ describe('a command over several shards, of which one has a slow command', () =>
   it.each([['short', 1], ['long', 4]])('has its turn though that shard never runs out of them, after %s waits', async (length, waits) => {
     const { rig, send, a, b } = open();
     rig.control.locks.mayBeSlow = (shard) => shard === 1;
+    rig.doors[0]!.links.direct!.tryExecute = () => false;
     rig.doors[0]!.links.isLongAgo = () => length === 'long';
     const joint = await send(`MSET ${a} 1 ${b} 1`);
     for (let i = 0; i <= waits; i++) await rig.drain();

@@ -5,6 +5,7 @@ import { Batch } from '../../../../src/door/shards/batch.ts';
 function open(): { replies: Replies; written: () => string } {
   let text = '';
   const replies = new Replies({
+    appendChunk: () => expect.unreachable(),
     append: (bytes: Uint8Array, offset: number, length: number) => { text += Buffer.from(bytes).toString('latin1', offset, offset + length); },
   });
   return { replies, written: () => text };

@@ -40,19 +40,30 @@ describe('a door', () => {
     expect(await executes(rig, `BRPOP ${rig.keyOf(1)} ${rig.keyOf(2)} ${rig.keyOf(3)} 2`)).toBe(true);
   });
 
+  it.each([['alone', 1], ['in a deep pipeline', 40_000]])('goes by the work of a command and not by its form, %s', async (_, bytesBehind) => {
+    const rig = new DoorRig(4, { doorsExecute: true });
+    const behind = `ECHO ${'x'.repeat(bytesBehind)}`;
+    const limiter = ['MULTI', 'ZREMRANGEBYSCORE window 0 5', 'ZADD window 6 a', 'HGETALL hash', 'EXPIRE window 60', 'EXEC'];
+    expect(await executes(rig, `HSET hash ${times(40, (i) => `f${i} v`).join(' ')}`, behind)).toBe(true);
+    for (const name of ['MGET', 'DEL']) expect(await executes(rig, `${name} ${times(200, (i) => `k${i}`).join(' ')}`, behind)).toBe(true);
+    expect(await executes(rig, ...limiter, behind)).toBe(true);
+    expect(await executes(rig, `ZADD window ${times(5000, (i) => `1 ${i}`).join(' ')}`, behind)).toBe(false);
+    expect(await executes(rig, ...limiter, behind)).toBe(false);
+  });
+
   it('leaves a part to the worker that reads many elements in all', async () => {
     const rig = new DoorRig(1, { doorsExecute: true });
     await executes(rig, `RPUSH list ${`${ten} `.repeat(2000)}`, 'XADD stream 1-1 a b');
     expect(await executes(rig, 'LRANGE list 0 -1')).toBe(true);
     expect(await executes(rig, 'LRANGE list 0 -1', 'LRANGE list 0 99')).toBe(true);
-    expect(await executes(rig, 'LRANGE list 0 -1', 'LRANGE list 0 -1')).toBe(false);
-    expect(await executes(rig, 'XTRIM stream MAXLEN 1000000', 'LRANGE list 0 -1', 'LRANGE list 0 -1')).toBe(false);
+    expect(await executes(rig, ...times(3, () => 'LRANGE list 0 -1'))).toBe(false);
+    expect(await executes(rig, 'XTRIM stream MAXLEN 1000000', ...times(3, () => 'LRANGE list 0 -1'))).toBe(false);
   });
 
-  it('leaves a shard to its worker after replies that have filled a ring', async () => {
+  it('goes on executing after a large reply', async () => {
     const rig = new DoorRig(1, { doorsExecute: true });
     await executes(rig, 'SETRANGE k 3000000 x');
-    expect([await executes(rig, 'GET k'), await executes(rig, 'GET none')]).toEqual([true, false]);
+    expect([await executes(rig, 'GET k'), await executes(rig, 'GET none')]).toEqual([true, true]);
   });
 
   it('never executes while what replicas are to be sent could fill its ring', async () => {

@@ -1,0 +1,86 @@
+/**
+ * Has a client's command executed at once where that is possible (shard/direct-execution.ts), and hands the reply on.
+ *
+ * Mostly the reply goes into the client's output. One that has to wait for the AOF or for replicas joins the turn's shared batch instead,
+ * and passes the same gate as all others. That batch gets an empty part for each log that is behind, whose end writes the file.
+ */
+import { empty } from '../base/empty.ts';
+import { contextFlags, RequestFlag, RunEnd, Trait } from '../channel/records.ts';
+import { latin1 } from '../protocol/ascii.ts';
+import type { Request } from '../protocol/request.ts';
+import type { DirectCommand } from '../shard/direct-command.ts';
+import type { DirectExecution } from '../shard/direct-execution.ts';
+import type { Session } from './clients/session.ts';
+import { DirectReply } from './direct-reply.ts';
+import type { Sender } from './shards/part-builder.ts';
+import type { ShardLinks } from './shards/shard-links.ts';
+
+/** The flags that need neither a worker nor a place among the client's messages. */
+const plainFlags = RequestFlag.noTouch | RequestFlag.mayWait | RequestFlag.silent;
+
+export class DirectCommands {
+  readonly #links: ShardLinks;
+  readonly #execution: DirectExecution;
+  readonly #command: DirectCommand;
+  readonly #reply: DirectReply;
+  /** The shards in which the client in hand has direct writes that are not saved. */
+  readonly #unsaved: number[] = [];
+
+  constructor(links: ShardLinks, execution: DirectExecution) {
+    this.#links = links;
+    this.#execution = execution;
+    this.#command = execution.command;
+    this.#reply = new DirectReply(execution.reply);
+  }
+
+  /** Returns whether the command was executed. */
+  execute(session: Session, request: Request, shards: readonly number[], { connection, context, number }: Sender): boolean {
+    if ((contextFlags(context) & ~plainFlags) !== 0 || !isPlainClient(session) || this.#links.batches.hasOpenRuns(shards)) return false;
+    const command = this.#command;
+    command.connection = connection;
+    command.context = context;
+    command.number = number;
+    if (session.replies.batch === undefined) empty(this.#unsaved);
+    if ((contextFlags(context) & RequestFlag.mayWait) !== 0) this.#links.expectWait(connection, number);
+    this.#reply.begin(session.connection.output.pool);
+    if (!this.#execution.tryExecute(request, shards, this.#unsaved)) return false;
+
+    this.#links.noteDirect(command);
+    if (session.replies.batch !== undefined || !this.#links.gate.letsLeave(command, shards)) this.#joinBatch(session);
+    if ((command.end & RunEnd.blocked) === 0) this.#deliver(session);
+    return true;
+  }
+
+  /** What the shard has said if it has blocked the client of the last command (clients/key-waits.ts); else undefined. */
+  get blockedFor(): string | undefined {
+    const { bytes, pos } = this.#execution.reply;
+    return (this.#command.end & RunEnd.blocked) === 0 ? undefined : latin1(bytes, 1, pos - 3);
+  }
+
+  #joinBatch({ replies, index }: Session): void {
+    const command = this.#command;
+    if (replies.batch === undefined) replies.join(this.#links.sharedBatch(false), index);
+    const batch = replies.batch!;
+    const wrote = (command.end & RunEnd.wrote) !== 0;
+    batch.addDirect(command);
+    for (let i = 0; i < command.logged.length; i++) {
+      const shard = command.logged[i]!;
+      this.#links.batches.partOf(batch, shard).traits |= wrote ? Trait.writes : 0;
+      batch.awaitPart(shard, wrote);
+      if (wrote && !this.#unsaved.includes(shard)) this.#unsaved.push(shard);
+    }
+  }
+
+  #deliver({ replies }: Session): void {
+    const { bytes, pos } = this.#execution.reply;
+    const chunk = this.#reply.takeChunk();
+    if (chunk !== undefined) replies.deliverChunk(chunk);
+    else if (pos > 0) replies.deliverLocal(bytes, pos);
+    replies.countDirect(pos);
+  }
+}
+
+/** Whether all earlier commands of the client have been executed, and its replies need not fit in with anything else. */
+function isPlainClient(session: Session): boolean {
+  return session.replies.takesDirect && !session.listens && !session.modes.isMonitored && !session.wait.isAlone && session.standIn === undefined;
+}

@@ -1,0 +1,35 @@
+/** What a door and a shard tell each other of a command that is executed directly (direct-execution.ts). One object serves all commands. */
+import type { EffectWriter } from '../effects/effect-writer.ts';
+
+export class DirectCommand {
+  /** The client's position, its context, and a number among the door's runs (channel/records.ts). */
+  connection = 0;
+  context = 0;
+  number = 0;
+
+  /** Where the command stands in the sequence. */
+  place = 0;
+  isLogged = false;
+  /** The shards whose AOFs it depends on, ascending; none without an AOF. Once it is executed, those of them that are not saved that far. */
+  readonly logged: number[] = [];
+  /** Whether it counts only as a whole in those files, and so holds its door's horizon of saved batches. */
+  isMarked = false;
+
+  /** RunEnd bits. */
+  end = 0;
+  hasMessages = false;
+  /** Whether the main thread has to be woken for the replication stream. */
+  isStreamed = false;
+  tookUs = 0;
+
+  /** Takes the shards out of `logged` whose files have all effects so far. Their locks are held. */
+  keepUnsaved(writers: readonly EffectWriter[]): void {
+    const { logged } = this;
+    let count = 0;
+    for (let i = 0; i < logged.length; i++) {
+      const { log, position } = writers[logged[i]!]!;
+      if ((log.control.policy === 'always' ? log.durable : log.consumed) !== position) logged[count++] = logged[i]!;
+    }
+    while (logged.length > count) logged.pop();
+  }
+}
