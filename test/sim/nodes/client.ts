@@ -131,12 +131,12 @@ export class Client {
     const isPrimary = role.length === 0 || [first, last].every((each) => Array.isArray(each?.[0]) && each[0][0] === 'master');
     const isConfirmed = confirms && [last?.at(-1)].flat()[0] === 1;
     link.isServed ||= operations.some(({ outcome, steps }) => outcome === 'done' && steps.length > 0);
-    for (const operation of operations) {
+    for (const [i, operation] of operations.entries()) {
       const { outcome, steps } = operation;
       if (outcome === 'done' && !isPrimary && onlyReads(operation)) operation.outcome = steps.some(({ kind }) => kind === 'publish') ? 'unknown' : 'refused';
       operation.mayOvertake = link.isForwarded && (wasInEpisode || world.isInEpisode || last === undefined);
       if (isConfirmed && steps.every(({ kind }) => ['append', 'add', 'swap', 'set', 'push'].includes(kind))) operation.survives = topology === 'single' ? 'power' : 'failover';
-      operation.mustPrecede = topology === 'single' && link.isServed && node.isSimple;
+      operation.mustPrecede = topology === 'single' && link.isServed && node.isSimple && requests[i]!.watched === undefined;
       if (steps.length > 0) world.note(this.name, describe(operation));
     }
     const isWhole = errors.length === requests.length && last !== undefined;

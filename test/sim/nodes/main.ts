@@ -5,7 +5,7 @@
  *   npm run sim -- --seed 17 --runs 1 --trace prints all that happens in one
  *   --topology NAME                           single, pair, cluster, sync-cluster or group, instead of the one that each seed draws
  *   --topology steady                         one node with 4 doors and 16 shards that stays up, under the commands of applications
- *   --rounds 30                               the length of a steady seed; a round has about 1,000 operations
+ *   --rounds 30                               the length of a steady seed; a round has up to 4,000 operations
  *   --faults 'kill -9,BGSAVE'                 these alone (faults.ts)
  *   --with doors,caches                       only seeds that have all these: doors, subscribers, caches, monitors, forwarding
  *   --jobs 2                                  plays in so many processes at a time, of up to 7 GB each

@@ -199,12 +199,12 @@ function drawSteadyPlan(scheduler: Scheduler): Plan {
 export function drawRound(scheduler: Scheduler, plan: Plan): Plan {
   const pick = <Item>(...items: Item[]): Item => scheduler.pick(items);
   const [name, subscriberCount] = [`r${scheduler.random.below(1000)}`, scheduler.random.below(plan.subscriberCount + 1)];
-  const pipelineMax = pick(1, 4, 8, 16, 16, 32, 32, 100);
+  const pipelineMax = pick(1, 4, 16, 16, 32, 32, 100, 100);
   return {
     ...plan,
     groups: [scheduler.chance(0.1) ? `{${name}}` : `${name}:`],
-    clientCount: pick(3, 6, 12, 24),
-    keysOfKind: pick(2, 2, 4, 10),
+    clientCount: pick(4, 12, 24, 40),
+    keysOfKind: pick(2, 4, 10, 10),
     pipelineMax,
     isChained: pipelineMax > 1 && scheduler.chance(0.1),
     hasLastingNoise: false,

@@ -24,7 +24,9 @@ import type { Task, World } from './world.ts';
 /** The faults that a node stays up through. */
 export const steadyFaults = ['stalled thread', 'CLIENT PAUSE', 'BGSAVE', 'BGREWRITEAOF'];
 
-const roundOperations = 1000;
+/** A round ends after so many operations, or tasks of threads, or that time. */
+const roundOperations = 4000;
+const roundTasks = 2500;
 const roundMsMax = 3000;
 /** How far `maxmemory` is above what the node has before a round. */
 const roomBytes = 100_000;
@@ -63,8 +65,13 @@ function* playRound(world: World, watcher: StreamWatcher, disturbance: Task): Ta
   const others = [disturbance];
   if (scheduler.chance(0.2)) others.push(scan(world, applications.flags));
   if (scheduler.chance(0.1)) others.push(renameAndCount(world));
-  scheduler.timing.holdsMainBack = plan.isMonitored;
-  Object.assign(scheduler.timing, { preemptEvery: plan.preemptEvery, lateChance: scheduler.pick([0, 0.05, 0.3]) });
+  Object.assign(scheduler.timing, {
+    preemptEvery: plan.preemptEvery,
+    lateChance: scheduler.pick([0, 0.05, 0.3]),
+    taskMs: scheduler.pick([0.01, 0.05, 0.1]),
+    streakChance: scheduler.pick([0.5, 0.9, 0.9]),
+    holdsMainBack: plan.isMonitored,
+  });
   yield* runClients(world, requests, observations, others);
   Object.assign(scheduler.timing, { preemptEvery: Infinity, lateChance: 0 });
 
@@ -113,8 +120,8 @@ function* runClients(world: World, requests: Requests, observations: Observation
     yield* world.all([...[...clients, ...listeners].map((client) => client.run()), ...others]);
     isOver = true;
   })());
-  const endMs = world.nowMs + roundMsMax;
-  while (world.operations.length < roundOperations && world.nowMs < endMs) yield* world.sleep(2);
+  const [endMs, endTask] = [world.nowMs + roundMsMax, world.scheduler.taskCount + roundTasks];
+  while (world.operations.length < roundOperations && world.scheduler.taskCount < endTask && world.nowMs < endMs) yield* world.sleep(2);
   world.isCalm = true;
   for (const client of [...clients, ...listeners]) client.isStopping = true;
   yield* world.until('answered', () => (isOver ? undefined : ['the round does not end', ...clients.flatMap(({ awaited }) => awaited ?? [])].join('; ')));
@@ -137,7 +144,7 @@ function* disturb(world: World, pairs: readonly Pair[], wanted: readonly string[
 }
 
 function* kill(world: World, node: Node): Task {
-  while (world.operations.length < roundOperations / 2 && !world.isCalm) yield* world.sleep(world.scheduler.spread(0.1, 5));
+  while (world.operations.length < roundOperations / 10 && !world.isCalm) yield* world.sleep(world.scheduler.spread(0.1, 5));
   world.record('kill -9', node.name);
   world.scheduler.timing.holdsMainBack = true;
   node.process?.end('kill -9');

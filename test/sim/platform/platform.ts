@@ -102,7 +102,9 @@ const modules: Record<string, unknown> = {
 
 export const platform: Platform = {
   modules,
-  globals: { ...timers, process: simulatedProcess, performance, Atomics: atomics },
+  globals: { ...timers, process: simulatedProcess, performance },
+  atomics,
+  checkpoint: () => running().checkpoint(0),
   dateNow,
   random: () => running().scheduler.random.float(),
 };

@@ -105,13 +105,15 @@ export class Thread {
   /** The connections that it has opened. */
   readonly connections: { abandon(isSilent: boolean): void }[] = [];
   #tasks: (() => void)[] = [];
-  #callsLeft = 1000;
+  readonly #calls: { left: number };
 
   constructor(process: Process, role: string) {
     this.process = process;
     this.scheduler = process.machine.site.scheduler;
     this.role = role;
     this.realm = process.machine.site.realms.take(role);
+    this.#calls = this.realm.inside.calls;
+    this.#calls.left = 1000;
     process.threads.add(this);
   }
 
@@ -147,12 +149,12 @@ export class Thread {
 
   /** Called before each atomic operation and system call, where the thread may lose the processor. A rare call has a greater `weight`. */
   checkpoint(weight = 1): void {
-    if ((this.#callsLeft -= weight) > 0) return;
+    if ((this.#calls.left -= weight) > 0) return;
     this.assertAlive();
     const { scheduler } = this;
     const { preemptEvery, avoidsInversions } = scheduler.timing;
     if (avoidsInversions && this.lockCount > 0) return;
-    this.#callsLeft = preemptEvery === Infinity ? 1000 : 1 + scheduler.random.below(2 * preemptEvery);
+    this.#calls.left = preemptEvery === Infinity ? 1000 : 1 + scheduler.random.below(2 * preemptEvery);
     if (preemptEvery === Infinity) return;
     scheduler.count('preempted thread');
     scheduler.preempt(scheduler.spread(0.01, 3));
@@ -168,7 +170,7 @@ export class Thread {
     if (!this.isAlive) return;
     this.isAlive = false;
     this.#tasks = [];
-    this.#callsLeft = 0;
+    this.#calls.left = 0;
     this.process.threads.delete(this);
     // Node closes the sockets of a worker that ends.
     if (this.process.ending === undefined) for (const connection of this.connections) connection.abandon(false);

@@ -48,9 +48,8 @@ const reserves: Readonly<Record<string, number>> = {
 
 /** What a chunk is given in place of the realm's own globals. */
 export const globalNames = [
-  'process', 'performance', 'Atomics', 'setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'setImmediate', 'clearImmediate', 'queueMicrotask',
-  'Buffer', 'ArrayBuffer', 'SharedArrayBuffer', 'DataView', 'Uint8Array', 'Int8Array', 'Uint16Array', 'Int16Array', 'Uint32Array', 'Int32Array',
-  'Float32Array', 'Float64Array', 'BigInt64Array', 'BigUint64Array', 'WebAssembly', 'URL', 'TextDecoder', 'TextEncoder', 'AbortController', 'structuredClone',
+  'process', 'performance', 'setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'setImmediate', 'clearImmediate', 'queueMicrotask',
+  'Buffer', 'ArrayBuffer', 'SharedArrayBuffer', 'Uint8Array', 'WebAssembly', 'URL', 'TextDecoder', 'TextEncoder', 'AbortController', 'structuredClone',
 ] as const;
 
 const root = new URL('../../../', import.meta.url).pathname;
@@ -77,7 +76,19 @@ export async function buildProgram(patches: readonly Patch[] = []): Promise<Prog
   });
   const { output } = await build.generate({ format: 'cjs', dynamicImportInCjs: false, comments: false, strict: false, exports: 'named' });
   const head = `(function (exports, require, simulator, ${globalNames.join(', ')}) { 'use strict'; `;
-  return new Map(output.flatMap((chunk) => (chunk.type === 'chunk' ? [[chunk.fileName, new Script(`${head}${chunk.code}\n})`, { filename: chunk.fileName })]] : [])));
+  return new Map(output.flatMap((chunk) => (chunk.type === 'chunk' ? [[chunk.fileName, new Script(`${head}${bindImports(chunk.code)}\n})`, { filename: chunk.fileName })]] : [])));
+}
+
+/** Makes constants of a chunk's classes and imports, which V8 can inline. The bundler reads each import through a getter, which only `sizes` need. */
+function bindImports(chunk: string): string {
+  const live = Object.values(sizes).map((place) => place.split('#')[1]);
+  const bindings = new Map<string, Set<string>>();
+  const bound = chunk.replaceAll(/^var (?=[\w$]+ = class)/gm, 'const ').replaceAll(/\b(require_[\w$]+)\.([\w$]+)/g, (text, from: string, name: string) => {
+    if (live.includes(name)) return text;
+    bindings.set(from, (bindings.get(from) ?? new Set<string>()).add(` const ${from}$${name} = ${text};`));
+    return `${from}$${name}`;
+  });
+  return bound.replaceAll(/^const (require_[\w$]+) = require\(.*/gm, (line, from: string) => line + [...bindings.get(from) ?? []].join(''));
 }
 
 /** Returns the patched source. Blanks and line breaks need not be the same. Throws unless the text stands there once. */

@@ -12,6 +12,10 @@ export interface Platform {
   readonly modules: Readonly<Record<string, unknown>>;
   /** The globals that are not the real ones. */
   readonly globals: Readonly<Record<string, unknown>>;
+  /** The atomic operations that sleep and wake. */
+  readonly atomics: object;
+  /** Called before an atomic operation when `Inside.calls` has run out. */
+  readonly checkpoint: () => void;
   readonly dateNow: () => number;
   readonly random: () => number;
 }
@@ -20,6 +24,8 @@ type Exports = Record<string, (...args: unknown[]) => unknown>;
 
 /** What has to be made inside a realm, so that its microtasks go into that realm's queue. */
 interface Inside {
+  /** The number of atomic operations and system calls until its thread may be preempted. V8 inlines no call that leaves a realm. */
+  readonly calls: { left: number };
   readonly Promise: PromiseConstructor;
   readonly queueMicrotask: (task: () => void) => void;
   /** Calls `action`, and tells how it ends, at once or by a promise. */
@@ -36,8 +42,20 @@ const setUp = new Script(`(function (platform, outer) {
     const Outer = outer[Class.name];
     Object.defineProperty(Class, Symbol.hasInstance, { value(item) { return isInstance.call(this, item) || (this === Class && item instanceof Outer); } });
   }
+  const calls = { left: 0 };
+  const real = Atomics;
+  const count = () => { if (--calls.left <= 0) platform.checkpoint(); };
+  // There is one real thread, so plain accesses will do. The real ones throw for an index out of range.
+  globalThis.Atomics = {
+    load(words, index) { count(); return words[index] ?? real.load(words, index); },
+    store(words, index, value) { count(); return words[index] === undefined ? real.store(words, index, value) : (words[index] = value); },
+    ${['add', 'sub', 'and', 'or', 'xor', 'exchange', 'compareExchange'].map((name) =>
+      `${name}(words, index, first, second) { count(); return real.${name}(words, index, first, second); },`).join('\n')}
+    ...platform.atomics,
+  };
   const resolved = Promise.resolve();
   return {
+    calls,
     Promise,
     queueMicrotask: (task) => { resolved.then(() => task()); },
     settle: async (action, onValue, onError) => { let value; try { value = await action(); } catch (error) { return onError(error); } onValue(value); },

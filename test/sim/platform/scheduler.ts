@@ -18,6 +18,10 @@ export interface Timing {
   preemptEvery: number;
   /** The chance that a thread is late when it is woken. */
   lateChance: number;
+  /** The time that a task takes. Slow threads find more to do when their turn comes, and so make larger batches. */
+  taskMs: number;
+  /** The chance that a thread goes on with its next task before any other does. That keeps its code in the processor's cache. */
+  streakChance: number;
   /** Whether inversions are kept rare: no thread is preempted while it holds a lock that others sleep on, and a preempted one waits longer. */
   avoidsInversions: boolean;
   /** Whether the main thread begins no task while a door is preempted. It blocks for doors when it moves clients or changes their view. */
@@ -60,7 +64,9 @@ function programCalls(): string[] {
 export class Scheduler {
   readonly events = new EventQueue();
   readonly random: Random;
-  readonly timing: Timing = { readingMs: 0.001, preemptEvery: Infinity, lateChance: 0, avoidsInversions: false, holdsMainBack: false };
+  readonly timing: Timing = {
+    readingMs: 0.001, preemptEvery: Infinity, lateChance: 0, taskMs, streakChance: 0, avoidsInversions: false, holdsMainBack: false,
+  };
   /** How often each kind of fault has happened. */
   readonly faults = new Map<string, number>();
   readonly processes = new Set<Process>();
@@ -75,6 +81,7 @@ export class Scheduler {
   readonly #heldBack: Thread[] = [];
   readonly #frames: Frame[] = [];
   #busyCount = 0;
+  #last: Thread | undefined;
 
   constructor(random: Random) {
     this.random = random;
@@ -180,7 +187,9 @@ export class Scheduler {
       return;
     }
     let at = ready.length === 1 ? 0 : this.random.below(ready.length);
-    if (preferred !== undefined && ready[at]!.process !== preferred && !this.chance(0.1)) {
+    if (this.chance(this.timing.streakChance) && ready.includes(this.#last!)) {
+      at = ready.indexOf(this.#last!);
+    } else if (preferred !== undefined && ready[at]!.process !== preferred && !this.chance(0.1)) {
       const own = ready.findIndex(({ process }) => process === preferred);
       if (own >= 0) at = own;
     }
@@ -199,7 +208,7 @@ export class Scheduler {
 
   #runTask(thread: Thread): void {
     this.taskCount++;
-    this.events.nowMs += Math.min(taskMsMax, taskMs * (1 + this.#busyCount++ / 100));
+    this.events.nowMs += Math.min(taskMsMax, this.timing.taskMs * (1 + this.#busyCount++ / 100));
     current = thread;
     try {
       thread.runTask();
@@ -207,6 +216,7 @@ export class Scheduler {
       if (thread.isAlive) this.end(error);
     }
     current = undefined;
+    this.#last = thread;
     thread.endTask();
     this.wake(thread);
   }

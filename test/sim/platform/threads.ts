@@ -60,18 +60,7 @@ function notify(words: Words, index: number, count = Infinity): number {
   return woken;
 }
 
-function preemptible(name: 'load' | 'store' | 'add' | 'sub' | 'and' | 'or' | 'xor' | 'exchange' | 'compareExchange') {
-  const operation = Atomics[name] as (words: Words, index: number, first: number, second: number) => number;
-  return [name, (words: Words, index: number, first: number, second: number) => {
-    running().checkpoint();
-    return operation(words, index, first, second);
-  }];
-}
-
-export const atomics: object = {
-  ...Object.fromEntries((['load', 'store', 'add', 'sub', 'and', 'or', 'xor', 'exchange', 'compareExchange'] as const).map(preemptible)),
-  wait, waitAsync, notify, pause: () => undefined,
-};
+export const atomics = { wait, waitAsync, notify, pause: () => undefined };
 
 /** Takes the place of src/base/loop.ts: each step is a task of its own. */
 export const loops = {
