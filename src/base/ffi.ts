@@ -1,9 +1,9 @@
 /**
  * Calls functions of the system and of Node's event loop that Node does not offer, through `node:ffi`, which Node has from
- * version 26.9 on. Each is declared here, with its signature.
+ * version 26.9 on. Each is declared here with its signature, and OpenSSL's in socket/wire/tls/openssl.ts.
  *
- * Every function has at least four arguments, some of which may mean nothing to it. A call then costs some 200 nanoseconds. With fewer V8 compiles
- * a direct call in the background, and the process crashes if the thread ends meanwhile (Node 26.10).
+ * Every function has an argument of the type `pointer` below, or else at least four arguments, some of which may mean nothing to it. Otherwise
+ * V8 compiles a direct call in the background, and the process crashes if the thread ends meanwhile (Node 26.10).
  */
 export type Ffi = typeof import('node:ffi');
 
@@ -28,6 +28,9 @@ function load(): Ffi | undefined {
   }
 }
 
+/** To C this type is a pointer like any other. Node calls such functions through libffi, in some 170 ns: half the time of four plain arguments. */
+export const pointer = 'function';
+
 const fourNumbers = ['int32', 'int32', 'int32', 'int32'] as const;
 
 /** The functions that serve sockets. Each thread opens its own. */
@@ -49,6 +52,25 @@ export function openSocketCalls(ffi: Ffi) {
     socketpair,
     mmap,
     munmap,
+  };
+}
+
+export type AcceptCalls = ReturnType<typeof openAcceptCalls>;
+
+export function openAcceptCalls(ffi: Ffi) {
+  const { __errno_location: errnoLocation, ...calls } = ffi.dlopen(null, {
+    __errno_location: { arguments: [pointer], return: 'pointer' },
+    accept4: { arguments: ['int32', pointer, 'pointer', 'int32'], return: 'int32' },
+    fcntl: { arguments: fourNumbers, return: 'int32' },
+    getsockname: { arguments: ['int32', pointer, 'pointer'], return: 'int32' },
+    inet_ntop: { arguments: ['int32', pointer, 'pointer', 'uint32'], return: 'void' },
+    setsockopt: { arguments: ['int32', 'int32', 'int32', 'buffer', 'uint32'], return: 'int32' },
+  }).functions;
+  const errnoAddress = errnoLocation(0n);
+  return {
+    ...calls,
+    /** Returns the error of the call that has just failed, negative. */
+    errno: (): number => -ffi.getInt32(errnoAddress),
   };
 }
 

@@ -9,8 +9,11 @@ export type UserField = 'CN' | 'URI' | 'off';
  * verified.
  */
 export function certifiedNames(socket: TLSSocket, field: UserField): readonly string[] {
-  if (field === 'off' || !socket.authorized) return [];
-  const { subject, subjectaltname = '' }: Partial<PeerCertificate> = socket.getPeerCertificate() ?? {};
+  return field === 'off' || !socket.authorized ? [] : namesIn(socket.getPeerCertificate() ?? {}, field);
+}
+
+/** Does the same for a verified certificate, and a field other than `off`. */
+export function namesIn({ subject, subjectaltname = '' }: Partial<PeerCertificate>, field: UserField): readonly string[] {
   return field === 'CN' ? commonNames(subject?.CN).slice(0, 1) : urisIn(subjectaltname);
 }
 

@@ -8,7 +8,8 @@ export interface Chunk {
   readonly bytes: Buffer;
   /** The number of bytes in use, once nothing more is added. */
   used: number;
-  /** For the wire: the address in two halves. Memory of this size is outside V8's heap, so that stays. */
+  /** For the wire: the address, whole and in two halves. Memory of this size is outside V8's heap, so that stays. */
+  readonly address: bigint;
   readonly addressLow: number;
   readonly addressHigh: number;
   /** For Node's sockets: the views of short replies that have been written, by their lengths. */
@@ -32,7 +33,7 @@ export const smallBytes = 4096;
 /** The replies move to a chunk of this size when a small one is full, since a second small one would need a write of its own. */
 export const mediumBytes = 64 * 1024;
 /** Long replies come in parts of up to this size. Many clients may wait for such replies at once. */
-const largeBytes = 256 * 1024;
+export const largeBytes = 256 * 1024;
 /** The number of loans that are looked at before fresh memory is taken. */
 const loansTried = 4;
 
@@ -69,7 +70,8 @@ export class ChunkPool {
   #make(byteCount: number): Chunk {
     const bytes = Buffer.allocUnsafeSlow(byteCount);
     const address = this.#addressOf?.(bytes) ?? 0n;
-    return { bytes, used: 0, addressLow: Number(BigInt.asIntN(32, address)), addressHigh: Number(address >> 32n), views: [], lastView: undefined };
+    const [addressLow, addressHigh] = [Number(BigInt.asIntN(32, address)), Number(address >> 32n)];
+    return { bytes, used: 0, address, addressLow, addressHigh, views: [], lastView: undefined };
   }
 }
 

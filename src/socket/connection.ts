@@ -31,7 +31,7 @@ export abstract class Connection {
   readonly localAddress: string;
   readonly isIpv6: boolean;
   /** The names in the client's certificate, one of which may be that of its user. */
-  readonly certifiedNames: readonly string[];
+  certifiedNames: readonly string[];
   readonly input = new InputBuffer();
   abstract readonly output: Output;
   /** The file descriptor; undefined if the system has none or does not tell it. */

@@ -2,7 +2,6 @@
  * Tells why the server does not listen as configured. `lines` are for the log, in the words that supervisors and the test suites
  * of Redis look for; `message` is the reason for CONFIG SET.
  */
-import type { Server } from 'node:net';
 import type { Logger } from '../base/logger.ts';
 import { systemReason } from '../config/system-reason.ts';
 import { isSkippable } from './bind-address.ts';
@@ -18,8 +17,8 @@ export class ListenError extends Error {
   }
 }
 
-/** Resolves with the server that `listen` opens, or with undefined if the host lacks an address that is optional. Rejects with ListenError. */
-export async function listenOrSkip(planned: PlannedSocket, logger: Logger, listen: () => Promise<Server>): Promise<Server | undefined> {
+/** Resolves with what `listen` opens, or with undefined if the host lacks an address that is optional. Rejects with ListenError. */
+export async function listenOrSkip<Open>(planned: PlannedSocket, logger: Logger, listen: () => Promise<Open>): Promise<Open | undefined> {
   const message = 'Unable to listen on this port. Check server logs.';
   try {
     return await listen();

@@ -3,12 +3,15 @@
  *
  * A connection is admitted, gets its socket options, and goes to the thread that serves it (new-sockets.ts), where a TLS handshake takes place
  * too. If there are no file descriptors left, waiting connections are closed, and accepting never stops.
+ *
+ * Node opens the sockets. Where there is a wire, that takes them over and accepts (wire/wire-listeners.ts).
  */
+import { closeSync } from 'node:fs';
 import type { Server, Socket } from 'node:net';
 import { getSystemErrorMessage } from 'node:util';
 import { OneAtATime } from '../base/one-at-a-time.ts';
 import type { ConfigValues } from '../config/options.ts';
-import { acceptOn, canTakeDescriptors, idleSocketOver, peerAddressOf, stopAccepting } from './accept.ts';
+import { acceptOn, canTakeDescriptors, handleOf, idleSocketOf, idleSocketOver, peerAddressOf, stopAccepting } from './accept.ts';
 import type { Acceptor, ConnectionHandle } from './accept.ts';
 import { isFinal, probationSign, refuseForOrigin, refuseForRoom, turnAway } from './admission.ts';
 import type { Admission, Refusal } from './admission.ts';
@@ -23,7 +26,9 @@ import { hostOf } from './peer-address.ts';
 import { tlsSettings } from './tls-settings.ts';
 import type { TlsSettings, TlsValues } from './tls-settings.ts';
 import { Turnstile } from './turnstile.ts';
-import { acceptOnUnixSocket } from './unix-socket.ts';
+import { acceptOnUnixSocket, closeKeepingFile } from './unix-socket.ts';
+import { type AcceptedSocket, isAccepted, peerHostOf } from './wire/accepted-socket.ts';
+import type { KeepAlive } from './wire/wire-listeners.ts';
 
 export type ListenValues = PlanValues & TlsValues & Pick<ConfigValues, 'tcp-backlog' | 'tcp-keepalive' | 'unixsocketperm' | 'max-new-connections-per-cycle' | 'tcp-fast-open'>;
 
@@ -31,7 +36,7 @@ export type ListenValues = PlanValues & TlsValues & Pick<ConfigValues, 'tcp-back
 export interface SocketTakers {
   useTls(settings: TlsSettings | undefined): void;
   /** A TLS client is told `refusal` after its handshake. Returns false if the socket cannot be handed over. */
-  take(socket: Socket, kind: ConnectionKind, refusal: Refusal | undefined): boolean;
+  take(socket: AcceptedSocket | Socket, kind: ConnectionKind, refusal: Refusal | undefined): boolean;
 }
 
 export interface ListenerHooks extends Admission, NewSocketHooks<NewSocket> {
@@ -39,20 +44,15 @@ export interface ListenerHooks extends Admission, NewSocketHooks<NewSocket> {
   readonly threads?: SocketTakers | undefined;
 }
 
-/**
- * How many questions of the system a silent client may leave unanswered before it is given up. The first is asked after the time
- * of tcp-keepalive, the others follow after a third of it each.
- */
-const keepAliveProbes = 3;
-
 interface OpenSocket {
   readonly planned: PlannedSocket;
-  readonly server: Server;
+  /** Resolves when the address is free again. */
+  readonly close: () => Promise<void>;
 }
 
 /** An accepted connection that waits for its turn. */
 interface Newcomer {
-  readonly handle: ConnectionHandle;
+  readonly handle: AcceptedSocket | ConnectionHandle;
   readonly kind: ConnectionKind;
   /** Whether it comes from the host of a member of this node's group. */
   readonly mayBeMember: boolean;
@@ -69,7 +69,7 @@ export class Listeners {
   readonly #turnstile = new Turnstile<Newcomer>(1, (newcomer) => this.#admit(newcomer));
   /** Connections from addresses that connect too fast. */
   readonly #delayed = new Set<Newcomer>();
-  #keepAliveMs = 0;
+  #keepAlive = keepAliveOf(0);
   readonly #changes = new OneAtATime();
 
   constructor(hooks: ListenerHooks) {
@@ -92,17 +92,18 @@ export class Listeners {
    */
   async reconfigure(values: ListenValues): Promise<void> {
     await this.#changes.use(async () => {
-      const formerTls = this.#own.tls.settings;
-      const formerKeepAliveMs = this.#keepAliveMs;
+      const formerTls = this.#own.tlsSettings;
+      const formerKeepAlive = this.#keepAlive;
       if (values['tls-port'] === 0) this.#useTls(undefined);
       else if (formerTls === undefined) this.#useTls(tlsSettings(values));
-      this.#keepAliveMs = values['tcp-keepalive'] * 1000;
+      this.#useKeepAlive(keepAliveOf(values['tcp-keepalive']));
       this.#turnstile.perTurn = values['max-new-connections-per-cycle'];
+      if (this.#hooks.wire !== undefined) this.#hooks.wire.listeners.perTurn = this.#turnstile.perTurn;
       try {
         await this.#changeTo(listenPlan(values), values);
       } catch (error) {
         this.#useTls(formerTls);
-        this.#keepAliveMs = formerKeepAliveMs;
+        this.#useKeepAlive(formerKeepAlive);
         throw error;
       }
     });
@@ -114,7 +115,7 @@ export class Listeners {
    */
   async renewTls(values: ListenValues): Promise<void> {
     await this.#changes.use(async () => {
-      if (this.#own.tls.settings !== undefined) this.#useTls(tlsSettings(values));
+      if (this.#own.tlsSettings !== undefined) this.#useTls(tlsSettings(values));
     });
   }
 
@@ -122,16 +123,21 @@ export class Listeners {
   async close(): Promise<void> {
     await this.#changes.use(async () => {
       await this.#shut([...this.#open.values()]);
-      for (const { handle } of [...this.#delayed, ...this.#turnstile.sendAway()]) handle.close();
+      for (const { handle } of [...this.#delayed, ...this.#turnstile.sendAway()]) drop(handle);
       this.#delayed.clear();
       this.#useTls(undefined);
     });
   }
 
   #useTls(settings: TlsSettings | undefined): void {
-    if (settings === this.#own.tls.settings) return;
-    this.#own.tls.use(settings);
+    if (settings === this.#own.tlsSettings) return;
+    this.#own.useTls(settings);
     this.#hooks.threads?.useTls(settings);
+  }
+
+  #useKeepAlive(keepAlive: KeepAlive): void {
+    this.#keepAlive = keepAlive;
+    this.#hooks.wire?.listeners.tune(keepAlive);
   }
 
   async #changeTo(plan: readonly PlannedSocket[], values: ListenValues): Promise<void> {
@@ -150,16 +156,33 @@ export class Listeners {
   }
 
   async #listen(planned: PlannedSocket, values: ListenValues): Promise<void> {
-    const server = await listenOrSkip(planned, this.#hooks.logger, () => this.#serverFor(planned, values));
-    if (server !== undefined) this.#open.set(planned.key, { planned, server });
+    const close = await listenOrSkip(planned, this.#hooks.logger, () => this.#beginAccepting(planned, values));
+    if (close !== undefined) this.#open.set(planned.key, { planned, close });
   }
 
-  async #serverFor(planned: PlannedSocket, values: ListenValues): Promise<Server> {
-    const { 'tcp-backlog': backlog, unixsocketperm } = values;
-    const acceptor: Acceptor = {
-      take: (handle) => this.#accept(handle, planned.kind),
-      failed: (errno) => this.#hooks.logger.verbose(`Accepting client connection: ${getSystemErrorMessage(errno)}`),
+  async #beginAccepting(planned: PlannedSocket, values: ListenValues): Promise<OpenSocket['close']> {
+    const { wire, logger } = this.#hooks;
+    const acceptor = {
+      take: (handle: Newcomer['handle']) => this.#accept(handle, planned.kind),
+      failed: (errno: number) => logger.verbose(`Accepting client connection: ${getSystemErrorMessage(errno)}`),
     };
+    const server = await this.#serverFor(planned, values, acceptor);
+    if (wire === undefined) return () => stopAccepting(server);
+    try {
+      const close = wire.listeners.add(handleOf(server)!.fd!, planned, acceptor);
+      wire.listeners.tune(this.#keepAlive);
+      const removeFile = planned.kind === 'unix' ? closeKeepingFile(server, planned.path) : undefined;
+      return async () => {
+        removeFile?.();
+        close();
+      };
+    } finally {
+      if (server.listening) server.close();
+    }
+  }
+
+  async #serverFor(planned: PlannedSocket, values: ListenValues, acceptor: Acceptor): Promise<Server> {
+    const { 'tcp-backlog': backlog, unixsocketperm } = values;
     if (planned.kind === 'unix') return acceptOnUnixSocket(planned.path, backlog, unixsocketperm, acceptor);
     const { address, port } = planned;
     const server = await acceptOn({ host: address.host, port, backlog, ipv6Only: address.isIpv6 }, acceptor);
@@ -174,18 +197,20 @@ export class Listeners {
   }
 
   async #shut(sockets: readonly OpenSocket[]): Promise<void> {
-    for (const { planned, server } of sockets) {
+    for (const { planned, close } of sockets) {
       this.#open.delete(planned.key);
-      await stopAccepting(server);
+      await close();
     }
   }
 
-  #accept(handle: ConnectionHandle, kind: ConnectionKind): void {
+  #accept(handle: Newcomer['handle'], kind: ConnectionKind): void {
     const { throttle, memberHosts } = this.#hooks;
-    const mayBeMember = kind !== 'unix' && (memberHosts?.size ?? 0) > 0 && memberHosts!.has(hostOf(peerAddressOf(handle)));
-    const waitMs = throttle?.limitsConnections === true && !mayBeMember && kind !== 'unix' ? throttle.connectionWaitMs(hostOf(peerAddressOf(handle))) : 0;
+    const mayBeMember = kind !== 'unix' && (memberHosts?.size ?? 0) > 0 && memberHosts!.has(hostOfPeer(handle));
+    const waitMs = throttle?.limitsConnections === true && !mayBeMember && kind !== 'unix' ? throttle.connectionWaitMs(hostOfPeer(handle)) : 0;
     const newcomer = { handle, kind, mayBeMember };
-    if (waitMs === 0) this.#turnstile.enter(newcomer);
+    // The wire accepts no more in a turn than may be admitted.
+    if (waitMs === 0 && isAccepted(handle)) this.#admit(newcomer);
+    else if (waitMs === 0) this.#turnstile.enter(newcomer);
     else if (waitMs === Infinity) this.#begin(handle, kind, maxNewConnections);
     else {
       this.#delayed.add(newcomer);
@@ -194,26 +219,43 @@ export class Listeners {
   }
 
   #admit({ handle, kind, mayBeMember }: Newcomer): void {
-    const unreportedCount = this.#own.tls.handshakingCount + this.#delayed.size + this.#turnstile.length;
+    const unreportedCount = this.#own.handshakingCount + this.#delayed.size + this.#turnstile.length;
     const refusal = refuseForRoom(this.#hooks, unreportedCount);
     this.#begin(handle, kind, mayBeMember ? `${probationSign}${refusal ?? ''}` : refusal);
   }
 
   /** Has a thread serve a connection, or turns it away. A TLS client for whom there is no room cannot be told so, and is only closed. */
-  #begin(handle: ConnectionHandle, kind: ConnectionKind, early: Refusal | undefined): void {
+  #begin(handle: Newcomer['handle'], kind: ConnectionKind, early: Refusal | undefined): void {
     const { threads } = this.#hooks;
-    const socket = idleSocketOver(handle);
-    const refusal = isFinal(early) ? early : refuseForOrigin(this.#hooks, kind, socket.remoteAddress) ?? early;
+    const refusal = isFinal(early) ? early : refuseForOrigin(this.#hooks, kind, hostOfPeer(handle)) ?? early;
     if (isFinal(refusal)) this.rejectedCount++;
-    if (isFinal(refusal) && kind !== 'tls') return turnAway(socket, refusal);
-    if (isFinal(early)) return void socket.destroy();
-    if (kind !== 'unix') this.#tune(socket);
+    if (isFinal(refusal) && kind !== 'tls') return turnAway(isAccepted(handle) ? idleSocketOf(handle.descriptor) : idleSocketOver(handle), refusal);
+    if (isFinal(early)) return drop(handle);
+    const socket = isAccepted(handle) ? handle : this.#tuned(idleSocketOver(handle), kind);
     if (threads === undefined || (kind === 'unix' && !canTakeDescriptors())) return this.#own.take({ socket, via: kind, refusal });
-    return threads.take(socket, kind, refusal) ? undefined : handle.close();
+    return threads.take(socket, kind, refusal) ? undefined : drop(handle);
   }
 
-  #tune(socket: Socket): void {
+  #tuned(socket: Socket, kind: ConnectionKind): Socket {
+    if (kind === 'unix') return socket;
+    const { idleSeconds, intervalSeconds, probeCount } = this.#keepAlive;
     socket.setNoDelay(true);
-    if (this.#keepAliveMs > 0) socket.setKeepAlive(true, this.#keepAliveMs, Math.max(1000, this.#keepAliveMs / 3), keepAliveProbes);
+    if (idleSeconds > 0) socket.setKeepAlive(true, idleSeconds * 1000, intervalSeconds * 1000, probeCount);
+    return socket;
   }
+}
+
+/** A silent client is given up after three probes. The first is sent after the time of tcp-keepalive, the others after a third of it each. */
+function keepAliveOf(idleSeconds: number): KeepAlive {
+  return { idleSeconds, intervalSeconds: Math.max(1, Math.floor(idleSeconds / 3)), probeCount: 3 };
+}
+
+/** Returns '' if the client has gone. */
+function hostOfPeer(handle: Newcomer['handle']): string {
+  return isAccepted(handle) ? peerHostOf(handle) : hostOf(peerAddressOf(handle));
+}
+
+function drop(handle: Newcomer['handle']): void {
+  if (isAccepted(handle)) closeSync(handle.descriptor);
+  else handle.close();
 }

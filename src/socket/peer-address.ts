@@ -19,7 +19,7 @@ export function peerOf(socket: Socket, kind: ConnectionKind, unixPath: string): 
   return kind === 'unix' ? `${unixPath}:0` : printable(socket.remoteAddress, socket.remotePort);
 }
 
-function printable(address: string | undefined, port = 0): string {
+export function printable(address: string | undefined, port = 0): string {
   const host = hostOf(address);
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }

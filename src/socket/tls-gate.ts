@@ -1,6 +1,6 @@
 /**
- * Does the TLS handshake between accepting a connection and reporting it. Settings can change at any time; connections that are
- * shaking hands continue with the settings that they began with.
+ * Does the TLS handshake of Node's sockets, between accepting a connection and reporting it. Settings can change at any time; connections that
+ * are shaking hands continue with the settings that they began with.
  *
  * A handshake costs as much as hundreds of commands. It begins when the client's first bytes have come, and only a limited number
  * begin in one turn of the event loop. However many clients come at once, existing clients are served in between.
@@ -12,7 +12,7 @@ import { tls } from '../base/lazy-modules.ts';
 import type { Logger } from '../base/logger.ts';
 import { type ConnectionHandle, socketOver } from './accept.ts';
 import { certifiedNames } from './certified-names.ts';
-import type { TlsSettings } from './tls-settings.ts';
+import { handshakeMsMax, type TlsSettings } from './tls-settings.ts';
 import { Turnstile } from './turnstile.ts';
 
 export interface TlsGateHooks<Client> {
@@ -30,8 +30,6 @@ interface Greeting {
 }
 
 const firstBytesMax = 4096;
-/** The longest time until a client's first bytes, as long as Node allows for a handshake. */
-const patienceMs = 120_000;
 
 export class TlsGate<Client> {
   /** Those that `use` has put in force. */
@@ -54,11 +52,12 @@ export class TlsGate<Client> {
     return this.#handshaking.size;
   }
 
-  /** Sets the settings for later connections. With undefined, no connections are accepted. */
+  /** Sets the settings for later connections. With undefined, all handshakes end and no connections are accepted. */
   use(settings: TlsSettings | undefined): void {
     this.settings = settings;
     this.#server = undefined;
     if (settings !== undefined) this.#turnstile.perTurn = settings.handshakesPerTurn;
+    else for (const socket of this.#handshaking.keys()) socket.destroy();
   }
 
   /** Takes a new connection. It fails if there are no settings. */
@@ -74,13 +73,8 @@ export class TlsGate<Client> {
     this.#handshaking.set(socket, client);
     socket.on('error', () => socket.destroy());
     socket.once('close', onGone);
-    socket.setTimeout(patienceMs, () => socket.destroy());
+    socket.setTimeout(handshakeMsMax, () => socket.destroy());
     if (this.settings === undefined) socket.destroy();
-  }
-
-  /** Ends all handshakes. */
-  closeAll(): void {
-    for (const socket of this.#handshaking.keys()) socket.destroy();
   }
 
   #shakeHands({ socket, bytes, onGone }: Greeting): void {

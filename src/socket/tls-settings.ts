@@ -40,6 +40,8 @@ export function tlsClientOptions(values: TlsClientValues): ConnectionOptions {
 /** Everything that a thread needs to accept clients over TLS. It can be cloned to other threads. */
 export interface TlsSettings {
   readonly options: TlsOptions;
+  /** The keys for tickets, as many bytes as OpenSSL takes. Node takes the first of them, which are in `options`. */
+  readonly ticketKeys: Uint8Array;
   /** Whether a client may come without a certificate. A wrong one is refused even then. */
   readonly isCertificateOptional: boolean;
   /** The field of the certificate that names the client's user. */
@@ -48,13 +50,16 @@ export interface TlsSettings {
   readonly handshakesPerTurn: number;
 }
 
-const ticketKeyBytes = 48;
+/** The longest time for a handshake, which is also Node's. */
+export const handshakeMsMax = 120_000;
+const [ticketKeyBytes, nodeTicketKeyBytes] = [80, 48];
 
 /** Returns settings with keys for tickets, so that a session can be resumed in any thread. Throws ListenError. */
 export function tlsSettings(values: TlsValues): TlsSettings {
-  const options = { ...tlsServerOptions(values), ticketKeys: systemRandom(ticketKeyBytes) };
+  const ticketKeys = systemRandom(ticketKeyBytes);
   return {
-    options,
+    options: { ...tlsServerOptions(values), ticketKeys: ticketKeys.subarray(0, nodeTicketKeyBytes) },
+    ticketKeys,
     isCertificateOptional: values['tls-auth-clients'] === 'optional',
     userField: values['tls-auth-clients-user'],
     handshakesPerTurn: values['max-new-tls-connections-per-cycle'],

@@ -1,5 +1,5 @@
 /** Listens on a unix socket: removes the file that a former server has left, and sets who may connect. */
-import { chmodSync, existsSync, lstatSync, unlinkSync } from 'node:fs';
+import { chmodSync, existsSync, lstatSync, renameSync, unlinkSync } from 'node:fs';
 import type { Server } from 'node:net';
 import { constants } from 'node:os';
 import { dirname } from 'node:path';
@@ -21,6 +21,21 @@ export async function acceptOnUnixSocket(path: string, backlog: number, mode: nu
   const server = await acceptOn({ path, backlog }, acceptor);
   if (mode !== 0) chmodSync(path, mode);
   return server;
+}
+
+/** Closes Node's server of a socket on which the wire accepts. Node would remove the file with it. Returns what does that later. */
+export function closeKeepingFile(server: Server, path: string): () => void {
+  const aside = `${path}.${process.pid}.tmp`;
+  renameSync(path, aside);
+  server.close();
+  renameSync(aside, path);
+  return () => {
+    try {
+      unlinkSync(path);
+    } catch {
+      // The next start replaces a file that is left.
+    }
+  };
 }
 
 function failure(code: 'ENAMETOOLONG' | 'ENOENT'): NodeJS.ErrnoException {

@@ -1,14 +1,17 @@
 /** Protected mode as a client of another address meets it. */
+import { connect as connectTls } from 'node:tls';
 import { expect, test } from 'vitest';
 import { RespClient } from '../support/resp-client.ts';
 import { connect, startSubject } from '../support/start-server.ts';
 import { outsideAddress } from './outside-address.ts';
 
 test('a client from another address is refused in words, unless there is a password', async () => {
-  const server = await startSubject({ config: { bind: ['127.0.0.1', outsideAddress] } });
+  const server = await startSubject({ tls: true, config: { bind: ['127.0.0.1', outsideAddress], 'tls-auth-clients': 'no' } });
   const outside = { host: outsideAddress, port: server.address.port };
   const refused = await RespClient.connect(outside);
   expect(String(await refused.readToEnd())).toMatch(/^-DENIED .+ protected mode .+\r\n$/);
+  const socket = connectTls({ host: outsideAddress, port: server.address.tlsPort!, rejectUnauthorized: false });
+  expect((await socket.toArray()).join('')).toMatch(/^-DENIED .+ protected mode .+\r\n$/);
   const local = await connect(server);
   expect(await local.call('CONFIG', 'SET', 'requirepass', 'secret')).toBe('OK');
   const allowed = await RespClient.connect(outside);

@@ -49,7 +49,7 @@ export interface DoorTask {
   /** One word, which counts the answers; -1 once the thread has ended. */
   readonly answered: SharedArrayBuffer;
   readonly stats: SharedArrayBuffer;
-  /** What serves plain sockets; undefined for Node's own. */
+  /** What serves sockets; undefined for Node's own. */
   readonly driver: SocketDriver['name'] | undefined;
   /** The bell of the last thread that this door has had. */
   readonly bell: number | undefined;
@@ -127,10 +127,10 @@ export class DoorThread {
     });
     this.#movers = new Movers({
       door, services,
-      welcome: ({ index, id, socket, addresses }) => {
+      welcome: ({ index, id, socket, addresses, tls }) => {
         const idle = typeof socket === 'number' ? socket : idleSocketOver(socket);
         if (wire === undefined) return this.#sockets.take({ kind: 'socket', client: index, id, socket: idle, via: addresses.kind, refusal: undefined });
-        const connection = wire.adopt(socket as number, addresses);
+        const connection = tls === undefined ? wire.adopt(socket as number, addresses) : wire.adoptTls(socket as number, addresses, tls);
         return connection.start(door.welcome(connection, { index, id }));
       },
     });
@@ -168,7 +168,7 @@ export class DoorThread {
       case 'socket':
         return this.#sockets.take(letter);
       case 'tls':
-        return this.#sockets.tls.use(letter.settings);
+        return this.#sockets.useTls(letter.settings);
       case 'view':
         return services.follow(letter.view);
       case 'settled':
@@ -188,7 +188,7 @@ export class DoorThread {
       case 'task-now':
         return this.#answer(this.#perform(letter.name, letter.args));
       case 'stop':
-        this.#sockets.tls.closeAll();
+        this.#sockets.useTls(undefined);
         return this.#stopped.resolve();
       default:
         return this.#forClient(letter.client, (session) => services.main.read(session, letter));

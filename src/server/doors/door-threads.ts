@@ -23,6 +23,7 @@ import { isFinal, type Refusal } from '../../socket/admission.ts';
 import type { ConnectionKind } from '../../socket/connection.ts';
 import type { SocketTakers } from '../../socket/listeners.ts';
 import type { TlsSettings } from '../../socket/tls-settings.ts';
+import type { AcceptedSocket } from '../../socket/wire/accepted-socket.ts';
 import type { Wire } from '../../socket/wire/wire.ts';
 import type { Host } from '../host.ts';
 import type { Services } from './services.ts';
@@ -192,7 +193,7 @@ export class DoorThreads implements AllDoors, SocketTakers {
     this.#post({ kind: 'tls', settings });
   }
 
-  take(socket: Socket, kind: ConnectionKind, refusal: Refusal | undefined): boolean {
+  take(socket: AcceptedSocket | Socket, kind: ConnectionKind, refusal: Refusal | undefined): boolean {
     try {
       this.#clients.add(this.leastBusy(), socket, kind, refusal);
     } catch (error) {

@@ -5,6 +5,7 @@ import type { FromClient, SocketFacts } from '../../door/threads/letters.ts';
 import { takeDescriptor } from '../../socket/accept.ts';
 import type { ConnectionKind } from '../../socket/connection.ts';
 import { peerOf } from '../../socket/peer-address.ts';
+import { type AcceptedSocket, isAccepted } from '../../socket/wire/accepted-socket.ts';
 import type { DoorLink } from './door-link.ts';
 import type { DoorNode } from './door-node.ts';
 import { StandIn } from './stand-in.ts';
@@ -39,12 +40,13 @@ export class RemoteClients {
   }
 
   /** Hands a door a socket that nobody has read or written yet. Throws if the system cannot do that, since there are no file descriptors left. */
-  add(link: DoorLink, socket: Socket, via: ConnectionKind, refusal: string | undefined): void {
+  add(link: DoorLink, socket: AcceptedSocket | Socket, via: ConnectionKind, refusal: string | undefined): void {
     const { door: { sessions }, config } = this.#parts.node;
-    const address = peerOf(socket, via, config.values.unixsocket);
+    const address = isAccepted(socket) ? socket.peerAddress : peerOf(socket, via, config.values.unixsocket);
     const { index, id } = sessions.reserve();
     try {
-      if (via === 'unix') link.mailbox.post({ kind: 'socket', client: index, id, via, refusal, socket: takeDescriptor(socket) });
+      if (isAccepted(socket)) link.mailbox.post({ kind: 'socket', client: index, id, via, refusal, socket });
+      else if (via === 'unix') link.mailbox.post({ kind: 'socket', client: index, id, via, refusal, socket: takeDescriptor(socket) });
       else link.mailbox.postWith({ kind: 'socket', client: index, id, via, refusal, socket }, socket);
     } catch (error) {
       sessions.noteLeft();

@@ -15,6 +15,7 @@ import { Home } from '../../door/transactions/transaction.ts';
 import { SubscriptionKind } from '../../messages/subscriptions.ts';
 import { Request } from '../../protocol/request.ts';
 import type { DirectConnection } from '../../socket/direct-connection.ts';
+import { TlsConnection } from '../../socket/wire/tls/tls-connection.ts';
 import type { WireConnection } from '../../socket/wire/wire-connection.ts';
 import type { ThreadServices } from '../doors/thread-services.ts';
 
@@ -118,7 +119,8 @@ export class Movers {
     const hasTies = modes.isMonitor || modes.isRedirectTarget || modes.staysInDoor || modes.fieldsets !== undefined || session.remoteWatch !== undefined ||
       (session.relay !== undefined && (session.relay.isBound || isListener)) ||
       (modes.tracking !== undefined && (modes.tracking.redirectId !== 0 || this.#parts.services.news.tracking.keyCount > trackedKeysMax));
-    return connection.kind !== 'tls' && session.isListed && !who.isInternal && !isLeaving && !isLarge && !hasTies;
+    const hasTlsOfNode = connection.kind === 'tls' && !(connection instanceof TlsConnection);
+    return !hasTlsOfNode && session.isListed && !who.isInternal && !isLeaving && !isLarge && !hasTies;
   }
 
   #restore(session: Session, client: MovedClient): void {
@@ -171,6 +173,7 @@ function stateOf(session: Session) {
     isSilent: session.modes.isSilent,
     session: { lastCommand, lastInteractionMs, commandCount },
     addresses: { kind, peerAddress, localAddress, isIpv6 },
+    tls: connection instanceof TlsConnection ? connection.tls.address : undefined,
     input: copyOf(input.bytes, input.start, input.end),
     watchedShards: [...session.watchedShards],
     watchedKeys: [...session.watchedKeys],

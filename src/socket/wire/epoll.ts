@@ -13,15 +13,15 @@ import { cancelled, type Completion, type Piece, Purpose, type ReceiveBuffers, t
 const eventCount = batchSize / 2;
 const bufferBytes = 16 * 1024;
 /** An event is packed on x86-64 alone. Its words are: what happened, then two of our own, the descriptor and the purpose. */
-const eventWords = process.arch === 'x64' ? 3 : 4;
-const dataWord = eventWords - 2;
+export const eventWords = process.arch === 'x64' ? 3 : 4;
+export const dataWord = eventWords - 2;
 
-const readable = 1;
+export const readable = 1;
 const writable = 4;
 const broken = 0x18;
 const edgeTriggered = 1 << 31;
-const [add, remove, modify] = [1, 2, 3];
-const closeOnExecute = 0o2000000;
+export const [add, remove, modify] = [1, 2, 3];
+export const closeOnExecute = 0o2000000;
 const waitMsMax = 60_000;
 
 /** A piece that waits until a client makes room. */

@@ -21,6 +21,8 @@ export const Purpose = {
   timer: 6,
   /** A part of a file was read, or cannot be. */
   file: 7,
+  /** A connection waits to be accepted. */
+  listeners: 8,
 } as const;
 
 /** Errors by their numbers in Linux. */

@@ -1,8 +1,12 @@
 /** A connection that the wire serves (wire.ts). Its socket has no object of Node's: what there is of it stands here. */
 import { type Addresses, Connection, type ConnectionOwner } from '../connection.ts';
+import type { ReceiveBuffers } from './socket-driver.ts';
 import { type OutputWire, WireOutput } from './wire-output.ts';
 
 export interface ConnectionWire extends OutputWire {
+  /** The memory into which the kernel receives, and the address of each buffer. */
+  readonly buffers: ReceiveBuffers;
+  readonly bufferAddresses: readonly bigint[];
   /** Begins or stops to receive from the connection's socket, as its `reading` says. */
   follow(connection: WireConnection): void;
   /** Ends the connection; `onClose` is called once the kernel has no more to do with it. */
@@ -30,10 +34,10 @@ export class WireConnection extends Connection {
   /** Whether the connection ends once everything has been sent. */
   isFinishing = false;
 
-  constructor(wire: ConnectionWire, position: number, socket: number, addresses: Addresses) {
+  constructor(wire: ConnectionWire, position: number, socket: number, addresses: Addresses, outputOf?: (connection: WireConnection) => WireOutput) {
     super(addresses);
     this.#wire = wire;
-    this.output = new WireOutput(wire, this);
+    this.output = outputOf?.(this) ?? new WireOutput(wire, this);
     this.position = position;
     this.socket = socket;
   }
@@ -42,6 +46,21 @@ export class WireConnection extends Connection {
   start(owner: ConnectionOwner): void {
     this.owner = owner;
     this.#wire.follow(this);
+  }
+
+  /** Takes what the kernel has received into one of the wire's buffers. */
+  take(buffer: number, length: number): void {
+    const { bytes, bufferBytes } = this.#wire.buffers;
+    const start = buffer * bufferBytes;
+    this.receivedBytes += length;
+    this.owner!.onBytes(bytes, start, start + length);
+  }
+
+  /** Notes that the client has sent its last. */
+  takeEnd(): void {
+    if (this.hasEnded) return;
+    this.hasEnded = true;
+    if (!this.isClosed) this.owner!.onEnd();
   }
 
   get descriptor(): number | undefined {
@@ -79,5 +98,10 @@ export class WireConnection extends Connection {
     if (this.isClosed) return;
     this.isClosed = true;
     this.#wire.end(this);
+  }
+
+  /** Gives the memory back once the socket is closed. */
+  drop(): void {
+    this.output.drop();
   }
 }

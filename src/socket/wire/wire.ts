@@ -15,14 +15,20 @@ import { Epoll } from './epoll.ts';
 import { unmapAll } from './mapped-memory.ts';
 import { NodeLoop } from './node-loop.ts';
 import { testSockets } from './self-test.ts';
-import { cancelled, type Completion, fileBytesMax, noBuffers, type Piece, Purpose, type SocketDriver, tryAgain } from './socket-driver.ts';
+import { cancelled, fileBytesMax, noBuffers, Purpose, tryAgain } from './socket-driver.ts';
+import type { Completion, Piece, ReceiveBuffers, SocketDriver } from './socket-driver.ts';
+import { TlsConnection } from './tls/tls-connection.ts';
+import { TlsSession } from './tls/tls-session.ts';
 import { Uring } from './uring.ts';
 import { type ConnectionWire, WireConnection } from './wire-connection.ts';
+import { WireListeners } from './wire-listeners.ts';
 
 const bothDirections = 2;
 
 export class Wire implements ConnectionWire {
   readonly chunks: ChunkPool;
+  readonly buffers: ReceiveBuffers;
+  readonly bufferAddresses: readonly bigint[];
   readonly #driver: SocketDriver;
   readonly #calls: SocketCalls;
   readonly #loop: NodeLoop;
@@ -40,6 +46,7 @@ export class Wire implements ConnectionWire {
   readonly #freeReads: number[] = [];
   /** Reads that the driver has not been told of: to begin one takes longer than to answer a client, so replies go first. */
   readonly #newReads: (() => void)[] = [];
+  #listeners: WireListeners | undefined;
   #isDriving = false;
   #onClosed: (() => void) | undefined;
   /** Wakes this thread for `onBell`, from any thread (base/bell.ts). */
@@ -69,6 +76,9 @@ export class Wire implements ConnectionWire {
     this.#driver = driver;
     this.#calls = openSocketCalls(ffi);
     this.chunks = new ChunkPool((bytes) => ffi.getRawPointer(bytes));
+    const { bytes, bufferBytes } = this.buffers = driver.buffers;
+    const address = ffi.getRawPointer(bytes);
+    this.bufferAddresses = Array.from({ length: bytes.length / bufferBytes }, (_, i) => address + BigInt(i * bufferBytes));
     this.bell = bell;
     driver.watch(Purpose.bell, this.bell, true);
     setImmediate(this.#drive);
@@ -82,6 +92,21 @@ export class Wire implements ConnectionWire {
   adopt(socket: number, addresses: Addresses): WireConnection {
     const position = this.#freePositions.pop() ?? this.#connections.length;
     return (this.#connections[position] = new WireConnection(this, position, socket, addresses));
+  }
+
+  /** Takes over a socket with the TLS session at an address, which is freed with it. */
+  adoptTls(socket: number, addresses: Addresses, session: bigint): TlsConnection {
+    const position = this.#freePositions.pop() ?? this.#connections.length;
+    return (this.#connections[position] = new TlsConnection(this, position, socket, addresses, new TlsSession(session)));
+  }
+
+  /** The listening sockets on which this thread accepts. */
+  get listeners(): WireListeners {
+    if (this.#listeners === undefined) {
+      this.#listeners = new WireListeners(linuxFfi()!);
+      this.#driver.watch(Purpose.listeners, this.#listeners.descriptor, false);
+    }
+    return this.#listeners;
   }
 
   /** Gives all back to the system but the bell, which other threads may still ring. There must be no connection left. */
@@ -201,6 +226,10 @@ export class Wire implements ConnectionWire {
       if (!hasMore) this.#driver.watch(Purpose.bell, this.bell, true);
       return this.onBell();
     }
+    if (purpose === Purpose.listeners) {
+      this.#driver.watch(Purpose.listeners, this.listeners.descriptor, false);
+      return this.listeners.acceptWaiting();
+    }
     if (purpose === Purpose.nothing) return undefined;
     if (purpose === Purpose.file) return this.#endRead(position);
     const connection = this.#connections[position];
@@ -220,16 +249,10 @@ export class Wire implements ConnectionWire {
   #takeReceived(connection: WireConnection, result: number, hasMore: boolean, buffer: number): void {
     if (!hasMore) connection.isReceiving = false;
     if (result > 0) {
-      const { buffers } = this.#driver;
-      const start = buffer * buffers.bufferBytes;
-      if (!connection.isClosed) {
-        connection.receivedBytes += result;
-        connection.owner!.onBytes(buffers.bytes, start, start + result);
-      }
-      buffers.giveBack(buffer);
+      if (!connection.isClosed) connection.take(buffer, result);
+      this.buffers.giveBack(buffer);
     } else if (result === 0) {
-      connection.hasEnded = true;
-      if (!connection.isClosed) connection.owner!.onEnd();
+      connection.takeEnd();
     } else if (result !== noBuffers && result !== cancelled && result !== tryAgain) {
       connection.closeNow();
     }
@@ -311,7 +334,7 @@ export class Wire implements ConnectionWire {
       connection.owner?.onClose();
       this.release(connection);
       this.#calls.close(connection.socket);
-      connection.output.drop();
+      connection.drop();
     }
   }
 

@@ -7,11 +7,13 @@ import { connect as connectTls } from 'node:tls';
 import { expect, test } from 'vitest';
 import { certificates } from '../../support/certificates.ts';
 import { claimPort } from '../../support/free-port.ts';
-import { connect, startSubject, startTessera } from '../../support/start-server.ts';
+import { connect, startSubject, startTessera, subjectIsRedis } from '../../support/start-server.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 import { until } from '../../support/until.ts';
 
 const { certFile, keyFile, caFile, clientCertFile, clientKeyFile } = certificates();
+const drivers: [string, Record<string, string>][] = [['auto', {}]];
+if (!subjectIsRedis()) drivers.push(['node', { 'socket-driver': 'node' }]);
 
 /** Makes the files that a server names, whose contents are changed later. */
 function makeFiles(): { readonly cert: string; readonly key: string; readonly ca: string } {
@@ -32,11 +34,11 @@ async function shownOn(port: number): Promise<string> {
   return name;
 }
 
-test('a renewed pair is shown after CONFIG SET of the same names; half of one is refused, and the former pair stays', async () => {
+test.each(drivers)('%s: a renewed pair is shown after CONFIG SET of the same names; half of one is refused, and the former pair stays', async (_, driver) => {
   const { cert, key, ca } = makeFiles();
   const [tlsPort, busPort] = [await claimPort(), await claimPort()];
   const server = await startSubject({ config: {
-    'tls-port': String(tlsPort), 'tls-cert-file': cert, 'tls-key-file': key, 'tls-ca-cert-file': ca,
+    ...driver, 'tls-port': String(tlsPort), 'tls-cert-file': cert, 'tls-key-file': key, 'tls-ca-cert-file': ca,
     'cluster-enabled': 'yes', 'cluster-port': String(busPort), 'tls-cluster': 'yes',
   } });
   const client = await connect(server);
@@ -54,13 +56,13 @@ test('a renewed pair is shown after CONFIG SET of the same names; half of one is
   await server.stop();
 });
 
-test('a renewed authority is the one that clients are measured by', async () => {
+test.each(drivers)('%s: a renewed authority is the one that clients are measured by', async (_, driver) => {
   const { cert, key, ca } = makeFiles();
   const dir = makeTempDir('authority');
   const stranger = { cert: join(dir, 'a.crt'), key: join(dir, 'a.key') };
   execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-days', '2', '-subj', '/CN=other', '-keyout', stranger.key, '-out', stranger.cert], { stdio: 'pipe' });
   const tlsPort = await claimPort();
-  const server = await startSubject({ config: { 'tls-port': String(tlsPort), 'tls-cert-file': cert, 'tls-key-file': key, 'tls-ca-cert-file': ca } });
+  const server = await startSubject({ config: { ...driver, 'tls-port': String(tlsPort), 'tls-cert-file': cert, 'tls-key-file': key, 'tls-ca-cert-file': ca } });
   const client = await connect(server);
   const isServed = async (who: typeof stranger): Promise<boolean> => await pong(tlsPort, who);
   expect([await isServed(stranger), await isServed({ cert: clientCertFile, key: clientKeyFile })]).toEqual([false, true]);
@@ -85,11 +87,11 @@ async function pong(port: number, who: { readonly cert: string; readonly key: st
   });
 }
 
-test('renewed files are taken up by themselves, once certificate and key fit', async () => {
+test.each(drivers)('%s: renewed files are taken up by themselves, once certificate and key fit', async (_, driver) => {
   const { cert, key, ca } = makeFiles();
   const tlsPort = await claimPort();
   const server = await startTessera({ config: {
-    'tls-port': String(tlsPort), 'tls-cert-file': cert, 'tls-key-file': key, 'tls-ca-cert-file': ca, 'tls-auto-reload-interval': '1',
+    ...driver, 'tls-port': String(tlsPort), 'tls-cert-file': cert, 'tls-key-file': key, 'tls-ca-cert-file': ca, 'tls-auto-reload-interval': '1',
   } });
   copyFileSync(clientCertFile, cert);
   await until('it says that they do not fit', () => server.log.includes('cannot be used yet'));

@@ -11,12 +11,12 @@ import { connect, startTessera } from '../../support/start-server.ts';
 const joe = clientCertificate('/O=tests/CN=joe/CN=other', 'URI:urn:nobody', 'URI:urn:off', 'DNS:urn-dns', 'URI:urn:a,b', 'URI:urn:second');
 const zoe = clientCertificate('/CN=zoë', 'URI:urn:nobody');
 
-describe.each(['1', '2'])('with io-threads %s', (threads) => {
+describe.each([['1', 'auto'], ['2', 'auto'], ['2', 'node']])('with io-threads %s and socket-driver %s', (threads, driver) => {
   let server: Server;
   let admin: RespClient;
 
   beforeAll(async () => {
-    server = await startTessera({ tls: true, config: { 'io-threads': threads, 'tls-auth-clients-user': 'cn' } });
+    server = await startTessera({ tls: true, config: { 'io-threads': threads, 'socket-driver': driver, 'tls-auth-clients-user': 'cn' } });
     admin = await connect(server);
     for (const name of ['joe', 'zoë', 'urn:a,b', 'urn:second']) await admin.call('ACL', 'SETUSER', name, 'on', '+acl', '+reset', '+ping');
     await admin.call('ACL', 'SETUSER', 'urn:off', '+acl');

@@ -2,6 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { linuxFfi } from '../../../src/base/ffi.ts';
 import { longOnly } from '../../support/long-run.ts';
 import { RespClient } from '../../support/resp-client.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
@@ -87,6 +88,34 @@ test('pipelines and messages stay whole and in order while doors and workers com
       expect(Number(count)).toBe(heard[Number(sender)]!++);
     }
   }
+});
+
+const wireDrivers = linuxFfi() === undefined ? [] : ['auto', ...longOnly('epoll')];
+
+test.each(wireDrivers)('TLS clients move under load, and outlive their door and its settings, with socket-driver %s', async (driver) => {
+  const server = await startTessera({ shards: 1, tls: true, config: { ...onDemand, 'socket-driver': driver, 'tls-auth-clients-user': 'CN' } });
+  const admin = await connect(server);
+  await admin.call('ACL', 'SETUSER', 'client', 'on', '~*', '+@all');
+  await admin.call('DEBUG', 'THREADS', 2, 1);
+  const clients = await Promise.all(Array.from({ length: 6 }, () => connect(server, 'tls')));
+  for (const client of clients) await client.call('PING');
+  await admin.call('CONFIG', 'SET', 'tls-session-caching', 'no');
+  const end = new AbortController();
+  const echoing = Promise.all(clients.map(async (client, i) => {
+    for (let count = 0; !end.signal.aborted; count++) {
+      const text = `${i}:${count}`.padEnd(count % 5 === 0 ? 40_000 : 0, 'x');
+      expect(await client.call('ECHO', text) === text).toBe(true);
+    }
+  }));
+  await until('some of them have moved to a new door', async () => {
+    await admin.call('DEBUG', 'THREADS', 3, 1);
+    return /user=client .*io-thread=3/.test(String(await admin.call('CLIENT', 'LIST')));
+  });
+  await admin.call('DEBUG', 'THREADS', 1, 1);
+  await until('the other doors have ended', async () => await figure(admin, 'running_doors') === 1);
+  end.abort();
+  await echoing;
+  for (const client of clients) expect(await client.call('ACL', 'WHOAMI')).toBe('client');
 });
 
 // With one shard no worker starts or ends, which would change the count too.

@@ -2,12 +2,13 @@
 import { makeLogger } from '../../../src/base/logger.ts';
 import { defaultValues } from '../../../src/config/options.ts';
 import { Listeners } from '../../../src/socket/listeners.ts';
-import { readingOwner } from './reading-owner.ts';
+import { Wire } from '../../../src/socket/wire/wire.ts';
+import { echoingOwner } from './reading-owner.ts';
 
 const listeners = new Listeners({
-  wire: undefined,
+  wire: process.argv[3] === 'epoll' ? Wire.open('epoll') as Wire : undefined,
   unixPath: () => '',
-  welcome: (connection) => readingOwner(connection),
+  welcome: echoingOwner,
   logger: makeLogger((level, message) => console.log(`${level}: ${message}`)),
   admit: () => true,
   isProtected: () => false,

@@ -3,15 +3,17 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
+import { linuxFfi } from '../../../src/base/ffi.ts';
 import { claimPort } from '../../support/free-port.ts';
 import { until } from '../../support/until.ts';
 
 const openFilesMax = 60;
 const clientCount = 80;
+const drivers = linuxFfi() === undefined ? ['node'] : ['node', 'epoll'];
 
-test('running out of file descriptors closes who waits, keeps who is served, and never stops accepting', async () => {
+test.each(drivers)('%s: running out of file descriptors closes who waits, keeps who is served, and never stops accepting', async (driver) => {
   const port = await claimPort();
-  await startFixture(port);
+  await startFixture(port, driver);
   const clients = Array.from({ length: clientCount }, () => connectTo(port));
   await until('some clients are turned away', () => clients.some((client) => client.destroyed));
   const echoes = await Promise.all(clients.map(echo));
@@ -26,9 +28,9 @@ test('running out of file descriptors closes who waits, keeps who is served, and
   for (const client of served) expect(await echo(client)).toBe('x');
 });
 
-async function startFixture(port: number): Promise<void> {
+async function startFixture(port: number, driver: string): Promise<void> {
   const fixture = new URL('accept-fixture.ts', import.meta.url).pathname;
-  const words = ['-c', `ulimit -n ${openFilesMax} && exec "$@"`, 'sh', process.execPath, fixture, String(port)];
+  const words = ['-c', `ulimit -n ${openFilesMax} && exec "$@"`, 'sh', process.execPath, fixture, String(port), driver];
   const child = spawn('/bin/sh', words, { stdio: ['ignore', 'pipe', 'inherit'] });
   onTestFinished(() => void child.kill('SIGKILL'));
   let output = '';

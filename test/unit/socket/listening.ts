@@ -1,30 +1,44 @@
 /** Listeners for a test: what they report is collected, and everything is closed afterwards. */
-import type { Socket } from 'node:net';
-import { onTestFinished } from 'vitest';
+import { beforeEach, describe, onTestFinished } from 'vitest';
 import { makeLogger } from '../../../src/base/logger.ts';
 import { defaultValues } from '../../../src/config/options.ts';
-import type { ConnectionKind } from '../../../src/socket/connection.ts';
-import type { DirectConnection } from '../../../src/socket/direct-connection.ts';
+import type { Connection } from '../../../src/socket/connection.ts';
 import { Listeners } from '../../../src/socket/listeners.ts';
 import type { ListenerHooks, ListenValues } from '../../../src/socket/listeners.ts';
-import { readingOwner } from './reading-owner.ts';
+import { Wire } from '../../../src/socket/wire/wire.ts';
+import { echoingOwner } from './reading-owner.ts';
 
 export interface Listening {
   readonly listeners: Listeners;
-  readonly sockets: { readonly socket: Socket; readonly kind: ConnectionKind }[];
+  readonly sockets: Connection[];
   readonly logLines: string[];
+}
+
+/** A thread sleeps in one wire only. */
+const uring = Wire.open('io_uring');
+const opened = uring instanceof Wire ? uring : Wire.open('epoll');
+let wireOfTest: Wire | undefined;
+
+/** Runs tests with Node's sockets, and again on the wire if this host has one. */
+export function onBothPaths(define: (isWire: boolean) => void): void {
+  for (const wire of opened instanceof Wire ? [undefined, opened] : [undefined]) {
+    describe(`through ${wire?.driverName ?? 'Node'}`, () => {
+      beforeEach(() => { wireOfTest = wire; });
+      define(wire !== undefined);
+    });
+  }
 }
 
 /** Makes listeners that have nothing open yet. Each connection is answered with its own bytes unless `hooks` say otherwise. */
 export function makeListening(hooks: Partial<ListenerHooks> = {}): Listening {
-  const sockets: { socket: Socket; kind: ConnectionKind }[] = [];
+  const sockets: Connection[] = [];
   const logLines: string[] = [];
   const listeners = new Listeners({
-    wire: undefined,
+    wire: wireOfTest,
     unixPath: () => '',
     welcome: (connection) => {
-      sockets.push(connection as DirectConnection);
-      return readingOwner(connection);
+      sockets.push(connection);
+      return echoingOwner(connection);
     },
     logger: makeLogger((level, message) => logLines.push(`${level}: ${message}`)),
     admit: () => true,
@@ -33,7 +47,7 @@ export function makeListening(hooks: Partial<ListenerHooks> = {}): Listening {
   });
   onTestFinished(async () => {
     await listeners.close();
-    for (const { socket } of sockets) socket.destroy();
+    for (const connection of sockets) connection.closeNow();
   });
   return { listeners, sockets, logLines };
 }
