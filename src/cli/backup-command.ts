@@ -12,10 +12,9 @@ import { interruptible, interruption } from './interrupt.ts';
 import { firstContactReason, reasonOf } from './reason.ts';
 import { isMyself, parseNodeLines, parsePairs } from './replies.ts';
 import { countSlots } from './slot-ranges.ts';
+import { isStandardOutput } from './standard-streams.ts';
 import { processTerminal } from './terminal.ts';
 import { backupUsage, CommandError, UsageError } from './usage.ts';
-
-const standardOutputNames = ['-', '/dev/stdout', '/dev/fd/1', '/proc/self/fd/1'];
 
 /** Runs the command. `argv` has the words after `tessera backup`. */
 export async function runBackupCommand(argv: readonly string[]): Promise<void> {
@@ -24,9 +23,9 @@ export async function runBackupCommand(argv: readonly string[]): Promise<void> {
     const request = parseBackupArguments(argv, process.env);
     if (request.action === 'help') return terminal.say(backupUsage.trimEnd());
     const share = request.isNodeOnly ? undefined : await askForShare(request);
-    if (standardOutputNames.includes(request.path)) {
+    if (isStandardOutput(request.path)) {
       // There is nothing to clean up, so a signal may end the process at once, also while nobody reads the output.
-      await streamSnapshot({ ...request, signal: new AbortController().signal }, process.stdout);
+      await streamSnapshot({ ...request, signal: new AbortController().signal });
     } else {
       const { bytes } = await interruptible((signal) => fetchSnapshot({ ...request, signal }), interruption(`${request.path} is as it was`));
       terminal.say(`${request.path}: ${formatAmount(bytes)}`);

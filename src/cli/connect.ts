@@ -1,11 +1,11 @@
 /** A client of a node, over TCP, TLS or a unix socket. It logs in, and its requests are answered in order. */
-import { readFileSync } from 'node:fs';
 import { connect as connectTcp } from 'node:net';
 import type { Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import RedisParser from 'redis-parser';
 import { encodeWords } from '../protocol/encode-request.ts';
 import { reasonOf } from './reason.ts';
+import { readSmallFile } from './standard-streams.ts';
 
 export type Reply = string | Buffer | number | null | readonly Reply[];
 
@@ -166,7 +166,7 @@ function refusal(): Error {
 
 function read(path: string): Buffer {
   try {
-    return readFileSync(path);
+    return readSmallFile(path);
   } catch (error) {
     throw new Error(`cannot read ${path}: ${reasonOf(error)}`, { cause: error });
   }

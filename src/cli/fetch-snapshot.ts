@@ -3,14 +3,13 @@ import { createHash } from 'node:crypto';
 import { open, rename, rm, stat } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { dirname } from 'node:path';
-import type { Writable } from 'node:stream';
-import { promisify } from 'node:util';
 import { syncDirectory } from '../base/sync-directory.ts';
 import { encodeRequest } from '../protocol/encode-request.ts';
 import { Payload } from '../protocol/payload.ts';
 import { openSocket } from './connect.ts';
 import type { Access, Address } from './connect.ts';
 import { reasonOf } from './reason.ts';
+import { writeOutput } from './standard-streams.ts';
 import { CommandError } from './usage.ts';
 
 export interface SnapshotRequest {
@@ -62,14 +61,19 @@ export async function fetchSnapshot(request: SnapshotRequest): Promise<{ readonl
   }
 }
 
-/** Resolves once `output` has taken the whole snapshot. */
-export async function streamSnapshot(request: Omit<SnapshotRequest, 'path'>, output: Writable): Promise<void> {
-  const write = promisify<Buffer, void>(output.write.bind(output));
-  for await (const piece of snapshotPieces(request)) {
-    await write(piece).catch((error: unknown) => {
-      throw new CommandError(`cannot write the output: ${reasonOf(error)}`, { cause: error });
-    });
+/** Does the same with standard output in the place of a file. */
+export async function streamSnapshot(request: Omit<SnapshotRequest, 'path'>): ReturnType<typeof fetchSnapshot> {
+  const hash = createHash('sha256');
+  let bytes = 0;
+  async function* counted(): AsyncGenerator<Buffer> {
+    for await (const piece of snapshotPieces(request)) {
+      hash.update(piece);
+      bytes += piece.length;
+      yield piece;
+    }
   }
+  await writeOutput(counted(), request.signal);
+  return { bytes, sha256: hash.digest('hex') };
 }
 
 async function* snapshotPieces({ from, access, signal, nodeId }: Omit<SnapshotRequest, 'path'>): AsyncGenerator<Buffer> {

@@ -81,8 +81,9 @@ status    draws who leads, who is in sync, and the lag. Exit code 0: it is healt
 add       makes a server a member. Start it first, with a --group that names all members and itself.
 remove    takes a member out, also one that is gone.
 failover  has the primary hand its role to the member, or to any that is in sync.
-backup    saves all keys, functions and indexes of the primary into an RDB file.
+backup    saves all keys, functions and indexes of the primary into an RDB file. - is standard output.
 restore   loads an RDB file, or the directory of a cluster's backup, while the group serves clients.
+          Files may be gzipped, and - is standard input.
 restart   stops one member after the other, the primary last, and waits until its supervisor has started it again
           and it is in sync. The members of --dir need no supervisor. After an interruption, run it again.
 

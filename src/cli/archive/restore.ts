@@ -1,14 +1,16 @@
 /** `tessera restore`: the data of one moment of an archive, into a file or a running server. */
+import { createReadStream } from 'node:fs';
 import type { Line } from '../../archive/line.ts';
 import { chooseMoment, type Moment } from '../../archive/moment.ts';
 import { timeText } from '../../archive/objects.ts';
 import { formatAmount, plural } from '../amounts.ts';
+import { type RestoreCounts, Restorer } from '../move/restorer.ts';
 import { rangesOf, rangesText } from '../slot-ranges.ts';
+import { isStandardOutput, temporaryPath, writeOutput } from '../standard-streams.ts';
 import { CommandError } from '../usage.ts';
 import type { RestoreRequest } from './archive-arguments.ts';
 import { FileSink } from './file-sink.ts';
 import { type Counts, readMoment, type Sink } from './read-moment.ts';
-import { ServerSink } from './server-sink.ts';
 
 export const nowhere: Sink = { isSealed: false, define: () => undefined, add: () => undefined };
 
@@ -22,16 +24,18 @@ export async function restore(request: RestoreRequest, lines: readonly Line[], s
   }
   const read = async (sink: Sink): Promise<void> => say(contentsText(moment, await readMoment({ place, moment, pattern, sink, signal }), pattern));
   if ('address' in to) {
-    const sink = await ServerSink.open({ ...to, replaces, isDryRun });
-    await read(sink).then(() => sink.flush()).finally(() => sink.close());
-    say(outcomeText(request, sink.counts));
+    const note = (text: string): void => say(`Note: ${text}`);
+    say(outcomeText(request, await Restorer.run({ ...to, name: 'the target', replaces, isDryRun, signal, note }, read)));
   } else if (isDryRun) {
     await read(nowhere);
     say(`Dry run: ${to.path} is not written.`);
   } else {
-    const sink = new FileSink(to.path, replaces);
+    const isPiped = isStandardOutput(to.path);
+    const path = isPiped ? temporaryPath('dump.rdb') : to.path;
+    const sink = new FileSink(path, replaces);
     await read(sink).then(() => sink.commit()).finally(() => sink.close());
-    say(`${to.path}: ${formatAmount(sink.byteCount)}`);
+    if (isPiped) await writeOutput(createReadStream(path), signal);
+    say(`${isPiped ? 'Standard output' : to.path}: ${formatAmount(sink.byteCount)}`);
   }
 }
 
@@ -42,7 +46,8 @@ export function contentsText({ atMs, shares }: Moment, { keys, expiredSince, fun
   return `As of ${timeText(atMs)}${last}: ${plural(keys, 'key')}${rest}. ${plural(expiredSince, 'key has', 'keys have')} expired since.`;
 }
 
-function outcomeText({ replaces, isDryRun }: RestoreRequest, { sent, there, definitionsThere }: ServerSink['counts']): string {
+function outcomeText({ replaces, isDryRun }: RestoreRequest, counts: RestoreCounts): string {
+  const { restored: sent, kept: there, keptDefinitions: definitionsThere } = counts;
   const kept = there === 0 ? '' : `; ${there} that the target has already ${isDryRun ? 'would stay' : 'stay'} (--replace overwrites them)`;
   if (isDryRun) return `Dry run: ${plural(sent, 'key')} would be added${replaces ? `, and ${there} overwritten` : kept}.`;
   return `Restored ${plural(sent, 'key')}${kept}.${definitionsThere === 0 ? '' : ` Libraries and indexes that the target has already, and that stay: ${definitionsThere}.`}`;

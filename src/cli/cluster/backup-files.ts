@@ -3,10 +3,10 @@
  * without it is no backup. Only keys in the slots that the manifest gives a file belong to the backup, since a snapshot may also have keys
  * that were on their way to or from the node.
  */
-import { createHash } from 'node:crypto';
-import { createReadStream, existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { gunzipSync } from 'node:zlib';
 import { SLOT_COUNT } from '../../base/crc16.ts';
 import { slotOfKey } from '../../base/slot-of-key.ts';
 import { syncDirectory } from '../../base/sync-directory.ts';
@@ -19,13 +19,14 @@ import type { RdbKey, RdbKeyName } from '../../persistence/rdb/rdb-file.ts';
 import { reasonOf } from '../reason.ts';
 import { countSlots, slotsIn, slotsOutside } from '../slot-ranges.ts';
 import type { SlotRange } from '../slot-ranges.ts';
+import { isStandardInput } from '../standard-streams.ts';
 import { CommandError } from '../usage.ts';
+import { type BackupInput, gzipMark, openInput, plainOrGzipped } from './backup-input.ts';
 
-export interface BackupPart {
+export interface BackupPart extends BackupInput {
   /** The name of the RDB file in the directory. */
   readonly file: string;
   readonly slots: readonly SlotRange[];
-  readonly sha256: string;
 }
 
 export interface Manifest {
@@ -58,22 +59,27 @@ export function writeManifest(directory: string, manifest: Manifest): void {
   syncDirectory(directory);
 }
 
-/** Returns the parts of the backup at `path`, which is a directory, its manifest, or a single RDB file. Throws CommandError. */
-export async function readBackup(path: string): Promise<{ readonly directory: string; readonly parts: readonly BackupPart[] }> {
+/** Returns the parts of the backup at `path`, which is a directory, its manifest, a single RDB file, or `-`. Throws CommandError. */
+export async function readBackup(path: string, signal: AbortSignal): Promise<{ readonly directory: string; readonly parts: readonly BackupPart[] }> {
+  const slots = [{ start: 0, end: SLOT_COUNT - 1 }];
+  if (isStandardInput(path)) return { directory: '', parts: [{ file: 'standard input', slots, ...await openInput(path, signal) }] };
   if (!existsSync(path)) throw new CommandError(`cannot read ${path}: No such file or directory`);
   const isDirectory = statSync(path).isDirectory();
   const directory = isDirectory ? path : dirname(path);
-  if (!isDirectory && basename(path) !== manifestName) {
-    return { directory, parts: [{ file: basename(path), slots: [{ start: 0, end: SLOT_COUNT - 1 }], sha256: await checksumOf(path) }] };
+  if (!isDirectory && basename(path, '.gz') !== manifestName) {
+    return { directory, parts: [{ file: basename(path), slots, ...await openInput(path, signal) }] };
   }
-  const parts = readParts(join(directory, manifestName));
-  for (const part of parts) await verifyChecksum(directory, part);
+  const parts: BackupPart[] = [];
+  for (const part of readParts(plainOrGzipped(join(directory, manifestName)))) parts.push(await verifyChecksum(directory, part, signal));
   return { directory, parts };
 }
 
-export async function verifyChecksum(directory: string, { file, sha256 }: BackupPart): Promise<void> {
-  const path = join(directory, file);
-  if (await checksumOf(path) !== sha256) throw new CommandError(`${path} is damaged: its checksum is not the one in the manifest`);
+/** Resolves with the part as it can be read. Throws CommandError. */
+export async function verifyChecksum(directory: string, { file, slots, sha256 }: BackupPart, signal: AbortSignal): Promise<BackupPart> {
+  const path = plainOrGzipped(join(directory, file));
+  const input = await openInput(path, signal);
+  if (input.sha256 !== sha256) throw new CommandError(`${path} is damaged: its checksum is not the one in the manifest`);
+  return { file: basename(path), slots, ...input };
 }
 
 /** Reads a whole file. Values that cannot be loaded here are an error, unless `skipsUnknown`. Throws CommandError. */
@@ -104,7 +110,9 @@ export function slotOfName({ key }: RdbKeyName): number {
 async function withFile<T>(
   directory: string, part: BackupPart, leftOut: LeftOut, use: (file: RdbFile, isInPart: (name: RdbKeyName) => boolean) => Promise<T>,
 ): Promise<T> {
-  const window = new FileWindow(diskFiles, join(directory, part.file));
+  const { copy } = part;
+  const files = copy === undefined ? diskFiles : { ...diskFiles, open: () => copy.file, close: () => undefined };
+  const window = new FileWindow(files, join(directory, part.file));
   const slots = new Set(slotsIn(part.slots));
   try {
     const file = new RdbFile(window, 'dump', leftOut);
@@ -122,7 +130,8 @@ function readParts(path: string): readonly BackupPart[] {
   if (!existsSync(path)) throw new CommandError(`${dirname(path)} has no ${manifestName}: it is no backup, or one that was not finished`);
   let manifest: Partial<Manifest> | null;
   try {
-    manifest = JSON.parse(readFileSync(path, 'utf8').replace(/^\uFEFF/, '')) as Partial<Manifest> | null;
+    const bytes = readFileSync(path);
+    manifest = JSON.parse((bytes[0] === gzipMark ? gunzipSync(bytes) : bytes).toString().replace(/^\uFEFF/, '')) as Partial<Manifest> | null;
   } catch (error) {
     throw new CommandError(`cannot read ${path}: ${reasonOf(error)}`, { cause: error });
   }
@@ -146,14 +155,4 @@ function isPart(part: Partial<BackupPart> | null): boolean {
 function isRange(range: Partial<SlotRange> | null): boolean {
   const { start = Number.NaN, end = Number.NaN } = range ?? {};
   return Number.isInteger(start) && Number.isInteger(end) && start >= 0 && start <= end && end < SLOT_COUNT;
-}
-
-async function checksumOf(path: string): Promise<string> {
-  const hash = createHash('sha256');
-  try {
-    for await (const chunk of createReadStream(path)) hash.update(chunk as Buffer);
-  } catch (error) {
-    throw new CommandError(`cannot read ${path}: ${reasonOf(error)}`, { cause: error });
-  }
-  return hash.digest('hex');
 }

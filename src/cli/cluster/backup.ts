@@ -94,7 +94,7 @@ async function verifyAll(fleet: Fleet, directory: string, fetched: readonly Omit
   const parts: Part[] = [];
   for (const part of fetched) {
     fleet.report.heartbeat(`  checking ${part.file}`);
-    await verifyChecksum(directory, part);
+    await verifyChecksum(directory, part, fleet.signal);
     parts.push({ ...part, keys: (await survey(directory, part, fleet.signal, true)).keys });
   }
   return parts;

@@ -83,7 +83,7 @@ function taskOf(action: FleetAction, values: Values, words: readonly string[]): 
   if (action === 'restart') return restartTask(values);
   const [path = ''] = words;
   if (path === '') throw new UsageError(`${action} needs the directory of the backup, behind a member of the cluster: HOST:PORT BACKUP`);
-  if (path === '-') throw new UsageError(`${action} needs a directory, and cannot use a pipe; write ./- for one of that name`);
+  if (path === '-' && action === 'backup') throw new UsageError('backup needs a directory, and cannot use a pipe; write ./- for one of that name');
   const { keep = false, replace = false } = values;
   if (action === 'backup') return { action, path, replaces: replace };
   if (keep && replace) throw new UsageError('--keep and --replace exclude each other');

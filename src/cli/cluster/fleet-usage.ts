@@ -28,6 +28,7 @@ Saves all keys and functions into the directory BACKUP: a snapshot of each prima
   restore: `CLUSTER BACKUP [--keep | --replace]
 
 Loads a backup into an empty cluster with any number of nodes. BACKUP is a directory of "tessera cluster backup", or one RDB file.
+Files may be gzipped, and - is standard input.
 
       --keep           the cluster may have keys; where the backup has the same key or search index, the cluster's stays
       --replace        the cluster may have keys; where the backup has the same key or search index, the backup's replaces it`,

@@ -28,7 +28,6 @@ export function parseOperate(action: OperateRequest['task']['action'], words: re
   const { keep = false, replace = false } = values;
   if (positionals.length > 0) throw new UsageError(`'${positionals[0]}' is one word too many`);
   if (action !== 'restart' && path === '') throw new UsageError(`${action} needs the group and the file: ${action} HOST:PORT FILE`);
-  if (path === '-') throw new UsageError(`${action} needs a file, and cannot use a pipe; write ./- for one of that name`);
   if (keep && replace) throw new UsageError('--keep and --replace exclude each other');
   const tasks = {
     backup: { action: 'backup', path, replaces: replace },

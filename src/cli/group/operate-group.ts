@@ -1,14 +1,15 @@
 /** Runs `tessera group backup`, `restore` and `restart`: makes the plan, shows it, and carries it out. */
 import { existsSync } from 'node:fs';
 import { formatAmount, plural } from '../amounts.ts';
-import { ServerSink } from '../archive/server-sink.ts';
-import { fetchSnapshot } from '../fetch-snapshot.ts';
+import { fetchSnapshot, streamSnapshot } from '../fetch-snapshot.ts';
 import { type Contents, eachKey, readBackup, survey } from '../cluster/backup-files.ts';
 import type { BackupTask, RestoreTask } from '../cluster/fleet-arguments.ts';
 import { type Plan, Report } from '../cluster/report.ts';
 import { interruptible, interruption } from '../interrupt.ts';
 import { figuresOf } from '../cluster/node-figures.ts';
+import { Restorer } from '../move/restorer.ts';
 import { reasonOf } from '../reason.ts';
+import { isStandardOutput } from '../standard-streams.ts';
 import type { Terminal } from '../terminal.ts';
 import { CommandError, failureText } from '../usage.ts';
 import { askGroup } from './ask-group.ts';
@@ -18,7 +19,8 @@ import { planRestart } from './restart-group.ts';
 
 /** Resolves with whether the command has succeeded. */
 export async function operateGroup(request: OperateRequest, terminal: Terminal): Promise<boolean> {
-  const report = new Report(terminal, request.task.action, request, 'group');
+  const isPiped = request.task.action === 'backup' && isStandardOutput(request.task.path);
+  const report = new Report(isPiped ? { ...terminal, say: terminal.complain, paint: (_, text) => text } : terminal, request.task.action, request, 'group');
   try {
     report.succeed(await interruptible(async (signal) => {
       const plan = await makePlan(request, report, signal);
@@ -40,25 +42,28 @@ async function makePlan(request: OperateRequest, report: Report, signal: AbortSi
 }
 
 function planBackup({ path, replaces }: BackupTask, { name, address, access }: Primary, signal: AbortSignal): Plan {
-  if (!replaces && existsSync(path)) throw new CommandError(`${path} is there already: --replace overwrites it once the new backup is complete`);
+  const isPiped = isStandardOutput(path);
+  const [save, place] = isPiped ? [streamSnapshot, 'standard output'] : [fetchSnapshot, path];
+  if (!replaces && !isPiped && existsSync(path)) {
+    throw new CommandError(`${path} is there already: --replace overwrites it once the new backup is complete`);
+  }
   return {
-    steps: [{ step: 'save', node: name, file: path, text: `save a snapshot of ${name} into ${path}` }],
+    steps: [{ step: 'save', node: name, file: path, text: `save a snapshot of ${name} into ${place}` }],
     async run() {
-      const { bytes, sha256 } = await fetchSnapshot({ from: address, access, path, signal }).catch((error: unknown) => {
+      const { bytes, sha256 } = await save({ from: address, access, path, signal }).catch((error: unknown) => {
         throw error instanceof CommandError ? error : new CommandError(`${name}: ${reasonOf(error)}`, { cause: error });
       });
-      return { text: `Saved ${formatAmount(bytes)} into ${path}.`, bytes, sha256 };
+      return { text: `Saved ${formatAmount(bytes)} into ${place}.`, bytes, sha256 };
     },
   };
 }
 
 async function planRestore({ path, existingKeys }: RestoreTask, { address, access }: Primary, report: Report, signal: AbortSignal): Promise<Plan> {
   report.progress(`Checking ${path}`);
-  const { directory, parts } = await readBackup(path);
+  const { directory, parts } = await readBackup(path, signal);
   const contents: Contents[] = [];
   for (const part of parts) contents.push(await survey(directory, part, signal, false));
-  const before = (await askGroup(address, access)).info;
-  const keyCount = figuresOf(before).keys;
+  const keyCount = figuresOf((await askGroup(address, access)).info).keys;
   if (keyCount > 0 && existingKeys === 'refuse') {
     throw new CommandError(`the group has ${plural(keyCount, 'key')}: say with --keep or --replace what becomes of those that the backup has too`);
   }
@@ -66,24 +71,11 @@ async function planRestore({ path, existingKeys }: RestoreTask, { address, acces
   return {
     steps: parts.map(({ file }, at) => ({ step: 'load', file, keys: contents[at]!.keys, text: `load ${plural(contents[at]!.keys, 'key')} of ${file}` })),
     async run() {
-      const sink = await ServerSink.open({ address, access, replaces: existingKeys === 'replace', isDryRun: false });
-      try {
-        // All parts of a cluster's backup have the same indexes.
-        await sink.define(contents.flatMap(({ functions }) => functions), [...contents[0]?.definitions ?? []]);
-        for (const part of parts) {
-          await eachKey(directory, part, (key) => {
-            signal.throwIfAborted();
-            return sink.add(key);
-          });
-        }
-        await sink.flush();
-      } finally {
-        sink.close();
-      }
-      const evicted = Number((await askGroup(address, access)).info.get('evicted_keys')) - Number(before.get('evicted_keys'));
-      if (evicted > 0) throw new CommandError(`the group has evicted ${plural(evicted, 'key')} during the restore: raise its maxmemory, and run it again with --keep or --replace`);
-      const { sent: restored, there: kept } = sink.counts;
-      const expired = contents.reduce((sum, { keys }) => sum + keys, 0) - restored - kept;
+      const target = { name: 'the group', address, access, replaces: existingKeys === 'replace', signal, note: (text: string) => report.note(text) };
+      const { restored, kept, expired } = await Restorer.run(target, async (restorer) => {
+        await restorer.define(contents.flatMap(({ functions }) => functions), contents.flatMap(({ definitions }) => definitions));
+        for (const part of parts) await eachKey(directory, part, (key) => restorer.add(key));
+      });
       const rest = `${kept > 0 ? `; ${kept} were there already` : ''}${expired > 0 ? `; ${expired} have expired` : ''}`;
       return { text: `Restored ${plural(restored, 'key')}${rest}.`, restored, kept, expired };
     },

@@ -1,16 +1,17 @@
-/** Copies what belongs to a whole server: libraries of functions, and the definitions of search indexes. Those of other imports are left alone. */
-import { commandsOfDefinitions } from '../../persistence/rdb/index-definitions.ts';
+/** Copies what belongs to a whole server: libraries of functions, search indexes and dictionaries. Those of other imports are left alone. */
+import { isDeepStrictEqual } from 'node:util';
 import type { RdbFile } from '../../persistence/rdb/rdb-file.ts';
 import { CommandError } from '../usage.ts';
-import { createCommandOf } from './index-info.ts';
+import { askForDictionary, askForIndex } from './index-info.ts';
+import { define, dropIndex, idOf, type Index, indexesOf, RefusedDefinition, writeIndex } from './indexes.ts';
 import { keyText, type Progress } from './progress.ts';
-import { ErrorReply, pairsIn, type Value } from './resp-reader.ts';
+import { pairsIn, type Value } from './resp-reader.ts';
 import type { Node, Side } from './side.ts';
 
-/** What an import has put into the target: the code of libraries, and the commands that made indexes, by their names. */
+/** What an import has put into the target: the code of libraries by their names, and indexes and dictionaries by `idOf`. */
 export interface Copied {
   readonly libraries: Map<string, string>;
-  readonly indexes: Map<string, string>;
+  readonly indexes: Map<string, Index>;
 }
 
 export interface DefinitionsParts {
@@ -19,12 +20,15 @@ export interface DefinitionsParts {
   readonly databases: ReadonlyMap<number, number>;
   /** Whether a library that the target has under the same name is replaced. */
   readonly replaces: boolean;
+  /** The dictionaries to copy without a snapshot, since no command lists them. */
+  readonly dictionaries: readonly string[];
   readonly copied: Copied;
   readonly progress: Progress;
 }
 
 export class Definitions {
   readonly #parts: DefinitionsParts;
+  #hasSetIndexes = false;
 
   constructor(parts: DefinitionsParts) {
     this.#parts = parts;
@@ -38,33 +42,33 @@ export class Definitions {
     else progress.note(`${source.name} does not allow FUNCTION LIST, so its functions are copied only with a snapshot`);
   }
 
-  /** Copies the indexes that the source lists, as FT.INFO describes them. */
+  /** Copies the indexes that the source lists, and the dictionaries that were named. */
   async copyIndexes(): Promise<void> {
-    const { source, progress } = this.#parts;
+    const { source, progress, dictionaries } = this.#parts;
     const node = source.nodes[0]!;
     const listed = await source.tryCall(node, 0, 'FT._LIST') as readonly string[] | undefined ?? [];
-    const infos = await Promise.all(listed.map((name) => source.call(node, 0, 'FT.INFO', name)));
-    if (await this.#setIndexes(infos.map((info) => createCommandOf(info)))) progress.note('indexes are made from FT.INFO, which does not tell their aliases: add those with FT.ALIASADD');
+    const indexes = await Promise.all(listed.map((name) => askForIndex(source, name, (text) => progress.note(text))));
+    const named = await Promise.all(dictionaries.map((name) => askForDictionary(source, name)));
+    for (const { name, additions } of named) if (additions.length === 0) progress.note(`${source.name} has no dictionary ${keyText(name)}`);
+    await this.#setIndexes([...indexes, ...named]);
+    const mayHaveSome = listed.length > 0 || (await source.infoOf(node, 'commandstats')).keys().some((name) => /ft\.dict/i.test(name));
+    if (mayHaveSome && named.length === 0) progress.note('no command lists the dictionaries of FT.DICTADD: if there are any, name them with --dictionary');
   }
 
   async copyFromSnapshot({ functions, definitions, leftOut }: RdbFile): Promise<void> {
     const sources = functions.map((code) => Buffer.from(code).toString('latin1'));
     await this.#setLibraries(new Map(sources.map((code) => [/^#!.*\sname=["']?(\w+)/.exec(code)?.[1] ?? code, code])));
-    const commands = definitions.map((definition) => commandsOfDefinitions([definition], ''));
-    if (await this.#setIndexes(commands.map(([create]) => ['FT.CREATE', ...create!.slice(1)]))) {
-      for (const [, alias, index] of commands.flatMap((each) => each.slice(1))) await this.repeatIndexCommand(['FT.ALIASUPDATE', alias!, index!]);
-    }
+    await this.#setIndexes(indexesOf(definitions));
     for (const name of leftOut.modules) this.#parts.progress.note(`the data of the module ${name} is left out`);
   }
 
   /** Executes a command that changes indexes. */
   async repeatIndexCommand(words: readonly string[]): Promise<void> {
-    const { target, progress } = this.#parts;
+    const { target } = this.#parts;
     if (!this.#takesIndexes()) return;
     // A node passes a client's command on to the rest of its cluster, but not one of a replication stream.
     for (const node of /^_|\._/.test(words[0]!) ? target.nodes : target.nodes.slice(0, 1)) {
-      const [reply] = await target.use(node, 0, (link) => link.ask([words]));
-      if (reply instanceof ErrorReply) progress.note(`${words[0]} ${keyText(words[1] ?? '')} has failed on ${target.name}: ${reply.text}`);
+      await this.#noteRefusal(define(target, words, node));
     }
   }
 
@@ -87,24 +91,32 @@ export class Definitions {
     for (const [name, code] of libraries) copied.set(name, code);
   }
 
-  /** Resolves with whether any index is wanted. */
-  async #setIndexes(creates: readonly (readonly string[])[]): Promise<boolean> {
-    const { indexes } = this.#parts.copied;
-    if (creates.length + indexes.size === 0 || !this.#takesIndexes()) return false;
-    const { target } = this.#parts;
-    const wanted = new Map(creates.map((words) => [words[1]!, JSON.stringify(words)]));
-    for (const [name, made] of indexes) {
-      if (wanted.get(name) === made) continue;
-      // FT.DROPINDEX would delete the documents of a TEMPORARY index.
-      await target.tryCall(target.nodes[0]!, 0, 'FT.DROP', name, 'KEEPDOCS');
-      indexes.delete(name);
+  async #setIndexes(indexes: readonly Index[]): Promise<void> {
+    const { target, progress, copied: { indexes: copied } } = this.#parts;
+    if (indexes.length + copied.size === 0 || !this.#takesIndexes()) return;
+    const wanted = new Map(indexes.map((index) => [idOf(index), index]));
+    for (const [id, made] of copied) {
+      // What an earlier run has made may have been flushed, or changed by its stream.
+      if (this.#hasSetIndexes && isDeepStrictEqual(wanted.get(id), made)) continue;
+      await dropIndex(target, made);
+      copied.delete(id);
     }
-    const present = await target.call(target.nodes[0]!, 0, 'FT._LIST') as readonly string[];
-    for (const words of creates.filter(([, name]) => !(present.includes(name!) && indexes.has(name!)))) {
-      await this.repeatIndexCommand(words);
-      if (!present.includes(words[1]!)) indexes.set(words[1]!, JSON.stringify(words));
+    this.#hasSetIndexes = true;
+    for (const [id, index] of wanted) {
+      if (copied.has(id)) continue;
+      const isWritten = await this.#noteRefusal(writeIndex(target, index, false));
+      if (isWritten === true) copied.set(id, index);
+      else if (isWritten === false) progress.note(`${target.name} has an index ${keyText(index.name)} already, which stays as it is`);
     }
-    return creates.length > 0;
+  }
+
+  /** An index that the target cannot have does not keep the keys from moving. */
+  async #noteRefusal(work: Promise<boolean>): Promise<boolean | undefined> {
+    return await work.catch((error: unknown) => {
+      if (!(error instanceof RefusedDefinition)) throw error;
+      this.#parts.progress.note(error.message);
+      return undefined;
+    });
   }
 
   #takesIndexes(): boolean {

@@ -14,7 +14,7 @@ import { type Node, type Side, StartOver } from './side.ts';
 const unannounced = {
   databases: /^cmdstat_(?:flushall|flushdb|swapdb)$/,
   functions: /^cmdstat_function\|(?:load|delete|flush|restore)$/,
-  indexes: /^cmdstat_ft\.(?:create|alter|drop)/i,
+  indexes: /^cmdstat__?ft\._?(?:create|alter|drop|alias(?!list)|synupdate|dictadd|dictdel)/i,
   streams: /^cmdstat_x(?:ack|nack|claim|autoclaim|readgroup|group|setid)/,
 } as const;
 export type Unannounced = keyof typeof unannounced;

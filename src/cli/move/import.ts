@@ -1,11 +1,11 @@
 /** `tessera import`: makes sure that the target may be written, and does one run after another (copy-run.ts) until one has ended well. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { pairsOf } from '../../health/info-fields.ts';
 import { formatCount, plural } from '../amounts.ts';
 import type { Terminal } from '../terminal.ts';
 import { CommandError } from '../usage.ts';
 import { CopyRun } from './copy-run.ts';
 import { type Copied, Definitions } from './definitions.ts';
+import { Evictions } from './evictions.ts';
 import type { ImportRequest } from './move-arguments.ts';
 import { durationText, Progress } from './progress.ts';
 import { type KeyCounts, keyCountsOf, Side, StartOver, watched } from './side.ts';
@@ -33,7 +33,6 @@ export class Import {
   #isTouched = false;
   #isFollowing = false;
   #isToEnd = false;
-  #evictionsBefore = 0;
 
   constructor(request: ImportRequest, terminal: Terminal) {
     this.#request = request;
@@ -79,20 +78,23 @@ export class Import {
   async #runOnce(source: Side, target: Side): Promise<string | undefined> {
     const [request, progress] = [this.#request, this.#progress];
     const databases = request.databases ?? new Map([...source.databases.size === 0 ? [0] : source.databases.keys()].map((db) => [db, db]));
-    const definitions = new Definitions({ source, target, databases, progress, copied: this.#copied, replaces: request.existingKeys !== 'refuse' });
+    const definitions = new Definitions({
+      source, target, databases, progress, copied: this.#copied, replaces: request.existingKeys !== 'refuse', dictionaries: request.dictionaries,
+    });
     const run = new CopyRun({ request, source, target, databases, definitions, progress });
     const work = async (): Promise<void> => {
       const startMs = performance.now();
       await this.#expectRoom(source, target, databases);
       await run.begin();
       await this.#empty(run, target, databases);
-      this.#evictionsBefore = await evictionsIn(target, databases);
+      const counter = await Evictions.fromNow(target);
       await run.copyAll();
       const copied = `Copied ${plural(run.keyCount, 'key')} in ${durationText(performance.now() - startMs)}, by ${run.way}.`;
       if (request.follows) progress.say(copied);
       const evictions = async (): Promise<number> => {
-        const count = await evictionsIn(target, databases) - this.#evictionsBefore;
-        if (count > 0) progress.note(`${target.name} evicts keys, so it will not have all: raise its limit of memory unless it is a cache`);
+        const count = await counter.countIn([...databases.values()]);
+        if (count > 0 && !request.allowsEviction) throw new CommandError(`${target.name} has evicted ${plural(count, 'key')}`);
+        if (count > 0) progress.note(`${target.name} evicts keys, so it will not have all`);
         return count;
       };
       const ending = request.follows ? await this.#follow(run, source, evictions) : copied;
@@ -210,9 +212,4 @@ function sumOver(counts: ReadonlyMap<number, KeyCounts>, dbs: Iterable<number>, 
 
 function runIdsOf({ nodes }: Side): string {
   return nodes.map(({ info }) => info.get('run_id')).join();
-}
-
-async function evictionsIn(target: Side, databases: ReadonlyMap<number, number>): Promise<number> {
-  const lines = (await target.infos('databases')).flatMap((info) => [...databases.values()].map((db) => info.get(`database_${db}`) ?? ''));
-  return lines.reduce((sum, line) => sum + Number(pairsOf(line).get('evictions') ?? 0), 0);
 }

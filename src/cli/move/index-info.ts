@@ -1,5 +1,7 @@
-/** Turns the reply to FT.INFO back into the FT.CREATE that makes the index. */
+/** Reads indexes and dictionaries from a server that gives no snapshot. The reply to FT.INFO is turned back into FT.CREATE. */
+import type { Index } from './indexes.ts';
 import { pairsIn, type Value } from './resp-reader.ts';
+import type { Side } from './side.ts';
 
 type Words = readonly (string | number)[];
 
@@ -11,8 +13,32 @@ const indexOptions = {
 const valuedOptions = ['WEIGHT', 'PHONETIC', 'SEPARATOR'];
 const flags = ['NOSTEM', 'CASESENSITIVE', 'WITHSUFFIXTRIE', 'INDEXEMPTY', 'INDEXMISSING', 'SORTABLE', 'UNF', 'NOINDEX'];
 const vectorOptions = { data_type: 'TYPE', dim: 'DIM', distance_metric: 'DISTANCE_METRIC', M: 'M', ef_construction: 'EF_CONSTRUCTION' } as const;
+const wordsPerCommand = 1000;
 
-export function createCommandOf(reply: Value): string[] {
+export async function askForIndex(source: Side, name: string, note: (text: string) => void): Promise<Index> {
+  const node = source.nodes[0]!;
+  const create = createCommandOf(await source.call(node, 0, 'FT.INFO', name));
+  const aliases = await source.tryCall(node, 0, 'FT.ALIASLIST', name) as readonly string[] | undefined;
+  if (aliases === undefined) note(`${source.name} does not tell the aliases of its indexes: add those with FT.ALIASADD`);
+  const synonyms = await source.tryCall(node, 0, 'FT.SYNDUMP', name);
+  if (synonyms === undefined) note(`${source.name} does not allow FT.SYNDUMP, so synonyms are left out`);
+  const pairs = [...pairsIn(synonyms)].flatMap(([word, groups]) => (groups as Words).map((group) => ({ group: String(group), word })));
+  const additions = [...Map.groupBy(pairs, ({ group }) => group)]
+    .flatMap(([group, members]) => inCommands(['FT.SYNUPDATE', name, group], members.map(({ word }) => word)));
+  return { name, create, aliases: aliases ?? [], additions };
+}
+
+export async function askForDictionary(source: Side, name: string): Promise<Index> {
+  const words = await source.call(source.nodes[0]!, 0, 'FT.DICTDUMP', name) as readonly string[];
+  return { name, create: [], aliases: [], additions: inCommands(['FT.DICTADD', name], words) };
+}
+
+function inCommands(head: readonly string[], words: readonly string[]): string[][] {
+  const length = Math.ceil(words.length / wordsPerCommand);
+  return Array.from({ length }, (_, i) => [...head, ...words.slice(i * wordsPerCommand, (i + 1) * wordsPerCommand)]);
+}
+
+function createCommandOf(reply: Value): string[] {
   const info = pairsIn(reply);
   const definition = pairsIn(info.get('index_definition'));
   const prefixes = (definition.get('prefixes') as Words | undefined ?? []).filter((prefix) => prefix !== '');

@@ -29,6 +29,8 @@ export const clientName = 'tessera-move';
 export class Link {
   /** Called with each message of a subscription. */
   onMessage: ((message: readonly Value[]) => void) | undefined;
+  /** Whether MOVED and ASK are replies like others. */
+  givesRedirects = false;
   readonly #socket: Socket;
   readonly #waiting: Waiting[] = [];
   #failure: LinkError | undefined;
@@ -107,7 +109,8 @@ export class Link {
   }
 
   #take(value: Value): void {
-    if (value instanceof ErrorReply && passingErrors.test(value.text)) return this.#fail(value.text);
+    const isPassing = value instanceof ErrorReply && passingErrors.test(value.text);
+    if (isPassing && !(this.givesRedirects && redirectOf(value) !== undefined)) return this.#fail(value.text);
     if (this.onMessage !== undefined && Array.isArray(value) && (value[0] === 'message' || value[0] === 'pmessage')) return this.onMessage(value as Value[]);
     const first = this.#waiting[0];
     if (first === undefined || first.replies.push(value) < first.count) return undefined;
@@ -120,6 +123,11 @@ export class Link {
     this.#socket.destroy();
     for (const { reject } of this.#waiting.splice(0)) reject(this.#failure);
   }
+}
+
+/** Returns the address that a MOVED or an ASK names. */
+export function redirectOf(reply: Value): string | undefined {
+  return reply instanceof ErrorReply ? /^(?:MOVED|ASK) \d+ (\S+)$/.exec(reply.text)?.[1] : undefined;
 }
 
 function loginOf({ login }: Access): string[][] {

@@ -4,6 +4,7 @@ import { parseMemorySize } from '../../base/memory-size.ts';
 import { accessOf, type Environment, integer, inWords, portMax } from '../arguments.ts';
 import type { Access, Address } from '../connect.ts';
 import { UsageError } from '../usage.ts';
+import { bytesOf } from './resp-reader.ts';
 
 export type MoveAction = 'check' | 'import' | 'compare';
 
@@ -45,6 +46,8 @@ export interface ImportRequest extends PairRequest {
   readonly existingKeys: 'refuse' | 'merge' | 'flush';
   readonly avoidsPsync: boolean;
   readonly enablesEvents: boolean;
+  readonly allowsEviction: boolean;
+  readonly dictionaries: readonly string[];
 }
 
 export interface CompareRequest extends PairRequest {
@@ -72,7 +75,10 @@ export function parseCheckArguments(args: readonly string[], environment: Enviro
 }
 
 export function parseImportArguments(args: readonly string[], environment: Environment): ImportRequest {
-  const options = { ...pairOptions, follow: flag, 'until-quiet': text, merge: flag, flush: flag, scan: flag, 'enable-events': flag } as const;
+  const options = {
+    ...pairOptions, follow: flag, 'until-quiet': text, merge: flag, flush: flag, scan: flag, 'enable-events': flag, 'allow-eviction': flag,
+    dictionary: { ...text, multiple: true },
+  } as const;
   const { values, positionals } = inWords(() => parseArgs({ args: [...args], allowPositionals: true, options }));
   const { follow, merge, flush, 'until-quiet': quiet, 'enable-events': enablesEvents } = values;
   if (merge && flush) throw new UsageError('--merge and --flush exclude each other');
@@ -80,6 +86,7 @@ export function parseImportArguments(args: readonly string[], environment: Envir
   return {
     ...pairOf(values, positionals, environment), follows: follow, avoidsPsync: values.scan, enablesEvents,
     quietMs: quiet === undefined ? Infinity : 1000 * integer('--until-quiet', quiet, 1, secondsMax),
+    allowsEviction: values['allow-eviction'], dictionaries: (values.dictionary ?? []).map(bytesOf),
     existingKeys: merge ? 'merge' : flush ? 'flush' : 'refuse',
   };
 }

@@ -34,6 +34,8 @@ ${pairOptions}
   --flush            empties the target's databases first. Both replace libraries of functions with the same names
   --scan             does without PSYNC
   --enable-events    sets the source's notify-keyspace-events while it follows without PSYNC
+  --dictionary NAME  a dictionary of FT.DICTADD to copy without PSYNC; may be repeated
+  --allow-eviction   the target is a cache, and may evict keys. Without it that is a failure
 
 ${servers}
 

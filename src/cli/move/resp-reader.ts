@@ -20,7 +20,7 @@ export type Value = string | number | null | ErrorReply | LongString | readonly 
 
 export interface Sink {
   readonly take: (piece: Buffer) => void;
-  readonly end: () => LongString;
+  readonly end: () => LongString | string;
 }
 
 /** A string is long from this many bytes on. */
@@ -33,6 +33,12 @@ export class ProtocolError extends Error {}
 
 export function droppingSink(byteLength: number): Sink {
   return { take: () => undefined, end: () => ({ byteLength }) };
+}
+
+/** Keeps a long string in memory after all. */
+export function keepingSink(): Sink {
+  let text = '';
+  return { take: (piece) => void (text += piece.toString('latin1')), end: () => text };
 }
 
 export class RespReader {

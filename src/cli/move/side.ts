@@ -4,6 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { keySlot, SLOT_COUNT } from '../../base/crc16.ts';
 import { groupStateOf } from '../../health/group-state.ts';
 import { type Fields, fieldsOf, pairsOf } from '../../health/info-fields.ts';
@@ -11,9 +12,9 @@ import { parseAddress } from '../arguments.ts';
 import { addressText } from '../cluster/cluster-view.ts';
 import { type Access, type Address, memberAccess } from '../connect.ts';
 import { CommandError } from '../usage.ts';
-import { Link, LinkError, Refusal } from './link.ts';
+import { Link, LinkError, redirectOf, Refusal } from './link.ts';
 import type { Endpoint } from './move-arguments.ts';
-import { commandText, type Sink, type Value } from './resp-reader.ts';
+import { commandText, type ErrorReply, type Sink, type Value } from './resp-reader.ts';
 
 /** What has been done so far cannot be built on. The message says why. */
 export class StartOver extends Error {}
@@ -27,6 +28,8 @@ export interface Node {
   readonly slots: readonly (readonly [number, number])[];
 }
 
+export type Route = Omit<Node, 'info'>;
+
 interface Layout {
   readonly kind: 'server' | 'group' | 'cluster';
   readonly nodes: readonly Node[];
@@ -39,6 +42,12 @@ export interface SideOptions {
   readonly patienceMs: number;
   /** Whether another member of a group may take the place of its primary. Cursors and offsets do not outlive that. */
   readonly followsFailover?: boolean;
+  /** Whether `ask` follows slots that move. Otherwise they make a command wait, and then throw StartOver. */
+  readonly followsRedirects?: boolean;
+  /** The nodes to use, in the place of those that the endpoint names. */
+  readonly routes?: readonly Route[];
+  /** Ends the wait for a side that is out of reach. */
+  readonly signal?: AbortSignal;
   readonly openSink?: (byteLength: number) => Sink;
   readonly onBreak?: (text: string) => void;
 }
@@ -49,6 +58,7 @@ export interface KeyCounts {
 }
 
 const retryMs = 200;
+const redirectsMax = 5;
 
 export class Side {
   readonly name: string;
@@ -77,7 +87,8 @@ export class Side {
   /** Throws CommandError. */
   static async open(endpoint: Endpoint, options: SideOptions): Promise<Side> {
     try {
-      return new Side(endpoint, options, await layoutAt(endpoint.address, endpoint.access));
+      const { routes } = options;
+      return new Side(endpoint, options, await (routes === undefined ? layoutAt(endpoint.address, endpoint.access) : layoutOf(routes)));
     } catch (error) {
       if (!(error instanceof LinkError || error instanceof Refusal)) throw error;
       throw new CommandError(`cannot use ${endpoint.name}: ${adviceOn(error.message, endpoint)}`, { cause: error });
@@ -88,6 +99,11 @@ export class Side {
   async reopen(): Promise<Side> {
     this.close();
     return new Side(this.#endpoint, this.#options, await this.#patiently(() => this.#layout(), () => Promise.resolve()));
+  }
+
+  /** The nodes, and the others to which redirects have led. */
+  get usedNodes(): Node[] {
+    return [...this.#links.keys()];
   }
 
   /** The INFO of the first node. */
@@ -159,6 +175,21 @@ export class Side {
     return this.use(node, db, (link) => link.tryCall(...words));
   }
 
+  /** Resolves with the reply, which may be an error. */
+  async ask(node: Node, db: number, words: readonly string[]): Promise<Value> {
+    const [reply] = await this.use(node, db, (link) => link.ask([words]));
+    return await this.redirected(words, reply!);
+  }
+
+  /** Resolves with a command's reply as it is, or with that of the node to which it redirects. */
+  async redirected(words: readonly string[], reply: Value, count = 0): Promise<Value> {
+    const address = redirectOf(reply);
+    if (address === undefined || count === redirectsMax) return reply;
+    const commands = (reply as ErrorReply).text.startsWith('ASK') ? [['ASKING'], words] : [words];
+    const replies = await this.use(this.#nodeNamed(address), 0, (link) => link.ask(commands));
+    return await this.redirected(words, replies.at(-1)!, count + 1);
+  }
+
   /** Sends a command with each key to its node. Resolves with the replies in the order of the keys, errors among them. */
   async askEach(db: number, command: string, keys: readonly string[]): Promise<Value[]> {
     const ask = (node: Node, some: readonly string[]): Promise<Value[]> =>
@@ -207,13 +238,25 @@ export class Side {
     for (const links of this.#links.values()) for (const link of links.values()) link.then((open) => open.close(), () => undefined);
   }
 
+  #nodeNamed(name: string): Node {
+    const { address: first, access } = this.#endpoint;
+    // A node that does not know its address is on the host of the one that was asked.
+    const address = parseAddress(name.startsWith(':') && 'host' in first ? addressText(first.host, Number(name.slice(1))) : name);
+    const known = this.usedNodes.find((node) => isDeepStrictEqual(node.address, address));
+    if (known !== undefined) return known;
+    const node = { address, access: memberAccess(access), info: new Map(), slots: [] };
+    this.#links.set(node, new Map());
+    return node;
+  }
+
   async #link(node: Node, db: number): Promise<Link> {
     const links = this.#links.get(node)!;
     for (;;) {
       if (this.#isClosed) throw new CommandError(`the links to ${this.name} are closed`);
       const known = links.get(db);
       if (known === undefined) {
-        const fresh = Link.open(node.address, node.access, db, this.#options.openSink);
+        const { openSink, followsRedirects = false } = this.#options;
+        const fresh = Link.open(node.address, node.access, db, openSink).then((link) => Object.assign(link, { givesRedirects: followsRedirects }));
         links.set(db, fresh);
         return await fresh;
       }
@@ -233,6 +276,7 @@ export class Side {
       } catch (error) {
         if (error instanceof Refusal) throw new CommandError(`${this.name} says: ${error.message}`, { cause: error });
         if (!(error instanceof LinkError) || (this.#isClosed && error.message === 'closed')) throw error;
+        this.#options.signal?.throwIfAborted();
         if (endMs === undefined) this.#options.onBreak?.(`${this.name}: ${error.message}; trying again`);
         endMs ??= performance.now() + this.#options.patienceMs;
         if (performance.now() > endMs) throw new CommandError(`${this.name} has not served for ${this.#options.patienceMs / 1000} s: ${error.message}`, { cause: error });
@@ -247,6 +291,7 @@ export class Side {
   }
 
   async #layout(): Promise<Layout> {
+    if (this.#options.routes !== undefined) return await layoutOf(this.#options.routes);
     const { address, access } = this.#endpoint;
     let attempt = layoutAt(address, access);
     for (const member of this.#members) attempt = attempt.catch(() => layoutAt(member, memberAccess(access)));
@@ -269,6 +314,11 @@ export function keyCountsOf(infos: readonly Fields[]): Map<number, KeyCounts> {
     if (Number(row.get('keys')) > 0) counts.set(db, { keys: keys + Number(row.get('keys')), expires: expires + Number(row.get('expires')) });
   }
   return counts;
+}
+
+async function layoutOf(routes: readonly Route[]): Promise<Layout> {
+  const nodes = await Promise.all(routes.map(async (route) => ({ ...route, info: (await lookAt(route.address, route.access, false)).info })));
+  return { kind: routes[0]!.slots.length > 0 ? 'cluster' : 'server', nodes, members: [] };
 }
 
 async function layoutAt(address: Address, access: Access): Promise<Layout> {

@@ -12,7 +12,7 @@ import { RdbFile, type RdbKey, type RdbKeyName } from '../../persistence/rdb/rdb
 import { CommandError } from '../usage.ts';
 import type { ReplicaFeed } from './replica-feed.ts';
 import { longBytes } from './resp-reader.ts';
-import type { LongPayload, Spool } from './spool.ts';
+import { inPieces, type LongPayload, type Spool } from './spool.ts';
 import type { PlacedString, TargetWriter } from './target-writer.ts';
 
 export interface LoadParts {
@@ -127,20 +127,17 @@ function send(writer: TargetWriter, db: number, { key, expiresAt, payload, isBle
     if (isBlessed && (expiresAt === 0n || expiresAt > Date.now())) writer.command(db, name, ['BLESS', 'SET', name, 'NO-EVICT']);
   };
   if (long !== undefined) return writer.restoreLong(db, name, String(expiresAt), long).then(bless);
-  writer.command(db, name, ['RESTORE', name, String(expiresAt), payload.toString('latin1'), 'REPLACE', 'ABSTTL']);
+  writer.restore(db, { key, expiresAt, payload }, ['REPLACE']);
   bless();
   return undefined;
 }
 
 function longPayloadOf(spool: Spool, { left }: SpoolWindow, { payload }: RdbKey): LongPayload | undefined {
   if (payload.length < longBytes) return undefined;
+  if (left === undefined) return inPieces(payload);
   return {
     byteLength: payload.length,
     *pieces() {
-      if (left === undefined) {
-        for (let at = 0; at < payload.length; at += longBytes) yield payload.subarray(at, at + longBytes);
-        return;
-      }
       yield payload.subarray(0, left.at);
       yield* spool.pieces(left.from, left.to);
       yield payload.subarray(left.at + left.to - left.from);

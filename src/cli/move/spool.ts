@@ -61,6 +61,15 @@ export class Spool {
   }
 }
 
+export function inPieces(payload: Buffer): LongPayload {
+  return {
+    byteLength: payload.length,
+    *pieces() {
+      for (let at = 0; at < payload.length; at += pieceBytes) yield payload.subarray(at, at + pieceBytes);
+    },
+  };
+}
+
 function unwritable(error: unknown): CommandError {
   return new CommandError(`cannot write a file in ${tmpdir()}: ${reasonOf(error)}. TMPDIR names another directory`, { cause: error });
 }

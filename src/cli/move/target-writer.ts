@@ -7,11 +7,12 @@
 import { copyBytes } from '../../base/copy-bytes.ts';
 import { keySlot } from '../../base/crc16.ts';
 import { writeInteger } from '../../base/decimal.ts';
+import type { RdbKey } from '../../persistence/rdb/rdb-file.ts';
 import { CommandError } from '../usage.ts';
 import type { Link } from './link.ts';
 import type { Pace } from './pace.ts';
 import { keyText } from './progress.ts';
-import { commandText, ErrorReply, RespReader, type Value } from './resp-reader.ts';
+import { commandText, ErrorReply, keepingSink, RespReader, type Value } from './resp-reader.ts';
 import { type Node, type Side, watched } from './side.ts';
 import type { LongPayload } from './spool.ts';
 
@@ -49,6 +50,8 @@ const [plainSet, expiringSet] = [Buffer.from('*3\r\n$3\r\nSET\r\n'), Buffer.from
 export class TargetWriter {
   /** Called with a command of whose effect one cannot be sure. */
   onDoubt: ((db: number, words: readonly string[]) => void) | undefined;
+  /** Called with a key that the target has kept, since its RESTORE had no REPLACE. */
+  onBusyKey: ((key: string) => void) | undefined;
   readonly #target: Side;
   readonly #pace: Pace;
   readonly #lanes = new Map<Node, Lane[]>();
@@ -111,6 +114,18 @@ export class TargetWriter {
     this.#added(lane, keyBytes + valueBytes);
   }
 
+  /** Sends a key of an RDB file, with further options of RESTORE. */
+  restore(db: number, { key, expiresAt, payload }: Pick<RdbKey, 'key' | 'expiresAt' | 'payload'>, options: readonly string[]): void {
+    const lane = this.#laneOf(this.#target.nodeOfSlot(keySlot(key, 0, key.length)), db);
+    const into = lane.commands;
+    into.addText(`*${5 + options.length}\r\n$7\r\nRESTORE\r\n`);
+    into.addBulk(key, 0, key.length);
+    into.addWord(String(expiresAt));
+    into.addBulk(payload, 0, payload.length);
+    for (const word of ['ABSTTL', ...options]) into.addWord(word);
+    this.#added(lane, key.length + payload.length);
+  }
+
   /** Sends a value in pieces, which wait in a list under its key until RESTORE joins them. */
   async restoreLong(db: number, key: string, expiresAt: string, payload: LongPayload): Promise<void> {
     await this.drain();
@@ -131,7 +146,7 @@ export class TargetWriter {
     const [reply] = await replies;
     if (!(reply instanceof ErrorReply)) return;
     await link.call('UNLINK', key);
-    throw this.#refusal(key, reply);
+    throw this.refusal(key, reply);
   }
 
   #laneOf(node: Node, db: number): Lane {
@@ -167,7 +182,7 @@ export class TargetWriter {
         const replies = lane.unanswered.map(({ bytes, count }) => watched(link.send(bytes, count)));
         lane.carrier = { link, replies };
         try {
-          while (replies.length > 0) this.#answer(lane, await replies.shift()!);
+          while (replies.length > 0) await this.#answer(lane, await replies.shift()!);
           lane.isRunning = false;
         } finally {
           lane.carrier = undefined;
@@ -179,18 +194,22 @@ export class TargetWriter {
     }
   }
 
-  #answer(lane: Lane, replies: readonly Value[]): void {
+  async #answer(lane: Lane, replies: readonly Value[]): Promise<void> {
     const chunk = lane.unanswered.shift()!;
     if (replies.some(isAmiss)) {
-      for (const [at, words] of commandsIn(chunk).entries()) {
-        const reply = replies[at]!;
-        const isFatal = reply instanceof ErrorReply && (this.onDoubt === undefined || words[0] === 'RESTORE' || /^(?:OOM|NOPERM|MISCONF) /.test(reply.text));
-        if (isFatal) throw this.#refusal(words[1]!, reply);
-        if (isAmiss(reply)) this.onDoubt?.(lane.db, words);
-      }
+      await Promise.all(commandsIn(chunk).flatMap((words, at) => (isAmiss(replies[at]!) ? [this.#settle(lane.db, words, replies[at]!)] : [])));
     }
     this.#unansweredBytes -= chunk.bytes.length;
     this.#change.resolve();
+  }
+
+  async #settle(db: number, words: readonly string[], firstReply: Value): Promise<void> {
+    const reply = await this.#target.redirected(words, firstReply);
+    if (reply instanceof ErrorReply) {
+      if (this.onBusyKey !== undefined && reply.text.startsWith('BUSYKEY')) return this.onBusyKey(words[1]!);
+      if (this.onDoubt === undefined || words[0] === 'RESTORE' || /^(?:OOM|NOPERM|MISCONF) /.test(reply.text)) throw this.refusal(words[1]!, reply);
+    }
+    return isAmiss(reply) ? this.onDoubt?.(db, words) : undefined;
   }
 
   async #untilUnanswered(bytesMax: number): Promise<void> {
@@ -201,7 +220,7 @@ export class TargetWriter {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  #refusal(key: string, { text }: ErrorReply): CommandError {
+  refusal(key: string, { text }: ErrorReply): CommandError {
     const advice = text.startsWith('OOM') ? ' Raise its maxmemory or database-maxmemory.' : /payload|data format/i.test(text) ? '. "tessera check" tells which types it lacks.' : '';
     return new CommandError(`${this.#target.name} did not take the key ${keyText(key)}: ${text}${advice}`);
   }
@@ -223,6 +242,10 @@ class Commands {
     this.length += this.#bytes.write(text, this.length, 'latin1');
   }
 
+  addWord(word: string): void {
+    this.addPart(`$${word.length}\r\n${word}\r\n`);
+  }
+
   addBulk(source: Uint8Array, at: number, length: number): void {
     this.#reserve(length);
     this.#bytes[this.length] = dollar;
@@ -242,6 +265,7 @@ class Commands {
   take(): Chunk {
     const chunk = { bytes: Buffer.from(this.#bytes.subarray(0, this.length)), count: this.count };
     this.length = this.count = 0;
+    if (this.#bytes.length > unansweredBytesMax) this.#bytes = Buffer.allocUnsafe(2 * chunkBytes);
     return chunk;
   }
 
@@ -263,6 +287,6 @@ function isAmiss(reply: Value): boolean {
 
 function commandsIn({ bytes }: Chunk): string[][] {
   const commands: string[][] = [];
-  new RespReader((words) => commands.push(words as string[])).push(bytes);
+  new RespReader((words) => commands.push(words as string[]), keepingSink).push(bytes);
   return commands;
 }
