@@ -2,8 +2,11 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { slotOfKey } from '../../src/base/slot-of-key.ts';
+import { parseAddress } from '../../src/cli/arguments.ts';
+import { Restorer } from '../../src/cli/move/restorer.ts';
 import { countSlots } from '../../src/cli/slot-ranges.ts';
 import { runProgram, tessera } from '../support/cluster-command.ts';
 import { commandsOf, samples } from '../families/samples.ts';
@@ -64,6 +67,33 @@ describe('tessera backup', () => {
     expect(await succeeds('restore', [a.name, join(dir, 'piped.rdb')])).toContain('Restored 1 key.');
     // This output is open for reading only.
     expect(backUp('1< piped.rdb')).toMatchObject({ status: 1, stderr: expect.stringContaining('cannot write the output') });
+  });
+
+  test('is restored from standard input and gzipped, unless it is cut off', async () => {
+    const [node, dir] = [await ownerOf('order'), makeTempDir('backup')];
+    await node.call('SET', 'order', 'paid');
+    await succeeds('backup', [a.name, dir]);
+    const input = gzipSync(readdirSync(dir).map((name) => readFileSync(join(dir, name))).find((bytes) => bytes.includes('paid'))!);
+    execFileSync('gzip', ['-r', dir]);
+    await flush();
+    expect(await succeeds('restore', [a.name, dir])).toContain('Restored 1 key.');
+    await flush();
+    writeFileSync(join(dir, 'cut'), input.subarray(0, -4));
+    expect(await refusal('restore', [a.name, join(dir, 'cut')])).toContain('gzip data is damaged');
+    expect(execFileSync('sh', [launcher, 'cluster', 'restore', a.name, '-'], { input, encoding: 'utf8' })).toContain('Restored 1 key.');
+    expect(await node.call('GET', 'order')).toBe('paid');
+  });
+
+  test('a restore follows redirects', async () => {
+    const owner = await ownerOf('order');
+    const route = { address: parseAddress((owner === a ? b : a).name), access: {}, slots: [] };
+    const payload = await clientOf(a).set('order', 'paid').then(() => clientOf(a).dumpBuffer('order'));
+    const key = { db: 0, key: Buffer.from('order'), payload, expiresAt: 0n, isBlessed: false, idleSeconds: undefined, frequency: undefined };
+    const target = { ...route, name: 'the cluster', routes: [route], replaces: false, signal: new AbortController().signal, note: () => undefined };
+    expect(await Restorer.run(target, async (restorer) => await restorer.add(key))).toMatchObject({ restored: 0, kept: 1 });
+    await flush();
+    await Restorer.run(target, async (restorer) => await restorer.add(key));
+    expect([await owner.call('GET', 'order'), await (owner === a ? b : a).call('INFO', 'errorstats')]).toEqual(['paid', expect.stringContaining('MOVED')]);
   });
 
   test('does not replace a named pipe with a file', async () => {

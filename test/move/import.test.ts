@@ -197,7 +197,7 @@ describe.runIf(isLong)('what must not pass as a success', () => {
   });
 
   test('keys that the target has evicted or lost are told of', async () => {
-    const { output } = await runProgram(['import', urlOf(source, '/0'), urlOf(target, '/2'), '--follow', '--until-quiet', '2']);
+    const { output } = await runProgram(['import', urlOf(source, '/0'), urlOf(target, '/2'), '--follow', '--until-quiet', '2', '--allow-eviction']);
     expect(output).toMatch(/evicts keys[^]*clients can switch[^]*All changes so far were copied\. The target has evicted \d+ keys/);
     const following = new Following([urlOf(source), urlOf(target), '--until-quiet', '4']);
     await following.says(/Copied/);

@@ -68,11 +68,16 @@ export class Following {
     return this.#outcome;
   }
 
+  /** Presses Ctrl-C. */
+  interrupt(): Promise<Outcome> {
+    this.#interrupt();
+    return this.#outcome;
+  }
+
   /** Ends it as Ctrl-C does, once it follows. */
   async end(): Promise<void> {
     await this.says(/(?:Caught up|In sync)(?![^]*again, since)/);
-    this.#interrupt();
-    const { code, output, errors } = await this.#outcome;
+    const { code, output, errors } = await this.interrupt();
     assert.deepEqual({ code, errors }, { code: 0, errors: '' });
     assert.include(output, 'The target has all');
   }

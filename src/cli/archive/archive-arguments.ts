@@ -6,6 +6,7 @@ import { endpointForm, isEndpoint, parseArchiveUrl, urlForms } from '../../confi
 import { suggestion } from '../../config/nearest-name.ts';
 import { accessOf, accessOptions, inWords, parseAddress } from '../arguments.ts';
 import type { Access, Address } from '../connect.ts';
+import { pathForChildren } from '../standard-streams.ts';
 import { UsageError } from '../usage.ts';
 import { parseMoment } from './parse-moment.ts';
 
@@ -53,7 +54,7 @@ Restores the data of one moment from a server's archive-url: s3://BUCKET/PATH or
   --at TIME         2026-12-27T09:14:03Z or as PostgreSQL and date print it, "10 minutes ago", or seconds since 1970;
                     the latest moment by default
   --match PATTERN   only these keys, as in KEYS, and no functions or indexes
-  --output FILE     writes an RDB file
+  --output FILE     writes an RDB file; - is standard output
   --into HOST:PORT  sends the keys to a server, a member of a group, or a cluster of any size
   --replace         overwrites keys, functions and indexes that are there, or the file
   --dry-run         says what would be done, and changes nothing
@@ -98,5 +99,5 @@ function placeOf(values: Readonly<Record<keyof typeof placeOptions, string>>, [u
   if (endpoint !== '' && !isEndpoint(endpoint)) throw new UsageError(`--archive-endpoint is not valid. ${endpointForm}`);
   if (!/^[\w-]*$/.test(region)) throw new UsageError(`'${region}' is no region`);
   if (metadata !== 'yes' && metadata !== 'no') throw new UsageError('--archive-instance-metadata is yes or no');
-  return { url, endpoint, region, keyFile: keyFile && resolve(keyFile), usesInstanceMetadata: metadata === 'yes' };
+  return { url, endpoint, region, keyFile: keyFile && resolve(pathForChildren(keyFile)), usesInstanceMetadata: metadata === 'yes' };
 }

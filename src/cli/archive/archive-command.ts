@@ -8,6 +8,7 @@ import type { Vault } from '../../archive/vault.ts';
 import { randomHexId } from '../../base/random-hex.ts';
 import { interruptible, interruption } from '../interrupt.ts';
 import { reasonOf } from '../reason.ts';
+import { isStandardOutput } from '../standard-streams.ts';
 import { processTerminal } from '../terminal.ts';
 import { CommandError, UsageError } from '../usage.ts';
 import { archiveUsage, parseArchiveArguments, parseRestoreArguments, type Place, restoreUsage } from './archive-arguments.ts';
@@ -21,18 +22,19 @@ export async function runArchiveCommand([name, ...argv]: readonly string[]): Pro
   const { say, complain } = processTerminal();
   try {
     if (argv[0] === 'help' || argv.some((word) => word === '-h' || word === '--help')) say(name === 'restore' ? restoreUsage : archiveUsage);
-    else await (name === 'restore' ? runRestore(argv, say) : runAction(argv, say));
+    else await (name === 'restore' ? runRestore(argv, say, complain) : runAction(argv, say));
   } catch (error) {
     process.exitCode = error instanceof UsageError ? 2 : 1;
     complain(`tessera ${name}: ${reasonOf(error)}${error instanceof UsageError ? `\n"tessera ${name} --help" tells how.` : ''}`);
   }
 }
 
-async function runRestore(argv: readonly string[], say: Say): Promise<void> {
+async function runRestore(argv: readonly string[], say: Say, complain: Say): Promise<void> {
   const request = parseRestoreArguments(argv, process.env, Date.now());
   const { lines } = await open(request.place);
   const consequence = 'path' in request.to ? `${request.to.path} is as it was` : 'the keys sent so far stay';
-  await interruptible((signal) => restore(request, lines, signal, say), interruption(consequence));
+  const tell = 'path' in request.to && isStandardOutput(request.to.path) ? complain : say;
+  await interruptible((signal) => restore(request, lines, signal, tell), interruption(consequence));
 }
 
 async function runAction(argv: readonly string[], say: Say): Promise<void> {

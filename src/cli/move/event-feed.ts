@@ -3,6 +3,7 @@
  * tell it without any setting, but not in which database. Neither is stored, so a broken link loses some.
  *
  * Neither tells of FLUSHDB, SWAPDB, functions, indexes, or what consumers of streams do. The command statistics show that those have happened.
+ * Events may also stop, or never come for some kinds of writes. The setting, the statistics and the count of changes give reasons to doubt them.
  */
 import { type Fields, pairsOf } from '../../health/info-fields.ts';
 import { CommandError } from '../usage.ts';
@@ -15,10 +16,23 @@ const unannounced = {
   databases: /^cmdstat_(?:flushall|flushdb|swapdb)$/,
   functions: /^cmdstat_function\|(?:load|delete|flush|restore)$/,
   indexes: /^cmdstat__?ft\._?(?:create|alter|drop|alias(?!list)|synupdate|dictadd|dictdel)/i,
-  streams: /^cmdstat_x(?:ack|nack|claim|autoclaim|readgroup|group|setid)/,
+  streams: /^cmdstat_x(?:ack|nack|claim|autoclaim|readgroup|group|setid|cfgset)/,
 } as const;
 export type Unannounced = keyof typeof unannounced;
 
+export interface Heard {
+  readonly unannounced: readonly Unannounced[];
+  /** Why changes may have gone untold. */
+  readonly doubt: string | undefined;
+  /** Whether the node has counted changes, and told of none. */
+  readonly isDeaf: boolean;
+}
+
+/** Modules need not send events. Those for JSON and for indexes are covered. */
+const ofModules = /^cmdstat_(?:(?!json\.|_?ft\.|search\.)\w+\.|ft\.sug|v(?:add|rem|setattr)$)/i;
+/** Redis 6 counts all of CONFIG as one. */
+const ofSettings = /^cmdstat_config(?:\|set|\|resetstat)?$/;
+const changeCounter = 'rdb_changes_since_last_save';
 const setting = 'notify-keyspace-events';
 /** So many looks in a row may find that data has changed before the first event has to be there. */
 const unheardLooksMax = 10;
@@ -31,6 +45,8 @@ export class EventFeed {
   eventCount = 0;
   readonly #side: Side;
   readonly #node: Node;
+  readonly #enablesEvents: boolean;
+  readonly #onChange: (db: number | undefined, key: string) => void;
   #link: Link | undefined;
   /** The connection whose invalidations are redirected to the link. */
   #tracker: Link | undefined;
@@ -38,21 +54,72 @@ export class EventFeed {
   #formerSetting: string | undefined;
   #info: Fields = new Map();
   #unheardLooks = 0;
+  /** The last three looks, the newest first. The event of a change may come a look before or after the one that counts it. */
+  #looks: { readonly hasChanged: boolean; readonly hasHeard: boolean }[] = [];
+  #countedEvents = 0;
+  /** The setting as it was when the feed was opened. */
+  #classes: string | undefined;
 
-  constructor(side: Side, node: Node) {
+  constructor(side: Side, node: Node, enablesEvents: boolean, onChange: (db: number | undefined, key: string) => void) {
     this.#side = side;
     this.#node = node;
+    this.#enablesEvents = enablesEvents;
+    this.#onChange = onChange;
   }
 
   /** Throws CommandError. */
-  async open(enablesEvents: boolean, onChange: (db: number | undefined, key: string) => void): Promise<void> {
-    const [side, node] = [this.#side, this.#node];
-    const classes = pairsIn(await side.tryCall(node, 0, 'CONFIG', 'GET', setting)).get(setting) as string | undefined;
+  async open(): Promise<void> {
+    await this.#subscribe();
+    this.#info = await this.#statistics();
+  }
+
+  /** Resolves once all changes so far have been told. Throws StartOver or CommandError. */
+  async catchUp(): Promise<Heard> {
+    const [before, now] = [this.#info, this.#info = await this.#statistics()];
+    try {
+      // Invalidations leave at the end of the server's turn, so a first answer may overtake them.
+      for (const link of [this.#tracker ?? this.#link!, this.#link!]) await link.tryCall('PING');
+    } catch (error) {
+      throw error instanceof LinkError ? new StartOver(`the link that brings the changes of ${this.#side.name} broke (${error.message})`) : error;
+    }
+    const hasChanged = mayHaveChanged(before, now);
+    if (this.isUnsure && this.eventCount === 0 && hasChanged && ++this.#unheardLooks === unheardLooksMax) {
+      throw new CommandError(`${this.#side.name} is written to and sends no keyspace events: set its ${setting} to AE, or allow CLIENT TRACKING`);
+    }
+    const wasCalled = (commands: RegExp): boolean => callsOf(now, commands) !== callsOf(before, commands);
+    const kinds = (Object.keys(unannounced) as Unannounced[]).filter((kind) => wasCalled(unannounced[kind]));
+    this.#looks = [{ hasChanged, hasHeard: kinds.length > 0 || this.eventCount > this.#countedEvents }, ...this.#looks.slice(0, 2)];
+    this.#countedEvents = this.eventCount;
+    const isDeaf = this.#looks[1]?.hasChanged === true && !this.#looks.some(({ hasHeard }) => hasHeard);
+    const doubts = {
+      'may have had its keyspace events off': await this.#followSetting(before, now),
+      'has counted changes of which no event has told': isDeaf,
+      'does not tell which keyspace events it sends': this.isUnsure && hasChanged,
+      'does not count its changes or commands': !now.has(changeCounter) || callsOf(now, /^cmdstat_/) === 0,
+      'has executed commands of modules, which may send no events': this.#looks.some((look) => look.hasChanged) && wasCalled(ofModules),
+      'may have loaded other data from its primary': now.get('master_link_status') === 'down' || historyOf(now) !== historyOf(before),
+    };
+    const [doubt] = Object.entries(doubts).find(([, holds]) => holds) ?? [];
+    return { unannounced: kinds, isDeaf, doubt: doubt && `${this.#side.name} ${doubt}` };
+  }
+
+  /** Ends the feed, and puts the setting back. */
+  async close(): Promise<void> {
+    this.#hangUp();
+    if (this.#formerSetting === undefined) return;
+    const link = await Link.open(this.#node.address, this.#node.access, 0);
+    await link.call('CONFIG', 'SET', setting, this.#formerSetting).finally(() => link.close());
+  }
+
+  async #subscribe(): Promise<void> {
+    const [side, node, enablesEvents, onChange] = [this.#side, this.#node, this.#enablesEvents, this.#onChange];
+    const classes = this.#classes = await this.#setting();
     const areOn = classes !== undefined && /A/.test(classes) && /[KE]/.test(classes);
     if (!areOn && enablesEvents) {
       if (classes === undefined) throw new CommandError(`${side.name} does not allow CONFIG, so --enable-events cannot work: leave it out`);
       await side.call(node, 0, 'CONFIG', 'SET', setting, `${classes}AE`);
       this.#formerSetting = classes;
+      this.#classes = await this.#setting();
     }
     await side.retrying(async () => {
       this.#hangUp();
@@ -64,31 +131,19 @@ export class EventFeed {
       this.isUnsure = classes === undefined;
       await this.#listen(link, classes === undefined ? '*' : areOn && !classes.includes('E') ? 'space' : 'event', onChange);
     });
-    this.#info = await this.#statistics();
   }
 
-  /** Resolves once all changes so far have been told, with what has changed unannounced. Throws StartOver or CommandError. */
-  async catchUp(): Promise<Unannounced[]> {
-    const [before, now] = [this.#info, this.#info = await this.#statistics()];
-    try {
-      // Invalidations leave at the end of the server's turn, so a first answer may overtake them.
-      for (const link of [this.#tracker ?? this.#link!, this.#link!]) await link.tryCall('PING');
-    } catch (error) {
-      throw error instanceof LinkError ? new StartOver(`the link that brings the changes of ${this.#side.name} broke (${error.message})`) : error;
-    }
-    const hasChanged = Number(now.get('rdb_changes_since_last_save')) > Number(before.get('rdb_changes_since_last_save'));
-    if (this.isUnsure && this.eventCount === 0 && hasChanged && ++this.#unheardLooks === unheardLooksMax) {
-      throw new CommandError(`${this.#side.name} is written to and sends no keyspace events: set its ${setting} to AE, or allow CLIENT TRACKING`);
-    }
-    return (Object.keys(unannounced) as Unannounced[]).filter((kind) => callsOf(now, kind) !== callsOf(before, kind));
+  /** Subscribes anew if the setting is no longer what it was. Resolves with whether it may have been another meanwhile. */
+  async #followSetting(before: Fields, now: Fields): Promise<boolean> {
+    if (this.#tracker !== undefined || this.#classes === undefined) return false;
+    // A provider may change the setting without a command that is counted.
+    if (await this.#setting() !== this.#classes) return await this.#subscribe().then(() => true);
+    const ownCalls = this.#side.majorVersion < 7 && this.#looks.length > 1 ? 1 : 0;
+    return callsOf(now, ofSettings) !== callsOf(before, ofSettings) + ownCalls;
   }
 
-  /** Ends the feed, and puts the setting back. */
-  async close(): Promise<void> {
-    this.#hangUp();
-    if (this.#formerSetting === undefined) return;
-    const link = await Link.open(this.#node.address, this.#node.access, 0);
-    await link.call('CONFIG', 'SET', setting, this.#formerSetting).finally(() => link.close());
+  async #setting(): Promise<string | undefined> {
+    return pairsIn(await this.#side.tryCall(this.#node, 0, 'CONFIG', 'GET', setting)).get(setting) as string | undefined;
   }
 
   #hangUp(): void {
@@ -129,10 +184,22 @@ export class EventFeed {
   }
 
   async #statistics(): Promise<Fields> {
-    return await this.#side.infoOf(this.#node, 'commandstats', 'persistence');
+    return await this.#side.infoOf(this.#node, 'commandstats', 'persistence', 'replication');
   }
 }
 
-function callsOf(info: Fields, kind: Unannounced): number {
-  return [...info].reduce((sum, [name, line]) => sum + (unannounced[kind].test(name) ? Number(pairsOf(line).get('calls')) : 0), 0);
+/** A save takes the changes before it off the count, among which may be some that no look has seen. */
+function mayHaveChanged(before: Fields, now: Fields): boolean {
+  const hasSaved = ['rdb_last_save_time', 'rdb_saves'].some((field) => now.get(field) !== before.get(field));
+  if (!hasSaved || now.get('rdb_bgsave_in_progress') === '1') return now.get(changeCounter) !== before.get(changeCounter);
+  return now.get(changeCounter) !== '0' || before.get('rdb_bgsave_in_progress') !== '1';
+}
+
+/** Returns what changes when a replica links to a primary anew. */
+function historyOf(info: Fields): string {
+  return info.get('role') === 'slave' ? `${info.get('master_replid')} ${callsOf(info, /^cmdstat_(?:replica|slave)of$/)}` : '';
+}
+
+function callsOf(info: Fields, commands: RegExp): number {
+  return [...info].reduce((sum, [name, line]) => sum + (commands.test(name) ? Number(pairsOf(line).get('calls')) : 0), 0);
 }

@@ -5,19 +5,16 @@ import type { Terminal } from '../terminal.ts';
 import { CommandError } from '../usage.ts';
 import { CopyRun } from './copy-run.ts';
 import { type Copied, Definitions } from './definitions.ts';
-import { Evictions } from './evictions.ts';
+import { Following, roundMs } from './following.ts';
+import { KeySets } from './key-sets.ts';
 import type { ImportRequest } from './move-arguments.ts';
 import { durationText, Progress } from './progress.ts';
 import { type KeyCounts, keyCountsOf, Side, StartOver, watched } from './side.ts';
 import { spoolingSink } from './spool.ts';
+import { Upstream } from './upstream.ts';
 
-/** The least time between two rounds of changes. */
-const roundMs = 100;
-/** The target has caught up once a round takes less than this, and clients can switch once no round has found a change for as long. */
-const settledMs = 1000;
 /** The pause before another run. */
 const againMs = 1000;
-const statusMs = 5000;
 /** A source that restarts with a smaller share of the keys that were copied has lost its data. */
 const keptShareMin = 0.9;
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
@@ -87,18 +84,13 @@ export class Import {
       await this.#expectRoom(source, target, databases);
       await run.begin();
       await this.#empty(run, target, databases);
-      const counter = await Evictions.fromNow(target);
       await run.copyAll();
       const copied = `Copied ${plural(run.keyCount, 'key')} in ${durationText(performance.now() - startMs)}, by ${run.way}.`;
       if (request.follows) progress.say(copied);
-      const evictions = async (): Promise<number> => {
-        const count = await counter.countIn([...databases.values()]);
-        if (count > 0 && !request.allowsEviction) throw new CommandError(`${target.name} has evicted ${plural(count, 'key')}`);
-        if (count > 0) progress.note(`${target.name} evicts keys, so it will not have all`);
-        return count;
-      };
-      const ending = request.follows ? await this.#follow(run, source, evictions) : copied;
-      const evicted = await evictions();
+      else await new Upstream(source).expectLinked();
+      this.#isFollowing = request.follows;
+      const ending = request.follows ? await new Following(run, { request, source, progress }).follow(() => this.#isToEnd) : copied;
+      const evicted = await run.checkEvictions();
       if (evicted > 0) return progress.succeed(`${request.follows ? 'All changes so far were copied.' : copied} The target has evicted ${plural(evicted, 'key')}.`);
       if (request.follows) await refuseLack(run, source, target, databases);
       return progress.succeed(ending);
@@ -138,43 +130,6 @@ export class Import {
     }
   }
 
-  /** Copies changes until it is told to end. Resolves with the last words. */
-  async #follow(run: CopyRun, source: Side, tellOfEvictions: () => Promise<unknown>): Promise<string> {
-    const progress = this.#progress;
-    // The target has all that the source had at `copiedMs`.
-    let [copiedMs, changedMs, changes, told] = [performance.now(), performance.now(), 0, ''];
-    let isEnding = false;
-    const timer = setInterval(() => {
-      const lagMs = performance.now() - copiedMs;
-      if (told !== 'quiet' || lagMs > statusMs) progress.say(`  Lag ${durationText(lagMs)}, ${formatCount(changes * 1000 / statusMs)} changes a second, ${run.backlog} waiting`);
-      changes = 0;
-    }, statusMs);
-    this.#isFollowing = true;
-    try {
-      for (; ; await sleep(Math.max(0, copiedMs + roundMs - performance.now()))) {
-        // One more round follows the first after Ctrl-C, since a server with several threads may tell of a write after it has answered that.
-        const [startMs, isLast] = [performance.now(), isEnding];
-        isEnding = this.#isToEnd;
-        const count = await run.catchUp();
-        [copiedMs, changes] = [startMs, changes + count];
-        if (count > 0) changedMs = performance.now();
-        const quietMs = startMs - changedMs;
-        if (isLast || quietMs >= this.#request.quietMs) {
-          return quietMs >= settledMs ? `The target has all of ${source.name}, which has not changed for ${durationText(quietMs)}.`
-            : `The target has all that ${source.name} had just now. It was still changing: what is written there from now on is not copied.`;
-        }
-        const state = quietMs >= settledMs ? 'quiet' : performance.now() - startMs < settledMs && count > 0 ? 'near' : told;
-        if (state === told) continue;
-        told = state;
-        await tellOfEvictions();
-        progress.say(state === 'quiet' ? `In sync, and ${source.name} is not changing: clients can switch. End this with Ctrl-C first.`
-          : `Caught up, and ${source.name} is still changing. To switch, stop the clients that write to it.`);
-      }
-    } finally {
-      clearInterval(timer);
-    }
-  }
-
   #interrupt(): void {
     const state = this.#isFollowing ? 'may lack the last changes, which "tessera compare" tells'
       : this.#isTouched ? 'has only a part of the data, and --flush begins anew' : 'is as it was';
@@ -199,7 +154,8 @@ async function refuseLack(run: CopyRun, source: Side, target: Side, databases: R
   if (lacking <= 0) return;
   // A server with several threads may tell of a write after it has counted it.
   await sleep(roundMs);
-  if (await run.catchUp() === 0) throw new CommandError(`${target.name} lacks ${plural(lacking, 'key')} that it was given: --flush begins anew`);
+  if (await run.catchUp(new KeySets()) > 0) return;
+  throw new CommandError(`${target.name} lacks ${plural(lacking, 'key')} that it was given: --flush begins anew`);
 }
 
 async function lastingKeysIn(side: Side, dbs: Iterable<number>): Promise<number> {

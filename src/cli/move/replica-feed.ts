@@ -13,6 +13,7 @@ import { type Node, type Side, StartOver } from './side.ts';
 import { Spool } from './spool.ts';
 
 const acknowledgeMs = 1000;
+const movedBytesMax = 2 ** 23;
 /** Valkey gives its newer types only to replicas that name a version which has them. */
 const valkeyVersion = '9.2.0';
 
@@ -66,7 +67,7 @@ export class ReplicaFeed {
     }
   }
 
-  /** Yields the commands up to an offset, and some behind it. Throws StartOver or CommandError. */
+  /** Yields the commands up to an offset. Throws StartOver or CommandError. */
   async *commandsUpTo(offset: number): AsyncGenerator<readonly (readonly Value[])[]> {
     while (this.#failure !== undefined || this.#offset - this.waitingBytes < offset) {
       if (this.#failure !== undefined) throw this.#failure;
@@ -74,12 +75,10 @@ export class ReplicaFeed {
         await this.#arrival.promise;
         continue;
       }
-      const piece = this.#stream.read(this.#readBytes, this.#stream.sizeBytes);
+      const wantedBytes = offset - (this.#offset - this.waitingBytes);
+      const piece = this.#stream.read(this.#readBytes, this.#readBytes + Math.min(wantedBytes, this.waitingBytes));
       this.#readBytes += piece.length;
-      if (this.waitingBytes === 0) {
-        this.#stream.clear();
-        this.#readBytes = 0;
-      }
+      this.#dropRead();
       this.#reader.push(piece);
       yield this.#commands.splice(0) as Value[][];
     }
@@ -91,6 +90,15 @@ export class ReplicaFeed {
     this.#source?.close();
     this.snapshot.close();
     this.#stream.close();
+  }
+
+  /** Empties the file of what has been read, once little else is in it. */
+  #dropRead(): void {
+    if (this.waitingBytes > Math.min(this.#readBytes, movedBytesMax)) return;
+    const rest = [...this.#stream.pieces(this.#readBytes, this.#stream.sizeBytes)];
+    this.#stream.clear();
+    this.#readBytes = 0;
+    for (const piece of rest) this.#stream.append(piece);
   }
 
   async #receive(follows: boolean): Promise<void> {

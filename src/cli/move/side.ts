@@ -101,6 +101,11 @@ export class Side {
     return new Side(this.#endpoint, this.#options, await this.#patiently(() => this.#layout(), () => Promise.resolve()));
   }
 
+  /** Returns the same side with links of its own, whose long strings go to other sinks. */
+  withSink(openSink: (byteLength: number) => Sink): Side {
+    return new Side(this.#endpoint, { ...this.#options, openSink }, { kind: this.kind, nodes: this.nodes, members: this.#members });
+  }
+
   /** The nodes, and the others to which redirects have led. */
   get usedNodes(): Node[] {
     return [...this.#links.keys()];

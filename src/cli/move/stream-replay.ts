@@ -2,6 +2,7 @@
  * Repeats the commands of a source's replication stream on the target. The target is no replica: it expires keys by its own clock, and may
  * have other databases and slots. So a command is repeated only if its effect depends on nothing but a key that is known to be equal. For
  * all others the keys are copied again (key-copier.ts). Among them are those that extend a key's life, which may be over on the target.
+ * Any other command may come too late for its key as well, so the keys of repeated commands are compared in the end (verifier.ts).
  */
 import { CommandError } from '../usage.ts';
 import type { Definitions } from './definitions.ts';
@@ -9,6 +10,7 @@ import type { KeyCopier } from './key-copier.ts';
 import type { Value } from './resp-reader.ts';
 import { type Side, StartOver } from './side.ts';
 import type { TargetWriter } from './target-writer.ts';
+import type { Verifier } from './verifier.ts';
 
 export interface ReplayParts {
   readonly source: Side;
@@ -16,6 +18,7 @@ export interface ReplayParts {
   readonly databases: ReadonlyMap<number, number>;
   readonly writer: TargetWriter;
   readonly copier: KeyCopier;
+  readonly verifier: Verifier;
   readonly definitions: Definitions;
 }
 
@@ -34,6 +37,8 @@ const overSeveralKeys = names('del unlink mset lmove rpoplpush');
 export class StreamReplay {
   /** The commands so far that have changed what is imported. */
   changeCount = 0;
+  /** While this is set no command is repeated, so that there is nothing to verify. */
+  copiesOnly = false;
   readonly #parts: ReplayParts;
   readonly #rows = new Map<string, CommandRow>();
   readonly #doubts: [db: number, words: readonly string[]][] = [];
@@ -72,15 +77,19 @@ export class StreamReplay {
   }
 
   #repeatOnKeys(name: string, words: readonly string[], db: number, keys: readonly string[]): void {
-    const { databases, writer, copier } = this.#parts;
+    const { databases, writer, copier, verifier } = this.#parts;
     this.changeCount++;
-    if (this.#isRepeatable(name, words, keys) && !keys.some((key) => copier.isOutOfStep(db, key))) writer.command(databases.get(db)!, keys[0]!, words);
-    else for (const key of keys) copier.noteChange(db, key);
+    if (this.#isRepeatable(name, words, keys) && !keys.some((key) => copier.isOutOfStep(db, key))) {
+      writer.command(databases.get(db)!, keys[0]!, words);
+      for (const key of keys) verifier.noteChange(db, key);
+    } else {
+      for (const key of keys) if (!copier.isAhead(db, key)) copier.noteChange(db, key);
+    }
   }
 
   #isRepeatable(name: string, words: readonly Value[], keys: readonly string[]): boolean {
     const { source, target } = this.#parts;
-    if (ofLifetimes.has(name) || alwaysCopied.has(name) || words.some((word) => typeof word !== 'string')) return false;
+    if (this.copiesOnly || ofLifetimes.has(name) || alwaysCopied.has(name) || words.some((word) => typeof word !== 'string')) return false;
     if (source.majorVersion < 7 && (relativeInRedis6.has(name) || (name === 'set' && words.length > 3))) return false;
     // A key that leaves a node of a cluster may have come to another.
     if (source.kind === 'cluster' && (name === 'del' || name === 'unlink')) return false;

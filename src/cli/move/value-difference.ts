@@ -2,12 +2,14 @@
 import { createHash } from 'node:crypto';
 import { moduleItemsOf } from '../../persistence/rdb/payload-facts.ts';
 import { keyText } from './progress.ts';
-import { ErrorReply, type LongString, pairsIn, type Sink, type Value } from './resp-reader.ts';
+import { ErrorReply, longBytes, type LongString, pairsIn, type Sink, type Value } from './resp-reader.ts';
 
 /** A key on both servers. */
 export interface KeyPair {
   /** Sends a command to the source (0) or the target (1). The key is put behind the command's name. */
   ask(side: 0 | 1, words: readonly string[]): Promise<Value>;
+  /** Does the same, but long strings come as they are, and not as digests. */
+  askWhole(side: 0 | 1, words: readonly string[]): Promise<Value>;
   /** Whether two expiry times in milliseconds, or -1 for none, count as equal. */
   isNear(first: number, second: number): boolean;
 }
@@ -22,6 +24,9 @@ interface Digest extends LongString {
 const page = 500;
 const footerBytes = 10;
 const shownBytesMax = 40;
+/** What XINFO STREAM and TS.INFO tell beside the data. */
+const streamFacts = ['max-deleted-entry-id', 'entries-added', 'idmp-duration', 'idmp-maxsize'];
+const seriesFacts = ['chunkSize', 'chunkType', 'duplicatePolicy', 'sourceKey', 'ignoreMaxTimeDiff', 'ignoreMaxValDiff'];
 
 /** Has the digest of a long string stand in its place. */
 export function digestingSink(byteLength: number): Sink {
@@ -45,7 +50,7 @@ const comparisons: Readonly<Record<string, Comparison>> = {
   set: compareSets,
   hash: compareHashes,
   stream: compareStreams,
-  'ReJSON-RL': async (key) => unlike('the document is', (await both(key, 'JSON.GET')).map(withSortedMembers)),
+  'ReJSON-RL': async (key) => unlike('the document is', await essencesOf(key, 'JSON.GET', withSortedMembers)),
   'TSDB-TYPE': compareSeries,
   'TDIS-TYPE': compareDigests,
   vectorset: compareVectorSets,
@@ -58,8 +63,18 @@ export function differenceOf(type: string, key: KeyPair): Promise<string | undef
 
 /** Sketches and the like have no command that tells all of them. Their payloads have one form, but for the compression of strings. */
 async function comparePayloads(key: KeyPair): Promise<string | undefined> {
-  const [first, second] = (await both(key, 'DUMP')).map((payload) => (typeof payload === 'string' ? moduleItemsOf(Buffer.from(payload, 'latin1')) : payload));
+  const [first, second] = await essencesOf(key, 'DUMP', (payload) => moduleItemsOf(Buffer.from(payload, 'latin1')));
   return areEqual(first, second) ? undefined : 'the contents differ';
+}
+
+/** Resolves with what counts of two strings that may differ in form. Long ones are read whole only if their digests differ. */
+async function essencesOf(key: KeyPair, command: string, essence: (text: string) => string): Promise<Value[]> {
+  const replies = await both(key, command);
+  if (areEqual(replies[0], replies[1])) return replies;
+  return await Promise.all(([0, 1] as const).map(async (side) => {
+    const reply = isDigest(replies[side]!) ? await key.askWhole(side, [command]) : replies[side]!;
+    return typeof reply === 'string' ? digested(essence(reply)) : reply;
+  }));
 }
 
 async function byRank(key: KeyPair, lengthCommand: string, noun: string, read: (side: 0 | 1, from: string, to: string) => Promise<readonly Value[]>): Promise<string | undefined> {
@@ -78,7 +93,7 @@ async function compareSets(key: KeyPair): Promise<string | undefined> {
   if (sizes[0] !== sizes[1]) return unlike('the number of members is', sizes);
   for await (const members of scanned(key, 'SSCAN')) {
     const found = await Promise.all(members.map((member) => key.ask(1, ['SISMEMBER', wordOf(member)])));
-    const at = found.findIndex((isThere, i) => isThere !== 1 && typeof members[i] === 'string');
+    const at = found.findIndex((isThere) => isThere !== 1);
     const difference = at >= 0 ? `the target lacks the member ${shown(members[at]!)}` : await compareTimes(key, 'SPEXPIRETIME', 'MEMBERS', members.map(wordOf));
     if (difference !== undefined) return difference;
   }
@@ -91,7 +106,7 @@ async function compareHashes(key: KeyPair): Promise<string | undefined> {
   for await (const pairs of scanned(key, 'HSCAN')) {
     const fields = pairs.filter((_, at) => at % 2 === 0).map(wordOf);
     const values = listOf(await key.ask(1, ['HMGET', ...fields]));
-    const at = fields.findIndex((_, i) => !areEqual(pairs[2 * i + 1], values[i]));
+    const at = fields.findIndex((_, i) => !areEqual(digested(pairs[2 * i + 1]!), values[i]));
     const difference = at >= 0 ? unlike(`the field ${shown(fields[at]!)} is`, [pairs[2 * at + 1]!, values[at] ?? null]) : await compareTimes(key, 'HPEXPIRETIME', 'FIELDS', fields);
     if (difference !== undefined) return difference;
   }
@@ -111,11 +126,25 @@ async function compareStreams(key: KeyPair): Promise<string | undefined> {
   let difference = unlike('the length is', infos.map((info) => info.get('length')!)) ?? unlike('the last id is', infos.map((info) => info.get('last-generated-id')!))
     ?? await byId(key, 'an entry is', (from) => ['XRANGE', from, '+', 'COUNT', String(page)], (entry) => entry)
     ?? unlike('the groups and their last ids are', groups.map((each) => each.map((group) => [group.get('name')!, group.get('last-delivered-id')!])));
-  for (const name of groups[0]!.map((group) => wordOf(group.get('name')!))) {
+  difference ??= unlikeFacts(streamFacts, infos);
+  for (const [at, name] of groups[0]!.map((group) => wordOf(group.get('name')!)).entries()) {
     // How long an entry has been pending differs by the moment of the question.
     difference ??= await byId(key, `a pending entry of ${shown(name)} is`, (from) => ['XPENDING', name, from, '+', String(page)], ([id, consumer, , count]) => [id!, consumer!, count!]);
+    difference ??= unlikeFacts(['entries-read'], groups.map((each) => each[at]!), ` of ${shown(name)}`)
+      ?? unlike(`the consumers of ${shown(name)} are`, (await both(key, 'XINFO', 'CONSUMERS', name)).map(namesIn));
   }
   return difference;
+}
+
+function namesIn(consumers: Value): Value {
+  return listOf(consumers).map((consumer) => pairsIn(consumer).get('name')!);
+}
+
+/** Older servers do not tell all facts, and write numbers with other digits. */
+function unlikeFacts(names: readonly string[], infos: readonly ReadonlyMap<string, Value>[], whose = ''): string | undefined {
+  return names.filter((name) => infos.every((info) => info.has(name)))
+    .map((name) => unlike(`${name}${whose} is`, infos.map((info) => (name === 'ignoreMaxValDiff' ? String(Number(info.get(name))) : info.get(name)!))))
+    .find((difference) => difference !== undefined);
 }
 
 async function byId(key: KeyPair, what: string, command: (from: string) => string[], essence: (entry: readonly Value[]) => Value): Promise<string | undefined> {
@@ -132,7 +161,13 @@ async function byId(key: KeyPair, what: string, command: (from: string) => strin
 async function compareSeries(key: KeyPair): Promise<string | undefined> {
   const infos = (await both(key, 'TS.INFO')).map((reply) => pairsIn(reply));
   return unlike('the labels and the retention are', infos.map((info) => [info.get('labels')!, info.get('retentionTime')!]))
+    ?? unlikeFacts(seriesFacts, infos) ?? unlike('the rules are', infos.map((info) => rulesIn(info.get('rules') ?? null)))
     ?? await byId(key, 'a sample is', (from) => ['TS.RANGE', from, '+', 'COUNT', String(page)], ([time, value]) => [String(time as number), String(Number(value))]);
+}
+
+function rulesIn(reply: Value): Value {
+  const rules = listOf(reply) as readonly (readonly (string | number)[])[];
+  return rules.map(([name, bucket, aggregator, alignment = 0]) => `${name} ${bucket} ${String(aggregator).toLowerCase()} ${alignment}`).toSorted();
 }
 
 /** A t-digest merges its centroids whenever it is read or saved. That leaves its extremes and its mean as they are. */
@@ -145,7 +180,9 @@ async function compareDigests(key: KeyPair): Promise<string | undefined> {
 async function compareVectorSets(key: KeyPair): Promise<string | undefined> {
   const sizes = await both(key, 'VCARD');
   if (sizes[0] !== sizes[1]) return unlike('the number of elements is', sizes);
-  const elements = listOf(await key.ask(1, ['VRANDMEMBER', String(sizes[1] as number)])).map(wordOf);
+  const listing = ['VRANDMEMBER', String(sizes[1] as number)];
+  const listed = listOf(await key.ask(1, listing));
+  const elements = (listed.some(isDigest) ? listOf(await key.askWhole(1, listing)) : listed).map(wordOf);
   for (let from = 0; from < elements.length; from += page) {
     const differences = await Promise.all(elements.slice(from, from + page).map(async (name) => {
       const vectors = (await both(key, 'VEMB', name)).map((vector) => listOf(vector).map((part) => Number(Number(part).toPrecision(5))));
@@ -157,10 +194,13 @@ async function compareVectorSets(key: KeyPair): Promise<string | undefined> {
   return undefined;
 }
 
-/** Yields the source's elements. */
+/** Yields the source's elements. Members and fields are whole, so that they can be looked up. */
 async function* scanned(key: KeyPair, command: string): AsyncGenerator<readonly Value[]> {
   for (let cursor: Value | undefined = '0'; ;) {
-    const reply = listOf(await key.ask(0, [command, wordOf(cursor), 'COUNT', String(page)]));
+    const words: string[] = [command, wordOf(cursor), 'COUNT', String(page)];
+    let reply = listOf(await key.ask(0, words));
+    const hasLongName = listOf(reply[1] ?? null).some((element, at) => isDigest(element) && (command === 'SSCAN' || at % 2 === 0));
+    if (hasLongName) reply = listOf(await key.askWhole(0, words));
     const elements = listOf(reply[1] ?? null);
     if (elements.length > 0) yield elements;
     [cursor] = reply;
@@ -178,14 +218,26 @@ function scored(reply: Value): Value[] {
   return words.flatMap((member, at) => (at % 2 === 0 ? [[member, String(Number(wordOf(words[at + 1]!).replace('inf', 'Infinity')))]] : []));
 }
 
-function withSortedMembers(document: Value): Value {
-  return typeof document === 'string' ? JSON.stringify(JSON.parse(document, inOneForm)) : document;
+function withSortedMembers(document: string): string {
+  return JSON.stringify(JSON.parse(document, inOneForm));
 }
 
 /** Integers keep their digits, since a double does not hold all of them. */
 function inOneForm(_: string, value: unknown, { source = '' }: { source?: string } = {}): unknown {
   if (typeof value === 'number') return Number.isSafeInteger(value) || !/^-?\d+$/.test(source) ? value : `${source}n`;
   return typeof value !== 'object' || value === null || Array.isArray(value) ? value : Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)));
+}
+
+function isDigest(value: Value): boolean {
+  return typeof value === 'object' && value !== null && 'digest' in value;
+}
+
+/** Returns a value as `digestingSink` would have left it. */
+function digested(value: Value): Value {
+  if (typeof value !== 'string' || value.length < longBytes) return value;
+  const sink = digestingSink(value.length);
+  sink.take(Buffer.from(value, 'latin1'));
+  return sink.end();
 }
 
 function listOf(reply: Value): readonly Value[] {

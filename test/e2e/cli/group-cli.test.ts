@@ -1,4 +1,5 @@
 /** `tessera group`, as a person uses it: create, status, failover, stop and start. */
+import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { withClient } from '../../../src/cli/connect.ts';
@@ -8,6 +9,7 @@ import { makeTempDir } from '../../support/temp-dir.ts';
 import { until } from '../../support/until.ts';
 import { newRoot, type Outcome, processesIn, runProgram } from '../../support/cluster-command.ts';
 
+const launcher = new URL('../../../src/launch.sh', import.meta.url).pathname;
 const dir = newRoot();
 const access = { login: { user: undefined, password: 'open sesame' }, silenceMsMax: 0 };
 const group = (...words: string[]): Promise<Outcome> => runProgram(['group', ...words]);
@@ -36,6 +38,8 @@ test('a group is made by one command, fails over, and has its data after a stop 
   expect(await call('SET', 'job', '2')).toBe('OK');
   expect(await group('restore', '--dir', dir, file)).toMatchObject({ code: 1, errors: expect.stringContaining('tessera group restore: the group has 1 key') });
   expect(await group('restore', '--dir', dir, file, '--replace')).toMatchObject({ code: 0, output: expect.stringContaining('Restored 1 key.') });
+  const piped = 'sh "$0" group backup --dir "$1" - | gzip | sh "$0" group restore --dir "$1" - --keep';
+  expect(execFileSync('sh', ['-c', piped, launcher, dir], { encoding: 'utf8', stdio: 'pipe' })).toContain('1 were there already');
 
   const stopMs = performance.now();
   expect(await group('stop', dir)).toMatchObject({ code: 0, errors: '' });
