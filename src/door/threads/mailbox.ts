@@ -8,6 +8,7 @@ import type { MessagePort } from 'node:worker_threads';
 import { copyBytes, copyOf } from '../../base/copy-bytes.ts';
 import type { MemoryRange } from '../../base/system-memory.ts';
 import { Ring } from '../../channel/ring.ts';
+import { wakingLate } from '../../socket/late-wakes.ts';
 
 const ringBytes = 1024 * 1024;
 const pieceBytes = ringBytes / 4;
@@ -55,7 +56,7 @@ export class Mailbox<Out extends object, In extends object> {
     this.#outgoing = new Ring(outgoing, 'producer');
     this.#incoming = new Ring(incoming, 'consumer');
     this.#parts = parts;
-    port.on('message', (envelope: Envelope<In>) => this.#open(envelope));
+    port.on('message', wakingLate((envelope: Envelope<In>) => this.#open(envelope)));
     // Both sides would wait for ever for what did not arrive.
     port.on('messageerror', (error) => { throw error; });
   }

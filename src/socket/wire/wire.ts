@@ -11,6 +11,7 @@ import { makeBell } from '../../base/bell.ts';
 import { type Ffi, linuxFfi, openSocketCalls, type SocketCalls } from '../../base/ffi.ts';
 import { ChunkPool } from '../chunk-pool.ts';
 import type { Addresses } from '../connection.ts';
+import { wakingLate } from '../late-wakes.ts';
 import { Epoll } from './epoll.ts';
 import { unmapAll } from './mapped-memory.ts';
 import { NodeLoop } from './node-loop.ts';
@@ -52,6 +53,7 @@ export class Wire implements ConnectionWire {
   /** Wakes this thread for `onBell`, from any thread (base/bell.ts). */
   readonly bell: number;
   onBell: () => void = () => undefined;
+  readonly #hearBell = wakingLate(() => this.onBell());
   /** The number of turns in which sockets were served. */
   turnCount = 0;
   readonly #piece: Piece = { addressLow: 0, addressHigh: 0, length: 0, isPatient: false };
@@ -224,7 +226,7 @@ export class Wire implements ConnectionWire {
     if (purpose === Purpose.timer) return this.#loop.ring();
     if (purpose === Purpose.bell) {
       if (!hasMore) this.#driver.watch(Purpose.bell, this.bell, true);
-      return this.onBell();
+      return this.#hearBell();
     }
     if (purpose === Purpose.listeners) {
       this.#driver.watch(Purpose.listeners, this.listeners.descriptor, false);
