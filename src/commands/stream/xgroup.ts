@@ -2,7 +2,7 @@
 import { KeyEvent } from '../../effects/key-events.ts';
 import { ValueType } from '../../keyspace/entry.ts';
 import { consumerSeen } from '../../keyspace/streams/consumer-times.ts';
-import { GroupWord, writeLong64 } from '../../keyspace/streams/group-records.ts';
+import { GroupWord, readLong64, writeLong64 } from '../../keyspace/streams/group-records.ts';
 import { HeadWord } from '../../keyspace/streams/stream-head.ts';
 import * as errors from '../../protocol/errors.ts';
 import * as streamErrors from '../../protocol/stream-errors.ts';
@@ -93,6 +93,7 @@ function create(call: Call): void {
   if (call.argc > CREATE_ARGC_MOST) return call.fail(syntaxError(call));
   if (!readGroupId(call, subject.head, readId)) return;
   if (subject.group !== 0) return call.fail(streamErrors.groupBusy);
+  limitEntriesRead(settings, call, subject.head);
   createGroup(call, subject.head, settings);
   call.changes++;
   logCreate(call, subject.head === 0, settings);
@@ -121,6 +122,7 @@ function setId(call: Call): void {
   if (subject === undefined) return;
   if (call.argc > SETID_ARGC_MOST) return call.fail(syntaxError(call));
   if (!readGroupId(call, subject.head, readIdOrEdge)) return;
+  limitEntriesRead(settings, call, subject.head);
   const { i32 } = call.keyspaceOf(KEY_AT).arena;
   id.store(i32, subject.group * 2 + GroupWord.lastId);
   writeLong64(i32, subject.group * 2 + GroupWord.entriesRead, settings.entriesRead);
@@ -171,6 +173,12 @@ function takeEntriesRead(settings: GroupSettings, call: Call, i: number): void {
   // A counter that has overflowed is replayed as it is.
   if (entriesRead < UNKNOWN && call.nowMs !== 0) return call.fail(streamErrors.entriesReadNegative);
   settings.entriesRead = entriesRead;
+}
+
+/** A group cannot have read more entries than were added. Effects are replayed as they are. */
+function limitEntriesRead(settings: GroupSettings, call: Call, head: number): void {
+  const added = head === 0 ? 0n : BigInt.asUintN(64, readLong64(call.keyspaceOf(KEY_AT).arena.i32, head * 2 + HeadWord.entriesAdded));
+  if (settings.entriesRead > added && call.nowMs !== 0) settings.entriesRead = added;
 }
 
 /**
