@@ -1,7 +1,7 @@
 /** Reads secrets from the files that the `…-file` directives name. */
 import { readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { fromBytes } from '../base/text-file.ts';
+import { decodeText } from '../base/text-file.ts';
 import type { ConfigValues } from './options.ts';
 import { systemReason } from './system-reason.ts';
 
@@ -35,7 +35,7 @@ export function readSecret(name: SecretName, path: string): string {
   let content: string | undefined;
   try {
     const facts = statSync(path);
-    if (facts.isFile() && facts.size <= secretBytesMax) content = readFileSync(path, 'latin1');
+    if (facts.isFile() && facts.size <= secretBytesMax) content = decodeText(readFileSync(path)).text;
   } catch (error) {
     if (isOptional && (error as NodeJS.ErrnoException).code === 'ENOENT') return '';
     throw refusal(systemReason(error));
@@ -44,5 +44,5 @@ export function readSecret(name: SecretName, path: string): string {
   const line = content.replace(/[\r\n]+$/, '');
   if (line.includes('\n')) throw refusal('it has more than one line');
   if (line === '' && !isOptional) throw refusal('it is empty');
-  return fromBytes(line);
+  return line;
 }

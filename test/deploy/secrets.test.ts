@@ -1,8 +1,8 @@
 /** Passwords that change in their files while servers run. */
-import { utimesSync, writeFileSync } from 'node:fs';
+import { rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { claimPorts, killMembers, restart, startMember } from '../group/members.ts';
+import { ask, claimPorts, killMembers, restart, startMember, startMembers } from '../group/members.ts';
 import { isLong } from '../support/long-run.ts';
 import { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
@@ -24,6 +24,10 @@ async function writes(server: Server, password: string): Promise<boolean> {
   return replies.join('') === '+OK\r\n+OK\r\n';
 }
 
+async function isClosed(server: Server): Promise<boolean> {
+  return JSON.stringify(await ask(server, 'PING')).includes('NOAUTH');
+}
+
 test('a server takes new passwords from its files, and keeps them when a file is emptied', async () => {
   const [first, second] = [fileWith('old\n'), fileWith('')];
   const server = await startTessera({ shards: 1, config: { 'requirepass-file': first, 'requirepass-second-file': second } });
@@ -37,6 +41,19 @@ test('a server takes new passwords from its files, and keeps them when a file is
   await server.kill();
 });
 
+test('a member with a password is never open, and gives it to a group that has none', async () => {
+  const path = fileWith('sesame');
+  const servers = await startMembers({ shards: '1' });
+  const [primary, replica] = servers;
+  await replica.kill();
+  // Earlier releases have no record of what was applied.
+  rmSync(join(replica.dir, `group-${replica.address.port}.applied`));
+  const ports = servers.map(({ address }) => address.port);
+  const guarded = await startMember(replica.address.port, ports, { 'requirepass-file': path }, { dir: replica.dir, shards: 1 });
+  expect(await isClosed(guarded)).toBe(true);
+  await until('the group has the password', async () => await isClosed(primary) && await writes(guarded, 'sesame'));
+});
+
 test.runIf(isLong)("one member's file changes the group's password, an old file takes nothing back, and one that changed during a stop counts", async () => {
   const ports = await claimPorts(3);
   const files = ports.map(() => fileWith('old'));
@@ -44,7 +61,7 @@ test.runIf(isLong)("one member's file changes the group's password, an old file 
   const allTake = (password: string): Promise<unknown> => until(`all take ${password}`, async () => !(await Promise.all(servers.map((server) => writes(server, password)))).includes(false));
   await allTake('old');
   await servers[2]!.kill();
-  utimesSync(files[2]!, 1, 1);
+  writeFileSync(files[2]!, 'old');
   writeFileSync(files[1]!, 'new');
   await until('the others have it', () => writes(servers[0]!, 'new'));
   servers[2] = await restart(servers[2]!);
@@ -53,6 +70,7 @@ test.runIf(isLong)("one member's file changes the group's password, an old file 
 
   await Promise.all(servers.map((server) => server.kill()));
   for (const file of files) writeFileSync(file, 'newest');
+  for (const file of files) utimesSync(file, 1, 1);
   servers = await Promise.all(servers.map((server) => restart(server)));
   await allTake('newest');
 });

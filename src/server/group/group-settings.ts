@@ -29,10 +29,25 @@ export class GroupSettings {
   applied = '';
   /** The clients that wait for their changes. If one is closed by its own change, it gets the reply first. */
   readonly callers = new Set<Client>();
+  /** Whether the group lets anybody in, so that this member keeps the password of its configuration in force until the group has it. */
+  lacksPassword = false;
   readonly #host: SettingsHost;
+  /** The settings of this member's configuration, while it insists on their password. */
+  #configured: Settings | undefined;
 
   constructor(host: SettingsHost) {
     this.#host = host;
+  }
+
+  /** Keeps the group's settings from opening a member that was started with a password. Called before the first `apply`. */
+  insistOnPassword(): void {
+    const { config, access } = this.#host;
+    if (config.values.requirepass !== '' && access.needsPassword) this.#configured = this.current();
+  }
+
+  /** Called while the settings in force are those of a primary. Once they have a password, commands may take it away again. */
+  confirm(): void {
+    if (!this.lacksPassword) this.#configured = undefined;
   }
 
   /** Returns what is in force here as the settings after `former`, or `former` itself if nothing has changed. */
@@ -48,8 +63,10 @@ export class GroupSettings {
   }
 
   /** Puts the group's settings in force. What this release does not know is left out with a warning. */
-  async apply(settings: Settings | undefined): Promise<void> {
+  async apply(stored: Settings | undefined): Promise<void> {
     const { access, logger } = this.#host;
+    const settings = stored && this.#configured && isOpen(stored) ? withPasswordOf(this.#configured, stored) : stored;
+    this.lacksPassword = settings !== stored;
     const isFirst = this.applied === '';
     if (settings === undefined && isFirst) return;
     access.setMemberKeys([settings?.key, settings?.nextKey, settings?.formerKey].filter((key) => key !== undefined));
@@ -90,6 +107,23 @@ export class GroupSettings {
 export function withNextKey({ nextKey, formerKey, ...rest }: Settings): Settings | undefined {
   if (nextKey !== undefined) return { ...rest, stamp: newStamp(), key: nextKey, formerKey: rest.key };
   return formerKey === undefined ? undefined : { ...rest, stamp: newStamp() };
+}
+
+function isOpen({ directives, users }: Settings): boolean {
+  return directives['requirepass'] === '' && users.flatMap(passwordsOf).includes('default nopass');
+}
+
+function withPasswordOf(own: Settings, settings: Settings): Settings {
+  const hashes = own.users.find(isDefault)!.split(' ').filter((rule) => rule.startsWith('#'));
+  return {
+    ...settings,
+    directives: { ...settings.directives, requirepass: own.directives['requirepass']!, 'requirepass-second': own.directives['requirepass-second']! },
+    users: settings.users.map((line) => (isDefault(line) ? line.replace(' nopass', ['', ...hashes].join(' ')) : line)),
+  };
+}
+
+function isDefault(line: string): boolean {
+  return line.startsWith('user default ');
 }
 
 function newStamp(): string {

@@ -45,13 +45,15 @@ export class SettingsKeeper {
 
   /** Called after each step of the member. */
   look(): void {
+    const { member, settings } = this.#parts;
+    if (this.#isApplied() && (member.role === 'leading' || member.primary !== undefined)) settings.confirm();
     if (this.#isLookPlanned || (this.#isApplied() && this.#dueChange() === undefined)) return;
     this.#isLookPlanned = true;
     this.#changes.use(async () => {
       this.#isLookPlanned = false;
       await this.#apply();
       const change = this.#dueChange();
-      if (change !== undefined) await this.#parts.member.write(change);
+      if (change !== undefined) await member.write(change);
     }).catch(this.#host.onFault);
   }
 

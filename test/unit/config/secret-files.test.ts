@@ -9,6 +9,16 @@ test('a file takes the place of the directive, and a second password may be miss
   expect(config.values).toMatchObject({ requirepass: 'open sesame', 'requirepass-second': '', masterauth: 'open sesame' });
 });
 
+test.each([
+  ['UTF-8', Buffer.from('\uFEFFsésame\r\n')],
+  ['UTF-16LE', Buffer.from('\uFEFFsésame\r\n', 'utf16le')],
+  ['UTF-16BE', Buffer.from('\uFEFFsésame', 'utf16le').swap16()],
+])('a file in %s with a byte order mark reads like a clean one', (_, bytes) => {
+  const path = join(directoryWith({}), 'password');
+  writeFileSync(path, bytes);
+  expect(loadText(`requirepass-file ${path}`).config.values.requirepass).toBe('sésame');
+});
+
 test.each([['empty', 'it is empty'], ['two', 'it has more than one line'], ['absent', 'No such file'], ['.', 'it is no regular file']])('the file %s stops the start', (name, reason) => {
   const path = join(directoryWith({ empty: '\n', two: 'a\nb' }), name);
   expect(messageOf(() => loadText(`requirepass-file ${path}`))).toContain(`requirepass-file ${path} cannot be used: ${reason}`);

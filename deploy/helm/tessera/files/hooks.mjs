@@ -50,9 +50,16 @@ function readShared() {
   }
 }
 
+/** The file may be in UTF-16 or have a byte order mark, as for the server. */
+function password() {
+  const bytes = readFileSync(passwordFile);
+  const encoding = bytes[0] === 0xfe || bytes[0] === 0 ? 'utf-16be' : bytes[0] === 0xff || bytes[1] === 0 ? 'utf-16le' : 'utf-8';
+  return new TextDecoder(encoding).decode(bytes).replace(/[\r\n]+$/, '');
+}
+
 /** Resolves with the status 0 if the server does not answer. The certificate is not checked, since the server is in this pod. */
 function ask(path, command) {
-  const login = command && { method: 'POST', auth: `default:${readFileSync(passwordFile, 'utf8').replace(/\r?\n$/, '')}`, headers: { 'Content-Type': 'application/json' } };
+  const login = command && { method: 'POST', auth: `default:${password()}`, headers: { 'Content-Type': 'application/json' } };
   return new Promise((resolve, reject) => {
     request({ host: '127.0.0.1', port, path, agent: false, rejectUnauthorized: false, ...login }, resolve).on('error', reject).end(command && JSON.stringify(command));
   }).then(async (response) => ({ status: response.statusCode, body: await text(response) })).catch(() => ({ status: 0, body: '' }));
