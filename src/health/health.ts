@@ -26,7 +26,7 @@ export interface Health {
   readonly problems: readonly Problem[];
 }
 
-export const healthSections = ['clients', 'memory', 'persistence', 'replication', 'group', 'archive', 'shards'] as const;
+export const healthSections = ['clients', 'memory', 'persistence', 'replication', 'group', 'archive', 'incidents', 'shards'] as const;
 
 export function healthOf({ info, cluster }: HealthFacts): Health {
   const fields = fieldsOf(info);

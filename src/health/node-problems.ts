@@ -8,12 +8,14 @@ type Finding = Problem | false;
 const fullPercent = 90;
 const nearlyFullShare = 0.9;
 const lagSecondsMax = 10;
+/** An incident is reported for this time. */
+const incidentSeconds = 60;
 const seeLog = 'The log of the server says why.';
 
 export function nodeProblems(info: Fields): Problem[] {
   const rejections = (info.get('rejecting_commands') ?? '').split(',');
   return [...ofFiles(info, rejections), ...ofReplication(info, rejections), ...ofMemory(info, rejections), ...ofClients(info, rejections), ...ofThreads(info)]
-    .filter((found) => found !== false);
+    .concat(ofIncidents(info)).filter((found) => found !== false);
 }
 
 function ofFiles(info: Fields, rejections: readonly string[]): Finding[] {
@@ -77,6 +79,16 @@ function ofThreads(info: Fields): Finding[] {
     areBusy(doors) && problem('doors-busy', 'advice', 'the front doors are at their limit', 'Raise io-threads.'),
     areBusy(rowsNamed(info, /^shard\d+$/)) && problem('shards-busy', 'advice', 'the shards are at their limit', 'Raise shards, or look for slow commands.'),
     areBusy(rowsNamed(info, /^door$/)) && problem('main-thread-busy', 'advice', 'the main thread is at its limit', doors.length === 0 ? 'Raise io-threads.' : 'Add nodes.'),
+  ];
+}
+
+function ofIncidents(info: Fields): Finding[] {
+  const isRecent = (name: string): boolean => Number(info.get(`${name}_seconds_ago`)) < incidentSeconds;
+  return [
+    isRecent('thread_start_failures') && problem('thread-start-failed', 'warning', 'a thread could not start',
+      'The server goes on with those that run, but a snapshot needs one more. Raise the limit of processes, or lower cores.'),
+    isRecent('cut_search_results') && problem('search-results-cut', 'advice', 'a timeout has cut the results of a search',
+      'Clients that speak RESP2 are not told. Raise search-timeout, or set search-on-timeout to fail.'),
   ];
 }
 

@@ -5,6 +5,7 @@
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { codeLoads } from '../base/code-loads.ts';
 
 // V8 would reserve 16 GiB of address space for each memory, however small, to do without checks of bounds. Where that is limited (`ulimit -v`),
 // a server with several shards could not start.
@@ -58,6 +59,7 @@ export function bufferOf(memory: WasmMemory): SharedArrayBuffer {
 
 /** Compiles the code of a module, which any number of memories can be used with. */
 export function compileWasm(code: Uint8Array): object {
+  codeLoads.count++;
   return new WebAssembly.Module(code);
 }
 

@@ -1,9 +1,7 @@
 /** What the family that has indexes gets from the main thread (commands/call/indexes.ts). */
 import type { MessagePort } from 'node:worker_threads';
-import { Piscina } from 'piscina';
 import type { Clock } from '../base/clock.ts';
-import { threadEntry } from '../base/thread-entry.ts';
-import { threadLimits } from '../base/thread-limits.ts';
+import { Incidents } from '../base/incidents.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import type { IndexCode, Indexes } from '../commands/call/indexes.ts';
 import { loadIndexCode } from '../keyspace/family-types.ts';
@@ -12,6 +10,7 @@ import type { Host } from './host.ts';
 import { InternalClient } from './doors/internal-client.ts';
 import { NodePeers } from './cluster/node-peers.ts';
 import type { QueryTask } from './threads/query-task.ts';
+import { startThread } from './threads/start-thread.ts';
 
 /** What is needed of the node. */
 type Surroundings = Pick<Host, 'clock' | 'cluster' | 'config' | 'door' | 'logger' | 'noteDefect' | 'pool' | 'workers'>;
@@ -20,6 +19,7 @@ export class NodeIndexes implements Indexes {
   readonly control: Control;
   readonly clock: Clock;
   readonly peers: NodePeers;
+  readonly cutResults: Incidents;
   readonly #host: Surroundings;
   #isBusy = false;
 
@@ -27,6 +27,7 @@ export class NodeIndexes implements Indexes {
     this.control = host.pool.control;
     this.clock = host.clock;
     this.peers = new NodePeers(host);
+    this.cutResults = new Incidents(host.clock);
     this.#host = host;
     setInterval(() => void this.#everySecond(), 1000).unref();
   }
@@ -46,13 +47,15 @@ export class NodeIndexes implements Indexes {
   }
 
   async runThread(port: MessagePort): Promise<void> {
-    const thread = new Piscina({ filename: threadEntry('search'), minThreads: 0, maxThreads: 1, atomics: 'disabled', resourceLimits: threadLimits(), recordTiming: false });
-    thread.on('error', () => undefined);
     // Piscina's types take the transfer list for the web's, which it is not.
     const transferList: object = [port];
     const task: QueryTask = { control: this.control.buffer, shardCount: this.control.shardCount, port };
-    await thread.run(task, { transferList }).catch((error: unknown) => this.#host.noteDefect('the search thread', error));
-    thread.destroy().catch(() => undefined);
+    try {
+      const thread = startThread('search');
+      await thread.run(task, { transferList }).finally(() => void thread.destroy().catch(() => undefined));
+    } catch (error) {
+      if (!this.#host.workers.startFailures.take(error)) this.#host.noteDefect('the search thread', error);
+    }
   }
 
   async #everySecond(): Promise<void> {
@@ -68,6 +71,7 @@ export class NodeIndexes implements Indexes {
 
   /** A node that has never had an index does not load their code for this. */
   infoFields(): [name: string, value: string | number][] {
-    return this.control.definitions.generation === 0 ? [['search_number_of_indexes', 0]] : loadIndexCode<IndexCode>().infoFields(this.control);
+    if (this.control.definitions.generation === 0) return [['search_number_of_indexes', 0]];
+    return [...loadIndexCode<IndexCode>().infoFields(this.control), ['search_coord_total_query_warnings_timeout', this.cutResults.count]];
   }
 }

@@ -40,6 +40,7 @@ import { Replication } from './replication/replication.ts';
 import { ScriptQuestions } from './script-questions.ts';
 import { Services } from './doors/services.ts';
 import { settleWrites } from './settle-writes.ts';
+import { StartFailures } from './threads/start-failures.ts';
 import { ThreadKeeper } from './threads/thread-keeper.ts';
 import { Workers } from './threads/workers.ts';
 import { SlotStatistics } from './cluster/slot-statistics.ts';
@@ -168,7 +169,7 @@ export function makeServer({ config, logger, clock, pool, workerThreads, logCont
   const shards = pool.forDoor(clock, report);
   const links = new ShardLinks({ links: pool.links, control, clock, logControl, partsOf: (index) => shards.partsOf(index, stats) });
   const workers = new Workers(workerThreads, {
-    pool, links,
+    pool, links, startFailures: new StartFailures(clock, logger),
     onReport: (next) => { if (next.kind === 'question') questions.answer(next); else records.note(next); },
     confirm: () => void doors.each('confirm'),
     onFailure: (worker, error) => {

@@ -1,6 +1,7 @@
 /** Indexes over keys: what the family that has them (families/family.ts) gets from the node and from each shard's worker, and gives them. */
 import type { MessagePort } from 'node:worker_threads';
 import type { Clock } from '../../base/clock.ts';
+import type { Incidents } from '../../base/incidents.ts';
 import type { Control } from '../../channel/control.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Peers } from './peers.ts';
@@ -10,6 +11,8 @@ export interface Indexes {
   readonly control: Control;
   readonly clock: Clock;
   readonly peers: Peers;
+  /** The replies that a timeout has cut. */
+  readonly cutResults: Incidents;
   /** Returns the fields of INFO's section. */
   infoFields(): [name: string, value: string | number][];
   /** Hands plain data to a shard's `ShardIndexes`, behind all commands so far. Resolves with the answer. */

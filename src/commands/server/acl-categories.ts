@@ -21,7 +21,8 @@ const implied: readonly (readonly [flag: FlagName, categories: readonly string[]
 export function aclCategoriesOf(row: CommandRow): string[] {
   const found = new Set<string>(row.acl);
   for (const [flag, categories] of implied) {
-    const reads = flag === 'readonly' && found.has('scripting');
+    // Of the search commands only those that read documents are in @read, and their rows say so.
+    const reads = flag === 'readonly' && (found.has('scripting') || found.has('search'));
     if (row.flags.includes(flag) && !reads) for (const category of categories) found.add(category);
   }
   found.add(row.flags.includes('fast') ? 'fast' : 'slow');

@@ -18,7 +18,8 @@ function rowsOf(family: Family, { group, aclCategory, rows }: CommandGroup): Com
       execute: lazyHandler(family, 'handlers', handlerName),
     }));
   return Object.entries(rows).map(([name, { subcommands, ...facts }]) => (subcommands === undefined ? row(name, facts, name) : containerRow(name, {
-    ...facts, acl: [aclCategory], opaque: true, subcommands: Object.entries(subcommands).map(([word, own]) => row(word, own, `${name}|${word}`)),
+    ...facts, acl: [aclCategory, ...facts.acl ?? []], opaque: true,
+    subcommands: Object.entries(subcommands).map(([word, own]) => row(word, own, `${name}|${word}`)),
   })));
 }
 

@@ -32,7 +32,7 @@ export const indexRows: Record<string, FamilyRow> = {
   'ft.aliasdel': { ...changes, arity: 2, summary: 'Removes an alias.', syntax: 'FT.ALIASDEL alias' },
   'ft.info': { ...reads, arity: 2, summary: 'Returns the definition and the statistics of an index.', syntax: 'FT.INFO index' },
   'ft._list': { ...reads, acl: ['admin'], arity: 1, since: '2.0.0', summary: 'Returns the names of all indexes.', syntax: 'FT._LIST' },
-  'ft.tagvals': { ...reads, acl: ['dangerous'], arity: 3, complexity: 'O(N) with N values', summary: 'Returns the values of a TAG field.', syntax: 'FT.TAGVALS index field' },
+  'ft.tagvals': { ...reads, acl: ['read', 'dangerous'], arity: 3, complexity: 'O(N) with N values', summary: 'Returns the values of a TAG field.', syntax: 'FT.TAGVALS index field' },
   'ft.aliaslist': { ...reads, arity: 2, since: '8.10.0', summary: 'Returns the aliases of an index.', syntax: 'FT.ALIASLIST index' },
   'ft.synupdate': {
     ...changes, flags: ['write', 'denyoom'], arity: -4, since: '1.2.0', summary: 'Adds words to a group of synonyms.',

@@ -16,7 +16,7 @@ import { whileConnected } from './query/watch-client.ts';
 import { type Command, commandOf, type SearchCall } from './search-call.ts';
 import { remote } from './threads/link.ts';
 import { searchThreadOf } from './threads/search-thread.ts';
-import { usageOf } from './usage.ts';
+import { countIfCut, usageOf } from './usage.ts';
 
 /** The signal of `node` is aborted when the client has gone. */
 type Query = (call: SearchCall, node: SearchNode) => Promise<void>;
@@ -57,5 +57,9 @@ async function passOn(call: DoorCall, name: string): Promise<void> {
 }
 
 function answering(query: typeof search): Query {
-  return async (call, node) => (await query(call, node, call.words.slice(2))).write();
+  return async (call, node) => {
+    const { work, write } = await query(call, node, call.words.slice(2));
+    await write();
+    countIfCut(node, work);
+  };
 }

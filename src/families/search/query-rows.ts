@@ -1,7 +1,8 @@
 /** The rows of the commands that query indexes. */
 import type { FamilyRow } from '../family.ts';
 
-const reads = { place: 'door', flags: ['readonly'], since: '1.0.0' } as const;
+const describes = { place: 'door', flags: ['readonly'], since: '1.0.0' } as const;
+const reads = { ...describes, acl: ['read'] } as const;
 const shared = '[VERBATIM] [TIMEOUT timeout] [SCORER scorer] [PARAMS count name value [name value ...]] [DIALECT dialect]';
 
 export const queryRows: Record<string, FamilyRow> = {
@@ -20,9 +21,9 @@ export const queryRows: Record<string, FamilyRow> = {
       del: { ...reads, arity: 4, since: '1.1.0', summary: 'Closes a cursor.', syntax: 'FT.CURSOR DEL index cursor' },
     },
   },
-  'ft.explain': { ...reads, arity: -3, summary: 'Returns how a query is understood.', syntax: 'FT.EXPLAIN index query [DIALECT dialect]' },
-  'ft.explaincli': { ...reads, arity: -3, summary: 'Returns how a query is understood, line by line.', syntax: 'FT.EXPLAINCLI index query [DIALECT dialect]' },
-  '_ft.peer': { ...reads, flags: ['admin'], arity: 3, summary: 'Answers another node of the cluster about indexes. For nodes only.', syntax: '_FT.PEER kind question' },
+  'ft.explain': { ...describes, arity: -3, summary: 'Returns how a query is understood.', syntax: 'FT.EXPLAIN index query [DIALECT dialect]' },
+  'ft.explaincli': { ...describes, arity: -3, summary: 'Returns how a query is understood, line by line.', syntax: 'FT.EXPLAINCLI index query [DIALECT dialect]' },
+  '_ft.peer': { ...describes, flags: ['admin'], arity: 3, summary: 'Answers another node of the cluster about indexes. For nodes only.', syntax: '_FT.PEER kind question' },
   'ft.get': { ...reads, arity: 3, summary: 'Returns the fields of a document.', syntax: 'FT.GET index key' },
   'ft.mget': { ...reads, arity: -3, complexity: 'O(N) with N keys', summary: 'Returns the fields of documents.', syntax: 'FT.MGET index key [key ...]' },
   'ft.hybrid': {
@@ -35,7 +36,7 @@ export const queryRows: Record<string, FamilyRow> = {
     syntax: 'FT.PROFILE index <SEARCH | AGGREGATE | HYBRID> [LIMITED] QUERY query [option [option ...]]',
   },
   'ft.spellcheck': {
-    ...reads, arity: -3, since: '1.4.0', complexity: 'O(N) with N terms', summary: 'Suggests corrections for the words of a query that no document has.',
+    ...describes, arity: -3, since: '1.4.0', complexity: 'O(N) with N terms', summary: 'Suggests corrections for the words of a query that no document has.',
     syntax: 'FT.SPELLCHECK index query [DISTANCE distance] [TERMS <INCLUDE | EXCLUDE> dictionary] [DIALECT dialect]',
   },
 };

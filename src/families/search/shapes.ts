@@ -3,6 +3,7 @@
  * the number of its points and their coordinates. A point is a ring of one. Boxes decide most comparisons, and JSTS the others.
  */
 import { createRequire } from 'node:module';
+import { codeLoads } from '../../base/code-loads.ts';
 import { toDegrees, toRadians } from '../../structures/geo/geo-distance.ts';
 import { readNumber } from './query/numbers.ts';
 import type { ShapeQuery } from './query-tree.ts';
@@ -116,6 +117,7 @@ function geometryOf(numbers: ArrayLike<number>, from: number, to: number): Geome
 /** The library's one file puts itself into a global variable where it is taken for an ES module. */
 function library(): Library {
   if (loaded === undefined) {
+    codeLoads.count++;
     const exported = createRequire(import.meta.url)('jsts/dist/jsts.min.js') as Partial<Library>;
     loaded = exported.geom === undefined ? (globalThis as unknown as { jsts: Library }).jsts : exported as Library;
   }

@@ -9,11 +9,11 @@ export const suggestionRows: Record<string, FamilyRow> = {
     summary: 'Adds a suggestion, or changes its score.', syntax: 'FT.SUGADD key string score [INCR] [PAYLOAD payload]',
   },
   'ft.sugget': {
-    since, arity: -3, flags: ['readonly'], keys: 'RO access', quickArgc: 0, complexity: 'O(N) with N suggestions that have the prefix',
+    since, arity: -3, flags: ['readonly'], acl: ['read'], keys: 'RO access', quickArgc: 0, complexity: 'O(N) with N suggestions that have the prefix',
     summary: 'Returns the best suggestions that begin with a prefix.', syntax: 'FT.SUGGET key prefix [FUZZY] [WITHSCORES] [WITHPAYLOADS] [TRIM] [MAX max]',
   },
   'ft.sugdel': {
     since, arity: 3, flags: ['write'], keys: 'RW access delete', complexity: 'O(log(N)) with N suggestions', summary: 'Removes a suggestion.', syntax: 'FT.SUGDEL key string',
   },
-  'ft.suglen': { since, arity: 2, flags: ['readonly'], keys: 'RO access', summary: 'Counts the suggestions of a key.', syntax: 'FT.SUGLEN key' },
+  'ft.suglen': { since, arity: 2, flags: ['readonly'], acl: ['read'], keys: 'RO access', summary: 'Counts the suggestions of a key.', syntax: 'FT.SUGLEN key' },
 };

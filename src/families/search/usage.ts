@@ -2,9 +2,11 @@
 import type { Control } from '../../channel/control.ts';
 import { dialectMax } from './directive-rows.ts';
 import { perNode } from './query/parked.ts';
+import type { Work } from './query/work.ts';
 import { type Field, indexesIn } from './schema.ts';
+import { timeoutReached } from './search-error.ts';
 import { settingsOf } from './settings.ts';
-import { noteOnMain } from './threads/link.ts';
+import { type MainNode, noteOnMain, type SearchNode } from './threads/link.ts';
 
 export const usageOf = perNode<Control, Usage>(() => ({ queryCount: 0, queryMs: 0, dialects: new Map(), cursors: new Map() }));
 
@@ -28,6 +30,13 @@ export const noteCursor = noteOnMain('cursor', ({ indexes: { control } }, id: nu
   if (index === undefined) usageOf(control).cursors.delete(id);
   else usageOf(control).cursors.set(id, index);
 });
+
+const noteCut = noteOnMain('cut', (node) => (node as MainNode).indexes.cutResults.note());
+
+/** Counts a reply that a timeout has cut, since RESP2 has no place for the warning. */
+export function countIfCut(node: SearchNode, { warnings }: Work): void {
+  if (warnings.values().some((warning) => warning.startsWith(timeoutReached))) noteCut(node);
+}
 
 export function dialectFigures(bits: number): [string, number][] {
   return Array.from({ length: dialectMax }, (_, i) => [`dialect_${i + 1}`, (bits >> (i + 1)) & 1]);

@@ -2,6 +2,7 @@
  * The parts of the node that INFO and similar commands read, as plain shapes, so that the sections can be tested without a node.
  * Everything here is answered from shared memory or the door's own state, so a busy shard delays nothing.
  */
+import type { Incidents } from '../../base/incidents.ts';
 import type { DoorFigures } from '../../channel/door-figures.ts';
 import type { Doors } from '../../commands/call/doors.ts';
 import type { LogControl } from '../../effects/log-control.ts';
@@ -113,7 +114,8 @@ export interface InfoSource {
     readonly throttle: { readonly connectionCount: number };
     readonly pause: { view(): { readonly reason: string; readonly holds: string; readonly leftMs: number } };
   };
-  readonly indexes?: { infoFields(): [name: string, value: string | number][] };
+  readonly indexes?: { readonly cutResults: Incidents; infoFields(): [name: string, value: string | number][] };
+  readonly workers?: { readonly startFailures: Incidents };
   readonly tracking: Pick<Tracking<TrackedClient>, 'prefixCount'>;
   readonly messages: Pick<Broker, 'nameCount'>;
   /** All front doors. `links` and `stats` are of those that have threads of their own. */

@@ -50,6 +50,7 @@ const sections: readonly Section[] = [
   { title: 'Databases', names: ['databases'], isDefault: true, fields: databaseFields },
   { title: 'Keyspace', names: ['keyspace'], isDefault: true, fields: keyspaceFields },
   { title: 'Throttling', names: ['throttling'], isDefault: true, task: throttlingTask, fields: throttlingFields },
+  { title: 'Incidents', names: ['incidents'], isDefault: true, isThere: (context) => incidentFields(context).length > 0, fields: incidentFields },
   { title: 'Shards', names: ['shards'], isDefault: true, fields: shardFields },
 ];
 
@@ -83,6 +84,12 @@ function chosenSections(wanted: readonly string[], context: InfoContext): Sectio
 
 function passwordFields({ source: { config, access } }: InfoContext): readonly Field[] {
   return access !== undefined && isPasswordIgnored(config.values, access) ? [['requirepass_ignored', 1]] : [];
+}
+
+/** Each kind has its fields once it has happened. */
+function incidentFields({ source }: InfoContext): readonly Field[] {
+  return Object.entries({ thread_start_failures: source.workers?.startFailures, cut_search_results: source.indexes?.cutResults })
+    .flatMap(([name, kind]): Field[] => (kind === undefined || kind.count === 0 ? [] : [[name, kind.count], [`${name}_seconds_ago`, kind.secondsAgo]]));
 }
 
 function asksFor(word: string, { names, isDefault }: Section): boolean {

@@ -1,13 +1,12 @@
 /** The main thread's side of one front door: its thread and its mailbox. */
 import { MessageChannel, MessagePort, receiveMessageOnPort } from 'node:worker_threads';
-import { Piscina } from 'piscina';
+import type { Piscina } from 'piscina';
 import { assert } from '../../base/assert.ts';
 import type { TaskLetter, ToDoor, ToMain } from '../../door/threads/letters.ts';
 import { Mailbox, mailboxEnds, type MailboxParts } from '../../door/threads/mailbox.ts';
 import { TaskCalls } from '../../door/threads/task-calls.ts';
 import type { CommandReport } from '../../shard/thread-shards.ts';
 import type { DenialReport } from './guard.ts';
-import { startThread } from '../threads/start-thread.ts';
 import type { DoorTask } from './door-thread.ts';
 
 /** How long the main thread waits for an answer before it sees to what the door may be waiting for. */
@@ -42,7 +41,7 @@ export class DoorLink {
   readonly #answered = new Int32Array(new SharedArrayBuffer(4));
   readonly #isReady = Promise.withResolvers<number | undefined>();
   #asked = 0;
-  constructor(parts: DoorLinkParts) {
+  constructor(thread: Piscina, parts: DoorLinkParts) {
     const [own, mail] = mailboxEnds(new MessageChannel());
     const [answers, reports, names] = [new MessageChannel(), new MessageChannel(), new MessageChannel()];
     this.#parts = parts;
@@ -55,11 +54,12 @@ export class DoorLink {
     const task: DoorTask = {
       ...parts.task, mail, answers: answers.port2, reports: reports.port2, names: names.port2, answered: this.#answered.buffer,
     };
-    this.#pool = startThread('door');
+    this.#pool = thread;
     // Piscina's types take the transfer list for the web's, which it is not.
     const transferList: object = [mail.port, task.answers, task.reports, task.names, task.loggerPort];
     this.ended = this.#pool.run(task, { transferList });
     this.ready = Promise.race([this.#isReady.promise, this.ended]);
+    this.ready.catch(() => thread.destroy()).catch(() => undefined);
   }
 
   /** Has the door do a task at once. `awaitAnswer` has to follow. */

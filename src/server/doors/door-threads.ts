@@ -28,13 +28,15 @@ import type { Wire } from '../../socket/wire/wire.ts';
 import type { Host } from '../host.ts';
 import type { Services } from './services.ts';
 import type { Movers, MoveOutcome } from '../threads/movers.ts';
+import { startThread } from '../threads/start-thread.ts';
 import { DoorLink, type DoorLinkParts } from './door-link.ts';
 import type { AllDoors } from './door-node.ts';
 import { perform } from './door-tasks.ts';
 import { RemoteClients } from './remote-clients.ts';
 
 export interface DoorThreadsParts {
-  readonly host: Pick<Host, 'config' | 'pool' | 'door' | 'cluster' | 'onFault' | 'noteDefect' | 'takeReports' | 'connectionsReceived'> & { readonly access: AccessControl };
+  readonly host: Pick<Host, 'config' | 'pool' | 'door' | 'cluster' | 'onFault' | 'noteDefect' | 'takeReports' | 'connectionsReceived' | 'workers'> &
+    { readonly access: AccessControl };
   /** The main thread's own door. */
   readonly own: Pick<Services, 'tasks' | 'figures' | 'noteArrival'>;
   readonly logger: ServerLogger;
@@ -102,9 +104,12 @@ export class DoorThreads implements AllDoors, SocketTakers {
     return this.#running.filter(({ number }) => number > this.active.length);
   }
 
-  /** Resolves when so many doors take new clients. Only one call may be under way. */
+  /** Resolves when so many doors take new clients, or as many as the system allows. Only one call may be under way. */
   async use(count: number): Promise<void> {
-    this.active = await Promise.all(this.stats.slice(0, count).map((_, i) => this.#linkOf(i + 1) ?? this.#start(i + 1)));
+    const links = await Promise.all(this.stats.slice(0, count).map((_, i) => this.#linkOf(i + 1) ?? this.#start(i + 1).catch((error: unknown) => {
+      if (i === 0 || !this.#parts.host.workers.startFailures.take(error)) throw error;
+    })));
+    this.active = links.slice(0, [...links, undefined].indexOf(undefined)) as DoorLink[];
   }
 
   leastBusy(): DoorLink {
@@ -149,7 +154,7 @@ export class DoorThreads implements AllDoors, SocketTakers {
     const { host, logger, wire, onReport } = this.#parts;
     const { control, memory } = host.pool;
     const clients = this.#clients;
-    const link = new DoorLink({
+    const link = new DoorLink(startThread('door'), {
       task: { door, shards: memory, stats: this.stats[door - 1]!.buffer, loggerPort: logger.portFor(`door ${door - 1}`), driver: wire?.driverName, bell: this.#bells[door] },
       mailbox: {
         soon: this.#soon,

@@ -3,12 +3,16 @@ import { Piscina } from 'piscina';
 import { threadEntry } from '../../base/thread-entry.ts';
 import { threadLimits } from '../../base/thread-limits.ts';
 
-export function startThread(kind: 'shard' | 'door'): Piscina {
-  return new Piscina({
-    filename: threadEntry(kind), minThreads: 1, maxThreads: 1, atomics: 'disabled', name: 'default', resourceLimits: threadLimits(kind),
+/** If the system refuses the thread, either this throws or the first task is rejected (start-failures.ts). */
+export function startThread(kind: 'shard' | 'door' | 'search' | 'snapshot'): Piscina {
+  const thread = new Piscina({
+    filename: threadEntry(kind), minThreads: 1, maxThreads: 1, atomics: 'disabled', name: 'default',
+    resourceLimits: threadLimits(kind === 'search' ? undefined : kind),
     // Files of cold values are opened by one thread and closed by another.
-    trackUnmanagedFds: false,
+    trackUnmanagedFds: kind === 'snapshot',
     // Its histograms take 720 KB.
     recordTiming: false,
   });
+  // A pool replaces a thread that has failed, and the next one may fail without a task.
+  return thread.on('error', () => undefined);
 }

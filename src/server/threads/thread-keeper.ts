@@ -86,9 +86,13 @@ export class ThreadKeeper {
   /** Has to be called each `samplePeriodMs`. */
   tick(): void {
     const { config: { values }, pool: { control: { definitions } }, door, onFault } = this.#host;
+    const { startFailures } = this.#workers;
     const load = this.#measure();
     const isSecond = ++this.#sampleCount % samplesPerSecond === 0;
     if (isSecond) this.#publish();
+    if (startFailures.isPausing) return;
+    // A node that has begun without a worker tries again to get its first.
+    if (load.workers.length === 0 && startFailures.count > 0) this.#workers.grow(1).catch(onFault);
     if (load.workers.length === 0) return;
     let { doors, workers, moves } = this.#rule.decide(load);
     if (!hasFilesForThreads(values, this.#filesMax, door.sessions.count, door.leadsGroup)) [doors, workers, moves] = [load.doors.length, load.workers.length, []];

@@ -17,6 +17,7 @@ import type { ShardTask } from '../../shard/shard-thread.ts';
 import type { StreamHandle } from '../../shard/stream-output.ts';
 import type { CommandReport } from '../../shard/thread-shards.ts';
 import { postToOwner, type ToWorker } from '../../shard/worker-mail.ts';
+import type { StartFailures } from './start-failures.ts';
 import { startThread } from './start-thread.ts';
 import { workersToLoad } from './thread-rule.ts';
 
@@ -26,6 +27,7 @@ type FromWorker = ShardReport | (OrderAnswer & { readonly shard: number }) | { r
 export interface WorkersParts {
   readonly pool: ShardPool;
   readonly links: ShardLinks;
+  readonly startFailures: StartFailures;
   readonly onReport: (report: ShardReport) => void;
   readonly onFailure: (worker: number, error: unknown) => void;
   /** Returns once no door acts on what it has read before the call. */
@@ -36,7 +38,8 @@ interface Worker {
   readonly port: MessagePort;
   /** The other end, which keeps messages until the thread is there. */
   readonly ownPort: MessagePort;
-  readonly ready: PromiseWithResolvers<void>;
+  /** Resolves with whether its thread has started. */
+  readonly ready: PromiseWithResolvers<boolean>;
   /** What it keeps of all that it has been sent. */
   readonly kept: Map<number, unknown>;
   ended?: Promise<void>;
@@ -67,12 +70,17 @@ export class Workers {
     else void this.#owners.untilNeeded().then(() => this.grow(1));
   }
 
+  /** Threads of all other kinds are counted here too. */
+  get startFailures(): StartFailures {
+    return this.#parts.startFailures;
+  }
+
   /** The number of those that take shards. */
   get count(): number {
     return this.#workers[0]?.ended === undefined ? 0 : this.#owners.count;
   }
 
-  /** Resolves when at least so many take shards, or one for each. */
+  /** Resolves when at least so many take shards, or one for each, or as many as the system allows. */
   async grow(wanted: number): Promise<void> {
     await this.#changes.use(async () => {
       const { shardCount, stopping } = this.#parts.pool.control;
@@ -80,8 +88,8 @@ export class Workers {
       const leaving = this.#workers.findIndex((worker) => worker?.isLeaving === true && this.#ownsAny(worker));
       const count = Math.min(wanted, shardCount, leaving < 0 ? Infinity : leaving);
       if (stopping || count <= this.count) return;
-      await Promise.all(Array.from({ length: count }, (_, index) => this.#start(index)));
-      this.#owners.count = count;
+      const haveStarted = await Promise.all(Array.from({ length: count }, (_, index) => this.#start(index)));
+      this.#owners.count = [...haveStarted, false].indexOf(false);
     });
   }
 
@@ -186,23 +194,33 @@ export class Workers {
     return (this.#workers[index] = worker);
   }
 
-  async #start(index: number): Promise<void> {
+  async #start(index: number): Promise<boolean> {
     if (this.#workers[index]?.isLeaving === true) await this.#workers[index].ended;
-    const worker = this.#open(index);
-    worker.ended ??= this.#run(index, worker).catch((error: unknown) => this.#parts.onFailure(index, error));
-    await worker.ready.promise;
+    if (this.#workers[index]?.ended !== undefined) return true;
+    try {
+      const thread = this.#spare.pop() ?? startThread('shard');
+      const worker = this.#open(index);
+      worker.ended = this.#run(index, worker, thread).catch((error: unknown) => this.#parts.onFailure(index, error));
+      return await worker.ready.promise;
+    } catch (error) {
+      if (!this.#parts.startFailures.take(error)) throw error;
+      return false;
+    }
   }
 
-  async #run(index: number, worker: Worker): Promise<void> {
+  async #run(index: number, worker: Worker, thread: Piscina): Promise<void> {
     const { memory, stats } = this.#parts.pool;
-    const thread = this.#spare.pop() ?? startThread('shard');
     // Piscina's types take the transfer list for the web's, which it is not.
     const transferList: object = [worker.ownPort];
-    await thread.run({ ...memory, index, port: worker.ownPort } satisfies ShardTask, { transferList });
+    await thread.run({ ...memory, index, port: worker.ownPort } satisfies ShardTask, { transferList }).catch((error: unknown) => {
+      // The first worker may have been sent messages, which are lost with its port.
+      if (index === 0 || !this.#parts.startFailures.take(error)) throw error;
+    });
     this.#drain(worker);
     worker.port.close();
-    await thread.destroy();
+    await thread.destroy().catch(() => undefined);
     this.#workers[index] = undefined;
+    worker.ready.resolve(false);
     for (const gauge of [Counter.heapUsedBytes, Counter.heapResidentBytes, Counter.bufferBytes]) stats[index]!.set(gauge, 0);
   }
 
@@ -215,7 +233,7 @@ export class Workers {
   }
 
   #take({ ready }: Worker, message: FromWorker): void {
-    if (message.kind === 'ready') return ready.resolve();
+    if (message.kind === 'ready') return ready.resolve(true);
     if (message.kind !== 'order') return this.#parts.onReport(message);
     const answer = this.#pending.get(message.number)?.[message.shard];
     return message.defect === undefined ? answer?.resolve(message) : answer?.reject(message.defect as Error);

@@ -281,11 +281,13 @@ test('while an index is being built no reply lacks keys unsaid, and nothing wait
   await third.call('HELLO', 3);
   await call('FT.CREATE other PREFIX 1 o: SCHEMA t TEXT');
   await keys('other', '*');
-  await call('FT.CREATE i PREFIX 1 d: SCHEMA t TEXT PHONETIC dm:en');
+  await call('FT.CREATE i PREFIX 1 d: SCHEMA t TEXT PHONETIC dm:en v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2');
   await call('FT.SYNUPDATE i group a b');
   const whole = waiting.call('FT.SEARCH', 'i', '*', 'LIMIT', 0, 0);
   for (const query of ['SEARCH i *', 'SEARCH i thoroughly', 'AGGREGATE i * WITHCURSOR']) expect(await call(`FT.${query} TIMEOUT 1`)).toMatchObject({ text: notYet });
   expect(asMap(await third.call('FT.SEARCH', 'i', '*', 'NOCONTENT', 'TIMEOUT', 1)).get('warning')).toEqual(['Timeout limit was reached', notYet]);
+  expect(asMap(await call('FT.HYBRID i SEARCH * VSIM @v $v TIMEOUT 1 PARAMS 2 v abcd')).get('warnings'))
+    .toEqual(expect.arrayContaining(['Timeout limit was reached (SEARCH)', 'Timeout limit was reached (VSIM)']));
   const dropped = dropping.call('FT.DROPINDEX', 'i', 'DD');
   expect([await keys('other', '*'), await call('FT.SYNUPDATE other group a b'), await call('FT.ALIASADD alias other')]).toEqual([[], 'OK', 'OK']);
   expect(await call('FT.SEARCH i * TIMEOUT 1')).toMatchObject({ text: notYet });

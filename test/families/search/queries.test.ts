@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { keySlot } from '../../../src/base/crc16.ts';
+import { healthOf } from '../../../src/health/health.ts';
 import { agreed, migrate } from '../../cluster/migration-support.ts';
 import { type ClusterMember, MixedCluster } from '../../cluster/mixed-cluster.ts';
 import type { RespClient, Word } from '../../support/resp-client.ts';
@@ -163,6 +164,31 @@ describe('one node', () => {
     await run(third, 'CONFIG SET search-timeout 500');
     third.close();
     expect([reply.get('warning'), (reply.get('results') as Reply[]).length < count]).toEqual([['Timeout limit was reached'], true]);
+  });
+
+  test('counts a reply that a timeout has cut, in INFO and health', async () => {
+    const cutCount = async () => Number(/query_warnings_timeout:(\d+)/.exec(String(await run(single, 'INFO search')))![1]);
+    const before = await cutCount();
+    await run(single, 'FT.SEARCH i word1 TIMEOUT 0');
+    await run(single, 'FT.AGGREGATE i * TIMEOUT 1 LOAD 1 @n', ...slowSteps.slice(0, 8));
+    expect(await cutCount()).toBe(before + 1);
+    expect(healthOf({ info: String(await run(single, 'INFO')) }).problems.map(({ code }) => code)).toContain('search-results-cut');
+  });
+
+  test('gives tags no score in FT.HYBRID', async () => {
+    const rest = 'VSIM @v $v COMBINE LINEAR 4 ALPHA 0.5 BETA 0.5 TIMEOUT 0 PARAMS 2 v'.split(' ');
+    const ranking = async (query: string) => asMap(await single.call('FT.HYBRID', 'i', 'SEARCH', query, ...rest, vector(1))).get('results');
+    const plain = await ranking('word1');
+    expect(plain).toHaveLength(10);
+    expect(await ranking('word1 @g:{g1|g2}')).toEqual(plain);
+  });
+
+  test('has only the commands that read documents in @read, as Redis does', async () => {
+    const names = (await run(single, 'ACL CAT read') as string[]).filter((name) => /^ft\.[^|]*$/i.test(name));
+    expect(names.map((name) => name.slice(3).toLowerCase()).toSorted().join(' ')).toBe('aggregate cursor get hybrid mget profile search sugget suglen tagvals');
+    await run(single, 'ACL SETUSER reader ~* +@read +@write');
+    expect([await run(single, 'ACL DRYRUN reader FT.CURSOR READ i 1'), await run(single, 'ACL DRYRUN reader FT.INFO i')])
+      .toEqual(['OK', expect.stringContaining('no permissions')]);
   });
 
   test('indexes and searches beside a slow query, which takes none of the main thread', async () => {

@@ -134,7 +134,14 @@ function readCombination(words: Arguments, combination: Combination): void {
 function compile(options: QueryOptions, text: string, clause: string): Query {
   const { query, distances, nearest } = options.compile(text);
   if (nearest !== undefined || distances.length > 0) throw new SearchError(`Vector expressions are not allowed in FT.HYBRID ${clause}`);
-  return query;
+  return withoutTagScores(query);
+}
+
+/** In FT.HYBRID a tag only filters. */
+function withoutTagScores(query: Query): Query {
+  if ('children' in query) return { ...query, children: query.children.map(withoutTagScores) };
+  if ('child' in query) return { ...query, child: withoutTagScores(query.child) };
+  return query.kind === 'tag' ? { ...query, weight: 0 } : query;
 }
 
 /** Without LOAD a row has its key and its combined score. */

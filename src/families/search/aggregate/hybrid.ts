@@ -8,6 +8,7 @@ import { type Answer, writeWarnings } from '../query/results-reply.ts';
 import type { Work } from '../query/work.ts';
 import type { Explanation, Hit, HitSource } from '../query-tree.ts';
 import type { SearchCall } from '../search-call.ts';
+import { timeoutReached } from '../search-error.ts';
 import { Aggregation } from './aggregation.ts';
 import { HybridName, type HybridPlan } from './hybrid-plan.ts';
 import { batchRowsMax } from './row.ts';
@@ -28,7 +29,9 @@ export async function hybrid(call: SearchCall, node: SearchNode, words: readonly
     const [byText, byVector] = await allOf((['hybrid-text', 'hybrid-vector'] as const).map(async (command, i) =>
       rankingOf(sides[i] = await findHits(call, node, command, words, () => variant))));
     const [{ plan, work }, other] = sides as [Found<HybridPlan>, Found<HybridPlan>];
-    for (const warning of other.work.warnings) work.warnings.add(warning);
+    const warnings = [...warningsOf(work, 'SEARCH'), ...warningsOf(other.work, 'VSIM')];
+    work.warnings.clear();
+    for (const warning of warnings) work.warnings.add(warning);
     work.profiles.push(...other.work.profiles);
     const aggregation = new Aggregation(plan, sourceOf(await combine(plan, byText!, byVector!, work)), work);
     const rows = await aggregation.readAll();
@@ -53,6 +56,11 @@ export async function hybrid(call: SearchCall, node: SearchNode, words: readonly
   } finally {
     sides.forEach(({ work }) => work.end());
   }
+}
+
+/** A timeout names the search that it has cut. */
+function warningsOf({ warnings }: Work, side: string): string[] {
+  return Array.from(warnings, (warning) => (warning === timeoutReached ? `${warning} (${side})` : warning));
 }
 
 async function rankingOf({ source, work }: Found<HybridPlan>): Promise<Map<string, Ranked>> {

@@ -6,6 +6,7 @@ import type { SearchNode } from '../node.ts';
 import type { Profile } from '../query-tree.ts';
 import type { SearchCall } from '../search-call.ts';
 import { SearchError } from '../search-error.ts';
+import { countIfCut } from '../usage.ts';
 import { Arguments } from './arguments.ts';
 import { label } from './results-reply.ts';
 import { search } from './search.ts';
@@ -28,6 +29,7 @@ export async function profile(call: SearchCall, node: SearchNode): Promise<void>
   else reply.array(2);
   label(reply, 'Results');
   await write();
+  countIfCut(node, work);
   label(reply, 'Profile');
   writeProfile(reply, '', { Shards: work.profiles, Coordinator: coordinator });
 }

@@ -5,6 +5,7 @@
  *
  * Changes go on beside the readings (readers.ts), so a slow one holds up nobody. Graphs get a piece of each step in which no keys are left to index and their index has no readers.
  */
+import { codeLoads } from '../../../base/code-loads.ts';
 import { ColdReadError } from '../../../cold/cold-files.ts';
 import type { ShardIndexes, ShardIndexesParts } from '../../../commands/call/indexes.ts';
 import { ArenaFullError } from '../../../memory/arena.ts';
@@ -200,17 +201,18 @@ export class Scheduler implements ShardIndexes {
     return page;
   }
 
-  /** Goes on with the readings by turns. */
+  /** Goes on with the readings by turns. A step that has loaded code does not count for the timeout. */
   #read(): void {
     const { clock } = this.#parts;
     for (let nowMs = clock.uptimeMs(), endMs = nowMs + readingMs, pausedCount = 0; this.#readings.length > pausedCount && nowMs < endMs;) {
       const reading = this.#readings.shift()!;
       const isPaused = reading.view !== undefined && this.#upkeep.isChanging(reading.view.index);
       pausedCount = isPaused ? pausedCount + 1 : 0;
+      const loadCount = codeLoads.count;
       const answer = isPaused ? undefined : goOn(reading);
       const fromMs = nowMs;
       nowMs = clock.uptimeMs();
-      reading.budget.leftMs -= nowMs - fromMs;
+      if (codeLoads.count === loadCount) reading.budget.leftMs -= nowMs - fromMs;
       if (answer === undefined) this.#readings.push(reading);
       else reading.answer(answer);
     }

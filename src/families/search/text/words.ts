@@ -4,6 +4,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { createRequire } from 'node:module';
+import { codeLoads } from '../../../base/code-loads.ts';
 import { stemEnglish } from './english.ts';
 
 export const defaultStopWords: readonly string[] =
@@ -53,6 +54,7 @@ export function wordsOf(text: string, stopWords: Pick<ReadonlySet<string>, 'has'
 export function segmentsOf(text: string): { text: string; isWord: boolean }[] {
   const bytes = Buffer.from(text, 'latin1');
   if (!beyondAscii.test(text) || !isUtf8(bytes)) return [{ text, isWord: true }];
+  if (segmenter === undefined) codeLoads.count++;
   segmenter ??= new Intl.Segmenter('zh', { granularity: 'word' });
   return Array.from(segmenter.segment(bytes.toString()), ({ segment, isWordLike }) => ({ text: Buffer.from(segment).toString('latin1'), isWord: isWordLike === true }));
 }
@@ -109,6 +111,7 @@ export function stemOf(word: string, language: string): string {
 /** Returns `<CODE` with the word's primary Double Metaphone code, if it has one. */
 export function phoneticTerms(word: string): string[] {
   if (word.length < phoneticBytesMin || word.length > analyzedBytesMax) return [];
+  if (metaphone === undefined) codeLoads.count++;
   metaphone ??= createRequire(import.meta.url)('double-metaphone') as typeof import('double-metaphone');
   const [code] = metaphone.doubleMetaphone(Buffer.from(word, 'latin1').toString());
   return code === '' ? [] : [`<${code}`];
@@ -137,6 +140,7 @@ function changeCase(text: string, change: (characters: string) => string): strin
 
 function loadStemmer(language: string): ReturnType<typeof stemmers.get> {
   if (!languages.includes(language)) return undefined;
+  codeLoads.count++;
   stemmers.set(language, { stemmer: stemmerOf(language), stems: new Map() });
   return stemmers.get(language);
 }
