@@ -1,6 +1,7 @@
 /** Runs the threads that take in snapshots, and that do the work on files around them. */
 import { setPriority } from 'node:os';
 import { nameThread } from '../src/base/thread-name.ts';
+import { checksumOfFile } from '../src/persistence/checksums.ts';
 import { addIncrement, adoptBase, type LogPlace, type NextParts } from '../src/persistence/compaction.ts';
 import { readableError } from '../src/persistence/file-error.ts';
 import { diskFiles } from '../src/persistence/files.ts';
@@ -35,6 +36,10 @@ export async function endCompaction({ place, parts, foldedId }: {
   readonly place: LogPlace; readonly parts: NextParts; readonly foldedId: number;
 }): Promise<void> {
   await readably(() => adoptBase(diskFiles, place, parts, foldedId));
+}
+
+export async function checksum({ path }: { readonly path: string }): Promise<string> {
+  return await readably(() => checksumOfFile(diskFiles, path));
 }
 
 /** Makes the error of `action` readable, since only its text gets to the other thread. */

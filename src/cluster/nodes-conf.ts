@@ -8,6 +8,7 @@
  * that forgets its vote or a slot harms the others.
  */
 import { isIP } from 'node:net';
+import { crc32 } from 'node:zlib';
 import { SLOT_COUNT } from '../base/crc16.ts';
 import { splitLines } from '../base/text-file.ts';
 import { parseMove, printMoves } from './migration/moves.ts';
@@ -32,7 +33,13 @@ export class NodesConfError extends Error {
 export function printNodesConf(state: ClusterState): string {
   const epochs = `vars currentEpoch ${state.currentEpoch} lastVoteEpoch ${state.lastVoteEpoch}`;
   const vars = [epochs, ...printMoves(state.moves), ...printWitnessFlags(state), ...printRegisters(state)].join(' ');
-  return [...nodeLines(state, knownNodes(state), 'file'), vars, ''].join('\n');
+  const checksum = (state.registers?.size ?? 0) > 0 ? ` checksum ${checksumOf(vars)}` : '';
+  return [...nodeLines(state, knownNodes(state), 'file'), vars + checksum, ''].join('\n');
+}
+
+/** Votes and rosters have a checksum under synchronous replication. The members' lines have none, since operators edit addresses there. */
+function checksumOf(vars: string): string {
+  return crc32(vars.toLowerCase()).toString(16);
 }
 
 /**
@@ -107,6 +114,9 @@ function readVars(draft: Draft, words: readonly string[], place: Place): { curre
     const register = parseRegister(name, value);
     if (register === null) fail(place, `the value of ${name} is damaged`);
     if (register !== undefined) draft.registers.set(...register);
+  }
+  if (values.has('checksum') && values.get('checksum') !== checksumOf(words.slice(0, -2).join(' '))) {
+    fail(place, 'its checksum is wrong (if you have edited it, delete its last two words)');
   }
   return {
     currentEpoch: readEpoch(values.get('currentepoch') ?? 'nothing', 'currentEpoch', place),

@@ -1,6 +1,7 @@
 /**
  * One shard's effect log: a ring of bytes in shared memory that holds exactly what goes into the
- * shard's AOF file (RESP commands and annotation lines). There are no records.
+ * shard's AOF file (RESP commands and annotation lines). There are no records. In a log with checksums, all that is
+ * published at once ends with a checksum line (checksum-line.ts).
  *
  *   int32 word   0  head: written, perhaps not yet published     1  limit: head may not pass it
  *                2  database of the last SELECT, -1 = none       3  1 while effects are wanted
@@ -13,7 +14,9 @@
  *               12  the second that was told last, -1 = this log tells none
  *               13  shift: position p is at `((p & mask) + shift) & mask` in the ring, with mask = capacityBytes - 1
  *               14  the transaction in hand (TransactionState)
- *               16  written: published for the file
+ *               16  written: published for the file            17  1 if the log has checksums
+ *               18  CRC-32 of what is published behind the last checksum line
+ *               19  `durable` as a line has last told it       20  float64: the number of bytes in that CRC-32
  *               32  consumed: in the file, room reusable        33  durable: fsynced
  *               34  file switches done                          35  the file's descriptor
  *               36  float64: where in the file `consumed` is
@@ -21,7 +24,7 @@
  *
  * Positions count bytes and wrap as int32: compare them as `(a - b) | 0`. Everything the writer
  * knows is in the words, because whichever thread holds the shard's lock writes into this log.
- * Words 0..14 belong to whoever writes effects, 33..35 to the log thread,
+ * Words 0..21 belong to whoever writes effects, 33..35 to the log thread,
  * 32 and 36 to whoever keeps the files (file-keeper.ts).
  *
  * Before each batch the writer has the ring begin anew if all of it is consumed (`startOver`). So only as much of the ring takes
@@ -30,8 +33,11 @@
  *
  * A tap has such logs as well (tap.ts): the words from 40 on are its own.
  */
+import { crc32 } from 'node:zlib';
 import { assert } from '../base/assert.ts';
+import { copyBytes } from '../base/copy-bytes.ts';
 import { shrinkRing } from '../base/system-memory.ts';
+import { ChecksumLine, checksumLineBytesMax } from './checksum-line.ts';
 import { FileOutput } from './file-output.ts';
 import { LogControl } from './log-control.ts';
 
@@ -52,6 +58,10 @@ export const LogWord = {
   shift: 13,
   transaction: 14,
   written: 16,
+  hasChecksums: 17,
+  sectionCrc: 18,
+  toldDurable: 19,
+  sectionBytes: 20,
   consumed: 32,
   durable: 33,
   switchesDone: 34,
@@ -68,6 +78,7 @@ export const TransactionState = {
 
 const headerBytes = 256;
 const maxCapacityBytes = 2 ** 30;
+const checksumLine = new ChecksumLine();
 
 /** What another thread needs to attach; plain data for workerData. */
 export interface EffectLogHandle {
@@ -94,8 +105,10 @@ export interface LogReader {
 export class EffectLog {
   readonly control: LogControl;
   readonly #reader: LogReader;
+  readonly #buffer: SharedArrayBuffer;
   readonly words: Int32Array;
   readonly #fileEnd: Float64Array;
+  readonly #sectionBytes: Float64Array;
   /** The ring's bytes alone. */
   readonly ring: Uint8Array;
   readonly capacityBytes: number = 0;
@@ -103,6 +116,9 @@ export class EffectLog {
   onFull: (() => void) | undefined;
   /** How often this thread has had to publish in the middle of its writing, since the ring was full. */
   overflowCount = 0;
+  /** The position of the last effect that this thread has begun, and how many of its arguments are still to come. */
+  effectStart = 0;
+  missingArguments = 0;
 
   static create(capacityBytes: number, control: LogControl, reader: LogReader = new FileOutput(control)): EffectLog {
     assert(
@@ -131,14 +147,27 @@ export class EffectLog {
   private constructor(buffer: SharedArrayBuffer, control: LogControl, reader: LogReader) {
     this.control = control;
     this.#reader = reader;
+    this.#buffer = buffer;
     this.words = new Int32Array(buffer, 0, headerBytes / 4);
     this.#fileEnd = new Float64Array(buffer, LogWord.fileEnd * 4, 1);
+    this.#sectionBytes = new Float64Array(buffer, LogWord.sectionBytes * 4, 1);
     this.ring = new Uint8Array(buffer, headerBytes);
     this.capacityBytes = this.ring.length;
   }
 
+  /** Has checksum lines written. Called before anything else is. */
+  withChecksums(): this {
+    this.words[LogWord.hasChecksums] = 1;
+    return this;
+  }
+
+  /** Whether what is published ends with a checksum line. */
+  get endsWithChecksum(): boolean {
+    return this.words[LogWord.hasChecksums] === 1 && this.#sectionBytes[0] === 0;
+  }
+
   get handle(): EffectLogHandle {
-    return { ring: this.words.buffer as SharedArrayBuffer, control: this.control.buffer };
+    return { ring: this.#buffer, control: this.control.buffer };
   }
 
   get written(): number {
@@ -177,7 +206,8 @@ export class EffectLog {
   /** Bytes that can be written and published without waiting for anyone. */
   get freeBytes(): number {
     if (this.#reader.mayBlock) return 0;
-    return (this.consumed + this.capacityBytes - this.words[LogWord.head]!) | 0;
+    const reservedBytes = this.words[LogWord.hasChecksums]! * checksumLineBytesMax;
+    return (this.consumed + this.capacityBytes - reservedBytes - this.words[LogWord.head]!) | 0;
   }
 
   // The writer: whoever holds the shard's lock.
@@ -190,6 +220,7 @@ export class EffectLog {
   switchFile(generation: number, sequence: number): void {
     const words = this.words;
     while (Atomics.load(words, LogWord.switchesDone) !== words[LogWord.switchesWanted]) this.#waitFor(LogWord.switchesDone);
+    this.announce();
     words[LogWord.switchPosition] = words[LogWord.head]!;
     words[LogWord.fileGeneration] = generation;
     words[LogWord.fileSequence] = sequence;
@@ -220,12 +251,31 @@ export class EffectLog {
     if (head === this.words[LogWord.written] && this.isSwitched) return head;
     this.announce();
     this.save();
-    return head;
+    return this.words[LogWord.head]!;
   }
 
   /** The first half of `publish`: from here on the log thread may take what is written so far. */
   announce(): void {
-    Atomics.store(this.words, LogWord.written, this.words[LogWord.head]!);
+    const { words } = this;
+    if (words[LogWord.hasChecksums] === 0) Atomics.store(words, LogWord.written, words[LogWord.head]!);
+    else if (this.missingArguments === 0) this.#endSection();
+    else this.#announceMidway();
+  }
+
+  /** Writes bytes that may reach beyond the end of the ring, or not fit into it at once. */
+  append(source: Uint8Array, offset: number, length: number): void {
+    const { words } = this;
+    const end = offset + length;
+    for (let from = offset; from < end;) {
+      const head = words[LogWord.head]!;
+      const at = this.placeOf(head);
+      let room = (words[LogWord.limit]! - head) | 0;
+      if (room === 0) room = (this.makeRoom() - head) | 0;
+      const piece = Math.min(room, end - from, this.capacityBytes - at);
+      copyBytes(this.ring, at, source, from, piece);
+      words[LogWord.head] = (head + piece) | 0;
+      from += piece;
+    }
   }
 
   /** The second half: has the file take what is announced. */
@@ -273,9 +323,56 @@ export class EffectLog {
         return words[LogWord.limit]!;
       }
       this.overflowCount++;
-      this.announce();
+      this.#announceOpenSection();
       this.save();
       if (this.consumed === consumed) this.#waitFor(LogWord.consumed);
+    }
+  }
+
+  /** Announces all that is written, and a checksum line behind it. */
+  #endSection(): void {
+    const { words, durable } = this;
+    this.#addToSection();
+    if (this.#sectionBytes[0] === 0) return;
+    checksumLine.sectionBytes = this.#sectionBytes[0]!;
+    checksumLine.crc = words[LogWord.sectionCrc]!;
+    checksumLine.unsyncedBytes = durable === words[LogWord.toldDurable] ? -1 : (words[LogWord.head]! - durable) | 0;
+    const start = checksumLine.print();
+    this.append(checksumLine.bytes, start, checksumLineBytesMax - start);
+    words[LogWord.toldDurable] = durable;
+    words[LogWord.sectionCrc] = this.#sectionBytes[0] = 0;
+    Atomics.store(words, LogWord.written, words[LogWord.head]!);
+  }
+
+  /** Announces in the middle of an effect, as a long reply does. The effects before it may be acknowledged, so a line is put in behind them. */
+  #announceMidway(): void {
+    const { words, effectStart } = this;
+    const begunBytes = (words[LogWord.head]! - effectStart) | 0;
+    if (begunBytes >= 0 && begunBytes < ((words[LogWord.head]! - this.written) | 0)) {
+      const begun = Uint8Array.from({ length: begunBytes }, (_, i) => this.ring[this.placeOf(effectStart + i)]!);
+      words[LogWord.head] = effectStart;
+      this.#endSection();
+      this.append(begun, 0, begunBytes);
+    }
+    this.#announceOpenSection();
+  }
+
+  /** Announces all that is written, whose checksum line comes later. */
+  #announceOpenSection(): void {
+    if (this.words[LogWord.hasChecksums] === 1) this.#addToSection();
+    Atomics.store(this.words, LogWord.written, this.words[LogWord.head]!);
+  }
+
+  /** Adds what is not announced yet to the checksum. */
+  #addToSection(): void {
+    const { words } = this;
+    const head = words[LogWord.head]!;
+    for (let position = words[LogWord.written]!; position !== head;) {
+      const at = this.placeOf(position);
+      const length = Math.min((head - position) | 0, this.capacityBytes - at);
+      words[LogWord.sectionCrc] = crc32(new Uint8Array(this.#buffer, headerBytes + at, length), words[LogWord.sectionCrc]! >>> 0);
+      this.#sectionBytes[0]! += length;
+      position = (position + length) | 0;
     }
   }
 

@@ -75,6 +75,8 @@ export class EffectWriter implements Effects {
   command(db: number, name: string, argc: number): void {
     if (this.#words[LogWord.enabled] === 0) return;
     this.#prepare(db);
+    this.log.effectStart = this.position;
+    this.log.missingArguments = argc;
     if (name !== this.#name || argc !== this.#argc) {
       this.#prefix = commandPrefix(name, argc);
       this.#name = name;
@@ -86,6 +88,7 @@ export class EffectWriter implements Effects {
   bytes(source: Uint8Array, offset: number, length: number): void {
     const words = this.#words;
     if (words[LogWord.enabled] === 0) return;
+    this.log.missingArguments--;
     const head = words[LogWord.head]!;
     const at = ((head & this.#mask) + words[LogWord.shift]!) & this.#mask;
     const most = length + maxFrameBytes;
@@ -110,6 +113,7 @@ export class EffectWriter implements Effects {
   integer(n: number): void {
     if (this.#words[LogWord.enabled] === 0) return;
     assert(Number.isSafeInteger(n), 'an integer effect argument is exact');
+    this.log.missingArguments--;
     const scratch = this.#scratch;
     scratch[30] = carriageReturn;
     scratch[31] = lineFeed;
@@ -249,28 +253,11 @@ export class EffectWriter implements Effects {
     const head = words[LogWord.head]!;
     const at = ((head & this.#mask) + words[LogWord.shift]!) & this.#mask;
     if (((words[LogWord.limit]! - head) | 0) < length || at + length > this.#mask + 1) {
-      this.#putInPieces(source, offset, length);
+      this.log.append(source, offset, length);
       return;
     }
     copyBytes(this.#ring, at, source, offset, length);
     words[LogWord.head] = (head + length) | 0;
-  }
-
-  /** Writes bytes that reach beyond the end of the ring or do not fit into it at once. */
-  #putInPieces(source: Uint8Array, offset: number, length: number): void {
-    const words = this.#words;
-    let from = offset;
-    const end = offset + length;
-    while (from < end) {
-      const head = words[LogWord.head]!;
-      const at = ((head & this.#mask) + words[LogWord.shift]!) & this.#mask;
-      let room = (words[LogWord.limit]! - head) | 0;
-      if (room === 0) room = (this.log.makeRoom() - head) | 0;
-      const piece = Math.min(room, end - from, this.#mask + 1 - at);
-      copyBytes(this.#ring, at, source, from, piece);
-      words[LogWord.head] = (head + piece) | 0;
-      from += piece;
-    }
   }
 }
 

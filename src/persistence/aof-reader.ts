@@ -12,7 +12,7 @@
 import { latin1 } from '../protocol/ascii.ts';
 import { endOfFile, FileWindow } from './file-window.ts';
 import type { Files } from './files.ts';
-import { PersistenceError } from './persistence-error.ts';
+import { DamageError } from './persistence-error.ts';
 
 export type Item = 'command' | 'annotation' | 'end' | 'torn';
 
@@ -78,7 +78,7 @@ export class AofReader {
     return this.#rewound(true);
   }
 
-  /** Throws PersistenceError where the file is no sequence of items. */
+  /** Throws DamageError where the file is no sequence of items. */
   next(): Item {
     const window = this.window;
     window.itemStart = window.at;
@@ -128,10 +128,10 @@ export class AofReader {
   }
 
   /** The error that stops a start because of the item last read. */
-  corrupt(reason: string, offset: number = this.itemOffset): PersistenceError {
-    return new PersistenceError(
-      `Bad file format reading the append only file ${this.path} at byte ${offset}: ${reason}. `
-      + `Make a backup of the file, then use: redis-check-aof --fix ${this.path}`,
+  corrupt(reason: string, offset: number = this.itemOffset): DamageError {
+    return new DamageError(
+      `Bad file format reading the append only file ${this.path} at byte ${offset}: ${reason}`,
+      `Make a backup of the file, then use: redis-check-aof --fix ${this.path}`,
     );
   }
 

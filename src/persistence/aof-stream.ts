@@ -7,9 +7,11 @@
  * Only the last file may end inside an item or a transaction, and only if `loadTruncated`: `torn`
  * then says where the whole part ends.
  */
+import { ChecksumLine } from '../effects/checksum-line.ts';
 import { AofReader } from './aof-reader.ts';
 import type { Files } from './files.ts';
-import { PersistenceError } from './persistence-error.ts';
+import type { CheckedEnd } from './log-end.ts';
+import { DamageError, PersistenceError } from './persistence-error.ts';
 import { LeftOut } from './rdb/left-out.ts';
 import { RdbAofReader, type TakeKeys } from './rdb-aof-reader.ts';
 
@@ -38,7 +40,7 @@ export interface StreamOptions {
   readonly chunkBytes?: number;
   /** Where what is left out of parts in RDB format is noted. */
   readonly leftOut?: LeftOut;
-  /** Annotations other than `#TX` are passed on too, with `argc` 0 and their text as the first pair of `index`. */
+  /** Annotations other than `#TX` and `#CRC` are passed on too, with `argc` 0 and their text as the first pair of `index`. */
   readonly passesAnnotations?: boolean;
 }
 
@@ -50,7 +52,10 @@ export class AofStream {
   fileIndex = 0;
   /** The offset at which the last file ends, without a torn tail. It is known once `next` has returned false. */
   endOffset = 0;
+  /** What the checksum lines that have been passed in the present file say. They are verified before (increment-check.ts). */
+  checked: CheckedEnd = { checkedOffset: 0, syncedOffset: 0 };
   readonly leftOut: LeftOut;
+  readonly #line = new ChecksumLine();
   readonly #files: Files;
   readonly #paths: readonly string[];
   readonly #options: StreamOptions;
@@ -156,6 +161,7 @@ export class AofStream {
         else return true;
       } else if (item === 'annotation') {
         if (this.#reader.annotationBegins('TX:')) this.#sharedTransaction(start);
+        else if (this.#reader.annotationBegins('CRC:')) this.#noteChecksum();
         else if (this.#options.passesAnnotations === true) return true;
       } else if (item === 'torn') {
         this.#tear(start);
@@ -163,6 +169,15 @@ export class AofStream {
         return false;
       }
     }
+  }
+
+  #noteChecksum(): void {
+    const { bytes, index, itemOffset, offset } = this.#reader;
+    const line = this.#line;
+    this.checked.checkedOffset = offset;
+    if (line.parse(bytes, index[0]! - 1) === 0 || line.unsyncedBytes < 0) return;
+    // A line that finds all synced is synced at once itself (log-end.ts).
+    this.checked.syncedOffset = line.unsyncedBytes === 0 ? offset : Math.max(0, itemOffset - line.unsyncedBytes);
   }
 
   /** Returns the database of the SELECT that was just read. */
@@ -225,7 +240,7 @@ export class AofStream {
   #tear(offset: number): void {
     const { path } = this.#reader;
     if (!this.#isLastFile) {
-      throw new PersistenceError(`The append only file ${path} ends inside a command, and more files follow it: it was cut off, so bring it back from a copy`);
+      throw new DamageError(`The append only file ${path} ends inside a command, and more files follow it: it was cut off, so bring it back from a copy`);
     }
     if (!this.#options.loadTruncated) {
       throw new PersistenceError(
@@ -263,6 +278,7 @@ export class AofStream {
     this.#reader.close();
     this.#reader = next;
     this.fileIndex = fileIndex;
+    this.checked = { checkedOffset: 0, syncedOffset: 0 };
   }
 
   #open(fileIndex: number): AofReader {

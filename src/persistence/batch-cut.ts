@@ -13,15 +13,14 @@
  * A log that was damaged and then shortened looks like one after a crash, but takes far more of the others with it. So what is cut is
  * kept aside, and beyond a limit nothing is cut.
  */
-import { assert } from '../base/assert.ts';
 import { selectCommand } from '../effects/effect-writer.ts';
 import type { BatchSurvey } from './batch-survey.ts';
-import { errnoOf } from './errno-of.ts';
 import type { Files } from './files.ts';
+import { dropTornEnd, keepAside } from './log-end.ts';
 import { type LogPosition, MarkStream } from './mark-stream.ts';
 import { PersistenceError } from './persistence-error.ts';
 import type { OwnPlan } from './recovery-plan.ts';
-import { withFile } from './with-file.ts';
+import { chunksOf, sizeOfFile, withFile } from './with-file.ts';
 import { writeFully } from './write-fully.ts';
 
 /** What was done to the logs. Plain data. */
@@ -53,7 +52,6 @@ interface Tail extends LogPosition {
 export const droppedWritesMax = 1_000_000;
 /** A part of a batch counts as so many writes at most, since one script may have made them all. */
 const partWeightMax = 1000;
-const copyBytes = 1 << 20;
 
 /** Returns undefined if all batches are whole. `surveys` are those of all logs. Throws PersistenceError. */
 export function cutIncomplete(files: Files, plan: OwnPlan, surveys: readonly BatchSurvey[]): BatchCut | undefined {
@@ -129,7 +127,7 @@ function tailFrom(files: Files, plan: OwnPlan, { log, highestId, landmarks }: Ba
 function drop(files: Files, plan: OwnPlan, tail: Tail): DroppedTail {
   const { offset, writeCount } = tail;
   const paths = plan.logs[tail.log]!.paths.slice(tail.fileIndex);
-  const keptIn = writeCount === 0 ? undefined : keepAside(files, plan.root, paths, tail);
+  const keptIn = writeCount === 0 ? undefined : keepAside(files, plan.root, `shard-${tail.log}.aof`, piecesOf(files, paths, tail));
   for (const [i, path] of [...paths.entries()].toReversed()) {
     withFile(files, path, 'write', (file) => {
       files.truncate(file, i === 0 ? offset : 0);
@@ -139,46 +137,17 @@ function drop(files: Files, plan: OwnPlan, tail: Tail): DroppedTail {
   return { path: paths[0]!, offset, writeCount, keptIn };
 }
 
-/** Copies a tail into a file that takes the place of the shard's last such copy. Returns its path, or undefined if the disk does not take it. */
-function keepAside(files: Files, root: string, paths: readonly string[], { log, offset, db }: Tail): string | undefined {
-  const directory = `${root}/dropped`;
-  const target = `${directory}/shard-${log}.aof`;
-  const errno = errnoOf(() => {
-    files.makeDirectory(directory);
-    withFile(files, target, 'create', (file) => {
-      const select = selectCommand(db);
-      writeFully(files, file, select, 0);
-      let position = select.length;
-      for (const [i, path] of paths.entries()) position += copyFrom(files, path, i === 0 ? offset : 0, file, position);
-      files.sync(file);
-    });
-    files.syncDirectory(directory);
-    files.syncDirectory(root);
-  });
-  if (errno === 0) return target;
-  errnoOf(() => files.remove(target));
-  return undefined;
-}
-
-/** Copies the file at `path`, from `start` on, to `position` in `target`. Returns the number of bytes copied. */
-function copyFrom(files: Files, path: string, start: number, target: number, position: number): number {
-  return withFile(files, path, 'read', (source) => {
-    const end = files.sizeBytes(source);
-    const buffer = new Uint8Array(Math.min(copyBytes, end - start));
-    for (let at = start; at < end;) {
-      const count = files.read(source, buffer, 0, Math.min(buffer.length, end - at), at);
-      assert(count > 0, 'what has been read is still there');
-      writeFully(files, target, buffer.subarray(0, count), position + (at - start));
-      at += count;
-    }
-    return end - start;
-  });
+/** Returns a tail as an append-only file of its own. */
+function* piecesOf(files: Files, paths: readonly string[], { offset, db }: Tail): Iterable<{ bytes: Uint8Array }> {
+  yield { bytes: selectCommand(db) };
+  for (const [i, path] of paths.entries()) yield* chunksOf(files, path, i === 0 ? offset : 0);
 }
 
 /** Ends a log with an empty batch of its own, so that no later start misses the parts before `id`. */
 function declareWhole(files: Files, plan: OwnPlan, { log, endOffset }: BatchSurvey, id: number): void {
-  withFile(files, plan.logs[log]!.paths.at(-1)!, 'write', (file) => {
-    files.truncate(file, endOffset);
+  const path = plan.logs[log]!.paths.at(-1)!;
+  if (sizeOfFile(files, path) > endOffset) dropTornEnd(files, plan.root, { path, offset: endOffset });
+  withFile(files, path, 'write', (file) => {
     writeFully(files, file, Buffer.from(`#B:${id}:${(1n << BigInt(log)).toString(16)}\r\n#E\r\n`), endOffset);
     files.sync(file);
   });

@@ -8,6 +8,7 @@
  * The manifest is replaced as a whole, so a crash at any moment leaves one whole state. A crash may also leave files that no
  * manifest names; the next compaction removes them.
  */
+import { checksumOfFile } from './checksums.ts';
 import type { Files } from './files.ts';
 import { shardDirectory } from './layout.ts';
 import { baseName, incrementName, type Manifest, type ManifestFile, readManifest, writeManifest } from './manifest.ts';
@@ -54,7 +55,8 @@ export function adoptBase(files: Files, place: LogPlace, { base, increment }: Ne
   const history = manifest.base === undefined ? superseded : [manifest.base, ...superseded];
   const sizeOf = ({ name }: ManifestFile): number => sizeOfFile(files, `${directory}/${name}`);
   const replacedBytes = superseded.reduce((sum, file) => sum + sizeOf(file), manifest.replacedBytes ?? 0);
-  const next = { base, increments, foldedId, baseBytes: sizeOf(base), replacedBytes };
+  const checksum = checksumOfFile(files, `${directory}/${base.name}`);
+  const next = { base: { ...base, checksum }, increments, foldedId, baseBytes: sizeOf(base), replacedBytes };
   writeManifest(files, directory, place.appendFilename, { ...next, history });
   for (const { name } of history) files.remove(`${directory}/${name}`);
   writeManifest(files, directory, place.appendFilename, { ...next, history: [] });

@@ -13,6 +13,7 @@ import { basename, dirname, join } from 'node:path';
 import { assert } from '../base/assert.ts';
 import type { Effects } from '../effects/effects.ts';
 import { writeBaseFile } from './base-file.ts';
+import { checksumOfFile } from './checksums.ts';
 import type { Files } from './files.ts';
 import { ifThereIsRoom } from './full-disk.ts';
 import { emptyLayout, generationDirectory, readLayout, shardDirectory, writeLayout } from './layout.ts';
@@ -65,7 +66,8 @@ export function createShardLog(
   createEmptyFile(files, `${directory}/${increment.name}`);
   files.syncDirectory(directory);
   const baseBytes = sizeOfFile(files, `${directory}/${base.name}`);
-  writeManifest(files, directory, appendFilename, { base, history: [], increments: [increment], foldedId, baseBytes });
+  const checksum = checksumOfFile(files, `${directory}/${base.name}`);
+  writeManifest(files, directory, appendFilename, { base: { ...base, checksum }, history: [], increments: [increment], foldedId, baseBytes });
   return { generation, sequence: 1 };
 }
 
@@ -76,7 +78,7 @@ export function commitGeneration(
   const layout = readLayout(files, root) ?? emptyLayout;
   assert(layout.preparing === generation, 'the generation put into force is the one in preparation');
   const old = layout.generation > 0 ? [`gen-${layout.generation}`] : [];
-  writeLayout(files, root, { generation, shardCount, preparing: 0, obsolete: [...layout.obsolete, ...old, ...obsolete] });
+  writeLayout(files, root, { ...emptyLayout, generation, shardCount, obsolete: [...layout.obsolete, ...old, ...obsolete] });
   removeLeftovers(files, root);
 }
 

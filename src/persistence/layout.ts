@@ -1,11 +1,12 @@
 /**
  * The layout file `tessera.layout` in appenddirname says which files are the data:
  *
- *   format 2                  1 is the same without batches in the logs (batch-cut.ts)
+ *   format 3                  the logs of 2 have no checksums, and those of 1 no batches either (batch-cut.ts)
  *   generation 3              directory gen-3 holds the data; 0: none does yet
  *   shards 2                  gen-3/shard-0 and gen-3/shard-1, each a multi-part append-only file
  *   preparing 4               gen-4 is being written and does not count: removed at the next start
  *   obsolete gen-2            superseded; a name here or `../name` beside us
+ *   # checksum 5d0c21f7       of the lines above (checksums.ts)
  *
  * Replacing this file, which is atomic, is the one step that puts another set of files into force. Only what it
  * names as preparing or obsolete is ever touched: generations are removed, and everything else, which was another
@@ -13,25 +14,27 @@
  */
 import { assert } from '../base/assert.ts';
 import { quoteWord, splitWords } from '../base/words.ts';
+import { refuseDamagedText, withChecksum, withoutChecksum } from './checksums.ts';
 import { editedLines } from './edited-lines.ts';
 import type { Files } from './files.ts';
-import { PersistenceError } from './persistence-error.ts';
+import { DamageError, PersistenceError } from './persistence-error.ts';
 import { readTextFile, replaceTextFile } from './text-file.ts';
-import { withFile } from './with-file.ts';
-import { writeFully } from './write-fully.ts';
 
 export interface Layout {
+  /** That of the generation in force. */
+  readonly format: number;
   readonly generation: number;
   readonly shardCount: number;
   readonly preparing: number;
   readonly obsolete: readonly string[];
 }
 
-export const emptyLayout: Layout = { generation: 0, shardCount: 0, preparing: 0, obsolete: [] };
+/** The format that this release writes. */
+export const checksumFormat = 3;
+export const emptyLayout: Layout = { format: checksumFormat, generation: 0, shardCount: 0, preparing: 0, obsolete: [] };
 
 const layoutName = 'tessera.layout';
-const format = 2;
-const readableFormats = [1, format];
+const readableFormats = [1, 2, checksumFormat];
 
 export function generationDirectory(root: string, generation: number): string {
   return `${root}/gen-${generation}`;
@@ -52,50 +55,43 @@ export function writeLayout(files: Files, root: string, layout: Layout): void {
   replaceTextFile(files, `${root}/${layoutName}`, `${root}/temp-${layoutName}`, formatLayout(layout));
 }
 
-/**
- * Keeps versions that know only format 1 away from logs that are about to get batches. Only the digit is written, which needs no room on
- * the disk and which a crash cannot tear.
- */
+/** Notes that the logs end with checksums, and keeps releases away that would append to them without. */
 export function raiseFormat(files: Files, root: string): void {
-  const path = `${root}/${layoutName}`;
-  const upToDigit = /^\s*format 0*1\b/.exec(readTextFile(files, path) ?? '')?.[0];
-  if (upToDigit === undefined) return;
-  withFile(files, path, 'write', (file) => {
-    writeFully(files, file, Buffer.from(String(format)), Buffer.byteLength(upToDigit) - 1);
-    files.sync(file);
-  });
+  const layout = readLayout(files, root)!;
+  if (layout.format < checksumFormat) writeLayout(files, root, { ...layout, format: checksumFormat });
 }
 
 export function formatLayout(layout: Layout): string {
-  const lines = [`format ${format}`, `generation ${layout.generation}`, `shards ${layout.shardCount}`];
+  const lines = [`format ${layout.format}`, `generation ${layout.generation}`, `shards ${layout.shardCount}`];
   if (layout.preparing > 0) lines.push(`preparing ${layout.preparing}`);
   for (const name of layout.obsolete) {
     assert(isNear(name), 'an obsolete name lies here or beside us');
     lines.push(`obsolete ${isPlain(name) ? name : quoteWord(name)}`);
   }
-  return `${lines.join('\n')}\n`;
+  const text = `${lines.join('\n')}\n`;
+  return layout.format < checksumFormat ? text : withChecksum(text);
 }
 
 /** Parses the text of a layout file. `path` is only for messages. */
 export function parseLayout(text: string, path: string): Layout {
   const numbers = { format: 0, generation: 0, shards: 0, preparing: 0 };
   const obsolete: string[] = [];
-  const lines = editedLines(text).map(([, line]) => line);
-  if (lines.length === 0) throw new PersistenceError(`${path}, which says where the data is, is empty: take it from a backup`);
+  const lines = editedLines(withoutChecksum(text) ?? refuseDamagedText(path)).map(([, line]) => line);
+  if (lines.length === 0) throw new DamageError(`${path}, which says where the data is, is empty: take it from a backup`);
   // The format comes first, since only versions that know a format know its lines.
   const found = /^format (\d+)\s*$/.exec(lines[0]!)?.[1];
   if (found !== undefined && !readableFormats.includes(Number(found))) {
-    throw new PersistenceError(`${path} has format ${found}, and this version reads formats ${readableFormats.join(' and ')}: start the version that wrote it, or a newer one`);
+    throw new PersistenceError(`${path} has format ${found}, and this version reads formats 1 to ${checksumFormat}: start the version that wrote it, or a newer one`);
   }
   for (const line of lines) {
     const [key, value] = splitOnce(line);
     const name = value.startsWith('"') ? splitWords(value)?.[0] ?? '' : value;
     if (key === 'obsolete' && isNear(name)) obsolete.push(name);
     else if (Object.hasOwn(numbers, key) && /^\d+\s*$/.test(value)) numbers[key as keyof typeof numbers] = Number(value);
-    else throw new PersistenceError(`Bad layout file ${path}: "${line}"`);
+    else throw new DamageError(`Bad layout file ${path}: "${line}"`);
   }
-  if (!readableFormats.includes(numbers.format)) throw new PersistenceError(`Bad layout file ${path}: it does not begin with "format ${format}"`);
-  return { generation: numbers.generation, shardCount: numbers.shards, preparing: numbers.preparing, obsolete };
+  if (!readableFormats.includes(numbers.format)) throw new DamageError(`Bad layout file ${path}: it does not begin with "format ${checksumFormat}"`);
+  return { format: numbers.format, generation: numbers.generation, shardCount: numbers.shards, preparing: numbers.preparing, obsolete };
 }
 
 function splitOnce(line: string): [string, string] {

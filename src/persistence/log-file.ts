@@ -14,6 +14,7 @@ import { LogWord } from '../effects/effect-log.ts';
 import type { EffectLog } from '../effects/effect-log.ts';
 import { errnoOf } from './errno-of.ts';
 import type { Files } from './files.ts';
+import { appendSyncedLine } from './log-end.ts';
 import { writeSome } from './write-fully.ts';
 
 const noFile = -1;
@@ -88,6 +89,12 @@ export class LogFile {
   /** Publishes how far the log is durable, which lets replies go that waited for it. */
   publishDurable(): void {
     this.log.setDurable(this.#durablePosition);
+  }
+
+  /** Has the file say that all of it is synced, if that is so. A start then takes no damage in it for a torn end. Nothing is written afterwards. */
+  markSynced(): void {
+    if (this.#file === noFile || this.#fileEnd === 0 || this.isBehind || this.isUnsynced || !this.log.endsWithChecksum) return;
+    errnoOf(() => appendSyncedLine(this.#files, this.#file));
   }
 
   close(): void {

@@ -4,6 +4,7 @@
  */
 import { type EffectLog, LogWord } from '../effects/effect-log.ts';
 import type { Files } from './files.ts';
+import { searchLines } from './increment-check.ts';
 import type { OwnPlan } from './recovery-plan.ts';
 import { sizeOfFile } from './with-file.ts';
 
@@ -22,6 +23,19 @@ export function measureLogs(files: Files, { generation, logs }: OwnPlan): Extent
     lengths: logs.map(({ paths, firstIncrement, replacedBytes = 0 }) => paths.slice(firstIncrement).reduce((sum, path) => sum + sizeOf(path), replacedBytes)),
     lostBaseBytes: logs.reduce((sum, { paths, baseBytes }) => sum + (baseBytes === undefined ? 0 : Math.max(0, baseBytes - sizeOf(paths[0]!))), 0),
   };
+}
+
+/** Returns the bytes of the checksum lines in that part of the logs which `to` has and `from` lacks. Throws what the file system throws. */
+export function checksumBytesBetween(files: Files, { logs }: OwnPlan, from: Extent, to: Extent): number {
+  let sum = 0;
+  for (const [shard, { paths, firstIncrement, replacedBytes = 0 }] of logs.entries()) {
+    let start = replacedBytes;
+    for (const path of paths.slice(firstIncrement)) {
+      for (const { length } of searchLines(files, path, Math.max(0, from.lengths[shard]! - start), to.lengths[shard]! - start)) sum += length;
+      start += sizeOfFile(files, path);
+    }
+  }
+  return sum;
 }
 
 /** Follows the lengths of logs that are being written. The rings' positions wrap, so it has to be asked at least once for each GiB. */

@@ -201,6 +201,7 @@ export class LogWriter implements Loop {
       }
       control.sleep(retryIntervalMs, () => false);
     }
+    for (const file of this.#files) file.markSynced();
     for (const file of this.#files) file.close();
   }
 }

@@ -7,17 +7,20 @@
  * `b` is the base, `h` history (superseded, to be removed), `i` increments in order. Unknown pairs are
  * ignored by Redis and by redis-check-aof. Ours are `folded`: transactions with an id up to it are in
  * the base; its `size` as it was written; and how many bytes of increments it `replaces` (log-lengths.ts).
+ * A file that is complete has `crc`, and the last line has the manifest's own checksum (checksums.ts). Without that line no `crc` counts.
  * Lines that begin with # are comments. The type comes last, so a line that was cut off is no entry.
  */
 import { quoteIfNeeded, splitWords } from '../base/words.ts';
+import { refuseDamagedText, withChecksum, withoutChecksum } from './checksums.ts';
 import { editedLines } from './edited-lines.ts';
 import type { Files } from './files.ts';
-import { PersistenceError } from './persistence-error.ts';
+import { DamageError } from './persistence-error.ts';
 import { readTextFile, replaceTextFile } from './text-file.ts';
 
 export interface ManifestFile {
   readonly name: string;
   readonly sequence: number;
+  readonly checksum?: string;
 }
 
 export interface Manifest {
@@ -45,7 +48,7 @@ export function readManifest(files: Files, directory: string, appendFilename: st
 /** Replaces the manifest in `directory` atomically and durably. */
 export function writeManifest(files: Files, directory: string, appendFilename: string, manifest: Manifest): void {
   const name = manifestName(appendFilename);
-  replaceTextFile(files, `${directory}/${name}`, `${directory}/temp-${name}`, formatManifest(manifest));
+  replaceTextFile(files, `${directory}/${name}`, `${directory}/temp-${name}`, withChecksum(formatManifest(manifest)));
 }
 
 export function formatManifest(manifest: Manifest): string {
@@ -61,14 +64,15 @@ export function parseManifest(text: string, path: string): Manifest {
   let base: Entry | undefined;
   const history: ManifestFile[] = [];
   const increments: ManifestFile[] = [];
-  const lines = editedLines(text);
+  const content = withoutChecksum(text) ?? refuseDamagedText(path);
+  const lines = editedLines(content);
   const fail = (number: number, reason: string): never => {
-    throw new PersistenceError(`Bad manifest ${path}, line ${number}: ${reason}`);
+    throw new DamageError(`Bad manifest ${path}, line ${number}: ${reason}`);
   };
   if (lines.length === 0) fail(1, 'it is empty');
   for (const [number, line] of lines) {
     if (line.startsWith('#')) continue;
-    const entry = parseLine(line) ?? fail(number, `"${line}" is no entry`);
+    const entry = parseLine(line, content !== text) ?? fail(number, `"${line}" is no entry`);
     if (entry.type === 'h') {
       history.push(entry.file);
     } else if (entry.type === 'b') {
@@ -84,7 +88,8 @@ export function parseManifest(text: string, path: string): Manifest {
 }
 
 function formatLine(file: ManifestFile, type: string, more = ''): string {
-  return `file ${quoteIfNeeded(file.name)} seq ${file.sequence} type ${type}${more}\n`;
+  const crc = file.checksum === undefined ? '' : ` crc ${file.checksum}`;
+  return `file ${quoteIfNeeded(file.name)} seq ${file.sequence} type ${type}${more}${crc}\n`;
 }
 
 interface Entry extends Pick<Manifest, 'foldedId' | 'baseBytes' | 'replacedBytes'> {
@@ -92,7 +97,7 @@ interface Entry extends Pick<Manifest, 'foldedId' | 'baseBytes' | 'replacedBytes
   readonly type: 'b' | 'h' | 'i';
 }
 
-function parseLine(line: string): Entry | undefined {
+function parseLine(line: string, hasChecksums: boolean): Entry | undefined {
   const words = splitWords(line);
   if (words === undefined || words.length % 2 !== 0) return undefined;
   const pairs = new Map<string, string>();
@@ -104,5 +109,6 @@ function parseLine(line: string): Entry | undefined {
   if (name === '' || name.includes('/') || (type !== 'b' && type !== 'h' && type !== 'i')) return undefined;
   if (!Number.isSafeInteger(sequence) || sequence < 1 || !Number.isSafeInteger(foldedId) || foldedId < 0) return undefined;
   const [baseBytes, replacedBytes] = ['size', 'replaces'].map((key) => (/^\d{1,15}$/.test(pairs.get(key) ?? '') ? Number(pairs.get(key)) : undefined));
-  return { file: { name, sequence }, type, foldedId, baseBytes, replacedBytes };
+  const checksum = hasChecksums ? pairs.get('crc') : undefined;
+  return { file: checksum === undefined ? { name, sequence } : { name, sequence, checksum }, type, foldedId, baseBytes, replacedBytes };
 }

@@ -2,6 +2,7 @@
  * Reads the increments of a shard's log for what ties it to other logs: the lines that enclose its parts of batches
  * (effects/effect-writer.ts), and transactions of several shards. Nothing is allocated for a batch.
  */
+import { hexValue } from '../effects/checksum-line.ts';
 import { AofStream } from './aof-stream.ts';
 import type { SharedTransaction } from './aof-stream.ts';
 import type { Files } from './files.ts';
@@ -104,10 +105,4 @@ export class MarkStream {
     }
     this.id = id;
   }
-}
-
-/** Returns -1 for a byte that is no digit. */
-function hexValue(byte: number): number {
-  if (byte >= 0x30 && byte <= 0x39) return byte - 0x30;
-  return byte >= 0x61 && byte <= 0x66 ? byte - 0x57 : -1;
 }

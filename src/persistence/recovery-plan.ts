@@ -10,14 +10,15 @@
  *   yes               yes                       any           refused: which of the two is the data?
  */
 import { basename, dirname } from 'node:path';
+import type { FileChecksum } from './checksums.ts';
 import type { Files } from './files.ts';
 import { readableError } from './file-error.ts';
 import { folderAside, nextGeneration, removeLeftovers } from './generation.ts';
-import { generationDirectory, readLayout, shardDirectory } from './layout.ts';
+import { checksumFormat, generationDirectory, readLayout, shardDirectory } from './layout.ts';
 import type { Layout } from './layout.ts';
 import { manifestName, readManifest } from './manifest.ts';
 import type { Manifest } from './manifest.ts';
-import { PersistenceError } from './persistence-error.ts';
+import { DamageError, PersistenceError } from './persistence-error.ts';
 import { sizeOfFile } from './with-file.ts';
 
 export interface RecoveryOptions {
@@ -41,14 +42,22 @@ export interface LogPlan extends Pick<Manifest, 'baseBytes' | 'replacedBytes'> {
   readonly lastSequence: number;
   /** Batches and transactions with an id up to this one are in the base. */
   readonly foldedId: number;
+  readonly checksums: readonly FileChecksum[];
+}
+
+/** The files of another server, or of a backup. */
+interface ForeignFiles {
+  readonly paths: readonly string[];
+  readonly obsolete: readonly string[];
+  readonly checksums: readonly FileChecksum[];
 }
 
 export type RecoveryPlan = RecoveryOptions & (
   | { readonly kind: 'fresh' }
-  /** `logs[s]` was written by shard s of `logs.length`. */
-  | { readonly kind: 'own'; readonly generation: number; readonly logs: readonly LogPlan[] }
+  /** `logs[s]` was written by shard s of `logs.length`. `hasChecksums` says that each write to them has ended with a checksum line. */
+  | { readonly kind: 'own'; readonly generation: number; readonly logs: readonly LogPlan[]; readonly hasChecksums: boolean }
   /** `obsolete` is what a new generation replaces (see layout.ts), and `keptIn` the folder to which it is moved then. */
-  | { readonly kind: 'foreign'; readonly paths: readonly string[]; readonly obsolete: readonly string[]; readonly keptIn: string }
+  | ForeignFiles & { readonly kind: 'foreign'; readonly keptIn: string }
 );
 
 export type OwnPlan = Extract<RecoveryPlan, { kind: 'own' }> & {
@@ -73,15 +82,16 @@ function plan(files: Files, options: RecoveryOptions): RecoveryPlan {
   const manifest = readManifest(files, root, appendFilename);
   if (layout !== undefined && layout.generation > 0) {
     if (manifest !== undefined) refuseTwoLayouts(root, appendFilename);
-    return { ...options, kind: 'own', generation: layout.generation, logs: ownLogs(files, options, layout) };
+    const hasChecksums = layout.format >= checksumFormat;
+    return { ...options, kind: 'own', generation: layout.generation, logs: ownLogs(files, options, layout), hasChecksums };
   }
   const names = files.list(root) ?? [];
   if (layout === undefined && names.some((name) => /^gen-\d+$/.test(name))) {
-    throw new PersistenceError(
+    throw new DamageError(
       `${root} holds data (gen-*) but no tessera.layout that says which is current: take that file from where the directory was copied from`);
   }
   const found = manifest !== undefined ? foreignFiles(files, options, manifest)
-    : isBeside(files, root, appendFilename) ? { paths: [`${dirname(root)}/${appendFilename}`], obsolete: [`../${appendFilename}`] }
+    : isBeside(files, root, appendFilename) ? { paths: [`${dirname(root)}/${appendFilename}`], obsolete: [`../${appendFilename}`], checksums: [] }
     : undefined;
   if (found === undefined) return { ...options, kind: 'fresh' };
   return { ...options, kind: 'foreign', ...found, keptIn: folderAside(found.paths[0]!, nextGeneration(files, root)) };
@@ -101,25 +111,25 @@ function ownLogs(files: Files, options: RecoveryOptions, { generation, shardCoun
   const missing = wanted.filter((name) => !present.includes(name));
   const surplus = present.filter((name) => /^shard-\d+$/.test(name) && !wanted.includes(name));
   const place = `${generationDirectory(root, generation)} holds the logs of ${shardCount} ${shardCount === 1 ? 'shard' : 'shards'}, as tessera.layout says`;
-  if (missing.length > 0) throw new PersistenceError(`${place}, but ${missing.join(' and ')} ${missing.length === 1 ? 'is' : 'are'} missing: bring the whole directory back`);
+  if (missing.length > 0) throw new DamageError(`${place}, but ${missing.join(' and ')} ${missing.length === 1 ? 'is' : 'are'} missing: bring the whole directory back`);
   if (surplus.length > 0) throw new PersistenceError(`${place}, but there is ${surplus.join(' and ')} too: bring back the tessera.layout that belongs to it`);
   return wanted.map((_, shard) => {
     const directory = shardDirectory(root, generation, shard);
     const manifest = readManifest(files, directory, appendFilename) ?? refuseMissingManifest(files, directory, appendFilename);
-    return logPlan(files, directory, manifest);
+    return { ...logPlan(files, directory, manifest), checksums: checksumsOf(directory, appendFilename, manifest) };
   });
 }
 
 function refuseMissingManifest(files: Files, directory: string, appendFilename: string): never {
   const other = files.list(directory)?.find((name) => name.endsWith('.manifest') && !name.startsWith('temp-'));
-  throw new PersistenceError(other === undefined
-    ? `${directory}/${manifestName(appendFilename)} is missing: bring it back from a copy of the directory`
-    : `${directory} holds ${other}, and appendfilename is ${appendFilename}: set it to ${other.slice(0, -manifestName('').length)}`);
+  if (other === undefined) throw new DamageError(`${directory}/${manifestName(appendFilename)} is missing: bring it back from a copy of the directory`);
+  throw new PersistenceError(
+    `${directory} holds ${other}, and appendfilename is ${appendFilename}: set it to ${other.slice(0, -manifestName('').length)}`);
 }
 
-function logPlan(files: Files, directory: string, manifest: Manifest): LogPlan {
+function logPlan(files: Files, directory: string, manifest: Manifest): Omit<LogPlan, 'checksums'> {
   const last = manifest.increments.at(-1);
-  if (last === undefined) throw new PersistenceError(`The manifest in ${directory} names no increment`);
+  if (last === undefined) throw new DamageError(`The manifest in ${directory} names no increment`);
   const paths = partPaths(directory, manifest);
   refuseMissingParts(files, directory, paths);
   const firstIncrement = manifest.base === undefined ? 0 : 1;
@@ -132,19 +142,19 @@ function logPlan(files: Files, directory: string, manifest: Manifest): LogPlan {
 function refuseMissingParts(files: Files, directory: string, paths: readonly string[]): void {
   const present = new Set(files.list(directory));
   const missing = paths.find((path) => !present.has(basename(path)));
-  if (missing !== undefined) throw new PersistenceError(`${missing} is in the manifest but does not exist: bring it back from a copy of the directory`);
+  if (missing !== undefined) throw new DamageError(`${missing} is in the manifest but does not exist: bring it back from a copy of the directory`);
 }
 
-function foreignFiles(files: Files, options: RecoveryOptions, manifest: Manifest): { paths: string[]; obsolete: string[] } {
+function foreignFiles(files: Files, options: RecoveryOptions, manifest: Manifest): ForeignFiles {
   const { root, appendFilename } = options;
   if (isHalfUpgraded(files, options, manifest)) {
-    return { paths: [`${dirname(root)}/${appendFilename}`], obsolete: [manifestName(appendFilename), `../${appendFilename}`] };
+    return { paths: [`${dirname(root)}/${appendFilename}`], obsolete: [manifestName(appendFilename), `../${appendFilename}`], checksums: [] };
   }
   const paths = partPaths(root, manifest);
   if (paths.length === 0) throw new PersistenceError(`The manifest in ${root} names no file to load`);
   refuseMissingParts(files, root, paths);
   const names = [...paths.map((path) => basename(path)), ...manifest.history.map((file) => file.name)];
-  return { paths, obsolete: [manifestName(appendFilename), ...names] };
+  return { paths, obsolete: [manifestName(appendFilename), ...names], checksums: checksumsOf(root, appendFilename, manifest) };
 }
 
 /**
@@ -158,6 +168,12 @@ function isHalfUpgraded(files: Files, { root, appendFilename }: RecoveryOptions,
 
 function isBeside(files: Files, root: string, name: string): boolean {
   return files.list(dirname(root))?.includes(name) === true;
+}
+
+function checksumsOf(directory: string, appendFilename: string, { base, increments }: Manifest): FileChecksum[] {
+  const manifestPath = `${directory}/${manifestName(appendFilename)}`;
+  return [base, ...increments]
+    .flatMap((file) => (file?.checksum === undefined ? [] : [{ path: `${directory}/${file.name}`, manifestPath, checksum: file.checksum }]));
 }
 
 function partPaths(directory: string, manifest: Manifest): string[] {

@@ -1,9 +1,10 @@
 /**
- * Loads a shard from the logs on disk, once incomplete batches and transactions have been cut from them (batch-cut.ts). There are two
- * steps, each in all shard threads at once:
+ * Loads a shard from the logs on disk, once incomplete batches and transactions have been cut from them (batch-cut.ts). The
+ * steps run in all shard threads at once:
  *
+ *   checkShard   before that cut: verifies checksums, and finds holes
  *   loadShard    reads logs, and applies what the shard owns
- *   repairLog    once all have loaded: cuts a torn tail off the shard's own log, and syncs it
+ *   repairLog    once all have loaded and torn ends are cut: syncs the shard's own log, and ends it with a checksum
  *
  * If the number of shards is still that of the shards that wrote the logs, each shard reads its own log. Otherwise each reads all
  * of them and takes its share: log s is about keys of slots = s mod the old number, except that `#TX` blocks carry other shards'
@@ -11,17 +12,20 @@
  */
 import { keySlot } from '../base/crc16.ts';
 import { AofStream, type TornTail } from './aof-stream.ts';
+import { checkFile } from './checksums.ts';
 import type { Files } from './files.ts';
 import type { FileWindow } from './file-window.ts';
+import { checkIncrement } from './increment-check.ts';
 import { KeyLoader, type KeyTarget } from './key-loader.ts';
 import { LoadProgress } from './load-progress.ts';
 import type { LogTarget } from './generation.ts';
+import { type CheckedEnd, secureEnd } from './log-end.ts';
 import { PersistenceError } from './persistence-error.ts';
 import type { ForeignPlan, OwnPlan } from './recovery-plan.ts';
 import { LeftOut } from './rdb/left-out.ts';
 import { isDefinitionEffect } from './rdb/index-definitions.ts';
 import type { RdbFile } from './rdb/rdb-file.ts';
-import { withFile } from './with-file.ts';
+import { sizeOfFile } from './with-file.ts';
 
 /** The progress is noted once for this many keys. */
 const keysPerNote = 4096;
@@ -47,8 +51,25 @@ export interface LogReport {
   /** The index of the log, which is that of the shard that wrote it. */
   readonly log: number;
   readonly torn: TornTail | undefined;
+  readonly checked: CheckedEnd;
   /** Whether the log has neither keys nor commands. */
   readonly isEmpty: boolean;
+}
+
+/** Verifies the shard's share of the logs. Returns the ends that have to be cut because of holes. Throws PersistenceError. */
+export function checkShard(files: Files, plan: OwnPlan, shard: number): TornTail[] {
+  return plan.logs.filter((_, log) => log % plan.shardCount === shard).flatMap(({ paths, firstIncrement, checksums }) => {
+    for (const checksum of checksums) checkFile(files, checksum);
+    if (!plan.hasChecksums) return [];
+    for (const path of paths.slice(firstIncrement, -1)) checkIncrement(files, path, false);
+    const path = paths.at(-1)!;
+    const offset = checkIncrement(files, path, true);
+    if (offset === undefined) return [];
+    if (plan.loadTruncated) return [{ path, offset, droppedBytes: sizeOfFile(files, path) - offset }];
+    throw new PersistenceError(
+      `Unexpected end of file reading the append only file ${path} at byte ${offset}: what follows was not written whole. `
+      + 'Set the \'aof-load-truncated\' option to yes and start again');
+  });
 }
 
 /** Reads the logs and returns one report for each log read. Throws PersistenceError. */
@@ -76,7 +97,7 @@ export function loadShard(files: Files, plan: OwnPlan, shard: number, target: Re
         progress?.note(shard, finishedBytes + stream.readBytes);
       }
       finishedBytes += stream.readBytes;
-      reports.push({ log, torn: stream.torn, isEmpty });
+      reports.push({ log, torn: stream.torn, checked: stream.checked, isEmpty });
     } finally {
       stream.close();
     }
@@ -89,21 +110,15 @@ export function mergeReports(plan: OwnPlan, reports: readonly (readonly LogRepor
   return keepsCount(plan) ? reports.flat() : [...reports[0]!];
 }
 
-/**
- * Returns the file in which a log goes on. What the file holds may have been written by a process that died before its sync, so it is
- * synced in any case.
- */
-export function repairLog(files: Files, { logs, generation }: OwnPlan, { log, torn }: LogReport): LogTarget {
+/** Returns the file in which a log goes on; undefined if it is of an earlier release, and the disk has no room for its checksum. */
+export function repairLog(files: Files, { logs, generation, hasChecksums }: OwnPlan, { log, checked }: LogReport): LogTarget | undefined {
   const { paths, lastSequence } = logs[log]!;
-  withFile(files, paths.at(-1)!, 'write', (file) => {
-    if (torn !== undefined) files.truncate(file, torn.offset);
-    files.sync(file);
-  });
-  return { generation, sequence: lastSequence };
+  return secureEnd(files, paths.at(-1)!, checked) || hasChecksums ? { generation, sequence: lastSequence } : undefined;
 }
 
 /** Opens redis-server's files. Their commands come in order, and may have no key or any number of keys. Close the stream after use. */
 export function openForeign(files: Files, plan: ForeignPlan, leftOut = new LeftOut()): AofStream {
+  for (const checksum of plan.checksums) checkFile(files, checksum);
   return new AofStream(files, plan.paths, { loadTruncated: plan.loadTruncated, leftOut });
 }
 

@@ -41,6 +41,8 @@ export interface Evidence {
   readonly isIntact: boolean;
   /** The copy id under which it has synced all that it acknowledged before its restart; '' if there is none. */
   readonly syncedCopyId: string;
+  /** Whether it is empty because its files were damaged. Earlier releases do not tell. */
+  readonly isDamaged?: boolean;
 }
 
 /** The reach of a copy of which no part is known to be whole. */

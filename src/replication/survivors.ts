@@ -4,7 +4,7 @@
  *
  * 1. All that were in sync have to be back. Two suffice if they synced every write, since the one vouches for the other.
  * 2. Every other copy that may be up has to be heard.
- * 3. Of those that were in sync, the one that reaches furthest is chosen.
+ * 3. Of those that were in sync, the one that reaches furthest is chosen, and never one whose files were damaged.
  * 4. If anybody shows that there was more than it has, an operator has to decide.
  */
 import { nameInCopyId } from './in-sync.ts';
@@ -48,11 +48,11 @@ export function chooseSurvivor(survey: Survey): Choice {
   const { origin, inSync, survivors, silent, mayBeUp } = survey;
   const listed = inSync.map(nameInCopyId);
   const missing = listed.filter((name) => silent.includes(name));
-  const candidates = ranked(survey, survivors.filter(({ name }) => listed.includes(name)));
+  const candidates = ranked(survey, survivors.filter((survivor) => listed.includes(survivor.name) && !isDamaged(survivor)));
   if (missing.length > 0 && candidates.filter((candidate) => hasSyncedAll(survey, candidate)).length < 2) return { kind: 'waits', names: missing };
   if (mayBeUp.length > 0) return { kind: 'waits', names: mayBeUp };
   const [best] = candidates;
-  const hasData = survivors.some(({ hasKeys }) => hasKeys);
+  const hasData = survivors.some((survivor) => survivor.hasKeys || isDamaged(survivor));
   // Empty files may be new ones, so they count only once all have said that they have no keys.
   if (!hasData && silent.length > 0 && (best === undefined || !hasSyncedAll(survey, best))) return { kind: 'waits', names: silent };
   const bestOrigin = best?.evidence?.reach?.origin ?? origin;
@@ -85,6 +85,7 @@ function isBehind(survey: Survey, best: Survivor): boolean {
   const { origin, survivors } = survey;
   const reach = reachOf(survey, best);
   const isKnown = best.evidence?.reach !== undefined;
+  if (!isKnown && !best.hasKeys && survivors.some(isDamaged)) return true;
   const floors = [...survey.floors, ...survivors.map(({ evidence }) => evidence?.floor)];
   if (isKnown && floors.some((floor) => floor?.origin === origin && compareReaches(floor, reach) > 0)) return true;
   return survivors.some((other) => {
@@ -98,6 +99,10 @@ function isBehind(survey: Survey, best: Survivor): boolean {
 function reachOf({ origin }: Survey, survivor: Survivor | undefined): Reach {
   const reach = survivor?.evidence?.reach;
   return reach?.origin === origin ? reach : nowhereIn(origin);
+}
+
+function isDamaged({ evidence }: Survivor): boolean {
+  return evidence?.isDamaged === true;
 }
 
 function hasSyncedAll({ inSync }: Survey, { evidence }: Survivor): boolean {

@@ -28,7 +28,7 @@ export interface Host extends Node {
   /** The hidden databases of the shards, in which data is loaded or kept. */
   readonly hiddenDatabases: OneAtATime;
   /** `dump` has what was taken from dump.rdb at the start. */
-  readonly persistence: LogFiles & { readonly snapshots: Snapshots; readonly dump: LoadedDump | undefined };
+  readonly persistence: LogFiles & { readonly snapshots: Snapshots; readonly dump: LoadedDump | undefined; readonly hasDroppedData: boolean };
   /**
    * `act` has to be called by the time `atMs`. If the process was stopped for a while and is late, that happens before another
    * command is looked at.

@@ -78,7 +78,7 @@ export async function openServer(
   checkArchiveDirectives(values);
   const clock = new Clock();
   const logControl = LogControl.create(values.appendfsync);
-  const logs = Array.from({ length: values.shards }, () => EffectLog.create(effectLogBytes, logControl));
+  const logs = Array.from({ length: values.shards }, () => EffectLog.create(effectLogBytes, logControl).withChecksums());
   const coldDirectory = values['cold-directory'] === '' ? undefined : resolve(values.dir, values['cold-directory']);
   if (coldDirectory !== undefined) await attempt(`write to cold-directory ${coldDirectory}`, () => prepareColdDirectory(coldDirectory));
   const doorCount = doorThreadCount(values) + 1;
@@ -108,7 +108,7 @@ export async function openServer(
   await groupMembership.open();
   const loading = attempt(`open the append only files in ${join(values.dir, values.appenddirname)}`, () => {
     replication.recall();
-    return persistence.open();
+    return persistence.open(groupMembership.hasOtherCopies || membership.hasOtherCopies);
   });
   // If another node has the files, that is noticed within this turn.
   await Promise.race([loading, nextTurn()]);

@@ -24,9 +24,9 @@ import { readableError } from '../persistence/file-error.ts';
 import { diskFiles } from '../persistence/files.ts';
 import { createShardLog, type LogTarget } from '../persistence/generation.ts';
 import { DumpLoad, type DumpPlan, type DumpReport, expectDatabase, loadDump } from '../persistence/load-dump.ts';
-import { PersistenceError } from '../persistence/persistence-error.ts';
+import { DamageError, PersistenceError } from '../persistence/persistence-error.ts';
 import type { OwnPlan } from '../persistence/recovery-plan.ts';
-import { loadShard, type LogReport, repairLog, type ReplayTarget } from '../persistence/recovery.ts';
+import { checkShard, loadShard, type LogReport, repairLog, type ReplayTarget } from '../persistence/recovery.ts';
 import { latin1 } from '../protocol/ascii.ts';
 import { BufferSink } from '../protocol/buffer-sink.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
@@ -60,6 +60,8 @@ export interface OrderAnswer {
   readonly result: ReturnType<Handlers[keyof Handlers]>;
   /** Undefined if all went well. */
   readonly failure: string | undefined;
+  /** Given if the failure is a damaged file. */
+  readonly damage?: Pick<DamageError, 'finding' | 'remedy'>;
   /** A defect of ours that has harmed nothing. */
   readonly defect?: unknown;
 }
@@ -99,6 +101,8 @@ export class ShardOrders {
     'open-stream': ({ stream }: { stream: StreamHandle }) => this.#taps.stream.open(stream),
     'mark-stream': ({ moment }: { moment: number }) => this.#taps.stream.markMoment(moment),
     'close-stream': ({ moment }: { moment: number }) => this.#taps.stream.close(moment),
+    /** Verifies the checksums of the shard's share of the logs. */
+    'check': ({ plan }: { plan: OwnPlan }) => checkShard(diskFiles, plan, this.#keyspace.shard),
     /** Looks for batches and transactions in the shard's share of the logs. */
     'survey': ({ plan }: { plan: OwnPlan }) => surveyShard(diskFiles, plan, this.#keyspace.shard),
     /** Cuts those that are incomplete from all logs, so one shard is given it. */
@@ -147,6 +151,7 @@ export class ShardOrders {
     try {
       return { ...answer, result: this.handlers[order.order](order as never) };
     } catch (error) {
+      if (error instanceof DamageError) return { ...answer, failure: error.message, damage: { finding: error.finding, remedy: error.remedy } };
       const readable = readableError(error);
       if (readable instanceof PersistenceError) return { ...answer, failure: readable.message };
       if (looks.has(order.order)) return { ...answer, defect: error };

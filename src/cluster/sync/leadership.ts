@@ -172,7 +172,8 @@ function obstacleOf(core: CoreContext, sync: SyncState): string {
   const { keepers } = roster;
   if (sync.epoch === 0n && !isInSync(core, sync)) {
     const choice = choiceAfterRestart(core, sync, roster);
-    const hint = choice?.kind === 'waits' ? `. It waits for ${choice.names.join(' and ')}` : choice?.kind === 'lost' ? `. The most data is left on ${choice.name}`
+    const hint = choice?.kind === 'waits' ? `. It waits for ${choice.names.join(' and ')}`
+      : choice?.kind === 'lost' && choice.name !== '' ? `. The most data is left on ${choice.name}`
       : choice?.kind === 'foreign' ? `. The data on ${choice.name} is of another shard` : '';
     return 'This primary has restarted and may lack acknowledged writes, and no replica has taken its place. Start it on its data if that is missing, ' +
       `or start its replicas. CLUSTER FAILOVER TAKEOVER on a replica goes on with the data there, and CLUSTER FORGET gives up one that is gone for good${hint}`;

@@ -3,7 +3,7 @@
  * file cannot be loaded.
  */
 import { endOfFile, type FileWindow } from '../file-window.ts';
-import { PersistenceError } from '../persistence-error.ts';
+import { DamageError, PersistenceError } from '../persistence-error.ts';
 import { BadFormatError } from './bad-format.ts';
 import { RdbReader } from './rdb-reader.ts';
 import { type ShapePart, type ShapeSource, skipParts, textScoreMax } from './value-shapes.ts';
@@ -63,8 +63,10 @@ export class RdbScanner implements ShapeSource {
     return error instanceof BadFormatError ? this.damaged(`it breaks the rule that ${error.message}`) : error;
   }
 
-  damaged(reason: string): PersistenceError {
-    return this.#refusal(reason, `The file is damaged: bring it back from a copy. ${this.#origin === 'log' ? 'redis-check-aof' : 'redis-check-rdb'} ${this.window.path} shows what is left of it`);
+  damaged(reason: string): DamageError {
+    const tool = this.#origin === 'log' ? 'redis-check-aof' : 'redis-check-rdb';
+    const remedy = `The file is damaged: bring it back from a copy. ${tool} ${this.window.path} shows what is left of it`;
+    return new DamageError(this.#finding(reason), remedy);
   }
 
   unknown(reason: string): PersistenceError {
@@ -82,8 +84,12 @@ export class RdbScanner implements ShapeSource {
   }
 
   #refusal(reason: string, advice: string): PersistenceError {
+    return new PersistenceError(`${this.#finding(reason)}. ${advice}`);
+  }
+
+  #finding(reason: string): string {
     const { path, offset } = this.window;
-    return new PersistenceError(`${path} cannot be loaded: at byte ${offset} ${reason}. ${advice}`);
+    return `${path} cannot be loaded: at byte ${offset} ${reason}`;
   }
 
   skipCount(): void {

@@ -15,6 +15,8 @@ import type { ReplicationPort } from '../../cluster/replication-port.ts';
 import type { ClusterSettings } from '../../cluster/settings.ts';
 import type { SlotTable } from '../../cluster/slot-table.ts';
 import { rosterOf } from '../../cluster/sync/register.ts';
+import { myself, replicasOf } from '../../cluster/state.ts';
+import { registerOf } from '../../cluster/sync/register.ts';
 import type { ConfigValues, OptionName } from '../../config/options.ts';
 import { Wait } from '../../door/clients/wait.ts';
 import { StartError } from '../../lifecycle/start-error.ts';
@@ -49,6 +51,14 @@ export class Membership {
   /** The node's name under synchronous replication; '' without it. */
   get syncName(): string {
     return this.node?.term === undefined ? '' : this.node.state.myId;
+  }
+
+  /** Whether other nodes hold this node's data under synchronous replication. */
+  get hasOtherCopies(): boolean {
+    if (this.syncName === '') return false;
+    const { state } = this.node!;
+    const { id, primaryId, shardId } = myself(state);
+    return registerOf(state, shardId).roster !== undefined && (primaryId !== '' || replicasOf(state, id).length > 0);
   }
 
   /**

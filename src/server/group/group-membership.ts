@@ -15,7 +15,7 @@ import { GroupSettings, type SettingsHost } from './group-settings.ts';
 import { surveyMember } from './member-link.ts';
 import { findOwnName, listedNames } from './member-names.ts';
 import { awaitScout, scout } from './scout.ts';
-import { readStateFile, stateFilePath } from './state-file.ts';
+import { moveAsideIfDamaged, readStateFile, stateFilePath } from './state-file.ts';
 
 /** The number of timeouts for which CONFIG SET waits until the server is the first primary. */
 const formingTimeouts = 5;
@@ -49,11 +49,18 @@ export class GroupMembership {
     return this.#seat?.name ?? '';
   }
 
+  /** Whether the member's file, as it was at the start, names others that hold the group's data. */
+  get hasOtherCopies(): boolean {
+    const roster = this.#seat?.kept?.roster;
+    return roster !== undefined && roster.epoch > 0 && roster.members.some((name) => name !== this.name && !roster.witnesses.includes(name));
+  }
+
   /** Puts the settings of the member's file in force. Called before any client can connect. Throws StartError. */
   async recall(): Promise<void> {
     const { values } = this.#host.config;
     if (values.group.length === 0) return;
     const path = stateFilePath(values);
+    await attempt(`read ${path}`, () => moveAsideIfDamaged(values, this.#host.logger, this.#host.clock.now()));
     const { settings } = (await attempt(`read ${path}`, () => readStateFile(path)))?.roster ?? {};
     this.#numberClients();
     this.#recalledKey = settings?.key;

@@ -17,7 +17,7 @@ import { SnapshotLoss } from '../../effects/snapshot-logs.ts';
 import { errnoOf } from '../../persistence/errno-of.ts';
 import { readableError } from '../../persistence/file-error.ts';
 import { diskFiles } from '../../persistence/files.ts';
-import { baseName, incrementName, manifestName, writeManifest } from '../../persistence/manifest.ts';
+import { baseName, incrementName, type ManifestFile, manifestName, writeManifest } from '../../persistence/manifest.ts';
 import * as errors from '../../protocol/persistence-errors.ts';
 import type { Host } from '../host.ts';
 import { StreamFile } from '../replication/stream-file.ts';
@@ -179,10 +179,11 @@ export class Backup implements Backups {
     replication.removeReader(changes);
     const [base, increment] = [baseName(appendFilename, sequence, true), incrementName(appendFilename, sequence)];
     await fileSystem().rename(join(directory, temporaryName), join(directory, increment));
+    const listed = async (name: string): Promise<ManifestFile> =>
+      ({ name, sequence, checksum: await this.#snapshots.inThread('checksum', { path: join(directory, name) }) as string });
+    const manifest = { base: await listed(base), history: [], increments: [await listed(increment)], foldedId: 0 };
     run.abandoned.signal.throwIfAborted();
-    writeManifest(diskFiles, directory, appendFilename, {
-      base: { name: base, sequence }, history: [], increments: [{ name: increment, sequence }], foldedId: 0,
-    });
+    writeManifest(diskFiles, directory, appendFilename, manifest);
     this.#run = undefined;
     this.state = 'sealed';
     this.sealedAt = Math.floor(clock.now() / 1000);

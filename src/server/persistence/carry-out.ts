@@ -1,5 +1,5 @@
 /** Sends orders that all shards have to carry out completely. */
-import { PersistenceError } from '../../persistence/persistence-error.ts';
+import { DamageError, PersistenceError } from '../../persistence/persistence-error.ts';
 import type { OrderAnswer, ShardOrder } from '../../shard/shard-orders.ts';
 import type { Host } from '../host.ts';
 
@@ -9,6 +9,9 @@ type Surroundings = Pick<Host, 'order'>;
 /** Sends one order to each shard and waits for all answers. Throws PersistenceError with the first failure. */
 export async function carryOut(server: Surroundings, make: (shard: number) => ShardOrder): Promise<OrderAnswer['result'][]> {
   const answers = await server.order(make);
-  for (const { failure } of answers) if (failure !== undefined) throw new PersistenceError(failure);
+  for (const { failure, damage } of answers) {
+    if (damage !== undefined) throw new DamageError(damage.finding, damage.remedy);
+    if (failure !== undefined) throw new PersistenceError(failure);
+  }
   return answers.map(({ result }) => result);
 }

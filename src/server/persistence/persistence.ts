@@ -6,6 +6,7 @@
  *   start, our own logs        incomplete batches and transactions are cut; all shards load, and go on with their logs;
  *                              with another number of shards they begin new ones
  *   start, redis-server's      the commands go through the door like a client's; then as if nothing was there
+ *   start, damaged files       where other nodes have the data, they are moved aside; then as if nothing was there
  *
  * With `appendonly no` dump.rdb alone is loaded, as in Redis.
  */
@@ -19,8 +20,6 @@ import { threadEntry } from '../../base/thread-entry.ts';
 import { threadLimits } from '../../base/thread-limits.ts';
 import { Setting } from '../../channel/control.ts';
 import type { DumpReload } from '../../commands/call/node.ts';
-import { type BatchCut, highestBatchId } from '../../persistence/batch-cut.ts';
-import type { BatchSurvey } from '../../persistence/batch-survey.ts';
 import { DirectoryLock } from '../../persistence/directory-lock.ts';
 import { readableError } from '../../persistence/file-error.ts';
 import { diskFiles } from '../../persistence/files.ts';
@@ -28,23 +27,24 @@ import { errnoOf } from '../../persistence/errno-of.ts';
 import { fullDiskErrno, ifThereIsRoom } from '../../persistence/full-disk.ts';
 import { beginGeneration, commitGeneration, type LogTarget, removeLeftovers } from '../../persistence/generation.ts';
 import { raiseFormat } from '../../persistence/layout.ts';
-import { type Extent, LogLengths, measureLogs } from '../../persistence/log-lengths.ts';
+import { LogLengths, measureLogs } from '../../persistence/log-lengths.ts';
 import type { LogTask } from '../../persistence/log-thread.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
-import { LoadProgress } from '../../persistence/load-progress.ts';
 import { type ForeignPlan, type OwnPlan, planRecovery, type RecoveryPlan } from '../../persistence/recovery-plan.ts';
 import { LeftOut } from '../../persistence/rdb/left-out.ts';
-import { keepsCount, type LogReport, mergeReports, openForeign } from '../../persistence/recovery.ts';
+import { keepsCount, openForeign } from '../../persistence/recovery.ts';
 import type { OrderAnswer, ShardOrder } from '../../shard/shard-orders.ts';
 import { Backup } from './backup.ts';
 import { carryOut } from './carry-out.ts';
+import { damageBehind, DamagedFiles } from './damaged-files.ts';
 import { DumpFile } from './dump-file.ts';
-import { beginLoading, loadThroughDoor } from './foreign-loader.ts';
+import { loadThroughDoor } from './foreign-loader.ts';
 import type { Host } from '../host.ts';
 import { recordOwnDump, reportIgnoredDump } from './ignored-dump.ts';
 import { LogCompaction } from './log-compaction.ts';
 import { loadInPlace } from './load-in-place.ts';
 import { LoadWatch } from './load-watch.ts';
+import { type LoadedLogs, loadOwnLogs } from './own-logs.ts';
 import { RdbSaves } from './rdb-saves.ts';
 import { type TakeOverHost, takeOverFile } from '../replication/staged-sync.ts';
 import { Snapshots, type SnapshotsHost } from './snapshots.ts';
@@ -58,14 +58,15 @@ export class Persistence {
   readonly saves: RdbSaves;
   readonly compaction: LogCompaction;
   readonly backup: Backup;
+  readonly damaged: DamagedFiles;
   readonly #server: Surroundings;
   readonly #logger: ServerLogger;
   /** `<dir>/<appenddirname>`. */
   readonly root: string;
   /** The generation of the files that are in force. */
   generation = 0;
-  /** The extent of the node's own files at the start, before any repair; undefined if there were none. */
-  foundExtent: Extent | undefined;
+  /** What the start has found of the node's own logs; undefined if there were none. */
+  found: LoadedLogs | undefined;
   /** Undefined while the files in force are not written. */
   logLengths: LogLengths | undefined;
   #lock: DirectoryLock | undefined;
@@ -89,6 +90,7 @@ export class Persistence {
     this.saves = new RdbSaves(server, this.snapshots, logger, (path) => { if (this.isOn) recordOwnDump(this.root, path); });
     this.compaction = new LogCompaction(server, this.snapshots, this, logger);
     this.backup = new Backup(server, this.snapshots, logger);
+    this.damaged = new DamagedFiles(server);
     this.#watch = new LoadWatch(logger, server.clock, (bytes) => server.workers.prepareToLoad(bytes));
     this.#dump = new DumpFile(server, logger, this.#watch);
   }
@@ -108,11 +110,15 @@ export class Persistence {
     return this.#dump.loaded;
   }
 
-  /** Loads what is on disk, and follows the configuration from then on. Throws PersistenceError. */
-  async open(): Promise<void> {
+  /** Whether the start has loaded less than the last process had left. */
+  get hasDroppedData(): boolean {
+    return this.found?.wasCut === true || this.damaged.keptIn !== undefined;
+  }
+
+  /** Loads what is on disk, and follows the configuration from then on. Throws PersistenceError; with `hasOtherCopies` not for damage. */
+  async open(hasOtherCopies = false): Promise<void> {
     const { config, logControl } = this.#server;
-    const load = config.values.appendonly ? this.#load() : this.#loadWithoutLogs();
-    await load.catch((error: unknown) => { throw readableError(error); });
+    await this.#loadOrMoveAside(hasOtherCopies).catch((error: unknown) => { throw readableError(error); });
     this.isOn = config.values.appendonly;
     this.#everySecond = setInterval(() => this.#beginWhatIsDue(), 1000).unref();
     config.onChange(['appendfsync'], ({ appendfsync }) => logControl.setPolicy(appendfsync));
@@ -163,7 +169,7 @@ export class Persistence {
     await this.#changeData(async () => {
       const plan = this.#plan();
       assert(plan.kind === 'own', 'a node that logs has logs of its own');
-      await loadInPlace(this.#server, () => this.#replay(plan));
+      await loadInPlace(this.#server, () => loadOwnLogs(this.#server, this.#watch, plan));
     });
   }
 
@@ -267,9 +273,26 @@ export class Persistence {
     this.compaction.runIfDue(nowMs, logSizes.baseBytes, logSizes.totalBytes);
   }
 
+  async #loadOrMoveAside(hasOtherCopies: boolean): Promise<void> {
+    const { appendonly } = this.#server.config.values;
+    const load = (): Promise<void> => (appendonly ? this.#load() : this.#loadWithoutLogs());
+    if (appendonly) this.#lock = new DirectoryLock(diskFiles, this.root, process.pid);
+    this.damaged.recall();
+    try {
+      await load();
+    } catch (error) {
+      const damage = hasOtherCopies ? damageBehind(error, appendonly ? undefined : this.#dump.path) : undefined;
+      if (damage === undefined) throw error;
+      this.damaged.moveAside(damage);
+      // Drops what was loaded before the damage showed.
+      await loadInPlace(this.#server, () => Promise.resolve());
+      await load();
+    }
+    this.damaged.afterLoad(hasOtherCopies);
+  }
+
   async #load(): Promise<void> {
     const { clock } = this.#server;
-    this.#lock = new DirectoryLock(diskFiles, this.root, process.pid);
     const plan = this.#plan();
     const { path } = this.#dump;
     if (path !== undefined && plan.kind !== 'fresh') {
@@ -289,7 +312,7 @@ export class Persistence {
    */
   async #beginAnew(): Promise<void> {
     const { path } = this.#dump;
-    if (path !== undefined) {
+    if (path !== undefined && this.damaged.keptIn === undefined) {
       await this.#dump.load(path);
       this.#logger.notice(`Taking over ${path} into append only files, which are the data from now on. The file itself stays as it is`);
     }
@@ -319,10 +342,14 @@ export class Persistence {
    * Where the disk has no room for those, reads are served meanwhile.
    */
   async #loadOwn(plan: OwnPlan): Promise<void> {
-    this.foundExtent = measureLogs(diskFiles, plan);
-    const reports = await this.#replay(plan);
-    if (keepsCount(plan) && ifThereIsRoom(() => raiseFormat(diskFiles, this.root))) {
-      const targets = await this.#order((shard) => ({ order: 'repair-log', plan, report: reports[shard]! })) as LogTarget[];
+    const { reports } = this.found = await loadOwnLogs(this.#server, this.#watch, plan);
+    const { path } = this.#dump;
+    if (path !== undefined && reports.every(({ isEmpty }) => isEmpty)) {
+      this.#logger.warning(`The append only files are empty, and ${path} is not loaded beside them. To take it over, stop, move ${this.root} away and start again`);
+    }
+    const repair = (shard: number): ShardOrder => ({ order: 'repair-log', plan, report: reports[shard]! });
+    const targets = keepsCount(plan) ? await this.#order(repair) as (LogTarget | undefined)[] : undefined;
+    if (targets?.includes(undefined) === false && ifThereIsRoom(() => raiseFormat(diskFiles, this.root))) {
       const extent = measureLogs(diskFiles, plan);
       await this.#order((shard) => ({ order: 'log-to', ...targets[shard]! }));
       this.logLengths = new LogLengths(this.#server.pool.effectLogs, extent);
@@ -333,44 +360,6 @@ export class Persistence {
         this.#refuseWrites(error);
       });
     }
-  }
-
-  /** Loads the node's own logs. Nothing expires and nothing is evicted meanwhile. Returns one report for each log. */
-  async #replay(plan: OwnPlan): Promise<LogReport[]> {
-    const endLoading = beginLoading(this.#server);
-    return await this.#read(plan).finally(endLoading);
-  }
-
-  async #read(plan: OwnPlan): Promise<LogReport[]> {
-    const progress = LoadProgress.create(plan.shardCount);
-    const readerCount = keepsCount(plan) ? 1 : plan.shardCount;
-    const [batchId, perShard] = await this.#watch.during(plan.logs.flatMap(({ paths }) => paths), () => progress.readBytes / readerCount, async () => [
-      await this.#cutIncomplete(plan),
-      await this.#order(() => ({ order: 'load', plan: { ...plan, progress: progress.buffer } })) as LogReport[][],
-    ] as const);
-    const reports = mergeReports(plan, perShard);
-    for (const { torn } of reports) {
-      if (torn !== undefined) this.#logger.warning(`Truncated the end of ${torn.path}, which was not written to its end`, { ...torn });
-    }
-    const { path } = this.#dump;
-    if (path !== undefined && reports.every(({ isEmpty }) => isEmpty)) {
-      this.#logger.warning(`The append only files are empty, and ${path} is not loaded beside them. To take it over, stop, move ${this.root} away and start again`);
-    }
-    this.#server.setting(Setting.transactionBase, batchId - this.#server.door.links.newestPlace);
-    return reports;
-  }
-
-  /** Has the logs cut before their first incomplete batch or transaction. Returns an id that none in them is above. */
-  async #cutIncomplete(plan: OwnPlan): Promise<number> {
-    const surveys = (await this.#order(() => ({ order: 'survey', plan })) as BatchSurvey[][]).flat();
-    const [cut] = await this.#order((shard) => (shard === 0 ? { order: 'cut', plan, surveys } : { order: 'hello' })) as (BatchCut | undefined)[];
-    if (cut !== undefined) {
-      const outcome = cut.dropped.length > 0 ? 'The files of all shards go back to before it'
-        : 'aof-load-incomplete is set, so what the files of other shards have is loaded all the same';
-      this.#logger.warning(`A transaction or batch of writes to several shards is not whole in ${cut.shortPaths.join(' and ')}. ${outcome}`);
-      for (const { path, ...facts } of cut.dropped) this.#logger.warning(`Dropped the end of ${path}`, facts);
-    }
-    return highestBatchId(plan, surveys, cut);
   }
 
   async #takeOver(plan: ForeignPlan): Promise<void> {

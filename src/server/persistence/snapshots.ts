@@ -87,7 +87,7 @@ export class Snapshots {
   }
 
   /** Makes one of the snapshot threads do something with files (workers/snapshot.ts). */
-  async inThread(name: 'prepare' | 'beginCompaction' | 'endCompaction', task: object = {}): Promise<unknown> {
+  async inThread(name: 'prepare' | 'beginCompaction' | 'endCompaction' | 'checksum', task: object = {}): Promise<unknown> {
     return await this.#threads.run(task, { name });
   }
 

@@ -8,10 +8,12 @@
  *   former <40 digits> <where it ended, or -1>
  *   db <the database of the stream's next command>
  *   logs <bytes of all files beside it>
+ *   # checksum <of the lines above>
  */
 import { readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { ConfigValues } from '../../config/options.ts';
+import { withChecksum, withoutChecksum } from '../../persistence/checksums.ts';
 import { diskFiles } from '../../persistence/files.ts';
 import { readTextFile, replaceTextFile } from '../../persistence/text-file.ts';
 import type { History } from '../../replication/history.ts';
@@ -26,7 +28,7 @@ type Kept = Pick<History, 'id' | 'offset' | 'formerId' | 'formerEnd' | 'db'>;
 export function keepHistory(directory: string, { id, offset, formerId, formerEnd, db }: Kept): void {
   const path = join(directory, fileName);
   const facts = [head, `id ${id} ${offset}`, `former ${formerId} ${formerEnd}`, `db ${db}`, `logs ${logBytes(directory)}`];
-  replaceTextFile(diskFiles, path, `${path}.new`, facts.map((fact) => `${fact}\n`).join(''));
+  replaceTextFile(diskFiles, path, `${path}.new`, withChecksum(facts.map((fact) => `${fact}\n`).join('')));
 }
 
 /**
@@ -35,8 +37,9 @@ export function keepHistory(directory: string, { id, offset, formerId, formerEnd
  */
 export function takeHistory(directory: string): Kept | undefined {
   const path = join(directory, fileName);
-  const text = readTextFile(diskFiles, path);
-  if (text === undefined) return undefined;
+  const stored = readTextFile(diskFiles, path);
+  if (stored === undefined) return undefined;
+  const text = withoutChecksum(stored) ?? '';
   diskFiles.remove(path);
   diskFiles.syncDirectory(directory);
   const match = text.startsWith(`${head}\n`) ? pattern.exec(text.slice(head.length + 1)) : null;

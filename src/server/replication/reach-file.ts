@@ -44,8 +44,11 @@ export class ReachFile {
     return this.#file !== undefined;
   }
 
-  /** Returns how far files of an extent reach; undefined if the file does not say. Checkpoints that they lack are forgotten. */
-  recall(found: Extent): Checkpoint | undefined {
+  /**
+   * Returns how far files of an extent reach; undefined if the file does not say. Checkpoints that they lack are forgotten.
+   * `checksumBytesBehind` tells how much of the files behind a checkpoint is checksum lines, which the stream does not have.
+   */
+  recall(found: Extent, checksumBytesBehind: (checkpoint: Extent) => number = () => 0): Checkpoint | undefined {
     const lines = (readTextFile(diskFiles, this.#path) ?? '').split('\n', lineCount).map(parseLine);
     const all = lines.filter((line): line is Checkpoint => line?.generation === found.generation && line.lengths.length === found.lengths.length)
       .toSorted((one, other) => compareReaches(one.reach, other.reach) || sum(one.lengths) - sum(other.lengths));
@@ -54,7 +57,8 @@ export class ReachFile {
     const last = had.at(-1);
     if (last === undefined) return all.length === 0 ? undefined : { ...found, reach: nowhereIn(all[0]!.reach.origin), floor: undefined, isIntact: false };
     const next = all[all.indexOf(last) + 1];
-    return { ...found, reach: { ...last.reach, offset: offsetBetween(last, next, found) }, floor: last.floor, isIntact: last.isIntact && next === undefined };
+    const offset = offsetBetween(last, next, found, checksumBytesBehind(last));
+    return { ...found, reach: { ...last.reach, offset }, floor: last.floor, isIntact: last.isIntact && next === undefined };
   }
 
   /** Writes the file anew and syncs it, with one more checkpoint. Throws what the file system throws. */
@@ -112,13 +116,14 @@ export class ReachFile {
  * Returns the offset of files that go on behind the checkpoint `last`. Logs and stream have the same effects, so the bytes behind it count as
  * bytes of the stream. If the files lack the checkpoint `next`, they count only as far as the shard that has got the least part of the way.
  */
-function offsetBetween(last: Checkpoint, next: Checkpoint | undefined, found: Extent): number {
+function offsetBetween(last: Checkpoint, next: Checkpoint | undefined, found: Extent, checksumBytes: number): number {
   const { offset, term } = last.reach;
-  if (next === undefined) return offset + sum(found.lengths) - sum(last.lengths);
+  if (next === undefined) return offset + sum(found.lengths) - sum(last.lengths) - checksumBytes;
   const gains = next.lengths.map((length, shard) => length - last.lengths[shard]!);
   const share = Math.min(1, ...gains.map((gain, shard) => (gain > 0 ? (found.lengths[shard]! - last.lengths[shard]!) / gain : 1)));
   const offsetMax = next.reach.term === term ? Math.max(offset, next.reach.offset - 1) : Infinity;
-  return Math.min(offsetMax, offset + Math.floor(share * Math.max(0, sum(gains))));
+  const effectShare = 1 - checksumBytes / Math.max(1, sum(found.lengths) - sum(last.lengths));
+  return Math.min(offsetMax, offset + Math.floor(share * effectShare * Math.max(0, sum(gains))));
 }
 
 function printLine(checkpoint: Checkpoint | undefined, shardCount: number): string {

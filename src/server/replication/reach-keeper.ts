@@ -6,17 +6,23 @@
  * makes the files claim less, so failures to write are passed over.
  */
 import { errnoOf } from '../../persistence/errno-of.ts';
-import type { Extent, LogLengths } from '../../persistence/log-lengths.ts';
+import type { LogLengths } from '../../persistence/log-lengths.ts';
 import type { History } from '../../replication/history.ts';
 import type { Facts } from '../../replication/place.ts';
 import { compareReaches, type Election, type Lineage, parseReach, printReach, type Reach } from '../../replication/reach.ts';
 import type { Host } from '../host.ts';
+import type { DamagedFiles } from '../persistence/damaged-files.ts';
+import type { LoadedLogs } from '../persistence/own-logs.ts';
 import { logDirectory } from './kept-history.ts';
 import { type Checkpoint, ReachFile } from './reach-file.ts';
 
 /** What is needed of the node. */
 export type ReachHost = Pick<Host, 'config' | 'logger' | 'onFault' | 'persistence'> & {
-  readonly persistence: { readonly foundExtent?: Extent | undefined; readonly logLengths?: LogLengths | undefined };
+  readonly persistence: {
+    readonly found?: LoadedLogs | undefined;
+    readonly logLengths?: LogLengths | undefined;
+    readonly damaged?: DamagedFiles;
+  };
 };
 
 const factName = 'repl-reach';
@@ -47,6 +53,11 @@ export class ReachKeeper {
     this.#file = new ReachFile(logDirectory(host.config.values));
   }
 
+  /** As in `Evidence`. */
+  get isDamaged(): boolean {
+    return this.#host.persistence.damaged?.keptIn !== undefined;
+  }
+
   /** What the node tells its replicas as their primary. */
   get lineage(): Lineage {
     return { ...this.#lineage!, floor: this.floor };
@@ -60,13 +71,14 @@ export class ReachKeeper {
 
   /** Finds out how far the data reaches that has been loaded. Called before it changes. */
   recall(): void {
-    const { logger, persistence: { dump, foundExtent, logLengths } } = this.#host;
-    const found = foundExtent && this.#file.recall(foundExtent);
+    const { logger, persistence: { dump, found: logs, logLengths } } = this.#host;
+    const found = logs && this.#file.recall(logs.extent, logs.checksumBytesBehind);
     this.reach = found?.reach ?? parseReach(dump?.facts[factName] ?? '');
     this.floor = found?.floor;
     this.isIntact = found?.isIntact === true;
     this.wasCut = found?.isIntact === false;
     if (this.wasCut) logger.warning('The append only files are shorter than they once were, so this node may lack writes that it has acknowledged');
+    this.wasCut ||= this.isDamaged;
     if (this.reach !== undefined && logLengths !== undefined) this.#write(this.#checkpoint());
     // Logs that grow again must not meet the checkpoints that they have lost.
     if (!this.#file.isOpen && logLengths !== undefined && !this.isIntact) this.#file.remove();
@@ -94,6 +106,7 @@ export class ReachKeeper {
 
   /** Notes that the data is that of a primary, up to the present offset. Earlier releases tell no lineage. */
   follow(lineage: Lineage | undefined): void {
+    this.#host.persistence.damaged?.noteRepaired();
     if (lineage === undefined) return this.reach === undefined ? undefined : this.forget();
     this.#lineage = lineage;
     this.floor = lineage.floor;

@@ -104,7 +104,9 @@ export class Replication implements Commands, StreamSource {
    * `syncName` is the node's name among those who elect, and they decide its place.
    */
   async begin(syncName = ''): Promise<void> {
-    const { config: { values: { replicaof, 'cluster-enabled': isInCluster } }, persistence: { dump } } = this.#host;
+    const { config: { values: { replicaof, 'cluster-enabled': isInCluster } }, persistence: { dump, hasDroppedData } } = this.#host;
+    // The place that the last process has kept is that of all its data.
+    if (hasDroppedData) Object.assign(this.history, new History());
     const place = placeIn(dump?.facts ?? {});
     if (place !== undefined) this.history.replace(place.id, place.offset, place.db);
     this.sync.begin(syncName);

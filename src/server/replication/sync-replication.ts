@@ -92,8 +92,8 @@ export class SyncReplication {
   }
 
   get evidence(): Evidence {
-    const { reach, floor, isIntact } = this.reach;
-    return { reach, floor, isIntact, syncedCopyId: this.copy.syncedId };
+    const { reach, floor, isIntact, isDamaged } = this.reach;
+    return { reach, floor, isIntact, isDamaged, syncedCopyId: this.copy.syncedId };
   }
 
   everySecond(): void {

@@ -35,7 +35,7 @@ function writeLogs(): { root: string; shard: (shard: number) => string } {
   commitGeneration(diskFiles, root, generation, 2);
   const control = LogControl.create('always');
   const logs = targets.map((target) => {
-    const log = EffectLog.create(1 << 20, control);
+    const log = EffectLog.create(1 << 20, control).withChecksums();
     log.switchFile(target.generation, target.sequence);
     return log;
   });

@@ -2,6 +2,7 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
+import { refusalOf } from '../../group/members.ts';
 import { basePart, incrementPart } from '../../formats/dataset.ts';
 import { isLong, longOnly } from '../../support/long-run.ts';
 import { hasRedis } from '../../support/redis-binary.ts';
@@ -65,6 +66,8 @@ test.each<[string, number]>([...longOnly<[string, number]>(['no', 1]), ['yes', 3
   });
   expect(paths.map((path) => basename(path))).toEqual(['appendonly.aof.1.base.rdb', 'appendonly.aof.1.incr.aof', 'appendonly.aof.manifest']);
   for (const start of servers) expect(await use({ dir: restored(paths), config: { appendonly: 'yes' } }, async (client) => await client.call('DEBUG', 'DIGEST'), start)).toBe(digest);
+  writeFileSync(paths[1]!, readFileSync(paths[1]!, 'latin1').replace('in a transaction', 'on a transaction'), 'latin1');
+  expect(await refusalOf({ dir: restored(paths), config: { appendonly: 'yes' } })).toContain('appendonly.aof.1.incr.aof is damaged');
 });
 
 test.runIf(isLong)('goes from state to state, refuses what does not fit, and leaves files of others alone', async () => {

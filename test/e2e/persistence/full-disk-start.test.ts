@@ -41,7 +41,7 @@ describe.skipIf(disk === undefined)('a start on a full disk', () => {
 
   function interruptGeneration(): void {
     const path = join(root, 'tessera.layout');
-    writeFileSync(path, `${readFileSync(path, 'utf8')}preparing 2\n`);
+    writeFileSync(path, readFileSync(path, 'utf8').replace(/# checksum.*/, 'preparing 2'));
   }
 
   test.each([

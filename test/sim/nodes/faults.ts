@@ -9,7 +9,7 @@ import type { Node } from './node.ts';
 import { ownerOf, type Pair, slotOf } from './operator.ts';
 import { drawThreads, type Topology } from './plan.ts';
 import type { Task, World } from './world.ts';
-import { cutFiles, useForeignFiles, useOlderFiles } from './wrong-files.ts';
+import { cutFiles, flipBits, losePages, useForeignFiles, useOlderFiles } from './wrong-files.ts';
 
 export interface Scene {
   readonly world: World;
@@ -31,7 +31,7 @@ export interface Fault {
   readonly play: (scene: Scene) => Task<unknown>;
 }
 
-const healthy = { roomBytes: Infinity, fileBytesMax: Infinity, errorChance: 0, syncMsMax: 1, delayMsMax: 0.5, lossChance: 0 };
+const healthy = { roomBytes: Infinity, fileBytesMax: Infinity, errorChance: 0, lostSyncChance: 0, syncMsMax: 1, delayMsMax: 0.5, lossChance: 0 };
 const replicated = ['pair', 'cluster', 'sync-cluster', 'group'] as const;
 const clusters = ['cluster', 'sync-cluster'] as const;
 const synchronous = ['sync-cluster', 'group'] as const;
@@ -43,6 +43,8 @@ export const faults: readonly Fault[] = [
   { name: 'lost disk', weight: 3, topologies: ['group'], play: loseDisk },
   { name: 'older files', weight: 3, topologies: synchronous, needsQuiet: true, play: useOlderFiles },
   { name: 'cut files', weight: 3, topologies: synchronous, needsQuiet: true, play: cutFiles },
+  { name: 'flipped bits', weight: 3, topologies: synchronous, needsQuiet: true, play: flipBits },
+  { name: 'lost pages', weight: 2, topologies: synchronous, needsQuiet: true, play: losePages },
   { name: 'files of another group', weight: 2, topologies: ['group'], needsQuiet: true, play: useForeignFiles },
   { name: 'SIGTERM', weight: 4, play: terminate },
   { name: 'SHUTDOWN FORCE on a full disk', weight: 2, play: forceStop },
@@ -51,6 +53,7 @@ export const faults: readonly Fault[] = [
   { name: 'stalled process', weight: 2, play: (scene) => stall(scene, true) },
   { name: 'full disk', weight: 3, play: (scene) => harmDisk(scene, { roomBytes: Math.floor(scene.world.scheduler.spread(1, 100_000)) - 1 }) },
   { name: 'failing disk', weight: 2, play: (scene) => harmDisk(scene, { errorChance: scene.world.scheduler.pick([0.05, 0.3, 1]) }) },
+  { name: 'failed syncs', weight: 2, play: failSyncs },
   { name: 'slow disk', weight: 1, play: ({ world, node }) => change(world, node.machine.disk, { syncMsMax: 300 }) },
   { name: 'clock that jumps', weight: 1, play: jumpClock },
   { name: 'slow and lossy network', weight: 2, play: ({ world }) => change(world, world.network, { delayMsMax: 50, lossChance: 0.05 }) },
@@ -182,6 +185,16 @@ function* change<Target extends object>(world: World, target: Target, values: Pa
 function* harmDisk({ world, node }: Scene, values: Partial<Disk>, forMs?: number): Task {
   [node.hasBadDisk, node.isSimple] = [true, false];
   yield* change(world, node.machine.disk, values, forMs);
+}
+
+/** What the syncs have given up shows only after a power loss. The process may be killed before, so that the next one knows of no failure. */
+function* failSyncs(scene: Scene): Task {
+  const { world, node } = scene;
+  const { scheduler } = world;
+  yield* harmDisk(scene, { lostSyncChance: scheduler.pick([0.3, 1]) }, scheduler.spread(200, 2000));
+  if (scheduler.chance(0.3)) node.process?.end('kill -9');
+  yield* world.sleep(scheduler.spread(500, 4000));
+  node.losePower();
 }
 
 function* jumpClock({ world, node }: Scene): Task {

@@ -3,7 +3,7 @@
  * acknowledged just before has to be there afterwards, without an operator.
  */
 import { ReplyError } from '../../support/resp-reply.ts';
-import { Directory, File, type Inode, workingDirectory } from '../platform/disk.ts';
+import { Directory, File, type Inode, pageBytes, workingDirectory } from '../platform/disk.ts';
 import { fail } from '../violation.ts';
 import { port } from './connection.ts';
 import type { Scene } from './faults.ts';
@@ -39,6 +39,24 @@ export function* cutFiles(scene: Scene): Task {
   });
 }
 
+/** One or several nodes get a flipped bit in a file with their data, often in the value that was written last. */
+export function* flipBits(scene: Scene): Task {
+  const { scheduler } = scene.world;
+  yield* damageFiles(scene, (content) => {
+    const probe = /probe\r\n\$\d+\r\n(?![^]*probe)/.exec(content.toString('latin1'));
+    const at = probe !== null && scheduler.chance(0.5) ? probe.index + probe[0].length : scheduler.random.below(content.length);
+    content[at]! ^= 1 << scheduler.random.below(8);
+  });
+}
+
+/** One or several nodes get a page of zeros in such a file. */
+export function* losePages(scene: Scene): Task {
+  yield* damageFiles(scene, (content) => {
+    const offset = scene.world.scheduler.random.below(Math.ceil(content.length / pageBytes)) * pageBytes;
+    content.subarray(offset, offset + pageBytes).fill(0);
+  });
+}
+
 /** Fewer than half of the members are started on older files, which name another group and a later epoch. Then they get their own back. */
 export function* useForeignFiles(scene: Scene): Task {
   const { world } = scene;
@@ -55,6 +73,26 @@ export function* useForeignFiles(scene: Scene): Task {
   }
   yield* checkProbe(world, all, key, value);
   yield* restartOn(world, harmed, own);
+}
+
+function* damageFiles(scene: Scene, damage: (content: Buffer) => void): Task {
+  const { world } = scene;
+  const copies = drawCopies(scene);
+  yield* crashWith(world, copies, (node) => {
+    const all = dataFilesIn(volumeOf(node));
+    const withProbe = all.filter(({ content }) => content.includes(copies.key));
+    if (all.length === 0) return;
+    const file = world.scheduler.pick(withProbe.length > 0 && world.scheduler.chance(0.5) ? withProbe : all);
+    file.sync();
+    damage(file.content);
+  });
+}
+
+function dataFilesIn({ entries }: Directory): File[] {
+  return [...entries].flatMap(([name, entry]) => {
+    if (entry instanceof Directory) return /^(appendonlydir|gen-|shard-)/.test(name) ? dataFilesIn(entry) : [];
+    return entry.size > 0 && /^(appendonly\.|replication\.|tessera\.layout|dump\.rdb$)/.test(name) ? [entry] : [];
+  });
 }
 
 function drawCopies({ world: { scheduler, plan }, pairs }: Scene): Copies {
@@ -141,6 +179,6 @@ function asOtherGroup(volume: Directory): Directory {
   const name = `group-${port}.json`;
   const state = JSON.parse((volume.entries.get(name) as File).content.toString()) as { epoch: number; roster: object };
   const epoch = state.epoch + 5;
-  volume.entries.set(name, fileWith(Buffer.from(JSON.stringify({ ...state, epoch, roster: { ...state.roster, epoch, id: 'f0e1' } }))));
+  volume.entries.set(name, fileWith(Buffer.from(JSON.stringify({ ...state, checksum: undefined, epoch, roster: { ...state.roster, epoch, id: 'f0e1' } }))));
   return volume;
 }

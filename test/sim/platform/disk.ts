@@ -1,6 +1,8 @@
 /**
  * A simulated disk with a page cache. Each file and each directory remembers how to undo its changes since its last sync. A power loss keeps
- * some first changes of each, without regard to the others, and tears the last write that it keeps at any byte.
+ * some first changes of each, without regard to the others, and tears the last write that it keeps at any byte. It may also lose single
+ * pages among those changes. A sync that fails may give its pages up, as Linux does: they can be read until the power fails, and no later sync
+ * writes them unless they have changed again.
  */
 import { constants } from 'node:os';
 import type { Scheduler } from './scheduler.ts';
@@ -20,12 +22,16 @@ interface Change {
 }
 
 const blockBytes = 4096;
+/** Pages are as small as sectors, since the files are small too. */
+export const pageBytes = 512;
 const noBytes = Buffer.alloc(0);
 
 export class File {
   size = 0;
   #bytes = noBytes;
   #unsynced: Change[] = [];
+  /** By offset, what the disk has of the pages that a failed sync has given up. */
+  readonly #givenUp = new Map<number, Buffer>();
 
   get content(): Buffer {
     return this.#bytes.subarray(0, this.size);
@@ -43,10 +49,18 @@ export class File {
   }
 
   sync(): void {
+    if (this.#givenUp.size > 0) for (const offset of this.#dirtyPages()) this.#givenUp.delete(offset);
+    this.#unsynced = [];
+  }
+
+  giveUpPages(): void {
+    for (const offset of this.#dirtyPages()) this.#giveUp(offset);
     this.#unsynced = [];
   }
 
   losePower(scheduler: Scheduler): void {
+    const dirty = this.#dirtyPages();
+    if (dirty.length > 1 && scheduler.chance(0.3)) this.#giveUp(scheduler.pick(dirty));
     const lost = this.#unsynced.slice(keptCount(scheduler, this.#unsynced.length));
     for (const change of lost.toReversed()) {
       const { size, position, replaced, writtenBytes } = change;
@@ -55,7 +69,33 @@ export class File {
       if (keptBytes < replaced.length) this.#bytes.set(replaced.subarray(keptBytes), position + keptBytes);
       if (change === lost[0]) scheduler.count(keptBytes > 0 ? 'torn write' : 'file without its unsynced writes');
     }
+    for (const [offset, page] of this.#givenUp) {
+      if (offset >= this.size) continue;
+      page.copy(this.content, offset);
+      scheduler.count('lost page');
+    }
+    this.#givenUp.clear();
     this.sync();
+  }
+
+  #dirtyPages(): number[] {
+    const offsets = new Set<number>();
+    for (const { position, writtenBytes } of this.#unsynced) {
+      for (let offset = position - (position % pageBytes); offset < position + writtenBytes; offset += pageBytes) offsets.add(offset);
+    }
+    return [...offsets];
+  }
+
+  /** Notes what a page was at the last sync. */
+  #giveUp(offset: number): void {
+    if (this.#givenUp.has(offset)) return;
+    const page = Buffer.concat([this.content.subarray(offset, offset + pageBytes)], pageBytes);
+    for (const { size, position, replaced } of this.#unsynced.toReversed()) {
+      const start = position - offset;
+      if (start < pageBytes && start + replaced.length > 0) replaced.copy(page, Math.max(0, start), Math.max(0, -start));
+      if (size < offset + pageBytes) page.fill(0, Math.max(0, size - offset));
+    }
+    this.#givenUp.set(offset, page);
   }
 
   #remember(position: number, end: number, writtenBytes: number): void {
@@ -117,6 +157,8 @@ export class Disk {
   fileBytesMax = Infinity;
   /** The chance that a write or a sync fails. */
   errorChance = 0;
+  /** The chance that the sync of a file fails and gives its pages up. */
+  lostSyncChance = 0;
   /** The longest time that a sync takes. */
   syncMsMax = 1;
   /** Called before each call that changes the disk. */
@@ -155,6 +197,11 @@ export class Disk {
 
   sync(inode: Inode): void {
     this.#mayFail('fsync');
+    if (inode instanceof File && this.lostSyncChance > 0 && this.#scheduler.chance(this.lostSyncChance)) {
+      inode.giveUpPages();
+      this.#scheduler.count('sync that gives its pages up');
+      throw systemError('EIO', 'fsync');
+    }
     inode.sync();
   }
 

@@ -46,7 +46,7 @@ function runUntilCrash(random: Random, before: FaultyFiles, ids: Numbering, poli
     ids.next = node.highestId + 1;
     served = allKeys(node);
     const rig = new LogRig(files, shardCount, policy, 256);
-    for (const [shard, log] of rig.logs.entries()) log.switchFile(node.targets[shard]!.generation, node.targets[shard]!.sequence);
+    for (const [shard, { generation, sequence }] of node.targets.entries()) rig.logs[shard]!.withChecksums().switchFile(generation, sequence);
     for (;;) {
       writes.push(random.below(3) === 0 ? writeShared(rig, random, ids) : writeOne(rig, random, ids));
       if (random.below(4) === 0) rig.logWriter.round();

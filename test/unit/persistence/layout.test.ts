@@ -8,34 +8,35 @@ describe('a layout', () => {
   test('reads back as it was written', () => {
     for (const layout of [
       emptyLayout,
-      { generation: 3, shardCount: 2, preparing: 4, obsolete: ['gen-2', '../appendonly.aof', 'appendonly.aof.1.incr.aof', 'with blank', '"quoted" and\nbroken'] },
+      { format: 3, generation: 3, shardCount: 2, preparing: 4, obsolete: ['gen-2', '../appendonly.aof', 'appendonly.aof.1.incr.aof', 'with blank', '"quoted" and\nbroken'] },
     ]) {
       expect(parseLayout(formatLayout(layout), path)).toEqual(layout);
     }
   });
 
   test('of a later format is refused, whatever its lines say', () => {
-    expect(() => parseLayout('format 3\npieces 1\n', path)).toThrow(`${path} has format 3, and this version reads formats 1 and 2: start the version that wrote it`);
+    expect(() => parseLayout('format 4\npieces 1\n', path)).toThrow(`${path} has format 4, and this version reads formats 1 to 3: start the version that wrote it`);
   });
 
   test('that an editor has saved reads alike', () => {
-    const layout = { generation: 3, shardCount: 2, preparing: 0, obsolete: ['gen-2'] };
+    const layout = { format: 3, generation: 3, shardCount: 2, preparing: 0, obsolete: ['gen-2'] };
     for (const text of [formatLayout(layout).replaceAll('\n', '\r\n'), `\uFEFF${formatLayout(layout)}`, `\n${formatLayout(layout)}\n\n`, formatLayout(layout).trimEnd()]) {
       expect(parseLayout(text, path)).toEqual(layout);
     }
   });
 
-  test.each(['', '\uFEFF', '\r\n'])('of format 1 behind %j becomes format 2 on a full disk', (before) => {
+  test.each(['', '\uFEFF', '\r\n'])('of format 1 behind %j keeps that format until it is raised', (before) => {
     const files = new FaultyFiles(1);
     files.put(path, Buffer.from(`${before}format 1\r\ngeneration 1\r\nshards 1\r\n`));
-    files.settle().faults = { capacityBytes: files.usedBytes };
+    writeLayout(files.settle(), '/data', readLayout(files, '/data')!);
+    expect(files.content(path).toString()).toBe('format 1\ngeneration 1\nshards 1\n');
     raiseFormat(files, '/data');
-    expect(files.afterCrash(1, true).content(path).toString()).toBe(`${before}format 2\r\ngeneration 1\r\nshards 1\r\n`);
+    expect(files.afterCrash(1, true).content(path).toString()).toMatch(/^format 3\ngeneration 1\nshards 1\n# checksum \w{8}\n$/);
   });
 
   test('that is empty or damaged is refused', () => {
     expect(() => parseLayout('', path)).toThrow(`${path}, which says where the data is, is empty`);
-    expect(() => parseLayout('generation 1\n', path)).toThrow(`Bad layout file ${path}: it does not begin with "format 2"`);
+    expect(() => parseLayout('generation 1\n', path)).toThrow(`Bad layout file ${path}: it does not begin with "format 3"`);
     expect(() => parseLayout('format 1\ngeneration x\n', path)).toThrow(`Bad layout file ${path}: "generation x"`);
   });
 

@@ -9,7 +9,8 @@ import { surveyShard } from '../../../src/persistence/batch-survey.ts';
 import type { Files } from '../../../src/persistence/files.ts';
 import { beginGeneration, commitGeneration, createShardLog } from '../../../src/persistence/generation.ts';
 import type { LogTarget } from '../../../src/persistence/generation.ts';
-import { keepsCount, loadShard, mergeReports, openForeign, repairLog } from '../../../src/persistence/recovery.ts';
+import { dropTornEnd } from '../../../src/persistence/log-end.ts';
+import { checkShard, keepsCount, loadShard, mergeReports, openForeign, repairLog } from '../../../src/persistence/recovery.ts';
 import type { ReplayTarget } from '../../../src/persistence/recovery.ts';
 import { planRecovery } from '../../../src/persistence/recovery-plan.ts';
 import type { OwnPlan, RecoveryPlan } from '../../../src/persistence/recovery-plan.ts';
@@ -105,11 +106,13 @@ export function slotOf(key: string): number {
 }
 
 function startOwn(files: Files, plan: OwnPlan, shards: readonly ModelShard[]): ModelNode {
+  for (const hole of shards.flatMap((_, shard) => checkShard(files, plan, shard))) dropTornEnd(files, root, hole);
   const surveys = shards.flatMap((_, shard) => surveyShard(files, plan, shard));
   const cut = cutIncomplete(files, plan, surveys);
   const reports = mergeReports(plan, shards.map((target, shard) => loadShard(files, plan, shard, target)));
+  for (const { torn } of reports) if (torn !== undefined) dropTornEnd(files, root, torn);
   const highestId = highestBatchId(plan, surveys, cut);
-  const targets = keepsCount(plan) ? reports.map((report) => repairLog(files, plan, report)) : writeGeneration(files, shards, highestId);
+  const targets = keepsCount(plan) ? reports.map((report) => repairLog(files, plan, report)!) : writeGeneration(files, shards, highestId);
   return { plan, shards, targets, highestId, cut };
 }
 

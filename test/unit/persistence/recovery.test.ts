@@ -206,7 +206,7 @@ describe('recovery', () => {
     const files = diskWith([aof('SELECT 0', `SET ${key} 1`, `SET ${key} 2`).subarray(0, -4), Buffer.from(''), Buffer.from('')]);
     const node = startNode(files, shardCount);
     expect(allKeys(node)).toEqual({ [`0 ${key}`]: '1' });
-    expect(files.content(incrementPath(0)).toString()).toBe(aof('SELECT 0', `SET ${key} 1`).toString());
+    expect(files.content(incrementPath(0)).toString()).toBe(aof('SELECT 0', `SET ${key} 1`, '#CRC:55:9cb7b606:0').toString());
     expect(node.targets[0]).toEqual({ generation: 1, sequence: 1 });
   });
 

@@ -13,11 +13,19 @@ function directoryWithLog(): string {
 }
 
 describe('a kept history', () => {
+  it('does not count with a changed digit', () => {
+    const dir = directoryWithLog();
+    const path = join(dir, 'replication.history');
+    keepHistory(dir, history);
+    writeFileSync(path, readFileSync(path, 'latin1').replace('12345', '12344'));
+    expect(takeHistory(dir)).toBeUndefined();
+  });
+
   it('is good for one start', () => {
     const dir = directoryWithLog();
     keepHistory(dir, history);
     expect(readFileSync(join(dir, 'replication.history'), 'latin1')).toBe(
-      `tessera replication history 1\nid ${'a'.repeat(40)} 12345\nformer ${'b'.repeat(40)} 100\ndb 3\nlogs 77\n`);
+      `tessera replication history 1\nid ${'a'.repeat(40)} 12345\nformer ${'b'.repeat(40)} 100\ndb 3\nlogs 77\n# checksum 62ef8dd8\n`);
     expect(takeHistory(dir)).toEqual(history);
     expect(existsSync(join(dir, 'replication.history'))).toBe(false);
     expect(takeHistory(dir)).toBe(undefined);

@@ -8,6 +8,7 @@ const log = (name: string, reach: Reach, more: Partial<Evidence> = {}): Survivor
 const synced = (name: string, reach: Reach) => log(name, reach, { syncedCopyId: `1@${name}` });
 const snapshot = (name: string, reach: Reach): Survivor => ({ ...log(name, reach, { isIntact: false }), isFromLog: false, offset: reach.offset });
 const empty = (name: string): Survivor => ({ name, hasKeys: false, offset: -1, isFromLog: false, evidence: { isIntact: false, syncedCopyId: '' } });
+const damaged = (name: string): Survivor => ({ ...empty(name), evidence: { isIntact: false, syncedCopyId: '', isDamaged: true } });
 const earlier = (name: string, offset: number, isFromLog: boolean): Survivor => ({ name, hasKeys: true, offset, isFromLog });
 const leads = (name: string): Choice => ({ kind: 'leads', name });
 const waits = (...names: string[]): Choice => ({ kind: 'waits', names });
@@ -28,6 +29,10 @@ it.each<[title: string, inSync: string, survivors: Survivor[], more: Partial<Sur
   ['empty files wait for all others', 'a', [empty('a')], { silent: ['b'] }, waits('b')],
   ['empty files lead if nobody has keys', 'a', [empty('a'), empty('b')], { floors: [at(1, 7)] }, leads('a')],
   ['empty files do not replace keys', 'a', [empty('a'), log('b', at(1, 7))], {}, lost('b')],
+  ['damaged files lose, even against whole ones without keys', 'ab', [damaged('a'), { ...log('b', at(1, 7)), hasKeys: false }], {}, leads('b')],
+  ['members that are all damaged do not start empty', 'ab', [damaged('a'), damaged('b')], {}, lost('')],
+  ['nor does an empty one beside a damaged one', 'ab', [damaged('a'), empty('b')], {}, lost('')],
+  ['a copy that was not in sync does not replace a damaged one by itself', 'a', [damaged('a'), log('b', at(1, 7))], {}, lost('b')],
   ['a witness knows that the only copy is older than it was', 'a', [log('a', at(1, 7))], { floors: [at(1, 8)] }, lost('a')],
   ['so does a replica that was not in sync', 'a', [log('a', at(1, 7)), log('b', at(1, 9), { floor: at(1, 8) })], {}, lost('b')],
   ['what was never committed does not count against intact logs', 'a', [log('a', at(1, 7)), log('b', at(1, 9), { floor: at(1, 7) })], {}, leads('a')],

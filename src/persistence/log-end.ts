@@ -1,0 +1,79 @@
+/** What is done to the end of a log at a start and at a stop: it is kept aside before it is cut, and gets a checksum line once it is synced. */
+import { basename, dirname } from 'node:path';
+import { ChecksumLine } from '../effects/checksum-line.ts';
+import { crcOfRange } from './checksums.ts';
+import { errnoOf } from './errno-of.ts';
+import type { Files } from './files.ts';
+import { ifThereIsRoom } from './full-disk.ts';
+import { chunksOf, withFile } from './with-file.ts';
+import { writeFully } from './write-fully.ts';
+
+/** What the checksum lines of a log's last file say. Plain data. */
+export interface CheckedEnd {
+  /** The offset behind the last line. */
+  checkedOffset: number;
+  /** The offset up to which the file is known to be on the disk. */
+  syncedOffset: number;
+}
+
+/** Copies `pieces` into the file `name` in `dropped/`. Returns its path, or undefined if the disk does not take it. */
+export function keepAside(files: Files, root: string, name: string, pieces: Iterable<{ bytes: Uint8Array }>): string | undefined {
+  const directory = `${root}/dropped`;
+  const target = `${directory}/${name}`;
+  const errno = errnoOf(() => {
+    files.makeDirectory(directory);
+    withFile(files, target, 'create', (file) => {
+      let position = 0;
+      for (const { bytes } of pieces) {
+        writeFully(files, file, bytes, position);
+        position += bytes.length;
+      }
+      files.sync(file);
+    });
+    files.syncDirectory(directory);
+    files.syncDirectory(root);
+  });
+  if (errno === 0) return target;
+  errnoOf(() => files.remove(target));
+  return undefined;
+}
+
+/** Cuts a torn end off. Returns where it is kept, as `keepAside` does. */
+export function dropTornEnd(files: Files, root: string, { path, offset }: { path: string; offset: number }): string | undefined {
+  const keptIn = keepAside(files, root, `${basename(dirname(path))}.${basename(path)}.from-${offset}`, chunksOf(files, path, offset));
+  withFile(files, path, 'write', (file) => {
+    files.truncate(file, offset);
+    files.sync(file);
+  });
+  return keptIn;
+}
+
+/**
+ * Puts all of a file on the disk, and ends it with a line that says so and covers what had no checksum. The last process may have met a failed
+ * sync, after which pages are readable in the cache and never written. So what is not known to be synced is written again first.
+ * Returns false if there was no room.
+ */
+export function secureEnd(files: Files, path: string, { checkedOffset, syncedOffset }: CheckedEnd): boolean {
+  return withFile(files, path, 'write', (file) => {
+    const end = files.sizeBytes(file);
+    const isRewritten = ifThereIsRoom(() => {
+      for (const { offset, bytes } of chunksOf(files, path, syncedOffset)) writeFully(files, file, bytes, offset);
+    });
+    files.sync(file);
+    if (syncedOffset === end || !isRewritten) return isRewritten;
+    return ifThereIsRoom(() => appendSyncedLine(files, file, end - checkedOffset, crcOfRange(files, path, checkedOffset, end)));
+  });
+}
+
+/** Appends a checksum line that says that all before it is synced. Throws what the file system throws, and leaves no part of the line then. */
+export function appendSyncedLine(files: Files, file: number, sectionBytes = 0, crc = 0): void {
+  const line = Object.assign(new ChecksumLine(), { sectionBytes, crc: crc | 0, unsyncedBytes: 0 });
+  const end = files.sizeBytes(file);
+  try {
+    writeFully(files, file, line.bytes.subarray(line.print()), end);
+    files.sync(file);
+  } catch (error) {
+    files.truncate(file, end);
+    throw error;
+  }
+}

@@ -1,0 +1,77 @@
+/** Has the shards load the node's own logs. They are checked first, and what a crash has left incomplete is cut and kept aside. */
+import { Setting } from '../../channel/control.ts';
+import type { TornTail } from '../../persistence/aof-stream.ts';
+import { type BatchCut, highestBatchId } from '../../persistence/batch-cut.ts';
+import type { BatchSurvey } from '../../persistence/batch-survey.ts';
+import { errnoOf } from '../../persistence/errno-of.ts';
+import { diskFiles } from '../../persistence/files.ts';
+import { LoadProgress } from '../../persistence/load-progress.ts';
+import { dropTornEnd } from '../../persistence/log-end.ts';
+import { checksumBytesBetween, type Extent, measureLogs } from '../../persistence/log-lengths.ts';
+import type { OwnPlan } from '../../persistence/recovery-plan.ts';
+import { keepsCount, type LogReport, mergeReports } from '../../persistence/recovery.ts';
+import type { Host } from '../host.ts';
+import { carryOut } from './carry-out.ts';
+import { beginLoading } from './foreign-loader.ts';
+import type { LoadWatch } from './load-watch.ts';
+
+/** What is needed of the node. */
+type Surroundings = Pick<Host, 'door' | 'logger' | 'order' | 'pool' | 'setting'>;
+
+export interface LoadedLogs {
+  /** One for each log. */
+  readonly reports: readonly LogReport[];
+  /** The extent of the files up to their first holes, before anything else was cut. */
+  readonly extent: Extent;
+  readonly wasCut: boolean;
+  /** Returns the bytes of checksum lines from a smaller extent up to that one; 0 if the files have been replaced. */
+  readonly checksumBytesBehind: (from: Extent) => number;
+}
+
+/** Nothing expires and nothing is evicted meanwhile. Throws PersistenceError. */
+export async function loadOwnLogs(server: Surroundings, watch: LoadWatch, plan: OwnPlan): Promise<LoadedLogs> {
+  const progress = LoadProgress.create(plan.shardCount);
+  const readerCount = keepsCount(plan) ? 1 : plan.shardCount;
+  const paths = plan.logs.flatMap((log) => log.paths);
+  const endLoading = beginLoading(server);
+  return await watch.during(paths, () => progress.readBytes / readerCount, () => load(server, { ...plan, progress: progress.buffer }))
+    .finally(endLoading);
+}
+
+async function load(server: Surroundings, plan: OwnPlan): Promise<LoadedLogs> {
+  const holes = (await carryOut(server, () => ({ order: 'check', plan })) as TornTail[][]).flat();
+  dropTornEnds(server, plan, holes);
+  const extent = measureLogs(diskFiles, plan);
+  const batchId = await cutIncomplete(server, plan);
+  const reports = mergeReports(plan, await carryOut(server, () => ({ order: 'load', plan })) as LogReport[][]);
+  const tornEnds = reports.flatMap(({ torn }) => torn ?? []);
+  dropTornEnds(server, plan, tornEnds);
+  server.setting(Setting.transactionBase, batchId - server.door.links.newestPlace);
+  const checksumBytesBehind = (from: Extent): number => {
+    let bytes = 0;
+    errnoOf(() => { bytes = checksumBytesBetween(diskFiles, plan, from, extent); });
+    return bytes;
+  };
+  return { reports, extent, wasCut: holes.length + tornEnds.length > 0, checksumBytesBehind };
+}
+
+function dropTornEnds({ logger }: Surroundings, { root }: OwnPlan, ends: readonly TornTail[]): void {
+  for (const end of ends) {
+    const keptIn = dropTornEnd(diskFiles, root, end);
+    logger.warning(`Truncated the end of ${end.path}, which was not written to its end`, { ...end, keptIn });
+  }
+}
+
+/** Has the logs cut before their first incomplete batch or transaction. Returns an id that none in them is above. */
+async function cutIncomplete(server: Surroundings, plan: OwnPlan): Promise<number> {
+  const { logger } = server;
+  const surveys = (await carryOut(server, () => ({ order: 'survey', plan })) as BatchSurvey[][]).flat();
+  const [cut] = await carryOut(server, (shard) => (shard === 0 ? { order: 'cut', plan, surveys } : { order: 'hello' })) as (BatchCut | undefined)[];
+  if (cut !== undefined) {
+    const outcome = cut.dropped.length > 0 ? 'The files of all shards go back to before it'
+      : 'aof-load-incomplete is set, so what the files of other shards have is loaded all the same';
+    logger.warning(`A transaction or batch of writes to several shards is not whole in ${cut.shortPaths.join(' and ')}. ${outcome}`);
+    for (const { path, ...facts } of cut.dropped) logger.warning(`Dropped the end of ${path}`, facts);
+  }
+  return highestBatchId(plan, surveys, cut);
+}
