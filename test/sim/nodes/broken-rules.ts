@@ -58,6 +58,15 @@ export const brokenRules: Record<string, PastBug> = {
     topology: 'sync-cluster', faults: ['cut files'], needs: ({ directives }) => directives['appendonly'] === 'yes',
     patches: [['src/server/replication/reach-file.ts', 'length <= found.lengths[shard]!', 'true'], ['src/server/replication/reach-file.ts', 'offset + sum(found.lengths) - sum(last.lengths)', 'offset + 1000']],
   },
+  'checksums-are-not-compared': {
+    topology: 'group', faults: ['flipped bits'], needs: ({ directives }) => directives['appendonly'] === 'yes',
+    patches: [['src/persistence/increment-check.ts', '(crc | 0) === line.crc', 'true']],
+  },
+  'sync-after-a-failed-one-is-believed': {
+    topology: 'single', faults: ['failed syncs'],
+    needs: ({ directives }) => directives['appendonly'] === 'yes' && directives['appendfsync'] === 'everysec',
+    patches: [['src/persistence/log-file.ts', 'if (this.isUnsynced) this.holeErrno =', 'if (false) this.holeErrno =']],
+  },
   'group-is-known-by-its-list': {
     topology: 'group', faults: ['files of another group'],
     patches: [['src/group/status.ts', 'one.id !== other.id &&', 'false &&']],

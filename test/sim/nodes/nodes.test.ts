@@ -29,6 +29,7 @@ test.each<Case>([
   ['no copy with wrong files wins', ['--topology', 'group', '--runs', '1', '--faults', 'older files,cut files']],
   ...longOnly<Case>(
     ['a group loses nothing when its primary is cut off', ['--topology', 'group', '--runs', '1', '--faults', 'stalled and cut off,kill -9']],
+    ['damaged nodes repair themselves', ['--topology', 'sync-cluster', '--runs', '2', '--faults', 'flipped bits,lost pages']],
     ['seeds draw their own nodes and faults', ['--seed', '2', '--runs', '4']],
   ),
 ])('%s', patience, async (_, words) => {
