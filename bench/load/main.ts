@@ -2,12 +2,13 @@
  * `npm run bench` compares Tessera with the newest Redis and Valkey on the PATH. As each part ends, its tables go to bench/results/PART.md, and
  * the figures that README and the docs quote from it are rewritten. docs/performance.md describes the parts.
  *
- *     npm run bench -- [--parts throughput,memory,...] [--queues-from DIR] [--no-save | --out DIR] [--quick | --smoke]
+ *     npm run bench -- [--parts applications,memory,...] [--queues-from DIR] [--no-save | --out DIR] [--quick | --smoke]
  *                      [--only TEXT] [--rounds N] [--cores N] [--shards N] [--keys N] [--requests N] [--vectors N] [--whole COPY,SADD,...]
- *                      [--kills N] [--quiet-minutes N] [--node-timeout MS] [--fleet-nodes N] [--fleet-of tessera,redis] [--fleet-timeouts MS,...]
+ *                      [--warm SECONDS] [--kills N] [--quiet-minutes N] [--node-timeout MS] [--fleet-nodes N] [--fleet-of tessera,redis] [--fleet-timeouts MS,...]
  *
  * --queues-from names a folder with the packages bullmq and ioredis, and adds the part `queues`. --only runs the workloads whose names contain a text.
  * --quick does a fifth of the work, and --smoke only shows that the parts run. These three save nothing unless --out names a directory.
+ * For `applications`, --only takes several names, such as cache,jobs, and --warm is each Tessera's warm-up for each load.
  */
 import { spawnSync } from 'node:child_process';
 import { toolOptions } from '../../test/support/tool-options.ts';
@@ -17,7 +18,7 @@ import { refreshDocs, resultsDir, saveResult } from '../support/results.ts';
 import { optionTable, partsOf, usualParts } from './parts.ts';
 
 /** A part of the default run that takes this long has hung, and is ended so that the others get their time. */
-const hungAfterMs = 4 * 60_000;
+const hungAfterMs = (name: string): number => (name === 'applications' ? 15 : 4) * 60_000;
 
 const { values } = toolOptions(import.meta.filename, { options: optionTable });
 const parts = partsOf(values);
@@ -36,7 +37,7 @@ function runEach(): void {
   const outcomes = names.map((name) => {
     const startMs = performance.now();
     const { status } = spawnSync(process.execPath, [import.meta.filename, ...process.argv.slice(2), '--parts', name], {
-      stdio: 'inherit', timeout: isDefaultRun ? hungAfterMs : undefined,
+      stdio: 'inherit', timeout: isDefaultRun ? hungAfterMs(name) : undefined,
     });
     return { name, isOk: status === 0, seconds: Math.round((performance.now() - startMs) / 1000) };
   });

@@ -43,13 +43,14 @@ import { measureWholeValues } from './whole-values.ts';
 
 /** The parts of a default run. Those that README quotes come first. */
 export const usualParts = [
-  'throughput', 'memory', 'snapshots', 'cores', 'group', 'queues', 'logged', 'failover', 'replication', 'json', 'scripts', 'types', 'hits', 'messages', 'readiness',
+  'applications', 'memory', 'snapshots', 'cores', 'group', 'throughput', 'queues', 'logged',
+  'failover', 'replication', 'json', 'scripts', 'types', 'hits', 'messages', 'readiness',
 ];
 
 const [flag, text] = [{ type: 'boolean' }, { type: 'string' }] as const;
 export const optionTable = {
   parts: text, cores: text, 'queues-from': text, 'no-save': flag, out: text, quick: flag, smoke: flag,
-  only: text, rounds: text, shards: text, keys: text, requests: text, vectors: text, whole: text,
+  only: text, rounds: text, warm: text, shards: text, keys: text, requests: text, vectors: text, whole: text,
   kills: text, 'quiet-minutes': text, 'node-timeout': text, 'fleet-nodes': text, 'fleet-of': text, 'fleet-timeouts': text,
 };
 
@@ -64,6 +65,14 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
   const subject = (usualShards?: number): Contestant => tessera(values.shards === undefined ? usualShards : Number(values.shards));
 
   return {
+    applications: async (report) => {
+      // Its load generator can only be loaded on Linux.
+      const { measureApplications } = await import('./applications/measure.ts');
+      const cores = Number(values.cores ?? 16);
+      const contestants = withPeers(tessera(Number(values.shards ?? cores), 1), tesseraFor(cores));
+      const warmUpSeconds = Number(values.warm ?? 7 / hurry);
+      await measureApplications(contestants, { ...effort(3), warmUpSeconds, queuesFrom: values['queues-from'] ?? '.' }, report);
+    },
     throughput: (report) => measureThroughput(withPeers(tessera(1), subject(16)), effort(5), report),
     memory: (report) => measureMemory(withPeers(subject(1)), size(1_000_000, values.keys), effort(3), report),
     snapshots: (report) => measureSnapshots(withPeers(subject(2)), size(3_000_000, values.keys), effort(3), report),

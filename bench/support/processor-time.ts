@@ -1,5 +1,6 @@
 /** Measures the CPU time of another process. */
 import { readdirSync, readFileSync } from 'node:fs';
+import { linuxFfi, pointer } from '../../src/base/ffi.ts';
 
 const ticksPerSecond = 100;
 
@@ -14,6 +15,18 @@ export function processorSeconds(pid: number): number {
   } catch {
     return Number.NaN;
   }
+}
+
+/** The same with the threads that have ended, from the process's CPU clock. It needs `node:ffi`. */
+export function wholeProcessSeconds(pid: number): number {
+  using library = linuxFfi()!.dlopen(null, { clock_gettime: { arguments: ['int32', pointer], return: 'int32' } });
+  const [clock, time] = [(~pid << 3) | 2, Buffer.alloc(16)];
+  if (library.functions.clock_gettime(clock, time) !== 0) throw new Error(`the process ${pid} has ended`);
+  return Number(time.readBigInt64LE(0)) + Number(time.readBigInt64LE(8)) / 1e9;
+}
+
+export function mainThreadSeconds(pid: number): number {
+  return Number(readFileSync(`/proc/${pid}/schedstat`, 'utf8').split(' ')[0]) / 1e9;
 }
 
 export interface ThreadTime {

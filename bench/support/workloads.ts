@@ -109,7 +109,7 @@ async function runOnce(server: Server, workload: Workload, count: number): Promi
 }
 
 /** Returns the CPU time of a contestant as a multiple of that of the peer that takes least, or NaN without peers. */
-function cpuRatio(contestants: readonly Contestant[], { runs }: Compared, index: number): number {
+export function cpuRatio(contestants: readonly Contestant[], { runs }: Compared, index: number): number {
   const costs = runs.map((own) => own.map(({ cpuUs }) => cpuUs));
   const [best] = costs.filter((_, i) => contestants[i]!.kind !== 'tessera').toSorted((a, b) => median(a) - median(b));
   return best === undefined ? Number.NaN : medianRatio(costs[index]!, best);

@@ -2,7 +2,7 @@
  * Replies on their way to a TLS client. They wait as plain bytes, and are encrypted when the socket is ready for a further chunk. So all replies
  * of a turn share records, and statistics count plain bytes.
  */
-import { type Chunk, type ChunkPool, largeBytes } from '../../chunk-pool.ts';
+import { type Chunk, largeBytes } from '../../chunk-pool.ts';
 import type { WireConnection } from '../wire-connection.ts';
 import { type OutputWire, WireOutput } from '../wire-output.ts';
 import { recordBytes, type TlsSession } from './tls-session.ts';
@@ -11,7 +11,6 @@ import { recordBytes, type TlsSession } from './tls-session.ts';
 const overheadBytes = 128;
 
 export class TlsOutput extends WireOutput {
-  readonly #chunks: ChunkPool;
   readonly #connection: WireConnection;
   readonly #tls: TlsSession;
   /** The chunk that is being encrypted, and how much of it is left. */
@@ -20,7 +19,6 @@ export class TlsOutput extends WireOutput {
 
   constructor(wire: OutputWire, connection: WireConnection, tls: TlsSession) {
     super(wire, connection);
-    this.#chunks = wire.chunks;
     this.#connection = connection;
     this.#tls = tls;
   }
@@ -31,7 +29,7 @@ export class TlsOutput extends WireOutput {
 
   override drop(): void {
     if (this.#plain !== undefined) this.#endPlain();
-    while (!super.isEmpty) this.#chunks.giveBack(super.takeChunk());
+    while (!super.isEmpty) this.pool.giveBack(super.takeChunk());
     this.#tls.outputBytes = 0;
     super.drop();
   }
@@ -43,7 +41,7 @@ export class TlsOutput extends WireOutput {
   /** Returns a chunk of encrypted bytes. */
   protected override takeChunk(): Chunk {
     const tls = this.#tls;
-    const chunk = this.#chunks.take(Math.min(this.pendingBytes + overheadBytes, largeBytes));
+    const chunk = this.pool.take(Math.min(this.pendingBytes + overheadBytes, largeBytes));
     chunk.used = 0;
     do {
       if (tls.outputBytes === 0) this.#encryptRecord();
@@ -66,7 +64,7 @@ export class TlsOutput extends WireOutput {
   }
 
   #endPlain(): void {
-    this.#chunks.giveBack(this.#plain!);
+    this.pool.giveBack(this.#plain!);
     this.#plain = undefined;
     this.#leftBytes = 0;
   }

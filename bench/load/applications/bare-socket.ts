@@ -1,0 +1,93 @@
+/** Blocking sockets to 127.0.0.1, through the C library and OpenSSL. With Node's, the load generator would take more CPU time than the servers. */
+import { linuxFfi, openEpollCalls, openSocketCalls, pointer } from '../../../src/base/ffi.ts';
+import { add, dataWord, eventWords, readable } from '../../../src/socket/wire/epoll.ts';
+import { checked, openSsl } from '../../../src/socket/wire/tls/openssl.ts';
+
+const ffi = linuxFfi();
+if (ffi === undefined) throw new Error('the part `applications` needs Linux and Node 26.9 or newer');
+export const addressOf = ffi.getRawPointer;
+
+const { close } = openSocketCalls(ffi);
+const epoll = openEpollCalls(ffi);
+const ssl = openSsl();
+const calls = ffi.dlopen(null, {
+  socket: { arguments: ['int32', 'int32', 'int32', pointer], return: 'int32' },
+  connect: { arguments: ['int32', pointer, 'uint32'], return: 'int32' },
+  setsockopt: { arguments: ['int32', 'int32', 'int32', pointer, 'uint32'], return: 'int32' },
+  read: { arguments: ['int32', pointer, 'uint32'], return: 'int32' },
+  write: { arguments: ['int32', pointer, 'uint32'], return: 'int32' },
+  epoll_pwait2: { arguments: ['int32', pointer, 'int32', 'pointer', 'pointer'], return: 'int32' },
+  TLS_client_method: { arguments: [pointer], return: 'pointer' },
+  SSL_set_fd: { arguments: [pointer, 'int32'], return: 'int32' },
+  SSL_connect: { arguments: [pointer], return: 'int32' },
+}).functions;
+const tlsContext = ssl.SSL_CTX_new(calls.TLS_client_method(0n));
+
+export const patienceSeconds = 30;
+const [ipv4, streamType] = [2, 1];
+const timeout = BigInt64Array.of(BigInt(patienceSeconds), 0n);
+/** TCP_NODELAY, SO_RCVTIMEO and SO_SNDTIMEO, each with its level. */
+const socketOptions = [[6, 1, Int32Array.of(1)], [1, 20, timeout], [1, 21, timeout]] as const;
+const eventsMax = 256;
+
+export class BareSocket {
+  readonly descriptor = calls.socket(ipv4, streamType, 0, 0n);
+  readonly #tls: bigint | undefined;
+
+  constructor(port: number, overTls: boolean) {
+    for (const [level, name, value] of socketOptions) calls.setsockopt(this.descriptor, level, name, value, value.byteLength);
+    const address = Buffer.from([ipv4, 0, port >> 8, port & 255, 127, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0]);
+    if (calls.connect(this.descriptor, address, address.length) !== 0) throw new Error(`no connection to port ${port}`);
+    if (!overTls) return;
+    this.#tls = ssl.SSL_new(tlsContext);
+    calls.SSL_set_fd(this.#tls, this.descriptor);
+    checked(calls.SSL_connect(this.#tls));
+  }
+
+  write(source: bigint, length: number): void {
+    const written = this.#tls === undefined ? calls.write(this.descriptor, source, length) : ssl.SSL_write(this.#tls, source, length);
+    if (written !== length) throw new Error('the server has not taken a request');
+  }
+
+  read(target: bigint, roomBytes: number): number {
+    const length = this.#tls === undefined ? calls.read(this.descriptor, target, roomBytes) : ssl.SSL_read(this.#tls, target, roomBytes);
+    if (length <= 0) throw new Error('the server has closed a connection, or does not answer');
+    return length;
+  }
+
+  close(): void {
+    if (this.#tls !== undefined) ssl.SSL_free(this.#tls);
+    close(this.descriptor);
+  }
+}
+
+/** Tells which sockets are readable, by numbers that the caller has given them. A socket that is closed is forgotten. */
+export class Readiness {
+  readonly #descriptor = epoll.epoll_create1(0, 0, 0, 0);
+  readonly #event = new Int32Array(eventWords);
+  readonly #events = new Int32Array(eventsMax * eventWords);
+  readonly #eventsAddress = addressOf(this.#events);
+  /** Seconds and nanoseconds, of 64 bits each. */
+  readonly #timeout = new Int32Array(new ArrayBuffer(16));
+  readonly #timeoutAddress = addressOf(this.#timeout);
+
+  watch({ descriptor }: BareSocket, number: number): void {
+    this.#event[0] = readable;
+    this.#event[dataWord] = number;
+    epoll.epoll_ctl(this.#descriptor, add, descriptor, this.#event);
+  }
+
+  /** Waits for up to `ms`, which has to be below a second. Returns how many sockets are readable. */
+  wait(ms: number): number {
+    this.#timeout[2] = ms * 1e6;
+    return calls.epoll_pwait2(this.#descriptor, this.#eventsAddress, eventsMax, this.#timeoutAddress, 0n);
+  }
+
+  numberAt(index: number): number {
+    return this.#events[index * eventWords + dataWord]!;
+  }
+
+  close(): void {
+    close(this.#descriptor);
+  }
+}

@@ -1,0 +1,148 @@
+/** Measures the loads of applications (loads.ts) and BullMQ. All loads use the same processes, which take turns. */
+import { certificates } from '../../../test/support/certificates.ts';
+import { claimPort } from '../../../test/support/free-port.ts';
+import type { Server } from '../../../test/support/server.ts';
+import { openQueue } from '../../support/bullmq.ts';
+import { type Contestant, withClient, withServers } from '../../support/contestants.ts';
+import { info } from '../../support/info.ts';
+import { mainThreadSeconds, wholeProcessSeconds } from '../../support/processor-time.ts';
+import type { Report } from '../../support/report.ts';
+import { median } from '../../support/statistics.ts';
+import { byTurns, type Effort } from '../../support/workloads.ts';
+import { type Answered, Generator, prepareExchanges } from './generator.ts';
+import { type Command, furtherLoads, type Load, reseed, usualLoads } from './loads.ts';
+import { type FullRun, type LoadResult, referenceOf, reportApplications } from './tables.ts';
+
+export interface ApplicationsEffort extends Effort {
+  /** For how long each Tessera gets a load before it is measured, so that V8 has compiled its code. */
+  readonly warmUpSeconds: number;
+  /** The folder with the package bullmq. */
+  readonly queuesFrom: string;
+}
+
+/** A server with the clients of one load. */
+interface Subject {
+  readonly server: Server;
+  readonly clients: {
+    run(seconds: number, perSecond?: number): Answered | Promise<Answered>;
+    close(): unknown;
+  };
+}
+
+const [peerWarmUpSeconds, fullSeconds, pacedSeconds] = [0.3, 0.7, 0.5];
+/** Also divided by 5 or by 100, this is a multiple of the three steps of `jobs`. */
+const exchangeCount = 30_000;
+const fillDepth = 500;
+const bullMq = { name: 'bullmq', summary: 'BullMQ itself, whose client bounds the rate; an exchange is one job, added and done' };
+/** Turns the seconds of a run into a number of jobs. */
+const jobsPerSecond = 3000;
+const reset: readonly Command[] = [['CONFIG', 'SET', 'appendonly', 'no', 'maxmemory', 0, 'maxmemory-policy', 'noeviction'], ['FLUSHALL']];
+
+export async function measureApplications(contestants: readonly Contestant[], effort: ApplicationsEffort, report: Report): Promise<void> {
+  const loads = chosenLoads(effort.only);
+  const results: LoadResult[] = [];
+  await withServers(contestants, {}, async (servers) => {
+    for (const load of loads) {
+      console.log(`${load.name} …`);
+      const ports = 'overTls' in load ? await openTlsPorts(servers) : servers.map(({ address }) => address.port);
+      if (ports === undefined) {
+        report.remark(`\`${load.name}\` is left out, since a server has refused to open a TLS port.`);
+        continue;
+      }
+      const subjects = 'exchange' in load ? await prepare(load, servers, ports, effort) : await prepareQueues(servers, effort);
+      const runs = await runFully(contestants, subjects, effort);
+      const paced = 'exchange' in load ? await runPaced(contestants, subjects, runs, effort) : [];
+      results.push({ name: load.name, summary: load.summary, runs, paced });
+      for (const { clients } of subjects) await clients.close();
+    }
+  });
+  report.section(`What applications send: ${effort.rounds} rounds after a warm-up of ${effort.warmUpSeconds} s`);
+  reportApplications(contestants, results, report);
+}
+
+/** `only` has names between commas. One that no load has stands for all that contain it. */
+function chosenLoads(only: string): (Load | typeof bullMq)[] {
+  const all = [...usualLoads, ...furtherLoads, bullMq];
+  return only.split(',').flatMap((text) => {
+    const loads = all.some(({ name }) => name === text) ? all.filter(({ name }) => name === text) : all.filter(({ name }) => name.includes(text));
+    if (loads.length === 0) throw new Error(`There is no load '${text}'. The loads are ${all.map(({ name }) => name).join(', ')}.`);
+    return loads;
+  });
+}
+
+/** Returns undefined if a server knows no TLS. */
+async function openTlsPorts(servers: readonly Server[]): Promise<number[] | undefined> {
+  const { certFile, keyFile } = certificates();
+  const directives = ['tls-cert-file', certFile, 'tls-key-file', keyFile, 'tls-auth-clients', 'no'];
+  const ports: number[] = [];
+  for (const server of servers) {
+    ports.push(await claimPort());
+    if (await withClient(server, (client) => client.call('CONFIG', 'SET', ...directives, 'tls-port', ports.at(-1)!)) !== 'OK') return undefined;
+  }
+  return ports;
+}
+
+async function prepare(load: Load, servers: readonly Server[], ports: readonly number[], { hurry }: Effort): Promise<Subject[]> {
+  reseed();
+  const commands = [...reset, ...load.fill()];
+  for (const server of servers) await send(server, commands);
+  const exchanges = prepareExchanges(load, exchangeCount / hurry);
+  return servers.map((server, i) => ({ server, clients: new Generator(load, exchanges, ports[i]!) }));
+}
+
+async function prepareQueues(servers: readonly Server[], { queuesFrom }: ApplicationsEffort): Promise<Subject[]> {
+  return await Promise.all(servers.map(async (server) => {
+    await send(server, reset);
+    const queue = await openQueue(queuesFrom, server.address.port);
+    const run = async (seconds: number): Promise<Answered> => {
+      const count = Math.max(1, Math.round(seconds * jobsPerSecond));
+      await queue.doJobs(count);
+      return { count, p50Ms: Number.NaN, p99Ms: Number.NaN };
+    };
+    return { server, clients: { run, close: () => queue.close() } };
+  }));
+}
+
+async function send(server: Server, commands: readonly Command[]): Promise<void> {
+  await withClient(server, async (client) => {
+    for (let at = 0; at < commands.length; at += fillDepth) {
+      const error = (await client.pipelineRaw(commands.slice(at, at + fillDepth))).map(String).find((reply) => reply.startsWith('-'));
+      if (error !== undefined) throw new Error(`the server has answered ${error}`);
+    }
+  });
+}
+
+async function runFully(contestants: readonly Contestant[], subjects: readonly Subject[], effort: ApplicationsEffort): Promise<FullRun[][]> {
+  const { rounds, hurry, warmUpSeconds } = effort;
+  for (const [i, { clients }] of subjects.entries()) await clients.run(contestants[i]!.kind === 'tessera' ? warmUpSeconds : peerWarmUpSeconds / hurry);
+  // Asking for INFO between the rounds would disturb them.
+  const heldBefore = await Promise.all(subjects.map(heldTimesUs));
+  const runs = await byTurns(subjects, rounds, (subject) => runOnce(subject, fullSeconds / hurry));
+  const heldAfter = await Promise.all(subjects.map(heldTimesUs));
+  return runs.map((own, i) => {
+    const heldUs = Math.max(...heldAfter[i]!.map((us, shard) => us - heldBefore[i]![shard]!)) / own.reduce((sum, { count }) => sum + count, 0);
+    return own.map((run) => Object.assign(run, { heldUs }));
+  });
+}
+
+async function runOnce({ server: { pid }, clients }: Subject, seconds: number): Promise<Omit<FullRun, 'heldUs'>> {
+  const times = (): number[] => [performance.now() / 1000, wholeProcessSeconds(pid), mainThreadSeconds(pid), mainThreadSeconds(process.pid)];
+  const before = times();
+  const { count } = await clients.run(seconds);
+  const [elapsed, whole, main, own] = times().map((time, i) => time - before[i]!);
+  return { count, perSecond: count / elapsed!, cpuUs: (whole! * 1e6) / count, mainUs: (main! * 1e6) / count, loadBusy: own! / elapsed! };
+}
+
+/** Runs the Tesseras and the reference, which follows them, at a third of the reference's rate. */
+async function runPaced(contestants: readonly Contestant[], subjects: readonly Subject[], runs: FullRun[][], effort: Effort): Promise<Answered[][]> {
+  const reference = referenceOf(contestants);
+  if (reference < 0) return [];
+  const third = median(runs[reference]!.map(({ perSecond }) => perSecond)) / 3;
+  return await byTurns(subjects.slice(0, reference + 1), effort.rounds, async ({ clients }) => await clients.run(pacedSeconds / effort.hurry, third));
+}
+
+/** Returns for how long each shard's lock has been held. A peer has none. */
+async function heldTimesUs({ server }: Subject): Promise<number[]> {
+  const rows = await withClient(server, (client) => info(client, 'shards'));
+  return [...rows].filter(([name]) => /^shard\d+$/.test(name)).map(([, text]) => Number(/\bheld_usec=(\d+)/.exec(text)?.[1]));
+}
