@@ -113,7 +113,7 @@ export class ThreadKeeper {
     const doors = sharesOf(before, now, 'doors').slice(1, 1 + this.#doors.active.length);
     for (const [i, link] of this.#doors.active.entries()) link.busyShare = doors[i]!;
     return {
-      doors, workers, usedBytes: pool.usedBytes,
+      doors, workers, usedBytes: pool.usedBytes, commands: Math.max(0, now.commands - before.commands),
       stuckCount: workers.filter((_, worker) => (owners.sinceMs(worker) || Infinity) < before.atMs).length,
       freeCores: () => this.#freeCores.measure(now.atMs),
     };
@@ -131,6 +131,7 @@ export class ThreadKeeper {
     const atMs = clock.uptimeMs();
     return {
       atMs, doors: figures.ofDoors.map((ofDoor) => ofDoor[Figure.busyMs]!),
+      commands: [...stats, ...this.#doors.stats].reduce((sum, each) => sum + each.get(Counter.commandsProcessed), 0),
       workers: stats.map((_, worker) => owners.workerMs(worker, atMs)), shards: stats.map((_, shard) => owners.shardMs(shard, atMs)),
     };
   }
@@ -167,6 +168,7 @@ export class ThreadKeeper {
 
 interface Times {
   readonly atMs: number;
+  readonly commands: number;
   readonly doors: readonly number[];
   readonly workers: readonly number[];
   readonly shards: readonly number[];

@@ -2,8 +2,10 @@
  * Decides how many doors and workers run, and between which doors clients move. It is given the load ten times a second, and knows no clock.
  *
  * More threads start when those that run are three quarters busy and the host has a free core. Some end when fewer would have been less than half
- * busy for 15 seconds. Between those two nothing changes, so the number does not flap.
+ * busy for 15 seconds. Between those two nothing changes, so the number does not flap. Doors also have to help (door-gain.ts).
  */
+import { DoorGain } from './door-gain.ts';
+
 export const samplePeriodMs = 100;
 /** The weight of the newest sample. A thread that turns fully busy counts as busy after half a second. */
 const newestWeight = 0.25;
@@ -22,6 +24,8 @@ export interface Load {
   /** The number of workers that have been at one step for the whole period. */
   readonly stuckCount: number;
   readonly usedBytes: number;
+  /** The number of commands in the last period. */
+  readonly commands: number;
   /** Asked only while threads are busy. */
   readonly freeCores: () => number;
 }
@@ -51,16 +55,20 @@ export function workersAtRest(shardCount: number): number {
 export class ThreadRule {
   readonly #doors: Demand;
   readonly #workers: Demand;
+  readonly #gain = new DoorGain();
 
   constructor(doorsMax: number, shardCount: number) {
     this.#doors = new Demand(doorsMax);
     this.#workers = new Demand(shardCount);
   }
 
-  decide({ doors, workers, stuckCount, usedBytes, freeCores }: Load): Decision {
+  decide({ doors, workers, stuckCount, usedBytes, commands, freeCores }: Load): Decision {
     // During a snapshot workers execute what doors do otherwise, so there are as many.
     const workersMin = Math.max(workersAtRest(Infinity), 2 * stuckCount + 1, doors.length, Math.ceil(usedBytes / bytesPerWorker));
-    return { doors: this.#doors.next(doors, 1, freeCores), workers: this.#workers.next(workers, workersMin, freeCores), moves: this.#balance() };
+    const wanted = this.#doors.next(doors, 1, freeCores);
+    const usedCores = this.#doors.shares.reduce((sum, share) => sum + share, 0);
+    const helpful = this.#gain.next({ count: doors.length, usedCores, areBusy: usedCores >= doors.length * busyShare, commands, freeCores });
+    return { doors: Math.min(wanted, helpful), workers: this.#workers.next(workers, workersMin, freeCores), moves: this.#balance() };
   }
 
   /** Pairs the busiest doors with the least busy. */
