@@ -4,7 +4,7 @@
  */
 import { copyBytes } from '../base/copy-bytes.ts';
 import type { ReplySink, ReplyWriter } from '../protocol/reply-writer.ts';
-import { type Chunk, type ChunkPool, smallBytes } from '../socket/chunk-pool.ts';
+import { type Chunk, type ChunkPool, smallBytes, wholeBytes } from '../socket/chunk-pool.ts';
 
 /** Room for what ends a value, so that two bytes do not have all of it copied again. */
 const spareBytes = 64;
@@ -45,6 +45,6 @@ export class DirectReply implements ReplySink {
     chunk.used = this.#writer.pos;
     this.#chunk = undefined;
     this.#writer.bytes = this.#short;
-    return chunk;
+    return chunk.bytes.length > wholeBytes ? this.#pool!.share(chunk) : chunk;
   }
 }

@@ -74,7 +74,7 @@ const shared = new Shelf<SharedArrayBuffer>((memory) => {
 /** Returns memory with arbitrary contents for at least `bytes`. */
 export function takeMemory(bytes: number): Uint8Array {
   const length = Math.max(ownBytes, powerOfTwoFor(bytes));
-  return own.take(length) ?? Buffer.allocUnsafeSlow(length);
+  return own.take(length) ?? new Uint8Array(Buffer.allocUnsafeSlow(length).buffer, 0, length);
 }
 
 /** Takes back what came from `takeMemory`. Nobody may use it any more. */

@@ -78,7 +78,7 @@ export class OutputBuffer extends Output {
   }
 }
 
-function viewOf(chunk: Chunk): Buffer {
+function viewOf(chunk: Chunk): Uint8Array {
   const { bytes, views, used } = chunk;
   if (used <= keptViewBytes) return (views[used] ??= bytes.subarray(0, used));
   if (chunk.lastView?.length !== used) chunk.lastView = bytes.subarray(0, used);

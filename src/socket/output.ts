@@ -3,7 +3,7 @@
  * (output-buffer.ts) or the wire (wire/wire-output.ts). Idle connections hold no chunk. What a slow client has yet to get waits here, packed.
  */
 import { copyBytes } from '../base/copy-bytes.ts';
-import { type Chunk, type ChunkPool, mediumBytes, smallBytes } from './chunk-pool.ts';
+import { type Chunk, type ChunkPool, mediumBytes, smallBytes, wholeBytes } from './chunk-pool.ts';
 
 /** The full chunks of a client that has none, which is one array for all of them. Nothing is put into it. */
 const noChunks: Chunk[] = [];
@@ -52,7 +52,7 @@ export abstract class Output {
 
   /** Takes over a chunk of the pool with a reply in it. It is copied only where that saves a write. */
   appendChunk(chunk: Chunk): void {
-    if (this.#used > 0 && chunk.used < mediumBytes) {
+    if (this.#used > 0 && chunk.bytes.length <= mediumBytes) {
       this.append(chunk.bytes, 0, chunk.used);
       return this.pool.giveBack(chunk);
     }
@@ -60,7 +60,8 @@ export abstract class Output {
     this.uncountedBytes += chunk.used;
     this.#chunk = chunk;
     this.#used = chunk.used;
-    return undefined;
+    // Other clients may have the same chunk, so nothing is added to it.
+    return chunk.bytes.length > wholeBytes ? this.#fill() : undefined;
   }
 
   get isEmpty(): boolean {

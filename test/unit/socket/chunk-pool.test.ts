@@ -49,3 +49,17 @@ test('a pool keeps a limited number of chunks, of free ones and of others', () =
   slow.writableLength = 0;
   expect(takeMany().includes(chunks[0]!)).toBe(false);
 });
+
+test('equal replies of megabytes share one chunk, which is never written to again', () => {
+  const pool = new ChunkPool();
+  const reply = (lastByte: number): Chunk => {
+    const chunk = pool.take(3_000_000);
+    chunk.bytes.fill(7)[2_999_999] = lastByte;
+    chunk.used = 3_000_000;
+    return pool.share(chunk);
+  };
+  const [first, equal] = [reply(1), reply(1)];
+  pool.giveBack(first);
+  const changed = reply(2);
+  expect([equal === first, changed === first, first.bytes.at(-1)]).toEqual([true, false, 1]);
+});
