@@ -366,6 +366,9 @@ function doorLine(door: number): number {
   return (1 + door) * lineWords;
 }
 
+/** Stands in the place of a claim once its client has been served, and waits in no shard any more. */
+export const releasedClaim = 2;
+
 /** Returns the claim of a client that waits for the answer to `run`. */
 export function claimOf(run: number): number {
   return (run << 1) | 1;

@@ -62,7 +62,7 @@ export class JointEffects implements Effects {
     }
     for (const shard of isLineGone ? this.#held : named) {
       const writer = this.#partOf(shard);
-      if (!isLineGone) writer.renameBatch(this.#linePositions[shard]!, this.#id, named, this.#held.at(-1)!);
+      if (!isLineGone && named.length < this.#held.length) writer.renameBatch(this.#linePositions[shard]!, this.#id, named, this.#held.at(-1)!);
       writer.endBatch();
       this.#hasPart[shard] = 0;
     }

@@ -135,6 +135,9 @@ export class Waits {
     this.#makeRoom();
     const { words, from } = wait;
     const line = this.find(db, hash, from.bytes, from.offset(key), from.length(key)) || this.#openLine(db, hash, from, key);
+    const last = this.#arena.i32[line * 2 + LineWord.last]!;
+    // A command may name a key twice.
+    if (last !== 0 && this.word(last, WaitWord.client) === wait.client && this.word(last, WaitWord.claim) === wait.claim) return;
     let bytes = 0;
     for (const word of words) bytes += typeof word === 'number' ? from.length(word) : word.length;
     const added = this.#arena.tryAlloc((WaitWord.args + words.length * 2) * 4 + bytes, Purpose.index);
@@ -267,6 +270,13 @@ export class Waits {
   /** Ends all waits of a client. */
   release(client: number): void {
     for (const wait of this.#waitsOf(client)) this.remove(wait);
+  }
+
+  /** The same for a thread that serves nobody here. Lines that become empty are closed, unless somebody has to see to the queue anyway. */
+  releaseAndClose(client: number): void {
+    const wasReady = this.hasReady;
+    this.release(client);
+    if (!wasReady) while (this.hasReady) this.close(this.takeReady());
   }
 
   remove(wait: number): void {

@@ -1,5 +1,6 @@
 /** What a door and a shard tell each other of a command that is executed directly (direct-execution.ts). One object serves all commands. */
 import type { EffectWriter } from '../effects/effect-writer.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
 
 export class DirectCommand {
   /** The client's position, its context, and a number among the door's runs (channel/records.ts). */
@@ -14,6 +15,8 @@ export class DirectCommand {
   readonly logged: number[] = [];
   /** Whether it counts only as a whole in those files, and so holds its door's horizon of saved batches. */
   isMarked = false;
+  /** All keyspaces in which a client waits for several shards, if the command may serve one. They are locked too. */
+  readonly awaited: Keyspace[] = [];
 
   /** RunEnd bits. */
   end = 0;

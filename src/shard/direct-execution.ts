@@ -71,6 +71,7 @@ export class DirectExecution {
     const shard = this.#shard.moveTo(this.#parts[shards[0]!]!);
     const { enabled: isLogged } = this.#parts[0]!.effectWriters[shard.index]!;
     const writes = (flagsOf[request.id]! & CommandFlag.readonly) === 0;
+    empty(command.awaited);
     if (writes && !this.#lockFurther(unsaved)) return false;
     const loggedCount = this.#locked.length;
     if (!this.#takeOverAll()) return false;
@@ -110,7 +111,11 @@ export class DirectExecution {
     for (let i = 0; i < shards.length; i++) hasWaiters ||= keyspaces[shards[i]!]!.waits.spanningCount > 0;
     if (!hasWaiters || !mayServeWaiters(request, contextDb(this.command.context), keyspaces, this.#control.scripts)) return true;
     for (let shard = 0; shard < keyspaces.length; shard++) {
-      if (keyspaces[shard]!.waits.spanningCount > 0 && !this.#locked.includes(shard) && !this.#lock(shard)) return false;
+      const keyspace = keyspaces[shard]!;
+      if (keyspace.waits.spanningCount === 0) continue;
+      if (!this.#locked.includes(shard) && !this.#lock(shard)) return false;
+      keyspace.arena.refresh();
+      this.command.awaited.push(keyspace);
     }
     return true;
   }

@@ -128,6 +128,7 @@ export class RunLoop {
     this.#enter(context | (call.spanBytes > maxRingCommandBytes ? RequestFlag.big << 20 : 0), number);
     call.connection = connection;
     this.#parts.waiters.runInHand = number;
+    this.#parts.waiters.lockedKeyspaces = command.awaited;
     this.#stream.beginRun(call.reply, connection, (contextFlags(context) & RequestFlag.silent) !== 0);
     if (keyStepOf[call.id] !== 0 && call.argc > 2) call.fetchKeys(keyStepOf[call.id]!);
     if (this.#accounting.extras === 0) this.#executor.execute();

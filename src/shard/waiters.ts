@@ -11,7 +11,8 @@
 import type { Clock } from '../base/clock.ts';
 import { empty } from '../base/empty.ts';
 import { keySlot } from '../base/crc16.ts';
-import { claimOf, type Control, Setting } from '../channel/control.ts';
+import { withRoom } from '../base/with-room.ts';
+import { claimOf, type Control, releasedClaim, Setting } from '../channel/control.ts';
 import type { NewsWriter } from '../channel/news.ts';
 import { contextDb, contextFlags, contextResp, ReplyKind, RequestFlag } from '../channel/records.ts';
 import type { Call } from '../commands/call/call.ts';
@@ -19,7 +20,6 @@ import type { KeyWait, KeyWaits } from '../commands/call/key-waits.ts';
 import { typeOfKey, ValueType } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { WaitWord, type Waits } from '../keyspace/waits.ts';
-import { latin1 } from '../protocol/ascii.ts';
 import { growBuffer } from '../protocol/buffer-sink.ts';
 import type { ReplySink } from '../protocol/reply-writer.ts';
 import { Request } from '../protocol/request.ts';
@@ -54,6 +54,8 @@ const buffer: ReplySink = { makeRoom: growBuffer };
 export class Waiters implements KeyWaits {
   /** The number of the run that is being executed. Those whom it serves are answered at its place in the batch. */
   runInHand = 0;
+  /** All keyspaces in which a client waits for several shards, if this thread has their locks; else none. */
+  lockedKeyspaces: readonly Keyspace[] = [];
   readonly #call: Call;
   readonly #news: NewsWriter;
   readonly #control: Control;
@@ -159,14 +161,10 @@ export class Waiters implements KeyWaits {
 
   #standInLine(waits: readonly KeyWait[]): void {
     const call = this.#call;
-    const seen = waits.length === 1 ? undefined : new Set<string>();
-    const spans = waits.some(({ key }) => call.keyspaceOf(key) !== call.keyspaceOf(waits[0]!.key));
-    for (const [rank, { key, type, words, target, wantsAnyChange = false }] of waits.entries()) {
-      if (seen !== undefined) {
-        const name = latin1(call.bytes, call.offset(key), call.length(key));
-        if (seen.has(name)) continue;
-        seen.add(name);
-      }
+    let spans = false;
+    for (let i = 1; i < waits.length; i++) spans ||= call.keyspaceOf(waits[i]!.key) !== call.keyspaceOf(waits[0]!.key);
+    for (let rank = 0; rank < waits.length; rank++) {
+      const { key, type, words, target, wantsAnyChange = false } = waits[rank]!;
       const keyspace = call.keyspaceOf(key);
       keyspace.waits.add(call.db, keyspace.hashOf(call.bytes, call.offset(key), call.length(key)), key, {
         client: call.connection, claim: this.#claim, run: this.#run, context: this.#context, type, anyChange: wantsAnyChange,
@@ -192,7 +190,14 @@ export class Waiters implements KeyWaits {
       this.#load(this.#readyWaitsLike({ keyspace, wait }));
       if (!this.#isServed(waits, wait)) continue;
       for (const held of this.#call.heldKeyspaces()) held.waits.release(client);
+      if (this.lockedKeyspaces.length > 0) this.#releaseEverywhere(client);
     }
+  }
+
+  /** Ends a client's waits in the further shards too, and tells its door that it need not. */
+  #releaseEverywhere(client: number): void {
+    for (const { waits, shard } of this.lockedKeyspaces) if (!this.#call.participants.includes(shard)) waits.releaseAndClose(client);
+    Atomics.store(this.#control.claims, client, releasedClaim);
   }
 
   #isOver(waits: Waits, wait: number): boolean {
@@ -215,15 +220,17 @@ export class Waiters implements KeyWaits {
 
   /** Returns a wait and the others of its command whose keys have become ready with it, as in a transaction, in the order of the arguments. */
   #readyWaitsLike(first: Ready): Ready[] {
-    const [client, claim] = [WaitWord.client, WaitWord.claim].map((word) => first.keyspace.waits.word(first.wait, word));
+    const client = first.keyspace.waits.word(first.wait, WaitWord.client);
+    const claim = first.keyspace.waits.word(first.wait, WaitWord.claim);
     const all = [first];
     for (const keyspace of this.#call.heldKeyspaces()) {
       const { waits } = keyspace;
-      for (const wait of waits.readyWaitsOf(client!)) {
+      for (const wait of waits.readyWaitsOf(client)) {
         const isOther = (keyspace !== first.keyspace || wait !== first.wait) && waits.word(wait, WaitWord.claim) === claim;
         if (isOther && accepts(waits, wait, typeWaitedFor(keyspace, waits.word(wait, WaitWord.line)))) all.push({ keyspace, wait });
       }
     }
+    if (all.length === 1) return all;
     return all.toSorted((one, other) => one.keyspace.waits.word(one.wait, WaitWord.rank) - other.keyspace.waits.word(other.wait, WaitWord.rank));
   }
 
@@ -234,7 +241,8 @@ export class Waiters implements KeyWaits {
     request.id = waits.word(wait, WaitWord.id);
     request.argc = waits.word(wait, WaitWord.argc);
     request.slot = slotOf(keyspace, waits.word(wait, WaitWord.line));
-    request.args = arena.i32.subarray(wait * 2 + WaitWord.args);
+    if (request.argc * 2 > request.args.length) request.args = withRoom(request.args, request.argc * 2);
+    for (let word = 0; word < request.argc * 2; word++) request.args[word] = waits.word(wait, WaitWord.args + word);
     request.bytes = arena.u8;
     if (all.length === 1 || waits.word(wait, WaitWord.type) !== ValueType.stream) return;
     // A command about one stream ends with its key and an id.

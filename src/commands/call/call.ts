@@ -72,6 +72,7 @@ export class Call {
   /** The shards of a command over several, and their keyspaces. Both are filled anew for each such command. */
   readonly #heldShards: number[] = [];
   readonly #heldKeyspaces: Keyspace[] = [];
+  readonly #isHeld = new Uint8Array(256);
 
   /** The bytes that argument offsets point into: the ring, a big request, or a log being loaded. */
   bytes: Uint8Array = new Uint8Array(0);
@@ -360,9 +361,10 @@ export class Call {
   /** Makes the `count` shards from `index[at]` on the participants. With 0 the call's own shard is the only one. */
   hold(index: Int32Array | readonly number[], at: number, count: number): void {
     this.participants = count === 0 ? this.#ownShards : this.#heldShards;
-    empty(this.#heldShards);
+    while (this.#heldShards.length > 0) this.#isHeld[this.#heldShards.pop()!] = 0;
     empty(this.#heldKeyspaces);
     for (let i = 0; i < count; i++) this.#heldShards.push(index[at + i]!);
+    for (let i = 0; i < count; i++) this.#isHeld[this.#heldShards[i]!] = 1;
   }
 
   /** The keyspaces this command may use, its own first. */
@@ -460,7 +462,7 @@ export class Call {
   }
 
   #holds(shard: number): boolean {
-    return shard === this.#own || this.participants.length === this.#keyspaces.length || this.participants.includes(shard);
+    return shard === this.#own || this.participants.length === this.#keyspaces.length || this.#isHeld[shard] === 1;
   }
 
   /** Whether this node follows a primary that knows nothing of the key's expiry. */

@@ -6,7 +6,7 @@ import { assert } from '../../base/assert.ts';
 import { equalsIgnoreCase, parseInteger, wordBytes } from '../../protocol/ascii.ts';
 import { Request } from '../../protocol/request.ts';
 import type { KeyLocation, KeySpec } from './command.ts';
-import { execId, rows, singleKeyOf } from './table.ts';
+import { execId, firstKeyOf, rows, singleKeyOf } from './table.ts';
 import { nextPart, partWord, planWord, replyId } from '../transactions/plan.ts';
 
 /** Positions of a command's key arguments, and the specification that found each. */
@@ -45,6 +45,15 @@ export class KeyList {
   }
 }
 
+/** Most commands have one plain range of keys. Its step is 0 for all others. */
+const ranges = rows.map(({ keys, locateKeys }, id) => {
+  if (keys.length !== 1 || locateKeys !== undefined || firstKeyOf[id] === 0) return undefined;
+  const { find, flags } = keys[0]!;
+  return 'lastKey' in find && find.limit <= 1 && !flags.includes('not_key') ? find : undefined;
+});
+const stepOf = Uint8Array.from(ranges, (range) => range?.step ?? 0);
+const lastKeyOf = Int8Array.from(ranges, (range) => range?.lastKey ?? 0);
+
 const keywords = new Map<string, Uint8Array>();
 /** A command that EXEC carries, and its keys. */
 const part = new Request();
@@ -57,6 +66,7 @@ const keysOfPart = new KeyList();
 export function findKeys(request: Request, out: KeyList): boolean {
   out.length = 0;
   out.isUnsound = false;
+  if (stepOf[request.id] !== 0) return findInRange(request, out);
   const row = rows[request.id]!;
   if (request.id === execId) return request.argc > 1 && findCarriedKeys(request, out);
   if (row.locateKeys !== undefined) return pushLocated(row.locateKeys(request), out);
@@ -64,6 +74,13 @@ export function findKeys(request: Request, out: KeyList): boolean {
     if (!findBySpec(row.keys[spec]!, spec, request, out)) return false;
   }
   return true;
+}
+
+function findInRange({ id, argc }: Request, out: KeyList): boolean {
+  const last = lastKeyOf[id]! < 0 ? argc + lastKeyOf[id]! : firstKeyOf[id]! + lastKeyOf[id]!;
+  if (firstKeyOf[id]! >= argc) return false;
+  for (let i = firstKeyOf[id]!; i <= last; i += stepOf[id]!) out.push(i, 0);
+  return last < argc;
 }
 
 /** The keys of all commands that EXEC carries. */

@@ -6,7 +6,7 @@
  *   sent to its shards -> answered, or told to wait -> answered by a shard, or ended here; then the shards forget the wait
  */
 import { callAt } from '../../base/clock.ts';
-import { claimOf } from '../../channel/control.ts';
+import { claimOf, releasedClaim } from '../../channel/control.ts';
 import type { ShardCommand } from '../../commands/table/command.ts';
 import { rows } from '../../commands/table/table.ts';
 import { latin1 } from '../../protocol/ascii.ts';
@@ -91,7 +91,9 @@ export class KeyWaits {
   /** Lets the client go on if it has been answered. */
   goOn(session: Session): void {
     const keyWait = session.wait.keys!;
-    if (!keyWait.isLeft && session.replies.isSettled) this.#end(session, keyWait, keyWait.shards.length > 1 && session.wait.reason === Wait.keys);
+    if (keyWait.isLeft || !session.replies.isSettled) return;
+    const isReleased = session.wait.reason !== Wait.keys || Atomics.load(this.#parts.control.claims, session.index) === releasedClaim;
+    this.#end(session, keyWait, keyWait.shards.length > 1 && !isReleased);
   }
 
   /**

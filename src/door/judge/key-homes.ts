@@ -12,6 +12,8 @@ export class KeyHomes {
   slot = 0;
   /** Whether there are keys of other slots. */
   isCrossed = false;
+  /** The index of each shard in `shards`, if it is there. */
+  readonly #indexOf = new Uint8Array(256);
 
   find(request: Request, shardCount: number): void {
     const { keys } = this;
@@ -34,25 +36,29 @@ export class KeyHomes {
   }
 
   add(shard: number): void {
-    if (!this.shards.includes(shard)) this.shards.push(shard);
+    const at = this.#indexOf[shard]!;
+    if (at >= this.shards.length || this.shards[at] !== shard) this.#indexOf[shard] = this.shards.push(shard) - 1;
   }
 
   /** Adds a shard as the one that executes the command. */
   putFirst(shard: number): void {
     const { shards } = this;
     this.add(shard);
-    shards[shards.indexOf(shard)] = shards[0]!;
+    const at = this.#indexOf[shard]!;
+    shards[at] = shards[0]!;
     shards[0] = shard;
+    this.#indexOf[shards[at]!] = at;
+    this.#indexOf[shard] = 0;
   }
 
   takeOne(shard: number): void {
     empty(this.shards);
-    this.shards.push(shard);
+    this.add(shard);
   }
 
   /** Takes all shards, always in the same order: the first executes, and has compiled what it executes often. */
   takeAll(shardCount: number): void {
     empty(this.shards);
-    for (let shard = 0; shard < shardCount; shard++) this.shards.push(shard);
+    for (let shard = 0; shard < shardCount; shard++) this.add(shard);
   }
 }

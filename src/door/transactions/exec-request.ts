@@ -102,7 +102,7 @@ export class ExecRequest {
   #makeRoom(addedBytes: number, words: number): void {
     const { request } = this;
     if (request.next + addedBytes > request.bytes.length) {
-      const bytes = Buffer.allocUnsafeSlow((request.next + addedBytes) * 2);
+      const bytes = new Uint8Array((request.next + addedBytes) * 2);
       copyBytes(bytes, 0, request.bytes, 0, request.next);
       request.bytes = bytes;
     }

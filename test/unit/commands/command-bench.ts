@@ -219,7 +219,7 @@ export class CommandBench {
     const call = this.#calls[participants[0]!]!;
     call.db = payer.db = this.db;
     call.setTime(this.nowMs);
-    call.participants = participants;
+    call.hold(participants, 0, participants.length);
     call.point(id, argc, slot, args, bytes);
     try {
       row.execute(call);
