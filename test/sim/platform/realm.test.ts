@@ -9,7 +9,7 @@ test("a realm has the platform's clock and dice, and none of Node's globals or m
   const probe = new Script(`(function (exports, require) {
     exports.probe = () => [Date.now(), Math.random(), require('node:fs').readFileSync, ...${JSON.stringify(['process', 'fetch', 'crypto', 'setTimeout'])}.map((name) => globalThis[name])];
   })`);
-  const realms = new Realms(new Map([['probe.js', probe]]), { modules: {}, globals: {}, dateNow: () => 7, random: () => 0.5 });
+  const realms = new Realms(new Map([['probe.js', probe]]), { modules: {}, globals: {}, atomics: {}, checkpoint: () => undefined, dateNow: () => 7, random: () => 0.5 });
   expect(realms.take('main').import('probe')['probe']!()).toEqual([7, 0.5, ...Array(5).fill(undefined)]);
 });
 
