@@ -131,6 +131,7 @@ export class Ring {
     const rounded = (bytes + 7) & ~7;
     this.i32[index] = rounded;
     this.#position = (this.#position + (rounded >> 3)) | 0;
+    assert(((this.#position - this.#seen) | 0) <= this.#mask + 1, 'a record overwrites none that is unread');
   }
 
   publish(): void {

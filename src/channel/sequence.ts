@@ -6,8 +6,7 @@
  * Shards do not wait for each other, so some parts of a batch may be done before others. Each door therefore publishes two horizons:
  * whoever must not see half a batch takes only what lies before the horizons of all doors.
  *
- * Messages need one order for all doors too, and must not wait for a shard that is behind. So they are ordered by a rank, and then by a ticket.
- * The rank of a crossed batch is its place. Any other part is ranked when it ends, behind all that some door may have delivered by then.
+ * Messages need one order for all doors too, and must not wait for a shard that is behind. So they have ranks and tickets (position.ts).
  *
  *   line 0          [0] the lock   float64 [1] the last place taken
  *   line 1          [0] the last ticket
@@ -16,8 +15,10 @@
  *   then float64, which are read together: each door's first horizon, its second, and the place of the messages that each shard is sending
  *   then the entries of each queue, one byte each
  */
+import { assert } from '../base/assert.ts';
 import { floatsOver, type Layout } from './layout.ts';
 import { OrderedFloats } from './memory-order.ts';
+import { placeBehind, rankOfPart } from './position.ts';
 import { maxLaneParts } from './records.ts';
 import { lock, unlock } from './shared-lock.ts';
 
@@ -132,6 +133,11 @@ export class Sequence {
     return this.#horizons[horizon]!.lowest();
   }
 
+  /** Returns the last place up to which all crossed batches are wholly executed. It never falls. */
+  wholePlace(): number {
+    return Math.min(this.lastPlace, this.horizon(Horizon.executed) - 1);
+  }
+
   /** Returns the rank below which no message is still to come that belongs before one which the caller has seen. */
   messageHorizon(): number {
     return Math.min(this.horizon(Horizon.executed), this.#sending.lowest());
@@ -155,7 +161,7 @@ export class Sequence {
     const last = this.lastPlace;
     // While the lock is held, a batch may have been executed on one shard and not be in the queue of another yet.
     if (Atomics.load(this.#i32, lockWord) !== 0 || !this.#areEmpty(shards)) return false;
-    for (let i = 0; i < shards.length; i++) this.notePlace(shards[i]!, last);
+    for (let i = 0; i < shards.length; i++) this.#f64[this.#placeIndexOf(shards[i]!)] = last;
     command.place = this.placeBetween(shards[0]!);
     return true;
   }
@@ -168,7 +174,7 @@ export class Sequence {
   /** Returns the rank for the messages of a part that is not crossed. Doors deliver none from its place on until `endMessages`. */
   beginMessages(shard: number, place: number): number {
     this.#sending.set(shard, place);
-    return Math.max(place, Math.min(this.lastPlace + 1, this.horizon(Horizon.executed)) - 0.5);
+    return rankOfPart(place, this.wholePlace());
   }
 
   takeTicket(): number {
@@ -191,12 +197,14 @@ export class Sequence {
   }
 
   notePlace(shard: number, place: number): void {
-    this.#f64[(this.#lineOf(shard) + headWord) / 2 + 1] = place;
+    const at = this.#placeIndexOf(shard);
+    assert(place > this.#f64[at]!, 'a shard takes its parts once, in the order of their places');
+    this.#f64[at] = place;
   }
 
   /** Returns the place of what a shard does between two parts, such as to expire keys. */
   placeBetween(shard: number): number {
-    return this.#f64[(this.#lineOf(shard) + headWord) / 2 + 1]! + 0.5;
+    return placeBehind(this.#f64[this.#placeIndexOf(shard)]!);
   }
 
   setNext(shard: number, place: number, run: number): void {
@@ -220,6 +228,10 @@ export class Sequence {
     if (this.#isKept) return;
     lock(this.#i32, lockWord);
     unlock(this.#i32, lockWord);
+  }
+
+  #placeIndexOf(shard: number): number {
+    return (this.#lineOf(shard) + headWord) / 2 + 1;
   }
 
   #lineOf(shard: number): number {

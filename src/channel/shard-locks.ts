@@ -11,6 +11,7 @@
  *   then a word a shard: the parts with slow commands that doors have queued, and had no answer to
  *   then the shards' owners
  */
+import { assert } from '../base/assert.ts';
 import type { Layout } from './layout.ts';
 import { ShardOwners } from './shard-owners.ts';
 
@@ -55,7 +56,7 @@ export class ShardLocks {
   }
 
   unlock(shard: number): void {
-    Atomics.store(this.#i32, shard * lineWords + Word.lock, Lock.free);
+    this.#giveUp(shard, Lock.free);
     if (this.isWanted(shard)) this.owners.call(shard);
   }
 
@@ -67,7 +68,7 @@ export class ShardLocks {
 
   /** Gives the coordinator's worker all locks of the joint batch that is first in its queue. */
   handOver(coordinator: number): void {
-    Atomics.store(this.#i32, coordinator * lineWords + Word.lock, Lock.handedOver);
+    this.#giveUp(coordinator, Lock.handedOver);
     this.owners.call(coordinator);
   }
 
@@ -99,6 +100,11 @@ export class ShardLocks {
 
   // The holder of the lock.
 
+  /** Whether some thread holds the lock. */
+  isHeld(shard: number): boolean {
+    return this.#i32[shard * lineWords + Word.lock] === Lock.held;
+  }
+
   setMayBeSlow(shard: number, mayBeSlow: boolean): void {
     if (this.#busySince[shard * 2 + 1] !== Number(mayBeSlow)) this.#busySince[shard * 2 + 1] = Number(mayBeSlow);
   }
@@ -129,7 +135,7 @@ export class ShardLocks {
   /** Keeps the lock until somebody calls `resume`. The worker has to look once more at what it waits for. */
   park(shard: number): void {
     Atomics.add(this.#i32, this.#parkedWord, 1);
-    Atomics.store(this.#i32, shard * lineWords + Word.lock, Lock.parked);
+    this.#giveUp(shard, Lock.parked);
   }
 
   /** Takes the lock. If it is held, the worker is woken once it is free or handed over. */
@@ -145,6 +151,11 @@ export class ShardLocks {
   isWorkersTurn(shard: number, hasWork: boolean): boolean {
     const lock = Atomics.load(this.#i32, shard * lineWords + Word.lock);
     return lock === Lock.handedOver || (lock === Lock.free && (hasWork || this.isWanted(shard)));
+  }
+
+  #giveUp(shard: number, to: number): void {
+    const before = Atomics.exchange(this.#i32, shard * lineWords + Word.lock, to);
+    assert(before === Lock.held, 'only a lock that is held is given up');
   }
 
   #change(shard: number, from: number): boolean {

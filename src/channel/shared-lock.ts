@@ -1,4 +1,6 @@
 /** A lock in one word of shared memory, for work that takes microseconds. A thread spins for it a little, and then sleeps. */
+import { assert } from '../base/assert.ts';
+
 const [free, held, contended] = [0, 1, 2];
 /** The lock is held for less time than a sleep takes, unless its holder loses the processor. */
 const spinsMax = 100;
@@ -14,7 +16,9 @@ export function lock(words: Int32Array, word: number): void {
 }
 
 export function unlock(words: Int32Array, word: number): void {
-  if (Atomics.exchange(words, word, free) === contended) Atomics.notify(words, word, 1);
+  const before = Atomics.exchange(words, word, free);
+  assert(before !== free, 'only a lock that is held is unlocked');
+  if (before === contended) Atomics.notify(words, word, 1);
 }
 
 export function locked<Result>(words: Int32Array, word: number, work: () => Result): Result {

@@ -8,6 +8,7 @@
 import { copyBytes } from '../base/copy-bytes.ts';
 import { copyWords } from '../base/word-copier.ts';
 import { fence } from '../channel/memory-order.ts';
+import { distance } from '../channel/position.ts';
 import { LogWord } from '../effects/effect-log.ts';
 import { selectCommand } from '../effects/effect-writer.ts';
 import type { StreamLog } from '../effects/stream-log.ts';
@@ -73,12 +74,12 @@ export class BatchOrder {
     let count = 0;
     for (let i = 0; i < shards.length; i++) {
       const { log, next, end } = this.#shares[shards[i]!]!;
-      if (next !== end && (first === 0 || ((log.runAt(next) - first) | 0) < 0)) first = log.runAt(next);
+      if (next !== end && (first === 0 || distance(log.runAt(next), first) < 0)) first = log.runAt(next);
     }
     for (let i = 0; i < shards.length; i++) {
       const { log, next, end } = this.#shares[shards[i]!]!;
       for (let mark = next, last = -1; mark !== end; mark = (mark + 1) | 0) {
-        const turn = (log.runAt(mark) - first) | 0;
+        const turn = distance(log.runAt(mark), first);
         if (log.runAt(mark) === 0 || turn <= last || turn >= turnCount || turns[turn] !== 0) return -1;
         turns[turn] = shards[i]! + 1;
         last = turn;

@@ -7,6 +7,7 @@
  *
  * A batch of many runs usually lies in its door's log too, already in order (batch-order.ts). It is then taken from there in one piece.
  */
+import { comparePositions } from '../channel/position.ts';
 import { selectCommand } from '../effects/effect-writer.ts';
 import type { StreamLog } from '../effects/stream-log.ts';
 
@@ -97,12 +98,14 @@ export class StreamMerger {
   #earliest(): Held | undefined {
     let earliest: Held | undefined;
     let place = Infinity;
+    let run = 0;
     for (const held of this.#all) {
       const { log, next } = held;
-      if (next === held.seen || log.placeAt(next) > place) continue;
-      if (log.placeAt(next) === place && (earliest!.isDoors || ((log.runAt(next) - earliest!.log.runAt(earliest!.next)) | 0) >= 0)) continue;
+      if (next === held.seen || comparePositions(log.placeAt(next), log.runAt(next), place, run) >= 0) continue;
+      if (log.placeAt(next) === place && earliest!.isDoors) continue;
       earliest = held;
       place = log.placeAt(next);
+      run = log.runAt(next);
     }
     return earliest;
   }

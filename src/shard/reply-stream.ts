@@ -5,6 +5,7 @@
  * A reply whose client has gone is not made to its end: a command that only reads is left with `replyAbandoned`, others go on
  * and what they answer is dropped.
  */
+import { assert } from '../base/assert.ts';
 import { copyBytes } from '../base/copy-bytes.ts';
 import { empty } from '../base/empty.ts';
 import type { Control } from '../channel/control.ts';
@@ -65,7 +66,7 @@ export class ReplyStream implements ReplySink {
   #door = 0;
   #batch = 0;
   #traits = 0;
-  /** Where what is written stands in the sequence, and among messages (channel/sequence.ts). */
+  /** Where what is written stands in the sequence, and among messages (channel/position.ts). */
   #place = 0;
   #rank = 0;
   #ticket = 0;
@@ -180,6 +181,7 @@ export class ReplyStream implements ReplySink {
       this.#open(writer, 0);
     }
     this.#close(writer, ReplyFlag.last);
+    assert(this.#runsLeft === 0, 'each run of a part is answered once');
     this.#endMessages(takesRank);
     if (this.unanswered === undefined || Atomics.sub(this.unanswered, 0, 1) === 1) this.#parts.control.wakeDoor(door);
     this.unanswered = undefined;

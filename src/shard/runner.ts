@@ -10,6 +10,7 @@
  *
  * All queues have the batches in one order, so the oldest batch never waits for a lock that a later one holds.
  */
+import { assert } from '../base/assert.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import { requestWord, Trait } from '../channel/records.ts';
 import type { ShardLocks } from '../channel/shard-locks.ts';
@@ -196,6 +197,7 @@ export class Runner {
     for (let i = 0; i < count; i++) {
       const shard = this.#shardAt(held[from + i]!);
       shard.queue.peek();
+      assert(shard.queue.first.place === first.place, 'a joint batch is first in the queues of all its shards');
       shard.queue.take();
       shard.begin(shard.queue.first, last);
       last = shard;

@@ -3,9 +3,11 @@
  * replies into their doors' lanes and effects into the effect log. All that outlives a part is in shared memory, so each thread has an object
  * of its own for the same shard, and an object can move from shard to shard. runner.ts decides which thread executes what.
  */
+import { assert } from '../base/assert.ts';
 import { empty } from '../base/empty.ts';
 import { Setting } from '../channel/control.ts';
 import { NewsWriter } from '../channel/news.ts';
+import { sortKeyOf } from '../channel/position.ts';
 import { contextDb, requestWord, RunEnd, runWord, Trait } from '../channel/records.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import { Call } from '../commands/call/call.ts';
@@ -90,7 +92,7 @@ export class Shard {
     });
     const reply = new ReplyWriter(stream);
     const call = new Call({ reply, keyspaces, own: index, stats: parts.stats, control, random: parts.random, flagsOf, news, replicas: parts.stream }, effects);
-    const readers = new EffectReaders(parts, news, () => call.heldKeyspaces(), () => this.#part.place + (waiters.runInHand & 0xffff) / 2 ** 16);
+    const readers = new EffectReaders(parts, news, () => call.heldKeyspaces(), () => sortKeyOf(this.#part.place, waiters.runInHand));
     const waiters: Waiters = new Waiters(call, control, stream, parts.clock, news);
     const use = new CommandUse(parts, call);
     const accounting = new Accounting(parts, call, use);
@@ -146,6 +148,7 @@ export class Shard {
 
   /** Takes the shard over from the thread that had it last. */
   takeOver(): void {
+    assert(this.#parts.control.locks.isHeld(this.index), 'a shard is worked on only under its lock');
     this.#keyspace.arena.refresh();
     this.#savedPosition = this.#effects.log.written;
     this.#effects.log.startOver();
@@ -410,6 +413,7 @@ export class Shard {
   }
 
   #saveEffects(): void {
+    assert(this.#parts.control.locks.isHeld(this.index), 'a shard stays locked until its effects are published');
     if (hasLimit(this.#parts.control) || this.#parts.control.ceilings.areAnyKnown) this.eviction.noteUse();
     const { log, position } = this.#effects;
     if (position !== this.#savedPosition) {

@@ -6,6 +6,7 @@
  */
 import { withRoom } from '../base/with-room.ts';
 import type { Control } from '../channel/control.ts';
+import { comparePositions } from '../channel/position.ts';
 import { commandArgc, commandId, contextDb, contextFlags, firstCommandOf, RequestFlag, requestWord, runWord, Trait } from '../channel/records.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { Request } from '../protocol/request.ts';
@@ -87,13 +88,14 @@ export class WaitOrder {
     const { sequence, shardCount } = this.#control;
     // The runs of a crossed batch come in the order of their numbers, and those of any other by their shards, as replicas get them.
     const isCrossed = (part.traits & Trait.crossed) !== 0;
+    const isByRun = isCrossed && run !== wholePart;
     if ((part.traits & Trait.joint) === 0) sequence.awaitQueued();
     for (let shard = 0; shard < shardCount; shard++) {
       if (shard === this.#parts.index || this.#keyspaces[shard]!.waits.spanningCount === 0 || isHeldBy(part, shard)) continue;
       const place = sequence.nextPlace(shard);
-      if (place < part.place) return false;
-      if (place > part.place || (!isCrossed && shard > this.#parts.index)) continue;
-      if (!isCrossed || run === wholePart || ((sequence.nextRun(shard) - part.i32[run + runWord.number]!) | 0 || shard - this.#parts.index) < 0) return false;
+      if (isCrossed && run === wholePart && place === part.place) return false;
+      const order = comparePositions(place, isByRun ? sequence.nextRun(shard) : 0, part.place, isByRun ? part.i32[run + runWord.number]! : 0);
+      if ((order || shard - this.#parts.index) < 0) return false;
     }
     return true;
   }

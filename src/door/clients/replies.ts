@@ -2,6 +2,7 @@
  * The state of one client's replies. They leave in the order of its commands, which are in one batch at a time (shards/batch.ts). A push
  * message is no reply to a command: it leaves at once, but never in the middle of a reply.
  */
+import { assert, assertsAll } from '../../base/assert.ts';
 import { copyOf } from '../../base/copy-bytes.ts';
 import type { Chunk } from '../../socket/chunk-pool.ts';
 import type { Batch } from '../shards/batch.ts';
@@ -105,6 +106,7 @@ export class Replies implements ChunkReceiver {
 
   /** Has the client at `position` add its commands to an open batch. */
   join(batch: Batch, position: number): void {
+    if (assertsAll) assert(this.batch === undefined, 'a client has commands in one batch at a time');
     this.#client = batch.join(position);
     this.#position = position;
     this.batch = batch;

@@ -4,6 +4,7 @@
  *
  *   open -> queued -> answered, part by part -> delivered, client by client -> used again
  */
+import { assert, assertsAll } from '../../base/assert.ts';
 import { copyBytes } from '../../base/copy-bytes.ts';
 import { empty } from '../../base/empty.ts';
 import { withRoom } from '../../base/with-room.ts';
@@ -270,6 +271,7 @@ export class Batch {
 
   /** Notes that a client has all its replies. */
   finish(client: number): void {
+    if (assertsAll) assert(this.positionOf(client) >= 0, 'a client gets its replies once');
     this.#clients[client * clientWords] = -1;
     this.clientsLeft--;
   }

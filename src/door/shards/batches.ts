@@ -140,6 +140,7 @@ export class Batches {
   /** Notes that a shard has done with its part. */
   answered(batch: Batch, shard: number): void {
     const part = batch.replies[shard]!;
+    assert(!part.isAnswered, 'a part is answered once');
     part.isAnswered = true;
     this.#takenBytes[shard]! -= part.roomBytes;
     batch.unanswered--;

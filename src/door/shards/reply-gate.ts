@@ -7,6 +7,7 @@
  *
  * Under synchronous replication all that may depend on uncommitted writes also waits for its round (channel/rounds.ts).
  */
+import { assert } from '../../base/assert.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Control } from '../../channel/control.ts';
 import { Trait } from '../../channel/records.ts';
@@ -97,6 +98,7 @@ export class ReplyGate {
     const door = this.#door;
     const before = sequence.horizonOf(door, Horizon.executed);
     if (executed === before && saved === sequence.horizonOf(door, Horizon.saved)) return;
+    assert(executed >= before && saved >= sequence.horizonOf(door, Horizon.saved), 'only a new batch lowers a horizon');
     let isStamped = false;
     for (let i = 0; i < queued.length && queued[i]!.place < executed; i++) {
       const batch = queued[i]!;

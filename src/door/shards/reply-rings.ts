@@ -4,6 +4,7 @@
  */
 import { copyBytes } from '../../base/copy-bytes.ts';
 import type { Control } from '../../channel/control.ts';
+import { comparePositions, distance, isPlaceOfBatch } from '../../channel/position.ts';
 import { ReplyFlag, ReplyKind, replyWord } from '../../channel/records.ts';
 import type { Ring } from '../../channel/ring.ts';
 import type { Batch } from './batch.ts';
@@ -178,5 +179,6 @@ export class ReplyRings {
 
 /** Messages of a batch are ordered by its runs, and a run's replies come first. What a shard does between two batches keeps the order in which it has come. */
 function inOrder(a: ShardMessage, b: ShardMessage): number {
-  return a.rank - b.rank || (a.ticket - b.ticket) | 0 || (Number.isInteger(a.place) ? (a.run - b.run) | 0 : 0) || Number(a.batch === undefined) - Number(b.batch === undefined);
+  return comparePositions(a.rank, a.ticket, b.rank, b.ticket) ||
+    (isPlaceOfBatch(a.place) ? distance(a.run, b.run) : 0) || Number(a.batch === undefined) - Number(b.batch === undefined);
 }
