@@ -112,8 +112,8 @@ export const ReplyKind = {
   news: 4,
   /** The payload is the beginning of the next record's. */
   piece: 5,
-  /** Stands among a door's messages for those that may still come before it. No shard writes it. */
-  barrier: 6,
+  /** Something that a door does at its rank among messages. No shard writes it. */
+  step: 6,
 } as const;
 
 export const ReplyFlag = {

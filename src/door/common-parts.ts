@@ -2,6 +2,7 @@
 import type { Clock } from '../base/clock.ts';
 import type { Control } from '../channel/control.ts';
 import type { ShardStats } from '../channel/shard-stats.ts';
+import type { InOrder } from '../messages/in-order.ts';
 import type { Agenda } from './agenda.ts';
 import type { Session } from './clients/session.ts';
 import type { Sessions } from './clients/sessions.ts';
@@ -24,7 +25,8 @@ export interface CommonParts {
   readonly agenda: Agenda;
   /** Lets a client go on that has waited, or whose command has taken its time. */
   readonly resume: (session: Session) => void;
-  /** Sends a client something that is no reply to a command. */
+  /** These are the methods of Deliveries. */
+  readonly inOrder: InOrder;
   readonly push: (session: Session, bytes: Uint8Array) => void;
   readonly close: (session: Session) => void;
   /** Does something for a client of which a defect may end only the client. */

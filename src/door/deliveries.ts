@@ -2,10 +2,13 @@
  * Hands what shards answer, and what they have others told, to the clients that it is for. Batches are gone through in the order of their
  * places. Within one, each client gets its replies as far as they have come, whatever the others still wait for.
  *
- * A client that gets push messages gets them and its replies in one order, which is the same in all doors (channel/sequence.ts). So a cache never
- * sees a write before it has been told of an earlier one.
+ * A listener is a client that gets push messages. All that it is sent, and each change of what it listens to, is an entry of one ordered list:
+ * a message of a shard, the listener's replies from a batch, or a step of the door itself. Messages have the same order in all doors
+ * (channel/position.ts). So a cache never sees a write before it has been told of an earlier one.
  */
+import { assert, assertsAll } from '../base/assert.ts';
 import { NewsReader } from '../channel/news.ts';
+import { rankOfStep } from '../channel/position.ts';
 import { ReplyKind } from '../channel/records.ts';
 import { Horizon } from '../channel/sequence.ts';
 import { latin1 } from '../protocol/ascii.ts';
@@ -17,6 +20,15 @@ import { type Batch, Progress } from './shards/batch.ts';
 import { nobody } from './shards/part-replies.ts';
 import { Verdict } from './shards/reply-verdict.ts';
 import type { ShardMessage } from './shards/reply-rings.ts';
+
+/** What a step of the door comes behind. */
+export const Behind = {
+  /** All messages that some client may have got. The step never waits for a shard. */
+  messages: 0,
+  /** Those of batches that are half executed too, whose writes others may have read. */
+  batches: 1,
+} as const;
+export type Behind = (typeof Behind)[keyof typeof Behind];
 
 export interface DeliveryParts extends CommonParts {
   readonly keyWaits: KeyWaits;
@@ -30,6 +42,8 @@ export class Deliveries {
   /** The place of the first batch whose replies have come and wait, and whether that or a later one waits for the files. */
   #heldPlace = Infinity;
   #isStopped = false;
+  #isAtEntry = false;
+  #deliveredRank = 0;
 
   constructor(parts: DeliveryParts) {
     this.#parts = parts;
@@ -50,8 +64,82 @@ export class Deliveries {
     return messages.length > 0 && mayLeave(this.#ofMessage(messages[0]!));
   }
 
+  /** Whether the caller runs as a part of an entry of the list. */
+  get isAtEntry(): boolean {
+    return this.#isAtEntry;
+  }
+
+  /** Makes `step` an entry of the list. Returns true if it has run at once: nothing was before it, or it is a part of the entry in hand. */
+  inOrder(step: () => void, behind: Behind = Behind.messages): boolean {
+    if (!this.#isAtEntry && this.#putOff(step, behind)) return false;
+    this.#asEntry(step);
+    return true;
+  }
+
+  /** Sends a listener the first `length` of these bytes. */
+  push(session: Session, bytes: Uint8Array, length = bytes.length): void {
+    if (assertsAll) assert(this.#isAtEntry, 'all that a listener is sent is an entry of the list');
+    try {
+      session.replies.push(bytes, length);
+      this.#parts.agenda.resume(session);
+    } catch (error) {
+      this.#parts.onDefect(session, error);
+    }
+  }
+
   /** Delivers everything that may leave. */
   deliverAll(): void {
+    this.#asEntry(this.#deliverEntries);
+  }
+
+  #asEntry(action: () => void): void {
+    const wasAtEntry = this.#isAtEntry;
+    this.#isAtEntry = true;
+    try {
+      action();
+    } finally {
+      this.#isAtEntry = wasAtEntry;
+    }
+  }
+
+  /** Adds a step to the list, unless nothing comes before it. */
+  #putOff(step: () => void, behind: Behind): boolean {
+    const { links: { replies, door }, control } = this.#parts;
+    const { sequence } = control;
+    const rank = rankOfStep(behind === Behind.batches ? sequence.lastPlace : sequence.wholePlace());
+    // This is asked before the rings are read, since the messages of a batch are there once it is whole.
+    const awaitsBatch = behind === Behind.batches && sequence.horizon(Horizon.executed) < rank;
+    if (replies.hasMore) {
+      replies.take();
+      replies.release();
+    }
+    if (!awaitsBatch && (replies.messages.length === 0 || replies.messages[0]!.rank > rank)) return false;
+    replies.addStep(rank, step);
+    control.wakeDoor(door);
+    return true;
+  }
+
+  /** A step may execute a command, which may read the rings. So steps run between two passes over them. */
+  readonly #deliverEntries = (): void => {
+    do this.#deliverUpToStep();
+    while (this.#takeSteps());
+  };
+
+  /** Runs the steps whose turn it is. Returns whether there were some. */
+  #takeSteps(): boolean {
+    const { messages } = this.#parts.links.replies;
+    let count = 0;
+    for (; messages.length > 0 && messages[0]!.step !== undefined && messages[0]!.rank < this.#horizon; count++) {
+      try {
+        messages.shift()!.step!();
+      } catch (error) {
+        this.#parts.services.node.noteDefect('a push message', error);
+      }
+    }
+    return count > 0;
+  }
+
+  #deliverUpToStep(): void {
     const { links, control } = this.#parts;
     const { replies, batches, gate } = links;
     const { queued } = batches;
@@ -76,27 +164,6 @@ export class Deliveries {
     replies.release();
     batches.retire();
     control.setGated(links.door, isGated || messages.length > 0);
-  }
-
-  /**
-   * Returns the rank of the newest message that has come and that others may know of; -1 if there is none. A command that the door executes
-   * for a listening client has to wait for it. A change of subscriptions also waits for batches that are not whole, whose writes others may have read.
-   */
-  lastKnownRank(changesSubscriptions: boolean): number {
-    const { links: { replies }, control } = this.#parts;
-    if (changesSubscriptions && control.sequence.horizon(Horizon.executed) !== Infinity) return replies.addBarrier();
-    if (replies.hasMore) {
-      replies.take();
-      replies.release();
-    }
-    if (replies.messages.length === 0) return -1;
-    const horizon = control.sequence.horizon(Horizon.executed);
-    return replies.messages.findLast(({ rank }) => rank < horizon)?.rank ?? -1;
-  }
-
-  hasDelivered(rank: number): boolean {
-    const { messages } = this.#parts.links.replies;
-    return messages.length === 0 || messages[0]!.rank > rank;
   }
 
   /** Reads the rings, and returns the lowest rank of the new messages. */
@@ -193,12 +260,16 @@ export class Deliveries {
     }
   }
 
-  /** Delivers messages as far as they may leave. */
+  /** Delivers messages as far as they may leave, up to the first step. */
   #deliverMessages(): void {
     const { messages } = this.#parts.links.replies;
     let count = 0;
     try {
-      for (let verdict: Verdict; count < messages.length && mayLeave(verdict = this.#ofMessage(messages[count]!));) this.#deliverMessage(messages[count++]!, verdict);
+      while (count < messages.length && messages[count]!.step === undefined) {
+        const verdict = this.#ofMessage(messages[count]!);
+        if (!mayLeave(verdict)) break;
+        this.#deliverMessage(messages[count++]!, verdict);
+      }
     } finally {
       messages.splice(0, count);
     }
@@ -207,14 +278,15 @@ export class Deliveries {
   #ofMessage(message: ShardMessage): Verdict {
     const { links: { gate }, control } = this.#parts;
     if (message.rank >= this.#horizon || message.place >= this.#heldPlace) return Verdict.later;
-    if (message.kind === ReplyKind.barrier) return Verdict.leaves;
+    if (message.step !== undefined) return Verdict.leaves;
     if (message.batch !== undefined) return message.batch.verdict;
     return control.rounds.isOn ? gate.ofRound(message, gate.ofMessage(message)) : gate.ofMessage(message);
   }
 
-  #deliverMessage({ kind, batch, connection, bytes, words, offset, length }: ShardMessage, verdict: Verdict): void {
+  #deliverMessage({ kind, rank, batch, connection, bytes, words, offset, length }: ShardMessage, verdict: Verdict): void {
     const { sessions, services, keyWaits, attempt, agenda } = this.#parts;
-    if (kind === ReplyKind.barrier) return undefined;
+    if (assertsAll) assert(rank >= this.#deliveredRank, 'no message comes that belongs before one which has left');
+    this.#deliveredRank = rank;
     if (batch !== undefined) {
       batch.giveTurn(connection);
       return this.#deliverReplies(batch, connection);

@@ -6,22 +6,22 @@
  * over. It does not wait for the client to read: many write all their commands before they read the first reply.
  * Between parsing and sending a shard command nothing is allocated.
  */
-import { assert } from '../base/assert.ts';
+import { assert, assertsAll } from '../base/assert.ts';
 import { RequestFlag } from '../channel/records.ts';
 import { type DoorCommand, type ShardCommand } from '../commands/table/command.ts';
-import { CommandFlag } from '../commands/table/row-facts.ts';
-import { execId, flagsOf, rows } from '../commands/table/table.ts';
+import { execId, rows } from '../commands/table/table.ts';
 import * as errors from '../protocol/errors.ts';
 import type { Request } from '../protocol/request.ts';
 import { ParseStatus } from '../protocol/request-parser.ts';
+import type { ClientDefects } from './client-defects.ts';
 import type { KeyWaits } from './clients/key-waits.ts';
 import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
 import type { CommonParts } from './common-parts.ts';
-import type { Deliveries } from './deliveries.ts';
+import { Behind, type Deliveries } from './deliveries.ts';
 import type { Judge } from './judge/judge.ts';
 import { goesToShard, needsMainThread } from './judge/main-commands.ts';
-import { Outcome } from './judge/outcome.ts';
+import { Outcome, type Verdict } from './judge/outcome.ts';
 import type { LocalCommands } from './local-commands.ts';
 import type { Monitors } from './monitors.ts';
 import type { Prefetch } from './prefetch.ts';
@@ -34,14 +34,6 @@ import type { ExecRequest } from './transactions/exec-request.ts';
 import type { LoneTransaction } from './transactions/lone-transaction.ts';
 import type { Step } from './transactions/transaction.ts';
 
-/** Only the commands that subscribe and unsubscribe have both, and only the former have all three. */
-const subscriptionFlags = CommandFlag.pubsub | CommandFlag.noscript;
-const subscribeFlags = subscriptionFlags | CommandFlag.denyoom;
-/** Holds 1 for each command of the door that publishes, or by which a client may begin to listen. */
-const concernsMessages = Uint8Array.from(rows, (row, id) => Number(
-  'beginsListening' in row || goesToShard[id] === 1 || (needsMainThread[id] === 0 && (flagsOf[id]! & (CommandFlag.pubsub | CommandFlag.admin)) !== 0),
-));
-
 export interface DispatcherParts extends CommonParts {
   readonly judge: Judge;
   readonly local: LocalCommands;
@@ -50,7 +42,8 @@ export interface DispatcherParts extends CommonParts {
   readonly prefetch: Prefetch;
   readonly alone: LoneTransaction;
   readonly monitors: Monitors;
-  readonly deliveries: Pick<Deliveries, 'lastKnownRank'>;
+  readonly deliveries: Deliveries;
+  readonly defects: ClientDefects;
 }
 
 export class Dispatcher {
@@ -105,15 +98,11 @@ export class Dispatcher {
   /** Executes the command with which the client has waited; it may have to wait for something else. */
   retry(session: Session): void {
     const held = session.wait.held!;
-    const hasWaitedForMessages = session.wait.messageRank >= 0;
     this.#parts.waiting.end(session);
     this.#begin(session);
     this.#send.bytesBehind = session.connection.input.length;
     this.#execute(session, held);
     this.#send.closeRun();
-    if (!hasWaitedForMessages) return;
-    session.wait.messageRank = -1;
-    this.#parts.services.node.messages.setJoining(session, false);
   }
 
   /** Executes a step of a transaction that has the door to itself. */
@@ -166,7 +155,7 @@ export class Dispatcher {
       case Outcome.queueIfHere:
         return void this.#queueIfHere(session, request.copy()).catch((error: unknown) => this.#parts.onDefect(session, error));
       case Outcome.refusal:
-        return this.#judge.verdict.id < 0 && this.#waitsForMessages(session, request) ? this.#hold(session, request, Wait.messages) : this.#refuse(session);
+        return this.#refuse(session);
       case Outcome.wait:
         return this.#hold(session, request, this.#judge.verdict.reason);
       case Outcome.forward:
@@ -251,28 +240,60 @@ export class Dispatcher {
 
   /** Executes a command of the door, or has the main thread do so, mostly behind the replies to the client's earlier commands. */
   #executeHere(session: Session, request: Request): void {
-    const { services: { main, node }, local } = this.#parts;
     const { isImmediate, needsOnlySession } = rows[request.id] as DoorCommand;
     this.#send.closeRun();
     // Monitors would see MULTI before earlier commands.
     const mayOvertake = isImmediate === true && !(needsOnlySession === true && session.modes.isMonitored);
     if (!session.replies.isSettled && !mayOvertake) return this.#hold(session, request, Wait.replies);
-    const subscribes = (flagsOf[request.id]! & subscribeFlags) === subscribeFlags;
-    if (subscribes) node.messages.setJoining(session, true);
-    if (!mayOvertake && this.#waitsForMessages(session, request)) return this.#hold(session, request, Wait.messages);
-    if (main === undefined || needsMainThread[request.id] === 0) local.execute(session, request);
-    else main.execute(session, request);
-    if (subscribes) node.messages.setJoining(session, false);
+    const behind = mayOvertake ? undefined : this.#behindOf(session, request);
+    if (behind === undefined) this.#executeNow(session, request);
+    else this.#executeInOrder(session, request, behind);
     return this.#send.begin(session);
   }
 
-  /** Whether push messages have to be delivered first, since the client listens, may begin to, or publishes. It waits once for each command. */
-  #waitsForMessages(session: Session, { id }: Request): boolean {
-    const { wait } = session;
-    const hasWaited = wait.messageRank >= 0;
-    const listens = session.listens || concernsMessages[id] === 1;
-    wait.messageRank = listens && !hasWaited && !wait.isAlone ? this.#parts.deliveries.lastKnownRank((flagsOf[id]! & subscriptionFlags) === subscriptionFlags) : -1;
-    return wait.messageRank >= 0;
+  /** Returns what a command of the door comes behind in the ordered list; undefined if it concerns no listener. */
+  #behindOf({ listens, wait }: Session, { id }: Request): Behind | undefined {
+    const { listening } = rows[id] as DoorCommand;
+    if (listening !== undefined) return listening === 'begins' || listens ? Behind.batches : Behind.messages;
+    // A message must not overtake a SUBSCRIBE that has been read before it.
+    if (goesToShard[id] === 1) return this.#parts.waiting.for(Wait.messages).size > 0 ? Behind.batches : Behind.messages;
+    // The reply to EXEC has had its place, and no message comes in the middle of it.
+    return listens && !wait.isAlone ? Behind.messages : undefined;
+  }
+
+  #executeNow(session: Session, request: Request): void {
+    const { services: { main }, local, deliveries } = this.#parts;
+    const { listens } = session;
+    if (main === undefined || needsMainThread[request.id] === 0) local.execute(session, request);
+    else main.execute(session, request);
+    if (assertsAll) assert(session.listens === listens || deliveries.isAtEntry, 'a client begins and ends to listen at an entry of the list');
+  }
+
+  /** Makes a command an entry of the list. One that has had to wait is judged again. */
+  #executeInOrder(session: Session, request: Request, behind: Behind): void {
+    const { services: { node: { messages } }, deliveries } = this.#parts;
+    const begins = (rows[request.id] as DoorCommand).listening === 'begins';
+    let isHeld = false;
+    if (begins) messages.setJoining(session, true);
+    isHeld = !deliveries.inOrder(() => {
+      if (isHeld) this.#atEntry(session, () => (session.wait.isAlone ? this.#parts.alone.goOn() : this.retry(session)));
+      else this.#executeNow(session, request);
+      if (begins) messages.setJoining(session, false);
+    }, behind);
+    if (isHeld) this.#hold(session, request, Wait.messages);
+  }
+
+  /** Goes on with a client that has waited for its entry of the list, unless it has gone. */
+  #atEntry(session: Session, goOn: () => void): void {
+    const { waiting, agenda, defects } = this.#parts;
+    if (session.wait.reason !== Wait.messages) return;
+    try {
+      waiting.begin(session, Wait.turn, session.wait.held);
+      if (!session.closing) goOn();
+      agenda.resume(session);
+    } catch (error) {
+      defects.ofRequest(session, error);
+    }
   }
 
   #executeTransaction(session: Session, request: Request): void {
@@ -348,7 +369,19 @@ export class Dispatcher {
 
   /** Answers with the judge's error in the order of the commands, of which `count` are refused together. */
   #refuse(session: Session, count = 1): void {
-    const { id, text, isCalled } = this.#judge.verdict;
+    const { verdict } = this.#judge;
+    // Behind commands of a batch, the error leaves with their entry of the list.
+    if (!session.listens || !session.replies.isSettled || session.wait.isAlone) return this.#answerError(session, verdict, count);
+    const { waiting, deliveries } = this.#parts;
+    const refusal = { id: verdict.id, text: verdict.text, isCalled: verdict.isCalled };
+    waiting.begin(session, Wait.messages);
+    return void deliveries.inOrder(() => this.#atEntry(session, () => {
+      waiting.end(session);
+      this.#answerError(session, refusal, count);
+    }));
+  }
+
+  #answerError(session: Session, { id, text, isCalled }: Pick<Verdict, 'id' | 'text' | 'isCalled'>, count: number): void {
     const { local, monitors } = this.#parts;
     assert(text !== '', 'an error has a text');
     this.#send.closeRun();

@@ -20,7 +20,7 @@ import { Sessions } from './clients/sessions.ts';
 import { Wait } from './clients/wait.ts';
 import { Waiting } from './clients/waiting.ts';
 import type { CommonParts } from './common-parts.ts';
-import { Deliveries } from './deliveries.ts';
+import { Behind, Deliveries } from './deliveries.ts';
 import { Dispatcher } from './dispatcher.ts';
 import type { DoorServices } from './door-services.ts';
 import { Intake } from './intake.ts';
@@ -115,12 +115,12 @@ export class Door {
     }, onStricter);
     const waiting = this.waiting = new Waiting({
       admits: (shards) => links.batches.admits(shards), isReadingFor: (position) => Atomics.load(control.pendingReads, position) > 0,
-      hasDelivered: (rank) => deliveries.hasDelivered(rank),
     }, attempt, this.#goOn);
     const common: CommonParts = {
       clock, control, stats, services, refusals: this.refusals, links, send, sessions, waiting, agenda: this.#agenda, attempt,
       resume: (session) => this.resume(session),
-      push: (session, bytes) => this.push(session, bytes),
+      inOrder: (step) => deliveries.inOrder(step),
+      push: (session, bytes) => deliveries.push(session, bytes),
       close: (session) => this.closeNow(session),
       onDefect: (session, error) => defects.ofReply(session, error),
     };
@@ -138,7 +138,9 @@ export class Door {
     const judge = this.judge = new Judge({ shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone, shardsPublish });
     const keyWaits = this.keyWaits = new KeyWaits({ ...common, judge, patience: local.patience });
     const deliveries = this.deliveries = new Deliveries({ ...common, keyWaits });
-    const dispatcher = this.#dispatcher = new Dispatcher({ ...common, judge, local, keyWaits, throttle, alone, monitors, deliveries, prefetch: new Prefetch(common, limits) });
+    const dispatcher = this.#dispatcher = new Dispatcher({
+      ...common, judge, local, keyWaits, throttle, alone, monitors, deliveries, defects, prefetch: new Prefetch(common, limits),
+    });
     const turn = this.#turn = new Turn({ ...common, intake: new Intake(dispatcher, services), dispatcher, deliveries, defects, keyWaits, alone, local, soon: given.soon });
     sessions.onChange = this.refusals.onChange = onStricter;
     sessions.door = links.door;
@@ -293,7 +295,12 @@ export class Door {
     return this.judge.keys.refusalOfChannels(session, slot, isCrossed);
   }
 
-  /** Sends a client the first `length` of these bytes, which are no reply to a command. */
+  /** Changes what a client listens to, behind the messages of all batches so far. */
+  changeListening<Result>(change: () => Result): Promise<Result> {
+    return new Promise((resolve) => { this.deliveries.inOrder(() => resolve(Promise.try(change)), Behind.batches); });
+  }
+
+  /** Sends a replica the first `length` of these bytes. Listeners get theirs from `deliveries`. */
   push(session: Session, bytes: Uint8Array, length = bytes.length): void {
     try {
       session.replies.push(bytes, length);

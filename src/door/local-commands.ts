@@ -139,7 +139,7 @@ export class LocalCommands {
   }
 
   async #finishLater(outcome: Promise<void>, call: DoorCall, fromMs: number, take: (call: DoorCall) => void): Promise<void> {
-    const { waiting, resume } = this.#parts;
+    const { waiting, resume, attempt, inOrder } = this.#parts;
     const session = call.session as Session;
     call.keepArguments();
     waiting.begin(session, Wait.command);
@@ -148,10 +148,14 @@ export class LocalCommands {
     } catch (error) {
       this.#answerDefect(session, call, error);
     } finally {
-      waiting.end(session);
+      const finish = (): void => attempt(session, () => {
+        waiting.end(session);
+        this.#finish(call, fromMs, take);
+        resume(session);
+      });
+      if (session.listens && !session.wait.isAlone) inOrder(finish);
+      else finish();
     }
-    this.#finish(call, fromMs, take);
-    resume(session);
   }
 
   #finish(call: DoorCall, fromMs: number, take: (call: DoorCall) => void): void {

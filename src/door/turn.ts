@@ -176,13 +176,12 @@ export class Turn {
 
   #takeReplies(): void {
     this.#parts.deliveries.deliverAll();
-    if (this.#parts.waiting.for(Wait.room).size > 0) this.#goOnWaiting(Wait.room);
-    if (this.#parts.waiting.for(Wait.messages).size > 0) this.#goOnWaiting(Wait.messages);
+    if (this.#parts.waiting.for(Wait.room).size > 0) this.#goOnWithRoom();
   }
 
-  /** Lets clients go on that have waited for room in a lane, or for messages. The longest waiting go first, before all others. */
-  #goOnWaiting(reason: Wait): void {
-    const clients = this.#parts.waiting.for(reason);
+  /** Lets clients go on that have waited for room in a lane. The longest waiting go first, before all others. */
+  #goOnWithRoom(): void {
+    const clients = this.#parts.waiting.for(Wait.room);
     let left = clients.size;
     for (const session of clients) {
       if (left-- <= 0) return;

@@ -101,7 +101,7 @@ export class KeyEvents {
     const pattern = parts.length === 4 ? contentOf(parts[1]!).toString('latin1') : undefined;
     // All that is published comes over the cluster bus.
     if (!eventChannel.test(message.channelName)) return undefined;
-    return this.#parts.door.services.node.messages.deliverHere(message, (client, own) => hearsCluster(client as Session) && (own && remoteName(own)) === pattern);
+    return this.#parts.door.services.node.messages.deliverInOrder(message, (client, own) => hearsCluster(client as Session) && (own && remoteName(own)) === pattern);
   }
 
   #endWait(): void {

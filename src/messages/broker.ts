@@ -5,6 +5,7 @@
 import { type Audience, Interest } from '../channel/audience.ts';
 import { Glob } from '../structures/glob.ts';
 import { countReceivers } from './count-receivers.ts';
+import type { InOrder } from './in-order.ts';
 import type { Message } from './message.ts';
 import { MessageEncoder } from './message-encoder.ts';
 import { SubscriptionKind, Subscriptions } from './subscriptions.ts';
@@ -28,7 +29,10 @@ export interface BrokerParts<Client> {
   /** The number of the door. */
   readonly door: number;
   readonly audience: Audience;
+  readonly inOrder: InOrder;
   readonly deliver: Deliver<Client>;
+  /** Closes a subscriber that misses a message, so that it knows. */
+  readonly onMissed: (client: Client) => void;
   /** Takes a message that has not come through a shard to this set of other doors. */
   readonly passOn: (message: Message, doors: number) => void;
 }
@@ -39,6 +43,10 @@ interface Pattern<Client> {
   readonly glob: Glob;
   readonly subscribers: Set<Client>;
 }
+
+/** Messages of other nodes keep coming while the door's list waits for a disk or for replicas. They may take so much, each with its overhead. */
+const waitingBytesMax = 64 * 1024 * 1024;
+const overheadBytes = 512;
 
 export class Broker<Client extends Subscriber = Subscriber> {
   readonly #deliver: Deliver<Client>;
@@ -56,6 +64,7 @@ export class Broker<Client extends Subscriber = Subscriber> {
 
   /** The number of subscriptions by which clients may hear of keys. */
   #eventNameCount = 0;
+  #waitingBytes = 0;
 
   constructor(parts: BrokerParts<Client>) {
     this.#parts = parts;
@@ -102,11 +111,33 @@ export class Broker<Client extends Subscriber = Subscriber> {
     const receivers = countReceivers(audience, isSharded, channelBytes, channelAt, channelLength);
     if (receivers === 0) return 0;
     passOn(message, audience.doors);
-    this.deliverHere(message);
+    this.deliverInOrder(message);
     return receivers;
   }
 
-  /** Hands a message to the clients of this door, or to some of them. */
+  /** Makes a message that no shard has sent an entry of this door's list. */
+  deliverInOrder(message: Message, hears?: Hears<Client>): void {
+    if (this.clientCount === 0) return;
+    if (this.#waitingBytes > waitingBytesMax) return this.drop(message, hears);
+    const bytes = message.channelLength + message.length + overheadBytes;
+    let kept = message;
+    this.#waitingBytes += bytes;
+    const hasLeft = this.#parts.inOrder(() => {
+      this.#waitingBytes -= bytes;
+      this.deliverHere(kept, hears);
+    });
+    if (!hasLeft) kept = message.copy();
+  }
+
+  /** Lets nobody hear a message, and closes those who would have. */
+  drop(message: Message, hears?: Hears<Client>): void {
+    this.deliverHere(message, (client, pattern) => {
+      if (hears?.(client, pattern) !== false) this.#parts.onMissed(client);
+      return false;
+    });
+  }
+
+  /** Hands the message of the entry in hand to the clients of this door, or to some of them. */
   deliverHere(message: Message, hears?: Hears<Client>): void {
     if (this.clientCount === 0) return;
     const { isSharded, channelBytes, channelAt, channelLength } = message;
@@ -161,6 +192,10 @@ export class Broker<Client extends Subscriber = Subscriber> {
 
   /** Ends the subscriptions to sharded channels for which `isGone`, and tells the clients. */
   endShardChannels(isGone: (channel: string) => boolean): void {
+    if (this.#shardChannels.size > 0) this.#parts.inOrder(() => this.#endShardChannels(isGone));
+  }
+
+  #endShardChannels(isGone: (channel: string) => boolean): void {
     for (const [name, subscribers] of this.#shardChannels) {
       if (!isGone(name)) continue;
       for (const client of subscribers) {

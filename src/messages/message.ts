@@ -30,6 +30,11 @@ export class Message {
     return this;
   }
 
+  /** Returns a message that stays good. */
+  copy(): Message {
+    return Object.assign(new Message().to(this.channel).of(this.content), { isSharded: this.isSharded });
+  }
+
   /** The channel's name, one character a byte. */
   get channelName(): string {
     return latin1(this.channelBytes, this.channelAt, this.channelLength);

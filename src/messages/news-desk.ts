@@ -13,8 +13,6 @@ export interface NewsDeskParts<Client extends Subscriber & TrackedClient> extend
   readonly onCommands: (lines: Uint8Array) => void;
   /** Takes a command that a script has called, as MONITOR shows it. */
   readonly onScriptCall: (db: number, command: string) => void;
-  /** Closes a subscriber that misses a message, so that it knows. */
-  readonly onMissed: (client: Client) => void;
   /** Takes a defect of ours that has kept news from somebody. */
   readonly onDefect: (error: unknown) => void;
 }
@@ -86,15 +84,8 @@ export class NewsDesk<Client extends Subscriber & TrackedClient> {
   }
 
   #deliver(message: Message, hears: Hears<Client> | undefined): void {
-    this.broker.deliverHere(message, this.#isVoid ? this.#closing(hears) : hears);
-  }
-
-  /** Returns a filter that lets nobody hear a message, and closes those who would have. */
-  #closing(hears: Hears<Client> | undefined): Hears<Client> {
-    return (client, pattern) => {
-      if (hears?.(client, pattern) !== false) this.#parts.onMissed(client);
-      return false;
-    };
+    if (this.#isVoid) this.broker.drop(message, hears);
+    else this.broker.deliverHere(message, hears);
   }
 
   #noteChange(news: NewsReader): void {

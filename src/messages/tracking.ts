@@ -9,6 +9,7 @@
  */
 import { type Audience, Interest, Topic } from '../channel/audience.ts';
 import type { TrackedKeys } from '../channel/tracked-keys.ts';
+import type { InOrder } from './in-order.ts';
 import { InvalidationWriter } from './invalidation-writer.ts';
 
 /** How a client wants its keys tracked. */
@@ -54,6 +55,7 @@ export interface TrackingParts<Client> {
   readonly door: number;
   readonly audience: Audience;
   readonly trackedKeys: TrackedKeys;
+  readonly inOrder: InOrder;
   readonly deliver: (client: Client, bytes: Uint8Array, length: number) => void;
   /** Has a guest's own door call `noteBroken`. */
   readonly onBroken: (id: number) => void;
@@ -116,10 +118,17 @@ export class Tracking<Client extends TrackedClient> {
   /** Takes over this door's share of `tracking-table-max-keys`; 0 stands for no limit. Readers of keys beyond it are told to forget them. */
   limit(maxKeys: number): void {
     this.#maxKeys = maxKeys;
-    if (maxKeys === 0) return;
+    if (this.#isOverLimit()) this.#parts.inOrder(() => this.#shrink());
+  }
+
+  #isOverLimit(): boolean {
+    return this.#maxKeys > 0 && this.#readers.size > this.#maxKeys;
+  }
+
+  #shrink(): void {
     const told = new Map<Client, string[]>();
     for (const name of this.#readers.keys()) {
-      if (this.#readers.size <= maxKeys) break;
+      if (!this.#isOverLimit()) break;
       for (const client of this.#forget(name)) {
         const names = told.get(client);
         if (names === undefined) told.set(client, [name]);
@@ -176,8 +185,9 @@ export class Tracking<Client extends TrackedClient> {
     this.begin(client, { ...mode, door });
     for (const name of names) {
       trackedKeys.add(door, Buffer.from(name, 'latin1'), 0, name.length);
-      this.noteRead(client.index, name);
+      this.#addReader(client.index, name);
     }
+    this.limit(this.#maxKeys);
   }
 
   /** Ends it for a client that stays connected. */
@@ -241,6 +251,11 @@ export class Tracking<Client extends TrackedClient> {
 
   /** The client at a position has been answered with what is under a key, which a shard has added to the tracked keys. */
   noteRead(position: number, name: string): void {
+    this.#addReader(position, name);
+    if (this.#isOverLimit()) this.#invalidate(this.#readers.keys().next().value!, undefined);
+  }
+
+  #addReader(position: number, name: string): void {
     const client = this.#byPosition.get(position);
     const readers = this.#readers.get(name);
     const isTracked = client?.modes.tracking?.isBroadcast === false;
@@ -252,7 +267,6 @@ export class Tracking<Client extends TrackedClient> {
     else if (readers instanceof Set) readers.add(id);
     else this.#readers.set(name, new Set([readers, id]));
     this.itemCount++;
-    if (this.#maxKeys > 0 && this.#readers.size > this.#maxKeys) this.#invalidate(this.#readers.keys().next().value!, undefined);
   }
 
   /**

@@ -32,7 +32,7 @@ export interface DoorTasks {
   /** Keeps a client in its door, as the target of invalidations. Returns the number of the door; -1 if it has no such client. */
   claimTarget(name: ClientName): number;
   /** Has the door that `guest.mode` names keep the keys of another door's client (messages/tracking.ts). */
-  takeGuest(guest: Guest, target: ClientName, hasMoved: boolean): void;
+  takeGuest(guest: Guest, target: ClientName, hasMoved: boolean): Promise<void>;
   /** Has the other members of the group, or the one at an address, execute a command. Only the main thread's door does, and resolves with the replies as Latin-1 texts. */
   askMembers(words: readonly Uint8Array[], address?: string): Promise<string[]>;
   /** Makes a client known to the group's primary, as the target of invalidations. Resolves with whether this door has such a client. */

@@ -112,8 +112,10 @@ export interface Clients {
   };
   readonly shardCount: number;
   closeNow(client: Client): void;
-  /** Sends a client something that is no reply to a command. */
-  push(client: Client, bytes: Uint8Array): void;
+  /** `push` sends a listener something that is no reply to a command. */
+  readonly deliveries: { push(client: Client, bytes: Uint8Array): void };
+  /** Changes what a client listens to at its place among messages, for a command that has awaited something. */
+  changeListening<Result>(change: () => Result): Promise<Result>;
   discardTransaction(client: Client): void;
   /** Ends all watches of a client. */
   unwatch(client: Client): void;

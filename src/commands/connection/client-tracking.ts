@@ -38,15 +38,17 @@ export function track(call: DoorCall): Promise<void> | void {
 async function trackInOtherDoor(call: DoorCall, asked: Asked, target: ClientName): Promise<void> {
   const { session, server: { doors } } = call;
   const door = await doorOf(call, target);
-  if (door < 0 || session.connection.isClosed) return call.fail(messageErrors.noRedirectTarget);
-  if (door === call.server.tracking.door) {
-    asked.redirect = call.server.door.sessions.byName(target);
-    return asked.redirect === undefined ? call.fail(messageErrors.noRedirectTarget) : void switchTracking(call, asked, door);
-  }
   const hasMoved = (session.modes.tracking?.door ?? door) !== door;
-  if (!switchTracking(call, asked, door)) return undefined;
-  await doors.ask('takeGuest', { id: session.id, index: session.index, mode: { ...session.modes.tracking!, redirect: undefined } }, target, hasMoved);
-  return undefined;
+  const isHere = door === call.server.tracking.door;
+  const isOn = await call.server.door.changeListening(() => {
+    if (isHere) asked.redirect = call.server.door.sessions.byName(target);
+    if (door >= 0 && !session.connection.isClosed && (!isHere || asked.redirect !== undefined)) return switchTracking(call, asked, door);
+    call.fail(messageErrors.noRedirectTarget);
+    return false;
+  });
+  const { tracking: mode } = session.modes;
+  if (!isOn || isHere || mode === undefined) return;
+  await doors.ask('takeGuest', { id: session.id, index: session.index, mode: { ...mode, redirect: undefined } }, target, hasMoved);
 }
 
 /** Resolves with the number of a client's door, or with -1. The client of another member is here once that has opened a link for it. */

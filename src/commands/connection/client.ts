@@ -120,7 +120,7 @@ export const client = containerRow('client', {
       syntax: 'CLIENT TRACKING <ON | OFF> [REDIRECT client-id] [PREFIX prefix [PREFIX prefix ...]] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]',
       complexity: 'O(1). Some options may introduce additional complexity.',
       inAnyDoor: true,
-      beginsListening: true,
+      listening: 'begins',
       execute: track,
     }),
     clientRow('trackinginfo', {

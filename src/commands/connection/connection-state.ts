@@ -33,7 +33,7 @@ export const select = clientRow('select', {
 export const reset = clientRow('reset', {
   arity: 1, flags: alwaysAllowed,
   since: '6.2.0', summary: 'Makes the connection as it was when it began.', syntax: 'RESET',
-  inTransaction: 'runs', inSubscription: true,
+  inTransaction: 'runs', inSubscription: true, listening: 'ends',
   execute({ session, server, reply }) {
     server.door.discardTransaction(session);
     session.relay?.leave();

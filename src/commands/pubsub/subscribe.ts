@@ -18,7 +18,7 @@ export const subscribe = doorRow('subscribe', {
   arity: -2, flags: ['denyoom', 'pubsub', 'noscript', 'loading', 'stale'],
   since: '2.0.0', summary: 'Has the client told what is published to channels.', syntax: 'SUBSCRIBE channel [channel ...]',
   complexity: perName,
-  inSubscription: true, inAnyDoor: true, channels: 'all',
+  inSubscription: true, inAnyDoor: true, listening: 'begins', channels: 'all',
   execute: (call) => subscribeTo(call, SubscriptionKind.channel),
 });
 
@@ -26,7 +26,7 @@ export const psubscribe = doorRow('psubscribe', {
   arity: -2, flags: ['denyoom', 'pubsub', 'noscript', 'loading', 'stale'],
   since: '2.0.0', summary: 'Has the client told what is published to channels that match patterns.',
   syntax: 'PSUBSCRIBE pattern [pattern ...]', complexity: perName,
-  inSubscription: true, inAnyDoor: true, channels: 'patterns',
+  inSubscription: true, inAnyDoor: true, listening: 'begins', channels: 'patterns',
   execute: (call) => subscribeTo(call, SubscriptionKind.pattern),
 });
 
@@ -34,7 +34,7 @@ export const ssubscribe = doorRow('ssubscribe', {
   arity: -2, flags: ['denyoom', 'pubsub', 'noscript', 'loading', 'stale'], keys: channelKeys(-1),
   since: '7.0.0', summary: 'Has the client told what is published to sharded channels.',
   syntax: 'SSUBSCRIBE shardchannel [shardchannel ...]', complexity: perName,
-  inSubscription: true, inAnyDoor: true,
+  inSubscription: true, inAnyDoor: true, listening: 'begins',
   refusal: refusalOfShardChannels,
   channels: 'all',
   execute: (call) => subscribeTo(call, SubscriptionKind.shardChannel),
@@ -43,14 +43,14 @@ export const ssubscribe = doorRow('ssubscribe', {
 export const unsubscribe = doorRow('unsubscribe', {
   arity: -1, flags: ['pubsub', 'noscript', 'loading', 'stale'],
   since: '2.0.0', summary: 'Ends subscriptions to channels.', syntax: 'UNSUBSCRIBE [channel [channel ...]]', complexity: perName,
-  inSubscription: true, inAnyDoor: true,
+  inSubscription: true, inAnyDoor: true, listening: 'ends',
   execute: (call) => unsubscribeFrom(call, SubscriptionKind.channel),
 });
 
 export const punsubscribe = doorRow('punsubscribe', {
   arity: -1, flags: ['pubsub', 'noscript', 'loading', 'stale'],
   since: '2.0.0', summary: 'Ends subscriptions to patterns.', syntax: 'PUNSUBSCRIBE [pattern [pattern ...]]', complexity: perName,
-  inSubscription: true, inAnyDoor: true,
+  inSubscription: true, inAnyDoor: true, listening: 'ends',
   execute: (call) => unsubscribeFrom(call, SubscriptionKind.pattern),
 });
 
@@ -58,7 +58,7 @@ export const sunsubscribe = doorRow('sunsubscribe', {
   arity: -1, flags: ['pubsub', 'noscript', 'loading', 'stale'], keys: channelKeys(-1),
   since: '7.0.0', summary: 'Ends subscriptions to sharded channels.', syntax: 'SUNSUBSCRIBE [shardchannel [shardchannel ...]]',
   complexity: perName,
-  inSubscription: true, inAnyDoor: true,
+  inSubscription: true, inAnyDoor: true, listening: 'ends',
   refusal: refusalOfShardChannels,
   execute: (call) => unsubscribeFrom(call, SubscriptionKind.shardChannel),
 });
@@ -114,5 +114,5 @@ function answer({ session, server, reply }: DoorCall, write: (reply: ReplyWriter
   const writer = new ReplyWriter(sink);
   writer.resp = session.modes.resp;
   write(writer);
-  server.door.push(session, sink.take());
+  server.door.deliveries.push(session, sink.take());
 }

@@ -3,7 +3,7 @@ import { doorRow } from './family.ts';
 
 export const monitor = doorRow('monitor', {
   arity: 1, flags: ['admin', 'noscript', 'loading', 'stale'],
-  since: '1.0.0', summary: 'Shows all commands that are executed.', syntax: 'MONITOR', complexity: '', inAnyDoor: true,
+  since: '1.0.0', summary: 'Shows all commands that are executed.', syntax: 'MONITOR', complexity: '', inAnyDoor: true, listening: 'begins',
   execute({ session, server, reply }) {
     server.door.monitors.add(session);
     reply.ok();

@@ -91,8 +91,8 @@ export interface DoorCommand extends RowBase {
   readonly needsOnlySession?: true;
   /** Whether any front door executes the command, as it does those. The main thread executes all others, for which the client waits. */
   readonly inAnyDoor?: true;
-  /** Whether the client may get push messages from this command on, although its flags do not say so. */
-  readonly beginsListening?: true;
+  /** Says that the command changes what its client listens to. With `ends` it only takes away. */
+  readonly listening?: 'begins' | 'ends';
   /** Whether the shard of a transaction or a script executes the command where it is one of theirs. */
   readonly isCarried?: true;
   /**

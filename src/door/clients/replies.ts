@@ -157,6 +157,12 @@ export class Replies implements ChunkReceiver {
     if (commands === 0) this.window = window;
   }
 
+  /** Delivers a piece of the main thread's reply. `setMidway` has to tell of its end. */
+  deliverPiece(bytes: Uint8Array, offset: number, length: number): void {
+    this.setMidway(true);
+    this.#output.append(bytes, offset, length);
+  }
+
   /** Delivers the reply to the command that has blocked the client. If that was executed directly, its batch may still wait. */
   unblock(bytes: Uint8Array, offset: number, length: number): void {
     this.isBlocked = false;

@@ -14,8 +14,6 @@ export class WaitState {
   prefetched = 0;
   /** Whether that holds for the command in hand. */
   isPrefetched = false;
-  /** The rank up to which push messages come before the command in hand; -1 before that has been looked at. */
-  messageRank = -1;
   /** Whether monitors have been shown the command in hand. */
   isShown = false;
   /** The client's wait for keys, or what is known of a command that may lead to one. */

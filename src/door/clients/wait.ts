@@ -10,7 +10,7 @@ export const Wait = {
   room: 3,
   /** The client waits until values have been read from disk (prefetch.ts). */
   disk: 4,
-  /** The client waits for push messages that have come before its command, which the door executes (deliveries.ts). */
+  /** The client's command is an entry of the door's ordered list, which executes it (deliveries.ts). */
   messages: 5,
   /** The client waits until the main thread lets its transaction have the node to itself. */
   grant: 6,

@@ -12,8 +12,6 @@ interface Shards {
   admits(shards: readonly number[]): boolean;
   /** Whether values are being read from disk for the client at a position. */
   isReadingFor(position: number): boolean;
-  /** Whether all push messages up to a rank have been delivered. */
-  hasDelivered(rank: number): boolean;
 }
 
 export class Waiting {
@@ -59,8 +57,7 @@ export class Waiting {
   }
 
   /** Whether the client may go on. */
-  isOver({ index, replies, wait: { reason, room, messageRank } }: Session): boolean {
-    if (reason === Wait.messages) return this.#shards.hasDelivered(messageRank);
+  isOver({ index, replies, wait: { reason, room } }: Session): boolean {
     if (reason === Wait.replies) return replies.isSettled;
     if (reason === Wait.room) return this.#shards.admits(room!);
     if (reason === Wait.disk) return replies.isSettled && !this.#shards.isReadingFor(index);

@@ -19,6 +19,8 @@ const slabBytes = 64 * 1024;
 export interface ShardMessage {
   /** A ReplyKind. */
   readonly kind: number;
+  /** Defined if the entry is the door's own. */
+  readonly step: (() => void) | undefined;
   readonly batch: Batch | undefined;
   /** The client's position, or its index in `batch`. */
   readonly connection: number;
@@ -85,15 +87,13 @@ export class ReplyRings {
     while (this.#read.length > 0) this.#read.pop()!.release();
   }
 
-  /** Adds an empty message behind those of all batches so far, and returns its rank. Shards give none above the last place and a half. */
-  addBarrier(): number {
-    const rank = this.#control.sequence.lastPlace + 0.75;
-    this.messages.push({
-      kind: ReplyKind.barrier, batch: undefined, connection: -1, run: 0, place: 0, rank, ticket: 0,
+  /** Adds a step of the door behind all entries up to its rank. */
+  addStep(rank: number, step: () => void): void {
+    const { messages } = this;
+    messages.splice(messages.findLastIndex((message) => message.rank <= rank) + 1, 0, {
+      kind: ReplyKind.step, step, batch: undefined, connection: -1, run: 0, place: 0, rank, ticket: 0,
       shard: 0, effectPosition: 0, round: -1, bytes: this.#slab, words: this.#slabWords, offset: 0, length: 0,
     });
-    this.#control.wakeDoor(this.#door);
-    return rank;
   }
 
   #takeRing(shard: number): void {
@@ -131,7 +131,7 @@ export class ReplyRings {
     for (let i = 0; i < listeners.length; i += 2) {
       if (batch.positionOf(listeners[i]!) < 0) continue;
       this.messages.push({
-        kind: ReplyKind.replies, batch, connection: listeners[i]!, run: listeners[i + 1]!,
+        kind: ReplyKind.replies, step: undefined, batch, connection: listeners[i]!, run: listeners[i + 1]!,
         place: batch.place, rank: f64[(index + replyWord.rank) >> 1]!, ticket: i32[index + replyWord.ticket]!,
         shard, effectPosition: 0, round: -1, bytes: this.#slab, words: this.#slabWords, offset: 0, length: 0,
       });
@@ -153,7 +153,7 @@ export class ReplyRings {
     }
     copyBytes(this.#slab, to, u8, from, lastBytes);
     this.messages.push({
-      kind, batch: undefined, connection: i32[index + replyWord.connection]!, run: i32[index + replyWord.run]!,
+      kind, step: undefined, batch: undefined, connection: i32[index + replyWord.connection]!, run: i32[index + replyWord.run]!,
       place: f64[(index + replyWord.place) >> 1]!, rank: f64[(index + replyWord.rank) >> 1]!, ticket: i32[index + replyWord.ticket]!,
       shard, effectPosition: i32[index + replyWord.effectPosition]!, round: 0, bytes: this.#slab, words: this.#slabWords, offset, length,
     });

@@ -58,7 +58,8 @@ export abstract class DoorDuties {
     const { audience, trackedKeys } = node.pool.control;
     const news = this.news = new NewsDesk<Client>({
       door, audience, trackedKeys, passOn,
-      deliver: (client, bytes, length) => node.door.push(client as Session, bytes, length),
+      inOrder: (step) => node.door.deliveries.inOrder(step),
+      deliver: (client, bytes, length) => node.door.deliveries.push(client as Session, bytes, length),
       onMissed: (client) => node.door.closeNow(client as Session),
       onBroken: (id) => tellDoors(node, 'breakRedirect', id),
       onLeft: (id) => tellDoors(node, 'dropGuest', id),

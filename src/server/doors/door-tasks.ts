@@ -5,6 +5,7 @@ import { matchesFilter } from '../../commands/connection/client-filter.ts';
 import { clientBytes, clientLine } from '../../commands/connection/client-line.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { closeAll, isAnswering } from '../../door/closing.ts';
+import { Behind } from '../../door/deliveries.ts';
 import type { NewsDesk } from '../../messages/news-desk.ts';
 import type { DoorForwarding } from './forwarding.ts';
 import { runInternally } from './internal-client.ts';
@@ -23,6 +24,7 @@ export function makeTasks(node: DoorNode, { news: { broker, tracking }, forwardi
     const nowMs = Math.floor(node.clock.now());
     return node.door.sessions.clients().filter((session) => matchesFilter(filter, session, nowMs));
   };
+  const inOrder = (step: () => void, behind?: Behind): void => void node.door.deliveries.inOrder(step, behind);
   const awaitClosed = async (): Promise<void> => { await node.door.judge.forwarding?.awaitClosed(); };
   return {
     listClients(filter) {
@@ -50,27 +52,23 @@ export function makeTasks(node: DoorNode, { news: { broker, tracking }, forwardi
       if (target !== undefined) target.modes.isRedirectTarget = true;
       return target === undefined ? -1 : tracking.door;
     },
-    takeGuest(guest, target, hasMoved) {
+    async takeGuest(guest, target, hasMoved) {
       if (guest.mode.door !== tracking.door) return;
-      node.door.catchUp();
-      tracking.takeGuest(guest, node.door.sessions.byName(target), hasMoved);
+      await node.door.changeListening(() => tracking.takeGuest(guest, node.door.sessions.byName(target), hasMoved));
     },
-    dropGuest: (id) => tracking.dropGuest(id),
-    breakRedirect(id) {
+    dropGuest: (id) => inOrder(() => tracking.dropGuest(id), Behind.batches),
+    breakRedirect: (id) => inOrder(() => {
       const session = node.door.sessions.byId(id);
       if (session !== undefined) tracking.noteBroken(session);
-    },
-    flushCaches() {
-      node.door.catchUp();
-      tracking.noteFlush();
-    },
+    }),
+    flushCaches: () => inOrder(() => tracking.noteFlush(), Behind.batches),
     confirm() {},
     isAnswering: () => isAnswering(node.door),
     closeAll: () => closeAll(node.door),
     stopWaits: (error) => node.door.keyWaits.stopAll(error),
     endTimedWaits: () => node.door.local.patience.endAll(),
     countPresent: (keys) => (node.door.links.door === 0 ? runInternally(node.door, 'EXISTS', ...keys).then(Number) : 0),
-    showLines: (lines) => node.door.monitors.deliver(Buffer.from(lines, 'latin1')),
+    showLines: (lines) => inOrder(() => node.door.monitors.deliver(Buffer.from(lines, 'latin1'))),
     watchedKeys: () => Array.from(node.door.sessions.watchers, ({ watchedKeys }) => watchedKeys).filter(({ size }) => size > 0),
     throttled: () => node.door.throttle.throttled().map(({ kind, name, connectionCount, commandCount }) => ({ kind, name, connectionCount, commandCount })),
     resetThrottled: () => node.door.throttle.resetCounts(),

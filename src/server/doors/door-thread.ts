@@ -181,7 +181,7 @@ export class DoorThread {
         return this.#shards.prepareStream(letter.stream);
       case 'message':
         this.#message.to(Buffer.from(letter.channel, 'latin1')).of(Buffer.from(letter.content, 'latin1')).isSharded = letter.isSharded;
-        return services.news.broker.deliverHere(this.#message);
+        return services.news.broker.deliverInOrder(this.#message);
       case 'task':
       case 'result':
         return void this.#calls.read(letter);

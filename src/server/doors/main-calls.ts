@@ -2,6 +2,7 @@
  * A door's side of the commands that the main thread executes, such as INFO and CONFIG. The client stays in its door and waits, and the reply comes
  * back as bytes. If the command shows that the client is another node, such as a replica, the door only passes its bytes both ways from then on.
  */
+import { copyOf } from '../../base/copy-bytes.ts';
 import { topLevelCount } from '../../commands/table/table.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { Wait } from '../../door/clients/wait.ts';
@@ -23,6 +24,8 @@ export class MainCalls implements MainThread {
   readonly #mailbox: Mailbox<ToMain, ToDoor>;
   /** The clients whose commands the main thread has. */
   readonly #calling = new Set<Session>();
+  /** The reply so far to each listener among them, which becomes an entry of the door's ordered list once it is whole. */
+  readonly #pieces = new Map<Session, Uint8Array[]>();
   readonly #tunnels = new Map<Session, Tunnel>();
   #looksAgain = false;
 
@@ -37,6 +40,7 @@ export class MainCalls implements MainThread {
     const call = { request: request.copy(), user, name, isSilent, modes: { db, resp, noTouch, readonlyMode, redirects, asking } };
     this.#mailbox.post({ kind: 'call', client: session.index, call, socket: factsOf(session) });
     this.#calling.add(session);
+    if (session.listens && !session.wait.isAlone) this.#pieces.set(session, []);
     this.#door().waiting.begin(session, Wait.command);
     modes.asking = false;
     session.commandCount++;
@@ -60,6 +64,7 @@ export class MainCalls implements MainThread {
 
   forget(session: Session): void {
     this.#calling.delete(session);
+    this.#pieces.delete(session);
     this.#tunnels.delete(session);
     this.#mailbox.post({ kind: 'closed', client: session.index });
   }
@@ -68,13 +73,23 @@ export class MainCalls implements MainThread {
   append(session: Session, bytes: Uint8Array, start: number, end: number): void {
     if (session.connection.isClosed) return;
     const tunnel = this.#tunnels.get(session);
-    if (tunnel === undefined) session.replies.setMidway(true);
-    else tunnel.sentBytes += end - start;
-    session.connection.output.append(bytes, start, end - start);
+    const pieces = this.#pieces.get(session);
+    if (pieces !== undefined) return void pieces.push(copyOf(bytes, start, end));
+    if (tunnel === undefined) session.replies.deliverPiece(bytes, start, end - start);
+    else {
+      tunnel.sentBytes += end - start;
+      session.connection.output.append(bytes, start, end - start);
+    }
     this.#door().resume(session);
   }
 
   read(session: Session, letter: ToClient): void {
+    const endsEntry = letter.kind === 'done' && letter.progress === undefined && this.#pieces.has(session);
+    if (endsEntry) this.#door().deliveries.inOrder(() => { if (this.#calling.has(session)) this.#read(session, letter); });
+    else this.#read(session, letter);
+  }
+
+  #read(session: Session, letter: ToClient): void {
     const door = this.#door();
     if (letter.kind === 'granted') return door.grant(session);
     if (letter.kind === 'flow') session.connection.reading = letter.isReading;
@@ -108,6 +123,8 @@ export class MainCalls implements MainThread {
     if (!this.#calling.delete(session)) return;
     this.#door().waiting.end(session);
     session.wait.isPatient = false;
+    if (!session.connection.isClosed) for (const piece of this.#pieces.get(session) ?? []) session.replies.deliverPiece(piece, 0, piece.length);
+    this.#pieces.delete(session);
     session.replies.setMidway(false);
     session.endCommand(session.lastCommand >= topLevelCount);
   }

@@ -113,7 +113,7 @@ it('a client that blocks and is served in one part gets its replies in order, wh
   expect(client.received.replaceAll('\r\n', ' ')).toBe(`:0 *2 $${a.length} ${a} $1 x :0 `);
 });
 
-it.each(['PING', 'NOSUCH', 'CLIENT NOSUCH'])('the answer to %s comes behind a message that is on its way to a listening client', async (line) => {
+it.each(['PING', 'NOSUCH', 'CLIENT NOSUCH', 'GET'])('the answer to %s comes behind a message that is on its way to a listening client', async (line) => {
   const { rig, a } = open();
   rig.control.settings[Setting.eventClasses] = KeyEvent.set.classes;
   rig.control.audience.setInterest(Interest.keyEvents, 0, true);
@@ -125,7 +125,7 @@ it.each(['PING', 'NOSUCH', 'CLIENT NOSUCH'])('the answer to %s comes behind a me
   rig.node.work();
   listener.send(line);
   await finish(rig);
-  expect(listener.received).toMatch(/^\+OK\r\n\+told\r\n(\+PONG|-ERR unknown)/);
+  expect(listener.received).toMatch(/^\+OK\r\n\+told\r\n(\+PONG|-ERR )/);
 });
 
 it.each(['PUBLISH channel text', 'CLIENT TRACKING on', 'MONITOR'])('%s in the door comes behind a message that is on its way', async (line) => {
@@ -143,7 +143,9 @@ it.each(['PUBLISH channel text', 'CLIENT TRACKING on', 'MONITOR'])('%s in the do
   expect(order).toEqual(['event', 'command']);
 });
 
-describe.each(['SUBSCRIBE', 'UNSUBSCRIBE', 'PSUBSCRIBE', 'SSUBSCRIBE'])('%s comes behind the messages of a pipeline that is half executed', (name) => {
+describe.each([
+  'SUBSCRIBE a', 'UNSUBSCRIBE a', 'PSUBSCRIBE a', 'SSUBSCRIBE a', 'RESET', 'MONITOR', 'CLIENT TRACKING on',
+])('%s comes behind the messages of a pipeline that is half executed', (line) => {
   it.each([[0, 0], [0, 1], [1, 0], [1, 1]])('in door %i, if shard %i is first', async (door, shard) => {
     const { rig, a, b } = open({ doorCount: 2 });
     rig.control.settings[Setting.eventClasses] = KeyEvent.del.classes;
@@ -153,7 +155,9 @@ describe.each(['SUBSCRIBE', 'UNSUBSCRIBE', 'PSUBSCRIBE', 'SSUBSCRIBE'])('%s come
     rig.doors[door]!.local.execute = () => order.push('command');
     send(rig, `SET ${a} 1`, `DEL ${a}`, `SET ${b} 1`);
     await rig.drain(shard);
-    rig.connect('tcp', door).send(`${name} channel`);
+    const listener = rig.connect('tcp', door);
+    listener.session.modes.isRedirectTarget = true;
+    listener.send(line);
     await finish(rig);
     expect(order).toEqual(['event', 'command']);
   });

@@ -100,7 +100,12 @@ export class DoorRig {
     control.figures.ofDoors[links.door]![Figure.isRunning] = 1;
     const node = {
       config: { values }, stats, clock, version: '8.6.3', access: new DoorAccess(values), replication, pool: { control },
-      messages: new Broker({ door: links.door, audience: control.audience, deliver() {}, passOn() {} }),
+      messages: new Broker<Session>({
+        door: links.door, audience: control.audience, passOn() {},
+        inOrder: (step): boolean => door.deliveries.inOrder(step),
+        deliver: (client, bytes, length): void => door.deliveries.push(client, bytes, length),
+        onMissed: (client): void => door.closeNow(client),
+      }),
       noteDefect: (command: string) => { this.defects.push(command); },
       tell: (news: NewsReader) => this.onNews(news, links.door),
     };

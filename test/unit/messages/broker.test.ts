@@ -3,6 +3,7 @@ import { Control } from '../../../src/channel/control.ts';
 import { Broker, type Subscriber } from '../../../src/messages/broker.ts';
 import { Message } from '../../../src/messages/message.ts';
 import { SubscriptionKind, type Subscriptions } from '../../../src/messages/subscriptions.ts';
+import { inOrder } from './at-once.ts';
 
 const { channel, pattern, shardChannel } = SubscriptionKind;
 
@@ -27,7 +28,8 @@ function messageTo(name: string, isSharded = false): Message {
 
 beforeEach(() => {
   broker = new Broker<Client>({
-    door: 0, audience: Control.create(1).audience, passOn() {}, deliver: (client, bytes, length) => client.told.push(Buffer.from(bytes).toString('latin1', 0, length)),
+    door: 0, audience: Control.create(1).audience, inOrder, passOn() {}, onMissed() {},
+    deliver: (client, bytes, length) => client.told.push(Buffer.from(bytes).toString('latin1', 0, length)),
   });
 });
 

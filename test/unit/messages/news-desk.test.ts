@@ -7,6 +7,7 @@ import type { Subscriber } from '../../../src/messages/broker.ts';
 import { NewsDesk } from '../../../src/messages/news-desk.ts';
 import { SubscriptionKind } from '../../../src/messages/subscriptions.ts';
 import type { TrackedClient } from '../../../src/messages/tracking.ts';
+import { inOrder } from './at-once.ts';
 
 type Client = Subscriber & TrackedClient;
 
@@ -20,7 +21,8 @@ function tell(write: (writer: NewsWriter) => void, isVoid = false) {
   const note = (client: Client, bytes: Uint8Array): void => { told!.push(`${client.id} ${Buffer.from(bytes).toString().split('\r\n').filter((word) => /^[a-z_]/.test(word)).join(' ')}`); };
   const { audience, trackedKeys } = Control.create(1);
   const desk = new NewsDesk<Client>({
-    door: 0, audience, trackedKeys, deliver: (client, bytes, length) => note(client, bytes.subarray(0, length)), passOn() {}, onBroken() {}, onLeft() {},
+    door: 0, audience, trackedKeys, inOrder,
+    deliver: (client, bytes, length) => note(client, bytes.subarray(0, length)), passOn() {}, onBroken() {}, onLeft() {},
     onCommands: (lines) => told!.push(`monitors ${Buffer.from(lines)}`),
     onMissed: ({ id }) => told!.push(`${id} is closed`),
     onScriptCall: () => { throw new Error('broken'); },

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { Control } from '../../../src/channel/control.ts';
 import { Tracking, type TrackedClient, type TrackingMode } from '../../../src/messages/tracking.ts';
+import { inOrder } from './at-once.ts';
 
 const plain: TrackingMode<TrackedClient> = {
   door: 0, redirect: undefined, redirectId: 0, isBroadcast: false, prefixes: [], option: 'none', isNoLoop: false, isBroken: false,
@@ -10,7 +11,7 @@ function rig() {
   const told: string[] = [];
   const { audience, trackedKeys } = Control.create(1);
   const tracking = new Tracking<TrackedClient>({
-    door: 0, audience, trackedKeys, onLeft() {},
+    door: 0, audience, trackedKeys, inOrder, onLeft() {},
     onBroken: (id) => told.push(`${id} is broken`),
     deliver: (client, bytes) => told.push(`${client.id} ${Buffer.from(bytes).toString().split('\r\n').filter((word) => /^[a-z_]/.test(word)).join(' ')}`),
   });
