@@ -22,6 +22,7 @@ import { HotKeys, hotKeyUsers } from './hot-keys.ts';
 import { KeyAccesses } from './key-accesses.ts';
 import { Layout } from './layout.ts';
 import { MemoryCeilings } from './memory-ceilings.ts';
+import { RollCalls } from './roll-calls.ts';
 import { Rounds } from './rounds.ts';
 import { ScriptStore } from './script-store.ts';
 import { Sequence } from './sequence.ts';
@@ -173,6 +174,7 @@ export class Control {
   readonly locks: ShardLocks;
   readonly sequence: Sequence;
   readonly rounds: Rounds;
+  readonly rollCalls: RollCalls;
   readonly ceilings: MemoryCeilings;
   readonly databaseLimits: DatabaseLimits;
   readonly i32: Int32Array;
@@ -235,6 +237,7 @@ export class Control {
     this.locks = new ShardLocks(layout, shardCount);
     this.sequence = new Sequence(layout, shardCount, doorCount);
     this.rounds = new Rounds(layout, shardCount);
+    this.rollCalls = new RollCalls(layout, doorCount);
     this.ceilings = new MemoryCeilings(layout, shardCount);
     this.databaseLimits = new DatabaseLimits(layout, shardCount);
     this.settings = layout.floats(settingCount);

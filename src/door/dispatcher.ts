@@ -360,6 +360,8 @@ export class Dispatcher {
   #hold(session: Session, request: Request, reason: Wait): void {
     this.#send.closeRun();
     this.#parts.waiting.begin(session, reason, request.copy());
+    // The next turn begins the roll call.
+    if (reason === Wait.doors) this.#parts.control.wakeDoor(this.#parts.links.door);
   }
 
   #refuseForRate(session: Session): void {

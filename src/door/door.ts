@@ -30,6 +30,7 @@ import { LocalCommands } from './local-commands.ts';
 import { Monitors } from './monitors.ts';
 import { Prefetch } from './prefetch.ts';
 import { Refusals } from './refusals.ts';
+import { RollCall } from './roll-call.ts';
 import { Send } from './send.ts';
 import type { ColdReads } from './shards/cold-reads.ts';
 import type { NodeView } from './threads/node-view.ts';
@@ -66,6 +67,7 @@ export class Door {
   readonly local: LocalCommands;
   readonly deliveries: Deliveries;
   readonly monitors: Monitors;
+  readonly rollCall: RollCall;
   readonly judge: Judge;
   /** Whether the node is the primary of a group. */
   leadsGroup = false;
@@ -135,13 +137,18 @@ export class Door {
     });
     const defects = this.#defects = new ClientDefects({ ...common, alone });
     const shardsPublish = (): boolean => control.doorCount > 1 || (control.settings[Setting.clusterEnabled] !== 1 && (links.linkOf(0).effects?.streamNumber ?? 0) !== 0);
-    const judge = this.judge = new Judge({ shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone, shardsPublish });
+    const rollCall = this.rollCall = new RollCall(common);
+    const judge = this.judge = new Judge({
+      shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone, shardsPublish, rollCall,
+    });
     const keyWaits = this.keyWaits = new KeyWaits({ ...common, judge, patience: local.patience });
     const deliveries = this.deliveries = new Deliveries({ ...common, keyWaits });
     const dispatcher = this.#dispatcher = new Dispatcher({
       ...common, judge, local, keyWaits, throttle, alone, monitors, deliveries, defects, prefetch: new Prefetch(common, limits),
     });
-    const turn = this.#turn = new Turn({ ...common, intake: new Intake(dispatcher, services), dispatcher, deliveries, defects, keyWaits, alone, local, soon: given.soon });
+    const turn = this.#turn = new Turn({
+      ...common, intake: new Intake(dispatcher, services), dispatcher, deliveries, defects, keyWaits, alone, local, rollCall, soon: given.soon,
+    });
     sessions.onChange = this.refusals.onChange = onStricter;
     sessions.door = links.door;
     void turn.listen();

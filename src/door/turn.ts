@@ -18,6 +18,7 @@ import type { Deliveries } from './deliveries.ts';
 import type { Dispatcher } from './dispatcher.ts';
 import type { Intake } from './intake.ts';
 import type { LocalCommands } from './local-commands.ts';
+import type { RollCall } from './roll-call.ts';
 import type { ColdReads } from './shards/cold-reads.ts';
 import type { ShardLinks } from './shards/shard-links.ts';
 import type { LoneTransaction } from './transactions/lone-transaction.ts';
@@ -36,6 +37,7 @@ export interface TurnParts extends CommonParts {
   readonly keyWaits: KeyWaits;
   readonly alone: LoneTransaction;
   readonly local: LocalCommands;
+  readonly rollCall: RollCall;
   /** Calls a function once the sockets that are readable now have been read. */
   readonly soon: (callback: () => void) => void;
 }
@@ -142,6 +144,7 @@ export class Turn {
     if (!putsOff) this.#links.publish();
     this.#parts.control.doorLooks(this.#links.door);
     this.#takeReplies();
+    const owesAnswer = this.#parts.rollCall.look();
     services.afterReplies();
     while (departures.hasWatchers && this.#links.batches.takesWordsEverywhere) defects.attempt(departures.takeWatcher(), this.#unwatch);
     if (alone.session !== undefined) agenda.touch(alone.session);
@@ -150,7 +153,7 @@ export class Turn {
     if (!putsOff) this.#links.publish();
     this.coldReads?.begin();
     this.#isRunning = false;
-    if (putsOff) this.plan();
+    if (putsOff || owesAnswer) this.plan();
   }
 
   readonly #unwatch = (session: Session): void => this.#parts.send.unwatch(session);

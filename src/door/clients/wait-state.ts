@@ -14,6 +14,8 @@ export class WaitState {
   prefetched = 0;
   /** Whether that holds for the command in hand. */
   isPrefetched = false;
+  /** The bytes that the client had sent when its last roll call ended. */
+  calledAtBytes = -1;
   /** Whether monitors have been shown the command in hand. */
   isShown = false;
   /** The client's wait for keys, or what is known of a command that may lead to one. */

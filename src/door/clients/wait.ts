@@ -12,27 +12,29 @@ export const Wait = {
   disk: 4,
   /** The client's command is an entry of the door's ordered list, which executes it (deliveries.ts). */
   messages: 5,
+  /** The client waits with a PUBLISH until the other doors have read their sockets (roll-call.ts). */
+  doors: 6,
   /** The client waits until the main thread lets its transaction have the node to itself. */
-  grant: 6,
+  grant: 7,
   /** The client waits for the answer to its own command, which may have it wait for keys. */
-  answer: 7,
+  answer: 8,
   /** The client waits for its turn, since its address or its user sends commands too fast (throttle.ts). */
-  rate: 8,
+  rate: 9,
   /** The client waits for the end of its own command, which the door or the main thread executes and which takes its time. */
-  command: 9,
+  command: 10,
   /** The client waits until keys, or the writes to a slot, are unlocked. */
-  locks: 10,
+  locks: 11,
   /** The client waits until a slot has been handed over to another node. */
-  slot: 11,
+  slot: 12,
   /** The client waits for the end of CLIENT PAUSE. */
-  pause: 12,
+  pause: 13,
   /** The client waits for the end of another's transaction, which has the node to itself, or for the main thread's next view of the node. */
-  door: 13,
+  door: 14,
   /** The client waits for keys that hold something for its command (key-waits.ts). */
-  keys: 14,
+  keys: 15,
   /** The client waits for another node, on which its command may block (forwarding.ts). */
-  remote: 15,
+  remote: 16,
   /** The client waits until its group has a primary, and this member a link to it (src/forward/group). */
-  primary: 16,
+  primary: 17,
 } as const;
 export type Wait = (typeof Wait)[keyof typeof Wait];

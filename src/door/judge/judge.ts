@@ -43,6 +43,7 @@ export interface JudgeParts extends KeyJudgeParts {
   readonly alone: { readonly session: Session | undefined; readonly granted: Session | undefined };
   /** Whether messages need a place in the sequence, for other doors or for replicas. */
   readonly shardsPublish: () => boolean;
+  readonly rollCall: { holds(session: Session, request: Request): boolean };
 }
 
 export interface KeyPresence {
@@ -65,6 +66,7 @@ export class Judge {
   readonly #refusals: Refusals;
   readonly #alone: JudgeParts['alone'];
   readonly #shardsPublish: () => boolean;
+  readonly #rollCall: JudgeParts['rollCall'];
 
   constructor(parts: JudgeParts) {
     this.keys = new KeyJudge(this.verdict, parts);
@@ -73,6 +75,7 @@ export class Judge {
     this.#refusals = parts.refusals;
     this.#alone = parts.alone;
     this.#shardsPublish = parts.shardsPublish;
+    this.#rollCall = parts.rollCall;
   }
 
   judge(session: Session, request: Request): Outcome {
@@ -195,6 +198,7 @@ export class Judge {
 
   /** Has another node execute the command. One that stays here waits until the client's forwarded commands are answered. */
   #ofForwarding(session: Session, request: Request, forwarding: Forwarding): Outcome {
+    if (this.#awaitsDoors(session, request)) return this.verdict.wait(Wait.doors);
     if (!forwarding.takes(session, request)) return session.replies.forwarded === undefined ? Outcome.none : this.verdict.wait(Wait.replies);
     if (request.id !== execId) return this.keys.ofPause(session, request) || Outcome.forward;
     const transaction = session.transaction!;
@@ -217,12 +221,17 @@ export class Judge {
   #ofPlace(session: Session, request: Request): Outcome {
     const { id } = request;
     if (placeOf[id] === Place.door || placeOf[id] === Place.container) {
+      if (this.#awaitsDoors(session, request)) return this.verdict.wait(Wait.doors);
       if (goesToShard[id] === 1 && this.#shardsPublish() && !this.#refusals.isLoading) return this.#ofMessage(session, request);
       return this.keys.ofPause(session, request) || Outcome.door;
     }
     const key = singleKeyOf[id]!;
     if (key !== 0 && !this.keys.followsLinks(flagsOf[id]!)) return this.keys.ofOneKey(session, request, key);
     return id === execId ? this.#ofExec(session) : this.keys.ofKeys(session, request);
+  }
+
+  #awaitsDoors(session: Session, request: Request): boolean {
+    return goesToShard[request.id] === 1 && this.#rollCall.holds(session, request);
   }
 
   #ofMessage(session: Session, request: Request): Outcome {

@@ -101,6 +101,7 @@ export abstract class DoorDuties {
   tick(): void {
     this.#limitTrackedKeys();
     this.figures.tick();
+    this.#node.door.rollCall.tick();
   }
 
   everySecond(nowMs: number): void {

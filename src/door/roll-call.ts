@@ -1,0 +1,94 @@
+/**
+ * Keeps a PUBLISH from overtaking a SUBSCRIBE that lies unread in a socket of another door. One Redis thread reads sockets in the order in
+ * which bytes have come, and redis-py and go-redis rely on it: they do not wait for the reply to SUBSCRIBE.
+ *
+ * So a PUBLISH waits until every other door has read its sockets once more. One call serves all clients that wait when it begins, and all that
+ * they have sent by its end.
+ */
+import { distance } from '../channel/position.ts';
+import type { RollCalls } from '../channel/roll-calls.ts';
+import type { Session } from './clients/session.ts';
+import { Wait } from './clients/wait.ts';
+import type { CommonParts } from './common-parts.ts';
+
+/** A call ends after so many ticks without the doors that have not answered. */
+const ticksMax = 2;
+
+interface Call {
+  readonly number: number;
+  readonly clients: readonly Session[];
+  ticks: number;
+}
+
+export class RollCall {
+  readonly #parts: CommonParts;
+  readonly #calls: RollCalls;
+  readonly #door: number = 0;
+  /** The other doors that may have sockets. The main thread's has none beside doors with threads. */
+  readonly #others: readonly number[];
+  /** For each door that has let a call time out, its last answer before that. Nobody waits for it until it gives another. */
+  readonly #stalled = new Map<number, number>();
+  #call: Call | undefined;
+  /** The newest call that the last turn has seen, and the last one that has been answered. */
+  #seen = 0;
+  #answered = 0;
+
+  constructor(parts: CommonParts) {
+    const { control: { rollCalls, doorCount }, links: { door } } = parts;
+    this.#parts = parts;
+    this.#calls = rollCalls;
+    this.#door = door;
+    this.#others = door === 0 ? [] : Array.from({ length: doorCount - 1 }, (_, i) => i + 1).filter((other) => other !== door);
+  }
+
+  /** Whether a client's PUBLISH has to wait for a call. */
+  holds({ wait, connection, who }: Session): boolean {
+    return wait.calledAtBytes !== connection.receivedBytes && !who.isInternal && !wait.isAlone && this.#others.some(this.#isAwaited);
+  }
+
+  /** Answers the calls of others and makes this door's own, in each turn. Returns true if another turn has to follow once the sockets are read. */
+  look(): boolean {
+    if (this.#others.length === 0) return false;
+    if (this.#seen !== this.#answered) this.#answer();
+    if (this.#call !== undefined && !this.#others.some(this.#isMissing)) this.#end(this.#call);
+    if (this.#call === undefined && this.#parts.waiting.for(Wait.doors).size > 0) this.#begin();
+    this.#seen = this.#calls.newest;
+    return this.#seen !== this.#answered;
+  }
+
+  /** Has to be called ten times a second. */
+  tick(): void {
+    if (this.#call === undefined) return;
+    const late = ++this.#call.ticks < ticksMax ? [] : this.#others.filter(this.#isMissing);
+    for (const door of late) this.#stalled.set(door, this.#calls.answeredBy(door));
+    this.#parts.control.wakeDoor(this.#door);
+  }
+
+  #answer(): void {
+    this.#calls.answer(this.#door, this.#answered = this.#seen);
+    for (const door of this.#others) if (this.#calls.isWaiting(door)) this.#parts.control.wakeDoor(door);
+  }
+
+  #begin(): void {
+    const { control, waiting } = this.#parts;
+    this.#call = { number: this.#calls.begin(this.#door), clients: [...waiting.for(Wait.doors)], ticks: 0 };
+    for (const door of this.#others) if (control.figures.isRunning(door)) control.wakeDoor(door);
+  }
+
+  #end({ clients }: Call): void {
+    this.#call = undefined;
+    this.#calls.end(this.#door);
+    for (const session of clients) if (session.wait.reason === Wait.doors) this.#parts.attempt(session, this.#release);
+  }
+
+  readonly #release = (session: Session): void => {
+    session.wait.calledAtBytes = session.connection.receivedBytes;
+    this.#parts.waiting.begin(session, Wait.turn, session.wait.held);
+    this.#parts.agenda.touch(session);
+  };
+
+  readonly #isAwaited = (door: number): boolean =>
+    this.#parts.control.figures.isRunning(door) && this.#stalled.get(door) !== this.#calls.answeredBy(door);
+
+  readonly #isMissing = (door: number): boolean => this.#isAwaited(door) && distance(this.#calls.answeredBy(door), this.#call!.number) < 0;
+}
