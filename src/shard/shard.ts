@@ -148,7 +148,6 @@ export class Shard {
 
   /** Takes the shard over from the thread that had it last. */
   takeOver(): void {
-    assert(this.#parts.control.locks.isHeld(this.index), 'a shard is worked on only under its lock');
     this.#keyspace.arena.refresh();
     this.#savedPosition = this.#effects.log.written;
     this.#effects.log.startOver();
@@ -224,6 +223,7 @@ export class Shard {
 
   /** Begins a part. `before` is the shard on which this thread has just worked for the same batch. */
   begin(part: Part, before?: Shard): void {
+    assert(this.#parts.control.locks.isHeld(this.index), 'a part is executed under the lock of its shard');
     this.#part = part;
     this.takeOver();
     if (before === undefined) this.#accounting.startOver();
@@ -413,7 +413,6 @@ export class Shard {
   }
 
   #saveEffects(): void {
-    assert(this.#parts.control.locks.isHeld(this.index), 'a shard stays locked until its effects are published');
     if (hasLimit(this.#parts.control) || this.#parts.control.ceilings.areAnyKnown) this.eviction.noteUse();
     const { log, position } = this.#effects;
     if (position !== this.#savedPosition) {
