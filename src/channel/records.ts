@@ -46,7 +46,7 @@ export const PartState = {
 } as const;
 
 export const Trait = {
-  /** Some command is not known to be short, so a worker executes the part. */
+  /** Some command may be slow, so the batch is its client's alone. */
   slow: 1,
   /** The time of some command depends on the size of a value. */
   weighed: 2,

@@ -100,6 +100,12 @@ export class Sequence {
     if (!this.#isKept) unlock(this.#i32, lockWord);
   }
 
+  /** Leaves a place empty, so that no later direct command shares its place with an earlier one. */
+  skipPlace(door: number): void {
+    this.begin(door, false, false);
+    this.end();
+  }
+
   /** Keeps all other doors from taking places until this thread next awaits something, or calls `letGo`. */
   keep(): void {
     if (this.#isKept || this.#doorCount === 1) return;

@@ -114,7 +114,9 @@ export class Deliveries {
       replies.release();
     }
     if (!awaitsBatch && (replies.messages.length === 0 || replies.messages[0]!.rank > rank)) return false;
+    // Rare: a step of a door waits in its list.
     replies.addStep(rank, step);
+    sequence.skipPlace(door);
     control.wakeDoor(door);
     return true;
   }

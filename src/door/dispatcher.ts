@@ -34,6 +34,9 @@ import type { ExecRequest } from './transactions/exec-request.ts';
 import type { LoneTransaction } from './transactions/lone-transaction.ts';
 import type { Step } from './transactions/transaction.ts';
 
+/** Holds 1 for each command that subscribes to channels. */
+const subscribes = Uint8Array.from(rows, (row) => Number('listening' in row && 'channels' in row));
+
 export interface DispatcherParts extends CommonParts {
   readonly judge: Judge;
   readonly local: LocalCommands;
@@ -173,6 +176,7 @@ export class Dispatcher {
 
   #forward(session: Session, request: Request): void {
     this.#send.closeRun();
+    if (subscribes[request.id] === 1) this.#parts.control.rollCalls.noteSubscribe();
     const wait = this.#judge.forwarding!.forward(session, session.transaction?.asSent ?? request);
     return wait === Wait.nothing ? this.#endOneCommand(session) : this.#hold(session, request, wait);
   }
@@ -271,14 +275,17 @@ export class Dispatcher {
 
   /** Makes a command an entry of the list. One that has had to wait is judged again. */
   #executeInOrder(session: Session, request: Request, behind: Behind): void {
-    const { services: { node: { messages } }, deliveries } = this.#parts;
-    const begins = (rows[request.id] as DoorCommand).listening === 'begins';
+    const { services: { node: { messages } }, control, deliveries } = this.#parts;
+    const joins = subscribes[request.id] === 1;
     let isHeld = false;
-    if (begins) messages.setJoining(session, true);
+    if (joins) {
+      control.rollCalls.noteSubscribe();
+      messages.setJoining(session, true);
+    }
     isHeld = !deliveries.inOrder(() => {
       if (isHeld) this.#atEntry(session, () => (session.wait.isAlone ? this.#parts.alone.goOn() : this.retry(session)));
       else this.#executeNow(session, request);
-      if (begins) messages.setJoining(session, false);
+      if (joins) messages.setJoining(session, false);
     }, behind);
     if (isHeld) this.#hold(session, request, Wait.messages);
   }

@@ -3,10 +3,12 @@
  * which bytes have come, and redis-py and go-redis rely on it: they do not wait for the reply to SUBSCRIBE.
  *
  * So a PUBLISH waits until every other door has read its sockets once more. One call serves all clients that wait when it begins, and all that
- * they have sent by its end.
+ * they have sent by its end. A steady stream to a channel does without calls, as long as nobody subscribes to anything.
  */
 import { distance } from '../channel/position.ts';
 import type { RollCalls } from '../channel/roll-calls.ts';
+import type { Request } from '../protocol/request.ts';
+import { BusyChannels } from './busy-channels.ts';
 import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
 import type { CommonParts } from './common-parts.ts';
@@ -28,6 +30,8 @@ export class RollCall {
   readonly #others: readonly number[];
   /** For each door that has let a call time out, its last answer before that. Nobody waits for it until it gives another. */
   readonly #stalled = new Map<number, number>();
+  readonly #busyChannels = new BusyChannels();
+  #subscribeCount = 0;
   #call: Call | undefined;
   /** The newest call that the last turn has seen, and the last one that has been answered. */
   #seen = 0;
@@ -42,8 +46,12 @@ export class RollCall {
   }
 
   /** Whether a client's PUBLISH has to wait for a call. */
-  holds({ wait, connection, who }: Session): boolean {
-    return wait.calledAtBytes !== connection.receivedBytes && !who.isInternal && !wait.isAlone && this.#others.some(this.#isAwaited);
+  holds({ wait, connection, who }: Session, request: Request): boolean {
+    if (wait.calledAtBytes === connection.receivedBytes || who.isInternal || wait.isAlone || !this.#others.some(this.#isAwaited)) return false;
+    const { subscribeCount } = this.#calls;
+    if (subscribeCount !== this.#subscribeCount) this.#busyChannels.clear();
+    this.#subscribeCount = subscribeCount;
+    return !this.#busyChannels.note(request);
   }
 
   /** Answers the calls of others and makes this door's own, in each turn. Returns true if another turn has to follow once the sockets are read. */
@@ -58,6 +66,7 @@ export class RollCall {
 
   /** Has to be called ten times a second. */
   tick(): void {
+    this.#busyChannels.tick();
     if (this.#call === undefined) return;
     const late = ++this.#call.ticks < ticksMax ? [] : this.#others.filter(this.#isMissing);
     for (const door of late) this.#stalled.set(door, this.#calls.answeredBy(door));

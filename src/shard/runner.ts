@@ -132,7 +132,7 @@ export class Runner {
     for (let i = 0; i < first.word(requestWord.shardCount); i++) {
       const { queue } = this.#shardAt(first.word(requestWord.shards + i));
       queue.peek();
-      if ((queue.first.traits & Trait.writes) !== 0) return false;
+      if (waitOrder.mayServeAny(queue.first)) return false;
     }
     return true;
   }

@@ -98,7 +98,7 @@ export class ReplyGate {
     const door = this.#door;
     const before = sequence.horizonOf(door, Horizon.executed);
     if (executed === before && saved === sequence.horizonOf(door, Horizon.saved)) return;
-    assert(executed >= before && saved >= sequence.horizonOf(door, Horizon.saved), 'only a new batch lowers a horizon');
+    assert(executed >= before, 'a batch that was whole stays so');
     let isStamped = false;
     for (let i = 0; i < queued.length && queued[i]!.place < executed; i++) {
       const batch = queued[i]!;
