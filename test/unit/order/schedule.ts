@@ -150,6 +150,14 @@ export class Schedule {
     }
     let isLocked = false;
     before(control.sequence, 'end', () => { isLocked = false; });
+    const takePlace = control.sequence.takePlaceIfIdle.bind(control.sequence);
+    control.sequence.takePlaceIfIdle = (...args) => {
+      interrupt();
+      isLocked = true;
+      const hasPlace = takePlace(...args);
+      isLocked = false;
+      return hasPlace;
+    };
     for (const name of ['wakeDoor', 'doorSleeps', 'noteReplies'] as const) before(control, name, interrupt);
     for (const links of node.links) {
       before(links.gate, 'moveHorizons', interrupt);
