@@ -33,6 +33,7 @@ export class Applications {
       [() => this.#pushJob(), () => this.#popJob()],
       [() => (scheduler.chance(0.3) ? flags.change() : scheduler.chance(0.1) ? flags.list() : flags.exists())],
     ].filter(() => scheduler.chance(0.3)).flat();
+    if (plan.cachingCount > 0) forms.push(() => unchecked([['PING']]));
     if (plan.valueBytesMax >= 100_000) forms.push(() => this.#largeValue());
     if (plan.evictionPolicy !== undefined) forms.push(() => this.#filler());
     return forms;

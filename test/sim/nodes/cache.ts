@@ -41,6 +41,8 @@ export class Cache {
 
   /** Takes in an operation whose reply has just come. */
   note(operation: Operation): void {
+    // A member of a group answers PING itself, ahead of the primary's messages.
+    if (this.#target === undefined && this.#world.plan.isSteady) for (const entry of this.#entries.values()) entry.lastAsked = operation;
     if (operation.outcome !== 'done' || hasOnlyMessages(operation)) return;
     if (this.#target === undefined) this.#witness(operation);
     for (const { kind, key, seen } of operation.steps) {

@@ -83,6 +83,7 @@ export class Client {
       this.#routes.delete(group);
     }
     for (const [i, error] of errors?.entries() ?? []) {
+      if (error === '') continue;
       const [, kind, ip] = redirection.exec(error) ?? [];
       if (kind === 'MOVED') this.#routes.set(group, world.nodeAt(ip!));
       if (kind === 'ASK') yield* this.#exchange(world.nodeAt(ip!), [requests[i]!], [['ASKING']]);
@@ -137,7 +138,7 @@ export class Client {
       operation.mayOvertake = link.isForwarded && (wasInEpisode || world.isInEpisode || last === undefined);
       if (isConfirmed && steps.every(({ kind }) => ['append', 'add', 'swap', 'set', 'push'].includes(kind))) operation.survives = topology === 'single' ? 'power' : 'failover';
       operation.mustPrecede = topology === 'single' && link.isServed && node.isSimple && requests[i]!.watched === undefined;
-      if (steps.length > 0) world.note(this.name, describe(operation));
+      if (steps.length > 0) world.note(this.name, operation);
     }
     const isWhole = errors.length === requests.length && last !== undefined;
     if (!isWhole || leaves) this.#drop(node);

@@ -6,6 +6,7 @@
  * Where the configuration allows a loss, the replies of that time are ignored, except for writes that WAIT or WAITAOF have confirmed.
  */
 import { fail, type Invariant } from '../violation.ts';
+import { Precedence } from './precedence.ts';
 
 /** One access to a key. */
 export interface Step {
@@ -96,12 +97,13 @@ export function checkHistory(
   const effective = operations.filter(({ outcome }) => outcome !== 'refused');
   history.addTime(effective);
   constrain?.(history);
-  const observed = history.copy();
-  history.addStreams(uses, streams);
   checkWhole(effective, history.kept, losses);
-  history.findCycle('serial order');
-  observe?.(observed);
-  observed.findCycle('messages');
+  history.graph.tentatively(() => {
+    if (streams.length > 0) history.addStreams(uses, streams);
+    history.findCycle('serial order');
+  });
+  observe?.(history);
+  history.findCycle('messages');
   return trusted.size;
 }
 
@@ -148,18 +150,11 @@ type Vertex = Operation | number;
 class History implements Order {
   /** The appends and pushes that are there in the end. */
   readonly kept = new Set<Step>();
+  readonly graph = new Precedence<Vertex>();
   readonly #trusted: ReadonlySet<Operation>;
-  /** What comes after each vertex, and why. */
-  readonly #after = new Map<Vertex, Map<Vertex, string>>();
 
   constructor(trusted: ReadonlySet<Operation>) {
     this.#trusted = trusted;
-  }
-
-  copy(): History {
-    const copy = new History(this.#trusted);
-    for (const [vertex, next] of this.#after) copy.#after.set(vertex, new Map(next));
-    return copy;
   }
 
   isTrusted(operation: Operation): boolean {
@@ -249,35 +244,9 @@ class History implements Order {
     }
   }
 
-  /** Fails with a shortest cycle through one of the operations that are on any. */
   findCycle(invariant: Invariant): void {
-    const before = new Map<Vertex, Vertex[]>();
-    for (const [vertex, next] of this.#after) for (const each of next.keys()) before.set(each, [...before.get(each) ?? [], vertex]);
-    const counts = new Map(Array.from(before, ([vertex, { length }]) => [vertex, length]));
-    const free = [...this.#after.keys()].filter((vertex) => !counts.has(vertex));
-    for (const vertex of free) {
-      for (const next of this.#after.get(vertex)?.keys() ?? []) {
-        counts.set(next, counts.get(next)! - 1);
-        if (counts.get(next) === 0) free.push(next);
-      }
-    }
-    const isLeft = (vertex: Vertex): boolean => (counts.get(vertex) ?? 0) > 0;
-    // Going backwards through what is left ends on a cycle.
-    const visited = new Set<Vertex>();
-    let start = counts.keys().find(isLeft);
-    if (start === undefined) return;
-    for (; !visited.has(start); start = before.get(start)!.find(isLeft)!) visited.add(start);
-    const next = new Map<Vertex, Vertex>();
-    for (const queue = [start]; !next.has(start);) {
-      const vertex = queue.shift()!;
-      for (const earlier of before.get(vertex) ?? []) if (!next.has(earlier) && next.set(earlier, vertex)) queue.push(earlier);
-    }
-    const lines: string[] = [];
-    for (let vertex = start, count = 0; count === 0 || vertex !== start; vertex = next.get(vertex)!, count++) {
-      const later = next.get(vertex)!;
-      if (typeof later !== 'number') lines.push(`  ${describe(later)}: ${this.#after.get(vertex)!.get(later)}`);
-    }
-    fail(invariant, `each of these comes after the one above it, and the first after the last:\n${lines.join('\n')}`);
+    const lines = this.graph.findCycle().flatMap(([vertex, why]) => (typeof vertex === 'number' ? [] : [`  ${describe(vertex)}: ${why}`]));
+    if (lines.length > 0) fail(invariant, `each of these comes after the one above it, and the first after the last:\n${lines.join('\n')}`);
   }
 
   #trustedOf(uses: readonly Use[]): Use[] {
@@ -305,14 +274,15 @@ class History implements Order {
       const { operation, version, writes } = access;
       if (writes && last?.version === version) fail('acknowledged', `both are write ${version} of ${key}:\n  ${describe(last.operation)}\n  ${describe(operation)}`);
       this.#add(last?.operation, operation, `sees that write to ${key}`);
-      for (const reader of readers) if (reader.version < version) this.#add(reader.operation, operation, `has a later version of ${key}`);
+      if (readers[0]?.version !== version) for (const reader of readers) this.#add(reader.operation, operation, `has a later version of ${key}`);
       if (writes) [last, readers] = [access, []];
-      else readers = [...readers.filter((reader) => reader.version === version), access];
+      else if (readers[0]?.version === version) readers.push(access);
+      else readers = [access];
     }
   }
 
   #add(first: Vertex | undefined, second: Vertex | undefined, why: string): void {
     if (first === undefined || second === undefined || first === second) return;
-    this.#after.set(first, (this.#after.get(first) ?? new Map<Vertex, string>()).set(second, why));
+    this.graph.add(first, second, why);
   }
 }

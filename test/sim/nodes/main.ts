@@ -14,7 +14,7 @@
  *   --traces DIR                              writes the trace of each failure into that directory
  *   --twice                                   plays each seed twice, and fails unless the traces are the same
  *   --bug NAME                                puts a past bug back in (past-bugs.ts), or takes a safety rule out (broken-rules.ts)
- *   --bug all|rules                           tells how many seeds each past bug takes, or each rule
+ *   --bug all|order|rules                     tells how many seeds each past bug takes, each of order-bugs.ts, or each rule
  *   --coverage                                tells for each folder how many of its functions were called
  *   --rest 60                                 lets the clients go on at their ease for so many simulated seconds in the end
  *
@@ -31,6 +31,7 @@ import { Violation } from '../violation.ts';
 import { brokenRules } from './broken-rules.ts';
 import { startCoverage } from './coverage.ts';
 import { faults } from './faults.ts';
+import { orderBugs } from './order-bugs.ts';
 import { partSeeds, playInParts, Totals } from './parts.ts';
 import { type PastBug, pastBugs } from './past-bugs.ts';
 import { drawPlan, features, topologies, type Topology } from './plan.ts';
@@ -40,8 +41,10 @@ import { steadyFaults } from './steady.ts';
 
 const traceLinesMax = 40;
 const progressSeeds = 50;
-const collectionSeeds = 20;
+const collectionSeeds = 10;
 
+// `npm run sim` sets MALLOC_MMAP_THRESHOLD_. Otherwise glibc soon takes the nodes' rings from used memory and clears them, so that they are
+// resident although hardly used, and scratch objects in the realms keep those of many earlier seeds.
 // Between two seeds most functions and shapes of objects are unused, and V8 would drop them.
 setFlagsFromString('--no-flush-bytecode');
 setFlagsFromString('--retain-maps-for-n-gc=1000');
@@ -49,6 +52,9 @@ setFlagsFromString('--retain-maps-for-n-gc=1000');
 setFlagsFromString('--external-memory-accounted-in-global-limit');
 setFlagsFromString('--external-memory-max-growing-factor=3');
 setFlagsFromString('--heap-growing-percent=200');
+// Each realm has its own copy of a function, which gets only a share of the calls.
+setFlagsFromString('--invocation-count-for-maglev=200');
+setFlagsFromString('--minimum-invocations-after-ic-update=100');
 setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;
 // The nodes would call it too, if their realms had it.
@@ -85,8 +91,9 @@ if (possible.length === 0) refuse('no topology has all these faults');
 if (topology === 'steady') wantedFaults?.forEach((fault) => oneOf('faults', fault, steadyFaults));
 else if (topology !== undefined && !possible.includes(topology)) refuse(`these faults need --topology ${possible.join(' or ')}`);
 if (wantedFeatures.includes(features.forwarding) && ['single', 'pair', 'steady'].includes(topology!)) refuse('forwarding needs a cluster or a group');
-const bugs = { ...pastBugs, ...brokenRules };
-if (values.bug === 'all' || values.bug === 'rules') findBugs(Object.keys(values.bug === 'all' ? pastBugs : brokenRules));
+const bugs = { ...pastBugs, ...orderBugs, ...brokenRules };
+const bugList = new Map([['all', { ...pastBugs, ...orderBugs }], ['order', orderBugs], ['rules', brokenRules]]).get(values.bug ?? '');
+if (bugList !== undefined) findBugs(Object.keys(bugList));
 else if (values.bug !== undefined || values.coverage || (runCount <= partSeeds && jobCount === 1)) await run();
 else if (!await playInParts({ seeds: seedsFor(undefined), runCount, jobCount, endMs, keepsGoing: values['keep-going'] })) process.exitCode = 1;
 
@@ -110,14 +117,15 @@ async function run(): Promise<void> {
     totals.add('simulated seconds', outcome.simulatedMs / 1000);
     totals.add('operations', outcome.operationCount);
     totals.add('operations whose replies were checked', outcome.checkedCount);
-    if (playedCount % collectionSeeds === 0) collectGarbage();
+    if (playedCount % collectionSeeds === 0 || outcome.topology === 'steady') collectGarbage();
     if (playedCount % progressSeeds === 0) console.log(`seeds ${firstSeed} to ${seed}: ${cpuSeconds().toFixed(0)} s of CPU time, ${(process.memoryUsage.rss() / 2 ** 20).toFixed(0)} MB`);
     if (failure === undefined) continue;
     explain(seed, { ...outcome, failure });
     process.exitCode = 1;
     if (bug !== undefined) {
+      const effort = `${playedCount} seeds and ${cpuSeconds().toFixed(0)} s of CPU time`;
       const failsAnyway = (await (await Simulator.build()).play(seed, options)).failure !== undefined;
-      console.log(`verdict: ${failsAnyway ? `seed ${seed} also fails without the bug` : `found after ${playedCount} seeds`}: ${textOf(failure).split('\n')[0]}`);
+      console.log(`verdict: ${failsAnyway ? `seed ${seed} also fails without the bug` : `found after ${effort}`}: ${textOf(failure).split('\n')[0]}`);
     }
     if (!values['keep-going']) return;
   }

@@ -5,6 +5,7 @@ import { expect, test } from 'vitest';
 import { isLong, longOnly } from '../../support/long-run.ts';
 import { applyPatch } from '../platform/program.ts';
 import { brokenRules } from './broken-rules.ts';
+import { orderBugs } from './order-bugs.ts';
 import { pastBugs } from './past-bugs.ts';
 
 const root = new URL('../../../', import.meta.url);
@@ -25,6 +26,7 @@ function simulate(...words: string[]): Promise<{ hasFailed: boolean; output: str
 test.each<Case>([
   ['a node with all kinds of clients survives its faults, and the same seed gives the same trace',
     ['--topology', 'single', '--runs', '1', '--with', 'doors,subscribers,caches,monitors', '--twice']],
+  ['a node with 4 doors and 16 shards serves applications', ['--topology', 'steady', '--runs', '1', '--rounds', '4', '--with', 'subscribers']],
   ['a cluster moves slots and fails over', ['--topology', 'cluster', '--runs', '1', '--faults', 'slot moved whole,CLUSTER FAILOVER']],
   ['no copy with wrong files wins', ['--topology', 'group', '--runs', '1', '--faults', 'older files,cut files']],
   ...longOnly<Case>(
@@ -40,12 +42,12 @@ test.each<Case>([
 
 test.runIf(isLong)('a past bug is found again', patience, async () => {
   const { hasFailed, output } = await simulate('--bug', 'idle-door-refuses-writes', '--runs', '20');
-  expect(output).toMatch(/^verdict: found after \d+ seeds: answered: n1 has room/m);
+  expect(output).toMatch(/^verdict: found after \d+ seeds and \d+ s of CPU time: answered: n1 has room/m);
   expect(hasFailed).toBe(true);
 });
 
 test('the patch of each past bug and broken rule fits the sources', () => {
-  for (const patch of Object.values({ ...pastBugs, ...brokenRules }).flatMap(({ patches }) => patches)) {
+  for (const patch of Object.values({ ...pastBugs, ...orderBugs, ...brokenRules }).flatMap(({ patches }) => patches)) {
     const source = readFileSync(new URL(patch[0], root), 'utf8');
     expect(applyPatch(source, patch)).not.toBe(source);
   }

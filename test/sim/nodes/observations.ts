@@ -33,6 +33,8 @@ export interface CacheEntry {
   /** The number of its tokens. */
   readonly version: number;
   witness?: Operation | string;
+  /** The last request of any kind, such as PING, at whose reply it has still had the value. */
+  lastAsked?: Operation;
 }
 
 /** One connection of a monitor. */
@@ -113,9 +115,12 @@ export class Observations {
   }
 
   /** The client could have taken the value from its cache at the witness, which therefore has to come before the key's next write. */
-  #checkEntry({ read, key, version, witness: named }: CacheEntry, ends: ReadonlyMap<string, readonly string[]>, order: Order): void {
+  #checkEntry({ read, key, version, witness: named, lastAsked }: CacheEntry, ends: ReadonlyMap<string, readonly string[]>, order: Order): void {
     const witness = typeof named === 'string' ? this.#writers.get(named)?.[0] : named;
     const [writer] = this.#writers.get(ends.get(key)![version] ?? '') ?? [];
+    if (lastAsked !== undefined && writer !== undefined && writer.answeredMs < lastAsked.sentMs) {
+      fail('messages', `${describe(lastAsked)} overtakes the invalidation of ${key} by ${describe(writer)}`);
+    }
     if (witness === undefined || writer === undefined || read.server === undefined || witness.server !== read.server || writer.server !== read.server) return;
     if (!order.isTrusted(read) || !order.isTrusted(witness)) return;
     this.counts['cached values']++;

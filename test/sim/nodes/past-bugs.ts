@@ -1,11 +1,11 @@
 /** Bugs that Tessera has had, as patches that put them back in. They show that the simulator finds what it is for. */
 import type { Patch } from '../platform/program.ts';
-import type { Plan, Topology } from './plan.ts';
+import type { Mode, Plan } from './plan.ts';
 
 export interface PastBug {
   /** The commit that has fixed it, where that is older than this file. */
   readonly fix?: string;
-  readonly topology: Topology;
+  readonly topology: Mode;
   /** The faults that it is searched with. */
   readonly faults: readonly string[];
   /** Whether it can happen at all in a seed. The search passes over the others. */

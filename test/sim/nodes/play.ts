@@ -49,7 +49,7 @@ const archivedEvery = 10;
 
 export function play(seed: number, realms: Realms, { topology, faults: wanted, restMs = 0, roundCount = 1 }: PlayOptions = {}): Outcome {
   const world = new World(seed, realms, topology);
-  const { scheduler, plan, trace } = world;
+  const { scheduler, plan } = world;
   const lots = drawLots(world, wanted);
   if (wanted?.includes(outageName) ?? (!plan.isSteady && seed % archivedEvery === archivedEvery - 1)) world.archive = new Archive(world);
   if (world.archive !== undefined && wanted === undefined) lots.push(faults.find(({ name }) => name === outageName)!);
@@ -62,9 +62,10 @@ export function play(seed: number, realms: Realms, { topology, faults: wanted, r
   scheduler.after(seedMsMax + (plan.isSteady ? roundCount * patienceMs : restMs), () => fail('answered', 'the seed does not come to its end'));
   scheduler.run();
   if (scheduler.blockedCalls.length > 0) world.note('--', `threads are blocked in ${scheduler.blockedCalls.join(' < ')}`);
+  const trace = world.takeTrace();
   const digest = hash('sha1', `${trace.join('\n')} ${scheduler.taskCount}`).slice(0, 12);
   const outcome = {
-    topology: topology ?? plan.topology, failure: scheduler.failure, trace: trace.splice(0), digest, simulatedMs: world.nowMs,
+    topology: topology ?? plan.topology, failure: scheduler.failure, trace, digest, simulatedMs: world.nowMs,
     faults: scheduler.faults, operationCount: world.counts.operations, checkedCount: world.counts.checked,
   };
   world.forget();

@@ -2,7 +2,6 @@
  * The story of a steady seed: one node with 4 doors and 16 shards stays up, so that nearly all CPU time goes into commands. Each round draws its
  * own keys, clients and timing, and is checked and forgotten before the next. A node with an AOF is killed in its last round.
  */
-import { hash } from 'node:crypto';
 import { Violation } from '../violation.ts';
 import { Applications, checkAborts } from './applications.ts';
 import { Client } from './client.ts';
@@ -46,8 +45,8 @@ export function* steadyStory(world: World, roundCount: number, wanted: readonly 
   world.rush(Infinity);
   for (let round = 1; round <= roundCount; round++) {
     world.plan = drawRound(scheduler, plan);
-    const digest = hash('sha1', trace.splice(0).join('\n'));
-    world.note('--', `round ${round}, after a trace with the digest ${digest}: ${JSON.stringify(world.plan)}`);
+    trace.length = 0;
+    world.note('--', `round ${round}: ${JSON.stringify(world.plan)}`);
     yield* playRound(world, watcher, isLogged && round === roundCount ? kill(world, node) : disturb(world, pairs, wanted));
   }
   watcher.stop();

@@ -5,9 +5,10 @@ import type { Site } from '../platform/process.ts';
 import { statePrefix } from '../platform/rare-states.ts';
 import type { Realms } from '../platform/realm.ts';
 import { Scheduler } from '../platform/scheduler.ts';
+import { releaseSharedMemory } from '../platform/shared-memory.ts';
 import { fail, type Invariant } from '../violation.ts';
 import type { Archive } from './archive.ts';
-import type { Loss, Operation } from './history.ts';
+import { describe, type Loss, type Operation } from './history.ts';
 import { Node } from './node.ts';
 import { drawPlan, type Mode, type Plan } from './plan.ts';
 import type { SeenState } from './seen-states.ts';
@@ -34,7 +35,8 @@ export class World implements Site {
   readonly losses: Loss[] = [];
   /** With synchronous replication, what the nodes may each have lost since they were last found well. It is lost only if no copy is left. */
   readonly risks: Loss[] = [];
-  readonly trace: string[] = [];
+  /** Operations are put into words only if somebody reads the trace. */
+  readonly trace: { readonly atMs: number; readonly who: string; readonly what: string | Operation }[] = [];
   /** When the nodes were last found well and up to date. */
   settledMs = 0;
   /** Whether a FAILOVER outside a cluster has been asked for, which a restart takes back. */
@@ -72,8 +74,12 @@ export class World implements Site {
     return this.scheduler.nowMs;
   }
 
-  note(who: string, what: string): void {
-    this.trace.push(`${this.nowMs.toFixed(2).padStart(9)} ${who} ${what}`);
+  note(who: string, what: string | Operation): void {
+    this.trace.push({ atMs: this.nowMs, who, what });
+  }
+
+  takeTrace(): string[] {
+    return this.trace.splice(0).map(({ atMs, who, what }) => `${atMs.toFixed(2).padStart(9)} ${who} ${typeof what === 'string' ? what : describe(what)}`);
   }
 
   /** Notes and counts a fault, or an operation of the operator. */
@@ -145,6 +151,7 @@ export class World implements Site {
 
   /** Lets go of all that is large. Realms live on, and a buffer pool or a scratch object in one may still lead here. */
   forget(): void {
+    releaseSharedMemory();
     this.operations.length = 0;
     this.archive = undefined;
     this.scheduler.events.clear();

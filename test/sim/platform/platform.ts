@@ -10,6 +10,7 @@ import { workingDirectory } from './disk.ts';
 import { filePromises, files, fillRandom, LockedFile } from './files.ts';
 import type { Platform } from './realm.ts';
 import { running } from './scheduler.ts';
+import { NotedSharedArrayBuffer } from './shared-memory.ts';
 import { Duplex, net } from './sockets.ts';
 import { atomics, loops, Piscina, workerThreads } from './threads.ts';
 
@@ -102,7 +103,7 @@ const modules: Record<string, unknown> = {
 
 export const platform: Platform = {
   modules,
-  globals: { ...timers, process: simulatedProcess, performance },
+  globals: { ...timers, process: simulatedProcess, performance, SharedArrayBuffer: NotedSharedArrayBuffer },
   atomics,
   checkpoint: () => running().checkpoint(0),
   dateNow,

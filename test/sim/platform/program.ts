@@ -75,6 +75,7 @@ export async function buildProgram(patches: readonly Patch[] = []): Promise<Prog
     }],
   });
   const { output } = await build.generate({ format: 'cjs', dynamicImportInCjs: false, comments: false, strict: false, exports: 'named' });
+  await build.close();
   const head = `(function (exports, require, simulator, ${globalNames.join(', ')}) { 'use strict'; `;
   return new Map(output.flatMap((chunk) => (chunk.type === 'chunk' ? [[chunk.fileName, new Script(`${head}${bindImports(chunk.code)}\n})`, { filename: chunk.fileName })]] : [])));
 }
