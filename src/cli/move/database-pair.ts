@@ -19,7 +19,7 @@ export interface Finding {
 export interface PairOptions {
   readonly rate: Rate;
   readonly toleranceMs: number;
-  /** Whether keys that differ get some time to become equal. */
+  /** Whether keys that differ are looked at closely, and get some time to become equal. */
   readonly looksAgain: boolean;
 }
 
@@ -31,6 +31,7 @@ export interface Findings {
 
 /** The pauses before each further look at keys that differ. */
 const pausesMs = [100, 200, 400, 800, 500];
+const otherString: Finding = { kind: 'value', text: 'string: the value or its expiry time differs' };
 const suspectsMax = 10_000;
 /** So many batches are under way at a time, and so many keys are compared by their types. */
 const [batchesAtOnce, keysAtOnce] = [3, 200];
@@ -77,6 +78,8 @@ export class DatabasePair {
   }
 
   async compareKeys(keys: readonly string[]): Promise<void> {
+    if (keys.length === 0) return;
+    this.#hasExpiries = (await this.#counts()).some(([, expires]) => expires > 0);
     await this.#eachBatch([keys], async (batch) => await this.#examine(await this.#unsettled(batch)));
   }
 
@@ -111,15 +114,18 @@ export class DatabasePair {
     for (let at = 0; at < keys.length; at++) {
       const value = first[at]!;
       bytes += sizeOf(value);
-      if (times.length > 0 && !this.#isNear(times[0]![at] as number, times[1]![at] as number)) unsettled.push(keys[at]!);
-      else if (value === null || value instanceof ErrorReply) others.push(keys[at]!);
-      else if (!areEqual(value, second[at])) unsettled.push(keys[at]!);
+      const isOnTime = times.length === 0 || this.#isNear(times[0]![at] as number, times[1]![at] as number);
+      if (isOnTime && (value === null || value instanceof ErrorReply)) others.push(keys[at]!);
+      else if (isOnTime && areEqual(value, second[at])) continue;
+      else if (this.#request.looksAgain || typeof value !== 'string' || typeof second[at] !== 'string') unsettled.push(keys[at]!);
+      else this.#suspects.set(keys[at]!, otherString);
     }
     const payloads = others.length === 0 ? [[], []] : await Promise.all(([0, 1] as const).map((side) => this.#sides[side].askEach(this.#dbs[side], 'DUMP', others)));
     bytes += payloads[0]!.reduce((sum: number, payload) => sum + sizeOf(payload), 0);
     this.#pace.count(keys.length, bytes);
     this.#pace.noteBatch(keys.length, bytes);
-    return [...unsettled, ...others.filter((_, at) => !arePayloadsEqual(payloads[0]![at]!, payloads[1]![at]!))];
+    const isGone = (at: number): boolean => payloads.every((side) => side[at] === null);
+    return [...unsettled, ...others.filter((_, at) => !isGone(at) && !arePayloadsEqual(payloads[0]![at]!, payloads[1]![at]!))];
   }
 
   async #examine(keys: readonly string[], suspects?: Map<string, Finding>): Promise<void> {
