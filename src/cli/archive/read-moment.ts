@@ -6,6 +6,7 @@ import { diskFiles } from '../../persistence/files.ts';
 import { RdbFile, type RdbKey, type RdbKeyName } from '../../persistence/rdb/rdb-file.ts';
 import { Glob } from '../../structures/glob.ts';
 import { slotOfName } from '../cluster/backup-files.ts';
+import { indexesOf, isDictionary } from '../move/indexes.ts';
 import type { Place } from './archive-arguments.ts';
 import { withPoint } from './scratch-server.ts';
 
@@ -92,7 +93,7 @@ class MomentReader {
     const definitions = isFirst ? file.definitions : [];
     for (const source of functions) this.#libraries.add(libraryName(source));
     this.#counts.functions += functions.length;
-    this.#counts.indexes += definitions.length;
+    this.#counts.indexes += indexesOf(definitions).filter((index) => !isDictionary(index)).length;
     await this.#reading.sink.define(functions, definitions);
   }
 

@@ -172,6 +172,7 @@ export class RdbFile {
     window.skip(HEADER_BYTES);
     const text = Buffer.from(window.bytes.buffer, window.itemStart, HEADER_BYTES).toString('latin1');
     const match = /^(REDIS|VALKEY)(\d+)$/.exec(text);
+    if (text.startsWith('\u001F\u008B')) throw this.#scanner.gzipped();
     if (match === null) throw this.#scanner.damaged('it does not begin with REDIS or VALKEY and a version');
     this.#isValkey = match[1] === 'VALKEY';
     this.#version = Number(match[2]);

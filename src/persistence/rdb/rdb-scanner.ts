@@ -69,6 +69,10 @@ export class RdbScanner implements ShapeSource {
     return new DamageError(this.#finding(reason), remedy);
   }
 
+  gzipped(): PersistenceError {
+    return new PersistenceError(`${this.window.path} cannot be loaded, since it is compressed with gzip: unpack it first`);
+  }
+
   unknown(reason: string): PersistenceError {
     return this.#refusal(reason, this.#origin === 'log' ? 'On the server that wrote the file, set aof-use-rdb-preamble to no and run BGREWRITEAOF, then start again'
       : 'A newer version of this server may know it');

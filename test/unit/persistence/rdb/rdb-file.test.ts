@@ -69,6 +69,7 @@ describe('an RDB file', () => {
     expect(() => keysOf(file('\xf3\x03job\x01\x00\x07', 'VALKEY080'))).toThrow('it was made while slots came to its server');
     expect(() => keysOf(file('\xf0'))).toThrow('it holds something that is not known here (240)');
     expect(() => keysOf(file('', 'REDISabcd'))).toThrow('it does not begin with REDIS or VALKEY and a version');
+    expect(() => keysOf(file('', '\x1f\x8b\x08abcdef'))).toThrow('it is compressed with gzip');
     expect(() => keysOf(file('', 'REDIS0083'))).toThrow('it has version 83 of the format');
   });
 
