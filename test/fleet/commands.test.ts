@@ -93,7 +93,8 @@ describe('tessera backup', () => {
     expect(await Restorer.run(target, async (restorer) => await restorer.add(key))).toMatchObject({ restored: 0, kept: 1 });
     await flush();
     await Restorer.run(target, async (restorer) => await restorer.add(key));
-    expect([await owner.call('GET', 'order'), await (owner === a ? b : a).call('INFO', 'errorstats')]).toEqual(['paid', expect.stringContaining('MOVED')]);
+    expect(await owner.call('GET', 'order')).toBe('paid');
+    expect(await (owner === a ? b : a).call('INFO', 'errorstats')).toContain('MOVED');
   });
 
   test('does not replace a named pipe with a file', async () => {

@@ -50,7 +50,7 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
   const start = (): Promise<Server> => (kind === 'redis' ? startRedis({ config }) : startTessera({ shards: 2, config }));
   useSource(start);
 
-  test.each(['+@all', ...longOnly('+@all -@read +dump +pexpiretime')])('a command that comes too late for its key does no harm, with %s', async (rules) => {
+  test.each(['+@all', ...longOnly('+@all -@read +dump +pexpiretime')])('a command on an expired key does no harm, with %s', async (rules) => {
     await run(from, ['SET rate 1 EX 5000', 'HSET session a 1', 'EXPIRE session 5000']);
     const following = await inSync(await urlWith(rules));
     await run(to, ['PEXPIRE rate 0', 'PEXPIRE session 0']);
@@ -83,7 +83,7 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
   ])('all changes arrive though events %s', async (_, rules, classes, reason) => {
     await run(from, [setEvents('AE'), 'MSET balance 0 gone 1']);
     const following = await inSync(await urlWith(rules), '--scan');
-    await run(from, ['MULTI', setEvents(classes), 'INCR balance', 'DEL gone', 'HSET told a 1', ...times(50, (i) => `SET session:${i} 1 EX 900`), 'EXEC']);
+    await run(from, ['MULTI', setEvents(classes), 'INCR balance', 'DEL gone', 'HSET told a 1', ...times(50, (i) => `SET s:${i} 1 EX 900`), 'EXEC']);
     await following.end();
     await expectSameData();
     expect(following.output).toContain(reason);
@@ -123,7 +123,7 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
 describe('with the types of modules', () => {
   useSource(() => startTessera({ shards: 1, config }));
 
-  test.each([[[]], [['--scan', '--enable-events', '--dictionary', 'brands']]])('sketches, rules, synonyms and words arrive, with %j', async (options) => {
+  test.each([[[]], [['--scan', '--enable-events', '--dictionary', 'brands']]])('values, synonyms and words arrive, with %j', async (options) => {
     await run(from, [
       'FT.CREATE cars SCHEMA t TEXT', 'FT.SYNUPDATE cars g car auto', 'FT.ALIASADD stock cars', 'FT.DICTADD brands acme old',
       'TS.CREATE raw', 'TS.CREATE sums', 'TS.CREATERULE raw sums AGGREGATION sum 10',
@@ -133,8 +133,11 @@ describe('with the types of modules', () => {
       'HSET doc t car', 'BF.ADD seen a', 'FT.SYNUPDATE cars g wagon', 'FT.DICTDEL brands old', 'TS.ADD raw 1 5', 'TS.ADD raw 11 1', 'EXPIRE raw 5000',
     ]);
     await following.end();
+    expect(following.output.includes('commands of modules')).toBe(options.length > 0);
     await run(to, ['TS.ADD raw 21 1']);
-    const questions = ['BF.EXISTS seen a', 'FT.DICTDUMP brands', 'FT.SEARCH stock auto NOCONTENT', 'FT.SEARCH cars wagon NOCONTENT', 'TS.RANGE sums - +'];
+    const questions = [
+      'BF.EXISTS seen a', 'FT.DICTDUMP brands', 'FT.SEARCH stock auto NOCONTENT', 'FT.SEARCH cars wagon NOCONTENT', 'TS.RANGE sums - +',
+    ];
     expect(await to.pipeline(questions.map((line) => line.split(' ')))).toEqual([1, ['acme'], [1, 'doc'], [1, 'doc'], [[0, '5'], [10, '1']]]);
   });
 
@@ -154,13 +157,15 @@ describe('with the types of modules', () => {
       ]);
     }
     await run(to, Object.values(planted));
-    const { differences } = JSON.parse((await runProgram(['compare', urlOf(source), urlOf(target), '--json'])).output) as { differences: { key: string }[] };
+    const { output } = await runProgram(['compare', urlOf(source), urlOf(target), '--json']);
+    const { differences } = JSON.parse(output) as { differences: { key: string }[] };
     expect(differences.map(({ key }) => key.slice(1, -1)).toSorted()).toEqual([...Object.keys(planted), 'sums', 'members'].toSorted());
   });
 
   test('a target that evicts makes it fail', async () => {
     await run(from, times(300, (i) => ['SET', `key:${i}`, 'x'.repeat(1000)]));
     await run(to, [['CONFIG', 'SET', 'database-maxmemory', '2 100kb allkeys-lru']]);
-    expect(await runProgram(['import', urlOf(source, '/0'), urlOf(target, '/2')])).toMatchObject({ code: 1, errors: expect.stringContaining('has evicted') });
+    expect(await runProgram(['import', urlOf(source, '/0'), urlOf(target, '/2')]))
+      .toMatchObject({ code: 1, errors: expect.stringContaining('has evicted') });
   });
 });

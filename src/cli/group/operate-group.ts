@@ -20,7 +20,8 @@ import { planRestart } from './restart-group.ts';
 /** Resolves with whether the command has succeeded. */
 export async function operateGroup(request: OperateRequest, terminal: Terminal): Promise<boolean> {
   const isPiped = request.task.action === 'backup' && isStandardOutput(request.task.path);
-  const report = new Report(isPiped ? { ...terminal, say: terminal.complain, paint: (_, text) => text } : terminal, request.task.action, request, 'group');
+  const onStandardError: Terminal = { ...terminal, say: terminal.complain, paint: (_, text) => text };
+  const report = new Report(isPiped ? onStandardError : terminal, request.task.action, request, 'group');
   try {
     report.succeed(await interruptible(async (signal) => {
       const plan = await makePlan(request, report, signal);

@@ -52,7 +52,7 @@ export class Definitions {
     for (const { name, additions } of named) if (additions.length === 0) progress.note(`${source.name} has no dictionary ${keyText(name)}`);
     await this.#setIndexes([...indexes, ...named]);
     const mayHaveSome = listed.length > 0 || (await source.infoOf(node, 'commandstats')).keys().some((name) => /ft\.dict/i.test(name));
-    if (mayHaveSome && named.length === 0) progress.note('no command lists the dictionaries of FT.DICTADD: if there are any, name them with --dictionary');
+    if (mayHaveSome && named.length === 0) progress.note('no command lists the dictionaries of FT.DICTADD: name any with --dictionary');
   }
 
   async copyFromSnapshot({ functions, definitions, leftOut }: RdbFile): Promise<void> {

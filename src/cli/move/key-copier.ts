@@ -153,7 +153,8 @@ export class KeyCopier {
   async #mayUseTransactions(): Promise<boolean> {
     if (this.#allowsTransactions !== undefined) return this.#allowsTransactions;
     const source = this.#source.withSink(droppingSink);
-    const replies = await source.use(source.nodes[0]!, 0, (link) => link.ask([['MULTI'], ['INFO', 'replication'], ['EXEC']])).finally(() => source.close());
+    const replies = await source.use(source.nodes[0]!, 0, (link) => link.ask([['MULTI'], ['INFO', 'replication'], ['EXEC']]))
+      .finally(() => source.close());
     this.#allowsTransactions = Array.isArray(replies.at(-1));
     return this.#allowsTransactions;
   }

@@ -182,7 +182,7 @@ export class Restorer {
   async #refuseLoss(evictions: Evictions): Promise<void> {
     const count = await evictions.countIn([...this.#dbs]);
     if (count === 0) return;
-    throw new CommandError(`${this.#target.name} has evicted ${plural(count, 'key')} during the restore: raise its limit of memory, and run it again`);
+    throw new CommandError(`${this.#target.name} has evicted ${plural(count, 'key')} during the restore: raise its memory limit, and run it again`);
   }
 }
 

@@ -143,8 +143,12 @@ function namesIn(consumers: Value): Value {
 /** Older servers do not tell all facts, and write numbers with other digits. */
 function unlikeFacts(names: readonly string[], infos: readonly ReadonlyMap<string, Value>[], whose = ''): string | undefined {
   return names.filter((name) => infos.every((info) => info.has(name)))
-    .map((name) => unlike(`${name}${whose} is`, infos.map((info) => (name === 'ignoreMaxValDiff' ? String(Number(info.get(name))) : info.get(name)!))))
+    .map((name) => unlike(`${name}${whose} is`, infos.map((info) => inOneSpelling(name, info.get(name)!))))
     .find((difference) => difference !== undefined);
+}
+
+function inOneSpelling(name: string, value: Value): Value {
+  return name === 'ignoreMaxValDiff' ? String(Number(value)) : value;
 }
 
 async function byId(key: KeyPair, what: string, command: (from: string) => string[], essence: (entry: readonly Value[]) => Value): Promise<string | undefined> {
