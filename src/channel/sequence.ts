@@ -166,6 +166,7 @@ export class Sequence {
   sharePlaceIfIdle(shards: readonly number[], command: { place: number }): boolean {
     const last = this.lastPlace;
     // While the lock is held, a batch may have been executed on one shard and not be in the queue of another yet.
+    // Rare: a direct command has its locks, but a batch is queued or on its way.
     if (Atomics.load(this.#i32, lockWord) !== 0 || !this.#areEmpty(shards)) return false;
     for (let i = 0; i < shards.length; i++) this.#f64[this.#placeIndexOf(shards[i]!)] = last;
     command.place = this.placeBetween(shards[0]!);

@@ -12,6 +12,7 @@ export function lock(words: Int32Array, word: number): void {
     // Reading first leaves the cache line with the holder.
     if (Atomics.load(words, word) === free && Atomics.compareExchange(words, word, free, held) === free) return;
   }
+  // Rare: a thread sleeps for a lock whose holder is preempted.
   while (Atomics.exchange(words, word, contended) !== free) Atomics.wait(words, word, contended);
 }
 

@@ -216,6 +216,7 @@ export class Deliveries {
     const { sessions } = this.#parts;
     const position = batch.positionOf(client);
     if (position < 0) return;
+    // Rare: replies are void after a change of primary.
     if (batch.verdict === Verdict.void) this.#cutOff(sessions.at(position));
     const known = sessions.at(position) ?? sessions.departures.at(position);
     const isAsked = batch.unaskedFor < 0;
@@ -300,8 +301,10 @@ export class Deliveries {
       return services.node.tell(this.#news);
     }
     const session = sessions.at(connection);
+    // Rare: a blocked client has to send its command again.
     if (kind === ReplyKind.call) return session === undefined ? undefined : attempt(session, () => keyWaits.onCall(session));
     if (session !== undefined) {
+      // Rare: a blocked client is served by a write that cannot be saved or committed.
       if (verdict !== Verdict.leaves && length > 0) this.#cutOff(session);
       else attempt(session, () => session.replies.unblock(bytes, offset, length));
       agenda.touch(session);

@@ -179,6 +179,7 @@ export class Turn {
 
   #takeReplies(): void {
     this.#parts.deliveries.deliverAll();
+    // Rare: clients wait for room in a lane.
     if (this.#parts.waiting.for(Wait.room).size > 0) this.#goOnWithRoom();
   }
 
@@ -236,6 +237,7 @@ export class Turn {
     replies.isPaced = isBehind && replies.isSettled && input.length > 0 && takenBytes !== replies.stalledAtBytes && !session.listens;
     if (!replies.isPaced || this.#watched.has(session)) return;
     const { clock } = this.#parts.services.node;
+    // Rare: a pipeline waits until its client has read large replies.
     this.#watched.add(session);
     callAt(clock, clock.now() + stalledAfterMs, () => {
       this.#watched.delete(session);
@@ -253,6 +255,7 @@ export class Turn {
   #settle(session: Session): void {
     const { connection, replies } = session;
     if (session.ended && isWaitGivenUp(session)) return this.#leave(session);
+    // Rare: a client has left before its command blocks.
     if (session.wait.isAbandoned && this.#parts.keyWaits.isUnserved(session)) return this.#leave(session);
     if (session.failure !== undefined && replies.isSettled) this.#failProtocol(session, session.failure);
     if (session.ended && replies.isSettled && this.#dispatcher.mayExecute(session)) session.closing = true;

@@ -72,6 +72,7 @@ export class DirectExecution {
     const { enabled: isLogged } = this.#parts[0]!.effectWriters[shard.index]!;
     const writes = (flagsOf[request.id]! & CommandFlag.readonly) === 0;
     empty(command.awaited);
+    // Rare: a direct write finds the shard of its client's unsaved write locked.
     if (writes && !this.#lockFurther(unsaved)) return false;
     const loggedCount = this.#locked.length;
     if (!this.#takeOverAll()) return false;
@@ -151,6 +152,7 @@ export class DirectExecution {
     for (let i = 0; i < locked.length; i++) locks.unlock(locked[i]!);
     while (locked.length > 0) {
       const shard = locked.pop()!;
+      // Rare: a part is queued while a direct command holds its shard.
       if (sequence.first(shard) >= 0) this.#runner.tryRun(shard);
     }
   }

@@ -93,6 +93,7 @@ export class WaitOrder {
     for (let shard = 0; shard < shardCount; shard++) {
       if (shard === this.#parts.index || this.#keyspaces[shard]!.waits.spanningCount === 0 || isHeldBy(part, shard)) continue;
       const place = sequence.nextPlace(shard);
+      // Rare: two parts of one batch may serve the same blocked client.
       if (isCrossed && run === wholePart && place === part.place) return false;
       const order = comparePositions(place, isByRun ? sequence.nextRun(shard) : 0, part.place, isByRun ? part.i32[run + runWord.number]! : 0);
       if ((order || shard - this.#parts.index) < 0) return false;

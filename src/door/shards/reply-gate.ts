@@ -43,6 +43,7 @@ export class ReplyGate {
   letsLeave({ place, logged, isMarked, isLogged, hasMessages }: DirectCommand, shards: readonly number[]): boolean {
     const { sequence, rounds } = this.#control;
     if (isLogged && (isMarked || logged.length > 0 || place >= sequence.horizon(Horizon.saved))) return false;
+    // Rare: the messages of a direct command wait for half a batch.
     if (hasMessages && place >= sequence.horizon(Horizon.executed)) return false;
     return !rounds.isOn || (rounds.roundOfRead(shards, this.#clock) !== 0 && !rounds.isVoid(place));
   }
@@ -51,10 +52,12 @@ export class ReplyGate {
   ofBatch(batch: Batch, newsHorizon: number): Verdict {
     if (batch.awaitedNews > 0 || (batch.hasNews && batch.place >= newsHorizon)) return Verdict.later;
     const writes = (batch.traits & Trait.writes) !== 0;
+    // Rare: a door sees only some parts of a joint batch answered, with an AOF.
     if (batch.isJoint && writes && batch.unanswered > 0 && this.isLogging()) return Verdict.later;
     if (this.#arePartsKept(batch) && this.#isBeforeHorizon(batch.place)) return Verdict.leaves;
     if (this.#logControl!.error === 0) return Verdict.waits;
     if (!writes) return this.#logControl!.areFilesTrusted ? Verdict.waits : Verdict.leaves;
+    // Rare: replies depend on writes that the disk has refused.
     return batch.unanswered > 0 ? Verdict.later : Verdict.unsaved;
   }
 

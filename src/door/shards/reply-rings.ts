@@ -143,6 +143,7 @@ export class ReplyRings {
     const from = (index + replyWord.body) * 4;
     const lastBytes = i32[index + replyWord.payloadBytes]!;
     const pieces = this.#pieces[shard]!;
+    // Rare: a message comes in pieces.
     if (kind === ReplyKind.piece) return void pieces.push(u8.slice(from, from + lastBytes));
     const length = pieces.reduce((sum, piece) => sum + piece.length, lastBytes);
     const offset = this.#allocate(length);
