@@ -32,11 +32,16 @@ export class FileStore implements Store {
     const [folder] = range.prefix.split('/') as [string];
     return this.#attempt('list', () => (unlessMissing(() => readdirSync(join(this.#root, folder))) ?? [])
       .map((file) => `${folder}/${file}`).filter((name) => isInRange(name, range)).toSorted()
-      .flatMap((name) => unlessMissing(() => ({ name, bytes: statSync(join(this.#root, name)).size })) ?? []));
+      .flatMap((name) => unlessMissing(() => this.#entry(name)) ?? []));
   }
 
   async remove(name: string): Promise<void> {
     this.#attempt('delete in', () => rmSync(join(this.#root, name), { force: true }));
+  }
+
+  #entry(name: string): Entry {
+    const { size, mtimeMs } = statSync(join(this.#root, name));
+    return { name, bytes: size, storedAtMs: mtimeMs };
   }
 
   #attempt<T>(what: string, action: () => T): T {

@@ -7,16 +7,19 @@
  *
  * Within a term the stream has no holes, so one that is found is a missing object.
  */
+import { wasAliveAt } from './heartbeat.ts';
 import {
-  parseSegment, type Segment, type SegmentHeader, segmentsFrom, type Slots, type Snapshot, type SnapshotHeader, type TermHeader, termOfObject, timeText,
+  type Heartbeat, parseSegment, type Segment, type SegmentHeader, segmentsFrom, type Slots, type Snapshot, type SnapshotHeader, type TermHeader,
+  termOfObject, timeText,
 } from './objects.ts';
-import { ArchiveError } from './store.ts';
+import { ArchiveError, type Entry, missingObject } from './store.ts';
 import type { Vault } from './vault.ts';
 
 export interface Term extends TermHeader {
   /** `LINE-TERM`. */
   readonly id: string;
   readonly snapshots: readonly Snapshot[];
+  readonly heartbeat?: (Heartbeat & Pick<Entry, 'storedAtMs'>) | undefined;
 }
 
 /** A state of the data that can be restored. */
@@ -40,13 +43,16 @@ export class Line {
   readonly terms: readonly Term[];
   /** The terms that have a moment which can be restored. */
   readonly grounded: readonly Term[];
+  /** The terms whose headers are lost. Those with a snapshot are among `terms` all the same. */
+  readonly lostIds: readonly string[];
   readonly #vault: Vault;
   readonly #byId: ReadonlyMap<string, Term>;
 
-  constructor(vault: Vault, name: string, terms: readonly Term[]) {
+  constructor(vault: Vault, name: string, terms: readonly Term[], lostIds: readonly string[] = []) {
     this.#vault = vault;
     this.name = name;
     this.terms = terms;
+    this.lostIds = lostIds;
     this.#byId = new Map(terms.map((term) => [term.id, term]));
     this.grounded = terms.filter((term) => term.snapshots.length > 0 || this.#inherited(term) !== undefined);
   }
@@ -87,16 +93,38 @@ export class Line {
     return term === undefined ? undefined : await this.endOf(term, known);
   }
 
+  /** Resolves as `tip` does, but rejects if the line is known to have had more. */
+  async wholeTip(): Promise<Point | undefined> {
+    if (this.grounded.length === 0) await this.expectNothingLost();
+    return (await this.find(Infinity))?.point;
+  }
+
   async endOf(term: Term, known?: Point): Promise<Point> {
     const start = known?.term.id === term.id ? { ...known, term } : this.startOf(term, Infinity);
     return pointOf(start, (await this.#segments(term, start.offset)).findLast(({ atMs }) => atMs > 0));
   }
 
+  /** Returns the last term with which the time was set back past a moment, so that the line may have that twice. */
+  resetAround(atMs: number): Term | undefined {
+    return this.grounded.findLast((term) => this.sinceMsOf(term) <= atMs && atMs <= (term.setBackFromMs ?? -1));
+  }
+
+  /** Returns the term in or behind which a moment lies; undefined if it is before the first. */
+  termAt(atMs: number): Term | undefined {
+    const begun = this.grounded.filter((term) => this.sinceMsOf(term) <= atMs);
+    const last = begun.at(-1);
+    const reset = this.resetAround(atMs);
+    if (reset === undefined) return last;
+    // The times from before the clock was set back count only where nobody has uploaded under the same ones since.
+    const alive = begun.findLast((term) => wasAliveAt(term, atMs));
+    return alive === undefined || alive.id >= reset.id ? last : begun.findLast(({ id }) => id < reset.id);
+  }
+
   /** Resolves with the state at a moment; undefined if that is before the first. */
-  async find(atMs: number): Promise<Found | undefined> {
-    const term = this.grounded.findLast((each) => this.sinceMsOf(each) <= atMs);
+  async find(atMs: number, term = this.termAt(atMs)): Promise<Found | undefined> {
     if (term === undefined) return undefined;
     const next = this.grounded[this.grounded.indexOf(term) + 1];
+    this.#expectTerms(term.id, next?.id);
     const start = this.startOf(term, atMs);
     const segments = await this.#segments(term, start.offset);
     const point = pointOf(start, segments.findLast((segment) => segment.atMs > 0 && segment.atMs <= atMs));
@@ -106,15 +134,23 @@ export class Line {
     covering(term, segments, point.offset, reach);
     if (later !== undefined) {
       const mark = (await this.#vault.get<SegmentHeader>(later.name)).header.marks.findLast((each) => each.atMs <= atMs);
-      return { point: pointOf(point, mark && { name: later.name, to: mark.offset, atMs: mark.atMs }) };
+      const marked = pointOf(point, mark && { name: later.name, to: mark.offset, atMs: mark.atMs });
+      return { point: marked, gapUntilMs: this.#misdatedUntilMs(marked, atMs, later.atMs) };
     }
-    if (next === undefined) await this.expectNothingLost();
-    const isKnown = next === undefined || atMs <= point.atMs || this.isSeamless(term, next) || term.snapshots.some((snapshot) => snapshot.atMs > atMs);
-    return { point, gapUntilMs: isKnown ? undefined : this.sinceMsOf(next) };
+    const { offset: uploadedTo = 0, wholeToMs = 0 } = term.heartbeat ?? {};
+    if (next === undefined) {
+      if (atMs > point.atMs) covering(term, segments, point.offset, uploadedTo);
+      await this.expectNothingLost();
+      return { point };
+    }
+    const isKnown = atMs <= point.atMs || this.isSeamless(term, next) || term.snapshots.some((snapshot) => snapshot.atMs > atMs)
+      || (atMs <= wholeToMs && point.offset >= uploadedTo);
+    return { point, gapUntilMs: this.#misdatedUntilMs(point, atMs, next.startMs) ?? (isKnown ? undefined : this.sinceMsOf(next)) };
   }
 
   /** Throws if a later term is missing, or one behind the last grounded one had a snapshot or a base. */
   async expectNothingLost(): Promise<void> {
+    this.#expectTerms(this.grounded.at(-1)?.id ?? '');
     const later = await this.#vault.list({ prefix: `changes/${this.name}-`, after: `changes/${this.terms.at(-1)?.id ?? this.name}.` });
     const [id] = later.flatMap(({ name }) => termOfObject(name) ?? []);
     // A term that has just begun is there.
@@ -144,6 +180,19 @@ export class Line {
       }
     }
     return steps;
+  }
+
+  /** Throws if a term in this range is lost, since it may have gone on from anywhere in the one before it. */
+  #expectTerms(afterId: string, toId = '~'): void {
+    const lost = this.lostIds.find((id) => id > afterId && id <= toId);
+    if (lost !== undefined) throw missingObject(`terms/${lost}`);
+  }
+
+  /** If what comes behind a point was dated `nextMs` by a clock that was ahead, it may be from before `atMs`. Returns when times are right again. */
+  #misdatedUntilMs(point: Point, atMs: number, nextMs: number): number | undefined {
+    const reset = this.grounded.find(({ id, setBackFromMs }) => id > point.term.id && setBackFromMs !== undefined);
+    const isDoubtful = reset !== undefined && atMs > point.atMs && atMs < this.sinceMsOf(reset) && nextMs >= reset.startMs;
+    return isDoubtful ? this.sinceMsOf(reset) : undefined;
   }
 
   /** Returns the snapshot in an earlier term from which this one's base is restored. */

@@ -2,6 +2,7 @@
  * The names and headers of an archive's objects. Numbers in names have a fixed width, so that names sort as they do.
  *
  *   terms/LINE-TERM                        one server uploads from here on
+ *   terms/LINE-TERM.alive                  its heartbeat, which is written again and again
  *   terms/LINE-COUNT-00000000.claim        which term has a count, where the store can refuse a second object of a name
  *   changes/LINE-TERM-TO-TIME-FROM         the replication stream between two offsets
  *   parts/LINE-TERM-OFFSET-TIME-NUMBER     a part of an RDB file
@@ -52,10 +53,34 @@ export interface TermHeader {
   readonly databases: number;
   readonly intervalMs: number;
   readonly base?: Base | undefined;
+  /** Absent in the terms of releases that wrote none. */
+  readonly hasHeartbeats?: boolean;
+  /** Set if the line had times up to this one, which by the bucket's clock had not come yet. */
+  readonly setBackFromMs?: number | undefined;
   /** Set by `tessera archive release`: nobody uploads, and any server may begin the next term. */
   readonly isRelease?: boolean;
   /** Set by retention: the line is being deleted, and counts no more. */
   readonly isRemoval?: boolean;
+}
+
+/** Says that a term's process is alive, and how far the term is whole. */
+export interface Heartbeat {
+  readonly atMs: number;
+  /** All writes up to this time are uploaded, and so is the stream up to this offset. The time is 0 before the term has a moment. */
+  readonly wholeToMs: number;
+  readonly offset: number;
+  /** The present archive-interval, which tells when the next one is due. */
+  readonly intervalMs: number;
+  /** Whether the server has stopped or become a replica. */
+  readonly isEnded: boolean;
+  /** A copy, which is never as old as the term's own object may become. */
+  readonly term: TermHeader;
+}
+
+/** How much a server had appended to its AOF (persistence/log-lengths.ts). */
+export interface LogSize {
+  readonly generation: number;
+  readonly bytes: number;
 }
 
 export interface SegmentHeader {
@@ -63,6 +88,8 @@ export interface SegmentHeader {
   readonly marks: readonly Mark[];
   /** Whether the term had a snapshot or a base by then. */
   readonly isGrounded: boolean;
+  /** The server's AOF at the segment's end, if that is known. */
+  readonly log?: LogSize | undefined;
 }
 
 export interface SnapshotHeader {
@@ -70,6 +97,7 @@ export interface SnapshotHeader {
   /** The length of the RDB file. */
   readonly bytes: number;
   readonly slots?: Slots | undefined;
+  readonly log?: LogSize | undefined;
 }
 
 export interface Snapshot {
@@ -91,7 +119,7 @@ const patterns = {
   terms: new RegExp(`^terms/${termPattern}$`),
   snapshots: new RegExp(String.raw`^snapshots/${termPattern}-(\d{16})-(\d{14})$`),
   changes: new RegExp(String.raw`^changes/${termPattern}-(\d{16})-(\d{14})-(\d{16})$`),
-  own: new RegExp(String.raw`^\w+/${termPattern}(-\d+)*(\.\d+\.part|\.claim)?$`),
+  own: new RegExp(String.raw`^\w+/${termPattern}(-\d+)*(\.alive)?(\.\d+\.part|\.claim)?$`),
 };
 
 /** Returns the id of the term behind `last`, as `LINE-TERM`. */
@@ -104,12 +132,21 @@ export function claimName(term: string): string {
   return `terms/${term.slice(0, -8)}00000000.claim`;
 }
 
+export function heartbeatName(term: string): string {
+  return `terms/${term}.alive`;
+}
+
 export function snapshotName(term: string, offset: number, atMs: number): string {
   return `snapshots/${term}-${digits(offset, 16)}-${digits(atMs, 14)}`;
 }
 
 export function partName(snapshot: string, index: number): string {
-  return `${snapshot.replace('snapshots/', 'parts/')}-${digits(index, 6)}`;
+  return `${partsOf(snapshot)}-${digits(index, 6)}`;
+}
+
+/** Returns what the names of a snapshot's parts begin with. */
+export function partsOf(snapshot: string): string {
+  return snapshot.replace('snapshots/', 'parts/');
 }
 
 export function segmentName(term: string, { from, to, atMs }: Omit<Segment, 'name'>): string {

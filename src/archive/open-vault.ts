@@ -4,7 +4,7 @@ import type { Environment } from './credentials.ts';
 import { FileStore } from './file-store.ts';
 import { S3Store } from './s3-store.ts';
 import { seal, unseal } from './seal.ts';
-import { ArchiveError, type Store } from './store.ts';
+import { missingObject, type Store } from './store.ts';
 import type { ArchiveAccess, Vault } from './vault.ts';
 
 export function openVault({ url, secret, ...way }: ArchiveAccess, environment: Environment): Vault {
@@ -22,7 +22,7 @@ export function vaultOn(store: Store, secret: Uint8Array | undefined): Vault {
     putIfNew: async (name, header) => await store.putIfNew?.(name, seal(name, { header, body: new Uint8Array() }, secret)) ?? true,
     async get<Header>(name: string) {
       const bytes = await store.get(name);
-      if (bytes === undefined) throw new ArchiveError(`the object ${name} is missing`);
+      if (bytes === undefined) throw missingObject(name);
       return unseal<Header>(name, bytes, secret);
     },
     list: (range) => store.list(range),

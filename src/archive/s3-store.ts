@@ -67,7 +67,10 @@ export class S3Store implements Store {
     for (;;) {
       const xml = String(await this.#request('GET', `?list-type=2&max-keys=1000&prefix=${encodeURIComponent(prefix + range.prefix)}${from}`));
       if (!/<ListBucketResult[^]*<\/ListBucketResult>/.test(xml)) throw new ArchiveError(`what answers at ${this.#root} is no server of S3`);
-      const page = elementsOf(xml, 'Contents').map((item) => ({ name: textOf(item, 'Key').slice(prefix.length), bytes: Number(textOf(item, 'Size')) }));
+      const page = elementsOf(xml, 'Contents').map((item) => ({
+        name: textOf(item, 'Key').slice(prefix.length), bytes: Number(textOf(item, 'Size')),
+        storedAtMs: Date.parse(textOf(item, 'LastModified')) || undefined,
+      }));
       entries.push(...page.filter(({ name }) => isInRange(name, range)));
       const isBeyond = range.before !== undefined && page.some(({ name }) => name >= range.before!);
       if (isBeyond || textOf(xml, 'IsTruncated') !== 'true') return entries.toSorted((a, b) => (a.name < b.name ? -1 : 1));

@@ -1,13 +1,29 @@
-/** What an archive needs of a bucket or a directory. Names are `folder/file`, and no name is ever given two contents that matter. */
+/** What an archive needs of a bucket or a directory. Names are `folder/file`, and only a heartbeat's is given two contents that matter. */
 
 /** Tells what is wrong with an archive or the way to it, in one sentence without a capital or a full stop. */
 export class ArchiveError extends Error {
   override readonly name = 'ArchiveError';
 }
 
+export function missingObject(name: string): ArchiveError {
+  return new ArchiveError(`the object ${name} is missing`);
+}
+
+/** Whether an object is missing or cannot be read, while the store itself works. Only the message of an error passes between threads. */
+export function isObjectError(error: unknown): error is Error {
+  return /^the (object|snapshot) /.test((error as Error).message);
+}
+
+/** For `catch`: throws all errors but that of a missing object. */
+export function ignoreMissing(error: unknown): undefined {
+  if (!isObjectError(error) || !error.message.endsWith(' is missing')) throw error;
+}
+
 export interface Entry {
   readonly name: string;
   readonly bytes: number;
+  /** When it was last written, by the store's clock; undefined if the store does not tell. */
+  readonly storedAtMs?: number | undefined;
 }
 
 /** The names that begin with `prefix`, and lie between `after` and `before`. */

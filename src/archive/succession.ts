@@ -16,6 +16,8 @@ export interface Candidate {
   readonly origin: 'blank' | 'files' | 'archive' | 'primary' | 'standby' | 'term';
   /** Whether its data has come from the state at the line's newest point. */
   readonly hasTip: boolean;
+  /** Whether it has served clients while the archive had writes that it lacks, or while another process was the owner. */
+  readonly isForked?: boolean;
 }
 
 export type Decision =
@@ -25,6 +27,7 @@ export type Decision =
 
 export function decideSuccession(me: Candidate, last: Term | undefined, tip: Point | undefined): Decision {
   if (last === undefined || last.isRelease === true) return { is: 'successor' };
+  if (me.isForked === true) return refuse(forkedReason(last));
   const isOwn = me.ownTerms.includes(last.id);
   if (tip === undefined && (isOwn || me.origin !== 'term')) return { is: 'successor' };
   const other = `${last.server}, since ${timeText(last.startMs)}`;
@@ -39,6 +42,15 @@ export function decideSuccession(me: Candidate, last: Term | undefined, tip: Poi
   if (me.origin !== 'files' || me.ownTerms.length === 0) return refuse(`it has the history of another server (${other})`);
   const remedy = 'archive-restore-if-empty loads it into an empty directory';
   return refuse(`the files here are older than the archive, which has gone on without them and has data up to ${timeText(tip!.atMs)} (${remedy})`);
+}
+
+/** Whether a successor has been promoted in the place of the term's server, and so takes over though that may be alive. */
+export function isPromotedOver({ origin, historyIds }: Candidate, last: Term): boolean {
+  return origin === 'standby' || (origin === 'primary' && historyIds.includes(last.historyIds[0]!));
+}
+
+export function forkedReason({ server, startMs }: Term): string {
+  return `the data here is a copy or an older state of another server's, which has gone on without it (${server}, since ${timeText(startMs)})`;
 }
 
 function refuse(reason: string): Decision {

@@ -9,6 +9,7 @@ export interface ArchiveState {
   /** Null before the first upload. */
   readonly uploadAgeSeconds: number | null;
   readonly lagSeconds: number;
+  readonly clockSkewSeconds: number;
 }
 
 /** The archive is late once it lags by this much more than two intervals. */
@@ -20,11 +21,21 @@ export function archiveStateOf(info: Fields): ArchiveState | undefined {
   const age = Number(info.get('archive_last_upload_age_seconds'));
   return state === undefined ? undefined : {
     state, error: info.get('archive_error') ?? '', intervalSeconds: Number(info.get('archive_interval_seconds')), uploadAgeSeconds: age >= 0 ? age : null,
-    lagSeconds: Number(info.get('archive_lag_seconds')),
+    lagSeconds: Number(info.get('archive_lag_seconds')), clockSkewSeconds: Number(info.get('archive_clock_skew_seconds') ?? 0),
   };
 }
 
-export function archiveProblems({ state, error, intervalSeconds, uploadAgeSeconds, lagSeconds }: ArchiveState): Problem[] {
+export function archiveProblems(archive: ArchiveState): Problem[] {
+  return [...uploadProblems(archive), ...clockProblems(archive)];
+}
+
+function clockProblems({ clockSkewSeconds: seconds }: ArchiveState): Problem[] {
+  const summary = `the clock of this host is ${Math.abs(seconds)} seconds ${seconds > 0 ? 'ahead of' : 'behind'} the bucket's`;
+  const detail = "The archive dates writes by the bucket's clock.";
+  return seconds === 0 ? [] : [{ code: 'archive-clock', level: 'warning', scope: 'node', summary, detail }];
+}
+
+function uploadProblems({ state, error, intervalSeconds, uploadAgeSeconds, lagSeconds }: ArchiveState): Problem[] {
   const detail = uploadAgeSeconds === null ? '' : `The last upload was ${uploadAgeSeconds} seconds ago.`;
   if (error !== '') return [{ code: 'archive-failing', level: 'warning', scope: 'node', summary: `the archive cannot be used: ${error}`, detail }];
   if (state === 'restoring' || lagSeconds <= 2 * intervalSeconds + spareSeconds) return [];

@@ -3,13 +3,13 @@ import { readdirSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, expect, test } from 'vitest';
 import { slotOfKey } from '../../src/base/slot-of-key.ts';
-import { ask, killMembers, nameOf, refusalOf, settled, startMembers } from '../group/members.ts';
+import { ask, killMembers, nameOf, refusalOf, restart, settled, startMembers } from '../group/members.ts';
 import { isLong } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
 import { makeBucket, makeDirectoryBucket } from './buckets.ts';
-import { digestOf, infoOf, inState, momentNow, restoreTo, tessera, uploaded } from './support.ts';
+import { digestOf, infoOf, inState, momentNow, restoreTo, startCluster, tessera, uploaded, write } from './support.ts';
 
 afterEach(killMembers);
 
@@ -30,6 +30,19 @@ test.runIf(isLong)('a group goes on after a failover without a gap or a snapshot
   expect(await ask(healed, 'MGET', 'early', 'n')).toEqual(['1', '11']);
   expect(await digestOf(replica)).toBe(await digestOf(healed));
   await inState(healed, 'uploading');
+});
+
+test.runIf(isLong)('a group whose members all crash rolls their older dumps forward', async () => {
+  const config = { ...makeDirectoryBucket().config, 'archive-restore-if-empty': 'yes', appendonly: 'no' };
+  const members = await startMembers(config);
+  await write(members[0], 'INCR', 'n');
+  for (const member of members) await ask(member, 'SAVE');
+  await write(members[0], 'INCR', 'n');
+  await Promise.all(members.map((member) => member.kill()));
+  const [primary, replica] = await settled(await Promise.all(members.map((member) => restart(member)))) as [Server, Server];
+  expect(await ask(primary, 'INCR', 'n')).toBe(3);
+  await uploaded(primary);
+  expect(await digestOf(replica)).toBe(await digestOf(primary));
 });
 
 test.runIf(isLong)('a write that is not committed is not uploaded', async () => {
@@ -132,14 +145,3 @@ test.runIf(isLong)('retention deletes the objects of a shard that has been remov
 test.each(['archive-standby', 'archive-restore-if-empty'])('a node of a cluster does not start with %s', async (name) => {
   expect(await refusalOf({ config: { ...makeDirectoryBucket().config, 'cluster-enabled': 'yes', [name]: 'yes' } })).toContain(`${name} and cluster-enabled exclude each other`);
 });
-
-async function startCluster(count: number, config: Readonly<Record<string, string>>): Promise<Server[]> {
-  const nodes = await Promise.all(Array.from({ length: count }, () => startTessera({ shards: 1, config: { ...config, 'cluster-enabled': 'yes' } })));
-  const [, busPort] = await ask(nodes[0]!, 'CONFIG', 'GET', 'cluster-port') as string[];
-  for (const [i, node] of nodes.entries()) {
-    await ask(node, 'CLUSTER', 'ADDSLOTSRANGE', Math.round((i * 16384) / count), Math.round(((i + 1) * 16384) / count) - 1);
-    if (i > 0) await ask(node, 'CLUSTER', 'MEET', '127.0.0.1', nodes[0]!.address.port, busPort!);
-  }
-  for (const node of nodes) await until('the cluster is up', async () => String(await ask(node, 'CLUSTER', 'INFO')).includes('cluster_state:ok'));
-  return nodes;
-}

@@ -103,7 +103,7 @@ test.runIf(isLong)('--dry-run changes nothing, --replace overwrites, and a value
   await server.kill();
 });
 
-test.runIf(isLong)('a restart in order goes on without a snapshot, one after a crash with a gap, and a copy of the directory is noticed', async () => {
+test.runIf(isLong)('a restart in order goes on without a snapshot, and one after a crash with a gap', async () => {
   const bucket = await makeBucket();
   const config = { appendonly: 'yes' };
   let server = await start(bucket, config);
@@ -120,17 +120,9 @@ test.runIf(isLong)('a restart in order goes on without a snapshot, one after a c
   server = await start(bucket, config, server.dir);
   await uploaded(server);
   await expect(restoreTo(reader, bucket, '--at', inGap)).rejects.toThrow('is in a gap');
-
-  const dir = makeTempDir('copy');
-  await ask(server, 'SAVE');
-  for (const name of ['dump.rdb', 'tessera.archive']) writeFileSync(join(dir, name), readFileSync(join(server.dir, name)));
-  const copy = await start(bucket, {}, dir);
-  await uploaded(copy);
-  await until('the first has noticed', async () => await ask(server, 'INCR', 'n') && (await infoOf(server)).get('archive_state') === 'refused');
-  await expect.poll(() => server.log).toContain('another server has taken it over');
   await restoreTo(reader, bucket);
   expect(await ask(reader, 'GET', 'n')).toBe('3');
-  await Promise.all([server.kill(), copy.kill()]);
+  await server.kill();
 });
 
 test.runIf(isLong)('a short outage leaves no gap, a long one bounded memory and a gap, and nothing is uploaded while idle', async () => {
@@ -212,7 +204,8 @@ test.runIf(isLong)('each damaged, cut or missing object is named, and so is a wr
     const name = `${folder}/${readdirSync(join(bucket.directory, folder)).toSorted()[0]}`;
     const path = join(bucket.directory, name);
     const whole = readFileSync(path);
-    for (const harmed of [whole.with(100, whole[100]! ^ 1), whole.subarray(0, -1), undefined]) {
+    // A heartbeat stands in for a term that is missing.
+    for (const harmed of [whole.with(100, whole[100]! ^ 1), whole.subarray(0, -1), ...(folder === 'terms' ? [] : [undefined])]) {
       if (harmed === undefined) rmSync(path);
       else writeFileSync(path, harmed);
       const named = new RegExp(`${name.slice(0, folder.length + 23)}.* is ${harmed === undefined ? 'missing' : 'damaged or cut'}`);

@@ -5,6 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { parseInfo } from '../../src/cli/replies.ts';
 import { ask } from '../group/members.ts';
 import type { Server } from '../support/server.ts';
+import { startTessera } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
 import type { Bucket } from './buckets.ts';
 
@@ -20,6 +21,21 @@ export function tessera(...words: readonly string[]): Promise<Outcome> {
   return new Promise((resolve) => {
     execFile('sh', [launcher, ...words], (error, stdout, stderr) => resolve({ code: Number(error?.code ?? 0), text: stdout + stderr }));
   });
+}
+
+export function startWith(bucket: Bucket, config: Readonly<Record<string, string>> = {}, dir?: string): Promise<Server> {
+  return startTessera({ shards: 1, config: { ...bucket.config, ...config }, ...(dir === undefined ? {} : { dir }) });
+}
+
+export async function startCluster(count: number, config: Readonly<Record<string, string>>): Promise<Server[]> {
+  const nodes = await Promise.all(Array.from({ length: count }, () => startTessera({ shards: 1, config: { ...config, 'cluster-enabled': 'yes' } })));
+  const [, busPort] = await ask(nodes[0]!, 'CONFIG', 'GET', 'cluster-port') as string[];
+  for (const [i, node] of nodes.entries()) {
+    await ask(node, 'CLUSTER', 'ADDSLOTSRANGE', Math.round((i * 16384) / count), Math.round(((i + 1) * 16384) / count) - 1);
+    if (i > 0) await ask(node, 'CLUSTER', 'MEET', '127.0.0.1', nodes[0]!.address.port, busPort!);
+  }
+  for (const node of nodes) await until('the cluster is up', async () => String(await ask(node, 'CLUSTER', 'INFO')).includes('cluster_state:ok'));
+  return nodes;
 }
 
 export async function infoOf(server: Server): Promise<ReadonlyMap<string, string>> {
@@ -40,6 +56,13 @@ export async function uploaded(server: Server): Promise<void> {
     const waitingBytes = Number((await inState(server, 'uploading')).get('archive_waiting_bytes'));
     return waitingBytes === 0 || waitingBytes === pingBytes;
   });
+}
+
+/** Sends a write once the server uploads, and waits until the archive has it. */
+export async function write(server: Server, ...words: readonly (string | number)[]): Promise<void> {
+  await uploaded(server);
+  await ask(server, ...words);
+  await uploaded(server);
 }
 
 /** Resolves with a moment that lies behind all writes so far, and before all that come. Marks are a tenth of a second apart. */

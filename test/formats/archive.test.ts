@@ -6,19 +6,26 @@ import { Catalog } from '../../src/archive/catalog.ts';
 import { FileStore } from '../../src/archive/file-store.ts';
 import { vaultOn } from '../../src/archive/open-vault.ts';
 import { deleteEndedLines } from '../../src/archive/retention.ts';
+import { readOwnership } from '../../src/server/archive/owner-file.ts';
+import { uploaded } from '../archive/support.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { describeData } from './describe-data.ts';
 
 const samples = readdirSync(import.meta.dirname).filter((name) => /^archive-\d+$/.test(name));
 
-test.each(samples.flatMap((sample) => [[sample, 'plain'], [sample, 'encrypted']]))('%s is restored: %s', async (sample, kind) => {
+test.each(samples.flatMap((sample) => [[sample, 'plain'], [sample, 'encrypted']]))('%s is restored and goes on: %s', async (sample, kind) => {
   const [folder, copy] = [join(import.meta.dirname, sample), makeTempDir('archive')];
   cpSync(join(folder, kind), copy, { recursive: true });
   const config = { 'archive-url': `file://${copy}`, 'archive-key-file': kind === 'plain' ? '' : join(folder, 'key'), 'archive-restore-if-empty': 'yes' };
   const server = await startTessera({ shards: 1, config });
   expect(await describeData(await connect(server))).toBe(readFileSync(join(folder, `${kind}.txt`), 'utf8'));
+  await uploaded(server);
   await server.kill();
+});
+
+test.each([['plain', []], ['flags', ['new-aof', 'promoted', 'forked']]])('what a directory remembers of its archive is read: %s', (kind, flags) => {
+  expect(readOwnership(join(import.meta.dirname, 'archive-owners', kind))).toEqual({ data: 'whole', terms: ['main-00000002-19fae89b'], flags });
 });
 
 function openLeftovers(): Catalog {

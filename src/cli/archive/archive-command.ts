@@ -1,10 +1,8 @@
 /** `tessera archive …` and `tessera restore …`, which work on an archive without the server that wrote it. Exit codes: 0 done, 1 failed, 2 wrong arguments. */
 import { Catalog } from '../../archive/catalog.ts';
 import { readKeyFile } from '../../archive/key-file.ts';
-import type { Line } from '../../archive/line.ts';
 import { nextTerm, type TermHeader } from '../../archive/objects.ts';
 import { openVault } from '../../archive/open-vault.ts';
-import type { Vault } from '../../archive/vault.ts';
 import { randomHexId } from '../../base/random-hex.ts';
 import { interruptible, interruption } from '../interrupt.ts';
 import { reasonOf } from '../reason.ts';
@@ -31,32 +29,30 @@ export async function runArchiveCommand([name, ...argv]: readonly string[]): Pro
 
 async function runRestore(argv: readonly string[], say: Say, complain: Say): Promise<void> {
   const request = parseRestoreArguments(argv, process.env, Date.now());
-  const { lines } = await open(request.place);
+  const catalog = await open(request.place);
   const consequence = 'path' in request.to ? `${request.to.path} is as it was` : 'the keys sent so far stay';
   const tell = 'path' in request.to && isStandardOutput(request.to.path) ? complain : say;
-  await interruptible((signal) => restore(request, lines, signal, tell), interruption(consequence));
+  await interruptible((signal) => restore(request, catalog, signal, tell), interruption(consequence));
 }
 
 async function runAction(argv: readonly string[], say: Say): Promise<void> {
   const { action, place, asJson } = parseArchiveArguments(argv);
-  const { vault, lines } = await open(place);
+  const catalog = await open(place);
   if (action === 'list') {
-    const listing = await listArchive(vault, lines);
+    const listing = await listArchive(catalog);
     say(asJson ? JSON.stringify(listing, undefined, 2) : listingLines(place.url, listing).join('\n'));
     if (listing.lines.some(({ problems }) => problems.length > 0)) process.exitCode = 1;
   } else if (action === 'verify') {
-    say((await interruptible((signal) => verifyArchive(place, vault, lines, signal), interruption('not all is checked'))).join('\n'));
+    say((await interruptible((signal) => verifyArchive(place, catalog, signal), interruption('not all is checked'))).join('\n'));
   } else {
     const header: TermHeader = { startMs: Date.now(), server: '', owner: '', epoch: 0, historyIds: [], databases: 0, intervalMs: 0, isRelease: true };
-    for (const { name, terms } of lines) await vault.put(`terms/${nextTerm(name, terms.at(-1)?.id, randomHexId())}`, header);
+    for (const { name, terms } of await catalog.lines()) await catalog.vault.put(`terms/${nextTerm(name, terms.at(-1)?.id, randomHexId())}`, header);
     say(`${place.url} is released: the next server that tries goes on with its own data. Earlier moments stay for archive-retention.`);
   }
 }
 
-async function open({ keyFile, ...place }: Place): Promise<{ readonly vault: Vault; readonly lines: readonly Line[] }> {
+async function open({ keyFile, ...place }: Place): Promise<Catalog> {
   const catalog = new Catalog(openVault({ ...place, secret: readKeyFile(keyFile) }, process.env));
-  const lines: Line[] = [];
-  for (const name of await catalog.lineNames()) lines.push(await catalog.line(name));
-  if (lines.length === 0) throw new CommandError(`there is no archive at ${place.url}`);
-  return { vault: catalog.vault, lines };
+  if ((await catalog.lineNames()).length === 0) throw new CommandError(`there is no archive at ${place.url}`);
+  return catalog;
 }

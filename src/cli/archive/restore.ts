@@ -1,27 +1,26 @@
 /** `tessera restore`: the data of one moment of an archive, into a file or a running server. */
 import { createReadStream } from 'node:fs';
-import type { Line } from '../../archive/line.ts';
-import { chooseMoment, type Moment } from '../../archive/moment.ts';
+import type { Catalog } from '../../archive/catalog.ts';
+import type { Moment } from '../../archive/moment.ts';
 import { timeText } from '../../archive/objects.ts';
 import { formatAmount, plural } from '../amounts.ts';
 import { type RestoreCounts, Restorer } from '../move/restorer.ts';
-import { rangesOf, rangesText } from '../slot-ranges.ts';
 import { isStandardOutput, temporaryPath, writeOutput } from '../standard-streams.ts';
 import { CommandError } from '../usage.ts';
 import type { RestoreRequest } from './archive-arguments.ts';
 import { FileSink } from './file-sink.ts';
 import { type Counts, readMoment, type Sink } from './read-moment.ts';
+import { settleMoment } from './settle-moment.ts';
 
 export const nowhere: Sink = { isSealed: false, define: () => undefined, add: () => undefined };
 
-export async function restore(request: RestoreRequest, lines: readonly Line[], signal: AbortSignal, say: (line: string) => void): Promise<void> {
+export async function restore(request: RestoreRequest, catalog: Catalog, signal: AbortSignal, say: (line: string) => void): Promise<void> {
   const { place, atMs, pattern, to, replaces, isDryRun } = request;
-  const moment = await chooseMoment(lines, atMs);
-  if (moment.missingSlots.length > 0) {
-    const lack = `at ${timeText(moment.atMs)} the archive has no data for the slots ${rangesText(rangesOf(moment.missingSlots))}`;
-    if (!request.allowsMissingSlots) throw new CommandError(`${lack}: choose another moment, or restore the rest with --partial`);
-    say(`WARNING: ${lack}.`);
+  const { moment, lacks, warnings } = await settleMoment(catalog, atMs, signal);
+  if (lacks.length > 0 && !request.allowsMissingSlots) {
+    throw new CommandError(`${lacks.join(', and ')}: choose another moment, or restore the rest with --partial`);
   }
+  for (const warning of [...lacks, ...warnings]) say(`WARNING: ${warning}.`);
   const read = async (sink: Sink): Promise<void> => say(contentsText(moment, await readMoment({ place, moment, pattern, sink, signal }), pattern));
   if ('address' in to) {
     const note = (text: string): void => say(`Note: ${text}`);

@@ -30,7 +30,7 @@ export async function withPoint<T>(place: Place, share: Share, signal: AbortSign
 }
 
 async function writePoint(place: Place, { line, point: { term, atMs } }: Share, directory: string, signal: AbortSignal): Promise<void> {
-  const moment = `${line.name} ${Math.max(atMs, line.sinceMsOf(term))}`;
+  const moment = `${line.name} ${Math.max(atMs, line.sinceMsOf(term))} ${term.id}`;
   const socketPath = join(directory, 'socket');
   const directives = {
     'dir': directory, 'port': 0, 'unixsocket': socketPath, 'save': '', 'loglevel': 'warning', 'databases': term.databases, 'io-threads': 1,

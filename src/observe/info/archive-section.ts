@@ -9,6 +9,8 @@ export interface ArchiveFigures {
   readonly uploadAgeMs: number | undefined;
   /** The age of the oldest write that the archive lacks; on a standby, the time since it last had all that the archive had. */
   readonly lagMs: number;
+  /** How far the host's clock is ahead of the time that the archive uses. */
+  readonly clockSkewMs: number;
   readonly intervalMs: number;
   readonly waitingBytes: number;
   readonly uploadedBytes: number;
@@ -17,7 +19,8 @@ export interface ArchiveFigures {
   readonly following: { readonly momentMs: number; readonly errorCount: number } | undefined;
 }
 
-export function archiveFields({ url, state, error, uploadAgeMs, lagMs, intervalMs, waitingBytes, uploadedBytes, snapshotAtMs, following }: ArchiveFigures): readonly Field[] {
+export function archiveFields(figures: ArchiveFigures): readonly Field[] {
+  const { url, state, error, uploadAgeMs, lagMs, clockSkewMs, intervalMs, waitingBytes, uploadedBytes, snapshotAtMs, following } = figures;
   return [
     ['archive_url', url],
     ['archive_state', state],
@@ -28,6 +31,7 @@ export function archiveFields({ url, state, error, uploadAgeMs, lagMs, intervalM
     ['archive_waiting_bytes', waitingBytes],
     ['archive_uploaded_bytes', uploadedBytes],
     ['archive_last_snapshot_time', seconds(snapshotAtMs ?? 0)],
+    ['archive_clock_skew_seconds', Math.round(clockSkewMs / 1000)],
     ...(following === undefined ? [] : [['archive_standby_time', seconds(following.momentMs)], ['archive_standby_errors', following.errorCount]] as const),
   ];
 }

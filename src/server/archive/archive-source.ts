@@ -26,6 +26,8 @@ export class ArchiveSource implements PrimarySource {
   isOnlySource = false;
   /** The last point that has been sent, and the uptime at which the archive had no later one. */
   sent: { readonly point: Point; readonly lookedAtMs: number } | undefined;
+  /** Called before the node takes writes. */
+  onPromotion: () => void = () => undefined;
   readonly #host: SourceHost;
   readonly #catalog: Catalog;
   readonly #goal: Goal | undefined;
@@ -81,6 +83,7 @@ export class ArchiveSource implements PrimarySource {
     while (!isWhole() && this.failure === '' && clock.uptimeMs() - askedAtMs < catchUpMsMax) await delay(lookMs);
     if (this.isOnlySource && this.sent === undefined) throw new PromotionRefusal(standbyWithoutData(this.failure || 'it is still reading it'));
     Object.assign(values, { 'archive-standby': false });
+    this.onPromotion();
   }
 
   async #next(reached: Point | undefined): Promise<Goal> {
@@ -99,8 +102,7 @@ export class ArchiveSource implements PrimarySource {
 /** Resolves with the newest point of the archive of a server or a group; undefined if it has none. */
 export async function latestIn(catalog: Catalog, known?: Point): Promise<Goal | undefined> {
   const line = await catalog.line(mainLine);
-  if (known === undefined) await line.expectNothingLost();
-  const point = await line.tip(known);
+  const point = await (known === undefined ? line.wholeTip() : line.tip(known));
   if (point !== undefined) return { line, point };
   if ((await catalog.lineNames()).some((name) => name !== mainLine)) throw new ArchiveError('it is the archive of a cluster, which "tessera restore" restores');
   return undefined;

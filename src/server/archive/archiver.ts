@@ -6,7 +6,8 @@ import { resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Catalog } from '../../archive/catalog.ts';
 import { readKeyFile } from '../../archive/key-file.ts';
-import { parseTerm, timeText } from '../../archive/objects.ts';
+import { mainLine, timeText } from '../../archive/objects.ts';
+import type { Age } from '../../archive/older-files.ts';
 import { ArchiveError } from '../../archive/store.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import { systemReason } from '../../config/system-reason.ts';
@@ -14,9 +15,12 @@ import type { ShutdownStep } from '../../lifecycle/shutdown.ts';
 import { StartError } from '../../lifecycle/start-error.ts';
 import type { ArchiveFigures } from '../../observe/info/archive-section.ts';
 import type { Replication } from '../replication/replication.ts';
+import { saveAside } from '../replication/set-aside.ts';
 import type { ArchivePart } from '../replication/stream-source.ts';
 import type { Goal } from './archive-link.ts';
 import { ArchiveSource, latestIn } from './archive-source.ts';
+import { logSizeOf } from './file-facts.ts';
+import { probeRights, readBucketClock } from './probe.ts';
 import { followSlots } from './shard-slots.ts';
 import { Tape } from './tape.ts';
 import { type ClaimHost, Refusal, TermClaim } from './term-claim.ts';
@@ -29,9 +33,10 @@ type Surroundings = ClaimHost & UploaderHost;
 
 const lookMs = 100;
 const retryMs = 1000;
-const probeName = 'terms/probe.part';
-/** A stop waits this long for the last upload. */
-const flushMsMax = 10_000;
+/** A stop waits this long for the last upload, and before that for the heartbeat of a crashed process to time out. */
+const [flushMsMax, claimMsMax] = [10_000, 20_000];
+/** A start with files waits this long to compare them with the archive. */
+const compareMsMax = 10_000;
 
 /** Called when the data is loaded and replication has begun, before clients are served. Throws StartError. */
 export async function openArchiver(host: Surroundings, replication: Replication): Promise<Archiver> {
@@ -43,8 +48,8 @@ export async function openArchiver(host: Surroundings, replication: Replication)
 class Archiver implements ArchivePart {
   /** The first upload is for a primary that is about to hand its role over. The last comes when the stream has ended. */
   readonly stopSteps: Readonly<Record<'first' | 'last', readonly ShutdownStep[]>> = {
-    first: [{ name: 'upload to the archive', timeoutMs: 2 * flushMsMax, run: () => this.#flush() }],
-    last: [{ name: 'upload the last writes to the archive', timeoutMs: 2 * flushMsMax, run: () => this.#flush() }],
+    first: [{ name: 'upload to the archive', timeoutMs: claimMsMax + 2 * flushMsMax, run: () => this.#flush() }],
+    last: [{ name: 'upload the last writes to the archive', timeoutMs: 2 * flushMsMax, run: () => this.#close() }],
   };
   readonly #host: Surroundings;
   readonly #replication: Replication;
@@ -54,6 +59,13 @@ class Archiver implements ArchivePart {
   #keeper: TermKeeper | undefined;
   #source: ArchiveSource | undefined;
   #isProbed = false;
+  /** Whether the node was started as a standby, and has not led since. */
+  #awaitsPromotion = false;
+  /** Whether clients may have written since the start. */
+  #hasLed = false;
+  /** The last uptime at which the clocks needed no check. */
+  #clocksAgreedAtMs = 0;
+  #lastHeartbeat: Promise<void> | undefined;
   #isRestoring = false;
   #failure: Error | undefined;
   #loggedFailure = '';
@@ -76,7 +88,12 @@ class Archiver implements ArchivePart {
   }
 
   async open(): Promise<void> {
-    const { config: { values }, cluster } = this.#host;
+    const { config: { values }, cluster, logger } = this.#host;
+    if (this.#claim.isPromoted) {
+      logger.warning('This standby was promoted, so it starts as a primary. Remove archive-standby, or empty its directory to make it a standby');
+      Object.assign(values, { 'archive-standby': false });
+    }
+    this.#awaitsPromotion = values['archive-standby'];
     try {
       if (values['archive-standby']) await this.#follow(new ArchiveSource(this.#host, this.#catalog, await this.#pinnedGoal()));
       else if (values.group.length === 0 && values.replicaof === undefined && await this.#restore(true)) await this.#replication.lead();
@@ -102,20 +119,32 @@ class Archiver implements ArchivePart {
   }
 
   get wantsRestore(): boolean {
+    return this.#lacksData || (this.#claim.mayHaveOlderFiles && !this.#hasLed);
+  }
+
+  get #lacksData(): boolean {
     const claim = this.#claim;
-    return claim.isPartial || (this.#host.config.values['archive-restore-if-empty'] && claim.origin === 'blank' && !claim.hasKeys);
+    return claim.isPartial || (claim.heals && claim.origin === 'blank' && !claim.hasKeys);
+  }
+
+  async #close(): Promise<void> {
+    await this.#flush();
+    const last = this.#keeper?.heartbeats.end() ?? this.#lastHeartbeat;
+    if (this.#error === '') await Promise.race([last, delay(flushMsMax / 2, undefined, { ref: false })]);
   }
 
   /** Uploads what is committed, unless the archive fails. */
   async #flush(): Promise<void> {
     const { clock, logger } = this.#host;
-    const endMs = clock.uptimeMs() + flushMsMax;
+    const startMs = clock.uptimeMs();
     if (!this.#isLeading()) return;
     await this.#replication.settle();
     this.#flushTo = Math.min(this.#replication.history.offset, this.#commitOffset());
     const isDone = (): boolean => this.#keeper?.uploader.isGrounded === true && this.#keeper.uploader.offset >= this.#flushTo;
     const mayCome = (): boolean => this.#failure === undefined && this.#isLeading() && (!this.#isClosing || this.#keeper !== undefined);
-    while (!isDone() && mayCome() && clock.uptimeMs() < endMs) await delay(lookMs / 10);
+    for (let sinceMs = startMs; !isDone() && mayCome() && clock.uptimeMs() < sinceMs + flushMsMax; await delay(lookMs / 10)) {
+      if (this.#claim.isWaiting) sinceMs = Math.min(clock.uptimeMs(), startMs + claimMsMax);
+    }
     if (this.#isClosing && !isDone()) logger.warning('The last writes are not in the archive');
     this.#flushTo = 0;
   }
@@ -134,7 +163,8 @@ class Archiver implements ArchivePart {
     return {
       url: values['archive-url'], state: this.#state(), error, uploadedBytes: this.#uploadedBytes,
       uploadAgeMs: this.#uploadedAtMs === undefined ? undefined : clock.uptimeMs() - this.#uploadedAtMs,
-      lagMs: source !== undefined ? standbyLagMs : sinceMs === undefined ? 0 : clock.now() - sinceMs,
+      lagMs: source !== undefined ? standbyLagMs : sinceMs === undefined ? 0 : this.#tape.time.now() - sinceMs,
+      clockSkewMs: source === undefined ? this.#tape.time.skewMs : 0,
       intervalMs: values['archive-interval'] * 1000,
       waitingBytes: uploader === undefined ? 0 : this.#replication.history.offset - uploader.offset,
       snapshotAtMs: keeper?.snapshot?.atMs,
@@ -143,7 +173,7 @@ class Archiver implements ArchivePart {
   }
 
   get #error(): string {
-    return this.#source?.failure || this.#failure?.message || this.#keeper?.snapshotFailure || '';
+    return this.#source?.failure || this.#failure?.message || this.#keeper?.failure || '';
   }
 
   #state(): ArchiveFigures['state'] {
@@ -156,10 +186,10 @@ class Archiver implements ArchivePart {
 
   /** `tessera restore` has a server of its own load one moment of a line, which it names in this variable. */
   async #pinnedGoal(): Promise<Goal | undefined> {
-    const [name, atMs] = process.env['TESSERA_ARCHIVE_MOMENT']?.split(' ') ?? [];
+    const [name, atMs, term] = process.env['TESSERA_ARCHIVE_MOMENT']?.split(' ') ?? [];
     if (name === undefined) return undefined;
     const line = await this.#catalog.line(name);
-    const found = await line.find(Number(atMs));
+    const found = await line.find(Number(atMs), line.grounded.find(({ id }) => id === term));
     if (found === undefined || found.gapUntilMs !== undefined) throw new ArchiveError(`it does not have the moment ${timeText(Number(atMs))}`);
     return { line, point: found.point };
   }
@@ -167,18 +197,42 @@ class Archiver implements ArchivePart {
   async #follow(source: ArchiveSource): Promise<void> {
     this.#source = source;
     source.isOnlySource = !this.#claim.hasKeys;
+    source.onPromotion = () => this.#notePromotion(source.sent?.point.term.id);
     await this.#replication.standBy(source.primary);
+  }
+
+  #notePromotion(followed?: string): void {
+    if (this.#awaitsPromotion) this.#claim.notePromotion(followed);
+    this.#awaitsPromotion = false;
+  }
+
+  /** An archive that cannot be read does not keep a server with files from serving. The claim of its first term compares them then. */
+  async #compareFiles(): Promise<Age> {
+    const compared = this.#catalog.line(mainLine).then(async (line) => await this.#claim.ageOfFiles(line, await line.tip()));
+    const late = delay(compareMsMax, undefined, { ref: false }).then(() => { throw new ArchiveError('it does not answer'); });
+    try {
+      return await Promise.race([compared, late]);
+    } catch (error) {
+      this.#host.logger.warning(`Can't tell whether the archive has more than the files here, which are used as they are: ${systemReason(error)}`);
+      return 'current';
+    }
   }
 
   /** Resolves with whether the archive was loaded. The node is still its replica then. */
   async #restore(isAtStart: boolean, isWanted = (): boolean => true): Promise<boolean> {
     const { config: { values }, logger } = this.#host;
     if (!this.wantsRestore) return false;
+    const age = this.#lacksData ? undefined : await this.#compareFiles();
+    if (age === 'current') return false;
     const goal = await latestIn(this.#catalog);
     if (goal === undefined && this.#claim.isPartial) throw new ArchiveError('it has no data, and the files here are those of a restore that was interrupted');
     if (goal === undefined || !isWanted()) return false;
-    logger.notice(`This server has no data, and restores ${values['archive-url']} as of ${timeText(goal.point.atMs)}`);
-    this.#claim.noteRestoring();
+    const lack = age === undefined ? 'no data' : 'files that are older than its archive';
+    logger.notice(`This server has ${lack}, and restores ${values['archive-url']} as of ${timeText(goal.point.atMs)}`);
+    if (age === 'older' && this.#claim.hasKeys) await saveAside(this.#host, "The archive's data", this.#claim.keyCount, 'are older');
+    if (!isWanted()) return false;
+    // The dump of a server of its own stays as it is, so it still counts if the restore fails.
+    if (age === undefined || values.appendonly || !isAtStart) this.#claim.noteRestoring();
     const source = new ArchiveSource(this.#host, this.#catalog, goal, isAtStart);
     this.#isRestoring = true;
     try {
@@ -204,7 +258,7 @@ class Archiver implements ArchivePart {
 
   /** Follows the node's role, and logs changes of the error. It waits for nothing. */
   #watch(): void {
-    const { clock, config: { values }, logger } = this.#host;
+    const { config: { values }, logger } = this.#host;
     const { follower } = this.#replication;
     if (this.#source !== undefined && !this.#isRestoring && follower?.primary.source !== this.#source) {
       if (this.#source.sent !== undefined) this.#claim.noteOrigin('standby');
@@ -212,16 +266,22 @@ class Archiver implements ArchivePart {
       Object.assign(values, { 'archive-standby': false });
     }
     if (follower?.isConnected === true && !this.#isRestoring) this.#claim.noteOrigin(this.#source === undefined ? 'primary' : 'standby');
+    if (this.#isLeading()) {
+      this.#hasLed = true;
+      this.#notePromotion();
+    }
     const uploader = this.#keeper?.uploader;
     if (uploader?.isOver === true) {
       if (uploader.isOverrun) logger.warning('More than archive-buffer-size waits for the archive, which will have a gap and go on with a new snapshot');
       this.#exposedSinceMs ??= uploader.waitingSinceMs();
       uploader.end();
+      if (!this.#isLeading()) this.#lastHeartbeat = this.#keeper!.heartbeats.end();
       this.#keeper = undefined;
     }
-    this.#exposedSinceMs = !this.#isLeading() || this.#keeper?.uploader.isGrounded === true ? undefined : this.#exposedSinceMs ?? clock.now();
+    const isExposed = this.#isLeading() && this.#keeper?.uploader.isGrounded !== true;
+    this.#exposedSinceMs = isExposed ? this.#exposedSinceMs ?? this.#tape.time.now() : undefined;
     this.#tape.trim();
-    const error = this.#source === undefined && !this.wantsRestore ? this.#error : this.#loggedFailure;
+    const error = this.#source === undefined && !this.#lacksData ? this.#error : this.#loggedFailure;
     if (error === this.#loggedFailure) return;
     this.#loggedFailure = error;
     const advice = this.#failure instanceof Refusal ? `. Only if this server's data is to replace that, run "tessera archive release ${values['archive-url']}"` : '';
@@ -235,10 +295,11 @@ class Archiver implements ArchivePart {
       try {
         const hasUploaded = await this.#step();
         if (this.#flushTo > 0) pauseMs = 1;
-        if (!this.wantsRestore || this.#isLeading()) this.#failure = undefined;
+        if (!this.#lacksData || this.#isLeading()) this.#failure = undefined;
         if (hasUploaded) continue;
       } catch (error) {
         this.#failure = error as Error;
+        if (!(error instanceof Refusal)) this.#claim.ownerWatch.noteFailure();
         pauseMs = error instanceof Refusal ? this.#host.config.values['archive-interval'] * 1000 : retryMs;
       }
       await delay(pauseMs, undefined, { ref: false });
@@ -249,25 +310,34 @@ class Archiver implements ArchivePart {
   async #step(): Promise<boolean> {
     if (this.#source !== undefined) return false;
     if (!this.#isProbed) await this.#probe();
+    if (this.#isClockCheckDue()) await this.#checkClock();
     this.#watch();
     if (this.#keeper === undefined && this.#isLeading() && !this.#isClosing) await this.#beginTerm();
     return this.#keeper?.uploader.isOver === false && await this.#keeper.step(this.#flushTo, !this.#isClosing);
   }
 
-  /** Finds a wrong bucket, key or right now, and not when a replica has to take over. */
   async #probe(): Promise<void> {
-    const { vault } = this.#catalog;
-    const known = (await vault.list({ prefix: 'terms/' })).findLast(({ name }) => parseTerm(name) !== undefined);
-    if (known !== undefined) await vault.get(known.name);
-    await vault.put(probeName, {});
-    // Some servers ignore the condition, and some refuse it. The object may also have been removed by another member's probe.
-    const isRefused = (): Promise<boolean> => vault.putIfNew(probeName, {}).then((isNew) => !isNew, () => false);
-    this.#claim.isExclusive = await isRefused() || await isRefused();
-    if (!this.#claim.isExclusive && this.#host.config.values['archive-url'].startsWith('s3:')) {
-      this.#host.logger.notice('The bucket does not honor If-None-Match, so a server that begins to upload at the same time as another notices that only afterwards');
-    }
-    await vault.remove(probeName).catch(({ message }: Error) => this.#host.logger.warning(`Old objects of the archive will stay: ${message}`));
+    this.#claim.isExclusive = await probeRights(this.#host, this.#catalog.vault);
+    await this.#checkClock();
     this.#isProbed = true;
+  }
+
+  /** A jump that is undone within an interval needs no check. */
+  #isClockCheckDue(): boolean {
+    const { clock, config: { values } } = this.#host;
+    if (!this.#tape.time.needsCheck) this.#clocksAgreedAtMs = clock.uptimeMs();
+    return clock.uptimeMs() - this.#clocksAgreedAtMs >= values['archive-interval'] * 1000;
+  }
+
+  async #checkClock(): Promise<void> {
+    const { time } = this.#tape;
+    if (time.check(await readBucketClock(this.#host, this.#catalog.vault))) {
+      this.#keeper?.uploader.end();
+      this.#keeper = this.#exposedSinceMs = undefined;
+      this.#tape.forgetTimes();
+    }
+    const seconds = Math.round(time.skewMs / 1000);
+    if (seconds !== 0) this.#host.logger.warning(`The clock of this host differs by ${seconds} s from the bucket's, which the archive goes by`);
   }
 
   async #beginTerm(): Promise<void> {
@@ -276,15 +346,17 @@ class Archiver implements ArchivePart {
     await this.#replication.atMoment(() => undefined, () => undefined);
     const [{ id }, { backlog }, { lineName }] = [history, tape, this.#claim];
     const isLeading = (): boolean => this.#isLeading() && history.id === id && tape.backlog === backlog && this.#claim.lineName === lineName;
+    const wasWaiting = this.#claim.isWaiting;
     const claimed = backlog === undefined ? undefined : await this.#claim.claim(tape, isLeading);
-    if (claimed === undefined) await delay(2 * lookMs);
+    if (this.#claim.isWaiting && !wasWaiting) logger.notice('Uploads wait until it is clear that the last process of the archive has ended');
+    if (claimed === undefined) await delay(this.#claim.isWaiting ? retryMs : 2 * lookMs);
     if (claimed === undefined || !isLeading()) return;
     const { term, header: { base }, tip } = claimed;
-    tape.earliestMs = tip === undefined ? 0 : tip.atMs + 1;
     const uploader = new Uploader({
       host: this.#host, vault: this.#catalog.vault, tape, term, isLeading, isGrounded: base !== undefined,
       start: { offset: base?.offset ?? history.offset, atMs: base?.atMs ?? tape.now(), slots: base === undefined ? tape.slots : undefined },
       commitOffset: () => this.#commitOffset(),
+      logSize: () => logSizeOf(this.#host.persistence.logLengths?.now()),
       onUploaded: (byteCount) => {
         this.#uploadedBytes += byteCount;
         this.#uploadedAtMs = this.#host.clock.uptimeMs();
@@ -295,7 +367,7 @@ class Archiver implements ArchivePart {
     if (tip === undefined) logger.notice(`Beginning the archive ${url} with a snapshot`);
     else if (base === undefined) logger.warning(`The archive ${url} has a gap after ${timeText(tip.atMs)}, and goes on with a snapshot of the data here`);
     else logger.notice(`The archive ${url} goes on from ${timeText(tip.atMs)}`);
-    this.#keeper = await TermKeeper.open(this.#host, this.#catalog, uploader, claimed);
+    this.#keeper = await TermKeeper.open({ host: this.#host, catalog: this.#catalog, time: tape.time, uploader, claimed });
   }
 
   /** A node that is no part of a cluster yet, and may become a replica, begins no line. */

@@ -3,22 +3,31 @@ import { resolve } from 'node:path';
 import { diskFiles } from '../../persistence/files.ts';
 import { readTextFile, replaceTextFile } from '../../persistence/text-file.ts';
 
+/**
+ * `forked`: as in archive/succession.ts. `promoted`: it is a standby no more, whatever the configuration says. `new-aof`: the sizes that its terms
+ * tell are those of another AOF.
+ */
+export type Flag = 'forked' | 'promoted' | 'new-aof';
+
 export interface Ownership {
   /** `blank`: the directory began without data. `partial`: a restore has begun to fill it. `whole`: its data has a history. */
   readonly data: 'blank' | 'partial' | 'whole';
   /** The last term that it has begun, and one that it was about to. */
   readonly terms: readonly string[];
+  readonly flags: readonly Flag[];
 }
 
 const fileName = 'tessera.archive';
-const pattern = /^tessera archive owner 1\ndata (blank|partial|whole)\nterms((?: [\w-]+)*)\n$/;
+const pattern = /^tessera archive owner 1\ndata (blank|partial|whole)\nterms((?: [\w-]+)*)\n(?:flags ([\w -]+)\n)?$/;
 
 export function readOwnership(dir: string): Ownership | undefined {
-  const [, data, terms] = pattern.exec(readTextFile(diskFiles, resolve(dir, fileName)) ?? '') ?? [];
-  return data === undefined ? undefined : { data: data as Ownership['data'], terms: terms!.split(' ').slice(1) };
+  const [, data, terms, flags] = pattern.exec(readTextFile(diskFiles, resolve(dir, fileName)) ?? '') ?? [];
+  if (data === undefined) return undefined;
+  return { data: data as Ownership['data'], terms: terms!.split(' ').slice(1), flags: (flags?.split(' ') ?? []) as Flag[] };
 }
 
-export function writeOwnership(dir: string, { data, terms }: Ownership): void {
+export function writeOwnership(dir: string, { data, terms, flags }: Ownership): void {
   const path = resolve(dir, fileName);
-  replaceTextFile(diskFiles, path, `${path}.new`, `tessera archive owner 1\ndata ${data}\n${['terms', ...terms].join(' ')}\n`);
+  const flagLine = flags.length === 0 ? '' : `flags ${flags.join(' ')}\n`;
+  replaceTextFile(diskFiles, path, `${path}.new`, `tessera archive owner 1\ndata ${data}\n${['terms', ...terms].join(' ')}\n${flagLine}`);
 }

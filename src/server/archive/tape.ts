@@ -3,6 +3,7 @@
  * archive-buffer-size, and notes where the stream ended at which time. While nothing is uploaded here, as on a replica, it keeps the last
  * few intervals, which a primary that fails may not have uploaded.
  */
+import { ArchiveClock } from '../../archive/archive-clock.ts';
 import type { Mark, Slots } from '../../archive/objects.ts';
 import type { Backlog } from '../../replication/backlog.ts';
 import type { Host } from '../host.ts';
@@ -12,12 +13,13 @@ import type { StreamReader } from '../replication/stream-source.ts';
 export type TapeHost = Pick<Host, 'clock' | 'config' | 'replication'>;
 
 /** There is one mark for each such step of the clock, which is how exactly a moment is restored. */
-const stepMs = 100;
+export const stepMs = 100;
 const marksMax = 200_000;
 /** So many bytes of pings may wait without being uploaded. */
 export const idleBytesMax = 64 * 1024;
 
 export class Tape implements StreamReader {
+  readonly time: ArchiveClock;
   position = 0;
   /** Undefined while there is no stream. It is another one for each stream. */
   backlog: Backlog | undefined;
@@ -35,6 +37,7 @@ export class Tape implements StreamReader {
 
   constructor(host: TapeHost) {
     this.#host = host;
+    this.time = new ArchiveClock(host.clock);
     host.replication.addReader(this);
   }
 
@@ -54,7 +57,14 @@ export class Tape implements StreamReader {
 
   /** Returns the time for a mark, which never goes back. */
   now(): number {
-    return Math.max(Math.ceil(this.#host.clock.now()), this.marks.at(-1)?.atMs ?? 0, this.earliestMs);
+    return Math.max(Math.ceil(this.time.now()), this.marks.at(-1)?.atMs ?? 0, this.earliestMs);
+  }
+
+  /** Drops the marks, whose times have turned out wrong. */
+  forgetTimes(): void {
+    this.marks = [];
+    this.earliestMs = 0;
+    this.#unmarkedTo = this.backlog?.end ?? 0;
   }
 
   /** Notes where the stream ends now. */

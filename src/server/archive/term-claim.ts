@@ -1,21 +1,26 @@
 /** Begins terms for this node, and keeps track of what entitles it to (archive/succession.ts). */
+import { clockStepMsMax } from '../../archive/archive-clock.ts';
 import type { Catalog } from '../../archive/catalog.ts';
-import type { Line, Point } from '../../archive/line.ts';
+import type { Line, Point, Term } from '../../archive/line.ts';
 import { type Base, mainLine, nextTerm, type Slots, type TermHeader } from '../../archive/objects.ts';
-import { type Candidate, decideSuccession } from '../../archive/succession.ts';
+import { type Age, ageOf, type FileFacts } from '../../archive/older-files.ts';
+import { type Candidate, decideSuccession, forkedReason, isPromotedOver } from '../../archive/succession.ts';
 import { randomHexId } from '../../base/random-hex.ts';
 import { overlap, parseRanges, type Range } from '../../cluster/migration/ranges.ts';
 import { systemReason } from '../../config/system-reason.ts';
 import { noHistory } from '../../replication/history.ts';
 import type { Host } from '../host.ts';
 import type { Replication } from '../replication/replication.ts';
-import { type Ownership, readOwnership, writeOwnership } from './owner-file.ts';
+import { fileFactsOf, type FilesHost } from './file-facts.ts';
+import { type Flag, type Ownership, readOwnership, writeOwnership } from './owner-file.ts';
+import { OwnerWatch } from './owner-watch.ts';
 import type { Tape } from './tape.ts';
 
 /** What is needed of the node. */
-export type ClaimHost = Pick<Host, 'clock' | 'cluster' | 'config' | 'group' | 'logger' | 'persistence' | 'pool'> & {
-  readonly persistence: { readonly foundExtent?: unknown };
-};
+export type ClaimHost = Pick<Host, 'clock' | 'cluster' | 'config' | 'group' | 'logger' | 'pool'> & FilesHost;
+
+/** A member of a group or cluster may see this many heartbeats of a former primary that has not heard of the election yet. */
+const lateHeartbeatsMax = 2;
 
 /** The archive has a history that this server's data does not continue. */
 export class Refusal extends Error {}
@@ -36,28 +41,57 @@ export class TermClaim {
   isPartial: boolean;
   /** Whether the store refuses a second object of a name, so that of two servers which begin a term at once only one does. */
   isExclusive = false;
+  /** Whether the last claim could not tell yet if the archive's owner is alive. */
+  isWaiting = false;
+  /** Whether the node takes from the archive what its files lack. */
+  readonly heals: boolean;
+  readonly ownerWatch: OwnerWatch;
   readonly #host: ClaimHost;
   readonly #replication: Replication;
   readonly #catalog: Catalog;
+  readonly #flags: Set<Flag>;
   #terms: readonly string[];
+  /** The terms that this process has begun, or tried to. */
+  readonly #begun = new Set<string>();
+  /** The files of the start, while they are still to be compared with the archive. */
+  #files: FileFacts | undefined;
 
   /** Called once the data is loaded. */
   constructor(host: ClaimHost, replication: Replication, catalog: Catalog) {
-    const { config: { values }, persistence: { dump, foundExtent } } = host;
+    const { config: { values }, persistence: { dump, found } } = host;
     this.#host = host;
     this.#replication = replication;
     this.#catalog = catalog;
     const kept = readOwnership(values.dir);
-    const isBlank = (kept !== undefined && kept.data !== 'whole') || (!this.hasKeys && (kept === undefined || (dump ?? foundExtent) === undefined));
+    const isBlank = (kept !== undefined && kept.data !== 'whole') || (!this.hasKeys && (kept === undefined || (dump ?? found) === undefined));
     this.origin = isBlank ? 'blank' : 'files';
     this.isPartial = kept?.data === 'partial';
     this.#terms = isBlank ? [] : kept?.terms ?? [];
+    this.#flags = new Set(kept?.flags);
+    if (isBlank) this.#flags.delete('forked');
+    if (!values['archive-standby']) this.#flags.delete('promoted');
+    if (values.appendonly && found === undefined && this.#terms.length > 0) this.#flags.add('new-aof');
+    this.heals = values['archive-restore-if-empty'] || this.isPromoted;
+    if (this.heals && !isBlank && kept !== undefined && !this.#flags.has('forked')) this.#files = fileFactsOf(host, replication, kept);
+    this.ownerWatch = new OwnerWatch(host, catalog.vault);
     this.#keep();
   }
 
-  get hasKeys(): boolean {
+  get keyCount(): number {
     const { pool } = this.#host;
-    return Array.from({ length: pool.keyspaces[0]!.databaseCount }, (_, db) => pool.keyCount(db)).some((count) => count > 0);
+    return Array.from({ length: pool.keyspaces[0]!.databaseCount }, (_, db) => pool.keyCount(db)).reduce((sum, count) => sum + count);
+  }
+
+  get hasKeys(): boolean {
+    return this.keyCount > 0;
+  }
+
+  get isPromoted(): boolean {
+    return this.#flags.has('promoted');
+  }
+
+  get mayHaveOlderFiles(): boolean {
+    return this.#files !== undefined;
   }
 
   get lineName(): string {
@@ -67,40 +101,68 @@ export class TermClaim {
   /** Throws if that cannot be written down. */
   noteRestoring(): void {
     this.isPartial = true;
-    writeOwnership(this.#host.config.values.dir, { data: 'partial', terms: [] });
+    writeOwnership(this.#host.config.values.dir, { data: 'partial', terms: [], flags: [...this.#flags] });
   }
 
   noteOrigin(origin: Candidate['origin'], terms = this.#terms): void {
     if (origin === this.origin && terms === this.#terms) return;
     [this.origin, this.isPartial, this.#terms] = [origin, false, terms];
+    this.#files = undefined;
+    this.#flags.delete('forked');
+    if (origin === 'term') this.#flags.delete('new-aof');
+    if (origin === 'archive' || origin === 'standby') this.#flags.add('new-aof');
     this.#keep();
+  }
+
+  /** `followed` is the last term that the standby has read, if any. */
+  notePromotion(followed: string | undefined): void {
+    this.#flags.add('promoted');
+    if (followed === undefined) this.#keep();
+    else this.noteOrigin('standby', [followed]);
+  }
+
+  async ageOfFiles(line: Line, tip: Point | undefined): Promise<Age> {
+    const age = this.#files === undefined || tip === undefined ? 'current' : await ageOf(this.#files, this.#catalog.vault, line, tip);
+    if (age === 'current') this.#files = undefined;
+    return age;
   }
 
   /** Writes the next term. Resolves with undefined if it is too early for that, or another was faster. Throws Refusal. The stream has to be open. */
   async claim(tape: Tape, isLeading: () => boolean): Promise<Claimed | undefined> {
     const { clock, config: { values } } = this.#host;
-    const lookedAtMs = clock.now();
+    const [lookedAtMs, listedAtMs] = [tape.time.now(), clock.uptimeMs()];
     const line = await this.#catalog.line(this.lineName);
     const [last, tip] = [line.terms.at(-1), await line.tip()];
     if (tip === undefined) await this.#expectNoRival(tape.slots);
+    // The archive could not be read at the start, and it is too late now to roll the files forward.
+    if (await this.ageOfFiles(line, tip) !== 'current') this.#noteForked();
     if (!isLeading()) return undefined;
     const me = this.#candidate(line, tip);
     const decision = decideSuccession(me, last, tip);
     if (decision.is === 'refused') {
-      if (this.origin === 'archive') this.noteOrigin('archive', []);
+      if (this.origin === 'archive') this.#noteForked();
       throw new Refusal(decision.reason);
     }
-    // A server that is still at work shows that by its next upload.
-    if (decision.is === 'stranger' && lookedAtMs >= tip!.atMs && lookedAtMs < tip!.atMs + tip!.term.intervalMs + 1000) return undefined;
+    const needsLook = last?.hasHeartbeats === true && !this.#begun.has(last.id) && !isPromotedOver(me, last);
+    this.isWaiting = needsLook && !await this.#isOwnerGone(me, last, listedAtMs);
+    if (this.isWaiting || !isLeading()) return undefined;
+    // Without heartbeats, a server that is still at work shows that only by its next upload.
+    const isRecent = tip !== undefined && lookedAtMs >= tip.atMs && lookedAtMs < tip.atMs + tip.term.intervalMs + 1000;
+    if (decision.is === 'stranger' && last!.hasHeartbeats !== true && isRecent) return undefined;
+    const lastMs = tip === undefined ? 0 : Math.max(tip.atMs, tip.term.startMs);
+    const setBackFromMs = tape.time.isChecked && lastMs > tape.time.now() + clockStepMsMax ? lastMs : undefined;
+    if (setBackFromMs !== undefined) tape.forgetTimes();
+    else if (tip !== undefined) tape.earliestMs = tip.atMs + 1;
     const isSeamless = decision.is === 'successor' && this.origin !== 'standby';
-    const base: Base | undefined = me.hasTip && tape.has(tip!.offset)
+    const base: Base | undefined = me.hasTip && tape.has(tip!.offset) && setBackFromMs === undefined
       ? { term: tip!.term.id, offset: tip!.offset, atMs: tip!.atMs, source: tip!.source, isSeamless } : undefined;
     const header: TermHeader = {
-      startMs: Math.max(tape.now(), tip?.atMs ?? 0), server: this.#name(), owner: me.owner, epoch: me.epoch, historyIds: me.historyIds, databases: values.databases,
-      intervalMs: values['archive-interval'] * 1000, base,
+      startMs: tape.now(), server: this.#name(), owner: me.owner, epoch: me.epoch, historyIds: me.historyIds, databases: values.databases,
+      intervalMs: values['archive-interval'] * 1000, base, hasHeartbeats: true, setBackFromMs,
     };
     const term = nextTerm(line.name, last?.id, randomHexId());
     // A term whose upload seems to fail may be there all the same.
+    this.#begun.add(term);
     const termsBefore = this.#terms;
     this.#terms = [...termsBefore.filter((id) => id === last?.id), term];
     this.#keep();
@@ -114,6 +176,22 @@ export class TermClaim {
     return { term, header, line, tip, isBehind };
   }
 
+  /** Throws Refusal if the term's process is alive. */
+  async #isOwnerGone(me: Candidate, last: Term, listedAtMs: number): Promise<boolean> {
+    const { isGone, heartbeatCount } = await this.ownerWatch.look(last, listedAtMs);
+    if (heartbeatCount <= (me.owner !== '' && me.owner === last.owner ? lateHeartbeatsMax : 0)) return isGone;
+    this.#noteForked();
+    throw new Refusal(forkedReason(last));
+  }
+
+  /** The node stays refused when the owner stops, which it may do only for a restart. */
+  #noteForked(): void {
+    if (this.#flags.has('forked')) return;
+    this.#files = undefined;
+    this.#flags.add('forked');
+    this.#keep();
+  }
+
   #candidate(line: Line, tip: Point | undefined): Candidate {
     const { cluster, group } = this.#host;
     const { history, sync: { reach: { reach } } } = this.#replication;
@@ -122,6 +200,7 @@ export class TermClaim {
     return {
       owner, epoch, historyIds: [history.id, history.formerId].filter((id) => id !== noHistory), origin: this.origin,
       ownTerms: this.#terms.filter((own) => line.terms.some(({ id }) => id === own)),
+      isForked: this.#flags.has('forked'),
       hasTip: tip !== undefined && history.includes(tip.term.historyIds[0]!, tip.offset + 1) && tip.offset <= history.offset,
     };
   }
@@ -146,7 +225,7 @@ export class TermClaim {
     const { config: { values }, logger } = this.#host;
     const data: Ownership['data'] = this.isPartial ? 'partial' : this.origin === 'blank' ? 'blank' : 'whole';
     try {
-      writeOwnership(values.dir, { data, terms: this.#terms });
+      writeOwnership(values.dir, { data, terms: this.#terms, flags: [...this.#flags] });
     } catch (error) {
       logger.warning(`Can't write tessera.archive in ${values.dir} (${systemReason(error)}), so the archive may not know this server after a crash`);
     }

@@ -3,11 +3,11 @@
  * it, so a snapshot never shows a write that is not committed, and the stream of a term has no holes.
  */
 import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises';
-import { type Mark, partName, type SegmentHeader, segmentName, type SnapshotHeader, snapshotName } from '../../archive/objects.ts';
+import { type LogSize, type Mark, partName, type SegmentHeader, segmentName, type SnapshotHeader, snapshotName } from '../../archive/objects.ts';
 import type { Vault } from '../../archive/vault.ts';
 import type { Backlog } from '../../replication/backlog.ts';
 import type { Host } from '../host.ts';
-import { idleBytesMax, type Tape } from './tape.ts';
+import { idleBytesMax, stepMs, type Tape } from './tape.ts';
 
 /** What is needed of the node. */
 export type UploaderHost = Pick<Host, 'clock' | 'config' | 'door' | 'persistence' | 'replication'>;
@@ -24,7 +24,15 @@ export interface UploaderParts {
   /** Whether the node still leads under the replication id with which the term began. */
   readonly isLeading: () => boolean;
   readonly commitOffset: () => number;
+  readonly logSize: () => LogSize | undefined;
   readonly onUploaded: (byteCount: number) => void;
+}
+
+export interface UploadedSnapshot {
+  readonly name: string;
+  readonly offset: number;
+  readonly atMs: number;
+  readonly bytes: number;
 }
 
 /** The most bytes in one object, before they are compressed. Half as many are uploaded without waiting for the interval. */
@@ -76,6 +84,7 @@ export class Uploader {
   }
 
   end(): void {
+    if (this.#isEnded) return;
     this.#isEnded = true;
     this.#parts.tape.uploadedTo = undefined;
   }
@@ -85,6 +94,12 @@ export class Uploader {
     const { end } = this.#backlog!;
     if (this.#idleTo < end && end - this.#done.offset <= idleBytesMax && !this.isOver && this.#isChatter(this.#idleTo, end)) this.#idleTo = end;
     return this.#parts.tape.marks.find(({ offset }) => offset > this.#idleTo)?.atMs;
+  }
+
+  /** Returns the time up to which all writes are uploaded. A mark has the time of the last write in its step. */
+  wholeToMs(): number {
+    const waitingSinceMs = this.waitingSinceMs();
+    return waitingSinceMs === undefined ? this.#parts.tape.now() - 1 : waitingSinceMs - stepMs;
   }
 
   /** Whether a segment is to be uploaded now. With `flushTo` that is so while anything before that offset waits. */
@@ -105,7 +120,7 @@ export class Uploader {
 
   /** Uploads the next segment. Resolves with false if there is none yet. */
   async uploadSegment(): Promise<boolean> {
-    const { host: { clock }, tape, vault, term, commitOffset, onUploaded } = this.#parts;
+    const { host: { clock }, tape, vault, term, commitOffset, logSize, onUploaded } = this.#parts;
     const [done, startedMs] = [this.#done, clock.uptimeMs()];
     const committedTo = commitOffset();
     const waiting = tape.marks.filter(({ offset, atMs }) => offset <= committedTo && (offset > done.offset || (offset === done.offset && atMs > done.atMs)));
@@ -113,9 +128,10 @@ export class Uploader {
     const marks = waiting.slice(0, marksPerSegmentMax).filter(({ offset }) => offset <= done.offset + objectBytes)
       .map((mark) => ({ ...mark, atMs: Math.max(mark.atMs, done.atMs) }));
     const end = marks.at(-1) ?? { ...done, offset: done.offset + objectBytes };
+    const header: SegmentHeader = { marks, isGrounded: this.isGrounded, log: marks.length === waiting.length ? logSize() : undefined };
     if (!await this.#copy(done.offset, end.offset)) return false;
     const name = segmentName(term, { from: done.offset, to: end.offset, atMs: marks.length === 0 ? 0 : end.atMs });
-    onUploaded(await vault.put(name, { marks, isGrounded: this.isGrounded } satisfies SegmentHeader, this.#memory.subarray(0, end.offset - done.offset)));
+    onUploaded(await vault.put(name, header, this.#memory.subarray(0, end.offset - done.offset)));
     if (end.offset > this.#idleTo) this.changedTo = this.#idleTo = end.offset;
     this.#done = end;
     this.#uploadedAtMs = startedMs;
@@ -124,10 +140,11 @@ export class Uploader {
   }
 
   /** Resolves with the snapshot's place and size, or with undefined if the term has ended meanwhile. */
-  async uploadSnapshot(): Promise<{ readonly offset: number; readonly atMs: number; readonly bytes: number } | undefined> {
-    const { host: { door, persistence: { snapshots }, replication }, tape, vault, term, onUploaded } = this.#parts;
+  async uploadSnapshot(): Promise<UploadedSnapshot | undefined> {
+    const { host: { door, persistence: { snapshots }, replication }, tape, vault, term, logSize, onUploaded } = this.#parts;
     await snapshots.inThread('prepare');
     if (this.isOver || door.pause.has('stop')) return undefined;
+    const log = logSize();
     let at!: Mark;
     const stream = await replication.atMoment(
       (offset) => { at = { offset, atMs: tape.now(), slots: tape.slots }; }, () => snapshots.stream({ aux: { 'repl-stream-db': '0' } }),
@@ -146,9 +163,9 @@ export class Uploader {
     } finally {
       if (!isWhole) for (let index = 0; index < partCount; index++) vault.remove(partName(name, index)).catch(() => undefined);
     }
-    onUploaded(await vault.put(name, { partCount, bytes, slots: at.slots } satisfies SnapshotHeader));
+    onUploaded(await vault.put(name, { partCount, bytes, slots: at.slots, log } satisfies SnapshotHeader));
     this.isGrounded = true;
-    return { offset: at.offset, atMs: at.atMs, bytes };
+    return { name, offset: at.offset, atMs: at.atMs, bytes };
   }
 
   /**

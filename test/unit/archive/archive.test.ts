@@ -2,62 +2,13 @@
 import { describe, expect, it } from 'vitest';
 import { Catalog } from '../../../src/archive/catalog.ts';
 import type { Point, Term } from '../../../src/archive/line.ts';
-import { chooseMoment, Part } from '../../../src/archive/moment.ts';
-import { type Base, nextTerm, partName, segmentName, type Slots, snapshotName } from '../../../src/archive/objects.ts';
-import { vaultOn } from '../../../src/archive/open-vault.ts';
-import { readSnapshot, readStream } from '../../../src/archive/playback.ts';
+import { Part } from '../../../src/archive/moment.ts';
 import { deleteBefore, deleteEndedLines, oldestNeeded } from '../../../src/archive/retention.ts';
 import { seal, unseal } from '../../../src/archive/seal.ts';
-import { isInRange } from '../../../src/archive/store.ts';
 import { type Candidate, decideSuccession } from '../../../src/archive/succession.ts';
 import { parseMoment } from '../../../src/cli/archive/parse-moment.ts';
 import { parseArchiveUrl } from '../../../src/config/archive-url.ts';
-
-/** The data is a text, to which each write adds a letter. The write that ends at offset n is made at the time 10 n. */
-class Fake {
-  readonly objects = new Map<string, Buffer>();
-  readonly vault = vaultOn({
-    put: async (name, bytes) => void this.objects.set(name, Buffer.from(bytes)),
-    get: async (name) => this.objects.get(name),
-    list: async (range) => [...this.objects.keys()].filter((name) => isInRange(name, range)).toSorted().map((name) => ({ name, bytes: 0 })),
-    remove: async (name) => void this.objects.delete(name),
-  }, undefined);
-  #last: string | undefined;
-
-  async term(line = 'main', base?: Omit<Base, 'atMs' | 'source'>): Promise<string> {
-    const term = this.#last = nextTerm(line, this.#last, '00000000');
-    await this.vault.put(`terms/${term}`, { startMs: 0, base: base && { ...base, atMs: base.offset * 10, source: '' } });
-    return term;
-  }
-
-  async snapshot(term: string, data: string, slots?: Slots): Promise<void> {
-    const name = snapshotName(term, data.length, data.length * 10);
-    await this.vault.put(partName(name, 0), {}, Buffer.from(data));
-    await this.vault.put(name, { partCount: 1, bytes: data.length, slots });
-  }
-
-  async writes(term: string, from: number, letters: string, slots?: Slots): Promise<void> {
-    const marks = Array.from(letters, (_, i) => ({ offset: from + i + 1, atMs: (from + i + 1) * 10, slots }));
-    await this.vault.put(segmentName(term, { from, to: from + letters.length, atMs: marks.at(-1)!.atMs }), { marks, isGrounded: true }, Buffer.from(letters));
-  }
-
-  async moment(atMs: number) {
-    const catalog = new Catalog(this.vault);
-    return await chooseMoment(await Promise.all((await catalog.lineNames()).map((name) => catalog.line(name))), atMs);
-  }
-
-  /** Resolves with the data of a moment, or with the error. */
-  async at(atMs: number): Promise<string> {
-    try {
-      const { line, point } = (await this.moment(atMs)).shares[0]!;
-      const snapshot = line.snapshotOf(point);
-      const pieces = [...await Array.fromAsync((await readSnapshot(this.vault, snapshot)).pieces), ...await Array.fromAsync(await readStream(this.vault, line, snapshot, point))];
-      return Buffer.concat(pieces).toString();
-    } catch (error) {
-      return `! ${(error as Error).message}`;
-    }
-  }
-}
+import { Fake } from './fake.ts';
 
 const data = 'abcdefghijklmnopqrst';
 const moments = [...Array.from({ length: 21 }, (_, i) => i * 10 + 5 * (i % 2)), Infinity];
@@ -177,6 +128,7 @@ it.each<[Partial<Candidate>, Partial<Term>, string]>([
   [{ origin: 'blank', owner: 'group', epoch: 9 }, {}, 'refused'],
   [{ origin: 'blank' }, { isRelease: true }, 'successor'],
   [{ ownTerms: ['last'] }, {}, 'successor'],
+  [{ ownTerms: ['last'], isForked: true }, {}, 'refused'],
   [{ ownTerms: ['earlier'], historyIds: ['new', 'old'] }, {}, 'refused'],
   [{ owner: 'group', epoch: 6 }, {}, 'successor'],
   [{ owner: 'group', epoch: 4, origin: 'primary', historyIds: ['old'], hasTip: true }, {}, 'refused'],

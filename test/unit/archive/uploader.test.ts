@@ -15,7 +15,7 @@ test('it keeps up with a stream that grows by 4 MB in each turn of the event loo
   tape.onProgress(backlog);
   const uploader = new Uploader({
     host, tape, vault: { put: () => nextTurn(0) } as unknown as Vault, term: 'main-00000001-aaaaaaaa', start: { offset: 0, atMs: 0 }, isGrounded: true,
-    isLeading: () => true, commitOffset: () => Infinity, onUploaded() {},
+    isLeading: () => true, commitOffset: () => Infinity, logSize: () => undefined, onUploaded() {},
   });
   const uploading = (async () => {
     while (!uploader.isOver) if (!uploader.isDue(0) || !await uploader.uploadSegment()) await nextTurn();

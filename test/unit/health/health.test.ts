@@ -15,6 +15,7 @@ test.each([
   [['aof_enabled:1', 'aof_last_bgrewrite_status:err'], ['warning rewrite-failed']],
   [['archive_state:failing', 'archive_error:there is no bucket'], ['warning archive-failing']],
   [['archive_state:uploading', 'archive_interval_seconds:5', 'archive_lag_seconds:71'], ['warning archive-late']],
+  [['archive_state:uploading', 'archive_interval_seconds:5', 'archive_lag_seconds:0', 'archive_clock_skew_seconds:-9'], ['warning archive-clock']],
   [['archive_state:uploading', 'archive_interval_seconds:5', 'archive_lag_seconds:0', 'archive_last_upload_age_seconds:9000'], []],
   [['master_link_status:down', 'rejecting_commands:READONLY'], ['error primary-link-down']],
   [['master_link_status:down', 'rejecting_commands:MASTERDOWN,READONLY'], ['down primary-link-down']],
