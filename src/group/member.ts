@@ -282,6 +282,8 @@ export class Member {
   #writeNext(kept: Kept, change: Change): boolean {
     assert(kept.roster.primary === this.#parts.name && kept.roster.epoch === kept.epoch, 'only the primary of an epoch writes its rosters');
     const changed = { ...kept.roster, ...change(kept.roster), version: kept.roster.version + 1 };
+    const difference = new Set(changed.members).symmetricDifference(new Set(kept.roster.members));
+    assert(difference.size <= 1, 'a roster has one member more or less than the last at most');
     const inSync = changed.inSync.filter((copyId) => changed.members.includes(nameInCopyId(copyId)));
     return this.#keep({ ...kept, roster: { ...changed, inSync, witnesses: this.#witnesses(changed) } });
   }

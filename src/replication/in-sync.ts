@@ -6,6 +6,7 @@
  *
  * A replica is known by its copy id, which changes whenever it may have lost data.
  */
+import { assert } from '../base/assert.ts';
 
 /** A timeout is counted in ticks, so that a process that has not run itself blames nobody for the silence. */
 export const timeoutTicks = 10;
@@ -99,6 +100,7 @@ export class InSync {
   }
 
   forget(copyIds: readonly string[]): void {
+    assert(!this.list.some((copyId) => copyIds.includes(copyId)), 'a replica is waited for as long as it is listed as in sync');
     for (const copyId of copyIds) this.#awaited.delete(copyId);
   }
 

@@ -8,6 +8,7 @@
  *   evidence      what counts instead once no listed copy is left
  *   replica.promisedUntilMs    before which it must not stand. After a start it has to wait a timeout, since it has forgotten its promise
  */
+import { assert } from '../../base/assert.ts';
 import type { ClientFilter } from '../../commands/call/doors.ts';
 import * as errors from '../../protocol/replication-errors.ts';
 import type { Evidence } from '../../replication/reach.ts';
@@ -122,6 +123,7 @@ export class SyncReplication {
     const count = this.#changeCount;
     await this.#rounds.settled;
     if (count !== this.#changeCount) return false;
+    assert(this.primary === undefined && !this.replica.isFollowing, 'a term begins only when the former role has ended');
     this.copy.isFromLog = false;
     this.copy.keep();
     this.reach.lead(term.election);

@@ -163,7 +163,7 @@ export class PlayedGroup {
     const { list, leaving } = term.inSync;
     if (leaving.length === 0 && list.length === node.member.kept!.roster.inSync.length - 1) return;
     term.isStoring = true;
-    if (this.#flaw === 'stops waiting before the removal is stored') term.inSync.forget(leaving);
+    if (this.#flaw === 'stops waiting before the removal is stored') term.inSync.forget(leaving.splice(0));
     if (await node.member.write(() => ({ inSync: [node.copyId, ...list] }))) term.inSync.forget(leaving);
     term.isStoring = false;
   }
