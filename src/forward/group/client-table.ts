@@ -29,7 +29,7 @@ export const phaseOf = {
 export type ClientState = keyof typeof phaseOf;
 
 export type ClientEvent =
-  /** The primary has to be told of the client; it has accepted that; the link has ended. */
+  /** The primary has to be told of the client; it has accepted that, behind all that it had for the client; the link has ended. */
   | 'needed' | 'accepted' | 'linkEnded'
   /** The client's primary has given its role up, as planned or not. */
   | 'handover' | 'failover'
@@ -77,7 +77,7 @@ const rows: readonly Row[] = [
   ['linked',    'linkEnded',      'nothing', 'unlinked',  'wake'],
   [onLink,      'linkEnded',      '-',       'stranded',  'strand'],
 
-  ['unlinked',  'handover',       'local',   'parked',    'park'],
+  ['unlinked',  'handover',       'local',   'draining',  'drain'],
   [onLink,      'handover',       movable,   'draining',  'drain'],
   [serving,     roleEnds,         here,      'stranded',  'strand'],
   ['-',         roleEnds,         '-',       '-',         'retire'],

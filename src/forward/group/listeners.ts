@@ -81,17 +81,18 @@ export class Listeners {
   #move(session: Session, action: MoveAction): void {
     const { door } = this.#primary.parts;
     const relay = this.relayOf(session);
+    const onDefect = (error: unknown): void => door.endAfterDefect(session, error);
     switch (action) {
       case 'drain':
-        this.#drainThisNode(session, relay);
-        relay.greet();
+        if (relay.isListening) relay.greet();
+        else door.changeListening(() => this.#drainThisNode(session, relay)).catch(onDefect);
         return relay.retire();
       case 'park':
-        if (relay.link === undefined) this.#drainThisNode(session, relay);
-        else relay.link.close();
+        this.#leaveThisNode(session, relay);
+        relay.link?.close();
         return this.#signalRoute(relay);
       case 'rejoin':
-        return void this.#rejoin(session, relay).catch((error: unknown) => door.endAfterDefect(session, error));
+        return void this.#rejoin(session, relay).catch(onDefect);
       case 'strand':
         return this.#strand(session, relay);
       case 'giveUp':
@@ -123,9 +124,12 @@ export class Listeners {
     else relay.signal(await relay.listenAgain() ? 'rejoined' : 'refused');
   }
 
+  /** Called when a client of this node has got all messages from its time as the primary. */
   #drainThisNode(session: Session, relay: Relay): void {
-    this.#primary.parts.door.catchUp();
+    if (relay.state !== 'draining' && relay.state !== 'late') return;
     this.#leaveThisNode(session, relay);
+    if (relay.link === undefined) relay.signal('accepted');
+    else relay.greet();
   }
 
   /** Makes the relay's what a client has had with this node as the primary. Returns the subscriptions that the relay has. */
@@ -154,9 +158,16 @@ export class Listeners {
     const { node } = door.services;
     const subscriptions = relay.isSubscribed ? session.subscriptions : undefined;
     const { tracking: mode, isCachingSwitched } = session.modes;
-    relay.release();
-    for (const kind of Object.values(SubscriptionKind)) for (const name of subscriptions?.of(kind) ?? []) node.messages.subscribe(session as Client, kind, name);
-    if (mode === undefined) return true;
+    // The messages that this node has had as a replica come first, since the client has got them from the former primary.
+    const isInTime = await door.changeListening(() => {
+      if (relay.state !== 'rejoining' || !door.awaitsListeners) return false;
+      relay.release();
+      for (const kind of Object.values(SubscriptionKind)) {
+        for (const name of subscriptions?.of(kind) ?? []) node.messages.subscribe(session as Client, kind, name);
+      }
+      return true;
+    });
+    if (!isInTime || mode === undefined) return isInTime;
     const call = new DoorCall(session, node, new ReplyWriter(new BufferSink()), Request.of(trackingId, trackingWords(mode)));
     await track(call);
     session.modes.isCachingSwitched = isCachingSwitched;

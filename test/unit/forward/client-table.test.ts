@@ -19,7 +19,7 @@ const failover = by('same retire', { local: strand, localPinned: strand });
 const handover = by('same retire', { remote: 'draining drain', local: 'draining drain', localPinned: strand });
 
 const expected: Record<ClientState, Record<ClientEvent, Outcome>> = {
-  unlinked: { ...usual, needed: 'greeting greet', failover, handover: by('same retire', { local: 'parked park', localPinned: strand }) },
+  unlinked: { ...usual, needed: 'greeting greet', failover, handover: by('same retire', { local: 'draining drain', localPinned: strand }) },
   greeting: { ...usual, accepted: 'linked serve', linkEnded: by(strand, { nothing: 'unlinked retry' }), failover, handover },
   linked: { ...usual, needed: 'greeting greet', linkEnded: by(strand, { nothing: 'unlinked wake' }), failover, handover },
   draining: { ...usual, accepted: 'parked park', linkEnded: giveUp, primaryServes: 'late none', noPrimary: 'late none', timeout: close },
