@@ -26,6 +26,7 @@ import type { LocalCommands } from './local-commands.ts';
 import type { Monitors } from './monitors.ts';
 import type { Prefetch } from './prefetch.ts';
 import { copyKeys, flagsOfCall, noteWatches } from './requests.ts';
+import type { RollCall } from './roll-call.ts';
 import type { Send } from './send.ts';
 import { presencePolicy, SlotAnswer, slotErrorText } from './slot-decision.ts';
 import type { Throttle } from './throttle.ts';
@@ -38,6 +39,7 @@ import type { Step } from './transactions/transaction.ts';
 const subscribes = Uint8Array.from(rows, (row) => Number('listening' in row && 'channels' in row));
 
 export interface DispatcherParts extends CommonParts {
+  readonly rollCall: RollCall;
   readonly judge: Judge;
   readonly local: LocalCommands;
   readonly keyWaits: KeyWaits;
@@ -176,7 +178,7 @@ export class Dispatcher {
 
   #forward(session: Session, request: Request): void {
     this.#send.closeRun();
-    if (subscribes[request.id] === 1) this.#parts.control.rollCalls.noteSubscribe();
+    if (subscribes[request.id] === 1) this.#parts.rollCall.noteForwarded(session);
     const wait = this.#judge.forwarding!.forward(session, session.transaction?.asSent ?? request);
     return wait === Wait.nothing ? this.#endOneCommand(session) : this.#hold(session, request, wait);
   }

@@ -144,7 +144,7 @@ export class Door {
     const keyWaits = this.keyWaits = new KeyWaits({ ...common, judge, patience: local.patience });
     const deliveries = this.deliveries = new Deliveries({ ...common, keyWaits });
     const dispatcher = this.#dispatcher = new Dispatcher({
-      ...common, judge, local, keyWaits, throttle, alone, monitors, deliveries, defects, prefetch: new Prefetch(common, limits),
+      ...common, judge, local, keyWaits, throttle, alone, monitors, deliveries, defects, rollCall, prefetch: new Prefetch(common, limits),
     });
     const turn = this.#turn = new Turn({
       ...common, intake: new Intake(dispatcher, services), dispatcher, deliveries, defects, keyWaits, alone, local, rollCall, soon: given.soon,

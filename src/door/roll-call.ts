@@ -4,6 +4,8 @@
  *
  * So a PUBLISH waits until every other door has read its sockets once more. One call serves all clients that wait when it begins, and all that
  * they have sent by its end. A steady stream to a channel does without calls, as long as nobody subscribes to anything.
+ *
+ * A SUBSCRIBE that needs another node, as at a member of a group, counts as unread until that node has confirmed it, in its own door too.
  */
 import { distance } from '../channel/position.ts';
 import type { RollCalls } from '../channel/roll-calls.ts';
@@ -13,7 +15,7 @@ import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
 import type { CommonParts } from './common-parts.ts';
 
-/** A call ends after so many ticks without the doors that have not answered. */
+/** A call ends after so many ticks without the doors that have not answered, and the subscriptions that are not confirmed. */
 const ticksMax = 2;
 
 interface Call {
@@ -33,8 +35,11 @@ export class RollCall {
   readonly #busyChannels = new BusyChannels();
   #subscribeCount = 0;
   #call: Call | undefined;
-  /** The newest call that the last turn has seen, and the last one that has been answered. */
+  /** The clients whose SUBSCRIBE waits for another node, oldest first, each with the last call that need not wait for it. */
+  readonly #forwarded = new Map<Session, { readonly behind: number; ticks: number }>();
+  /** The newest call that the last turn has seen, the last one after which the sockets were read, and the last one that has been answered. */
   #seen = 0;
+  #read = 0;
   #answered = 0;
 
   constructor(parts: CommonParts) {
@@ -47,34 +52,64 @@ export class RollCall {
 
   /** Whether a client's PUBLISH has to wait for a call. */
   holds({ wait, connection, who }: Session, request: Request): boolean {
-    if (wait.calledAtBytes === connection.receivedBytes || who.isInternal || wait.isAlone || !this.#others.some(this.#isAwaited)) return false;
+    if (wait.calledAtBytes === connection.receivedBytes || who.isInternal || wait.isAlone) return false;
+    if (this.#forwarded.size === 0 && !this.#others.some(this.#isAwaited)) return false;
     const { subscribeCount } = this.#calls;
     if (subscribeCount !== this.#subscribeCount) this.#busyChannels.clear();
     this.#subscribeCount = subscribeCount;
     return !this.#busyChannels.note(request);
   }
 
+  /** Notes a SUBSCRIBE that is about to wait for another node. */
+  noteForwarded(session: Session): void {
+    this.#calls.noteSubscribe();
+    if (!this.#forwarded.has(session)) this.#forwarded.set(session, { behind: this.#read, ticks: 0 });
+  }
+
   /** Answers the calls of others and makes this door's own, in each turn. Returns true if another turn has to follow once the sockets are read. */
   look(): boolean {
-    if (this.#others.length === 0) return false;
-    if (this.#seen !== this.#answered) this.#answer();
-    if (this.#call !== undefined && !this.#others.some(this.#isMissing)) this.#end(this.#call);
-    if (this.#call === undefined && this.#parts.waiting.for(Wait.doors).size > 0) this.#begin();
+    if (this.#others.length === 0 && this.#forwarded.size === 0 && this.#call === undefined && !this.#isCallWanted()) return false;
+    this.#read = this.#seen;
+    const isRetrying = this.#forwarded.size > 0 && this.#dropConfirmed();
+    const oldest = this.#forwarded.size === 0 ? undefined : this.#forwarded.values().next().value;
+    this.#answer(oldest?.behind ?? this.#read);
+    const call = this.#call;
+    const isHeldHere = call !== undefined && oldest !== undefined && distance(oldest.behind, call.number) < 0;
+    if (call !== undefined && !isHeldHere && !this.#others.some(this.#isMissing)) this.#end(call);
+    if (this.#call === undefined && this.#isCallWanted()) this.#begin();
     this.#seen = this.#calls.newest;
-    return this.#seen !== this.#answered;
+    return this.#seen !== this.#read || isRetrying;
   }
 
   /** Has to be called ten times a second. */
   tick(): void {
     this.#busyChannels.tick();
+    if (this.#forwarded.size > 0) this.#parts.control.wakeDoor(this.#door);
+    for (const [session, entry] of this.#forwarded) if (++entry.ticks >= ticksMax) this.#forwarded.delete(session);
     if (this.#call === undefined) return;
     const late = ++this.#call.ticks < ticksMax ? [] : this.#others.filter(this.#isMissing);
     for (const door of late) this.#stalled.set(door, this.#calls.answeredBy(door));
     this.#parts.control.wakeDoor(this.#door);
   }
 
-  #answer(): void {
-    this.#calls.answer(this.#door, this.#answered = this.#seen);
+  #isCallWanted(): boolean {
+    return this.#parts.waiting.for(Wait.doors).size > 0;
+  }
+
+  /** Forgets the clients that wait for no other node any more. Returns whether one tries its SUBSCRIBE again in this turn, which may end it. */
+  #dropConfirmed(): boolean {
+    let isRetrying = false;
+    for (const session of this.#forwarded.keys()) {
+      const { reason } = session.wait;
+      if (reason === Wait.turn && !session.closing) isRetrying = true;
+      else if (reason !== Wait.primary && reason !== Wait.command) this.#forwarded.delete(session);
+    }
+    return isRetrying;
+  }
+
+  #answer(number: number): void {
+    if (number === this.#answered) return;
+    this.#calls.answer(this.#door, this.#answered = number);
     for (const door of this.#others) if (this.#calls.isWaiting(door)) this.#parts.control.wakeDoor(door);
   }
 

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { slotOfKey } from '../../src/base/slot-of-key.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import { until } from '../support/until.ts';
-import { join, type Member, plainClient, say, startMember, succeed } from './support.ts';
+import { join, type Member, overtakingCount, plainClient, say, startMember, succeed } from './support.ts';
 
 let [first, second, replica]: Member[] = [];
 
@@ -53,4 +53,8 @@ test('a replica tells its own events to a client that knows the cluster, and nei
   expect(await eventsOf([plain])).toEqual([['b set']]);
   expect(await say(node, 'PING')).toEqual(['*2 $4 pong $0']);
   for (const client of [plain, aware, node]) client.close();
+});
+
+test.each(['answer', '__answer'])('no PUBLISH overtakes a SUBSCRIBE to %s whose reply was not awaited', async (prefix) => {
+  expect(await overtakingCount(() => plainClient(first!), prefix)).toBeLessThan(3);
 });

@@ -67,3 +67,28 @@ export async function succeed(client: RespClient, ...words: (string | number)[])
   const reply = await client.call(...words);
   if (reply instanceof ReplyError) throw new Error(`${words.join(' ')}: ${reply.text}`);
 }
+
+/**
+ * Returns how many of 20 messages overtake a subscription that a new client has sent just before. A PUBLISH waits only for a limited time, so a
+ * slow round, as on a busy machine, does not count.
+ */
+export async function overtakingCount(open: () => Promise<RespClient>, prefix: string): Promise<number> {
+  const publisher = await open();
+  const clients = [publisher];
+  await publisher.call('PUBLISH', 'nobody', 'first');
+  let count = 0;
+  for (let round = 0; round < 20; round++) {
+    const listener = await open();
+    const channel = `${prefix}:${String(await listener.call('CLIENT', 'ID'))}`;
+    const startMs = performance.now();
+    clients.push(listener);
+    listener.write(`SUBSCRIBE ${channel}\r\n`);
+    await publisher.call('PUBLISH', channel, 'early');
+    const isQuick = performance.now() - startMs < 50;
+    await listener.readReply();
+    await publisher.call('PUBLISH', channel, 'late');
+    if (String(await listener.readReply()).includes('late') && isQuick) count++;
+  }
+  for (const client of clients) client.close();
+  return count;
+}
