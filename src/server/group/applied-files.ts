@@ -4,16 +4,16 @@
  *
  *   tessera applied 1
  *   NAME SHA-256            a line for each setting
+ *   checksum CRC-32         of all lines before
  */
-import { openSync } from 'node:fs';
 import { crypto } from '../../base/lazy-modules.ts';
 import type { ConfigValues } from '../../config/options.ts';
+import { checksumOfText } from '../../persistence/checksums.ts';
 import { errnoOf } from '../../persistence/errno-of.ts';
-import { diskFiles, type Files } from '../../persistence/files.ts';
+import { diskFiles } from '../../persistence/files.ts';
 import { readTextFile, replaceTextFile } from '../../persistence/text-file.ts';
-import { stateFilePath } from './state-file.ts';
+import { privateFiles, stateFilePath } from './state-file.ts';
 
-const privateFiles: Files = { ...diskFiles, open: (path) => openSync(path, 'w', 0o600) };
 const head = 'tessera applied 1\n';
 
 export class AppliedFiles {
@@ -25,11 +25,12 @@ export class AppliedFiles {
     this.#path = stateFilePath(values).replace(/json$/, 'applied');
   }
 
-  /** Takes what the file says of these settings. Without a readable file, as on a new member or after an earlier release, nothing changes. */
+  /** Takes what the file says of these settings. Without an intact file, as on a new member or after an earlier release, nothing changes. */
   recall(names: readonly string[]): void {
     errnoOf(() => { this.#savedText = readTextFile(diskFiles, this.#path); });
-    if (this.#savedText?.startsWith(head) !== true) return;
-    const saved = new Map(this.#savedText.split('\n').map((line) => line.split(' ') as [string, string]));
+    const text = this.#savedText ?? '';
+    if (!text.startsWith(head) || text !== withChecksum(text.slice(0, text.lastIndexOf('checksum ')))) return;
+    const saved = new Map(text.split('\n').map((line) => line.split(' ') as [string, string]));
     for (const name of names) this.#digests.set(name, saved.get(name) ?? '-');
   }
 
@@ -43,9 +44,13 @@ export class AppliedFiles {
 
   /** Writes the file with these settings, if they have changed. After a failure the next call tries again. */
   save(names: readonly string[]): void {
-    const text = head + names.map((name) => `${name} ${this.#digests.get(name)}\n`).join('');
+    const text = withChecksum(head + names.map((name) => `${name} ${this.#digests.get(name)}\n`).join(''));
     if (text !== this.#savedText && errnoOf(() => replaceTextFile(privateFiles, this.#path, `${this.#path}.new`, text)) === 0) this.#savedText = text;
   }
+}
+
+function withChecksum(lines: string): string {
+  return `${lines}checksum ${checksumOfText(lines)}\n`;
 }
 
 function digestOf(name: string, value: string): string {

@@ -11,7 +11,7 @@ import { readTextFile, replaceTextFile } from '../../persistence/text-file.ts';
 import { damagedName } from '../persistence/damaged-files.ts';
 
 /** The roster may have passwords, so only the server's own user can read the file. */
-const privateFiles: Files = { ...diskFiles, open: (path) => openSync(path, 'w', 0o600) };
+export const privateFiles: Files = { ...diskFiles, open: (path) => openSync(path, 'w', 0o600) };
 
 export function stateFilePath(values: ConfigValues): string {
   return resolve(values.dir, `group-${values.port || values['tls-port']}.json`);

@@ -5,20 +5,18 @@
  */
 import { dirname, join } from 'node:path';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
-import { Piscina } from 'piscina';
 import { SLOT_COUNT } from '../../base/crc16.ts';
 import { noteGarbage } from '../../base/large-garbage.ts';
-import { threadEntry } from '../../base/thread-entry.ts';
-import { threadLimits } from '../../base/thread-limits.ts';
 import { bytesOfLogs, EffectLog } from '../../effects/effect-log.ts';
 import { loseSnapshot, type SnapshotHandle, SnapshotLoss, SnapshotReader, type UseNotes } from '../../effects/snapshot-logs.ts';
 import type { FilePlace } from '../../persistence/snapshot/file-output.ts';
 import { LateFacts } from '../../persistence/snapshot/late-facts.ts';
 import type { SnapshotResult, SnapshotTask } from '../../persistence/snapshot/snapshot-thread.ts';
 import type { Host } from '../host.ts';
+import { SnapshotThreads } from '../threads/snapshot-threads.ts';
 
 /** What is needed of the node to take snapshots. */
-export interface SnapshotsHost extends Pick<Host, 'version' | 'config' | 'clock' | 'pool' | 'logControl' | 'order'> {}
+export interface SnapshotsHost extends Pick<Host, 'workers' | 'version' | 'config' | 'clock' | 'pool' | 'logControl' | 'order'> {}
 
 /** The size of each shard's log for one snapshot. The walk through the keys fills half of it at most. The rest is for keys that are about to change. */
 const logBytes = 2 * 2 ** 20;
@@ -63,7 +61,7 @@ export interface SnapshotOptions {
 
 export class Snapshots {
   readonly #server: SnapshotsHost;
-  #pool: Piscina | undefined;
+  #pool: SnapshotThreads | undefined;
   #begun = 0;
   readonly #open = new Set<RunningSnapshot>();
 
@@ -142,11 +140,8 @@ export class Snapshots {
     }
   }
 
-  get #threads(): Piscina {
-    return this.#pool ??= new Piscina({
-      filename: threadEntry('snapshot'), minThreads: 0, maxThreads: snapshotsMax, idleTimeout: idleThreadMs, atomics: 'disabled',
-      resourceLimits: threadLimits('snapshot'),
-    });
+  get #threads(): SnapshotThreads {
+    return this.#pool ??= new SnapshotThreads(this.#server.workers.startFailures, idleThreadMs);
   }
 
   #handle({ shards, isCommands = false, dialect = 'redis' }: SnapshotOptions, logs: readonly EffectLog[], reader: SnapshotReader): SnapshotHandle {

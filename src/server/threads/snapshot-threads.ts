@@ -1,0 +1,52 @@
+/**
+ * Gives each task of workers/snapshot.ts a thread, which stays a while for the next one. One pool of several threads would keep a task whose
+ * thread cannot start, and run it after its caller has been told that it has failed.
+ */
+import type { Piscina } from 'piscina';
+import { PersistenceError } from '../../persistence/persistence-error.ts';
+import { isStartFailure, type StartFailures } from './start-failures.ts';
+import { startThread } from './start-thread.ts';
+
+export class SnapshotThreads {
+  readonly #failures: StartFailures;
+  readonly #idleMs: number;
+  /** Each thread, and while it is idle the timer that ends it. */
+  readonly #threads = new Map<Piscina, NodeJS.Timeout | undefined>();
+
+  constructor(failures: StartFailures, idleMs: number) {
+    this.#failures = failures;
+    this.#idleMs = idleMs;
+  }
+
+  async run(...words: Parameters<Piscina['run']>): Promise<unknown> {
+    try {
+      return await this.#runOn(this.#threads.keys().find((thread) => this.#threads.get(thread) !== undefined) ?? startThread('snapshot'), words);
+    } catch (error) {
+      if (this.#failures.take(error)) throw new PersistenceError(`no thread can be started (${(error as Error).message})`);
+      throw error;
+    }
+  }
+
+  async destroy(): Promise<void> {
+    await Promise.all([...this.#threads.keys()].map((thread) => this.#end(thread)));
+  }
+
+  async #runOn(thread: Piscina, words: Parameters<Piscina['run']>): Promise<unknown> {
+    clearTimeout(this.#threads.get(thread));
+    this.#threads.set(thread, undefined);
+    try {
+      return await thread.run(...words);
+    } catch (error) {
+      if (isStartFailure(error)) await this.#end(thread);
+      throw error;
+    } finally {
+      if (this.#threads.has(thread)) this.#threads.set(thread, setTimeout(() => void this.#end(thread), this.#idleMs).unref());
+    }
+  }
+
+  async #end(thread: Piscina): Promise<void> {
+    clearTimeout(this.#threads.get(thread));
+    this.#threads.delete(thread);
+    await thread.destroy().catch(() => undefined);
+  }
+}
