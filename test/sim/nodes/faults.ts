@@ -4,6 +4,7 @@ import type { Disk } from '../platform/disk.ts';
 import { fail } from '../violation.ts';
 import { outageName } from './archive.ts';
 import { clientIp, Connection, port, type Words } from './connection.ts';
+import { hangDisks } from './hung-disks.ts';
 import { handOver, replaceMember } from './group.ts';
 import type { Node } from './node.ts';
 import { ownerOf, type Pair, slotOf } from './operator.ts';
@@ -54,6 +55,9 @@ export const faults: readonly Fault[] = [
   { name: 'full disk', weight: 3, play: (scene) => harmDisk(scene, { roomBytes: Math.floor(scene.world.scheduler.spread(1, 100_000)) - 1 }) },
   { name: 'failing disk', weight: 2, play: (scene) => harmDisk(scene, { errorChance: scene.world.scheduler.pick([0.05, 0.3, 1]) }) },
   { name: 'failed syncs', weight: 2, play: failSyncs },
+  { name: 'hung disk of a primary', weight: 2, topologies: synchronous, play: hangPrimary },
+  { name: 'hung disk', weight: 2, play: ({ world, node }) => hangDisks(world, [node]) },
+  { name: 'all disks hung', weight: 1, topologies: synchronous, play: ({ world }) => hangDisks(world, world.nodes) },
   { name: 'slow disk', weight: 1, play: ({ world, node }) => change(world, node.machine.disk, { syncMsMax: 300 }) },
   { name: 'clock that jumps', weight: 1, play: jumpClock },
   { name: 'slow and lossy network', weight: 2, play: ({ world }) => change(world, world.network, { delayMsMax: 50, lossChance: 0.05 }) },
@@ -195,6 +199,10 @@ function* failSyncs(scene: Scene): Task {
   if (scheduler.chance(0.3)) node.process?.end('kill -9');
   yield* world.sleep(scheduler.spread(500, 4000));
   node.losePower();
+}
+
+function hangPrimary({ world, pairs }: Scene): Task {
+  return hangDisks(world, [world.scheduler.pick(pairs).primary]);
 }
 
 function* jumpClock({ world, node }: Scene): Task {

@@ -113,6 +113,7 @@ export function drawPlan(scheduler: Scheduler, wanted: Mode | undefined): Plan {
     'repl-ping-replica-period': isSynchronous ? pick(1, 10, 10) : 1,
     'repl-timeout': pick(4, 10),
     'shutdown-timeout': 3,
+    'disk-timeout': 1500,
     ...(hasKeyEvents ? { 'notify-keyspace-events': 'KEA' } : {}),
     ...(forwards ? { 'cluster-forward': 'yes' } : {}),
     ...(isCold ? { 'cold-directory': 'cold', maxmemory: '1gb' } : {}),

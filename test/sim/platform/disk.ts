@@ -161,6 +161,9 @@ export class Disk {
   lostSyncChance = 0;
   /** The longest time that a sync takes. */
   syncMsMax = 1;
+  /** The time before which no sync returns, and whether writes at a position wait for it too. */
+  hangsUntilMs = 0;
+  hangsWrites = false;
   /** Called before each call that changes the disk. */
   beforeChange: () => void = () => undefined;
   readonly #scheduler: Scheduler;

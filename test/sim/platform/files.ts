@@ -94,6 +94,7 @@ export function fillRandom<Bytes extends Uint8Array>(target: Bytes): Bytes {
 }
 
 function writeSync(descriptor: number, source: Uint8Array, offset = 0, length = source.length - offset, position: number | null = null): number {
+  if (position !== null && disk().hangsWrites) hang();
   const target = changing();
   const file = opened(descriptor);
   const written = target.write(file.inode as File, source.subarray(offset, offset + length), position ?? file.position);
@@ -111,11 +112,24 @@ function syncAtOnce(descriptor: number): void {
 }
 
 function syncMs(): number {
-  return running().scheduler.spread(0.05, disk().syncMsMax);
+  return hangMs() + running().scheduler.spread(0.05, disk().syncMsMax);
+}
+
+function hangMs(): number {
+  return Math.max(0, disk().hangsUntilMs - running().scheduler.nowMs);
+}
+
+/** Keeps the running thread in its call for as long as the disk hangs. */
+function hang(): void {
+  const { scheduler, role } = running();
+  if (hangMs() === 0) return;
+  scheduler.count(`${role} thread that hangs in a call to the disk`);
+  scheduler.preempt(hangMs());
 }
 
 /** Where threads are preempted, others run during a sync. Elsewhere its time passes after the task. What is written meanwhile is not synced. */
 function fsyncSync(descriptor: number): void {
+  hang();
   const thread = running();
   if (thread.scheduler.timing.preemptEvery === Infinity) {
     thread.stall(syncMs());
