@@ -34,6 +34,8 @@ export type ListenValues = PlanValues & TlsValues & Pick<ConfigValues, 'tcp-back
 
 /** The threads that sockets are handed to. */
 export interface SocketTakers {
+  /** Those that get new clients. */
+  readonly active: readonly unknown[];
   useTls(settings: TlsSettings | undefined): void;
   /** A TLS client is told `refusal` after its handshake. Returns false if the socket cannot be handed over. */
   take(socket: AcceptedSocket | Socket, kind: ConnectionKind, refusal: Refusal | undefined): boolean;
@@ -75,6 +77,8 @@ export class Listeners {
   constructor(hooks: ListenerHooks) {
     this.#hooks = hooks;
     this.#own = new NewSockets(hooks);
+    // The limit holds for each door. With many doors, each connection would otherwise cost this thread a message of its own.
+    if (hooks.wire !== undefined) hooks.wire.listeners.perTurn = () => this.#turnstile.perTurn * (hooks.threads?.active.length || 1);
   }
 
   /** Opens the sockets. Rejects with ListenError if there is not at least one; nothing is open then. */
@@ -98,7 +102,6 @@ export class Listeners {
       else if (formerTls === undefined) this.#useTls(tlsSettings(values));
       this.#useKeepAlive(keepAliveOf(values['tcp-keepalive']));
       this.#turnstile.perTurn = values['max-new-connections-per-cycle'];
-      if (this.#hooks.wire !== undefined) this.#hooks.wire.listeners.perTurn = this.#turnstile.perTurn;
       try {
         await this.#changeTo(listenPlan(values), values);
       } catch (error) {

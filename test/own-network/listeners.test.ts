@@ -17,7 +17,7 @@ import { echoingOwner, readingOwner } from '../unit/socket/reading-owner.ts';
 /** An address that the test's network does not have. */
 const foreignAddress = '192.0.2.9';
 
-onBothPaths((isWire) => {
+onBothPaths((wire) => {
   describe('TCP', () => {
     test('connections are reported, read and answered', async () => {
       const { listeners, sockets } = makeListening();
@@ -79,7 +79,7 @@ onBothPaths((isWire) => {
     });
 
     // The wire may still report what the kernel had received before.
-    test.skipIf(isWire)('a connection reads nothing while its owner does not want that, and no byte is lost', async () => {
+    test.skipIf(wire)('a connection reads nothing while its owner does not want that, and no byte is lost', async () => {
       const received: Buffer[] = [];
       const served: DirectConnection[] = [];
       let isWilling = false;

@@ -37,8 +37,8 @@ const keepAliveSecondsMax = 32_767;
 export class WireListeners {
   /** Is readable while a connection waits. */
   readonly descriptor: number;
-  /** The most connections that are accepted in a turn. The others wait in the kernel. */
-  perTurn = 1;
+  /** Returns the most connections that are accepted in a turn. The others wait in the kernel. */
+  perTurn = (): number => 1;
   readonly #calls: AcceptCalls;
   readonly #epoll: ReturnType<typeof openEpollCalls>;
   readonly #close: SocketCalls['close'];
@@ -90,7 +90,7 @@ export class WireListeners {
 
   /** Accepts the connections of one turn. The kernel names the ready sockets in rotation, so none is starved. */
   acceptWaiting(): void {
-    for (let i = 0; i < this.perTurn; i++) {
+    for (let left = this.perTurn(); left > 0; left--) {
       if (this.#epoll.epoll_wait(this.descriptor, this.#eventAddress, 1, 0) !== 1) {
         this.#uninherited = undefined;
         return;

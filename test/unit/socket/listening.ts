@@ -20,11 +20,11 @@ const opened = uring instanceof Wire ? uring : Wire.open('epoll');
 let wireOfTest: Wire | undefined;
 
 /** Runs tests with Node's sockets, and again on the wire if this host has one. */
-export function onBothPaths(define: (isWire: boolean) => void): void {
+export function onBothPaths(define: (wire: Wire | undefined) => void): void {
   for (const wire of opened instanceof Wire ? [undefined, opened] : [undefined]) {
     describe(`through ${wire?.driverName ?? 'Node'}`, () => {
       beforeEach(() => { wireOfTest = wire; });
-      define(wire !== undefined);
+      define(wire);
     });
   }
 }

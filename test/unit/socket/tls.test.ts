@@ -8,8 +8,10 @@ import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promi
 import { connect } from 'node:tls';
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
+import { makeLogger } from '../../../src/base/logger.ts';
 import { ListenError } from '../../../src/socket/listen-error.ts';
 import type { ListenerHooks, ListenValues } from '../../../src/socket/listeners.ts';
+import { NewSockets } from '../../../src/socket/new-sockets.ts';
 import { TlsConnection } from '../../../src/socket/wire/tls/tls-connection.ts';
 import { certificates } from '../../support/certificates.ts';
 import { claimPort } from '../../support/free-port.ts';
@@ -17,18 +19,19 @@ import { makeTempDir } from '../../support/temp-dir.ts';
 import { until } from '../../support/until.ts';
 import { listenValues, makeListening, onBothPaths } from './listening.ts';
 import type { Listening } from './listening.ts';
+import { echoingOwner } from './reading-owner.ts';
 
 const ecKey = 'ec -pkeyopt ec_paramgen_curve:P-256';
 const made = certificates();
 const withCertificate: ConnectionOptions = { cert: readFileSync(made.clientCertFile), key: readFileSync(made.clientKeyFile) };
 
-onBothPaths((isWire) => {
+onBothPaths((wire) => {
   test('a client with a certificate is served, one without is not, by default', async () => {
     const { port, sockets } = await listening();
     expect(await echoed(port, withCertificate)).toBe('hello');
     expect(await echoed(port)).toMatch(/^refused/);
     expect(sockets).toMatchObject([{ kind: 'tls' }]);
-    expect(sockets[0] instanceof TlsConnection).toBe(isWire);
+    expect(sockets[0] instanceof TlsConnection).toBe(wire !== undefined);
   });
 
   test('tls-auth-clients no asks for no certificate', async () => {
@@ -212,7 +215,23 @@ onBothPaths((isWire) => {
     expect(await answer(other)).toBe('hello');
   });
 
-  test.runIf(isWire)('a client cannot renegotiate', async () => {
+  test.runIf(wire)('Node speaks TLS if OpenSSL cannot be set up beside it', async () => {
+    const lines: string[] = [];
+    const door = new NewSockets({ wire, logger: makeLogger((_, line) => lines.push(line)), unixPath: () => '', welcome: echoingOwner });
+    const { port } = await listening({}, { threads: {
+      active: [door],
+      useTls: (settings) => door.useTls(settings && { ...settings, ticketKeys: new Uint8Array(1) }),
+      take: (socket, via, refusal) => {
+        door.take({ socket, via, refusal });
+        return true;
+      },
+    } });
+    expect(lines.join()).toContain('TLS connections are served through Node');
+    expect(await echoed(port, withCertificate)).toBe('hello');
+    expect(await echoed(port)).toMatch(/^refused/);
+  });
+
+  test.runIf(wire)('a client cannot renegotiate', async () => {
     const { port } = await listening();
     const client = connectTls(port, { ...withCertificate, maxVersion: 'TLSv1.2' });
     expect(await answer(client)).toBe('hello');
