@@ -1,6 +1,6 @@
 /**
- * Loads a shard from the logs on disk, once incomplete batches and transactions have been cut from them (batch-cut.ts). The
- * steps run in all shard threads at once:
+ * Loads a shard from the logs on disk, once incomplete batches and transactions have been cut from them (batch-cut.ts).
+ * The steps run in all shard threads at once:
  *
  *   checkShard   before that cut: verifies checksums, and finds holes
  *   loadShard    reads logs, and applies what the shard owns

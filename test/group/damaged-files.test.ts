@@ -43,7 +43,7 @@ it.each([increments, ...longOnly('dump.rdb')])('a flipped bit in %s of the prima
   expect(globSync(`${members[1].dir}/group-*.damaged-*`)).toHaveLength(1);
 }, 120_000);
 
-it('a replica that was damaged after a graceful shutdown does not go on from its place in the stream', async () => {
+it.runIf(isLong)('a replica that was damaged after a graceful shutdown does not go on from its place in the stream', async () => {
   const [primary, replica, other] = await membersWithAccount();
   await replica.stop();
   damage(replica, increments);

@@ -1,8 +1,10 @@
 /** No change to a stored byte is ever loaded as data, and only what a crash can leave is taken for a torn end. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import type { FsyncPolicyName } from '../../../src/effects/log-control.ts';
 import { searchLines } from '../../../src/persistence/increment-check.ts';
+import { checksumBytesBetween, measureLogs } from '../../../src/persistence/log-lengths.ts';
 import { DamageError } from '../../../src/persistence/persistence-error.ts';
+import type { OwnPlan } from '../../../src/persistence/recovery-plan.ts';
 import { aof } from './aof-text.ts';
 import { FaultyFiles } from './faulty-files.ts';
 import { incrementPath, LogRig, root } from './log-rig.ts';
@@ -118,6 +120,24 @@ describe('a file that ends at any byte', () => {
     writer!.publish();
     expect(valuesIn(files)).toEqual(['old', 'a', zeros + zeros, 'c']);
   });
+});
+
+test('a start writes again what the last process may have failed to sync, and only once', () => {
+  const { files } = logged(['a', 'b']);
+  const write = vi.spyOn(files, 'write');
+  const { length } = files.content(path);
+  startNode(files, 1);
+  startNode(files, 1);
+  expect(write.mock.calls.map(({ 4: position }) => position)).toEqual([0, length]);
+});
+
+test('checksum lines are told from the bytes that replicas get too', () => {
+  const { files } = logged(['a', 'b', 'c']);
+  const plan = startNode(files, 1).plan as OwnPlan;
+  const extent = measureLogs(files, plan);
+  const from = files.content(path).indexOf(aof('SET key1 b'));
+  const checksumBytes = checksumBytesBetween(files, plan, { ...extent, lengths: [from] }, extent);
+  expect(extent.lengths[0]! - from - checksumBytes).toBe(aof('SET key1 b', 'SET key2 c').length);
 });
 
 describe('an edit on purpose', () => {
