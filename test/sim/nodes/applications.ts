@@ -1,6 +1,7 @@
 /** What applications send beyond the commands of requests.ts. These checks allow for no loss and no redirection, so only steady seeds have them. */
 import { ReplyError } from '../../support/resp-reply.ts';
 import { fail } from '../violation.ts';
+import type { Workload } from './client.ts';
 import type { Words } from './connection.ts';
 import { Flags } from './flags.ts';
 import { describe, type Operation, type Step } from './history.ts';
@@ -15,11 +16,14 @@ export class Applications {
   readonly #world: World;
   readonly #requests: Requests;
   readonly #group: string;
+  /** With one consumer any wrong order of jobs shows. With many, they compete for each job. */
+  readonly #jobs: 'none' | 'one consumer' | 'among all';
 
   constructor(world: World, requests: Requests) {
     this.#world = world;
     this.#requests = requests;
     this.#group = world.plan.groups[0]!;
+    this.#jobs = world.scheduler.pick(['none', 'none', 'one consumer', 'one consumer', 'among all'] as const);
     this.flags = new Flags(world, this.#group);
     this.jobKeys = [0, 1, 2].map((number) => `${this.#group}jobs${number}`);
   }
@@ -30,13 +34,27 @@ export class Applications {
     const forms = [
       [() => this.#optimisticTransaction()],
       [() => this.#manyStrings()],
-      [() => this.#pushJob(), () => this.#popJob()],
       [() => (scheduler.chance(0.3) ? flags.change() : scheduler.chance(0.1) ? flags.list() : flags.exists())],
     ].filter(() => scheduler.chance(0.3)).flat();
-    if (plan.cachingCount > 0) forms.push(() => unchecked([['PING']]));
+    if (this.#jobs === 'among all') forms.push(() => this.#pushJob(scheduler.pick(this.jobKeys)), () => this.#popJob(this.#someJobKeys()));
     if (plan.valueBytesMax >= 100_000) forms.push(() => this.#largeValue());
     if (plan.evictionPolicy !== undefined) forms.push(() => this.#filler());
     return forms;
+  }
+
+  /** What a producer and a consumer of jobs send, if the round has these. */
+  get queueWorkloads(): Workload[] {
+    if (this.#jobs !== 'one consumer') return [];
+    return [
+      { drawPipeline: (group) => [...this.#requests.drawPipeline(group, false).slice(0, 3), ...this.jobKeys.map((key) => this.#pushJob(key))] },
+      { drawPipeline: () => Array.from({ length: 8 }, () => this.#popJob(this.jobKeys)) },
+    ];
+  }
+
+  /** Caching clients often begin with PING, whose reply must not overtake an invalidation. */
+  get cachingWorkload(): Workload {
+    const ping = (): Request[] => (this.#world.scheduler.chance(0.5) ? [unchecked([['PING']])] : []);
+    return { drawPipeline: (group, onlyReads) => [...ping(), ...this.#requests.drawPipeline(group, onlyReads)] };
   }
 
   #readString(): Command {
@@ -69,15 +87,19 @@ export class Applications {
     return together([['MGET', ...reads.map(({ steps }) => steps[0]!.key)]], reads);
   }
 
-  #pushJob(): Request {
-    const [key, token] = [this.#world.scheduler.pick(this.jobKeys), this.#requests.token()];
+  #pushJob(key: string): Request {
+    const token = this.#requests.token();
     return command(['RPUSH', key, token], { kind: 'give', key, token }, Number);
   }
 
-  #popJob(): Request {
+  #someJobKeys(): string[] {
     const { scheduler } = this.#world;
     const first = scheduler.random.below(this.jobKeys.length);
-    const keys = [...this.jobKeys, ...this.jobKeys].slice(first, first + scheduler.pick([2, 3]));
+    return [...this.jobKeys, ...this.jobKeys].slice(first, first + scheduler.pick([2, 3]));
+  }
+
+  #popJob(keys: readonly string[]): Request {
+    const { scheduler } = this.#world;
     const steps = keys.map((key): Step => ({ kind: 'take', key }));
     const seconds = scheduler.pick([0.005, 0.03]);
     return {

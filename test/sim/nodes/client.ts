@@ -24,6 +24,8 @@ interface Link {
   isServed: boolean;
 }
 
+export type Workload = Pick<Requests, 'drawPipeline'>;
+
 export interface Habits {
   /** Whether it only reads, and says READONLY so that replicas answer. */
   readonly readsReplicas?: boolean;
@@ -39,14 +41,14 @@ export class Client {
   successCount = 0;
   isStopping = false;
   readonly #world: World;
-  readonly #requests: Requests;
+  readonly #requests: Workload;
   readonly #readsReplicas: boolean;
   readonly #observations: Observations | undefined;
   readonly #links = new Map<Node, Link>();
   readonly #routes = new Map<string, Node>();
   #linkCount = 0;
 
-  constructor(world: World, requests: Requests, name: string, { readsReplicas = false, observations }: Habits = {}) {
+  constructor(world: World, requests: Workload, name: string, { readsReplicas = false, observations }: Habits = {}) {
     this.#observations = observations;
     this.#readsReplicas = readsReplicas;
     this.#world = world;

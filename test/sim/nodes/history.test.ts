@@ -1,6 +1,7 @@
 /** The checker of histories, on small ones that are right and wrong in known ways. */
 import { expect, test } from 'vitest';
 import { checkHistory, type Loss, type Operation, type Step } from './history.ts';
+import { checkJobs } from './jobs.ts';
 
 let count = 0;
 
@@ -58,4 +59,19 @@ test('replicas get writes in an order that fits what clients have seen', () => {
   const writes = [done(0, 1, append('a', 'x', 1)), done(2, 3, append('b', 'y', 1))];
   expect(check(writes, { a: ['x'], b: ['y'] }, [], [['x', 'y']])()).toBe(2);
   expect(check(writes, { a: ['x'], b: ['y'] }, [], [['y', 'x']])).toThrow(/stream for replicas/);
+});
+
+const give = (key: string, token: string): Step => ({ kind: 'give', key, token });
+const take = (fromA: string | null, fromB: string | null): Step[] => [{ kind: 'take', key: 'a', seen: fromA }, { kind: 'take', key: 'b', seen: fromB }];
+
+test('a pop on two keys gets the first job, and no job is lost or popped twice', () => {
+  const jobs = (left: string[], ...pops: Operation[]) => () => {
+    const operations = [done(1, 2, give('a', 'x')), done(3, 4, give('b', 'y')), ...pops];
+    return checkHistory(operations, [], new Map(), { constrain: (order) => checkJobs(operations, left, order, () => undefined) });
+  };
+  expect(jobs(['y'], done(0, 5, ...take('x', null)))()).toBe(3);
+  expect(jobs(['x'], done(0, 5, ...take(null, 'y')))).toThrow(/passes over/);
+  expect(jobs([], done(0, 5, ...take(null, 'y')), done(6, 7, ...take('x', null)))).toThrow(/would have got that job/);
+  expect(jobs(['x', 'y'], done(0, 5, ...take('x', null)))).toThrow(/twice/);
+  expect(jobs(['y'])).toThrow(/lost/);
 });

@@ -67,12 +67,13 @@ function* playRound(world: World, watcher: StreamWatcher, disturbance: Task): Ta
   Object.assign(scheduler.timing, {
     preemptEvery: plan.preemptEvery,
     lateChance: scheduler.pick([0, 0.05, 0.3]),
+    lateSignalChance: scheduler.pick([0, 0.3, 0.9]),
     taskMs: scheduler.pick([0.01, 0.05, 0.1]),
     streakChance: scheduler.pick([0.5, 0.9, 0.9]),
     holdsMainBack: plan.isMonitored,
   });
-  yield* runClients(world, requests, observations, others);
-  Object.assign(scheduler.timing, { preemptEvery: Infinity, lateChance: 0 });
+  yield* runClients(world, requests, applications, observations, others);
+  Object.assign(scheduler.timing, { preemptEvery: Infinity, lateChance: 0, lateSignalChance: 0 });
 
   // What a client has sent before it left may still be executed.
   yield* world.until('left over', function* () {
@@ -107,10 +108,13 @@ function* prepare(world: World, node: Node, { flags }: Applications): Task {
 }
 
 /** Returns when the round has had its operations, and all clients and `others` have ended. */
-function* runClients(world: World, requests: Requests, observations: Observations, others: readonly Task[]): Task {
+function* runClients(world: World, requests: Requests, applications: Applications, observations: Observations, others: readonly Task[]): Task {
   const { clientCount, cachingCount, subscriberCount, isMonitored } = world.plan;
-  const clients = Array.from({ length: clientCount + cachingCount }, (_, i) =>
-    new Client(world, requests, `c${i + 1}`, i < clientCount ? {} : { observations }));
+  const workloads = [...Array<Requests>(clientCount).fill(requests), ...applications.queueWorkloads];
+  const clients = workloads.map((workload, i) => new Client(world, workload, `c${i + 1}`));
+  for (let count = 0; count < cachingCount; count++) {
+    clients.push(new Client(world, applications.cachingWorkload, `c${clients.length + 1}`, { observations }));
+  }
   const listeners: (Subscriber | Monitor)[] = Array.from({ length: subscriberCount }, (_, i) => new Subscriber(world, observations, `s${i + 1}`));
   if (isMonitored) listeners.push(new Monitor(world, observations));
   let isOver = false;

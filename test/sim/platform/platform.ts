@@ -64,6 +64,15 @@ function once(emitter: EventEmitter, event: string): Promise<unknown> {
   });
 }
 
+/** Takes the place of WeakRef, so that a seed does not depend on the garbage collector. */
+class LastingRef {
+  readonly deref: () => object;
+
+  constructor(target: object) {
+    this.deref = () => target;
+  }
+}
+
 /** Finds a file of the program as `createRequire` would from any folder of src. */
 function requireSource(name: string): unknown {
   return running().realm.import(path.join('src/base', name).replace(/\.js$/, ''));
@@ -103,7 +112,7 @@ const modules: Record<string, unknown> = {
 
 export const platform: Platform = {
   modules,
-  globals: { ...timers, process: simulatedProcess, performance, SharedArrayBuffer: NotedSharedArrayBuffer },
+  globals: { ...timers, process: simulatedProcess, performance, SharedArrayBuffer: NotedSharedArrayBuffer, WeakRef: LastingRef },
   atomics,
   checkpoint: () => running().checkpoint(0),
   dateNow,

@@ -127,6 +127,13 @@ export class Thread {
     this.scheduler.wake(this);
   }
 
+  /** Posts a task that another thread has caused. Nothing orders that with the sockets of an event loop. */
+  signal(task: () => void): void {
+    const { scheduler } = this;
+    if (scheduler.chance(scheduler.timing.lateSignalChance)) scheduler.after(scheduler.spread(0.5, 15), () => this.post(task));
+    else this.post(task);
+  }
+
   /** Keeps the thread from beginning a task for some time. */
   stall(forMs: number): void {
     this.stalledUntilMs = Math.max(this.stalledUntilMs, this.scheduler.nowMs + forMs);

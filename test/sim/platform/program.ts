@@ -49,7 +49,7 @@ const reserves: Readonly<Record<string, number>> = {
 /** What a chunk is given in place of the realm's own globals. */
 export const globalNames = [
   'process', 'performance', 'setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'setImmediate', 'clearImmediate', 'queueMicrotask',
-  'Buffer', 'ArrayBuffer', 'SharedArrayBuffer', 'Uint8Array', 'WebAssembly', 'URL', 'TextDecoder', 'TextEncoder', 'AbortController', 'structuredClone',
+  'Buffer', 'ArrayBuffer', 'SharedArrayBuffer', 'Uint8Array', 'WeakRef', 'WebAssembly', 'URL', 'TextDecoder', 'TextEncoder', 'AbortController', 'structuredClone',
 ] as const;
 
 const root = new URL('../../../', import.meta.url).pathname;

@@ -18,6 +18,8 @@ export interface Timing {
   preemptEvery: number;
   /** The chance that a thread is late when it is woken. */
   lateChance: number;
+  /** The chance that a thread hears late from another, while it goes on with its sockets and timers. */
+  lateSignalChance: number;
   /** The time that a task takes. Slow threads find more to do when their turn comes, and so make larger batches. */
   taskMs: number;
   /** The chance that a thread goes on with its next task before any other does. That keeps its code in the processor's cache. */
@@ -65,7 +67,7 @@ export class Scheduler {
   readonly events = new EventQueue();
   readonly random: Random;
   readonly timing: Timing = {
-    readingMs: 0.001, preemptEvery: Infinity, lateChance: 0, taskMs, streakChance: 0, avoidsInversions: false, holdsMainBack: false,
+    readingMs: 0.001, preemptEvery: Infinity, lateChance: 0, lateSignalChance: 0, taskMs, streakChance: 0, avoidsInversions: false, holdsMainBack: false,
   };
   /** How often each kind of fault has happened. */
   readonly faults = new Map<string, number>();

@@ -44,7 +44,7 @@ function waitAsync(words: Words, index: number, value: number, timeoutMs = Infin
   const thread = running();
   thread.checkpoint();
   if (words[index] !== value) return { async: false, value: 'not-equal' };
-  return { async: true, value: promise((resolve) => addWaiter(words, index, timeoutMs, (outcome) => thread.post(() => resolve(outcome)))) };
+  return { async: true, value: promise((resolve) => addWaiter(words, index, timeoutMs, (outcome) => thread.signal(() => resolve(outcome)))) };
 }
 
 function notify(words: Words, index: number, count = Infinity): number {
@@ -125,7 +125,7 @@ class MessagePort extends EventEmitter {
 
   #receive(message: unknown): void {
     this.queue.push(message);
-    this.#owner?.post(this.#deliver);
+    this.#owner?.signal(this.#deliver);
   }
 
   readonly #deliver = (): void => {
