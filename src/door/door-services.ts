@@ -1,8 +1,8 @@
 /**
  * What the door needs from the rest of the node, so that it can be built without it in tests.
  */
-import type { DoorCall } from '../commands/call/door-call.ts';
-import type { Node } from '../commands/call/node.ts';
+import type { AnyDoorCall } from '../commands/call/door-call.ts';
+import type { AnyDoorNode, Node } from '../commands/call/node.ts';
 import type { Request } from '../protocol/request.ts';
 import type { Session } from './clients/session.ts';
 
@@ -18,15 +18,16 @@ export interface MainThread {
 }
 
 export interface DoorServices {
-  /** The node on which door commands work. */
-  readonly node: Node;
+  readonly node: AnyDoorNode;
+  /** Defined in the main thread's door, for the commands that only it executes. */
+  readonly wholeNode?: Node | undefined;
   /** Undefined in the main thread's own door. */
   readonly main?: MainThread | undefined;
   authenticationRequired(): boolean;
   onConnect(session: Session): void;
   onDisconnect(session: Session): void;
   /** Called when a door command has been executed in `us` microseconds. */
-  onDoorCommand(session: Session, call: DoorCall, us: number): void;
+  onDoorCommand(session: Session, call: AnyDoorCall, us: number): void;
   /** Returns client-query-buffer-limit in bytes. */
   queryBufferLimitBytes(): number;
   onQueryBufferLimit(session: Session): void;

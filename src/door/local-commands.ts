@@ -2,11 +2,12 @@
  * What the door answers itself: its own commands, refusals, and what a transaction takes up. Each reply takes its place among
  * those of the shards, and leaves when the caller settles the session.
  */
+import { assert } from '../base/assert.ts';
 import { copyOf } from '../base/copy-bytes.ts';
 import { Setting } from '../channel/control.ts';
 import { Counter } from '../channel/shard-stats.ts';
-import { DoorCall } from '../commands/call/door-call.ts';
-import { CommandFlag, type DoorCommand } from '../commands/table/command.ts';
+import { type AnyDoorCall, DoorCall } from '../commands/call/door-call.ts';
+import { CommandFlag, type DoorCommand, isForAnyDoor } from '../commands/table/command.ts';
 import { flagsOf, fullNames, rows, topLevelCount } from '../commands/table/table.ts';
 import { BufferSink } from '../protocol/buffer-sink.ts';
 import { defect } from '../protocol/defect-errors.ts';
@@ -101,31 +102,45 @@ export class LocalCommands {
   }
 
   async #commit(session: Session, outcome: Promise<void> | undefined): Promise<void> {
-    const { node } = this.#parts.services;
-    if (!await node.replication.sync.commit(outcome)) node.door.closeNow(session);
+    const { wholeNode } = this.#parts.services;
+    assert(wholeNode !== undefined, 'only the main thread reads or changes data outside of shards');
+    if (!await wholeNode.replication.sync.commit(outcome)) this.#parts.close(session);
   }
 
-  #callOf(session: Session, request: Request, nowMs: number): DoorCall {
-    const call = new DoorCall(session, this.#parts.services.node, this.#replies.pop() ?? new ReplyWriter(new BufferSink()), request);
+  #callOf(session: Session, request: Request, nowMs: number): AnyDoorCall {
+    const { node, wholeNode = node } = this.#parts.services;
+    const server = isForAnyDoor(rows[request.id]!) ? node : wholeNode;
+    const call = new DoorCall(session, server, this.#replies.pop() ?? new ReplyWriter(new BufferSink()), request);
     call.nowMs = Math.floor(nowMs);
     call.reply.resp = session.modes.resp;
     return call;
   }
 
-  #start(session: Session, call: DoorCall): Promise<void> | undefined {
+  #start(session: Session, call: AnyDoorCall): Promise<void> | undefined {
     try {
-      return (rows[call.id] as DoorCommand).execute(call) ?? undefined;
+      return this.#executeRow(call) ?? undefined;
     } catch (error) {
       this.#answerDefect(session, call, error);
       return undefined;
     }
   }
 
+  #executeRow(call: AnyDoorCall): Promise<void> | void {
+    const row = rows[call.id] as DoorCommand;
+    if (isForAnyDoor(row)) return row.execute(call);
+    assert(this.#hasWholeNode(call), 'a command about the node is executed by the main thread');
+    return row.execute(call);
+  }
+
+  #hasWholeNode(call: AnyDoorCall): call is DoorCall {
+    return call.server === this.#parts.services.wholeNode;
+  }
+
   /**
    * Puts an error in place of a command's reply after a defect of ours, and ends its client, whose own state may be half changed. A transaction that
    * has the door to itself goes on, since others wait for its end.
    */
-  #answerDefect(session: Session, call: DoorCall, error: unknown): void {
+  #answerDefect(session: Session, call: AnyDoorCall, error: unknown): void {
     session.closing ||= !session.wait.isAlone;
     call.server.noteDefect(fullNames[call.id]!, error);
     call.reply.endAllDeferred();
@@ -133,12 +148,12 @@ export class LocalCommands {
     call.fail(defect(fullNames[call.id]!));
   }
 
-  #finishAfter(outcome: Promise<void> | undefined, call: DoorCall, fromMs: number, take: (call: DoorCall) => void): void {
+  #finishAfter(outcome: Promise<void> | undefined, call: AnyDoorCall, fromMs: number, take: (call: AnyDoorCall) => void): void {
     if (outcome === undefined) this.#finish(call, fromMs, take);
     else this.#finishLater(outcome, call, fromMs, take).catch((error: unknown) => this.#parts.onDefect(call.session as Session, error));
   }
 
-  async #finishLater(outcome: Promise<void>, call: DoorCall, fromMs: number, take: (call: DoorCall) => void): Promise<void> {
+  async #finishLater(outcome: Promise<void>, call: AnyDoorCall, fromMs: number, take: (call: AnyDoorCall) => void): Promise<void> {
     const { waiting, resume, attempt, inOrder } = this.#parts;
     const session = call.session as Session;
     call.keepArguments();
@@ -158,7 +173,7 @@ export class LocalCommands {
     }
   }
 
-  #finish(call: DoorCall, fromMs: number, take: (call: DoorCall) => void): void {
+  #finish(call: AnyDoorCall, fromMs: number, take: (call: AnyDoorCall) => void): void {
     const { reply } = call;
     this.#parts.services.onDoorCommand(call.session as Session, call, Math.max(0, this.#parts.clock.now() - fromMs) * 1000);
     take(call);
@@ -166,7 +181,7 @@ export class LocalCommands {
     if (this.#replies.length < pooledReplies) this.#replies.push(reply);
   }
 
-  readonly #deliverReply = ({ id, reply, session: client }: DoorCall): void => {
+  readonly #deliverReply = ({ id, reply, session: client }: AnyDoorCall): void => {
     const session = client as Session;
     if (!session.connection.isClosed) this.#deliver(session, reply.bytes, reply.pos);
     session.endCommand(id >= topLevelCount);

@@ -5,7 +5,7 @@
  * the sequence, and reach the monitors of all doors in the order of execution.
  */
 import { Interest } from '../channel/audience.ts';
-import type { DoorCall } from '../commands/call/door-call.ts';
+import type { AnyDoorCall } from '../commands/call/door-call.ts';
 import { CommandFlag } from '../commands/table/row-facts.ts';
 import { execId, flagsOf, fullNames } from '../commands/table/table.ts';
 import { nextPart, partWord, PlanMode, planWord, replyId } from '../commands/transactions/plan.ts';
@@ -56,7 +56,7 @@ export class Monitors {
   }
 
   /** Shows a command that the door has executed. */
-  noteDoorCommand(session: Session, call: DoorCall): void {
+  noteDoorCommand(session: Session, call: AnyDoorCall): void {
     if (!this.areSome) return;
     this.#showApart(session, this.#line(session, session.modes.db, call.id, Array.from({ length: call.argc }, (_, i) => {
       const shown = call.shownBytes(i);

@@ -2,7 +2,7 @@
 import { copyOf } from '../base/copy-bytes.ts';
 import type { ScriptStore } from '../channel/script-store.ts';
 import { isLocal } from '../commands/call/is-local.ts';
-import type { Node } from '../commands/call/node.ts';
+import type { AnyDoorNode } from '../commands/call/node.ts';
 import { CommandFlag, type ContainerCommand, type ShardCommand } from '../commands/table/command.ts';
 import type { KeyList } from '../commands/table/keys.ts';
 import { execId, flagsOf, rows } from '../commands/table/table.ts';
@@ -67,7 +67,7 @@ export function unknownCommandText(request: Request): string {
 }
 
 /** Whether the configuration allows the container's commands to this client. */
-export function passesGate({ connection }: Session, { gate }: ContainerCommand, { config }: Node): boolean {
+export function passesGate({ connection }: Session, { gate }: ContainerCommand, { config }: AnyDoorNode): boolean {
   if (gate === undefined) return true;
   const who = config.values[gate];
   return who === 'yes' || (who === 'local' && isLocal(connection));

@@ -60,7 +60,7 @@ if (isMainThread) {
   registerHooks({
     load(url, context, nextLoad) {
       const loaded = nextLoad(url, context);
-      if (caller.test(url)) return { ...loaded, source: replace(String(loaded.source), '(rows[call.id] as DoorCommand).execute(call)', (call) => `attempt(call.session.who.name, rows[call.id].isInternal === true, () => ${call})`) };
+      if (caller.test(url)) return { ...loaded, source: replace(String(loaded.source), 'this.#executeRow(call)', (call) => `attempt(call.session.who.name, rows[call.id].isInternal === true, () => ${call})`) };
       if (turn.test(url)) return { ...loaded, source: replace(String(loaded.source), 'services.afterReplies()', (call) => `apart(() => ${call})`) };
       return broken.test(url) && !unbroken.test(url) ? { ...loaded, source: withCalls(String(loaded.source)) } : loaded;
     },

@@ -213,6 +213,7 @@ describe.each([['replica', 1], ['witness', 2]])('a %s', (_, index) => {
     expect(await client.call('SENTINEL', 'MASTERS')).toEqual([expect.arrayContaining(['mymaster', port, 'master'])]);
     expect(await client.call('SENTINEL', 'REPLICAS', 'mymaster')).toEqual([expect.arrayContaining([String(replica!.address.port), 'slave'])]);
     expect(await client.call('SENTINEL', 'SENTINELS', 'mymaster')).toHaveLength(2);
+    expect(await say(direct, 'MULTI', 'SENTINEL MASTERS', 'DISCARD')).toEqual(['+OK', '+QUEUED', '+OK']);
     expect(await say(client, 'SENTINEL get-master-addr-by-name other', 'SENTINEL MASTER other', 'SENTINEL MASTER', 'SENTINEL MONITOR x', 'SUBSCRIBE +switch-master', 'SUBSCRIBE news')).toEqual([
       '*-1', '-ERR No such master with that name', expect.stringMatching(/^-ERR wrong number/), expect.stringMatching(/^-ERR unknown subcommand/),
       '*3 $9 subscribe $14 +switch-master :1', expect.stringMatching(/^-ERR A connection that listens/),

@@ -9,11 +9,14 @@ import { Message } from '../../messages/message.ts';
 import type { ReplyWriter } from '../../protocol/reply-writer.ts';
 import type { Request } from '../../protocol/request.ts';
 import type { Client } from './client.ts';
-import type { Node } from './node.ts';
+import type { AnyDoorNode, Node } from './node.ts';
 
-export class DoorCall {
+/** The call of a command that any door executes. */
+export type AnyDoorCall = DoorCall<AnyDoorNode>;
+
+export class DoorCall<Server extends AnyDoorNode = Node> {
   readonly session: Client;
-  readonly server: Node;
+  readonly server: Server;
   readonly reply: ReplyWriter;
   /** Position of the command's row in the table. */
   readonly id: number;
@@ -28,7 +31,7 @@ export class DoorCall {
   #secrets: number[] | undefined;
 
   /** The request is the caller's; `keepArguments` makes it the call's own before it is overwritten. */
-  constructor(session: Client, server: Node, reply: ReplyWriter, request: Request) {
+  constructor(session: Client, server: Server, reply: ReplyWriter, request: Request) {
     this.session = session;
     this.server = server;
     this.reply = reply;
@@ -83,7 +86,7 @@ export class DoorCall {
   }
 
   /** Publishes the message in argument 2 to the channel in argument 1. Returns how many clients get it. */
-  publish(isSharded: boolean): number {
+  publish(this: DoorCall, isSharded: boolean): number {
     const { bytes } = this.#request;
     message.isSharded = isSharded;
     message.to(bytes, this.#request.offset(1), this.#request.length(1)).of(bytes, this.#request.offset(2), this.#request.length(2));

@@ -2,12 +2,12 @@
 import type { BufferSink } from '../../protocol/buffer-sink.ts';
 import { loading } from '../../protocol/errors.ts';
 import { memberUser } from '../acl/access.ts';
-import type { DoorCall } from './door-call.ts';
+import type { AnyDoorCall, DoorCall } from './door-call.ts';
 import type { Words } from './group.ts';
 
 const MINUS = 0x2d;
 
-export function wordsOf(call: DoorCall): Uint8Array[] {
+export function wordsOf(call: AnyDoorCall): Uint8Array[] {
   return Array.from({ length: call.argc }, (_, i) => call.bytes(i));
 }
 

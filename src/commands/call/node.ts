@@ -28,28 +28,19 @@ import type { Replication } from './replication.ts';
 import type { Compaction, Saves } from './saves.ts';
 import type { KeyMigrations, SlotMigrations } from './moves.ts';
 
-export interface Node {
+/** What every door has of the node. */
+export interface AnyDoorNode {
   readonly version: string;
-  /** Tells this process from all others. */
-  readonly runId: string;
-  readonly config: Config;
-  readonly logger: Logger;
+  readonly config: Pick<Config, 'values'>;
   readonly clock: Clock;
   /** The door of the client, and all doors. */
-  readonly door: Clients;
-  readonly doors: Doors;
-  readonly commandIndex: ListedCommands;
+  readonly door: Omit<Clients, 'loading' | 'pause' | 'locks'>;
+  readonly doors: Omit<Doors, 'each'>;
   /** Users, and what they may do. */
   readonly access: Access;
-
   /** Counters of what the door executes and refuses. */
   readonly stats: ShardStats;
-  readonly observer: Observer;
-  readonly commandLogs: Readonly<Record<CommandLogName, CommandLog>>;
-  /** The shards' keyspaces, whose counts may be read at any time. */
-  readonly pool: { readonly keyspaces: readonly Keyspace[] };
-  /** Takes in what shards have reported so far. */
-  takeReports(): void;
+  readonly replication: Pick<Replication, 'isReplica'>;
 
   /** Notes that a command has met a defect of ours. It was answered with an error and has changed nothing. `details` help to find the defect. */
   noteDefect(command: string, error: unknown, details?: object): void;
@@ -60,6 +51,24 @@ export interface Node {
   readonly messages: Broker<Client>;
   /** Keys that clients have in caches of their own. */
   readonly tracking: Tracking<Client>;
+}
+
+/** The whole node, which only the main thread has. */
+export interface Node extends AnyDoorNode {
+  /** Tells this process from all others. */
+  readonly runId: string;
+  readonly config: Config;
+  readonly logger: Logger;
+  readonly door: Clients;
+  readonly doors: Doors;
+  readonly commandIndex: ListedCommands;
+  readonly observer: Observer;
+  readonly commandLogs: Readonly<Record<CommandLogName, CommandLog>>;
+  /** The shards' keyspaces, whose counts may be read at any time. */
+  readonly pool: { readonly keyspaces: readonly Keyspace[] };
+  /** Takes in what shards have reported so far. */
+  takeReports(): void;
+
   readonly persistence: LogFiles;
   /** Sets what shards go by (control.ts). */
   setting(setting: number, value: number): void;

@@ -1,13 +1,13 @@
 /** Commands that name a client or a script, which may be at any member of a group. */
-import type { DoorCall } from './door-call.ts';
+import type { AnyDoorCall } from './door-call.ts';
 import { wordsOf } from './group-change.ts';
 
-export function hasOtherMembers({ server: { config }, session }: DoorCall): boolean {
+export function hasOtherMembers({ server: { config }, session }: AnyDoorCall): boolean {
   return config.values.group.length > 0 && session.who.isMember !== true;
 }
 
 /** Has the other members execute the command, or `words`, each by itself. Resolves with their replies, one character a byte. */
-export async function askOtherMembers(call: DoorCall, words = wordsOf(call)): Promise<string[]> {
+export async function askOtherMembers(call: AnyDoorCall, words = wordsOf(call)): Promise<string[]> {
   return hasOtherMembers(call) ? (await call.server.doors.ask('askMembers', words)).flat() : [];
 }
 

@@ -13,13 +13,13 @@ import * as errors from '../../protocol/errors.ts';
 import type { DoorCommand, FlagName, ShardCommand } from '../table/command.ts';
 import type { DoorFacts } from '../table/family.ts';
 import type { Call } from '../call/call.ts';
-import type { DoorCall } from '../call/door-call.ts';
+import type { AnyDoorCall, DoorCall } from '../call/door-call.ts';
 import { clusterHelp } from './cluster-help.ts';
 import { flushSlot, getKeysInSlot } from './cluster-keys.ts';
 import { migrationCommands } from './cluster-migration.ts';
 import { replyLinks, replyShards, replySlots } from './cluster-replies.ts';
 import { slotStats } from './slot-stats.ts';
-import { containerRow, doorRow } from './family.ts';
+import { anyDoorRow, containerRow, doorRow } from './family.ts';
 
 type Handler = (call: DoorCall, cluster: ClusterNode) => void | Promise<void>;
 
@@ -199,8 +199,8 @@ const subcommands: readonly (DoorCommand | ShardCommand)[] = [
   }),
 ];
 
-export const asking = doorRow('asking', {
-  arity: 1, flags: ['fast'], acl: ['connection'], inAnyDoor: true,
+export const asking = anyDoorRow('asking', {
+  arity: 1, flags: ['fast'], acl: ['connection'],
   since: '3.0.0', summary: 'Lets the next command use a slot that is being imported.', syntax: 'ASKING',
   execute(call) {
     if (!call.server.config.values['cluster-enabled']) return call.fail(clusterErrors.clusterDisabled);
@@ -215,18 +215,16 @@ export const container = containerRow('cluster', {
   subcommands,
 });
 
-export const readonly = doorRow('readonly', {
+export const readonly = anyDoorRow('readonly', {
   arity: 1, flags: session, acl: ['connection'],
   since: '3.0.0', summary: 'Allows reads of a replica\'s slots.', syntax: 'READONLY',
-  inAnyDoor: true,
   execute: readonlyMode(true),
   executeInScript: agree,
 });
 
-export const readwrite = doorRow('readwrite', {
+export const readwrite = anyDoorRow('readwrite', {
   arity: 1, flags: session, acl: ['connection'],
   since: '3.0.0', summary: 'Ends READONLY.', syntax: 'READWRITE',
-  inAnyDoor: true,
   execute: readonlyMode(false),
   executeInScript: agree,
 });
@@ -413,7 +411,7 @@ function help(call: DoorCall): void {
 }
 
 /** The members of a group have replicas' reads too. */
-function readonlyMode(wanted: boolean): DoorCommand['execute'] {
+function readonlyMode(wanted: boolean): (call: AnyDoorCall) => void {
   return (call) => {
     const { values } = call.server.config;
     if (!values['cluster-enabled'] && values.group.length === 0) return call.fail(clusterErrors.clusterDisabled);

@@ -1,4 +1,4 @@
 /** What all commands about the cluster have in common. */
 import { familyOf } from '../table/family.ts';
 
-export const { containerRow, doorRow, helpRow, shardRow } = familyOf('cluster', []);
+export const { anyDoorRow, containerRow, doorRow, helpRow, shardRow } = familyOf('cluster', []);

@@ -1,7 +1,7 @@
 /** AUTH and HELLO: who the client is, and which protocol it speaks. */
 import * as errors from '../../protocol/errors.ts';
 import * as forwardErrors from '../../protocol/forward-errors.ts';
-import type { DoorCall } from '../call/door-call.ts';
+import type { AnyDoorCall } from '../call/door-call.ts';
 import { CommandOptions } from '../call/options.ts';
 import { replyModules } from '../server/built-in-modules.ts';
 import { mayBeName, setName } from './client-name.ts';
@@ -10,7 +10,7 @@ import { alwaysAllowed, clientRow } from './family.ts';
 /** What HELLO asks for beside a protocol. Indexes of arguments are 0 for what is not asked for. */
 const asked = { userAt: 0, nameAt: 0 };
 
-const helloOptions = new CommandOptions<typeof asked, DoorCall>({ unknown: (call, i) => errors.helloOption(call.latin1(i)) })
+const helloOptions = new CommandOptions<typeof asked, AnyDoorCall>({ unknown: (call, i) => errors.helloOption(call.latin1(i)) })
   .on('auth', 2, (hello, call, i) => {
     call.hide(i, i + 1);
     hello.userAt = i;
@@ -54,7 +54,7 @@ export const hello = clientRow('hello', {
 });
 
 /** CLIENT ACT-AS gives up rights and so needs no password. The user has to have the same rules here as on the node that asks. */
-export function actAs(call: DoorCall): void {
+export function actAs(call: AnyDoorCall): void {
   const { session, server: { access } } = call;
   if (session.who.account.isRestricted) return call.fail(forwardErrors.actAsRestricted);
   const user = access.find(call.latin1(2));
@@ -63,7 +63,7 @@ export function actAs(call: DoorCall): void {
   return call.reply.ok();
 }
 
-function replyServer({ reply, server, session }: DoorCall): void {
+function replyServer({ reply, server, session }: AnyDoorCall): void {
   const zone = server.config.values['availability-zone'];
   reply.map(zone === '' ? 7 : 8);
   reply.bulkString('server');
@@ -86,7 +86,7 @@ function replyServer({ reply, server, session }: DoorCall): void {
 }
 
 /** Makes the client `user` if the password is right; answers with an error if not. */
-function authenticate(call: DoorCall, user: string, password: Uint8Array): boolean {
+function authenticate(call: AnyDoorCall, user: string, password: Uint8Array): boolean {
   if (call.server.access.authenticate(call.session, user, password)) return true;
   call.fail(errors.wrongPass);
   return false;

@@ -5,7 +5,7 @@
  */
 import * as errors from '../../protocol/errors.ts';
 import type { Client } from '../call/client.ts';
-import type { DoorCall } from '../call/door-call.ts';
+import type { AnyDoorCall } from '../call/door-call.ts';
 import type { ClientFilter } from '../call/doors.ts';
 import { ageSeconds, clientCapabilities, clientFlags, flagLetters, idleSeconds } from './client-line.ts';
 
@@ -22,7 +22,7 @@ export function matchesFilter({ ids, tests }: ClientFilter, session: Client, now
 }
 
 /** Reads the arguments from the third on. Returns undefined after an error reply. */
-export function readClientFilter(call: DoorCall, idRule: IdRule): ClientFilter | undefined {
+export function readClientFilter(call: AnyDoorCall, idRule: IdRule): ClientFilter | undefined {
   const filter: ClientFilter = { ids: undefined, skipsMe: undefined, tests: [] };
   let at = 2;
   while (at < call.argc) {
@@ -38,7 +38,7 @@ export function readClientFilter(call: DoorCall, idRule: IdRule): ClientFilter |
 
 /** A filter as it is read: its value, and the call that it is from. */
 interface Asked {
-  readonly call: DoorCall;
+  readonly call: AnyDoorCall;
   /** The argument index of the value. */
   readonly at: number;
   readonly value: string;
@@ -79,7 +79,7 @@ const conditions = new Map<string, Condition>(Object.entries({
 } satisfies Record<string, Condition>));
 
 /** The index behind the filter at `at`, or the text of an error. */
-function readOne(call: DoorCall, at: number, filter: ClientFilter, idRule: IdRule): number | string {
+function readOne(call: AnyDoorCall, at: number, filter: ClientFilter, idRule: IdRule): number | string {
   const { excludes, name } = wordAt(call, at);
   if (at + 1 === call.argc) return errors.syntax;
   if (name === 'id') return readIds(call, at + 1, filter, idRule, excludes);
@@ -97,14 +97,14 @@ function readOne(call: DoorCall, at: number, filter: ClientFilter, idRule: IdRul
   return at + 2;
 }
 
-function wordAt(call: DoorCall, at: number): { readonly excludes: boolean; readonly name: string } {
+function wordAt(call: AnyDoorCall, at: number): { readonly excludes: boolean; readonly name: string } {
   const word = call.latin1(at).toLowerCase();
   const excludes = word.startsWith('not-');
   return { excludes, name: excludes ? word.slice('not-'.length) : word };
 }
 
 /** Reads the ids of a filter, one at least. The list ends at the next filter. */
-function readIds(call: DoorCall, first: number, filter: ClientFilter, { least, error, endsAtAnyWord }: IdRule, excludes: boolean): number | string {
+function readIds(call: AnyDoorCall, first: number, filter: ClientFilter, { least, error, endsAtAnyWord }: IdRule, excludes: boolean): number | string {
   const ids: number[] = [];
   let at = first;
   for (; at < call.argc; at++) {
@@ -118,7 +118,7 @@ function readIds(call: DoorCall, first: number, filter: ClientFilter, { least, e
   return at;
 }
 
-function isFilter(call: DoorCall, at: number): boolean {
+function isFilter(call: AnyDoorCall, at: number): boolean {
   const { name } = wordAt(call, at);
   return at + 1 < call.argc && (name === 'skipme' || conditions.has(name));
 }

@@ -5,13 +5,13 @@
  */
 import { encodeRequest } from '../../protocol/encode-request.ts';
 import type { Client } from '../call/client.ts';
-import type { DoorCall } from '../call/door-call.ts';
+import type { AnyDoorCall } from '../call/door-call.ts';
 
 /** Every letter that CLIENT LIST may show under `flags`, and that a filter may ask for. */
 export const flagLetters = 'OSMPxbtRBdcuAUreTN';
 
 /** The line of the client that asks with `call`. */
-export function ownLine(call: DoorCall): string {
+export function ownLine(call: AnyDoorCall): string {
   return clientLine(call.session, call.nowMs, requestInHand(call));
 }
 
@@ -28,7 +28,7 @@ interface OpenRequest {
 }
 
 /** Returns what the client that asks has sent. Its command is executed where it was read, outside of the client's own memory. */
-function requestInHand(call: DoorCall): OpenRequest {
+function requestInHand(call: AnyDoorCall): OpenRequest {
   const words = Array.from({ length: call.argc }, (_, i) => call.bytes(i));
   return { queryBytes: encodeRequest(...words).length, argumentBytes: words.reduce((sum, { length }) => sum + length, 0) };
 }

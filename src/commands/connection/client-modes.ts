@@ -1,18 +1,18 @@
 /** The subcommands of CLIENT that change how the server treats one client, or all of them. */
 import { INT64_MAX } from '../../base/int64.ts';
 import * as errors from '../../protocol/errors.ts';
-import type { DoorCall } from '../call/door-call.ts';
+import type { AnyDoorCall, DoorCall } from '../call/door-call.ts';
 import { askOtherMembers, isGroupId, sumOfReplies } from '../call/other-members.ts';
 import { isPrintable } from './client-name.ts';
 
-export function noEvict(call: DoorCall): void {
+export function noEvict(call: AnyDoorCall): void {
   const wanted = readOnOff(call);
   if (wanted === undefined) return;
   call.session.modes.noEvict = wanted;
   call.reply.ok();
 }
 
-export function noTouch(call: DoorCall): void {
+export function noTouch(call: AnyDoorCall): void {
   const wanted = readOnOff(call);
   if (wanted === undefined) return;
   call.session.modes.noTouch = wanted;
@@ -20,13 +20,13 @@ export function noTouch(call: DoorCall): void {
 }
 
 /** Executes CLIENT IMPORT-SOURCE, which asks for something only while data is imported. This server has no such mode (`import-mode`). */
-export function importSource(call: DoorCall): void {
+export function importSource(call: AnyDoorCall): void {
   if (call.latin1(2).toLowerCase() !== 'off') return call.fail(errors.noImportMode);
   call.reply.ok();
 }
 
 /** Executes CLIENT REPLY, of which only ON is answered. */
-export function setReplies(call: DoorCall): void {
+export function setReplies(call: AnyDoorCall): void {
   const mode = call.latin1(2).toLowerCase();
   if (mode !== 'on' && mode !== 'off' && mode !== 'skip') return call.fail(errors.syntax);
   call.session.modes.setReplies(mode);
@@ -34,7 +34,7 @@ export function setReplies(call: DoorCall): void {
 }
 
 /** Notes what the client can do. Capabilities that we do not know are fine: the client would use them if we had them. */
-export function addCapabilities(call: DoorCall): void {
+export function addCapabilities(call: AnyDoorCall): void {
   const { modes, who } = call.session;
   for (let i = 2; i < call.argc; i++) {
     const word = call.latin1(i).toLowerCase();
@@ -45,7 +45,7 @@ export function addCapabilities(call: DoorCall): void {
   call.reply.ok();
 }
 
-export function setInfo(call: DoorCall): void {
+export function setInfo(call: AnyDoorCall): void {
   const attribute = call.latin1(2);
   const field = attribute.toLowerCase();
   if (field !== 'lib-name' && field !== 'lib-ver') return call.fail(errors.unrecognizedOption(attribute));
@@ -83,7 +83,7 @@ export function unpause(call: DoorCall): void {
  * Ends the waiting of a client whose command waits; a pause is not ended this way. While the command is on its way to the shards,
  * nobody knows whether it has to wait. The reply comes once they have told.
  */
-export function unblock(call: DoorCall): Promise<void> | void {
+export function unblock(call: AnyDoorCall): Promise<void> | void {
   if (call.argc > 4) return call.fail(errors.subcommandSyntax(call.latin1(1), 'CLIENT'));
   const reason = call.argc === 4 ? call.latin1(3).toLowerCase() : 'timeout';
   if (reason !== 'timeout' && reason !== 'error') return call.fail(errors.clientUnblockReason);
@@ -94,7 +94,7 @@ export function unblock(call: DoorCall): Promise<void> | void {
 }
 
 /** Reads the argument of NO-EVICT and NO-TOUCH. Returns undefined after an error reply. */
-function readOnOff(call: DoorCall): boolean | undefined {
+function readOnOff(call: AnyDoorCall): boolean | undefined {
   const word = call.latin1(2).toLowerCase();
   if (word === 'on' || word === 'off') return word === 'on';
   call.fail(errors.syntax);

@@ -4,13 +4,13 @@
  */
 import * as errors from '../../protocol/errors.ts';
 import * as forwardErrors from '../../protocol/forward-errors.ts';
-import type { DoorCall } from '../call/door-call.ts';
+import type { AnyDoorCall } from '../call/door-call.ts';
 import { mayBeName, setName } from './client-name.ts';
 
 const at = { member: 2, id: 3, user: 4, name: 5, db: 6, resp: 7, noTouch: 8, keepsWatch: 9, address: 10, resumes: 11 } as const;
 
 /** Replies with the connection's id. The user of the connection may have any rights by then, so ACL rules do not apply to the command. */
-export function relay(call: DoorCall): void {
+export function relay(call: AnyDoorCall): void {
   const { session, server: { access, config, door } } = call;
   const { who, modes } = session;
   if (who.relayed === undefined) {

@@ -3,7 +3,7 @@ import * as errors from '../../protocol/errors.ts';
 import * as messageErrors from '../../protocol/message-errors.ts';
 import type { TrackingMode } from '../../messages/tracking.ts';
 import type { Client } from '../call/client.ts';
-import type { DoorCall } from '../call/door-call.ts';
+import type { AnyDoorCall } from '../call/door-call.ts';
 import type { ClientName } from '../call/doors.ts';
 import { CommandOptions } from '../call/options.ts';
 import { askOtherMembers, hasOtherMembers, isGroupId, sumOfReplies } from '../call/other-members.ts';
@@ -19,7 +19,7 @@ interface Asked {
   readonly prefixes: string[];
 }
 
-const options = new CommandOptions<Asked, DoorCall>()
+const options = new CommandOptions<Asked, AnyDoorCall>()
   .on('redirect', 1, takeRedirect)
   .on('prefix', 1, (asked, call, i) => { asked.prefixes.push(call.latin1(i)); })
   .on('bcast', 0, (asked) => { asked.isBroadcast = true; })
@@ -27,7 +27,7 @@ const options = new CommandOptions<Asked, DoorCall>()
   .on('optout', 0, (asked) => { asked.isOptOut = true; })
   .on('noloop', 0, (asked) => { asked.isNoLoop = true; });
 
-export function track(call: DoorCall): Promise<void> | void {
+export function track(call: AnyDoorCall): Promise<void> | void {
   const asked: Asked = { target: undefined, redirect: undefined, isBroadcast: false, isOptIn: false, isOptOut: false, isNoLoop: false, prefixes: [] };
   if (!options.read(call, 3, asked)) return undefined;
   if (!/^(on|off)$/i.test(call.latin1(2))) return call.fail(errors.syntax);
@@ -35,7 +35,7 @@ export function track(call: DoorCall): Promise<void> | void {
   return void switchTracking(call, asked, call.server.tracking.door);
 }
 
-async function trackInOtherDoor(call: DoorCall, asked: Asked, target: ClientName): Promise<void> {
+async function trackInOtherDoor(call: AnyDoorCall, asked: Asked, target: ClientName): Promise<void> {
   const { session, server: { doors } } = call;
   const door = await doorOf(call, target);
   const hasMoved = (session.modes.tracking?.door ?? door) !== door;
@@ -52,7 +52,7 @@ async function trackInOtherDoor(call: DoorCall, asked: Asked, target: ClientName
 }
 
 /** Resolves with the number of a client's door, or with -1. The client of another member is here once that has opened a link for it. */
-async function doorOf(call: DoorCall, target: ClientName): Promise<number> {
+async function doorOf(call: AnyDoorCall, target: ClientName): Promise<number> {
   const { doors } = call.server;
   if (mayBeElsewhere(call, target.id)) {
     const replies = await askOtherMembers(call, ['GROUP', 'BIND', String(target.id)].map((word) => Buffer.from(word)));
@@ -62,12 +62,12 @@ async function doorOf(call: DoorCall, target: ClientName): Promise<number> {
   return Math.max(...await doors.ask('claimTarget', target));
 }
 
-function mayBeElsewhere(call: DoorCall, id: number): boolean {
+function mayBeElsewhere(call: AnyDoorCall, id: number): boolean {
   return hasOtherMembers(call) && isGroupId(id);
 }
 
 /** Answers the command. Returns whether it has turned tracking on, for which `door` keeps the keys. */
-function switchTracking(call: DoorCall, asked: Asked, door: number): boolean {
+function switchTracking(call: AnyDoorCall, asked: Asked, door: number): boolean {
   const { session, server: { tracking } } = call;
   const word = call.latin1(2).toLowerCase();
   const refusal = word === 'off' ? undefined : refusalOf(asked, session.modes.tracking);
@@ -92,7 +92,7 @@ function switchTracking(call: DoorCall, asked: Asked, door: number): boolean {
   return word === 'on';
 }
 
-function takeRedirect(asked: Asked, call: DoorCall, i: number): void {
+function takeRedirect(asked: Asked, call: AnyDoorCall, i: number): void {
   if (asked.target !== undefined) return call.fail(messageErrors.oneRedirect);
   const id = call.int(i);
   if (Number.isNaN(id)) return call.fail(errors.notInteger);
@@ -128,7 +128,7 @@ function overlap(a: string, b: string): boolean {
 }
 
 /** Executes CLIENT CACHING, which holds for the next command. */
-export function cacheNext(call: DoorCall): void {
+export function cacheNext(call: AnyDoorCall): void {
   const { tracking } = call.session.modes;
   const word = call.latin1(2).toLowerCase();
   if (tracking === undefined) return call.fail(errors.clientCachingWithoutTracking);
@@ -139,11 +139,11 @@ export function cacheNext(call: DoorCall): void {
   call.reply.ok();
 }
 
-export function showRedirect({ reply, session }: DoorCall): void {
+export function showRedirect({ reply, session }: AnyDoorCall): void {
   reply.integer(session.modes.tracking?.redirectId ?? -1);
 }
 
-export function showTracking({ reply, session: { modes: { tracking, isCachingSwitched } } }: DoorCall): void {
+export function showTracking({ reply, session: { modes: { tracking, isCachingSwitched } } }: AnyDoorCall): void {
   const flags = tracking === undefined ? ['off'] : [
     'on',
     ...(tracking.isBroadcast ? ['bcast'] : []),

@@ -1,6 +1,6 @@
 /** CLIENT and its subcommands. */
 import type { FlagName } from '../table/command.ts';
-import type { DoorCall } from '../call/door-call.ts';
+import type { AnyDoorCall } from '../call/door-call.ts';
 import { actAs } from './auth.ts';
 import { clientHelp } from './client-help.ts';
 import { info, kill, list } from './client-list.ts';
@@ -8,7 +8,7 @@ import { addCapabilities, importSource, noEvict, noTouch, pause, setInfo, setRep
 import { setName } from './client-name.ts';
 import { relay } from './client-relay.ts';
 import { cacheNext, showRedirect, showTracking, track } from './client-tracking.ts';
-import { clientRow, containerRow, doorRow, helpRow } from './family.ts';
+import { anyDoorRow, clientRow, containerRow, doorRow, helpRow } from './family.ts';
 
 const own: readonly FlagName[] = ['noscript', 'loading', 'stale'];
 const admin: readonly FlagName[] = ['admin', 'noscript', 'loading', 'stale'];
@@ -17,10 +17,10 @@ const perClient = 'O(N) with N connections';
 export const client = containerRow('client', {
   since: '2.4.0', summary: 'Holds the commands about connections.', syntax: 'CLIENT', complexity: 'As of the subcommand',
   subcommands: [
-    doorRow('act-as', {
+    anyDoorRow('act-as', {
       arity: 4, flags: [...admin, 'no_multi'],
       since: '9.0.0', summary: 'Has a node that forwards scripts take on the rights of its client.', syntax: 'CLIENT ACT-AS username rules',
-      isInternal: true, inAnyDoor: true,
+      isInternal: true,
       execute: actAs,
     }),
     clientRow('caching', {
@@ -89,11 +89,11 @@ export const client = containerRow('client', {
       since: '3.0.0', summary: 'Holds commands back for a time.', syntax: 'CLIENT PAUSE timeout [WRITE | ALL]',
       execute: pause,
     }),
-    doorRow('relay', {
+    anyDoorRow('relay', {
       arity: -10, flags: [...admin, 'no_multi', 'no_auth', 'allow_busy'],
       since: '9.0.0', summary: 'Has a connection between members of a group stand for a client.',
       syntax: 'CLIENT RELAY member client-id username connection-name index protover no-touch keeps-watch [address resumes]',
-      isInternal: true, inSubscription: true, inAnyDoor: true,
+      isInternal: true, inSubscription: true,
       execute: relay,
     }),
     clientRow('reply', {
@@ -114,12 +114,11 @@ export const client = containerRow('client', {
       execute(call) { if (setName(call, 2)) call.reply.ok(); },
     }),
     // In a transaction the commands before it are executed first, since their changes are told by the rules that held for them.
-    doorRow('tracking', {
+    anyDoorRow('tracking', {
       arity: -3, flags: own,
       since: '6.0.0', summary: 'Has the client told when keys change that it keeps in a cache.',
       syntax: 'CLIENT TRACKING <ON | OFF> [REDIRECT client-id] [PREFIX prefix [PREFIX prefix ...]] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]',
       complexity: 'O(1). Some options may introduce additional complexity.',
-      inAnyDoor: true,
       listening: 'begins',
       execute: track,
     }),
@@ -128,11 +127,10 @@ export const client = containerRow('client', {
       since: '6.2.0', summary: 'Tells how keys are tracked for the connection.', syntax: 'CLIENT TRACKINGINFO',
       execute: showTracking,
     }),
-    doorRow('unblock', {
+    anyDoorRow('unblock', {
       arity: -3, flags: admin,
       since: '5.0.0', summary: 'Ends the waiting of a blocked connection.', syntax: 'CLIENT UNBLOCK client-id [TIMEOUT | ERROR]',
       complexity: 'O(log N) with N connections',
-      inAnyDoor: true,
       execute: unblock,
     }),
     doorRow('unpause', {
@@ -143,7 +141,7 @@ export const client = containerRow('client', {
   ],
 });
 
-function getName({ session, reply }: DoorCall): void {
+function getName({ session, reply }: AnyDoorCall): void {
   if (session.who.name === '') reply.nil();
   else reply.bulkLatin1(session.who.name);
 }

@@ -2,7 +2,7 @@
 import * as errors from '../../protocol/errors.ts';
 import type { Request } from '../../protocol/request.ts';
 import type { Call } from '../call/call.ts';
-import type { DoorCall } from '../call/door-call.ts';
+import type { AnyDoorCall } from '../call/door-call.ts';
 import { clientRow } from './family.ts';
 
 export const ping = clientRow('ping', {
@@ -17,7 +17,7 @@ export const ping = clientRow('ping', {
   },
 });
 
-function answer(call: DoorCall): void {
+function answer(call: AnyDoorCall): void {
   if (call.argc > 2) call.fail(errors.wrongArity('ping'));
   else if (call.session.subscriptions !== undefined && call.session.modes.resp === 2) answerAsMessage(call);
   else if (call.argc === 2) call.replyArgument(1);
@@ -25,7 +25,7 @@ function answer(call: DoorCall): void {
 }
 
 /** Answers with an array, since a client of RESP2 that has subscribed expects nothing else. */
-function answerAsMessage(call: DoorCall): void {
+function answerAsMessage(call: AnyDoorCall): void {
   call.reply.array(2);
   call.reply.bulkLatin1('pong');
   if (call.argc === 2) call.replyArgument(1);

@@ -1,4 +1,4 @@
 /** What all commands about hashes have in common. */
 import { familyOf } from '../table/family.ts';
 
-export const { containerRow, doorRow, shardRow } = familyOf('hash', ['hash']);
+export const { anyDoorRow, containerRow, shardRow } = familyOf('hash', ['hash']);

@@ -8,10 +8,10 @@ import { NewField } from '../../keyspace/hashes/new-field.ts';
 import * as errors from '../../protocol/errors.ts';
 import { beginEffect, logBlessedValue, noteChange } from '../log-change.ts';
 import type { Call } from '../call/call.ts';
-import type { DoorCall } from '../call/door-call.ts';
+import type { AnyDoorCall } from '../call/door-call.ts';
 import { oneKey } from '../table/key-specs.ts';
 import { Fieldsets, FieldsetReader } from './fieldsets.ts';
-import { containerRow, doorRow, shardRow } from './family.ts';
+import { anyDoorRow, containerRow, shardRow } from './family.ts';
 
 const since = '8.10.0';
 const noFieldset = new Uint8Array(0);
@@ -22,28 +22,28 @@ export const himport = containerRow('himport', {
   acl: ['hash'],
   since, summary: 'Holds the commands that make hashes of the same fields.', syntax: 'HIMPORT', complexity: 'Depends on subcommand.',
   subcommands: [
-    doorRow('discard', {
+    anyDoorRow('discard', {
       arity: 3, flags: [],
       since, summary: 'Forgets a fieldset.', syntax: 'HIMPORT DISCARD fieldset-name',
-      isNotForScripts: true, inAnyDoor: true,
+      isNotForScripts: true,
       execute(call) {
         call.reply.integer(call.session.modes.fieldsets?.discard(call.latin1(2)) === true ? 1 : 0);
       },
     }),
-    doorRow('discardall', {
+    anyDoorRow('discardall', {
       arity: 2, flags: [],
       since, summary: 'Forgets all fieldsets of the connection.', syntax: 'HIMPORT DISCARDALL', complexity: 'O(N) with N fieldsets',
-      isNotForScripts: true, inAnyDoor: true,
+      isNotForScripts: true,
       execute({ session, reply }) {
         reply.integer(session.modes.fieldsets?.size ?? 0);
         session.modes.fieldsets?.clear();
       },
     }),
-    doorRow('prepare', {
+    anyDoorRow('prepare', {
       arity: -4, flags: ['denyoom'],
       since, summary: 'Keeps the names of fields for the connection.', syntax: 'HIMPORT PREPARE fieldset-name field [field ...]',
       complexity: 'O(N) with N fields',
-      isNotForScripts: true, inAnyDoor: true,
+      isNotForScripts: true,
       execute: prepare,
     }),
     shardRow('set', {
@@ -56,7 +56,7 @@ export const himport = containerRow('himport', {
   ],
 });
 
-function prepare(call: DoorCall): void {
+function prepare(call: AnyDoorCall): void {
   const { session } = call;
   const fields: Uint8Array[] = [];
   const names = new Set<string>();

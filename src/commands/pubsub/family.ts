@@ -2,7 +2,7 @@
 import type { KeySpec } from '../table/command.ts';
 import { familyOf } from '../table/family.ts';
 
-export const { containerRow, doorRow, helpRow } = familyOf('pubsub', ['pubsub']);
+export const { anyDoorRow, containerRow, doorRow, helpRow } = familyOf('pubsub', ['pubsub']);
 
 /** Channels from the first argument on, up to `lastKey` behind it, which have a slot without being keys. */
 export function channelKeys(lastKey: number): readonly KeySpec[] {

@@ -3,7 +3,7 @@ import { SubscriptionKind } from '../../messages/subscriptions.ts';
 import * as errors from '../../protocol/errors.ts';
 import { Glob, isSimpleGlob } from '../../structures/glob.ts';
 import type { DoorCall } from '../call/door-call.ts';
-import { containerRow, doorRow, helpRow } from './family.ts';
+import { anyDoorRow, containerRow, doorRow, helpRow } from './family.ts';
 
 type ChannelKind = typeof SubscriptionKind.channel | typeof SubscriptionKind.shardChannel;
 
@@ -47,8 +47,8 @@ export const pubsub = containerRow('pubsub', {
       since: '9.0.0', summary: 'Tells a node that forwards the patterns with subscribers.', syntax: 'PUBSUB PATTERNS', complexity: 'O(N) with N patterns',
       execute: (call) => listChannels(call, SubscriptionKind.pattern),
     }),
-    doorRow('receivers', {
-      arity: 3, flags: ['admin', 'loading', 'stale'], isInternal: true, inAnyDoor: true,
+    anyDoorRow('receivers', {
+      arity: 3, flags: ['admin', 'loading', 'stale'], isInternal: true,
       since: '9.0.0', summary: 'Tells a node that forwards how many clients get a message.', syntax: 'PUBSUB RECEIVERS channel', complexity: 'O(N) with N patterns',
       execute: (call) => call.reply.integer(call.server.messages.receiverCount(call.bytes(2))),
     }),

@@ -1,7 +1,7 @@
 /** Sharded channels have slots as keys have. The node that owns a slot serves its channels, and so do its replicas. */
 import { keySlot } from '../../base/crc16.ts';
 import type { Client } from '../call/client.ts';
-import type { Node } from '../call/node.ts';
+import type { AnyDoorNode } from '../call/node.ts';
 import type { RequestArguments } from '../table/command.ts';
 
 /** The slot of a channel whose name is Latin-1. */
@@ -10,7 +10,7 @@ export function channelSlot(name: string): number {
 }
 
 /** Returns why sharded channels, the arguments from 1 up to `last`, are not served here; undefined if they are. */
-export function refusalOfShardChannels(client: Client, { door, config }: Node, request: RequestArguments, last = request.argc - 1): string | undefined {
+export function refusalOfShardChannels(client: Client, { door, config }: AnyDoorNode, request: RequestArguments, last = request.argc - 1): string | undefined {
   if (!config.values['cluster-enabled'] || last < 1) return undefined;
   const slot = channelSlot(request.text(1));
   let isCrossed = false;

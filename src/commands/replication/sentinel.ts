@@ -27,21 +27,25 @@ export const sentinel = doorRow('sentinel', {
   arity: -1, flags: ['noscript', 'loading', 'stale'], acl: ['connection'],
   since: '2.8.4', summary: 'Tells clients that are made for Sentinel of a group\'s members.',
   syntax: 'SENTINEL <GET-MASTER-ADDR-BY-NAME name | MASTER name | MASTERS | REPLICAS name | SLAVES name | SENTINELS name>',
-  refusal(_, { group }, request) {
-    if (group !== undefined) return undefined;
-    return errors.unknownCommand(request.text(0), Array.from({ length: Math.min(request.argc - 1, 64) }, (__, i) => request.text(i + 1)));
-  },
+  refusal: (_, { config }, request) => (config.values.group.length > 0 ? undefined : unknown(request.argc, (i) => request.text(i))),
   execute(call: DoorCall) {
+    const { group } = call.server;
+    // A member joins its group only once its data is loaded.
+    if (group === undefined) return call.fail(unknown(call.argc, (i) => call.latin1(i)));
     if (call.argc === 1) return call.fail(errors.wrongArity('sentinel'));
     const word = call.latin1(1).toLowerCase();
     const [answer, isNamed] = subcommands.get(word) ?? [];
     if (answer === undefined) return call.fail(forwardErrors.noSentinelSubcommand(call.latin1(1)));
     if (call.argc !== (isNamed ? 3 : 2)) return call.fail(errors.wrongArity(`sentinel|${word}`));
-    const view = call.server.group!.view();
+    const view = group.view();
     if (!isNamed || call.latin1(2) === view.name) return answer(call.reply, view);
     return answer === address ? call.reply.nilArray() : call.fail(forwardErrors.noSuchMaster);
   },
 });
+
+function unknown(argc: number, textOf: (i: number) => string): string {
+  return errors.unknownCommand(textOf(0), Array.from({ length: Math.min(argc - 1, 64) }, (_, i) => textOf(i + 1)));
+}
 
 /** Without a primary the answer is nil, at which clients ask the next Sentinel and try again. */
 function address(reply: ReplyWriter, { primary }: GroupView): void {

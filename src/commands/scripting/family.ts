@@ -1,4 +1,4 @@
 /** What all commands about scripts and functions have in common. */
 import { familyOf } from '../table/family.ts';
 
-export const { containerRow, doorRow, helpRow, shardRow } = familyOf('scripting', ['scripting']);
+export const { anyDoorRow, containerRow, doorRow, helpRow, shardRow } = familyOf('scripting', ['scripting']);

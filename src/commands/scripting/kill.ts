@@ -3,14 +3,14 @@ import { ScriptKind } from '../../channel/script-store.ts';
 import * as errors from '../../protocol/script-errors.ts';
 import { askOtherMembers, hasOtherMembers } from '../call/other-members.ts';
 import type { DoorCommand } from '../table/command.ts';
-import { doorRow } from './family.ts';
+import { anyDoorRow } from './family.ts';
 
 /** Makes the row of a command that ends what runs of `kind`, which is a ScriptKind. */
 export function killRow(kind: number, since: string, summary: string, syntax: string): DoorCommand {
-  return doorRow('kill', {
+  return anyDoorRow('kill', {
     arity: 2, flags: ['noscript', 'allow_busy'],
     since, summary, syntax,
-    tips: ['request_policy:all_shards', 'response_policy:one_succeeded'], isImmediate: true, inAnyDoor: true,
+    tips: ['request_policy:all_shards', 'response_policy:one_succeeded'], isImmediate: true,
     execute(call) {
       const { scripts, shardCount } = call.server.door;
       const { killed, writing, others } = scripts.kill(shardCount, kind);

@@ -1,4 +1,4 @@
 /** What all commands about the server have in common. */
 import { familyOf } from '../table/family.ts';
 
-export const { containerRow, doorRow, helpRow, shardRow } = familyOf('server', []);
+export const { anyDoorRow, containerRow, doorRow, helpRow, shardRow } = familyOf('server', []);

@@ -1,9 +1,9 @@
 /** MONITOR: shows the client what all others have executed. */
-import { doorRow } from './family.ts';
+import { anyDoorRow } from './family.ts';
 
-export const monitor = doorRow('monitor', {
+export const monitor = anyDoorRow('monitor', {
   arity: 1, flags: ['admin', 'noscript', 'loading', 'stale'],
-  since: '1.0.0', summary: 'Shows all commands that are executed.', syntax: 'MONITOR', complexity: '', inAnyDoor: true, listening: 'begins',
+  since: '1.0.0', summary: 'Shows all commands that are executed.', syntax: 'MONITOR', complexity: '', listening: 'begins',
   execute({ session, server, reply }) {
     server.door.monitors.add(session);
     reply.ok();

@@ -1,13 +1,12 @@
 /** TIME: seconds since 1970, and the microseconds of the current one. */
-import { doorRow } from './family.ts';
+import { anyDoorRow } from './family.ts';
 
 const usPerSecond = 1_000_000;
 
-export const time = doorRow('time', {
+export const time = anyDoorRow('time', {
   arity: 1, flags: ['loading', 'stale', 'fast'],
   since: '2.6.0', summary: 'Tells the time.', syntax: 'TIME',
   tips: ['nondeterministic_output'],
-  inAnyDoor: true,
   execute({ server, reply }) {
     const us = Math.floor(server.clock.now() * 1000);
     reply.array(2);

@@ -6,9 +6,9 @@ import type { ScriptStore } from '../../channel/script-store.ts';
 import type { Request } from '../../protocol/request.ts';
 import type { Call } from '../call/call.ts';
 import type { Client } from '../call/client.ts';
-import type { DoorCall } from '../call/door-call.ts';
+import type { AnyDoorCall, DoorCall } from '../call/door-call.ts';
 import type { Extent } from '../call/extent-kinds.ts';
-import type { Node } from '../call/node.ts';
+import type { AnyDoorNode } from '../call/node.ts';
 import { CommandFlag, type RequestArguments, type RowBase } from './row-facts.ts';
 
 export { CommandFlag };
@@ -89,8 +89,6 @@ export interface DoorCommand extends RowBase {
   readonly isImmediate?: true;
   /** Whether the command needs nothing of the node but its session, so that any node may execute it for the client. */
   readonly needsOnlySession?: true;
-  /** Whether any front door executes the command, as it does those. The main thread executes all others, for which the client waits. */
-  readonly inAnyDoor?: true;
   /** Says that the command changes what its client listens to. With `ends` it only takes away. */
   readonly listening?: 'begins' | 'ends';
   /** Whether the shard of a transaction or a script executes the command where it is one of theirs. */
@@ -116,9 +114,19 @@ export interface DoorCommand extends RowBase {
    * Returns why the command is refused as things stand. It is asked before the command is executed, and before a transaction queues
    * it.
    */
-  readonly refusal?: (client: Client, node: Node, request: RequestArguments) => string | undefined;
+  readonly refusal?: (client: Client, node: AnyDoorNode, request: RequestArguments) => string | undefined;
   /** Executes the command. A promise holds back the client's next command until it settles. */
   readonly execute: (call: DoorCall) => void | Promise<void>;
+}
+
+/** A command that the client's own door executes. The main thread executes all others, for which the client waits. */
+export interface AnyDoorCommand extends DoorCommand {
+  readonly inAnyDoor: true;
+  readonly execute: (call: AnyDoorCall) => void | Promise<void>;
+}
+
+export function isForAnyDoor(row: CommandRow): row is AnyDoorCommand {
+  return 'inAnyDoor' in row;
 }
 
 export interface ContainerCommand extends RowBase {

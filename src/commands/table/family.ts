@@ -2,7 +2,7 @@
  * The form in which all rows of the command table are written. A family says once what its commands share; a row adds what is
  * its own, and leaves out what is usual.
  */
-import type { CommandText, ContainerCommand, DoorCommand, KeySpec, ShardCommand } from './command.ts';
+import type { AnyDoorCommand, CommandText, ContainerCommand, DoorCommand, KeySpec, ShardCommand } from './command.ts';
 import { oneKey } from './key-specs.ts';
 import type { DoorCall } from '../call/door-call.ts';
 
@@ -18,14 +18,17 @@ interface Facts extends Omit<CommandText, 'group' | 'complexity'> {
 
 type Said = 'name' | 'acl' | 'keys' | 'text' | 'place';
 type ShardFacts = Facts & Omit<ShardCommand, Said> & { readonly place?: 'every-shard' };
-export type DoorFacts = Facts & Omit<DoorCommand, Said>;
+export type DoorFacts = Facts & Omit<DoorCommand, Said | 'needsOnlySession' | 'listening'>;
+export type AnyDoorFacts = Facts & Omit<AnyDoorCommand, Said | 'inAnyDoor'>;
 type ContainerFacts = Facts & Omit<ContainerCommand, Said | 'arity' | 'flags'> & Partial<Pick<ContainerCommand, 'arity' | 'flags'>>;
 
 export interface Family {
   /** Makes the row of a command that shards execute: that of its keys, unless `place` says otherwise. */
   readonly shardRow: (name: string, facts: ShardFacts) => ShardCommand;
-  /** Makes the row of a command that the front door executes. */
+  /** Makes the row of a command that the main thread executes. */
   readonly doorRow: (name: string, facts: DoorFacts) => DoorCommand;
+  /** Makes the row of a command that needs only what every door has. */
+  readonly anyDoorRow: (name: string, facts: AnyDoorFacts) => AnyDoorCommand;
   /** Makes the row of a command that is known by its subcommands, to which all rights belong. */
   readonly containerRow: (name: string, facts: ContainerFacts) => ContainerCommand;
   /**
@@ -46,6 +49,7 @@ export function familyOf(familyGroup: string, familyAcl: readonly string[]): Fam
   return {
     shardRow: (name, { place, ...facts }) => ({ name, ...common(facts), place: place ?? 'shard' }),
     doorRow,
+    anyDoorRow: (name, facts) => ({ name, ...common(facts), place: 'door', inAnyDoor: true }),
     containerRow: (name, { arity = -2, flags = [], ...facts }) => ({ name, arity, flags, ...common({ acl: [], ...facts }) }),
     helpRow: (container, since, lines, acl = familyAcl, ofHelp = 'Print this help.') => doorRow('help', {
       arity: 2, flags: ['loading', 'stale'], acl,

@@ -1,4 +1,4 @@
 /** What all commands about transactions have in common. */
 import { familyOf } from '../table/family.ts';
 
-export const { doorRow, shardRow } = familyOf('transactions', ['transaction']);
+export const { anyDoorRow, shardRow } = familyOf('transactions', ['transaction']);

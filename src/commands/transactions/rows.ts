@@ -5,12 +5,12 @@ import type { Call } from '../call/call.ts';
 import type { CommandRow, FlagName } from '../table/command.ts';
 import { allKeys } from '../table/key-specs.ts';
 import { executeTransaction, leaveTransaction } from './exec.ts';
-import { doorRow, shardRow } from './family.ts';
+import { anyDoorRow, shardRow } from './family.ts';
 
 const always: readonly FlagName[] = ['noscript', 'loading', 'stale', 'fast', 'allow_busy'];
 const watched = new WatchedKey();
 
-const multi = doorRow('multi', {
+const multi = anyDoorRow('multi', {
   arity: 1, flags: always,
   since: '1.2.0', summary: 'Begins a transaction.', syntax: 'MULTI',
   isImmediate: true, needsOnlySession: true, inTransaction: { answer: errors.nestedMulti },
@@ -30,7 +30,7 @@ const exec = shardRow('exec', {
   execute: executeTransaction,
 });
 
-const discard = doorRow('discard', {
+const discard = anyDoorRow('discard', {
   arity: 1, flags: always,
   since: '2.0.0', summary: 'Forgets the transaction.', syntax: 'DISCARD', complexity: 'O(N), when N is the number of queued commands',
   isImmediate: true, needsOnlySession: true, inTransaction: 'runs',
@@ -49,7 +49,7 @@ const watch = shardRow('watch', {
   execute: watchKeys,
 });
 
-const unwatch = doorRow('unwatch', {
+const unwatch = anyDoorRow('unwatch', {
   arity: 1, flags: always,
   since: '2.2.0', summary: 'Forgets all watched keys.', syntax: 'UNWATCH',
   isImmediate: true, needsOnlySession: true, isAboutClients: true,

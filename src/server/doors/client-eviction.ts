@@ -5,10 +5,10 @@
  */
 import { Figure } from '../../channel/door-figures.ts';
 import { Counter } from '../../channel/shard-stats.ts';
-import { type DoorNode, tellDoors } from './door-node.ts';
+import { type AllDoors, type DoorNode, tellDoors } from './door-node.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<DoorNode, 'config' | 'doors' | 'stats' | 'logger' | 'pool' | 'noteDefect'>;
+type Surroundings = Pick<DoorNode, 'config' | 'stats' | 'logger' | 'pool' | 'noteDefect'> & { readonly doors: AllDoors };
 
 export class ClientEviction {
   readonly #host: Surroundings;

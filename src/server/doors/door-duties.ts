@@ -6,7 +6,7 @@ import { type Control, Setting } from '../../channel/control.ts';
 import { Figure } from '../../channel/door-figures.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import type { Client } from '../../commands/call/client.ts';
-import type { DoorCall } from '../../commands/call/door-call.ts';
+import type { AnyDoorCall } from '../../commands/call/door-call.ts';
 import { channelSlot } from '../../commands/pubsub/shard-channels.ts';
 import { CommandFlag } from '../../commands/table/row-facts.ts';
 import { flagsOf, fullNames } from '../../commands/table/table.ts';
@@ -22,6 +22,7 @@ import { ClientMemory } from './client-memory.ts';
 import { ClientFigures } from './client-figures.ts';
 import { type DoorNode, type NodeTasks, tellDoors } from './door-node.ts';
 import { makeTasks } from './door-tasks.ts';
+import { DoorView } from './door-view.ts';
 import { DoorForwarding } from './forwarding.ts';
 import { type DenialReport, Guard, type GuardParts } from './guard.ts';
 
@@ -42,6 +43,7 @@ export interface DutyParts {
 
 export abstract class DoorDuties {
   readonly requestLimits: RequestLimits = defaultRequestLimits();
+  readonly node: DoorView;
   readonly news: NewsDesk<Client>;
   readonly guard: Guard;
   readonly forwarding: DoorForwarding;
@@ -72,6 +74,7 @@ export abstract class DoorDuties {
     this.#limits = new ClientLimits(node);
     this.#memory = new ClientMemory(node);
     this.guard = new Guard(node, { ...guard, onDenial: (denial) => report({ kind: 'denial', denial }) });
+    this.node = new DoorView(node, news, this.guard.access);
     this.forwarding = new DoorForwarding(node, soon);
     this.figures = new ClientFigures(node, news);
     this.tasks = makeTasks(node, { news, forwarding: this.forwarding, ...(disconnectPrimary && { disconnectPrimary }) });
@@ -140,14 +143,14 @@ export abstract class DoorDuties {
     this.figures.noteCounts();
   }
 
-  onDoorCommand(session: Session, call: DoorCall, us: number): void {
+  onDoorCommand(session: Session, call: AnyDoorCall, us: number): void {
     if ((session.who.isInternal && !session.who.isPrimary) || call.id === heartbeatId) return;
     this.#node.door.monitors.noteDoorCommand(session, call);
     this.countCall(call, us);
   }
 
   /** Counts a command that the door has executed, and reports it if it belongs in a log. */
-  countCall(call: DoorCall, us: number): void {
+  countCall(call: AnyDoorCall, us: number): void {
     const { stats, pool: { control: { settings } } } = this.#node;
     stats.countCalls(call.id, 1, us);
     if (call.failed) stats.countFailed(call.id);
@@ -210,7 +213,7 @@ export abstract class DoorDuties {
     this.news.tracking.limit(keysMax === 0 ? 0 : Math.max(1, Math.floor(keysMax / Math.max(1, doorCount - 1)), keysMax - ofOthers));
   }
 
-  #shown(call: DoorCall): Pick<SlowCommand, 'id' | 'atMs' | 'args' | 'lengths' | 'argc' | 'connection'> {
+  #shown(call: AnyDoorCall): Pick<SlowCommand, 'id' | 'atMs' | 'args' | 'lengths' | 'argc' | 'connection'> {
     const { 'slowlog-entry-max-argc': argumentsMax, 'slowlog-entry-max-string-len': bytesMax } = this.#node.config.values;
     const args = Array.from({ length: Math.min(call.argc, argumentsMax) }, (_, i) => call.shownBytes(i));
     return {

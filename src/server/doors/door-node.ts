@@ -70,7 +70,7 @@ export interface DoorNode {
   readonly stats: ShardStats;
   readonly pool: { readonly control: Control; readonly keyspaces: readonly Keyspace[] };
   readonly door: Door;
-  readonly doors: Doors<NodeTasks>;
+  readonly doors: Omit<Doors<NodeTasks>, 'each'>;
   noteDefect(command: string, error: unknown, details?: object): void;
 }
 

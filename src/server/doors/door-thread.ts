@@ -11,6 +11,7 @@ import { Figure } from '../../channel/door-figures.ts';
 import { watchGarbageCollection } from '../../channel/gc-watch.ts';
 import { ShardStats } from '../../channel/shard-stats.ts';
 import { rows } from '../../commands/table/table.ts';
+import type { ConfigValues } from '../../config/options.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { Wait } from '../../door/clients/wait.ts';
 import { Door } from '../../door/door.ts';
@@ -27,12 +28,11 @@ import { idleSocketOver } from '../../socket/accept.ts';
 import { NewSockets } from '../../socket/new-sockets.ts';
 import type { SocketDriver } from '../../socket/wire/socket-driver.ts';
 import { Wire } from '../../socket/wire/wire.ts';
-import { logDefect } from './door-duties.ts';
-import type { DoorNode } from './door-node.ts';
 import { orderBatches } from '../replication/order-batches.ts';
 import { Movers } from '../threads/movers.ts';
 import { perform } from './door-tasks.ts';
 import { MainCalls } from './main-calls.ts';
+import { ThreadNode } from './thread-node.ts';
 import { ThreadServices } from './thread-services.ts';
 
 /** Everything a front door's thread needs; plain data and shared memory. */
@@ -40,6 +40,8 @@ export interface DoorTask {
   /** The door's number, from 1 on. */
   readonly door: number;
   readonly shards: ShardMemory;
+  /** The configuration until the first view of the node comes. */
+  readonly values: ConfigValues;
   /** The mailbox, and the ports for results that the main thread waits for, for reports of commands, and for the names of clients. */
   readonly mail: MailboxEnd;
   readonly answers: MessagePort;
@@ -102,11 +104,8 @@ export class DoorThread {
     });
     const main = new MainCalls(() => door, mailbox);
     const calls = this.#calls = new TaskCalls((letter) => mailbox.post(letter), (name, args) => this.#perform(name, args));
-    const node = {
-      config: { values: {} }, clock, logger, stats, logControl, pool: { control, keyspaces },
-      doors: { count: control.doorCount, ask: (name: string, ...args: unknown[]) => calls.call(name, args) },
-      noteDefect: (command: string, error: unknown, details?: object) => logDefect(logger, command, error, details),
-    } as unknown as DoorNode;
+    const config = { values: task.values };
+    const node = new ThreadNode({ config, clock, logger, stats, logControl, pool: { control, keyspaces }, calls, door: (): Door => door });
     const services = this.#services = new ThreadServices(node, {
       door: task.door, soon, main,
       report: (report) => task.reports.postMessage(report),
@@ -114,7 +113,6 @@ export class DoorThread {
       onOverdue: () => mailbox.post({ kind: 'overdue' }),
     });
     const door = this.#door = new Door({ links, control, stats, clock, services, soon, limits: services.requestLimits });
-    Object.assign(node, { door });
     door.sessions.defaultUser = services.guard.access.defaultUser;
     this.#sockets = new NewSockets<Newcomer>({
       logger, wire,

@@ -155,7 +155,10 @@ export class DoorThreads implements AllDoors, SocketTakers {
     const { control, memory } = host.pool;
     const clients = this.#clients;
     const link = new DoorLink(startThread('door'), {
-      task: { door, shards: memory, stats: this.stats[door - 1]!.buffer, loggerPort: logger.portFor(`door ${door - 1}`), driver: wire?.driverName, bell: this.#bells[door] },
+      task: {
+        door, shards: memory, values: host.config.values, stats: this.stats[door - 1]!.buffer,
+        loggerPort: logger.portFor(`door ${door - 1}`), driver: wire?.driverName, bell: this.#bells[door],
+      },
       mailbox: {
         soon: this.#soon,
         wake: () => control.wakeDoor(door),

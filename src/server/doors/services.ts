@@ -18,32 +18,32 @@ interface ServicesNode extends Host {
 }
 
 export class Services extends DoorDuties implements DoorServices {
-  readonly node: ServicesNode;
+  readonly wholeNode: ServicesNode;
   #logErrno = 0;
 
   constructor(node: ServicesNode, parts: DutyParts) {
     super(node, parts);
-    this.node = node;
+    this.wholeNode = node;
     this.forgetters.unshift((session) => node.membership.migrations?.onDisconnect(session), (session) => node.replication.onDisconnect(session));
   }
 
   override onConnect(session: Session): void {
-    this.node.connectionsReceived++;
+    this.wholeNode.connectionsReceived++;
     super.onConnect(session);
   }
 
   endpointOf(session: Session, slot: number, answer: number): string {
     const { kind, isIpv6 } = session.connection;
-    return this.node.cluster!.redirectEndpoint(answer === SlotAnswer.ask ? 'ask' : 'moved', slot, kind === 'tls', isIpv6);
+    return this.wholeNode.cluster!.redirectEndpoint(answer === SlotAnswer.ask ? 'ask' : 'moved', slot, kind === 'tls', isIpv6);
   }
 
   whenFreed(request: Request): Promise<void> | undefined {
-    const isLazyByDefault = this.node.config.values['lazyfree-lazy-user-flush'];
-    return (rows[request.id] as ShardCommand).awaitsFreeing!(request, isLazyByDefault) ? whenFreed(this.node) : undefined;
+    const isLazyByDefault = this.wholeNode.config.values['lazyfree-lazy-user-flush'];
+    return (rows[request.id] as ShardCommand).awaitsFreeing!(request, isLazyByDefault) ? whenFreed(this.wholeNode) : undefined;
   }
 
   noteArrival(): number {
-    const { clock, due } = this.node;
+    const { clock, due } = this.wholeNode;
     const nowMs = clock.now();
     if (nowMs > due.atMs) due.act();
     this.stampLogs();
@@ -52,7 +52,7 @@ export class Services extends DoorDuties implements DoorServices {
 
   /** Does what is overdue before commands go on that have waited, tells the logs the time, and has writes refused while they cannot be saved. */
   beforeTurn(): void {
-    const { logControl, clock, door, due } = this.node;
+    const { logControl, clock, door, due } = this.wholeNode;
     if (due.atMs !== Infinity && clock.now() > due.atMs) due.act();
     this.stampLogs();
     const errno = logControl.refusal;
@@ -66,8 +66,8 @@ export class Services extends DoorDuties implements DoorServices {
    * that the door itself has executed in this turn.
    */
   afterReplies(): void {
-    this.node.doors.takeBytes();
-    this.node.membership.migrations?.pump();
-    this.node.replication.pump();
+    this.wholeNode.doors.takeBytes();
+    this.wholeNode.membership.migrations?.pump();
+    this.wholeNode.replication.pump();
   }
 }

@@ -1,10 +1,7 @@
 /** What a front door in a thread of its own has in the place of the node: the main thread's view of it, and copies of its users and settings. */
 import { assert } from '../../base/assert.ts';
 import { Setting } from '../../channel/control.ts';
-import type { NewsReader } from '../../channel/news.ts';
-import type { DoorCall } from '../../commands/call/door-call.ts';
-import type { Node } from '../../commands/call/node.ts';
-import { redisVersion } from '../../config/version.ts';
+import type { AnyDoorCall } from '../../commands/call/door-call.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { endCommands } from '../../door/closing.ts';
 import type { DoorServices } from '../../door/door-services.ts';
@@ -23,8 +20,6 @@ export interface ThreadServicesParts extends Pick<DutyParts, 'door' | 'soon' | '
 }
 
 export class ThreadServices extends DoorDuties implements DoorServices {
-  /** Only commands whose rows allow that are executed on it (door/judge/main-commands.ts). */
-  readonly node: Node;
   readonly main: MainCalls;
   /** Whether the configuration has come, which it does before the first client. */
   hasView = false;
@@ -35,7 +30,6 @@ export class ThreadServices extends DoorDuties implements DoorServices {
 
   constructor(node: DoorNode, parts: ThreadServicesParts) {
     const { main } = parts;
-    const { settings } = node.pool.control;
     super(node, {
       ...parts,
       passOn: () => assert(false, 'only the main thread delivers messages without a shard'),
@@ -44,11 +38,6 @@ export class ThreadServices extends DoorDuties implements DoorServices {
     this.#node = node;
     this.#parts = parts;
     this.main = main;
-    this.node = Object.assign(node, {
-      version: redisVersion, access: this.guard.access, messages: this.news.broker, tracking: this.news.tracking,
-      replication: { get isReplica() { return settings[Setting.isReplica] === 1; } },
-      tell: (news: NewsReader) => this.news.take(news),
-    }) as unknown as Node;
   }
 
   override onDisconnect(session: Session): void {
@@ -75,7 +64,7 @@ export class ThreadServices extends DoorDuties implements DoorServices {
     if (view.isClosed && !door.sessions.isClosed) endCommands(door);
   }
 
-  override onDoorCommand(session: Session, call: DoorCall, us: number): void {
+  override onDoorCommand(session: Session, call: AnyDoorCall, us: number): void {
     const { name } = session.who;
     if (name !== (this.#names.get(session) ?? '')) {
       this.#names.set(session, name);

@@ -120,6 +120,7 @@ export class DoorRig {
   #services(node: Node, door: number): DoorServices {
     return {
       node,
+      wholeNode: node,
       authenticationRequired: () => node.access.needsPassword,
       onConnect: () => undefined,
       onDisconnect: () => undefined,
