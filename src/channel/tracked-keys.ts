@@ -5,6 +5,7 @@
  * A shard adds 1 when it executes a tracked read, under its lock, so the next write to that key sees it. The door subtracts 1 when it forgets the
  * key, or finds that it has it already. So a count is never less than the keys in the door's table and the reads on their way there.
  */
+import { assert, assertsAll } from '../base/assert.ts';
 import type { Layout } from './layout.ts';
 
 const hashBits = 18;
@@ -29,7 +30,8 @@ export class TrackedKeys {
   remove(door: number, name: string): void {
     let hash = firstHash;
     for (let i = 0; i < name.length; i++) hash = mix(hash, name.charCodeAt(i));
-    Atomics.sub(this.#counts, this.#rowAt(hash) + door, 1);
+    const count = Atomics.sub(this.#counts, this.#rowAt(hash) + door, 1);
+    if (assertsAll) assert(count > 0, 'each key that a door tracks is counted, so that writes to it are told');
   }
 
   /** Returns a set of doors (audience.ts). The caller holds the lock of the key's shard. */

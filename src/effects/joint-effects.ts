@@ -5,6 +5,7 @@
  * Which logs have a part is known only at the end. So a part's first line names all shards that are held, and is corrected then. If one has
  * already left a full log, all these shards get a part.
  */
+import { assert, assertsAll } from '../base/assert.ts';
 import { empty } from '../base/empty.ts';
 import type { ChangedKey } from './changed-key.ts';
 import type { EffectWriter } from './effect-writer.ts';
@@ -107,6 +108,7 @@ export class JointEffects implements Effects {
   #partOf(shard: number): EffectWriter {
     const writer = this.#writers[shard]!;
     if (this.#id === 0 || this.#hasPart[shard] === 1) return writer;
+    if (assertsAll) assert(this.#held.includes(shard), 'a batch writes only into the logs that it names');
     this.#hasParts = true;
     this.#hasPart[shard] = 1;
     this.#overflowCounts[shard] = writer.log.overflowCount;

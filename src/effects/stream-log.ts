@@ -9,6 +9,8 @@
  * log of each shard, with the same number. Marks are numbered from 0 on, as int32 that wrap around. Doors have such logs too, for their batches
  * (replication/batch-order.ts).
  */
+import { assert, assertsAll } from '../base/assert.ts';
+import { placeBehind } from '../channel/position.ts';
 import type { Control } from '../channel/control.ts';
 import { EffectLog, LogWord } from './effect-log.ts';
 import type { EffectLogHandle, LogReader } from './effect-log.ts';
@@ -98,6 +100,7 @@ export class StreamLog {
     const { words } = this.log;
     const count = marks[setWord]!;
     if (((count - marks[takenWord]!) | 0) >= untakenMax) this.#waitForRoom();
+    if (assertsAll) assert(placeBehind(place) >= this.placeAt(count - 1), 'effects go to replicas in the order of their batches');
     const at = wordOf(count);
     marks[at] = words[LogWord.head]!;
     marks[at + 1] = words[LogWord.selectedDb]!;
@@ -149,6 +152,7 @@ export class StreamLog {
   /** Gives the room of the marks before `mark` back, and of the bytes before `position`. */
   take(mark: number, position: number): void {
     if (mark === this.#marks[takenWord]) return;
+    assert(((this.published - mark) | 0) >= 0 && ((mark - this.#marks[takenWord]!) | 0) > 0, 'effects are taken once, and only when published');
     const wasFull = this.markCount >= untakenMax;
     this.log.setConsumed(position);
     Atomics.store(this.#marks, takenWord, mark);

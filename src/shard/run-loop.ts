@@ -4,6 +4,8 @@
  * What costs time is shared by all runs of the part, so that a run of one command costs hardly more than a command in a long run: keys are
  * looked up ahead across runs, and the clock is read once for a stretch of equal quick commands, whichever clients have sent them.
  */
+import { assert, assertsAll } from '../base/assert.ts';
+import { keySlot } from '../base/crc16.ts';
 import {
   commandArgc, commandId, contextDb, contextFlags, contextResp, firstCommandOf, maxRingCommandBytes, RequestFlag, requestWord, runWord, Trait,
 } from '../channel/records.ts';
@@ -126,6 +128,7 @@ export class RunLoop {
     const call = this.#call;
     const { connection, context, number } = command;
     this.#enter(context | (call.spanBytes > maxRingCommandBytes ? RequestFlag.big << 20 : 0), number);
+    if (assertsAll) this.#assertKeyIsHeld();
     call.connection = connection;
     this.#parts.waiters.runInHand = number;
     this.#parts.waiters.lockedKeyspaces = command.awaited;
@@ -206,11 +209,20 @@ export class RunLoop {
       }
       if (this.#nextPlace === this.#placeCount) this.#lookAhead(at, left);
       at = call.load(i32, at, u8, base);
+      if (assertsAll) this.#assertKeyIsHeld();
       call.keyAhead = this.#places[this.#nextPlace++]!;
       if (call.keyAhead < 0 && keyStepOf[call.id] !== 0) call.fetchKeys(keyStepOf[call.id]!);
       if (hasExtras) executor.executeWithExtras();
       else executor.execute();
     }
+  }
+
+  #assertKeyIsHeld(): void {
+    const call = this.#call;
+    const key = singleKeyOf[call.id]!;
+    if (key === 0 || key >= call.argc) return;
+    const shard = keySlot(call.bytes, call.offset(key), call.length(key)) % this.#shard.keyspaces.length;
+    assert(call.participants.includes(shard) && this.#shard.control.locks.isHeld(shard), 'a key is used in its own shard, under the lock of that');
   }
 
   #executeBig(): void {

@@ -64,6 +64,7 @@ export class Runner {
    * parked. Else it holds the lock until it calls `release`.
    */
   acquire(index: number): boolean {
+    assert(this.#isShort === undefined, 'a door never waits for the lock of a shard');
     const shard = this.#shardAt(index);
     if (!this.#locks.takeHandedOver(index)) {
       if (!this.#locks.tryLockOwn(index)) return false;

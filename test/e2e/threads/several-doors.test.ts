@@ -49,6 +49,20 @@ test.each<[string, Word[][]]>([
   expect(await watcher.call('GET', 'count')).toBe('30');
 });
 
+test('a PUBLISH does not overtake an unanswered SUBSCRIBE in another door', async () => {
+  const [publisher, ...listeners] = await oneInEachDoor();
+  let missedCount = 0;
+  for (let round = 0; round < 200; round++) {
+    const listener = listeners[round % listeners.length]!;
+    listener.write(encodeCommand(['SUBSCRIBE', 'answer']));
+    await publisher.call('PUBLISH', 'answer', 'done');
+    await listener.readReply();
+    if (String(await listener.callRaw('UNSUBSCRIBE')).includes('done')) await listener.readReply();
+    else missedCount++;
+  }
+  expect(missedCount).toBeLessThanOrEqual(2);
+});
+
 test('invalidations are redirected to a client of another door', async () => {
   const [listener, reader, writer] = await oneInEachDoor();
   const id = await listener.call('CLIENT', 'ID');
