@@ -16,7 +16,7 @@ function clientOf(id: number): Client {
 }
 
 /** Returns what subscribers, caches and monitors are told of the news that `write` makes, and a message behind them. */
-function tell(write: (writer: NewsWriter) => void, isVoid = false) {
+function tell(write: (writer: NewsWriter, trackedKeys: Control['trackedKeys']) => void, isVoid = false) {
   const [told, defects]: string[][] = [[], []];
   const note = (client: Client, bytes: Uint8Array): void => { told!.push(`${client.id} ${Buffer.from(bytes).toString().split('\r\n').filter((word) => /^[a-z_]/.test(word)).join(' ')}`); };
   const { audience, trackedKeys } = Control.create(1);
@@ -36,7 +36,7 @@ function tell(write: (writer: NewsWriter) => void, isVoid = false) {
   desk.tracking.begin(clientOf(4), { ...cache.modes.tracking!, isBroadcast: false, prefixes: [] });
 
   const writer = new NewsWriter();
-  write(writer);
+  write(writer, trackedKeys);
   writer.arguments(NewsKind.message, Request.of(0, ['PUBLISH', 'news', 'hello'].map((word) => Buffer.from(word))));
   const reader = new NewsReader();
   const bytes = writer.bytes.slice();
@@ -60,7 +60,8 @@ describe('news of commands that may be lost, and may also stay,', () => {
   });
 
   it('count for caches, also reads, whose replies may have left', () => {
-    const { told } = tell((writer) => {
+    const { told } = tell((writer, trackedKeys) => {
+      trackedKeys.add(0, key, 0, 3);
       writer.read(0, key, 0, 3);
       writer.keyEvent(KeyEvent.set.index, 0, key, 0, 3);
     }, true);
