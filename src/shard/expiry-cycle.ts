@@ -56,6 +56,8 @@ export class ExpiryCycle {
   /** How long the way through the database has taken so far, and how many keys and fields have gone. */
   #workMs = 0;
   #goneCount = 0;
+  /** The earliest expiry that was met on that way. */
+  #earliestMs = Infinity;
   /** Until when each database is left alone, by the clock that tests neither move nor stop. */
   readonly #restsUntilMs: Float64Array;
   /** Whether the node is a replica. */
@@ -112,6 +114,7 @@ export class ExpiryCycle {
         this.#rest(effort);
       }
       this.#aliveCount = this.#aliveMs = this.#workMs = this.#goneCount = 0;
+      this.#earliestMs = Infinity;
       this.#db = (this.#db + 1) % this.#keyspace.databaseCount;
       this.#slot = 0;
       this.#position = 0;
@@ -119,10 +122,13 @@ export class ExpiryCycle {
     return true;
   }
 
-  /** Leaves the database alone for a while if hardly anything has gone. */
+  /** Leaves the database alone for a while if hardly anything has gone. While no key is about to go, all shards together spend what one would. */
   #rest(effort: number): void {
     if (this.#goneCount >= this.#aliveCount * worthwhileShare && this.#goneCount > 0) return;
-    this.#restsUntilMs[this.#db] = this.#clock.uptimeMs() + (this.#workMs * restPerWork) / effort;
+    const restMs = (this.#workMs * restPerWork) / effort;
+    const isQuiet = this.#goneCount === 0 && this.#keyspace.expiringFieldsCount(this.#db) === 0;
+    const quietMs = isQuiet ? Math.min(restMs * this.#control.shardCount, this.#earliestMs - this.#call.nowMs) : 0;
+    this.#restsUntilMs[this.#db] = this.#clock.uptimeMs() + Math.max(restMs, quietMs);
   }
 
   /** Whether many keys of the database seem to be over, as they are at once if they have come at once. */
@@ -216,6 +222,7 @@ export class ExpiryCycle {
       this.#goneCount++;
     } else {
       this.#aliveCount++;
+      this.#earliestMs = Math.min(this.#earliestMs, expiryMs(this.#keyspace.arena, entry));
       this.#aliveMs += expiryMs(this.#keyspace.arena, entry) - this.#call.nowMs;
     }
   }
