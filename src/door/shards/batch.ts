@@ -103,6 +103,7 @@ export class Batch {
   readonly #chunks: Chunk[] = [];
   /** The place of the first command that was executed directly, and whose reply waits here. */
   #directPlace = Infinity;
+  #markedPlace = Infinity;
   /** The shards of the current client's last run, and of its last write. */
   #lastShard = -1;
   #writtenShard = -1;
@@ -134,6 +135,11 @@ export class Batch {
   /** The first place at which something was executed that the batch answers. */
   get firstPlace(): number {
     return Math.min(this.place, this.#directPlace);
+  }
+
+  /** The place at which a batch that counts only as a whole holds the horizon: its own, or that of its first direct command of that kind. */
+  get markedPlace(): number {
+    return Math.min(this.place, this.#markedPlace);
   }
 
   // While the batch is open.
@@ -173,7 +179,9 @@ export class Batch {
     this.#directPlace = Math.min(this.#directPlace, place);
     this.hasNews ||= hasMessages;
     this.commands++;
-    if (isMarked) this.keepWhole();
+    if (!isMarked) return;
+    this.#markedPlace = Math.min(this.#markedPlace, place);
+    this.keepWhole();
   }
 
   /** Has the current client's next reply wait for a shard's part, and so for all that is in that shard's log. */
@@ -303,7 +311,7 @@ export class Batch {
     this.onlyShard = anyShard;
     this.coordinator = this.unaskedFor = -1;
     this.lent = undefined;
-    this.#directPlace = Infinity;
+    this.#directPlace = this.#markedPlace = Infinity;
     empty(this.shards);
     empty(this.#chunks);
     if (this.#local.length > keptLocalBytes) this.#local = new Uint8Array(0);

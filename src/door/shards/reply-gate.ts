@@ -95,7 +95,7 @@ export class ReplyGate {
       if (batch.isCrossed && batch.unanswered > 0) executed = batch.place;
       if (!batch.writesAcross || batch.isSaved) continue;
       batch.isSaved = this.#isWhole(batch);
-      if (!batch.isSaved) saved = Math.min(saved, batch.firstPlace);
+      if (!batch.isSaved) saved = Math.min(saved, batch.markedPlace);
     }
     const { sequence, doorCount, rounds } = this.#control;
     const door = this.#door;

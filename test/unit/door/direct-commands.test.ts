@@ -1,0 +1,116 @@
+/** Commands that a door executes at once, with the locks of their shards alone. */
+import { describe, expect, it, vi } from 'vitest';
+import { Counter } from '../../../src/channel/shard-stats.ts';
+import { DoorRig, type DoorRigOptions } from './door-rig.ts';
+
+function open(options: DoorRigOptions = {}) {
+  const rig = new DoorRig(3, { doorsExecute: true, ...options });
+  const send = (...lines: string[]) => {
+    const client = rig.connect();
+    client.send(...lines);
+    return client;
+  };
+  const parts = () => rig.node.shardStats.map((stats) => stats.get(Counter.batches));
+  const logOf = (shard: number) => Buffer.from(rig.logs[shard]!.ring.subarray(0, rig.logs[shard]!.written)).toString().replace(/[$*]\d+\r\n/g, '').split('\r\n');
+  const sync = async (shard: number) => {
+    rig.logs[shard]!.setConsumed(rig.logs[shard]!.written);
+    rig.logs[shard]!.setDurable(rig.logs[shard]!.written);
+    rig.door.planTurn();
+    await rig.settle();
+  };
+  return { rig, send, parts, logOf, sync, a: rig.keyOf(0), b: rig.keyOf(1), c: rig.keyOf(2) };
+}
+
+describe('a command of idle shards', () => {
+  it('takes no part and no place, and leaves the locks free', async () => {
+    const { rig, send, parts, a, b, c } = open();
+    const client = send(`MSET ${a} 1 ${b} 2`, 'MULTI', `INCR ${a}`, `RPUSH ${c} x`, 'EXEC', `MGET ${a} ${b}`);
+    await rig.settle();
+    expect(client.received).toBe('+OK\r\n+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:2\r\n:1\r\n*2\r\n$1\r\n2\r\n$1\r\n2\r\n');
+    expect([parts(), rig.control.sequence.lastPlace]).toEqual([[0, 0, 0], 0]);
+    expect([0, 1, 2].map((shard) => rig.control.locks.tryLock(shard))).toEqual([true, true, true]);
+  });
+
+  it('does not overtake a pipeline that the door has read before it', async () => {
+    const { rig, send, a } = open();
+    send(...Array<string>(60).fill(`INCR ${a}`));
+    const reader = send(`GET ${a}`);
+    await rig.settle();
+    expect(reader.received).toBe('$2\r\n60\r\n');
+  });
+
+  it('is queued while another door puts a batch into the queues', async () => {
+    const { rig, send, parts, a } = open({ doorCount: 2 });
+    rig.control.sequence.begin(1, false, false);
+    const client = send(`GET ${a}`);
+    rig.control.sequence.end();
+    await rig.settle();
+    expect([client.received, parts()]).toEqual(['$-1\r\n', [1, 0, 0]]);
+  });
+});
+
+describe('with an AOF', () => {
+  it('a write and its readers wait for the file, which gets one part a turn, and readers of other shards do not', async () => {
+    const { rig, send, parts, sync, a, b } = open({ logged: true });
+    const clients = [send(`INCR ${a}`), send(`INCR ${a}`), send(`MGET ${b} ${a}`), send(`GET ${b}`)];
+    await rig.settle();
+    expect([clients.map(({ received }) => received), parts()]).toEqual([['', '', '', '$-1\r\n'], [1, 0, 0]]);
+    await sync(0);
+    expect(clients.map(({ received }) => received)).toEqual([':1\r\n', ':2\r\n', '*2\r\n$-1\r\n$1\r\n2\r\n', '$-1\r\n']);
+  });
+
+  it('the second write of a pipeline counts only together with the file of the first', async () => {
+    const { rig, send, logOf, a, b } = open({ logged: true });
+    send(`SET ${a} 1`, `SET ${b} 2`);
+    await rig.settle();
+    expect(logOf(0).slice(0, 7)).toEqual(['SELECT', '0', 'SET', a, '1', '#B:2:3', '#E']);
+    expect(logOf(1).slice(0, 7)).toEqual(['#B:2:3', 'SELECT', '0', 'SET', b, '2', '#E']);
+  });
+
+  it('nobody reads a transaction of which only one file is saved', async () => {
+    const { rig, send, sync, a, b } = open({ logged: true });
+    const writer = send(`MSET ${a} 1 ${b} 1`);
+    await rig.settle();
+    await sync(0);
+    const reader = send(`GET ${a}`);
+    await rig.settle();
+    expect([writer.received, reader.received]).toEqual(['', '']);
+    await sync(1);
+    expect([writer.received, reader.received]).toEqual(['+OK\r\n', '$1\r\n1\r\n']);
+  });
+});
+
+describe('a client that waits for keys of several shards', () => {
+  it('is served and forgotten in all of them without a part', async () => {
+    const { rig, send, parts, a, b, c } = open();
+    const worker = send(`BRPOP ${a} ${b} ${c} ${a} 0`);
+    expect(rig.node.keyspaces.map(({ waits }) => waits.count)).toEqual([1, 1, 1]);
+    send(`LPUSH ${b} job`);
+    await rig.settle();
+    expect(worker.received).toBe(`*2\r\n$${b.length}\r\n${b}\r\n$3\r\njob\r\n`);
+    expect([parts(), rig.node.keyspaces.map(({ waits }) => waits.lineCount)]).toEqual([[0, 0, 0], [0, 0, 0]]);
+  });
+
+  it.each([['alone', 1], ['in a deep pipeline', 40]])('keeps only writes to its keys waiting for a slow shard, %s', async (_, count) => {
+    const { rig, send, a, b, c } = open();
+    const other = rig.keyOf(1, 1);
+    send(`BRPOP ${a} ${b} 0`);
+    send(`SORT ${a}`);
+    await rig.settle();
+    for (const lines of [[`DEL ${other}`], ['MULTI', `INCR ${other}`, `INCR ${c}`, 'EXEC'], [`LPUSH ${b} job`]]) {
+      const client = send(...Array.from({ length: count }, () => lines).flat());
+      await rig.settle();
+      expect([lines, client.session.replies.isSettled]).toEqual([lines, !lines[0]!.startsWith('LPUSH')]);
+    }
+  });
+});
+
+it('a new consumer of a group does not have the waiting ones look at their stream again', async () => {
+  const { rig, send, a } = open();
+  send(`XGROUP CREATE ${a} g $ MKSTREAM`);
+  await rig.drain();
+  using readied = vi.spyOn(rig.node.keyspaces[0]!.waits, 'markReady');
+  for (const name of ['one', 'two', 'three']) send(`XREADGROUP GROUP g ${name} BLOCK 0 STREAMS ${a} >`);
+  await rig.drain();
+  expect([rig.node.keyspaces[0]!.waits.count, readied.mock.calls.length]).toEqual([3, 0]);
+});
