@@ -5,9 +5,10 @@ import type { EffectReader } from '../effects/shared-effects.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { WatchedKey } from '../keyspace/watches.ts';
 
-/** What takes away, and leaves what is there as ready as it was. */
+/** What only takes away, or adds a reader, and so leaves what is there as ready as it was. */
 const takes = new Set<KeyEvent>([
   KeyEvent.none, KeyEvent.lpop, KeyEvent.rpop, KeyEvent.zpopmin, KeyEvent.zpopmax, KeyEvent.zrem, KeyEvent.lrem, KeyEvent.ltrim,
+  KeyEvent.xdel, KeyEvent.xtrim, KeyEvent.xgroupCreate, KeyEvent.xgroupCreateConsumer, KeyEvent.xgroupDelConsumer,
 ]);
 
 /** Marks the keys that clients watch. */

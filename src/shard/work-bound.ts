@@ -9,6 +9,7 @@
 import type { Call } from '../commands/call/call.ts';
 import { bytesPerElement, copiedBytesPerElement, elementsToRead, removedElement } from '../commands/call/extent.ts';
 import { Extent } from '../commands/call/extent-kinds.ts';
+import { UndeclaredKeyError } from '../commands/call/undeclared-key.ts';
 import { CommandFlag, type CommandRow, type ShardCommand, usualQuickArgc } from '../commands/table/command.ts';
 import { findKeys, KeyList } from '../commands/table/keys.ts';
 import { execId, extentOf, flagsOf, quickArgcOf, rows, singleKeyOf } from '../commands/table/table.ts';
@@ -60,7 +61,13 @@ export class WorkBound {
 
   /** Adds the command that the call points at, and `further` elements. Returns whether all since `begin` are still short together. */
   admits(call: Call, further = 0): boolean {
-    this.#elements += further + this.#of(call);
+    try {
+      this.#elements += further + this.#of(call);
+    } catch (error) {
+      // With wrong arguments a row may take one for a key whose shard is not held. The handler answers that.
+      if (!(error instanceof UndeclaredKeyError)) throw error;
+      this.#elements = Infinity;
+    }
     return this.#elements <= shortElements;
   }
 
@@ -82,7 +89,8 @@ export class WorkBound {
     if (extent === Extent.unknown || isQuick) return this.#ofKeys(call, Math.max(1, call.argc - 2));
     const elements = elementsToRead(call, extent);
     const removes = (flagsOf[id]! & CommandFlag.write) !== 0 && extent !== Extent.bytes;
-    const copies = extent >= Extent.script ? commandsOfScript + elements : extent === Extent.value || extent === Extent.range ? elements : 0;
+    const returnsElements = extent === Extent.value || extent === Extent.range || extent === Extent.count;
+    const copies = extent >= Extent.script ? commandsOfScript + elements : returnsElements ? elements : 0;
     return elements === Infinity ? Infinity : elements * (removes ? removedElement : 1) + this.#ofKeys(call, copies);
   }
 

@@ -3,6 +3,7 @@ import { ValueType, valueLength, valueOffset } from '../../keyspace/entry.ts';
 import * as errors from '../../protocol/errors.ts';
 import { countBits, countBitsBetween, findBit } from '../../structures/bits.ts';
 import type { Call } from '../call/call.ts';
+import { Extent } from '../call/extent-kinds.ts';
 import { isReversedFromEnd } from '../string/range.ts';
 import { BitRange } from './bit-range.ts';
 import { shardRow } from './family.ts';
@@ -10,14 +11,14 @@ import { shardRow } from './family.ts';
 const inHand = new BitRange();
 
 export const bitcount = shardRow('bitcount', {
-  arity: -2, flags: ['readonly'], keys: 'RO access',
+  arity: -2, flags: ['readonly'], keys: 'RO access', extent: Extent.bytes,
   since: '2.6.0', summary: 'Counts the bits of a string value that are set.', syntax: 'BITCOUNT key [start end [BYTE | BIT]]',
   complexity: 'O(N)',
   execute: (call) => countSetBits(call, inHand),
 });
 
 export const bitpos = shardRow('bitpos', {
-  arity: -3, flags: ['readonly'], keys: 'RO access',
+  arity: -3, flags: ['readonly'], keys: 'RO access', extent: Extent.bytes,
   since: '2.8.7', summary: 'Finds the first bit of a string value that is set, or clear.',
   syntax: 'BITPOS key bit [start [end [BYTE | BIT]]]', complexity: 'O(N)',
   execute: (call) => findFirstBit(call, inHand),

@@ -34,7 +34,7 @@ export function askedElements(call: Arguments, isByRank: boolean, length: number
   return Number.isNaN(elements) ? length : elements;
 }
 
-function isWord(call: Arguments, i: number, word: Uint8Array): boolean {
+export function isWord(call: Arguments, i: number, word: Uint8Array): boolean {
   return equalsIgnoreCase(call.bytes, call.offset(i), call.length(i), word);
 }
 

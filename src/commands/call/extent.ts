@@ -42,6 +42,7 @@ export function elementsToRead(call: Call, extent: number): number {
   if (extent === Extent.bytes) return entry === 0 ? 0 : elementsOfBytes(keyspace, entry);
   if (entry === 0 || typeOf(keyspace.arena, entry) === ValueType.string) return 0;
   if (extent === Extent.end) return typeOf(keyspace.arena, entry) === ValueType.list ? elementsOfEnds(keyspace, entry) : 0;
+  if (extent === Extent.count) return Number.isNaN(call.int(2)) ? Infinity : Math.abs(call.int(2));
   if (extent === Extent.excess) return Math.max(0, keyspace.kindOf(entry).length(entry) - keptEntries(call));
   return askedElements(call, extent === Extent.range, keyspace.kindOf(entry).length(entry));
 }

@@ -19,7 +19,7 @@ const afterWord = wordBytes('after');
 const sought = new ListpackValue();
 
 export const linsert = shardRow('linsert', {
-  arity: 5, flags: ['write', 'denyoom'], keys: 'RW insert',
+  arity: 5, flags: ['write', 'denyoom'], keys: 'RW insert', extent: Extent.bytes,
   since: '2.2.0', summary: 'Adds an element before or behind the first one that equals another.',
   syntax: 'LINSERT key <BEFORE | AFTER> pivot element', complexity: 'O(N) with N elements up to the pivot',
   execute(call) {
@@ -39,7 +39,7 @@ export const linsert = shardRow('linsert', {
 });
 
 export const lset = shardRow('lset', {
-  arity: 4, flags: ['write', 'denyoom'], keys: 'RW update',
+  arity: 4, flags: ['write', 'denyoom'], keys: 'RW update', extent: Extent.bytes,
   since: '1.0.0', summary: 'Sets the element at an index of a list.', syntax: 'LSET key index element',
   complexity: 'O(log N) with N the length of the list',
   execute(call) {

@@ -4,6 +4,7 @@ import * as errors from '../../protocol/errors.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
 import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
+import { Extent } from '../call/extent-kinds.ts';
 import { CommandOptions } from '../call/options.ts';
 import { shardRow } from './family.ts';
 
@@ -33,7 +34,7 @@ const options = new CommandOptions<Search>()
   });
 
 export const lpos = shardRow('lpos', {
-  arity: -3, flags: ['readonly'], keys: 'RO access',
+  arity: -3, flags: ['readonly'], keys: 'RO access', extent: Extent.bytes,
   since: '6.0.6', summary: 'Tells the indexes of elements that equal a value.',
   syntax: 'LPOS key element [RANK rank] [COUNT num-matches] [MAXLEN len]', complexity: 'O(N) with N elements compared',
   execute(call) {

@@ -2,6 +2,7 @@
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
 import { wrongTypeEntry } from '../call/collection.ts';
+import { Extent } from '../call/extent-kinds.ts';
 import { readPopCount } from '../call/pop-count.ts';
 import type { ShardCommand } from '../table/command.ts';
 import { countedKeys } from '../table/key-specs.ts';
@@ -31,7 +32,7 @@ function row(name: string, summary: string, execute: (call: Call) => void): Shar
   return shardRow(name, {
     arity: -2, flags: ['write', 'fast'], keys: 'RW access delete',
     since: '1.0.0', summary, syntax: `${name.toUpperCase()} key [count]`, complexity: 'O(N) with N elements returned',
-    quickArgc: 2,
+    quickArgc: 2, extent: Extent.count,
     execute,
   });
 }

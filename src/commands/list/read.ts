@@ -16,7 +16,7 @@ export const llen = shardRow('llen', {
 });
 
 export const lindex = shardRow('lindex', {
-  arity: 3, flags: ['readonly'], keys: 'RO access',
+  arity: 3, flags: ['readonly'], keys: 'RO access', extent: Extent.bytes,
   since: '1.0.0', summary: 'Returns the element at an index of a list.', syntax: 'LINDEX key index',
   complexity: 'O(log N) with N the length of the list',
   execute(call) {

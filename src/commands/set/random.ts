@@ -5,6 +5,7 @@ import type { Sets } from '../../keyspace/sets/sets.ts';
 import { SetCursor } from '../../keyspace/sets/set-cursor.ts';
 import * as errors from '../../protocol/errors.ts';
 import { ListpackValue } from '../../structures/listpack-value.ts';
+import { Extent } from '../call/extent-kinds.ts';
 import { beginEffect, logDelete, noteChange, removeEmptied } from '../log-change.ts';
 import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
@@ -22,7 +23,7 @@ export const spop = shardRow('spop', {
   arity: -2, flags: ['write', 'fast'], keys: 'RW access delete',
   since: '1.0.0', summary: 'Removes members of a set by chance and returns them.', syntax: 'SPOP key [count]',
   complexity: 'O(1) without a count, else O(N) with N members to remove',
-  tips: ['nondeterministic_output'], quickArgc: 2,
+  tips: ['nondeterministic_output'], quickArgc: 2, extent: Extent.count,
   execute(call) {
     if (call.argc === 2) return popOne(call);
     if (call.argc > 3) return call.fail(errors.syntax);
@@ -36,7 +37,7 @@ export const srandmember = shardRow('srandmember', {
   arity: -2, flags: ['readonly'], keys: 'RO access',
   since: '1.0.0', summary: 'Returns members of a set by chance.', syntax: 'SRANDMEMBER key [count]',
   complexity: 'O(1) without a count, else O(N) with N members to return',
-  tips: ['nondeterministic_output'], quickArgc: 2,
+  tips: ['nondeterministic_output'], quickArgc: 2, extent: Extent.count,
   execute(call) {
     if (call.argc > 3) return call.fail(errors.syntax);
     const count = call.argc === 2 ? 1 : readDrawCount(call);

@@ -4,6 +4,7 @@ import { ValueType } from '../../keyspace/entry.ts';
 import { wordBytes } from '../../protocol/ascii.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
+import { Extent } from '../call/extent-kinds.ts';
 import { beginEffect, noteChange, removeEmptied } from '../log-change.ts';
 import { readPopCount } from '../call/pop-count.ts';
 import type { ShardCommand } from '../table/command.ts';
@@ -33,7 +34,7 @@ function popRow(name: string, summary: string, isMax: boolean): ShardCommand {
     arity: -2, flags: ['write', 'fast'], keys: 'RW access delete',
     since: '5.0.0', summary, syntax: `${name.toUpperCase()} key [count]`,
     complexity: 'O(log(N)*M) with N members of the sorted set, M of them popped',
-    quickArgc: 2,
+    quickArgc: 2, extent: Extent.count,
     execute: (call) => popFromOne(call, isMax),
   });
 }

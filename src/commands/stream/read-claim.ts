@@ -1,6 +1,6 @@
 /** CLAIM of XREADGROUP: what has been pending for long is returned before new entries, the longest idle first. */
 import { consumerSeen, markActive } from '../../keyspace/streams/consumer-times.ts';
-import { consumerOf, incrementDeliveries, PendingWord, readLong, readLong64, writeLong } from '../../keyspace/streams/group-records.ts';
+import { consumerOf, incrementDeliveries, PendingWord, readLong, readLong64 } from '../../keyspace/streams/group-records.ts';
 import { ID_TEXT_BYTES, StreamId } from '../../structures/stream-id.ts';
 import { TreeCursor } from '../../structures/tree-cursor.ts';
 import type { Call } from '../call/call.ts';
@@ -16,17 +16,11 @@ const nothing: readonly number[] = [];
 export function findClaimable(call: Call, found: FoundGroup, keyAt: number, { minIdleMs, limit }: ReadOptions): readonly number[] {
   if (Number.isNaN(minIdleMs)) return nothing;
   const { streams, arena } = call.keyspaceOf(keyAt);
-  const idle: number[] = [];
   const cursor = new TreeCursor(arena);
-  id.setZero();
-  for (let on = streams.groups.seekPending(found.group, id, cursor); on; on = cursor.next()) {
-    if (call.nowMs - deliveredAt(call, keyAt, cursor.ref) >= minIdleMs) idle.push(cursor.ref);
-  }
-  // The entries are in the order of their ids already, which stays among equal times.
-  idle.sort((a, b) => deliveredAt(call, keyAt, a) - deliveredAt(call, keyAt, b));
   const claimable: number[] = [];
-  for (const pending of idle) {
-    if (claimable.length >= limit) break;
+  for (let on = streams.groups.idle.first(found.group, cursor); on && claimable.length < limit; on = cursor.next()) {
+    const pending = cursor.ref;
+    if (call.nowMs - deliveredAt(call, keyAt, pending) < minIdleMs) break;
     id.load(arena.i32, pending * 2);
     if (streams.has(found.head, id)) claimable.push(pending);
   }
@@ -43,7 +37,7 @@ export function claimForReading(call: Call, found: FoundGroup, names: GroupNames
   call.reply.integer(consumerOf(arena, pending) === 0 ? -1 : call.nowMs - deliveredAt(call, names.keyAt, pending));
   call.reply.integer64(readLong64(i32, pending * 2 + PendingWord.deliveries));
   streams.groups.assign(found.group, pending, consumer);
-  writeLong(arena.i32, pending * 2 + PendingWord.deliveredAt, call.nowMs);
+  streams.groups.idle.setDeliveredAt(found.group, pending, call.nowMs);
   incrementDeliveries(arena.i32, pending);
   consumerSeen(arena, consumer, call.nowMs);
   markActive(arena, consumer, call.nowMs);

@@ -1,11 +1,14 @@
 /** The arguments of XREAD and XREADGROUP before the keys and ids. */
+import { wordBytes } from '../../protocol/ascii.ts';
 import * as errors from '../../protocol/errors.ts';
 import * as streamErrors from '../../protocol/stream-errors.ts';
+import { type Arguments, isWord } from '../call/asked-elements.ts';
 import type { Call } from '../call/call.ts';
 import type { KeyWait } from '../call/key-waits.ts';
 import { CommandOptions } from '../call/options.ts';
 import { readTimeoutMs } from '../call/timeout.ts';
-import type { RequestArguments } from '../table/command.ts';
+
+const [blockWord, groupWord, streamsWord] = [wordBytes('block'), wordBytes('group'), wordBytes('streams')];
 
 export class ReadOptions {
   isGroup = false;
@@ -130,11 +133,10 @@ function takeMinIdle(asked: ReadOptions, call: Call, i: number): void {
 }
 
 /** Whether a call has the option BLOCK. */
-export function mayBlock(request: RequestArguments): boolean {
-  for (let i = 1; i < request.argc; i++) {
-    const word = request.text(i).toUpperCase();
-    if (word === 'BLOCK' || word === 'STREAMS') return word === 'BLOCK';
-    if (word === 'GROUP') i += 2;
+export function mayBlock(request: Arguments): boolean {
+  for (let i = 1; i < request.argc && !isWord(request, i, streamsWord); i++) {
+    if (isWord(request, i, blockWord)) return true;
+    if (isWord(request, i, groupWord)) i += 2;
   }
   return false;
 }

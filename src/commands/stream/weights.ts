@@ -1,4 +1,4 @@
-/** Bounds on the work of those quick commands of streams that options or the stream can make long (`weigh` of their rows). */
+/** Bounds on the work of those commands of streams that options or the stream can make long (`weigh` of their rows). */
 import { ValueType } from '../../keyspace/entry.ts';
 import { wordBytes } from '../../protocol/ascii.ts';
 import { StreamId } from '../../structures/stream-id.ts';
@@ -8,7 +8,10 @@ import { isCharacter, parseId } from './stream-ids.ts';
 
 const [maxlenWord, minidWord, countWord] = [wordBytes('maxlen'), wordBytes('minid'), wordBytes('count')];
 const [delrefWord, ackedWord] = [wordBytes('delref'), wordBytes('acked')];
-const [star, tilde, equals] = [0x2a, 0x7e, 0x3d];
+const [claimWord, groupWord, streamsWord] = [wordBytes('claim'), wordBytes('group'), wordBytes('streams')];
+const [star, tilde, equals, dollar, greater] = [0x2a, 0x7e, 0x3d, 0x24, 0x3e];
+/** What an entry counts as that is returned, and may become pending. */
+const elementsOfEntry = 64;
 /** Entries go with their whole node, so several count as one element. */
 const entriesPerElement = 4;
 const minId = new StreamId();
@@ -35,6 +38,40 @@ export function weighClaim(call: Call, defaultCount: number, attemptsPerEntry: n
   for (let i = 6; i < call.argc - 1; i++) if (call.is(i, countWord) && call.int(i + 1) > count) count = call.int(i + 1);
   const largestBytes = call.keyspaceOf(1).arena.largestElementBytes;
   return (count || defaultCount) * (attemptsPerEntry * removedElement + largestBytes / copiedBytesPerElement);
+}
+
+/** Bounds XREAD and XREADGROUP by their COUNT, or else by the lengths of their streams. CLAIM may have to sort all pending entries first. */
+export function weighRead(call: Call): number {
+  let count = Infinity;
+  let isGroup = false;
+  let at = 1;
+  for (; at < call.argc - 1 && !call.is(at, streamsWord); at++) {
+    if (call.is(at, claimWord)) return Infinity;
+    if (call.is(at, countWord)) count = call.int(at + 1) > 0 ? call.int(at + 1) : Infinity;
+    if (!call.is(at, groupWord)) continue;
+    isGroup = true;
+    at += 2;
+  }
+  const keyCount = (call.argc - at - 1) >> 1;
+  let elements = 0;
+  for (let key = at + 1; key <= at + keyCount; key++) {
+    // More entries may be pending than the stream still has.
+    if (isGroup && !isCharacter(call, key + keyCount, greater)) elements += count * removedElement;
+    if (!isCharacter(call, key + keyCount, dollar)) elements += elementsOfEntries(call, key, count);
+  }
+  return elements;
+}
+
+/** Bounds XRANGE and XREVRANGE. */
+export function weighRange(call: Call): number {
+  return elementsOfEntries(call, 1, call.argc === 6 && call.int(5) >= 0 ? call.int(5) : Infinity);
+}
+
+function elementsOfEntries(call: Call, key: number, count: number): number {
+  const entry = peekValue(call, key, ValueType.stream);
+  if (entry === 0 || entry === onDisk) return entry === 0 ? 0 : Infinity;
+  const { streams, arena } = call.keyspaceOf(key);
+  return Math.min(count, streams.length(entry)) * (elementsOfEntry + arena.largestElementBytes / copiedBytesPerElement);
 }
 
 /** Returns about how many entries lie before the threshold behind argument `i`. */

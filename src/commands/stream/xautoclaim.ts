@@ -1,6 +1,6 @@
 /** XAUTOCLAIM: hands pending entries that have been idle for long to a consumer, step by step. */
 import { consumerSeen, markActive } from '../../keyspace/streams/consumer-times.ts';
-import { incrementDeliveries, PendingWord, readLong, writeLong } from '../../keyspace/streams/group-records.ts';
+import { incrementDeliveries, PendingWord, readLong } from '../../keyspace/streams/group-records.ts';
 import type { Streams } from '../../keyspace/streams/streams.ts';
 import * as streamErrors from '../../protocol/stream-errors.ts';
 import { StreamId } from '../../structures/stream-id.ts';
@@ -104,7 +104,7 @@ function take(call: Call, found: FoundGroup, { groups, arena }: Streams, claimed
   markActive(arena, consumer, call.nowMs);
   for (const pending of claimed) {
     groups.assign(found.group, pending, consumer);
-    writeLong(arena.i32, pending * 2 + PendingWord.deliveredAt, call.nowMs);
+    groups.idle.setDeliveredAt(found.group, pending, call.nowMs);
     if (!isJustId) incrementDeliveries(arena.i32, pending);
     logClaimed(call, names, found.group, pending);
     call.changes++;

@@ -3,7 +3,7 @@
  * replayed, it happens at its TIME.
  */
 import { consumerSeen, markActive } from '../../keyspace/streams/consumer-times.ts';
-import { consumerOf, GroupWord, incrementDeliveries, PendingWord, readLong, writeLong, writeLong64 } from '../../keyspace/streams/group-records.ts';
+import { consumerOf, GroupWord, incrementDeliveries, PendingWord, readLong, writeLong64 } from '../../keyspace/streams/group-records.ts';
 import type { Streams } from '../../keyspace/streams/streams.ts';
 import * as streamErrors from '../../protocol/stream-errors.ts';
 import { StreamId } from '../../structures/stream-id.ts';
@@ -142,8 +142,8 @@ function claimOne(call: Call, found: FoundGroup, claim: Claim, nowMs: number, is
   return pending;
 }
 
-function logAt(call: Call, found: FoundGroup, { arena }: Streams, pending: number, deliveredAt: number): void {
-  writeLong(arena.i32, pending * 2 + PendingWord.deliveredAt, deliveredAt);
+function logAt(call: Call, found: FoundGroup, { groups }: Streams, pending: number, deliveredAt: number): void {
+  groups.idle.setDeliveredAt(found.group, pending, deliveredAt);
   logClaimed(call, names, found.group, pending);
 }
 

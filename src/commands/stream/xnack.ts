@@ -1,6 +1,6 @@
 /** XNACK: gives pending entries back to their group, where they are pending for no consumer and may be claimed at once. */
 import { KeyEvent } from '../../effects/key-events.ts';
-import { PendingWord, readLong, writeLong, writeLong64 } from '../../keyspace/streams/group-records.ts';
+import { PendingWord, readLong, writeLong64 } from '../../keyspace/streams/group-records.ts';
 import type { Streams } from '../../keyspace/streams/streams.ts';
 import { INT64_MAX } from '../../base/int64.ts';
 import * as errors from '../../protocol/errors.ts';
@@ -79,8 +79,8 @@ function release(streams: Streams, { head, group }: FoundGroup, { mode, deliveri
     pending = groups.addPending(group, 0, id);
   }
   groups.assign(group, pending, 0);
+  groups.idle.setDeliveredAt(group, pending, 0);
   const { i32 } = arena;
-  writeLong(i32, pending * 2 + PendingWord.deliveredAt, 0);
   const at = pending * 2 + PendingWord.deliveries;
   if (deliveries !== undefined) writeLong64(i32, at, deliveries);
   else if (mode === 'fatal') writeLong64(i32, at, INT64_MAX);

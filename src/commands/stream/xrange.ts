@@ -8,6 +8,7 @@ import type { ShardCommand } from '../table/command.ts';
 import { readEnd, readStart } from './stream-ids.ts';
 import { replyEntries, replyEntry } from './stream-replies.ts';
 import { shardRow } from './family.ts';
+import { weighRange } from './weights.ts';
 
 const FIRST_OPTION = 4;
 
@@ -36,7 +37,7 @@ export const xrevrange = rangeRow(
 
 function rangeRow(name: string, summary: string, syntax: string, isReverse: boolean): ShardCommand {
   return shardRow(name, {
-    arity: -4, flags: ['readonly'], keys: 'RO access',
+    arity: -4, flags: ['readonly'], keys: 'RO access', weigh: weighRange,
     since: '5.0.0', summary, syntax, complexity: 'O(log N) to find the range, O(M) with M entries returned',
     execute(call) {
       if (!readStart(call, isReverse ? 3 : 2, inHand.start) || !readEnd(call, isReverse ? 2 : 3, inHand.end)) return;

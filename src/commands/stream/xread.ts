@@ -10,6 +10,7 @@ import { mayBlock, ReadOptions } from './read-options.ts';
 import { isCharacter, readId } from './stream-ids.ts';
 import { nextEntryReplyBytes, replyEntries } from './stream-replies.ts';
 import { shardRow } from './family.ts';
+import { weighRead } from './weights.ts';
 
 const DOLLAR = 0x24;
 const PLUS = 0x2b;
@@ -41,7 +42,7 @@ export const xread = shardRow('xread', {
   since: '5.0.0', summary: 'Returns entries of streams that come after given ids.',
   syntax: 'XREAD [COUNT count] [MAXCOUNT maxcount] [MAXSIZE maxsize] [BLOCK milliseconds] STREAMS key [key ...] id [id ...]',
   complexity: 'O(log N + M) for each stream with M entries returned',
-  mayWait: mayBlock,
+  mayWait: mayBlock, weigh: weighRead,
   execute(call) {
     const { options, counts } = inHand;
     if (!options.read(call, false)) return;

@@ -16,6 +16,7 @@ import { findGroup, findGroupForWrite, FoundGroup } from './group-lookup.ts';
 import { mayBlock, ReadOptions } from './read-options.ts';
 import { isCharacter, readId } from './stream-ids.ts';
 import { nextEntryReplyBytes, replyEntry, replyId } from './stream-replies.ts';
+import { weighRead } from './weights.ts';
 import { keysBehindStreams } from './xread.ts';
 import { shardRow } from './family.ts';
 
@@ -57,7 +58,7 @@ export const xreadgroup = shardRow('xreadgroup', {
   syntax: 'XREADGROUP GROUP group consumer [COUNT count] [MAXCOUNT maxcount] [MAXSIZE maxsize] [BLOCK milliseconds] ' +
     '[CLAIM min-idle-time] [NOACK] STREAMS key [key ...] id [id ...]',
   complexity: 'O(log N + M) for each stream with M entries returned',
-  mayWait: mayBlock,
+  mayWait: mayBlock, weigh: weighRead,
   execute(call) {
     if (!inHand.options.read(call, true)) return;
     inHand.isFirst = true;
@@ -237,7 +238,7 @@ function deliver(call: Call, read: GroupRead, consumer: number, id: StreamId): v
   let pending = groups.findPending(read.found.group, id);
   if (pending === 0) pending = groups.addPending(read.found.group, consumer, id);
   else groups.assign(read.found.group, pending, consumer);
-  writeLong(arena.i32, pending * 2 + PendingWord.deliveredAt, call.nowMs);
+  groups.idle.setDeliveredAt(read.found.group, pending, call.nowMs);
   writeLong(arena.i32, pending * 2 + PendingWord.deliveries, 1);
 }
 
@@ -257,7 +258,7 @@ function servePending(call: Call, read: GroupRead, consumer: number): void {
     id.load(arena.i32, cursor.ref * 2);
     if (streams.readCursor.seek(read.found.head, id) && streams.readCursor.entry.id.compare(id) === 0) {
       replyEntry(call.reply, arena, streams.readCursor.entry);
-      writeLong(arena.i32, cursor.ref * 2 + PendingWord.deliveredAt, call.nowMs);
+      streams.groups.idle.setDeliveredAt(read.found.group, cursor.ref, call.nowMs);
       incrementDeliveries(arena.i32, cursor.ref);
       consumerSeen(arena, consumer, call.nowMs);
       markActive(arena, consumer, call.nowMs);

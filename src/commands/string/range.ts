@@ -5,13 +5,14 @@ import { ValueType, valueLength, valueOffset } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
+import { Extent } from '../call/extent-kinds.ts';
 import { logVerbatim } from '../log-change.ts';
 import { growString, isTooLong } from './grow-string.ts';
 import { argumentUnder, writeString } from './write-string.ts';
 import { shardRow } from './family.ts';
 
 export const getrange = shardRow('getrange', {
-  arity: 4, flags: ['readonly'], keys: 'RO access',
+  arity: 4, flags: ['readonly'], keys: 'RO access', extent: Extent.bytes,
   since: '2.4.0', summary: 'Returns a part of a string value.', syntax: 'GETRANGE key start end',
   complexity: 'O(N) where N is the length of the returned string.',
   execute: replyRange,
@@ -46,7 +47,7 @@ export const setrange = shardRow('setrange', {
 });
 
 export const append = shardRow('append', {
-  arity: 3, flags: ['write', 'denyoom', 'fast'], keys: 'RW insert',
+  arity: 3, flags: ['write', 'denyoom', 'fast'], keys: 'RW insert', extent: Extent.bytes,
   since: '2.0.0', summary: 'Appends to a string value; creates the key if it does not exist.', syntax: 'APPEND key value',
   complexity: 'O(1) for a small appended value: a value that has to move gets room to grow.',
   movesValue: true,

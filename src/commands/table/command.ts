@@ -4,6 +4,7 @@
  */
 import type { ScriptStore } from '../../channel/script-store.ts';
 import type { Request } from '../../protocol/request.ts';
+import type { Arguments } from '../call/asked-elements.ts';
 import type { Call } from '../call/call.ts';
 import type { Client } from '../call/client.ts';
 import type { AnyDoorCall, DoorCall } from '../call/door-call.ts';
@@ -60,7 +61,7 @@ export interface ShardCommand extends RowBase {
   /** Whether the arguments are those of the client's queued commands (transactions/plan.ts). */
   readonly carriesCommands?: true;
   /** Whether this call may have its client wait for its keys (call/key-waits.ts). */
-  readonly mayWait?: (request: RequestArguments) => boolean;
+  readonly mayWait?: (request: RequestArguments & Arguments) => boolean;
   /** Returns the command that answers a client whose wait is over. Without it the answer is nil. */
   readonly afterTimeout?: (words: readonly string[]) => string[];
   /** Whether the command may take so long that others have to be served in between (shard/long-runs.ts, call/long-tasks.ts). */

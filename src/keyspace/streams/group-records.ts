@@ -1,8 +1,8 @@
 /**
  * The records of groups of consumers, in Int32 words of a block; a name's length is in bytes.
  *
- *     group      0            1          2  3           4  5         6-9               10  11         name
- *                name length  unowned    consumer tree  pending tree last delivered id entries read
+ *     group      0            1          2  3           4  5         6-9               10  11         12  13     name
+ *                name length  unowned    consumer tree  pending tree last delivered id entries read   idle tree
  *     consumer   0            1          2  3           4  5         6  7                             name
  *                name length  free       pending tree   seen at      active at
  *     pending    0-3          4          5              6  7         8  9
@@ -14,8 +14,8 @@
 import { uint32Range } from '../../base/uint32-range.ts';
 import type { Arena } from '../../memory/arena.ts';
 
-export const GroupWord = { nameLength: 0, unowned: 1, consumers: 2, pending: 4, lastId: 6, entriesRead: 10 } as const;
-export const GROUP_BYTES = 48;
+export const GroupWord = { nameLength: 0, unowned: 1, consumers: 2, pending: 4, lastId: 6, entriesRead: 10, idle: 12 } as const;
+export const GROUP_BYTES = 56;
 
 export const ConsumerWord = { nameLength: 0, pending: 2, seenAt: 4, activeAt: 6 } as const;
 export const CONSUMER_BYTES = 32;

@@ -14,11 +14,13 @@ import { StreamId } from '../../structures/stream-id.ts';
 import { TreeCursor } from '../../structures/tree-cursor.ts';
 import { freeSomeOfTree } from '../../structures/tree-freeing.ts';
 import { CONSUMER_BYTES, ConsumerWord, consumerOf, GROUP_BYTES, GroupWord, PENDING_BYTES, PendingWord, writeLong } from './group-records.ts';
+import { IdleOrder } from './idle-order.ts';
 import { HeadWord } from './stream-head.ts';
 
 const manyBlocks = 64;
 
 export class StreamGroups {
+  readonly idle: IdleOrder;
   readonly #arena: Arena;
   readonly #idOrder: IdOrder;
   readonly #byId: OrderedTree;
@@ -28,6 +30,7 @@ export class StreamGroups {
   readonly #id = new StreamId();
 
   constructor(arena: Arena, idOrder: IdOrder, byId: OrderedTree) {
+    this.idle = new IdleOrder(arena, byId);
     this.#arena = arena;
     this.#idOrder = idOrder;
     this.#byId = byId;
@@ -109,6 +112,7 @@ export class StreamGroups {
     const own = consumer * 2 + ConsumerWord.pending;
     for (let on = this.#byId.first(own, this.#cursor); on; on = this.#cursor.next()) {
       const pending = this.#cursor.ref;
+      this.idle.remove(group, pending);
       this.#byId.remove(group * 2 + GroupWord.pending, this.#keyOf(pending), pending);
       this.#arena.free(pending, Purpose.structure);
     }
@@ -182,6 +186,7 @@ export class StreamGroups {
   }
 
   removePending(group: number, pending: number): void {
+    this.idle.remove(group, pending);
     this.#letGo(group, pending, consumerOf(this.#arena, pending));
     this.#byId.remove(group * 2 + GroupWord.pending, this.#keyOf(pending), pending);
     this.#arena.free(pending, Purpose.structure);
@@ -225,7 +230,9 @@ export class StreamGroups {
   #emptySome(group: number, budget: number): number {
     const arena = this.#arena;
     const cursor = new TreeCursor(arena);
-    let freed = freeSomeOfTree(arena, group * 2 + GroupWord.pending, budget, (pending) => arena.free(pending, Purpose.structure));
+    let freed = freeSomeOfTree(arena, group * 2 + GroupWord.idle, budget);
+    if (freed >= budget) return freed;
+    freed += freeSomeOfTree(arena, group * 2 + GroupWord.pending, budget - freed, (pending) => arena.free(pending, Purpose.structure));
     for (; freed < budget && this.firstConsumer(group, cursor); freed++) {
       const consumer = cursor.ref;
       freed += freeSomeOfTree(arena, consumer * 2 + ConsumerWord.pending, budget - freed);
@@ -239,7 +246,7 @@ export class StreamGroups {
   #groupBytes(group: number): number {
     const arena = this.#arena;
     let bytes = arena.capacityBytes(group) + this.#consumers.inOrder.usedBytes(group * 2 + GroupWord.consumers);
-    bytes += this.#byId.usedBytes(group * 2 + GroupWord.pending);
+    bytes += this.#byId.usedBytes(group * 2 + GroupWord.pending) + this.#byId.usedBytes(group * 2 + GroupWord.idle);
     const cursor = new TreeCursor(arena);
     for (let on = this.firstConsumer(group, cursor); on; on = cursor.next()) {
       bytes += arena.capacityBytes(cursor.ref) + this.#byId.usedBytes(cursor.ref * 2 + ConsumerWord.pending);
