@@ -42,6 +42,7 @@ jobs:
       matrix:
         include:
           - { name: whole nodes, run: 'sim -- --seed $SEED --runs 5000 --jobs 2 --minutes 75 --keep-going --traces traces' }
+          - { name: one steady node, run: 'sim -- --topology steady --seed $SEED --runs 400 --jobs 2 --minutes 60 --keep-going --traces traces' }
           - { name: same seed and same trace, run: 'sim -- --seed $SEED --runs 500 --twice' }
           - { name: coverage of whole nodes, run: 'sim -- --seed $SEED --runs 200 --coverage' }
           - { name: cluster core, run: 'sim:core -- --seed $SEED --runs 2000' }

@@ -118,7 +118,9 @@ async function run(): Promise<void> {
     totals.add('operations', outcome.operationCount);
     totals.add('operations whose replies were checked', outcome.checkedCount);
     if (playedCount % collectionSeeds === 0 || outcome.topology === 'steady') collectGarbage();
-    if (playedCount % progressSeeds === 0) console.log(`seeds ${firstSeed} to ${seed}: ${cpuSeconds().toFixed(0)} s of CPU time, ${(process.memoryUsage.rss() / 2 ** 20).toFixed(0)} MB`);
+    if (playedCount % progressSeeds === 0 || outcome.topology === 'steady') {
+      console.log(`seeds ${firstSeed} to ${seed}: ${cpuSeconds().toFixed(0)} s of CPU time, ${(process.memoryUsage.rss() / 2 ** 20).toFixed(0)} MB`);
+    }
     if (failure === undefined) continue;
     explain(seed, { ...outcome, failure });
     process.exitCode = 1;

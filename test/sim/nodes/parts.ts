@@ -1,4 +1,4 @@
-/** Plays a long range of seeds in parts, each in a process of its own, since the memory of one grows with every seed. */
+/** Plays a long range of seeds in parts, each in a process of its own, which uses several cores and ends what realms keep of earlier seeds. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
