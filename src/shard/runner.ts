@@ -69,6 +69,7 @@ export class Runner {
     if (!this.#locks.takeHandedOver(index)) {
       if (!this.#locks.tryLockOwn(index)) return false;
     } else if (shard.isMidway) {
+      // Rare: a part goes on in its middle.
       shard.resume();
     } else {
       shard.queue.peek();
@@ -122,7 +123,9 @@ export class Runner {
   }
 
   #park(shard: Shard): false {
+    // Rare: a worker is parked behind the earlier work of other shards.
     this.#locks.park(shard.index);
+    // Rare: a worker may go on at the moment that it parks.
     if (shard.isMidway ? shard.mayResume : this.#isTurnOfJoint(shard)) this.#locks.resume(shard.index);
     return false;
   }
@@ -170,6 +173,7 @@ export class Runner {
   #handOver({ queue, index }: Shard, count: number): void {
     queue.peek();
     // Nothing runs beside a batch over all shards, so the first worker is free for it. A new one would compile its scripts while all wait.
+    // Rare: a batch over all shards is handed to a worker.
     if (count === this.#shardCount) this.#locks.owners.holdFor(index, 0);
     else if (mayBeSlow(queue.first)) for (let i = 0; i < count; i++) this.#locks.setMayBeSlow(queue.first.word(requestWord.shards + i), true);
     this.#locks.handOver(index);
