@@ -227,6 +227,7 @@ const tessera = textsOf('tessera_', `
   shard_widened_scripts Always 0; kept for existing dashboards.
   shard_ops_per_sec Recent commands a second of a shard.
   shard_busy_percent Share of the last second in which a worker worked for a shard.
+  shard_held_usec Time for which commands have held a shard's lock, in microseconds.
   shard_request_ring_bytes Requests that wait for a shard.
   shard_reply_ring_bytes Replies of a shard that wait for the main thread.
   shard_ring_capacity_bytes Capacity of a shard's request queue.
