@@ -1,6 +1,6 @@
 /** Clients that know no group, at a replica with several front doors and at a witness. */
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { say } from '../forward/support.ts';
+import { overtakingCount, say } from '../forward/support.ts';
 import { ask, claimPorts, nameOf, never, startMember } from '../group/members.ts';
 import { claimPort } from '../support/free-port.ts';
 import { ask as askOverHttp } from '../support/http-request.ts';
@@ -136,6 +136,10 @@ describe.each([['replica', 1], ['witness', 2]])('a %s', (_, index) => {
     }
     expect(heard[0]!.frames).toEqual(heard[1]!.frames);
     await until('the subscriptions have ended', async () => await direct.call('PUBLISH', 'one', 'x') === 0);
+  });
+
+  test('lets no PUBLISH overtake a SUBSCRIBE whose reply was not awaited', async () => {
+    expect(await overtakingCount(() => logIn(entry), 'answer')).toBeLessThan(3);
   });
 
   test('passes on invalidations, also to another client by its id', async () => {
