@@ -23,11 +23,7 @@ const calls = ffi.dlopen(null, {
 }).functions;
 const tlsContext = ssl.SSL_CTX_new(calls.TLS_client_method(0n));
 
-export const patienceSeconds = 30;
-const [ipv4, streamType] = [2, 1];
-const timeout = BigInt64Array.of(BigInt(patienceSeconds), 0n);
-/** TCP_NODELAY, SO_RCVTIMEO and SO_SNDTIMEO, each with its level. */
-const socketOptions = [[6, 1, Int32Array.of(1)], [1, 20, timeout], [1, 21, timeout]] as const;
+const [ipv4, streamType, tcpLevel, noDelay] = [2, 1, 6, 1];
 const eventsMax = 256;
 
 export class BareSocket {
@@ -35,7 +31,8 @@ export class BareSocket {
   readonly #tls: bigint | undefined;
 
   constructor(port: number, overTls: boolean) {
-    for (const [level, name, value] of socketOptions) calls.setsockopt(this.descriptor, level, name, value, value.byteLength);
+    // The socket gets no timeouts, with which any signal would make a call fail.
+    calls.setsockopt(this.descriptor, tcpLevel, noDelay, Int32Array.of(1), 4);
     const address = Buffer.from([ipv4, 0, port >> 8, port & 255, 127, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0]);
     if (calls.connect(this.descriptor, address, address.length) !== 0) throw new Error(`no connection to port ${port}`);
     if (!overTls) return;
@@ -46,12 +43,13 @@ export class BareSocket {
 
   write(source: bigint, length: number): void {
     const written = this.#tls === undefined ? calls.write(this.descriptor, source, length) : ssl.SSL_write(this.#tls, source, length);
-    if (written !== length) throw new Error('the server has not taken a request');
+    if (written <= 0) throw new Error('the server has closed a connection');
+    if (written < length) this.write(source + BigInt(written), length - written);
   }
 
   read(target: bigint, roomBytes: number): number {
     const length = this.#tls === undefined ? calls.read(this.descriptor, target, roomBytes) : ssl.SSL_read(this.#tls, target, roomBytes);
-    if (length <= 0) throw new Error('the server has closed a connection, or does not answer');
+    if (length <= 0) throw new Error('the server has closed a connection');
     return length;
   }
 

@@ -1,6 +1,6 @@
 /** The load generator: a pool of clients that send prepared exchanges, each one at a time. It blocks this thread while it runs. */
 import { encodeCommand } from '../../../test/support/resp-client.ts';
-import { addressOf, BareSocket, patienceSeconds, Readiness } from './bare-socket.ts';
+import { addressOf, BareSocket, Readiness } from './bare-socket.ts';
 import type { Exchange, Load } from './loads.ts';
 import { ReplyCounter } from './reply-counter.ts';
 
@@ -28,6 +28,7 @@ interface Client {
 
 const usualClientCount = 50;
 const preparedBytesMax = 64e6;
+const patienceSeconds = 30;
 const waitMsMax = 100;
 const received = Buffer.allocUnsafeSlow(256 * 1024);
 const receivedAddress = addressOf(received);

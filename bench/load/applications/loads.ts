@@ -129,7 +129,9 @@ export const furtherLoads: readonly Load[] = [
   {
     name: 'connections', summary: 'short connections, as PHP makes them; an exchange is connect, AUTH, SELECT, two GETs, SET and close',
     reconnects: true,
-    fill: () => [['ACL', 'SETUSER', 'web', 'on', '>secret', '~*', '+@all'], ['SELECT', 1], ...some(20_000, (i) => ['SET', `session:${i}`, text(400)])],
+    fill: () => [
+      ['ACL', 'SETUSER', 'web', 'on', '>secret', '~*', '+@all'], ['SELECT', 1], ...some(20_000, (i) => ['SET', `session:${i}`, text(400)]),
+    ],
     exchange: () => [['AUTH', 'web', 'secret'], ['SELECT', 1], ['GET', session()], ['GET', session()], ['SET', session(), text(400), 'EX', 1800]],
   },
 ];

@@ -114,7 +114,9 @@ async function send(server: Server, commands: readonly Command[]): Promise<void>
 
 async function runFully(contestants: readonly Contestant[], subjects: readonly Subject[], effort: ApplicationsEffort): Promise<FullRun[][]> {
   const { rounds, hurry, warmUpSeconds } = effort;
-  for (const [i, { clients }] of subjects.entries()) await clients.run(contestants[i]!.kind === 'tessera' ? warmUpSeconds : peerWarmUpSeconds / hurry);
+  for (const [i, { clients }] of subjects.entries()) {
+    await clients.run(contestants[i]!.kind === 'tessera' ? warmUpSeconds : peerWarmUpSeconds / hurry);
+  }
   // Asking for INFO between the rounds would disturb them.
   const heldBefore = await Promise.all(subjects.map(heldTimesUs));
   const runs = await byTurns(subjects, rounds, (subject) => runOnce(subject, fullSeconds / hurry));

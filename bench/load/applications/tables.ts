@@ -37,7 +37,8 @@ export function reportApplications(contestants: readonly Contestant[], results: 
   if (reference >= 0) reportRatios(contestants, results, report);
   report.table(['CPU µs per exchange', ...names], results.map(({ name, runs }) => [name, ...runs.map((own) => spread(valuesOf(own, 'cpuUs')))]));
   report.table(['exchanges per second', ...names, 'load generator busy'], results.map(({ name, runs }) => [
-    name, ...runs.map((own) => spread(valuesOf(own, 'perSecond'), grouped)), percent(Math.max(...runs.map((own) => median(valuesOf(own, 'loadBusy'))))),
+    name, ...runs.map((own) => spread(valuesOf(own, 'perSecond'), grouped)),
+    percent(Math.max(...runs.map((own) => median(valuesOf(own, 'loadBusy'))))),
   ]));
   const pacedResults = results.filter(({ paced }) => paced.length > 0);
   for (const quantile of pacedResults.length === 0 ? [] : ['p50', 'p99'] as const) {
@@ -53,7 +54,7 @@ function reportRatios(contestants: readonly Contestant[], results: readonly Load
   const ratios = Object.entries(ratiosOf(contestants));
   const usual = results.filter((result) => usualLoads.some(({ name }) => name === result.name));
   report.remark(
-    `CPU time and rate are multiples of the better peer's. p50 and p99 are multiples of those of ${contestants[reference]!.name}, at a third of its ` +
+    `CPU time and rate are multiples of the better peer's. p50 and p99 are multiples of ${contestants[reference]!.name}'s, at a third of its ` +
     'rate. A bound is that peer\'s CPU time divided by the time for which the busiest shard is locked, or by the CPU time of the main thread: ' +
     'the work of so many such servers could be done on any number of cores. The mean is geometric, over the rows above it.',
   );
@@ -80,7 +81,8 @@ function ratiosOf(contestants: readonly Contestant[]): Record<string, Ratio> {
   const bound = (field: keyof FullRun): Ratio => ({ runs }, i) => medianRatio(valuesOf(runs[reference], 'cpuUs'), valuesOf(runs[i], field));
   return {
     'CPU time': (result, i) => cpuRatio(contestants, result, i),
-    'rate': ({ runs }, i) => Math.min(...runs.slice(reference).map((peer) => medianRatio(valuesOf(runs[i], 'perSecond'), valuesOf(peer, 'perSecond')))),
+    'rate': ({ runs }, i) =>
+      Math.min(...runs.slice(reference).map((peer) => medianRatio(valuesOf(runs[i], 'perSecond'), valuesOf(peer, 'perSecond')))),
     'p50': latency('p50Ms'),
     'p99': latency('p99Ms'),
     'bound by locks': bound('heldUs'),
