@@ -1,6 +1,7 @@
 /** Measures the load of doors and workers, and carries out what thread-rule.ts decides. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { FreeCores } from '../../base/free-cores.ts';
+import { fileSystem } from '../../base/lazy-modules.ts';
 import { OneAtATime } from '../../base/one-at-a-time.ts';
 import { Figure } from '../../channel/door-figures.ts';
 import { Counter } from '../../channel/shard-stats.ts';
@@ -64,7 +65,8 @@ export class ThreadKeeper {
         this.#changes.use(() => this.#doors.use(wantsAll ? Infinity : Math.max(1, this.#doors.active.length))),
       ]);
     };
-    await follow();
+    // Node starts its pool for file calls with the first of them, and aborts if it cannot. Later the load may have used up the threads.
+    await Promise.all([follow(), fileSystem().stat('.').catch(() => undefined)]);
     config.onChange(['io-threads-always-active'], follow);
   }
 
