@@ -41,7 +41,7 @@ export interface SnapshotHandle {
   /** Long strings are left for the reader to compress. */
   readonly compresses: boolean;
   /** Whose newer types are written. */
-  readonly dialect: 'redis' | 'valkey' | 'tessera';
+  readonly dialect: 'redis' | 'valkey';
   /** Keys are written as the commands that make them. */
   readonly isCommands: boolean;
   /** The logs of all shards, in order. */

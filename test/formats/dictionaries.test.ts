@@ -56,9 +56,9 @@ test.each(['dictionaries-1', 'dictionaries-2'])('%s opens whole', (folder) => {
   expect(read(join(import.meta.dirname, folder))).toEqual({ keyCount: 1, definitions: [dictionary], leftOut: [] });
 });
 
-test('a synchronous replica gets the record that earlier releases read', () => {
+test("Valkey's dialect, which Tessera's replicas ask for, has the record that earlier releases read", () => {
   const writer = new RdbWriter();
-  writer.dialect = 'tessera';
+  writer.dialect = 'valkey';
   writeDefinitions(writer, 0xf7, [dictionary]);
   expect(Buffer.from(writer.view()).toString('latin1')).toBe(record('scdtype00', 1, before + dictionaries));
 });

@@ -36,7 +36,7 @@ export function isDefinitionEffect(name: string): boolean {
 
 /**
  * Writes data of modules, each behind `opcode`. Dictionaries have two records in Redis: an empty one, and one that is marked as behind the keys.
- * Earlier releases of Tessera read them only from the first.
+ * Earlier releases of Tessera read them only from the first. Its replicas ask for Valkey's dialect, which no Redis reads, so that has them there.
  */
 export function writeDefinitions(writer: RdbWriter, opcode: number, definitions: readonly StoredDefinition[]): void {
   const writeRecord = (id: bigint, mark: number, fill?: (items: ModuleWriter) => void): void => {
@@ -48,7 +48,7 @@ export function writeDefinitions(writer: RdbWriter, opcode: number, definitions:
     writer.count(0);
   };
   loadIndexCode<DefinitionCodec>().write(definitions, (name, version, fill) => {
-    const isBehind = name === indexFacts!.dictionaries.name && writer.dialect !== 'tessera';
+    const isBehind = name === indexFacts!.dictionaries.name && writer.dialect !== 'valkey';
     if (isBehind) writeRecord(moduleId(name, version), beforeKeys);
     writeRecord(moduleId(name, version), isBehind ? behindKeys : beforeKeys, fill);
   });

@@ -17,9 +17,9 @@ const INTEGER_DIGITS_MAX = 11;
 
 /**
  * Whose newer types are written where a value needs one. With `plain` hashes are written without the expiries of their fields, so that
- * every server reads them. `tessera` differs from `redis` only in the record of dictionaries (index-definitions.ts).
+ * every server reads them.
  */
-export type RdbDialect = 'redis' | 'valkey' | 'tessera' | 'plain';
+export type RdbDialect = 'redis' | 'valkey' | 'plain';
 
 export class RdbWriter {
   dialect: RdbDialect = 'redis';

@@ -10,7 +10,7 @@ import { Opcode } from './rdb-file.ts';
 import { RdbWriter } from './rdb-writer.ts';
 
 /** The version of redis-server 7.0, so that it and all later ones read the file, and the one with which Valkey 9 takes its own types. */
-const versions = { redis: 'REDIS0010', tessera: 'REDIS0010', valkey: 'VALKEY080' } as const;
+const versions = { redis: 'REDIS0010', valkey: 'VALKEY080' } as const;
 const blockBytes = 256 * 1024;
 /** The most bytes by which the last chunk may exceed a block, which is written out only then. */
 const chunkMostBytes = 128 * 1024;

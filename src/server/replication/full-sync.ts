@@ -29,9 +29,9 @@ const libraryOpcode = 245;
 /** Takes the data of one moment, from which on the stream is kept for `replicas`. */
 export async function takeDataSet(host: Pick<Host, 'persistence' | 'pool'>, source: PlaceSource, replicas: readonly Replica[]): Promise<DataSet> {
   const { persistence: { snapshots }, pool } = host;
-  const { wantsNoData, wantsFunctions, isValkey, syncName } = replicas[0]!;
+  const { wantsNoData, wantsFunctions, isValkey } = replicas[0]!;
   const libraries = wantsFunctions ? pool.control.scripts.functions.sources() : [];
-  const dialect = isValkey ? 'valkey' : syncName === '' ? 'redis' : 'tessera';
+  const dialect = isValkey ? 'valkey' : 'redis';
   // The thread is started first, since commands that write would otherwise have to wait for it.
   if (!wantsNoData) await snapshots.inThread('prepare');
   let offset = 0;

@@ -49,8 +49,8 @@ export class SyncQueue {
     if (waiting.length === 0 || !this.#isTime()) return;
     this.#waiting = [];
     // Replicas of different kinds cannot share a data set: some get a stream, some a file whose length they are told, some no data or functions
-    // alone, and Valkey's get types of its own. Synchronous ones get what every release of Tessera reads.
-    for (const isAlike of [takesNothing, takesFunctions, takesStream, takesFile, takesValkeyTypes, isSynchronous]) {
+    // alone, and Valkey's get types of its own.
+    for (const isAlike of [takesNothing, takesFunctions, takesStream, takesFile, takesValkeyTypes]) {
       const replicas = waiting.filter(isAlike);
       if (replicas.length > 0) this.#parts.begin(replicas);
     }
@@ -72,8 +72,6 @@ function replicaCountIn(state: ClusterState | undefined): number {
 
 const takesNothing = ({ wantsNoData, wantsFunctions }: Replica): boolean => wantsNoData && !wantsFunctions;
 const takesFunctions = ({ wantsFunctions }: Replica): boolean => wantsFunctions;
-const takesStream = (replica: Replica): boolean => knowsStream(replica) && replica.syncName === '';
-const isSynchronous = (replica: Replica): boolean => knowsStream(replica) && replica.syncName !== '';
-const knowsStream = ({ wantsNoData, knowsEndMark, isValkey }: Replica): boolean => !wantsNoData && knowsEndMark && !isValkey;
+const takesStream = ({ wantsNoData, knowsEndMark, isValkey }: Replica): boolean => !wantsNoData && knowsEndMark && !isValkey;
 const takesFile = ({ wantsNoData, knowsEndMark, isValkey }: Replica): boolean => !wantsNoData && !knowsEndMark && !isValkey;
 const takesValkeyTypes = ({ wantsNoData, isValkey }: Replica): boolean => !wantsNoData && isValkey;
