@@ -170,7 +170,8 @@ class Replay {
   #misplaced(path: string, offset: number, owner: number): PersistenceError {
     return new PersistenceError(
       `${path} lies in the directory of shard ${this.#log} and holds a key of shard ${owner} at byte ${offset}: `
-      + `if the directories shard-${this.#log} and shard-${owner} were exchanged, exchange them again`);
+      + `if the directories shard-${this.#log} and shard-${owner} were exchanged, exchange them again; `
+      + `a command that was added by hand belongs in shard-${owner}`);
   }
 
   /**

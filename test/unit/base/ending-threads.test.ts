@@ -9,8 +9,8 @@ test.runIf(linuxFfi() !== undefined)('a thread can end while V8 optimizes its ca
   expect({ status, stderr }).toMatchObject({ status: 0 });
 }, 60_000);
 
-test('every C function is declared with at least four arguments', () => {
+test('every C function is declared with at least four arguments, or with the type of pointer that V8 does not compile', () => {
   const signatures = readSources('src').flatMap(({ text }) => text.match(/arguments: \[[^\]]*\](?=, return:)/g) ?? []);
   expect(signatures.length).toBeGreaterThan(10);
-  expect(signatures.filter((signature) => signature.split(',').length < 4)).toEqual([]);
+  expect(signatures.filter((signature) => signature.split(',').length < 4 && !/[[ ]pointer\b/.test(signature))).toEqual([]);
 });
