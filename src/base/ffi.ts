@@ -112,7 +112,7 @@ export function openEventCalls(ffi: Ffi) {
 /** io_uring_enter(ring, submitted, awaited, flags). The C library has no functions for io_uring, so they are called by their numbers. */
 export function openUringEnter(ffi: Ffi): (ring: number, submitted: number, awaited: number, flags: number) => number {
   const { syscall } = ffi.dlopen(null, {
-    syscall: { arguments: ['int32', 'int32', 'int32', 'int32', 'int32', 'pointer'], return: 'int32' },
+    syscall: { arguments: ['int32', 'int32', 'int32', 'int32', 'int32', pointer], return: 'int32' },
   }).functions;
   return (ring, submitted, awaited, flags) => syscall(426, ring, submitted, awaited, flags, 0n);
 }
@@ -144,8 +144,8 @@ export function openReadCalls(ffi: Ffi) {
 /** The functions of libuv that tell what Node's event loop has to do. Each takes the loop alone. */
 export function openLoopCalls(ffi: Ffi) {
   return ffi.dlopen(null, {
-    uv_backend_fd: { arguments: ['pointer', 'int32', 'int32', 'int32'], return: 'int32' },
-    uv_backend_timeout: { arguments: ['pointer', 'int32', 'int32', 'int32'], return: 'int32' },
-    uv_update_time: { arguments: ['pointer', 'int32', 'int32', 'int32'], return: 'void' },
+    uv_backend_fd: { arguments: [pointer], return: 'int32' },
+    uv_backend_timeout: { arguments: [pointer], return: 'int32' },
+    uv_update_time: { arguments: [pointer], return: 'void' },
   }).functions;
 }

@@ -37,7 +37,7 @@ export class NodeLoop {
   constructor(ffi: Ffi) {
     this.#calls = openLoopCalls(ffi);
     this.#address = ffi.getCurrentEventLoop();
-    this.descriptor = this.#calls.uv_backend_fd(this.#address, 0, 0, 0);
+    this.descriptor = this.#calls.uv_backend_fd(this.#address);
     const { _tickCallback: runTicks } = process as unknown as { readonly _tickCallback?: RunTicks };
     if (runTicks === undefined || ffi.getInt32(this.#address, descriptorOffset) !== this.descriptor) {
       throw new Error(`Node ${process.version} has another event loop than expected`);
@@ -61,7 +61,7 @@ export class NodeLoop {
 
   /** Tells the loop the time, by which it judges its timers. */
   noteTime(): void {
-    this.#calls.uv_update_time(this.#address, 0, 0, 0);
+    this.#calls.uv_update_time(this.#address);
   }
 
   /**
@@ -74,7 +74,7 @@ export class NodeLoop {
 
   /** Whether the loop has to have its turn now. */
   hasWork(): boolean {
-    const dueMs = this.#calls.uv_backend_timeout(this.#address, 0, 0, 0);
+    const dueMs = this.#calls.uv_backend_timeout(this.#address);
     this.dueMs = dueMs < 0 ? sleepMsMax : Math.min(dueMs, sleepMsMax);
     if (!this.#isReady && dueMs !== 0 && this.#newWatchers[0] === this.#emptyListLow) return false;
     this.#isReady = false;
