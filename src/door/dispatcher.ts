@@ -257,10 +257,13 @@ export class Dispatcher {
     return this.#send.begin(session);
   }
 
-  /** Returns what a command of the door comes behind in the ordered list; undefined if it concerns no listener. */
-  #behindOf({ listens, wait }: Session, { id }: Request): Behind | undefined {
+  /** Returns what a command of the door comes behind in the ordered list; undefined if it is no entry. */
+  #behindOf({ listens, wait, who }: Session, { id }: Request): Behind | undefined {
     const { listening } = rows[id] as DoorCommand;
     if (listening !== undefined) return listening === 'begins' || listens ? Behind.batches : Behind.messages;
+    // The list may wait for a commit, of which a replica learns from its primary's stream. So the node's own clients go on, and only
+    // what they publish becomes an entry.
+    if (who.isInternal && !listens) return undefined;
     // A message must not overtake a SUBSCRIBE that has been read before it.
     if (goesToShard[id] === 1) return this.#parts.waiting.for(Wait.messages).size > 0 ? Behind.batches : Behind.messages;
     // The reply to EXEC has had its place, and no message comes in the middle of it.

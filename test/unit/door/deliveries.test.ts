@@ -143,6 +143,27 @@ it.each(['PUBLISH channel text', 'CLIENT TRACKING on', 'MONITOR'])('%s in the do
   expect(order).toEqual(['event', 'command']);
 });
 
+it.each(['', 'S'])('the stream of a primary goes on behind %sPUBLISH while messages wait for a commit, and these keep their order', async (prefix) => {
+  const { rig, a } = open();
+  const { rounds, settings, audience } = rig.control;
+  const subscriber = send(rig, `${prefix}SUBSCRIBE channel`);
+  await finish(rig);
+  const confirmation = subscriber.received;
+  settings[Setting.eventClasses] = KeyEvent.set.classes;
+  audience.setInterest(Interest.keyEvents, 0, true);
+  rig.onNews = () => rig.door.push(subscriber.session, Buffer.from('+event\r\n'));
+  rounds.turnOn();
+  const stream = rig.connect();
+  stream.session.who.isInternal = stream.session.who.isPrimary = true;
+  stream.send(`SET ${a} 1`, `${prefix}PUBLISH channel text`, 'PING');
+  await finish(rig);
+  expect([stream.received, subscriber.received]).toEqual(['+OK\r\n:1\r\n+PONG\r\n', confirmation]);
+  rounds.release(rounds.close());
+  rig.door.planTurn();
+  await finish(rig);
+  expect(subscriber.received).toMatch(/\+event\r\n.*\r\ntext\r\n$/s);
+});
+
 describe.each([
   'SUBSCRIBE a', 'UNSUBSCRIBE a', 'PSUBSCRIBE a', 'SSUBSCRIBE a', 'RESET', 'MONITOR', 'CLIENT TRACKING on',
 ])('%s comes behind the messages of a pipeline that is half executed', (line) => {
