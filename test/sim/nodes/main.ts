@@ -8,7 +8,8 @@
  *   --rounds 30                               the length of a steady seed; a round has up to 4,000 operations
  *   --faults 'kill -9,BGSAVE'                 these alone (faults.ts)
  *   --with doors,caches                       only seeds that have all these: doors, subscribers, caches, monitors, forwarding
- *   --jobs 2                                  plays in so many processes at a time, of up to 7 GB each
+ *   --jobs 2                                  plays in so many processes at a time
+ *   --memory 3000                             replaces a process that has more MB after a seed (1500 for steady seeds); not with --bug or --coverage
  *   --minutes 30                              stops after that time
  *   --keep-going                              goes on after a failure
  *   --traces DIR                              writes the trace of each failure into that directory
@@ -32,7 +33,7 @@ import { brokenRules } from './broken-rules.ts';
 import { startCoverage } from './coverage.ts';
 import { faults } from './faults.ts';
 import { orderBugs } from './order-bugs.ts';
-import { partSeeds, playInParts, Totals } from './parts.ts';
+import { isPart, leaveSeeds, playInParts, Totals } from './parts.ts';
 import { type PastBug, pastBugs } from './past-bugs.ts';
 import { drawPlan, features, topologies, type Topology } from './plan.ts';
 import type { Outcome } from './play.ts';
@@ -68,6 +69,7 @@ const { values } = toolOptions(import.meta.filename, {
     faults: { type: 'string' },
     with: { type: 'string' },
     jobs: { type: 'string', default: '1' },
+    memory: { type: 'string' },
     minutes: { type: 'string' },
     trace: { type: 'boolean', default: false },
     'keep-going': { type: 'boolean', default: false },
@@ -81,6 +83,7 @@ const { values } = toolOptions(import.meta.filename, {
 });
 const [firstSeed, runCount, restMs] = [wholeNumber('seed', 0), wholeNumber('runs', 1), 1000 * wholeNumber('rest', 0)];
 const [jobCount, roundCount] = [wholeNumber('jobs', 1), wholeNumber('rounds', 1)];
+const megabytesMax = values.memory === undefined ? (values.topology === 'steady' ? 1500 : 3000) : wholeNumber('memory', 1);
 const endMs = values.minutes === undefined ? Infinity : 60_000 * Number(values.minutes);
 if (!(endMs > 0)) refuse(`--minutes ${values.minutes} is not a number above 0`);
 const topology = values.topology === undefined ? undefined : oneOf('topology', values.topology, [...topologies, 'steady'] as const);
@@ -94,7 +97,7 @@ if (wantedFeatures.includes(features.forwarding) && ['single', 'pair', 'steady']
 const bugs = { ...pastBugs, ...orderBugs, ...brokenRules };
 const bugList = new Map([['all', { ...pastBugs, ...orderBugs }], ['order', orderBugs], ['rules', brokenRules]]).get(values.bug ?? '');
 if (bugList !== undefined) findBugs(Object.keys(bugList));
-else if (values.bug !== undefined || values.coverage || (runCount <= partSeeds && jobCount === 1)) await run();
+else if (values.bug !== undefined || values.coverage || runCount === 1 || isPart) await run();
 else if (!await playInParts({ seeds: seedsFor(undefined), runCount, jobCount, endMs, keepsGoing: values['keep-going'] })) process.exitCode = 1;
 
 async function run(): Promise<void> {
@@ -105,6 +108,10 @@ async function run(): Promise<void> {
   let playedCount = 0;
   for (const seed of seedsFor(bug).take(runCount)) {
     if (performance.now() > endMs) break;
+    if (isPart && playedCount > 0 && residentMegabytes() > megabytesMax) {
+      leaveSeeds(runCount - playedCount);
+      break;
+    }
     playedCount++;
     const options = { topology: topology ?? bug?.topology ?? topologyForFaults(seed), faults: wantedFaults ?? bug?.faults, restMs, roundCount };
     const outcome = await simulator.play(seed, options);
@@ -119,7 +126,7 @@ async function run(): Promise<void> {
     totals.add('operations whose replies were checked', outcome.checkedCount);
     if (playedCount % collectionSeeds === 0 || outcome.topology === 'steady') collectGarbage();
     if (playedCount % progressSeeds === 0 || outcome.topology === 'steady') {
-      console.log(`seeds ${firstSeed} to ${seed}: ${cpuSeconds().toFixed(0)} s of CPU time, ${(process.memoryUsage.rss() / 2 ** 20).toFixed(0)} MB`);
+      console.log(`seeds ${firstSeed} to ${seed}: ${cpuSeconds().toFixed(0)} s of CPU time, ${residentMegabytes().toFixed(0)} MB`);
     }
     if (failure === undefined) continue;
     explain(seed, { ...outcome, failure });
@@ -175,6 +182,10 @@ function explain(seed: number, outcome: Outcome): void {
   if (!values['keep-going']) console.log(`the whole trace: npm run sim -- --seed ${seed} --runs 1 --trace${options}${length}`);
 }
 
+function residentMegabytes(): number {
+  return process.memoryUsage.rss() / 2 ** 20;
+}
+
 function cpuSeconds(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1e6;
@@ -184,8 +195,8 @@ function textOf(failure: unknown): string {
   return failure instanceof Violation ? failure.message : (failure as Error).stack ?? String(failure);
 }
 
-function wholeNumber(name: 'seed' | 'runs' | 'rest' | 'jobs' | 'rounds', least: number): number {
-  const text = values[name];
+function wholeNumber(name: 'seed' | 'runs' | 'rest' | 'jobs' | 'rounds' | 'memory', least: number): number {
+  const text = values[name] ?? '';
   if (!/^\d{1,10}$/.test(text) || Number(text) < least) refuse(`--${name} ${text} is not a whole number of at least ${least}`);
   return Number(text);
 }

@@ -40,6 +40,14 @@ test.each<Case>([
   expect(hasFailed).toBe(false);
 });
 
+test.runIf(isLong)('a process that has passed the memory limit is replaced, and each seed is played once', patience, async () => {
+  const { hasFailed, output } = await simulate('--topology', 'steady', '--runs', '2', '--rounds', '1', '--memory', '1');
+  expect(output.match(/^seeds \d+ to \d+/gm)).toEqual(['seeds 1 to 1', 'seeds 2 to 2']);
+  expect(output).toContain(' 2  seeds: steady');
+  expect(output).not.toContain('MaxListenersExceededWarning');
+  expect(hasFailed).toBe(false);
+});
+
 test.runIf(isLong)('a past bug is found again', patience, async () => {
   const { hasFailed, output } = await simulate('--bug', 'idle-door-refuses-writes', '--runs', '20');
   expect(output).toMatch(/^verdict: found after \d+ seeds and \d+ s of CPU time: answered: n1 has room/m);

@@ -1,11 +1,20 @@
-/** Plays a long range of seeds in parts, each in a process of its own, which uses several cores and ends what realms keep of earlier seeds. */
+/** Plays a range of seeds in parts, each in a process of its own, which uses several cores and ends what realms keep of earlier seeds. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { markedStates, statePrefix } from '../platform/rare-states.ts';
 import { seenStates } from './seen-states.ts';
 
-export const partSeeds = 100;
+const partSeeds = 100;
+const leftPrefix = 'memory limit passed, seeds left to a new process: ';
+
+/** Whether `playInParts` has started this process. */
+export const isPart = process.env['SIM_PART'] === 'yes';
+
+/** Has a new process play the last seeds of this part. */
+export function leaveSeeds(count: number): void {
+  console.log(leftPrefix + count);
+}
 
 /** How often each fault has happened, and other sums over seeds. */
 export class Totals {
@@ -45,22 +54,31 @@ export interface Range {
 export async function playInParts({ seeds, runCount, jobCount, endMs, keepsGoing }: Range): Promise<boolean> {
   const totals = new Totals();
   const size = Math.min(partSeeds, Math.ceil(runCount / jobCount));
+  const env = { ...process.env, SIM_PART: 'yes' };
   let [begunCount, hasPassed] = [0, true];
   const job = async (): Promise<void> => {
-    while (begunCount < runCount && performance.now() < endMs) {
-      const count = Math.min(size, runCount - begunCount);
-      const [seed] = Array.from({ length: count }, () => seeds.next().value as number);
-      begunCount += count;
+    let due: number[] = [];
+    while ((due.length > 0 || begunCount < runCount) && performance.now() < endMs) {
+      if (due.length === 0) {
+        due = Array.from({ length: Math.min(size, runCount - begunCount) }, () => seeds.next().value as number);
+        begunCount += due.length;
+      }
+      const [seed, count] = [due[0], due.length];
       const part = ['--seed', seed, '--runs', count, '--jobs', 1, '--minutes', Math.max(1, endMs - performance.now()) / 60_000].map(String);
-      const child = spawn(process.execPath, [...process.execArgv, ...process.argv.slice(1), ...part], { stdio: ['ignore', 'pipe', 'inherit'] });
+      const child = spawn(process.execPath, [...process.execArgv, ...process.argv.slice(1), ...part], { env, stdio: ['ignore', 'pipe', 'inherit'] });
       const ended = once(child, 'close');
-      for await (const line of createInterface(child.stdout)) if (!totals.read(line)) console.log(line);
+      let leftCount = 0;
+      for await (const line of createInterface(child.stdout)) {
+        if (line.startsWith(leftPrefix)) leftCount = Number(line.slice(leftPrefix.length));
+        if (!totals.read(line)) console.log(line);
+      }
+      due = due.slice(count - leftCount);
       const [code] = await ended;
       hasPassed &&= code === 0;
       if (!hasPassed && !keepsGoing) return;
     }
   };
   await Promise.all(Array.from({ length: jobCount }, job));
-  totals.print();
+  if (hasPassed || keepsGoing) totals.print();
   return hasPassed;
 }

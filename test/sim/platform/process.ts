@@ -52,7 +52,8 @@ export class Process {
   readonly sockets = new Set<{ abandon(isSilent: boolean): void }>();
   /** The threads that sleep on a word of shared memory. */
   readonly waiters = new Set<Waiter>();
-  readonly signals = new EventEmitter();
+  /** Has the listeners of all its threads, so Node's limit for one thread does not apply. */
+  readonly signals = new EventEmitter().setMaxListeners(0);
   /** Why it has ended; undefined while it runs. */
   ending: string | undefined;
   onLog: (line: LogLine) => void = () => undefined;

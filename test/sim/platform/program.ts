@@ -120,6 +120,9 @@ function prepare(path: string, source: string, patches: readonly Patch[]): strin
   // A variable that is declared without a value is a cache, and may stay.
   const variables = Array.from(code.matchAll(/^(?:export )?let (\w+)\b[^;\n]* = /gm), ([, name]) => `simulator.variable(${name}, (value) => { ${name} = value; });`);
   const collections = Array.from(code.matchAll(/^const (\w+) = new (?:Map|Set)(?:<.*>)?\(\);/gm), ([, name]) => `simulator.collection(${name});`);
+  // Each thread gets a new pool of chunks. A pool remembers the sockets that it has lent to, and through them their whole nodes.
+  const pool = redeclare('src/socket/output-buffer.ts#pool', (declaration) => declaration.replace('const', 'let'));
+  if (pool !== undefined) added.push(`simulator.variable(undefined, () => { ${pool} = new ChunkPool(); });`);
   if (path === 'src/channel/shared-lock.ts') added.push('lock = simulator.countLocks(lock, 1); unlock = simulator.countLocks(unlock, -1);');
   return [code, ...variables, ...added, ...collections].join('\n');
 }
