@@ -9,7 +9,7 @@ import type { Server } from '../support/server.ts';
 import { startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
-import { ask, claimPorts, killMembers, restart, settled, startMember } from './members.ts';
+import { ask, claimPorts, killMembers, nameAt, restart, settled, startMember } from './members.ts';
 
 afterEach(killMembers);
 
@@ -49,6 +49,19 @@ it('keeps a backup aside that is put into one member, and nothing of a member th
   copyFileSync(kept, backup);
   await ask(single, 'DEBUG', 'RELOAD', 'NOSAVE');
   expect(await ask(single, 'KEYS', '*')).toEqual(['restored']);
+});
+
+it('tells its log once, and its clients, that several members of a new group have keys', async () => {
+  const single = await startTessera({ shards: 1 });
+  await ask(single, 'SET', 'restored', 'yes');
+  await ask(single, 'SAVE');
+  const ports = await claimPorts(3);
+  const [member] = await Promise.all(ports.map((port) =>
+    startMember(port, ports, { 'group-timeout': '3000' }, { shards: 1, dir: dirWith(join(single.dir, 'dump.rdb')) }))) as [Server];
+  const advice = `${ports.map(nameAt).join(' and ')} have keys. Start all but one on an empty directory`;
+  await until('it has logged the advice', () => member.log.includes(advice));
+  expect(await ask(member, 'SET', 'a', 1)).toMatchObject({ text: expect.stringContaining(advice) });
+  expect(member.log.split(advice)).toHaveLength(2);
 });
 
 it.runIf(isLong && canLimitFiles)('does not replace a backup for which the disk has no room, until it has', async () => {

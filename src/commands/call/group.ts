@@ -31,7 +31,7 @@ export interface Group {
   view(): GroupView;
   /**
    * Calls back when `state` or `primary` of the view, or the login at the primary, has changed: before the member gives up its role, and after it is ready to serve as the
-   * primary. Returns a function that ends this.
+   * primary. Also calls back when there is a new reason why nobody can be elected. Returns a function that ends this.
    */
   onChange(callback: () => void): () => void;
   /** Takes another member's status, if there is one, and returns this member's. Both are JSON. Returns undefined if `status` is malformed. */

@@ -62,6 +62,7 @@ export class GroupNode implements Group {
   readonly #links = new Map<string, MemberLink>();
   readonly #callbacks = new Set<() => void>();
   #situation: Situation = { state: 'electing', trouble: errors.electing, primary: undefined };
+  #reportedTrouble = '';
   #timer: NodeJS.Timeout | undefined;
   /** What replication has been told to do, and the part of the status that others have been told at once. */
   #duty = '';
@@ -230,6 +231,7 @@ export class GroupNode implements Group {
     if (this.#timer === undefined) return;
     this.#floor = this.#member.primary?.evidence?.floor ?? this.#floor;
     this.#followSituation();
+    this.#reportTrouble();
     this.#followDuty();
     this.#followMembers();
     const { role, kept, primary } = this.#member;
@@ -252,7 +254,15 @@ export class GroupNode implements Group {
     if (now.trouble === before.trouble && now.primary === before.primary) return;
     this.#replication.sync.trouble = now.trouble || (this.#host.config.values.witness ? errors.witnessWithoutData : errors.notLinked(now.primary!));
     if (now.primary !== undefined) this.#host.logger.notice(`The primary of the group is ${now.state === 'leading' ? 'this member' : now.primary}`);
-    else if (now.trouble !== errors.electing && !this.#member.isStarting) this.#host.logger.warning(now.trouble.replace(/^\w+ /, ''));
+  }
+
+  /** Tells the log and waiting clients why there is no primary, once for each reason. A member that has just started gives the others time. */
+  #reportTrouble(): void {
+    const { state, trouble } = this.#situation;
+    if (trouble === this.#reportedTrouble || trouble === errors.electing || this.#member.isStarting) return;
+    this.#reportedTrouble = trouble;
+    if (trouble !== '') this.#host.logger.warning(trouble.replace(/^\w+ /, ''));
+    if (state === 'electing') for (const callback of this.#callbacks) callback();
   }
 
   /** Has replication lead, follow, or do neither. */
