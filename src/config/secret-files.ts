@@ -46,3 +46,10 @@ export function readSecret(name: SecretName, path: string): string {
   if (line === '' && !isOptional) throw refusal('it is empty');
   return line;
 }
+
+/** Returns a warning if a file's secret is probably not the one that was meant. The warning does not quote it. */
+export function secretWarning(name: SecretName, path: string, secret: string): string | undefined {
+  const file = `${secretFiles[name]} ${path}`;
+  if (!secret.isWellFormed()) return `${file} is not valid UTF-8 or UTF-16. It is used as it is, and may not match the password as it is typed`;
+  return /[ \t]$/.test(secret) ? `${file} ends in a blank, which counts as part of the password` : undefined;
+}

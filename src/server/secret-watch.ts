@@ -4,7 +4,7 @@
  * The exception is a group without any password: it gets the one that a member was started with.
  */
 import { findOption } from '../config/options.ts';
-import { readSecret, type SecretName, secretPaths } from '../config/secret-files.ts';
+import { readSecret, type SecretName, secretPaths, secretWarning } from '../config/secret-files.ts';
 import { errorOf } from '../forward/replies.ts';
 import { AppliedFiles } from './group/applied-files.ts';
 import type { GroupMembership } from './group/group-membership.ts';
@@ -34,7 +34,7 @@ export class SecretWatch {
     this.#paths = secretPaths(values);
     this.#sharedNames = [...this.#paths.keys()].filter(isShared);
     this.#applied = new AppliedFiles(values);
-    for (const name of this.#paths.keys()) this.#applied.note(name, values[name]);
+    for (const name of this.#paths.keys()) this.#note(name, values[name]);
     if (values.group.length === 0) return;
     this.#applied.recall(this.#sharedNames);
     group.settings.insistOnPassword();
@@ -88,7 +88,13 @@ export class SecretWatch {
       await this.#change(due, isForGroup);
       logger.notice(`Read anew from its file: ${due.map(([name]) => name).join(', ')}`);
     }
-    for (const [name, value] of secrets) this.#applied.note(name, value);
+    for (const [name, value] of secrets) this.#note(name, value);
+  }
+
+  #note(name: SecretName, value: string): void {
+    this.#applied.note(name, value);
+    const warning = secretWarning(name, this.#paths.get(name)!, value);
+    if (warning !== undefined) this.#host.logger.warning(warning);
   }
 
   async #change(secrets: readonly Secret[], isForGroup: boolean): Promise<void> {
