@@ -24,9 +24,6 @@ const headBytes = replyWord.body * 4;
 /** How long a worker, and a door, wait for room before they look again. */
 const [workerWaitMs, doorWaitMs] = [100, 1];
 
-/** One door's share of a run's news. */
-const selected = new NewsWriter();
-
 /** Thrown out of a command whose reply nobody will read. */
 export const replyAbandoned = new Error('the client has gone');
 
@@ -82,6 +79,8 @@ export class ReplyStream implements ReplySink {
   #runsLeft = 0;
   /** For each run that has news: its client, its number, and where its news end. */
   readonly #newsRuns: number[] = [];
+  /** One door's share of a run's news. */
+  #selected: NewsWriter | undefined;
   #newsBytes = 0;
   #toldNewsBytes = 0;
   readonly #message: Message = { kind: 0, connection: 0, run: 0, start: 0, length: 0 };
@@ -267,6 +266,7 @@ export class ReplyStream implements ReplySink {
   #tellNewsTo(door: number, news: NewsWriter, lastEnd: number): void {
     const runs = this.#newsRuns;
     const message = this.#message;
+    const selected = this.#selected ??= new NewsWriter();
     const source = (news.commonDoors & (1 << door)) === 0 ? selected : news;
     message.kind = ReplyKind.news;
     for (let i = 0, start = this.#toldNewsBytes; start < lastEnd; i += 3) {
