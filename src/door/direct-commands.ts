@@ -35,7 +35,10 @@ export class DirectCommands {
 
   /** Returns whether the command was executed. */
   execute(session: Session, request: Request, shards: readonly number[], { connection, context, number }: Sender): boolean {
-    if ((contextFlags(context) & ~plainFlags) !== 0 || !isPlainClient(session) || this.#links.batches.hasOpenRuns(shards)) return false;
+    if ((contextFlags(context) & ~plainFlags) !== 0 || !isPlainClient(session)) return false;
+    const { batches } = this.#links;
+    if (shards.length > 1 && session.replies.batch === undefined && batches.hasOpenRuns(shards)) this.#links.clearTheWay();
+    if (batches.hasOpenRuns(shards)) return false;
     const command = this.#command;
     command.connection = connection;
     command.context = context;

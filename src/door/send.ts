@@ -38,6 +38,8 @@ const writesOf = Uint8Array.from(flagsOf, (flags) => ((flags & CommandFlag.reado
 
 /** With about so many commands behind it, a command is queued: a batch looks their keys up together, and has one place in files and streams. */
 const deepPipeline = 8;
+/** Shorter pipelines are queued too once a turn has had so many of their commands, since they fill a batch together. */
+const pipelinedMax = 32;
 /** A command with more arguments shares its batch with no other client. */
 const sharedArgcMax = 1024;
 /** So many long waits count as one. */
@@ -95,10 +97,15 @@ export class Send {
   /** Executes a command at once, if that is possible and pays. Returns whether it has. `flags` are bits of RequestFlag that hold for it alone. */
   directly(request: Request, shards: readonly number[], flags: number): boolean {
     const session = this.#session!;
-    if (this.#direct === undefined || session.replies.hasQueued || this.bytesBehind >= (request.next - request.at) * deepPipeline) return false;
+    if (this.#direct === undefined || session.replies.hasQueued || this.#fillsBatch(request, shards)) return false;
     if (!this.#direct.execute(session, request, shards, this.#senderOf(session, this.#context | (flags << 20)))) return false;
     session.commandCount++;
     return true;
+  }
+
+  #fillsBatch({ at, next }: Request, shards: readonly number[]): boolean {
+    if (this.bytesBehind === 0) return false;
+    return this.bytesBehind >= (next - at) * deepPipeline || (shards.length === 1 && ++this.links.pipelinedCount > pipelinedMax);
   }
 
   directlyOn(request: Request, shard: number): boolean {

@@ -56,6 +56,8 @@ export class ShardLinks {
   /** The Load of each shard when the first open batch was begun, and whether some had one. */
   readonly loads: Uint8Array;
   hasLoads = false;
+  /** The commands with others behind them that could be executed directly since batches were last queued. */
+  pipelinedCount = 0;
 
   readonly #links: readonly ShardLink[];
   readonly #runner: Runner | undefined;
@@ -181,6 +183,7 @@ export class ShardLinks {
   /** Gives the open batches their places, so that whatever is sent next comes behind them. */
   enqueue(): void {
     this.#knowsBusy = false;
+    this.pipelinedCount = 0;
     this.gate.openPlace = Infinity;
     if (this.#shared.length === 0 && this.#private.length === 0) return;
     empty(this.#newest);
@@ -189,6 +192,11 @@ export class ShardLinks {
     for (let i = 0; i < this.#private.length; i++) this.batches.enqueue(this.#private[i]!);
     empty(this.#shared);
     empty(this.#private);
+  }
+
+  /** Executes the open batches ahead of the turn's end, so that a command over several shards finds them idle. Slow and joint ones stay open. */
+  clearTheWay(): void {
+    if (this.#private.length === 0 && this.#newest[1] === undefined) this.publish();
   }
 
   /** Queues the open batches, and has them executed. */

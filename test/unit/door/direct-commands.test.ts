@@ -39,6 +39,14 @@ describe('a command of idle shards', () => {
     expect(reader.received).toBe('$2\r\n60\r\n');
   });
 
+  it('over several shards has that pipeline executed first, instead of becoming a joint batch', async () => {
+    const { rig, send, parts, a, b } = open();
+    send(...Array<string>(60).fill(`INCR ${a}`));
+    const reader = send(`MGET ${a} ${b}`);
+    await rig.settle();
+    expect([reader.received, parts()]).toEqual(['*2\r\n$2\r\n60\r\n$-1\r\n', [1, 0, 0]]);
+  });
+
   it('is queued while another door puts a batch into the queues', async () => {
     const { rig, send, parts, a } = open({ doorCount: 2 });
     rig.control.sequence.begin(1, false, false);
