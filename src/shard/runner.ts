@@ -7,6 +7,7 @@
  *      is short, and the worker of one of its shards if nothing in it is slow. Else the worker of its coordinator does.
  *   4. What may serve a client that waits in several shards comes after all earlier work of those shards (wait-order.ts). Until then the
  *      worker keeps the locks, and is parked.
+ *   5. After a joint batch a worker leaves the other shards to the door threads whose parts are next, unless those may be slow.
  *
  * All queues have the batches in one order, so the oldest batch never waits for a lock that a later one holds.
  */
@@ -33,6 +34,7 @@ export interface RunnerParts {
 }
 
 export class Runner {
+  readonly #control: Control;
   readonly #locks: ShardLocks;
   readonly #settings: Float64Array;
   readonly #shardAt: RunnerParts['shardAt'];
@@ -45,6 +47,7 @@ export class Runner {
   #partsLeft = 0;
 
   constructor({ control, shardAt, aloneAt = shardAt, own, isShort }: RunnerParts) {
+    this.#control = control;
     this.#locks = control.locks;
     this.#settings = control.settings;
     this.#shardCount = control.shardCount;
@@ -110,6 +113,8 @@ export class Runner {
         if (queue.isEmpty || !locks.tryLock(index)) return;
       } else if (this.#waitsForLong(index, queue.first)) {
         break;
+      } else if (this.#isForItsDoor(shard)) {
+        return this.#handBack(index, queue.first.door);
       } else if ((queue.first.traits & Trait.joint) !== 0) {
         if (!this.#arrive(shard)) return;
       } else if (this.#mayExecute(shard) && shard.waitOrder.allowsPart(queue.first)) {
@@ -120,6 +125,19 @@ export class Runner {
       }
     }
     locks.leaveToWorker(index);
+  }
+
+  /** Workers that passed short batches on among themselves would never run out of them, and each would cost a wake-up for each shard. */
+  #isForItsDoor(shard: Shard): boolean {
+    const { door, traits } = shard.queue.first;
+    const isOthers = this.#own !== undefined && shard.index !== this.#own;
+    return isOthers && door !== 0 && (traits & Trait.slow) === 0 && shard.hasRoomForEffects(0);
+  }
+
+  #handBack(index: number, door: number): void {
+    this.#locks.unlock(index);
+    this.#control.noteReplies(door, index);
+    this.#control.wakeDoor(door);
   }
 
   #park(shard: Shard): false {

@@ -22,6 +22,7 @@ export class Batches {
   readonly queued: Batch[] = [];
   /** Holds 1 for each shard that has been given parts, until somebody has seen to them. */
   readonly unattended: Uint8Array;
+  hasUnattended = false;
   /** The bytes from which on a part takes no further run. */
   readonly partBytesMax: number = 0;
 
@@ -130,11 +131,17 @@ export class Batches {
         ring.f64[(batch.replies[shard]!.record + requestWord.place) >> 1] = place;
         ring.publish();
         sequence.push(shard, this.#door);
-        this.unattended[shard] = 1;
+        this.attend(shard);
       }
     } finally {
       sequence.end();
     }
+  }
+
+  /** Has the door see to a shard's queue in this turn. */
+  attend(shard: number): void {
+    this.unattended[shard] = 1;
+    this.hasUnattended = true;
   }
 
   /** Notes that a shard has done with its part. */

@@ -99,6 +99,8 @@ export class ReplyRings {
   #takeRing(shard: number): void {
     const ring = this.#rings[shard]!;
     this.#read.push(ring);
+    // A worker may have left the shard to this door (shard/runner.ts).
+    if (this.#door !== 0 && this.#control.sequence.first(shard) >= 0) this.#batches.attend(shard);
     for (let index = ring.next(); index >= 0; index = ring.next()) {
       ring.advance(index);
       if (ring.i32[index + replyWord.kind] === ReplyKind.replies) this.#takeReplies(shard, ring, index);

@@ -66,7 +66,6 @@ export class ShardLinks {
   readonly #private: Batch[] = [];
   /** The shared batches that further clients join: for commands of one shard, the joint one, and then one for each shard alone. */
   readonly #newest: (Batch | undefined)[] = [];
-  #hasUnattended = false;
   #knowsBusy = false;
   /** Whether direct commands have added to the replication stream, for which the main thread is woken once a turn. */
   #hasStreamed = false;
@@ -105,7 +104,7 @@ export class ShardLinks {
 
   /** Whether there are commands that no shard knows of. */
   get hasUnpublished(): boolean {
-    return this.#hasUnattended || this.#hasStreamed || this.#shared.length > 0 || this.#private.length > 0;
+    return this.batches.hasUnattended || this.#hasStreamed || this.#shared.length > 0 || this.#private.length > 0;
   }
 
   /** Whether there is so much that shards should begin before the door reads further clients. */
@@ -187,7 +186,6 @@ export class ShardLinks {
     this.gate.openPlace = Infinity;
     if (this.#shared.length === 0 && this.#private.length === 0) return;
     empty(this.#newest);
-    this.#hasUnattended = true;
     for (let i = 0; i < this.#shared.length; i++) this.batches.enqueue(this.#shared[i]!);
     for (let i = 0; i < this.#private.length; i++) this.batches.enqueue(this.#private[i]!);
     empty(this.#shared);
@@ -204,8 +202,8 @@ export class ShardLinks {
     this.enqueue();
     if (this.#hasStreamed) this.control.wakeDoor();
     this.#hasStreamed = false;
-    if (!this.#hasUnattended) return;
-    this.#hasUnattended = false;
+    if (!this.batches.hasUnattended) return;
+    this.batches.hasUnattended = false;
     const { unattended } = this.batches;
     // Doors begin with different shards, so that they do not follow each other.
     const first = Math.floor((this.door * this.count) / this.control.doorCount);

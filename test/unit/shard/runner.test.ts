@@ -96,6 +96,14 @@ describe('a command over several shards, of which one has a slow command', () =>
 });
 
 describe('a joint batch', () => {
+  it('of a worker leaves the short parts behind it to their door, and wakes no other worker', async () => {
+    const { rig, send, a, b } = open(2);
+    await send(slowSet('1', a, b), 1);
+    const behind = await send(`GET ${b}`, 1);
+    await rig.drain(0);
+    expect([behind.received, rig.control.locks.isWanted(1)]).toEqual(['$1\r\n1\r\n', false]);
+  });
+
   it('keeps the shards that have come to it locked until the last one has, and is executed once', async () => {
     const { rig, send, turns, a, b, c } = open();
     await send(`SORT ${b} STORE ${b}`);
