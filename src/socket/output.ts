@@ -50,9 +50,10 @@ export abstract class Output {
     this.#copy(source, at, left);
   }
 
-  /** Takes over a chunk of the pool with a reply in it. It is copied only where that saves a write. */
+  /** Takes over a chunk of the pool with a reply in it. Behind other replies it is copied where that saves a write, or much memory. */
   appendChunk(chunk: Chunk): void {
-    if (this.#used > 0 && chunk.bytes.length <= mediumBytes) {
+    const isSparse = chunk.bytes.length <= wholeBytes && chunk.used * 2 < chunk.bytes.length;
+    if (this.#used > 0 && (chunk.bytes.length <= mediumBytes || isSparse)) {
       this.append(chunk.bytes, 0, chunk.used);
       return this.pool.giveBack(chunk);
     }

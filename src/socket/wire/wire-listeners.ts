@@ -33,6 +33,7 @@ const noDescriptors = new Set([-23, -24]);
 /** Socket options, each with its level. */
 const Option = { keepAlive: [1, 9], noDelay: [6, 1], keepIdle: [6, 4], keepInterval: [6, 5], keepCount: [6, 6] } as const;
 const keepAliveSecondsMax = 32_767;
+const pauseMs = 100;
 
 export class WireListeners {
   /** Is readable while a connection waits. */
@@ -67,9 +68,7 @@ export class WireListeners {
   /** Accepts on a copy of a listening socket, whose original the caller closes. Returns what closes the copy. Throws the system's error. */
   add(original: number, planned: PlannedSocket, acceptor: WireAcceptor): () => void {
     const socket = this.#copy(original);
-    this.#event[0] = readable;
-    this.#event[dataWord] = socket;
-    if (socket < 0 || this.#epoll.epoll_ctl(this.descriptor, add, socket, this.#eventAddress) < 0) {
+    if (socket < 0 || !this.#watch(socket)) {
       const errno = this.#calls.errno();
       if (socket >= 0) this.#close(socket);
       throw Object.assign(new Error('the socket cannot be watched'), { errno, code: getSystemErrorName(errno) });
@@ -124,8 +123,22 @@ export class WireListeners {
       const descriptor = this.#calls.accept4(listener, 0n, 0n, closeOnExecute);
       if (descriptor >= 0) this.#close(descriptor);
       this.#spare = this.#copy(this.descriptor);
+    } else if (noDescriptors.has(errno)) {
+      this.#pause(listener);
     }
     if (errno < 0 && errno !== tryAgain) acceptor.failed(errno);
+  }
+
+  #watch(listener: number): boolean {
+    this.#event[0] = readable;
+    this.#event[dataWord] = listener;
+    return this.#epoll.epoll_ctl(this.descriptor, add, listener, this.#eventAddress) >= 0;
+  }
+
+  /** Another thread has taken the spare descriptor. The waiting connection would keep this one spinning. */
+  #pause(listener: number): void {
+    this.#epoll.epoll_ctl(this.descriptor, remove, listener, this.#eventAddress);
+    setTimeout(() => { if (this.#listening.has(listener)) this.#watch(listener); }, pauseMs).unref();
   }
 
   #tune(socket: number, { idleSeconds, intervalSeconds, probeCount }: KeepAlive): void {

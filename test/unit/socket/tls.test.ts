@@ -250,6 +250,15 @@ onBothPaths((wire) => {
     expect(await answer(former)).toBe('hello');
   });
 
+  test('a client that has been silent since before a change of policy does not get the former one', async () => {
+    const { port, listeners, values } = await listening({ 'tls-auth-clients': 'no' });
+    const socket = connectTcp(port, '127.0.0.1');
+    await once(socket, 'connect');
+    expect(await echoed(port)).toBe('hello');
+    await listeners.renewTls({ ...values, 'tls-auth-clients': 'yes' });
+    expect(socket.destroyed ? 'refused' : await echoed(port, { socket })).toMatch(/^refused/);
+  });
+
   test('a session from before a change of policy is not resumed after it', async () => {
     const { port, listeners, values } = await listening({ 'tls-auth-clients': 'no' });
     const sessions: Buffer[] = [];

@@ -49,15 +49,13 @@ export class WireTlsGate<Client> {
     return this.#context !== undefined;
   }
 
-  /** Sets the settings for later connections. With undefined, all handshakes end. */
+  /** Sets the settings for later connections. With undefined, or with other rules for clients, all handshakes end. */
   use(settings: TlsSettings | undefined): void {
     if (this.#context !== undefined) openSsl().SSL_CTX_free(this.#context);
     this.#context = undefined;
+    if (rulesOf(settings) !== rulesOf(this.#settings)) for (const { connection } of this.#handshakes) connection.closeNow();
     this.#settings = settings;
-    if (settings === undefined) {
-      for (const { connection } of this.#handshakes) connection.closeNow();
-      return;
-    }
+    if (settings === undefined) return;
     this.#turnstile.perTurn = settings.handshakesPerTurn;
     try {
       this.#context = newTlsContext(settings);
@@ -115,4 +113,11 @@ export class WireTlsGate<Client> {
     handshake.connection.onHandshakeBytes = undefined;
     this.#handshakes.delete(handshake);
   }
+}
+
+/** Returns what decides who is let in, as text. The server's own certificate and keys are no part of it. */
+function rulesOf(settings: TlsSettings | undefined): string {
+  if (settings === undefined) return '';
+  const { options, isCertificateOptional, userField } = settings;
+  return JSON.stringify({ ...options, cert: '', key: '', passphrase: '', ticketKeys: '', isCertificateOptional, userField });
 }
