@@ -4,7 +4,6 @@
  * Mostly the reply goes into the client's output. One that has to wait for the AOF or for replicas joins the turn's shared batch instead,
  * and passes the same gate as all others. That batch gets an empty part for each log that is behind, whose end writes the file.
  */
-import { empty } from '../base/empty.ts';
 import { contextFlags, RequestFlag, RunEnd, Trait } from '../channel/records.ts';
 import { latin1 } from '../protocol/ascii.ts';
 import type { Request } from '../protocol/request.ts';
@@ -17,14 +16,13 @@ import type { ShardLinks } from './shards/shard-links.ts';
 
 /** The flags that need neither a worker nor a place among the client's messages. */
 const plainFlags = RequestFlag.noTouch | RequestFlag.mayWait | RequestFlag.silent;
+const noShards: readonly number[] = [];
 
 export class DirectCommands {
   readonly #links: ShardLinks;
   readonly #execution: DirectExecution;
   readonly #command: DirectCommand;
   readonly #reply: DirectReply;
-  /** The shards in which the client in hand has direct writes that are not saved. */
-  readonly #unsaved: number[] = [];
 
   constructor(links: ShardLinks, execution: DirectExecution) {
     this.#links = links;
@@ -43,10 +41,9 @@ export class DirectCommands {
     command.connection = connection;
     command.context = context;
     command.number = number;
-    if (session.replies.batch === undefined) empty(this.#unsaved);
     if ((contextFlags(context) & RequestFlag.mayWait) !== 0) this.#links.expectWait(connection, number);
     this.#reply.begin(session.connection.output.pool);
-    if (!this.#execution.tryExecute(request, shards, this.#unsaved)) return false;
+    if (!this.#execution.tryExecute(request, shards, session.replies.batch?.unsaved ?? noShards)) return false;
 
     this.#links.noteDirect(command);
     if (session.replies.batch !== undefined || !this.#links.gate.letsLeave(command, shards)) this.#joinBatch(session);
@@ -70,7 +67,6 @@ export class DirectCommands {
       const shard = command.logged[i]!;
       this.#links.batches.partOf(batch, shard).traits |= wrote ? Trait.writes : 0;
       batch.awaitPart(shard, wrote);
-      if (wrote && !this.#unsaved.includes(shard)) this.#unsaved.push(shard);
     }
   }
 

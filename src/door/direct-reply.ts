@@ -45,6 +45,8 @@ export class DirectReply implements ReplySink {
     chunk.used = this.#writer.pos;
     this.#chunk = undefined;
     this.#writer.bytes = this.#short;
+    // The client has asked for no reply.
+    if (chunk.used === 0) return void this.#pool!.giveBack(chunk);
     return chunk.bytes.length > wholeBytes ? this.#pool!.share(chunk) : chunk;
   }
 }

@@ -182,6 +182,11 @@ export class EffectLog {
     return Atomics.load(this.words, LogWord.durable);
   }
 
+  /** The position up to which replies may rely on the file: what is written, and under `appendfsync always` what is synced. */
+  get saved(): number {
+    return this.control.policy === 'always' ? this.durable : this.consumed;
+  }
+
   /** Whether something is missing for good. As it also writes the word, no earlier read can slip behind it. */
   get isLost(): boolean {
     return Atomics.or(this.words, LogWord.lost, 0) === 1;

@@ -56,7 +56,7 @@ export class JointEffects implements Effects {
     for (const shard of this.#held) {
       const { log, position } = this.#writers[shard]!;
       // The batch may have read what a log has not saved yet, and must not survive a crash without it.
-      if (this.#hasPart[shard] === 0 && log.consumed === position) continue;
+      if (this.#hasPart[shard] === 0 && log.saved === position) continue;
       this.#partOf(shard);
       named.push(shard);
       isLineGone ||= log.overflowCount !== this.#overflowCounts[shard];

@@ -31,7 +31,7 @@ export class DirectCommand {
     let count = 0;
     for (let i = 0; i < logged.length; i++) {
       const { log, position } = writers[logged[i]!]!;
-      if ((log.control.policy === 'always' ? log.durable : log.consumed) !== position) logged[count++] = logged[i]!;
+      if (log.saved !== position) logged[count++] = logged[i]!;
     }
     while (logged.length > count) logged.pop();
   }

@@ -20,6 +20,7 @@ import { Request } from '../protocol/request.ts';
 /** The most work that is short. It takes about as long as a thousand quick commands; to wake a worker and be woken by it takes some hundred. */
 const shortElements = 32_768;
 const elementsOfArgument = 8;
+const largeWriteBytes = 4096;
 /** The bytes of arguments that count as an element, since they may be hashed or compared, and are copied. */
 const argumentBytesPerElement = 64;
 /** The bytes that commands may copy at worst before their keys are looked up to know better. */
@@ -53,10 +54,12 @@ export class WorkBound {
   readonly #keys = new KeyList();
   #elements = 0;
   #unseenBytes = 0;
+  /** The bytes of the largest write so far, which later commands may read although no shard has them yet. */
+  #writtenBytes = 0;
 
   /** Begins commands that are executed together. */
   begin(): void {
-    this.#elements = this.#unseenBytes = 0;
+    this.#elements = this.#unseenBytes = this.#writtenBytes = 0;
   }
 
   /** Adds the command that the call points at, and `further` elements. Returns whether all since `begin` are still short together. */
@@ -78,8 +81,19 @@ export class WorkBound {
     const isQuick = argc <= quickArgcOf[id]!;
     if (!isQuick && isBoundedOf[id] === 0) return Infinity;
     const ofBytes = Math.floor(call.spanBytes / (extentOf[id]! >= Extent.script ? bytesPerElement : argumentBytesPerElement));
-    return ofBytes + (isQuick ? 1 : argc * elementsOfArgument) + this.#ofValues(call, isQuick);
+    return ofBytes + (isQuick ? 1 : argc * elementsOfArgument) + this.#ofValues(call, isQuick) + this.#ofNewBytes(call);
   };
+
+  /** Returns the work of copying large values that these commands write: for later ones among them, and for waiting clients. */
+  #ofNewBytes(call: Call): number {
+    const { id, argc, spanBytes } = call;
+    let bytes = argc >= copiesFromArgcOf[id]! ? (argc - 1) * this.#writtenBytes : 0;
+    if (spanBytes >= largeWriteBytes && (flagsOf[id]! & CommandFlag.readonly) === 0) {
+      this.#writtenBytes = Math.max(this.#writtenBytes, spanBytes);
+      for (const { waits } of call.heldKeyspaces()) bytes += waits.count * spanBytes;
+    }
+    return Math.floor(bytes / copiedBytesPerElement);
+  }
 
   #ofValues(call: Call, isQuick: boolean): number {
     const { id } = call;

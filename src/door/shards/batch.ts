@@ -67,6 +67,8 @@ export class Batch {
   #hasCrossedWrites = false;
   /** The position of the client who may add commands; -1 once the batch is queued. */
   current = -1;
+  /** The shards in which that client has direct writes that are not saved. */
+  readonly unsaved: number[] = [];
   /** The position of the client for whom the door has sent the batch unasked; else -1. */
   unaskedFor = -1;
   /** The memory of a large command. */
@@ -153,6 +155,7 @@ export class Batch {
     this.#clients[at + 3] = -1;
     this.#delivered[this.clientCount] = 0;
     this.#lastShard = this.#writtenShard = -1;
+    empty(this.unsaved);
     this.clientsLeft++;
     return this.clientCount++;
   }
@@ -188,6 +191,7 @@ export class Batch {
   awaitPart(shard: number, wrote: boolean): void {
     this.#addSegment(awaited, shard, Number(wrote));
     if (!wrote) return;
+    if (!this.unsaved.includes(shard)) this.unsaved.push(shard);
     this.traits |= Trait.writes;
     this.#noteWrite(shard);
   }

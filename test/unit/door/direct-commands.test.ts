@@ -31,6 +31,15 @@ describe('a command of idle shards', () => {
     expect([0, 1, 2].map((shard) => rig.control.locks.tryLock(shard))).toEqual([true, true, true]);
   });
 
+  it('leaves nothing in the output if its large reply is not wanted', async () => {
+    const { rig, send, a } = open();
+    send(`SETRANGE ${a} 3000000 x`);
+    await rig.drain();
+    const client = send('CLIENT REPLY SKIP', `GET ${a}`, 'PING');
+    await rig.settle();
+    expect([client.received, rig.defects]).toEqual(['+PONG\r\n', []]);
+  });
+
   it('does not overtake a pipeline that the door has read before it', async () => {
     const { rig, send, a } = open();
     send(...Array<string>(60).fill(`INCR ${a}`));
@@ -68,11 +77,13 @@ describe('with an AOF', () => {
   });
 
   it('the second write of a pipeline counts only together with the file of the first', async () => {
-    const { rig, send, logOf, a, b } = open({ logged: true });
-    send(`SET ${a} 1`, `SET ${b} 2`);
+    const { rig, send, logOf, a, b, c } = open({ logged: true });
+    const writer = send(`SET ${a} 1`);
+    send(`GET ${c}`);
+    writer.send(`SET ${b} 2`);
     await rig.settle();
-    expect(logOf(0).slice(0, 7)).toEqual(['SELECT', '0', 'SET', a, '1', '#B:2:3', '#E']);
-    expect(logOf(1).slice(0, 7)).toEqual(['#B:2:3', 'SELECT', '0', 'SET', b, '2', '#E']);
+    expect(logOf(0).slice(0, 7)).toEqual(['SELECT', '0', 'SET', a, '1', '#B:3:3', '#E']);
+    expect(logOf(1).slice(0, 7)).toEqual(['#B:3:3', 'SELECT', '0', 'SET', b, '2', '#E']);
   });
 
   it('nobody reads a transaction of which only one file is saved', async () => {

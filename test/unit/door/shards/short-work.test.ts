@@ -149,6 +149,11 @@ describe('the bound on work', () => {
     expect([await executes(rig, 'GET other'), await executes(rig, 'HLEN k'), await executes(rig, 'HLEN k')]).toEqual([true, false, true]);
   });
 
+  it('counts the reads of a large value that the same transaction writes', async () => {
+    const rig = await rigWith([]);
+    expect(await executes(rig, 'MULTI', `SET k ${large}`, ...times(400, () => 'GET k'), 'EXEC')).toBe(false);
+  });
+
   it('looks into transactions', async () => {
     const rig = await rigWith(['CMS.INITBYDIM k 1 60000']);
     expect(await executes(rig, 'MULTI', 'SET a 1', 'XADD s * f v', 'EXEC')).toBe(true);
