@@ -72,7 +72,7 @@ class IncrementCheck {
       if (item === 'end' || item === 'torn') return this.#judgeEnd(item === 'torn');
       if (item === 'malformed') return this.#judgeFault(`what stands at byte ${reader.itemOffset} is no command`, reader.offset);
       if (!reader.annotationBegins('CRC:')) continue;
-      if (!this.#isSectionGood()) return this.#judgeFault(`the checksum at byte ${reader.itemOffset} is wrong`, reader.offset);
+      if (!this.#isSectionGood()) return this.#judgeFault(`the checksum at byte ${reader.itemOffset} is wrong`, reader.offset, reader.offset);
       this.#goodEnd = reader.offset;
     }
   }
@@ -122,10 +122,16 @@ class IncrementCheck {
       .some(({ offset, sectionBytes }) => offset - sectionBytes >= this.#goodEnd && offset - sectionBytes <= tornOffset);
   }
 
+  /** Returns the offset of the line of the section behind the last good one, or Infinity if that is not found up to shortly behind `end`. */
+  #findSectionEnd(end: number): number {
+    return searchLines(this.#files, this.#reader.path, this.#goodEnd, end + 2 * sectorBytes)
+      .find(({ offset, sectionBytes }) => offset - sectionBytes === this.#goodEnd)?.offset ?? Infinity;
+  }
+
   /** Judges a section in which something before `end` is wrong. */
-  #judgeFault(reason: string, end: number): number {
+  #judgeFault(reason: string, end: number, sectionEnd = this.#findSectionEnd(end)): number {
     const { path } = this.#reader;
-    const hole = this.#isLast ? this.#findHole(end) : undefined;
+    const hole = this.#isLast ? this.#findHole(end, sectionEnd) : undefined;
     const tellsOfSync = ({ offset, unsyncedBytes }: FoundLine): boolean => unsyncedBytes >= 0 && offset - unsyncedBytes > hole!;
     if (hole !== undefined && !searchLines(this.#files, path, hole).some(tellsOfSync)) return this.#goodEnd;
     throw new DamageError(
@@ -135,14 +141,18 @@ class IncrementCheck {
       + `then use: truncate -s ${this.#goodEnd} ${path}`);
   }
 
-  /** Returns the offset of the last zero in the first sector that looks unwritten, among those up to the one behind `end`. */
-  #findHole(end: number): number | undefined {
+  /**
+   * Returns the offset of the last zero in the first sector that looks unwritten, among those up to the one behind `end`.
+   * Zeros that begin behind the section do not explain what is wrong in it.
+   */
+  #findHole(end: number, sectionEnd = end): number | undefined {
     const { path, sizeBytes } = this.#reader;
     let zeroCount = 0;
     for (const { offset, bytes } of chunksOf(this.#files, path, this.#goodEnd, end + 2 * sectorBytes)) {
       for (let i = 0; i < bytes.length; i++) {
         zeroCount = bytes[i] === 0 ? zeroCount + 1 : 0;
         const next = offset + i + 1;
+        if (next - zeroCount >= sectionEnd) return undefined;
         if (zeroCount === 0 || (next % sectorBytes !== 0 && next !== sizeBytes)) continue;
         if (next === sizeBytes || zeroCount >= Math.min(holeBytesMin, next - this.#goodEnd)) return next - 1;
       }

@@ -61,6 +61,11 @@ describe('damage', () => {
     for (let length = 101; length < 400; length++) expect(outcomeOf(changed(files, (text) => text.replace('$100', `$${length}`)))).toBe('damaged');
   });
 
+  test.each([['=1', '=9'], ['$9', '%9'], ['$9', '$8']])('from %s to %s is no torn end for the zeros of a later value', (right, wrong) => {
+    const { files } = logged(['a', 'balance=1', zeros + zeros]);
+    expect(outcomeOf(changed(files, (text) => text.replace(right, wrong)))).toBe('damaged');
+  });
+
   test('is named by file and byte, and cutting there loads all before it', () => {
     const files = changed(logged(['a', 'balance=1', 'c']).files, (text) => text.replace('=1', '=9'));
     const offset = files.content(path).indexOf('*3\r\n$3\r\nSET\r\n$4\r\nkey1');
