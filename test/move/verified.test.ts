@@ -107,6 +107,7 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
     const client = await connect(replica);
     await run(client, [`REPLICAOF 127.0.0.1 ${source.address.port}`]);
     await until('the link is up', async () => String(await client.call('INFO', 'replication')).includes('link_status:up'));
+    expect(await runProgram(['import', urlOf(replica), urlOf(target)])).toMatchObject({ code: 0 });
     const following = await inSync(urlOf(replica), '--timeout', '3');
     if (state === 'down') {
       await run(client, ['CONFIG SET masterauth wrong', 'CLIENT KILL TYPE master']);
@@ -115,7 +116,8 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
       await run(from, ['CONFIG SET repl-ping-replica-period 3600', 'SET last 1', 'WAIT 1 0']);
     }
     expect(await following.interrupt()).toMatchObject({ code: 1, errors: expect.stringContaining(reason) });
-    expect(await runProgram(['import', urlOf(replica), urlOf(target), '--flush'])).toMatchObject({ code: state === 'down' ? 1 : 0 });
+    expect(await runProgram(['import', urlOf(replica), urlOf(target), '--flush', '--timeout', '3']))
+      .toMatchObject({ code: 1, errors: expect.stringContaining(reason) });
     await replica.stop();
   });
 });

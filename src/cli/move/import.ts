@@ -82,12 +82,15 @@ export class Import {
     const work = async (): Promise<void> => {
       const startMs = performance.now();
       await this.#expectRoom(source, target, databases);
+      const upstream = new Upstream(source);
+      // What a replica hears only after the copy has begun may be missing from the copy.
+      if (!request.follows && upstream.isReplica) await upstream.expectCurrent(request.patienceMs);
       await run.begin();
       await this.#empty(run, target, databases);
       await run.copyAll();
       const copied = `Copied ${plural(run.keyCount, 'key')} in ${durationText(performance.now() - startMs)}, by ${run.way}.`;
       if (request.follows) progress.say(copied);
-      else await new Upstream(source).expectLinked();
+      else await upstream.expectLinked();
       this.#isFollowing = request.follows;
       const ending = request.follows ? await new Following(run, { request, source, progress }).follow(() => this.#isToEnd) : copied;
       const evicted = await run.checkEvictions();
