@@ -11,6 +11,8 @@ export interface Shortfall {
   readonly isStalled: boolean;
   /** Whether other shards are whole up to the moment that was asked for. */
   readonly isAlone: boolean;
+  /** Whether it stops without a shutdown, and longer before the moment that was asked for than a working one lags. */
+  readonly isCutShort: boolean;
 }
 
 export function wholeToMsOf({ term, atMs }: Point): number {
@@ -27,7 +29,8 @@ export async function shortfallsOf({ atMs, shares }: Moment, askedMs: number): P
     // An idle cluster may take its time to stop node by node.
     const othersMs = Math.max(...tips.map((other, at) => (hasEnded(share.line) && hasEnded(shares[at]!.line) ? other.atMs : wholeToMsOf(other))));
     const isStalled = othersMs - wholeToMs > usualLagMs(tip.term);
-    return isStalled || wholeToMs < atMs ? [{ share, wholeToMs, isStalled, isAlone: othersMs >= askedMs }] : [];
+    const isCutShort = askedMs !== Infinity && !hasEnded(share.line) && askedMs - wholeToMs > usualLagMs(tip.term);
+    return isStalled || wholeToMs < atMs ? [{ share, wholeToMs, isStalled, isAlone: othersMs >= askedMs, isCutShort }] : [];
   });
 }
 

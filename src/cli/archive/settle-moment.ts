@@ -29,7 +29,7 @@ export async function settleMoment(catalog: Catalog, askedMs: number, signal: Ab
     const terms = moment.shares.map(({ line }) => line.terms.at(-1)!);
     const mayChange = terms.length > 1 && terms.some((term) => isAlive(term) && performance.now() - startMs < 2 * usualLagMs(term));
     if (mayChange && shortfalls.length > 0 && !shortfalls.some(({ isStalled }) => isStalled)) continue;
-    const failing = shortfalls.filter(({ isStalled, isAlone }) => isStalled || isAlone);
+    const failing = shortfalls.filter(({ isStalled, isAlone, isCutShort }) => isStalled || isAlone || isCutShort);
     const lacks = failing.map(shortfallText);
     if (moment.missingSlots.length > 0) {
       lacks.push(`at ${timeText(moment.atMs)} the archive has no data for the slots ${rangesText(rangesOf(moment.missingSlots))}`);

@@ -32,7 +32,7 @@ it.each([
   ['has stopped uploading', 20_000, false, Infinity, 1, 0],
   ['has stopped uploading after the moment', 20_000, false, 20_000, 0, 0],
   ['ends just before the moment', 59_000, false, 59_500, 1, 0],
-  ['ends before the moment, as all do', 59_000, false, 70_000, 0, 2],
+  ['ends before the moment, as all do', 59_000, false, 65_000, 0, 2],
   ['was shut down before the other', 20_000, true, Infinity, 0, 0],
 ])('the restore of a cluster with a shard that %s', async (...[, wholeToMs, isEnded, askedMs, lackCount, warningCount]) => {
   const fake = new Fake();
@@ -43,6 +43,14 @@ it.each([
   }
   const { lacks, warnings } = await settleMoment(new Catalog(fake.vault), askedMs, signal);
   expect([lacks, warnings.length]).toEqual([Array.from({ length: lackCount }, () => expect.stringContaining('(slots 0-99)')), warningCount]);
+});
+
+it.each([[false, 1], [true, 0]])('a moment an hour behind the end of an archive (shut down: %s) has %i lacks', async (isEnded, lackCount) => {
+  const fake = new Fake();
+  const term = await fake.term('main', undefined, { hasHeartbeats: true });
+  await fake.snapshot(term, 'a');
+  await fake.heartbeat(term, { wholeToMs: 100, isEnded });
+  expect((await settleMoment(new Catalog(fake.vault), hourMs, signal)).lacks).toHaveLength(lackCount);
 });
 
 it.each(['changes/', 'parts/', 'snapshots/'])('the loss of the last object in %s is found', async (prefix) => {
