@@ -80,7 +80,8 @@ export interface Heartbeat {
 /** How much a server had appended to its AOF (persistence/log-lengths.ts). */
 export interface LogSize {
   readonly generation: number;
-  readonly bytes: number;
+  /** One for each shard. */
+  readonly lengths: readonly number[];
 }
 
 export interface SegmentHeader {

@@ -46,11 +46,18 @@ export async function ageOf(files: FileFacts, vault: Vault, line: Line, tip: Poi
   const own = await endOfLast(({ id }) => ownTerms.includes(id));
   if (log !== undefined && own !== undefined && termOfObject(own.source) === own.term.id) {
     const archived = (await vault.get<{ readonly log?: LogSize }>(own.source)).header.log;
-    const age = archived && judge(own, log.generation - archived.generation || log.bytes - archived.bytes);
+    const age = archived && judge(own, compareLogs(log, archived));
     if (age === 'older' || (age !== undefined && own.term === tip.term)) return age;
   }
   if (reach?.origin === tip.term.owner && terms.includes(tip.term)) {
     return judge(tip, reach.term - tip.term.epoch || (reach.isSynced ? 0 : reach.offset - tip.offset));
   }
   return savedByMs !== undefined && own !== undefined ? judge(own, savedByMs - own.atMs) : 'current';
+}
+
+/** An AOF is behind if the log of any shard is, however far the others go. */
+function compareLogs(log: LogSize, archived: LogSize): number {
+  if (log.generation !== archived.generation) return log.generation - archived.generation;
+  const leads = archived.lengths.map((length, shard) => (log.lengths[shard] ?? 0) - length);
+  return leads.find((lead) => lead < 0) ?? Math.max(...leads);
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Server } from './server.ts';
 import { makeTempDir } from './temp-dir.ts';
 
-export type SystemFault = 'syncs-hang' | 'writes-hang' | 'threads-fail';
+export type SystemFault = 'syncs-hang' | 'aof-syncs-fail' | 'writes-hang' | 'threads-fail';
 
 export const canInjectFaults = process.platform === 'linux' && spawnSync('cc', ['--version']).status === 0;
 
@@ -14,10 +14,22 @@ const source = `
   #include <dlfcn.h>
   #include <errno.h>
   #include <pthread.h>
+  #include <stdio.h>
+  #include <string.h>
   #include <unistd.h>
   #define REAL(name) ((__typeof__(&name)) dlsym(RTLD_NEXT, #name))
   static void hang(const char *fault) { while (access(fault, F_OK) == 0) usleep(10000); }
-  int fsync(int file) { hang("syncs-hang"); return 0; }
+  static int isAof(int file) {
+    char link[32], path[4096] = "";
+    sprintf(link, "/proc/self/fd/%d", file);
+    return readlink(link, path, sizeof path - 1) > 0 && strstr(path, "/appendonlydir/");
+  }
+  int fsync(int file) {
+    hang("syncs-hang");
+    if (access("aof-syncs-fail", F_OK) != 0 || !isAof(file)) return 0;
+    errno = EIO;
+    return -1;
+  }
   int fdatasync(int file) { return fsync(file); }
   ssize_t pwrite64(int file, const void *bytes, size_t count, off64_t at) { hang("writes-hang"); return REAL(pwrite64)(file, bytes, count, at); }
   int pthread_create(pthread_t *thread, const pthread_attr_t *traits, void *(*run)(void *), void *argument) {

@@ -356,7 +356,7 @@ class Archiver implements ArchivePart {
       host: this.#host, vault: this.#catalog.vault, tape, term, isLeading, isGrounded: base !== undefined,
       start: { offset: base?.offset ?? history.offset, atMs: base?.atMs ?? tape.now(), slots: base === undefined ? tape.slots : undefined },
       commitOffset: () => this.#commitOffset(),
-      logSize: () => logSizeOf(this.#host.persistence.logLengths?.now()),
+      logSize: () => logSizeOf(this.#host.persistence.neededExtent),
       onUploaded: (byteCount) => {
         this.#uploadedBytes += byteCount;
         this.#uploadedAtMs = this.#host.clock.uptimeMs();

@@ -8,7 +8,7 @@ import type { Replication } from '../replication/replication.ts';
 import type { Ownership } from './owner-file.ts';
 
 /** What is needed of the node. */
-export type FilesHost = Pick<Host, 'persistence'> & { readonly persistence: Partial<Pick<Persistence, 'found' | 'logLengths'>> };
+export type FilesHost = Pick<Host, 'persistence'> & { readonly persistence: Partial<Pick<Persistence, 'found' | 'neededExtent'>> };
 
 /** Called once the data is loaded, before clients change it. */
 export function fileFactsOf({ persistence: { dump, found } }: FilesHost, { history, sync }: Replication, kept: Ownership): FileFacts {
@@ -19,12 +19,12 @@ export function fileFactsOf({ persistence: { dump, found } }: FilesHost, { histo
   return {
     ownTerms: kept.terms,
     place: history.isExact ? place : undefined,
-    log: kept.flags.includes('new-aof') ? undefined : logSizeOf(found?.extent),
+    log: kept.flags.includes('new-aof') ? undefined : logSizeOf(found?.loadedExtent),
     reach: reach && { ...reach, isSynced: syncedCopyId !== '' },
     savedByMs: savedSeconds > 0 ? (savedSeconds + 1) * 1000 : undefined,
   };
 }
 
 export function logSizeOf(extent: Extent | undefined): LogSize | undefined {
-  return extent && { generation: extent.generation, bytes: extent.lengths.reduce((sum, length) => sum + length, 0) };
+  return extent && { generation: extent.generation, lengths: extent.lengths };
 }

@@ -23,8 +23,10 @@ export interface LoadedLogs {
   readonly reports: readonly LogReport[];
   /** The extent of the files up to their first holes, before anything else was cut. */
   readonly extent: Extent;
+  /** Their extent after all cuts. */
+  readonly loadedExtent: Extent;
   readonly wasCut: boolean;
-  /** Returns the bytes of checksum lines from a smaller extent up to that one; 0 if the files have been replaced. */
+  /** Returns the bytes of checksum lines from a smaller extent up to `extent`; 0 if the files have been replaced. */
   readonly checksumBytesBehind: (from: Extent) => number;
 }
 
@@ -52,7 +54,7 @@ async function load(server: Surroundings, plan: OwnPlan): Promise<LoadedLogs> {
     errnoOf(() => { bytes = checksumBytesBetween(diskFiles, plan, from, extent); });
     return bytes;
   };
-  return { reports, extent, wasCut: holes.length + tornEnds.length > 0, checksumBytesBehind };
+  return { reports, extent, loadedExtent: measureLogs(diskFiles, plan), wasCut: holes.length + tornEnds.length > 0, checksumBytesBehind };
 }
 
 function dropTornEnds({ logger }: Surroundings, { root }: OwnPlan, ends: readonly TornTail[]): void {

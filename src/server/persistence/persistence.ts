@@ -27,7 +27,7 @@ import { errnoOf } from '../../persistence/errno-of.ts';
 import { fullDiskErrno, ifThereIsRoom } from '../../persistence/full-disk.ts';
 import { beginGeneration, commitGeneration, type LogTarget, removeLeftovers } from '../../persistence/generation.ts';
 import { raiseFormat } from '../../persistence/layout.ts';
-import { LogLengths, measureLogs } from '../../persistence/log-lengths.ts';
+import { type Extent, LogLengths, measureLogs } from '../../persistence/log-lengths.ts';
 import type { LogTask } from '../../persistence/log-thread.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
 import { type ForeignPlan, type OwnPlan, planRecovery, type RecoveryPlan } from '../../persistence/recovery-plan.ts';
@@ -69,6 +69,8 @@ export class Persistence {
   found: LoadedLogs | undefined;
   /** Undefined while the files in force are not written. */
   logLengths: LogLengths | undefined;
+  /** The same, but kept while the files wait to be rewritten. */
+  #lastLengths: LogLengths | undefined;
   #lock: DirectoryLock | undefined;
   #logThread: Promise<void> | undefined;
   #logPool: Piscina | undefined;
@@ -352,7 +354,7 @@ export class Persistence {
     if (targets?.includes(undefined) === false && ifThereIsRoom(() => raiseFormat(diskFiles, this.root))) {
       const extent = measureLogs(diskFiles, plan);
       await this.#order((shard) => ({ order: 'log-to', ...targets[shard]! }));
-      this.logLengths = new LogLengths(this.#server.pool.effectLogs, extent);
+      this.logLengths = this.#lastLengths = new LogLengths(this.#server.pool.effectLogs, extent);
       this.generation = plan.generation;
     } else {
       await this.#beginGeneration().catch((error: unknown) => {
@@ -374,6 +376,11 @@ export class Persistence {
     this.#logger.notice(`The append only files of redis-server are kept in ${plan.keptIn}`);
   }
 
+  /** The extent that the files in force need to have all writes so far, also when the disk has failed to take them. */
+  get neededExtent(): Extent | undefined {
+    return this.isOn ? this.#lastLengths?.now() : undefined;
+  }
+
   /** The highest transaction id so far; later transactions have higher ones. */
   get newestTransactionId(): number {
     return this.#server.pool.control.settings[Setting.transactionBase]! + this.#server.door.links.newestPlace;
@@ -390,7 +397,7 @@ export class Persistence {
       await this.#order(() => ({ order: 'begin-log', root, appendFilename, generation, foldedId: this.newestTransactionId }));
       commitGeneration(diskFiles, root, generation, this.#server.pool.links.length, obsolete);
       this.generation = generation;
-      this.logLengths = new LogLengths(effectLogs, { generation, lengths: effectLogs.map(() => 0), lostBaseBytes: 0 });
+      this.logLengths = this.#lastLengths = new LogLengths(effectLogs, { generation, lengths: effectLogs.map(() => 0), lostBaseBytes: 0 });
     } catch (error) {
       if (this.isOn) this.#refuseWrites(error);
       // Shards that did begin must not go on with a generation that never comes into force.
