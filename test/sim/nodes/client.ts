@@ -3,7 +3,7 @@ import { type Reply, ReplyError } from '../../support/resp-reply.ts';
 import { fail } from '../violation.ts';
 import { Cache } from './cache.ts';
 import { Connection, encodeAll, noForwarding, type Words } from './connection.ts';
-import { describe, onlyReads, type Operation } from './history.ts';
+import { describe, hasOnlyMessages, onlyReads, type Operation } from './history.ts';
 import type { Node } from './node.ts';
 import type { Observations } from './observations.ts';
 import type { Request, Requests } from './requests.ts';
@@ -133,7 +133,8 @@ export class Client {
     this.awaited = undefined;
     const isPrimary = role.length === 0 || [first, last].every((each) => Array.isArray(each?.[0]) && each[0][0] === 'master');
     const isConfirmed = confirms && [last?.at(-1)].flat()[0] === 1;
-    link.isServed ||= operations.some(({ outcome, steps }) => outcome === 'done' && steps.length > 0);
+    // A node that loads its data answers PUBLISH, and may still refuse the next writes.
+    link.isServed ||= operations.some((operation) => operation.outcome === 'done' && !hasOnlyMessages(operation));
     for (const [i, operation] of operations.entries()) {
       const { outcome, steps } = operation;
       if (outcome === 'done' && !isPrimary && onlyReads(operation)) operation.outcome = steps.some(({ kind }) => kind === 'publish') ? 'unknown' : 'refused';

@@ -9,7 +9,7 @@
  *   --faults 'kill -9,BGSAVE'                 these alone (faults.ts)
  *   --with doors,caches                       only seeds that have all these: doors, subscribers, caches, monitors, forwarding
  *   --jobs 2                                  plays in so many processes at a time
- *   --memory 3000                             replaces a process that has more MB after a seed (1500 for steady seeds); not with --bug or --coverage
+ *   --memory 3000                             replaces a process that has more MB after a seed; not with --bug or --coverage
  *   --minutes 30                              stops after that time
  *   --keep-going                              goes on after a failure
  *   --traces DIR                              writes the trace of each failure into that directory
@@ -83,7 +83,7 @@ const { values } = toolOptions(import.meta.filename, {
 });
 const [firstSeed, runCount, restMs] = [wholeNumber('seed', 0), wholeNumber('runs', 1), 1000 * wholeNumber('rest', 0)];
 const [jobCount, roundCount] = [wholeNumber('jobs', 1), wholeNumber('rounds', 1)];
-const megabytesMax = values.memory === undefined ? (values.topology === 'steady' ? 1500 : 3000) : wholeNumber('memory', 1);
+const megabytesMax = values.memory === undefined ? 3000 : wholeNumber('memory', 1);
 const endMs = values.minutes === undefined ? Infinity : 60_000 * Number(values.minutes);
 if (!(endMs > 0)) refuse(`--minutes ${values.minutes} is not a number above 0`);
 const topology = values.topology === undefined ? undefined : oneOf('topology', values.topology, [...topologies, 'steady'] as const);
