@@ -460,13 +460,23 @@ function* moveWhole(scene: Scene): Task {
 function* moveKeys(scene: Scene): Task {
   if (scene.pairs.length === 1) return;
   const { slot, source, target } = drawMove(scene);
-  const batchSize = scene.world.scheduler.pick([3, 100]);
+  yield* reshard(scene.world, slot, source, target);
+}
+
+function* reshard(world: World, slot: number, source: Pair, target: Pair): Task {
+  const { endCount } = world;
+  const batchSize = world.scheduler.pick([3, 100]);
   yield* target.primary.insist(['CLUSTER', 'SETSLOT', slot, 'IMPORTING', source.id]);
   yield* source.primary.insist(['CLUSTER', 'SETSLOT', slot, 'MIGRATING', target.id]);
   for (;;) {
     const keys = (yield* source.primary.insist(['CLUSTER', 'GETKEYSINSLOT', slot, batchSize])) as string[];
     if (keys.length === 0) break;
     const reply = yield* source.primary.ask(['MIGRATE', target.primary.machine.ip, port, '', 0, 60_000, 'REPLACE', 'KEYS', ...keys]);
+    if (reply instanceof ReplyError && reply.text.startsWith('MOVED ') && world.endCount !== endCount) {
+      // The scheduler has killed the source, so the operator goes on with the replica that has taken over.
+      const id = (yield* source.replica!.insist(['CLUSTER', 'MYID'])) as string;
+      return yield* reshard(world, slot, { ...source, id, primary: source.replica!, replica: source.primary }, target);
+    }
     if (reply instanceof ReplyError && !/IOERR|TRYAGAIN|CLUSTERDOWN|LOADING/.test(reply.text)) fail('replies', `MIGRATE is answered with ${reply.text}`);
   }
   for (const { primary } of [target, source]) yield* primary.insist(['CLUSTER', 'SETSLOT', slot, 'NODE', target.id]);
