@@ -36,6 +36,7 @@ import type { ShardParts } from '../../src/shard/shard-parts.ts';
 import { attachLanes } from '../../src/shard/shard-queue.ts';
 import { scriptsOf } from '../../src/shard/shard-scripts.ts';
 import { Shard } from '../../src/shard/shard.ts';
+import { ThreadTaps } from '../../src/shard/thread-taps.ts';
 import { KeyHash } from '../../src/structures/key-hash.ts';
 import { toolOptions } from '../../test/support/tool-options.ts';
 import { connectTo, services } from './without-sockets.ts';
@@ -207,6 +208,7 @@ function openDoor(): { door: Door; work: () => boolean } {
   const links = indexes.map(() => ({ requests: Ring.create(1 << 22), replies: new Ring(Ring.create(1 << 22).memory, 'consumer'), effects: openLog() }) as ShardLink);
   const shared = {
     control, clock, keyspaces, effectWriters: links.map(({ effects }) => new EffectWriter(effects!)), scripts: scriptsOf({ clock, control }), random: new Random(1),
+    taps: new ThreadTaps({ control, keyspaces, effectLogs: links.map(({ effects }) => effects!) }),
     onSlow: () => undefined,
   };
   const partsOf = (index: number): ShardParts => ({

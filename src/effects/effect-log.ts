@@ -9,7 +9,7 @@
  *                5  file switches asked for                      6  position of the last one
  *                7  generation and                               8  sequence number of the file
  *                   to write from there on; sequence 0 = none
- *                9  1 while the shard has taps                  10  1 once something was lost
+ *                9  the number of open taps                     10  1 once something was lost
  *               11  the stream for replicas that is open, 0 = none
  *               12  the second that was told last, -1 = this log tells none
  *               13  shift: position p is at `((p & mask) + shift) & mask` in the ring, with mask = capacityBytes - 1
@@ -51,7 +51,7 @@ export const LogWord = {
   switchPosition: 6,
   fileGeneration: 7,
   fileSequence: 8,
-  tapped: 9,
+  tapCount: 9,
   lost: 10,
   stream: 11,
   second: 12,
@@ -138,9 +138,9 @@ export class EffectLog {
   }
 
   /** Attaches to the logs of all shards, which have one control block. */
-  static attachAll(handles: readonly EffectLogHandle[]): EffectLog[] {
+  static attachAll(handles: readonly EffectLogHandle[], givenReader?: LogReader): EffectLog[] {
     const control = new LogControl(handles[0]!.control);
-    const reader = new FileOutput(control);
+    const reader = givenReader ?? new FileOutput(control);
     return handles.map(({ ring }) => new EffectLog(ring, control, reader));
   }
 
@@ -288,13 +288,13 @@ export class EffectLog {
     this.#reader.published(this);
   }
 
-  /** Whether effects on the shard's keys also go into taps. */
-  get isTapped(): boolean {
-    return Atomics.load(this.words, LogWord.tapped) === 1;
+  /** The number of change feeds and snapshots that are open on the shard. Belongs to whoever has the shard. */
+  get tapCount(): number {
+    return this.words[LogWord.tapCount]!;
   }
 
-  setTapped(isTapped: boolean): void {
-    Atomics.store(this.words, LogWord.tapped, isTapped ? 1 : 0);
+  set tapCount(count: number) {
+    this.words[LogWord.tapCount] = count;
   }
 
   /** The stream for replicas that effects on the shard's keys go into as well; 0: none. Belongs to whoever has the shard. */

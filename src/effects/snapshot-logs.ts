@@ -9,16 +9,18 @@
  *
  *   0   signal, on which it sleeps     1   1 while it sleeps
  */
-import type { EffectLog, EffectLogHandle, LogReader } from './effect-log.ts';
+import { type EffectLog, type EffectLogHandle, type LogReader, LogWord } from './effect-log.ts';
 
 export const SnapshotWord = { savedTable: 44, savedPlaces: 45, savedCount: 46, loss: 47, isHeld: 54 } as const;
 
 /** Why a snapshot is given up. */
-export const SnapshotLoss = { none: 0, cancelled: 1, databasesChanged: 2, noMemory: 3, keyMissed: 4, valueUnreadable: 5 } as const;
+export const SnapshotLoss = { none: 0, cancelled: 1, databasesChanged: 2, noMemory: 3, keyMissed: 4, valueUnreadable: 5, stuck: 6 } as const;
 export type SnapshotLoss = (typeof SnapshotLoss)[keyof typeof SnapshotLoss];
 
 const signalWord = 0;
 const sleepingWord = 1;
+/** The longest that a door waits for room in a log. */
+const doorWaitMsMax = 5000;
 
 /** What a snapshot tells of how much keys are used. */
 export interface UseNotes {
@@ -68,6 +70,15 @@ export class SnapshotReader implements LogReader {
   interrupt(): void {
     Atomics.add(this.#words, signalWord, 1);
     Atomics.notify(this.#words, signalWord);
+  }
+
+  /** Waits for room in a door, which has met a large key that no command named. Its clients count for more than a snapshot whose thread hangs. */
+  awaitRoomOrLose(log: EffectLog): void {
+    this.interrupt();
+    for (let waitedMs = 0; log.freeBytes <= 0 && !log.isLost; waitedMs++) {
+      if (waitedMs === doorWaitMsMax) loseSnapshot(log, SnapshotLoss.stuck);
+      else Atomics.wait(log.words, LogWord.consumed, log.consumed, 1);
+    }
   }
 
   // The reader.

@@ -12,7 +12,7 @@
  * Beside the words of the log (effect-log.ts):
  *   40   database that the walk is in     41   slot     42   hash position within it     43   1 once all keys are written
  *   48   entry of the key that is being written in parts, 0 = none     49   position of its next part     50..52   its database, slot and hash
- *   53   1 while keys are being written, as against changes
+ *   53   1 while keys are being written, as against changes     55   1 while the tap is open on the shard
  */
 import type { Control } from '../channel/control.ts';
 import { EffectLog, LogWord } from './effect-log.ts';
@@ -26,6 +26,7 @@ const positionWord = 42;
 const overWord = 43;
 export const PartWord = { entry: 48, position: 49, database: 50, slot: 51, hash: 52 } as const;
 const writingKeysWord = 53;
+const openWord = 55;
 
 export interface TapOptions {
   readonly id: string;
@@ -63,6 +64,14 @@ export function createTapLogs(count: number, capacityBytes: number, logControl: 
 }
 
 // The shard, or who holds it.
+
+export function isTapOpen({ words }: EffectLog): boolean {
+  return words[openWord] === 1;
+}
+
+export function setTapOpen({ words }: EffectLog, isOpen: boolean): void {
+  words[openWord] = Number(isOpen);
+}
 
 /** The place that the walk through a shard's keys has come to. */
 export interface WalkPlace {

@@ -77,7 +77,7 @@ export class DirectExecution {
     const loggedCount = this.#locked.length;
     if (!this.#takeOverAll()) return false;
     shard.pointAt(request, shards, command.context);
-    if (!this.bound.admits(shard.call) || (writes && !this.#lockWaitersShards(request, shards))) return false;
+    if (!this.bound.admits(shard.call, shard.saveWork.of(shard.call)) || (writes && !this.#lockWaitersShards(request, shards))) return false;
     command.isLogged = isLogged;
     command.isMarked = isLogged && writes && loggedCount > 1;
     if (!this.#takePlace(isLogged)) return false;
@@ -123,11 +123,11 @@ export class DirectExecution {
 
   /** Returns false if some shard needs its worker, or effects might have to wait for room. */
   #takeOverAll(): boolean {
-    const { keyspaces, effectWriters, stream } = this.#parts[this.#shard.index]!;
+    const { keyspaces, effectWriters, stream, taps } = this.#parts[this.#shard.index]!;
     for (let i = 0; i < this.#locked.length; i++) {
       const shard = this.#locked[i]!;
       const { log, enabled, position } = effectWriters[shard]!;
-      if (log.isTapped || this.#control.locks.longCount(shard, false) > 0) return false;
+      if ((log.tapCount > 0 && !taps.admitDoor(shard)) || this.#control.locks.longCount(shard, false) > 0) return false;
       keyspaces[shard]!.arena.refresh();
       if (!enabled) continue;
       if (((log.consumed + log.capacityBytes - position) | 0) <= this.#effectBytesMin) return false;

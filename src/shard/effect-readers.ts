@@ -42,17 +42,17 @@ export class EffectReaders {
       keyspace.newKeys = this.#keyNews.newKeys;
     }
     this.hasWaiters = waits > 0;
-    this.keepsKeys = taps?.areOpen === true;
+    this.keepsKeys = taps.areOpenOn(shards);
     const tellsEvents = this.#keyNews.isWanted;
     const hasIndexes = !control.definitions.isEmpty;
-    if (watches === 0 && waits === 0 && !tellsEvents && !hasIndexes && taps?.areOpen !== true) return log;
+    if (watches === 0 && waits === 0 && !tellsEvents && !hasIndexes && !this.keepsKeys) return log;
     const shared = this.#shared;
     shared.reset(log);
     if (watches > 0) shared.add(this.#watchReader);
     if (waits > 0) shared.add(this.#waitReader);
     if (tellsEvents) shared.add(this.#keyNews);
     if (hasIndexes) shared.add(this.#indexReader);
-    taps?.readAlong(shared);
+    if (this.keepsKeys) taps.readAlong(shared, shards);
     return shared;
   }
 }

@@ -176,7 +176,7 @@ export class Executor {
   #callHandler(opened: number, position: number): boolean {
     const call = this.#call;
     try {
-      if (this.#parts.readers.keepsKeys && (flagsOf[call.id]! & mayWrite) !== 0) this.#shard.taps!.keep(call);
+      if (this.#parts.readers.keepsKeys && (flagsOf[call.id]! & mayWrite) !== 0) this.#shard.taps.keep(call);
       payer.db = call.db;
       (rows[call.id] as ShardCommand).execute(call);
       return true;

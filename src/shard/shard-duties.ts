@@ -81,7 +81,7 @@ export class ShardDuties {
     this.#stats = stats[index]!;
     this.#pageReturn = new PageReturn(keyspace.arena);
     this.#indexes = new IndexUpkeep({ keyspace, control, clock });
-    this.taps = new Taps(keyspaces, index, effectLogs[index]!, control, shards.streams[index]!);
+    this.taps = new Taps(shards.taps, index, control, shards.streams[index]!);
     this.#orders = new ShardOrders(keyspace, effectLogs[index]!, this.taps, { keyspaces, own: index, stats: this.#stats, control, random: shards.random, flagsOf }, clock);
     this.#runner = new Runner({ control, shardAt, own: index });
     this.#expiry = new ExpiryCycle(this.#shard.call, keyspace, control, this.#stats, clock);
@@ -132,7 +132,7 @@ export class ShardDuties {
   #hasChores(): boolean {
     const { unlinked, waits, cold } = this.#keyspace;
     const { locks } = this.#control;
-    return this.mustTend || this.taps.areOpen || unlinked.hasAny || waits.hasReady || cold !== undefined || this.#shard.eviction.isNeeded() ||
+    return this.mustTend || this.taps.mayStep || unlinked.hasAny || waits.hasReady || cold !== undefined || this.#shard.eviction.isNeeded() ||
       (locks.owners.isSettled && this.#indexes.hasNews) || locks.longCount(this.index, false) > 0;
   }
 

@@ -12,7 +12,7 @@ import type { Defect } from './defects.ts';
 import type { Lane } from './shard-queue.ts';
 import type { ThreadScripts } from './shard-scripts.ts';
 import type { StreamOutput } from './stream-output.ts';
-import type { Taps } from './taps.ts';
+import type { ThreadTaps } from './thread-taps.ts';
 
 /** What only a worker can do. */
 export interface WorkerParts {
@@ -24,7 +24,7 @@ export interface WorkerParts {
   executeOrder(): void;
 }
 
-/** What is not `readonly` here changes when a door's object moves to another shard (`Shard.moveTo`), or a worker does. */
+/** What is not `readonly` here changes when a door's object moves to another shard (`Shard.moveTo`). */
 export interface ShardParts {
   index: number;
   readonly control: Control;
@@ -34,8 +34,7 @@ export interface ShardParts {
   readonly keyspaces: readonly Keyspace[];
   /** All shards' effect logs, for commands over several. */
   readonly effectWriters: readonly EffectWriter[];
-  /** Those of the shard for which the worker does its step. Absent in doors, which execute on no shard that has taps. */
-  taps?: Taps | undefined;
+  readonly taps: ThreadTaps;
   /** What replicas are sent; absent where there are none. */
   stream?: StreamOutput | undefined;
   stats: ShardStats;

@@ -18,7 +18,6 @@ import { nextTickMs, periodMs } from './expiry-cycle.ts';
 import { type DutiesParts, ShardDuties } from './shard-duties.ts';
 import { attachShards, type ShardMemory } from './shard-memory.ts';
 import type { NumberedOrder } from './shard-orders.ts';
-import type { ShardParts } from './shard-parts.ts';
 import { Shard } from './shard.ts';
 import { ThreadShards } from './thread-shards.ts';
 import { channelBetween, WorkerMail } from './worker-mail.ts';
@@ -45,7 +44,6 @@ export class ShardThread implements Loop {
   readonly #mail: WorkerMail;
   readonly #parts: DutiesParts;
   readonly #duties: (ShardDuties | undefined)[];
-  readonly #madeParts: ShardParts[] = [];
   /** For each shard, the uptime from which on the worker looks at it without a call. */
   readonly #dueMs: Float64Array;
   /** Holds 1 for each shard that the worker holds between steps. */
@@ -63,17 +61,15 @@ export class ShardThread implements Loop {
     const post = (message: unknown): void => task.port.postMessage(message);
     const current = (): ShardDuties => this.#current!;
     // Doors send the functions of libraries that keep state to the first shard.
-    const shards = new ThreadShards(attached, clock, post, { askDoor: post, takesState: () => (current().keepsLibraries = current().index === 0) });
+    const takesState = (): boolean => (current().keepsLibraries = current().index === 0);
+    const shards = new ThreadShards(attached, clock, post, { askDoor: post, takesState, readMail: () => this.#mail.read(0) });
     const worker = {
       takeBig: (door: number) => this.#takeBig(door),
       skipBig: () => control.locks.owners.drop(current().index),
       executeOrder: () => current().executeOrder(this.#mail.take(current().index, 0) as NumberedOrder),
     };
     const made: (Shard | undefined)[] = task.arenas.map(() => undefined);
-    const shardAt = (index: number): Shard => {
-      if (made[index] === undefined) this.#madeParts.push({ ...shards.partsOf(index), worker, taps: this.#current?.taps });
-      return made[index] ??= new Shard(this.#madeParts.at(-1)!);
-    };
+    const shardAt = (index: number): Shard => made[index] ??= new Shard({ ...shards.partsOf(index), worker });
     const ports = Array.from({ length: control.doorCount }, (_, door) => (door === 0 ? task.port : channelBetween(task, door, task.index)));
     this.#index = task.index;
     this.#control = control;
@@ -85,6 +81,7 @@ export class ShardThread implements Loop {
     this.#isKept = new Uint8Array(task.shardCount);
     this.#mail = new WorkerMail(this.#owners, ports, (letter) => {
       if (letter.kind === 'stream') shards.prepareStream(letter.stream);
+      else if (letter.kind === 'snapshots') shards.taps.follow(letter.snapshots);
       else this.#isLeaving = true;
     });
   }
@@ -126,7 +123,6 @@ export class ShardThread implements Loop {
   #serve(shard: number, fromMs: number): 0 {
     const owners = this.#owners;
     const duties = this.#dutiesOf(shard);
-    if (duties !== this.#current) for (const parts of this.#madeParts) parts.taps = duties.taps;
     this.#current = duties;
     owners.beginStep(this.#index, shard, fromMs);
     // The step may take long, and this worker may be the only one that was woken.

@@ -30,6 +30,7 @@ import { Executor } from './executor.ts';
 import { LongRuns } from './long-runs.ts';
 import { ReplyStream } from './reply-stream.ts';
 import { RunLoop } from './run-loop.ts';
+import { SaveWork } from './save-work.ts';
 import type { ShardParts } from './shard-parts.ts';
 import { Part, ShardQueue } from './shard-queue.ts';
 import { scriptsOf } from './shard-scripts.ts';
@@ -43,6 +44,7 @@ export class Shard {
   readonly queue: ShardQueue;
   readonly waitOrder: WaitOrder;
   readonly long: LongRuns;
+  readonly saveWork: SaveWork;
   /** The effects of the joint batches that this shard coordinates. */
   readonly jointEffects: JointEffects;
   /** Whether the worker has stopped between two runs of the first part. */
@@ -80,6 +82,7 @@ export class Shard {
     this.jointEffects = new JointEffects(parts.effectWriters);
     this.#savedPosition = effects.position;
     this.queue = new ShardQueue(parts, control);
+    this.saveWork = new SaveWork(parts.taps);
     this.waitOrder = new WaitOrder(parts);
     const stream: ReplyStream = new ReplyStream({
       shard: parts, control, effects, onFull: parts.onFullReplies,
@@ -158,7 +161,13 @@ export class Shard {
   /** Whether so many bytes of effects can be written without waiting for another thread, and by another thread than the shard's worker. */
   hasRoomForEffects(bytes: number): boolean {
     const { log } = this.#effects;
-    return !log.isTapped && log.freeBytes > bytes && this.#parts.stream?.hasRoom(bytes) !== false;
+    const areTapsReady = log.tapCount === 0 || this.#parts.taps.admitDoor(this.index);
+    return areTapsReady && log.freeBytes > bytes && this.#parts.stream?.hasRoom(bytes) !== false;
+  }
+
+  /** Whether a change feed or a snapshot is open on a shard whose lock this thread holds. */
+  isTapped(shard: number): boolean {
+    return this.#parts.effectWriters[shard]!.log.tapCount > 0;
   }
 
   /** Gives the call the current time, for whoever looks at commands before they are executed. */
@@ -259,7 +268,7 @@ export class Shard {
     if (effects.count !== effectCount && (traits & Trait.writes) !== 0) this.#stream.noteEffects();
     stream?.effects.endJoint();
     this.#endRun();
-    taps?.publish(call.participants);
+    taps.publish(call.participants);
     call.hold(i32, 0, 0);
     if (count > 0) stats.f64[Counter.leases]! += 1;
   }
@@ -329,6 +338,7 @@ export class Shard {
       if (participants.length > 1 && this.keyspaces[shard]!.unlinked.hasAny) control.wakeShard(shard);
     }
     if (participants.length > 1) stats.f64[Counter.leases]! += 1;
+    if (this.#readers.keepsKeys) this.#parts.taps.publish(participants);
     command.keepUnsaved(effectWriters);
     command.hasMessages = this.#stream.hasMessages;
     if (command.hasMessages) this.#stream.sendMessages(command.place);
@@ -420,7 +430,7 @@ export class Shard {
       log.announce();
       log.save();
     }
-    this.#parts.taps?.publish(this.call.participants);
+    this.#parts.taps.publish(this.call.participants);
   }
 
   /** Has effects go to `effects`, past those who read them on the way. */

@@ -4,7 +4,7 @@
  * passed over later; of one that is being written in parts, the rest is saved first. So nothing has to be said of changes,
  * and what a change costs is one more writing of that key.
  *
- * All state that outlives a command is in the log and in the shard's memory: under a lease another thread saves keys here.
+ * All state that outlives a command is in the log and in the shard's memory: whichever thread holds the lock saves keys here.
  */
 import { ColdReadError } from '../cold/cold-files.ts';
 import type { ChangedKey } from '../effects/changed-key.ts';
@@ -40,6 +40,7 @@ export class SnapshotShare implements EffectReader {
   readonly #saved: SavedKeys;
   readonly #place: WalkPlace = { database: 0, slot: 0, position: 0 };
   readonly #found = new AddressList();
+  #hasUnpublished = false;
 
   /** Prepares for a change of whole databases, with all shards held: saves the keys that are left, or gives the snapshot up if these are many. */
   static keepAll(shares: readonly SnapshotShare[]): void {
@@ -72,18 +73,32 @@ export class SnapshotShare implements EffectReader {
 
   /** Functions and the definitions of indexes belong to all shards: the first one's share has them. */
   saveNodeWide(nodeWide: NodeWide): void {
+    this.#hasUnpublished = true;
     if (this.#handle.isCommands) {
       emitNodeWide(nodeWide, this.#commands);
     } else {
       writeIndexes(this.#pieces, nodeWide.definitions);
       for (const source of nodeWide.scripts.functions.sources()) writeLibrary(this.#pieces, source);
     }
-    this.#pieces.endRecord();
+    this.publish();
+  }
+
+  get mayStep(): boolean {
+    return this.#walk.mayStep && Atomics.load(this.#log.words, SnapshotWord.isHeld) === 0;
+  }
+
+  get isComplete(): boolean {
+    return isWalkOver(this.#log);
+  }
+
+  /** Whether short commands can save their keys without waiting. The reader empties a log of which less than a quarter is free. */
+  get hasRoom(): boolean {
+    return this.#log.freeBytes >= this.#log.capacityBytes >> 3;
   }
 
   /** Goes on for some dozens of keys, or for a part of one. Returns false if there is nothing to do, or no room for it. */
   step(): boolean {
-    const mayStep = this.#walk.mayStep && Atomics.load(this.#log.words, SnapshotWord.isHeld) === 0;
+    const { mayStep } = this;
     if (mayStep) this.#goOn();
     return mayStep;
   }
@@ -92,7 +107,7 @@ export class SnapshotShare implements EffectReader {
   change(event: KeyEvent, key: ChangedKey): undefined {
     const { db, slot, bytes, offset, length } = key;
     if (isToldBefore(event, key)) this.keep(db, slot, bytes, offset, length);
-    else if (!this.#isSaved(db, slot, bytes, offset, length)) loseSnapshot(this.#log, SnapshotLoss.keyMissed);
+    else if (!this.isSaved(db, slot, bytes, offset, length)) loseSnapshot(this.#log, SnapshotLoss.keyMissed);
   }
 
   changeDatabases(): void {
@@ -119,7 +134,7 @@ export class SnapshotShare implements EffectReader {
 
   /** The key is about to change: it is saved now, unless it has been. */
   keep(db: number, slot: number, key: Uint8Array, offset: number, length: number): void {
-    if (this.#isSaved(db, slot, key, offset, length)) return;
+    if (this.isSaved(db, slot, key, offset, length)) return;
     const hash = this.#keyspace.hashOf(key, offset, length);
     if (this.#walk.isWithin(db, slot, hash)) {
       this.#walk.settle();
@@ -139,15 +154,24 @@ export class SnapshotShare implements EffectReader {
   }
 
   /** Whether what happens to the key now is of no concern to the snapshot. */
-  #isSaved(db: number, slot: number, key: Uint8Array, offset: number, length: number): boolean {
+  isSaved(db: number, slot: number, key: Uint8Array, offset: number, length: number): boolean {
     if (this.#handle.slots[slot] !== 1 || this.#handle.databases[db] !== 1 || isWalkOver(this.#log) || this.#log.isLost) return true;
     const hash = this.#keyspace.hashOf(key, offset, length);
     return (hasPassed(this.#log, db, slot, hash) && !this.#walk.isWithin(db, slot, hash)) || this.#saved.has(db, slot, hash);
   }
 
+  /** Publishes the keys that commands have saved. The reader is woken for them only if the log fills up. */
   publish(): void {
+    if (!this.#hasUnpublished) return;
+    this.#hasUnpublished = false;
     this.#pieces.flush();
-    this.#log.publish();
+    this.#log.announce();
+    if (this.#log.freeBytes < this.#log.capacityBytes >> 2) this.#log.save();
+  }
+
+  publishAndWake(): void {
+    this.publish();
+    this.#log.save();
   }
 
   /** Gives back what the shard's memory holds for the snapshot. */
@@ -156,6 +180,7 @@ export class SnapshotShare implements EffectReader {
   }
 
   #save(db: number, entry: number): void {
+    this.#hasUnpublished = true;
     this.#pieces.select(db);
     try {
       if (this.#handle.isCommands) emitAtOnce(this.#commands, db, this.#keyspace, entry);
@@ -173,6 +198,7 @@ export class SnapshotShare implements EffectReader {
 
   /** The commands of a part are a record of their own, which any others may follow. */
   #savePart(db: number, entry: number, position: number): number {
+    this.#hasUnpublished = true;
     this.#pieces.select(db);
     if (!this.#handle.isCommands) return writeRecordPart(this.#pieces, this.#keyspace, entry, this.#notesOf(db), position);
     const next = this.#commandParts.emit(db, entry, position);

@@ -34,6 +34,10 @@ export class TapShare implements EffectReader {
     });
   }
 
+  get mayStep(): boolean {
+    return this.#walk.mayStep;
+  }
+
   /** Goes on; false if there is nothing to do, or no room for it. */
   step(): boolean {
     const tap = this.#writer.log;

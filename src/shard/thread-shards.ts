@@ -12,11 +12,17 @@ import { attachLanes } from './shard-queue.ts';
 import { type ScriptLine, scriptsOf, type ThreadScripts, type WorkerScripts } from './shard-scripts.ts';
 import { tellOfUnreadable } from './shared-cold.ts';
 import { type StreamHandle, StreamOutput } from './stream-output.ts';
+import { ThreadTaps } from './thread-taps.ts';
 
 export type CommandReport = SlowCommand | LargeCommand | Defect | ScriptLine;
 
+interface WorkerHooks extends WorkerScripts {
+  readonly readMail: () => void;
+}
+
 export class ThreadShards {
   readonly streams: readonly StreamOutput[];
+  readonly taps: ThreadTaps;
   readonly random = new Random(systemRandom(4).readInt32LE());
   readonly #shards: AttachedShards;
   readonly #clock: Clock;
@@ -24,13 +30,14 @@ export class ThreadShards {
   readonly #effectWriters: readonly EffectWriter[];
   readonly #scripts: ThreadScripts;
 
-  constructor(shards: AttachedShards, clock: Clock, onReport: (report: CommandReport) => void, worker?: WorkerScripts) {
+  constructor(shards: AttachedShards, clock: Clock, onReport: (report: CommandReport) => void, worker?: WorkerHooks) {
     const { control, keyspaces, effectLogs } = shards;
     this.#shards = shards;
     this.#clock = clock;
     this.#onReport = onReport;
     this.#effectWriters = effectLogs.map((log) => new EffectWriter(log));
     this.streams = effectLogs.map((log, index) => new StreamOutput(keyspaces, index, log, control));
+    this.taps = new ThreadTaps({ control, keyspaces, effectLogs, readMail: worker?.readMail });
     this.#scripts = scriptsOf({ clock, control, onLog: onReport, ...worker });
     tellOfUnreadable(keyspaces, onReport);
   }
@@ -43,6 +50,7 @@ export class ThreadShards {
       clock: this.#clock,
       random: this.random,
       scripts: this.#scripts,
+      taps: this.taps,
       lanes: attachLanes(lanes[index]!),
       stream: this.streams[index]!,
       stats: stats[index]!,

@@ -6,6 +6,7 @@ import type { EffectLog } from '../../effects/effect-log.ts';
 import { ringMemory } from '../../channel/ring.ts';
 import { ShardStats } from '../../channel/shard-stats.ts';
 import { rows } from '../../commands/table/table.ts';
+import type { SnapshotHandle } from '../../effects/snapshot-logs.ts';
 import { Keyspace, slotsOfShard } from '../../keyspace/keyspace.ts';
 import { Arena } from '../../memory/arena.ts';
 import { attachShards, type ShardMemory } from '../../shard/shard-memory.ts';
@@ -83,6 +84,10 @@ export class ShardPool {
   prepareStream(stream: StreamHandle, makeRoom: (shard: number) => void): void {
     this.#makeRoom = makeRoom;
     this.#mainShards?.prepareStream(stream, makeRoom);
+  }
+
+  announceSnapshots(snapshots: readonly SnapshotHandle[]): void {
+    this.#mainShards?.taps.follow(snapshots);
   }
 
   makeRoomInStream(): void {

@@ -34,11 +34,16 @@ function isAllPlain(shard: Shard): boolean {
   return true;
 }
 
-/** Whether a database is plain in all shards that the part may use. */
-function arePlain({ keyspaces, index, queue: { first: part } }: Shard, db: number): boolean {
-  if ((part.traits & Trait.joint) === 0) return isPlain(keyspaces[index]!, db);
-  for (let i = 0; i < part.word(requestWord.shardCount); i++) if (!isPlain(keyspaces[part.word(requestWord.shards + i)]!, db)) return false;
+/** Whether a database is plain in all shards that the part may use, and no snapshot wants their keys. */
+function arePlain(shard: Shard, db: number): boolean {
+  const part = shard.queue.first;
+  if ((part.traits & Trait.joint) === 0) return isPlainIn(shard, shard.index, db);
+  for (let i = 0; i < part.word(requestWord.shardCount); i++) if (!isPlainIn(shard, part.word(requestWord.shards + i), db)) return false;
   return true;
+}
+
+function isPlainIn(shard: Shard, index: number, db: number): boolean {
+  return isPlain(shard.keyspaces[index]!, db) && !shard.isTapped(index);
 }
 
 /** Whether the commands of the part do little work in all, and read nothing from disk. */
@@ -57,7 +62,8 @@ function isLight(shard: Shard, hasCold: boolean): boolean {
     for (const { arena } of call.heldKeyspaces()) arena.refresh();
     for (let left = i32[run + runWord.commands]!, at = firstCommandOf(i32, run); left > 0 && isShort; left--) {
       at = call.load(i32, at, u8, bytesOffset + i32[run + runWord.base]!);
-      isShort = bound.admits(call, hasCold ? cold!.weigh((contextFlags(context) & RequestFlag.prefetched) !== 0) : 0);
+      const ofCold = hasCold ? cold!.weigh((contextFlags(context) & RequestFlag.prefetched) !== 0) : 0;
+      isShort = bound.admits(call, ofCold + shard.saveWork.of(call));
     }
   }
   call.hold(i32, 0, 0);

@@ -10,8 +10,8 @@ import type { EffectLog } from '../../effects/effect-log.ts';
 import { chunkHeaderBytes, goesOnFlag, partFlag } from '../rdb/piece-writer.ts';
 import type { Spool, Spooled } from './spool.ts';
 
-/** The most chunks that are handed on from one source before all logs are looked at again. */
-const chunksAtOnce = 4;
+/** The bytes of chunks that are handed on from one source before all logs are looked at again. */
+const bytesAtOnce = 128 * 1024;
 
 export interface ChunkOutput {
   readonly hasRoom: boolean;
@@ -81,19 +81,21 @@ export class ChunkMerger {
   }
 
   #takeSpooled(): boolean {
-    let count = 0;
-    for (; count < chunksAtOnce && this.#output.hasRoom; count++) {
+    let bytes = 0;
+    while (bytes < bytesAtOnce && this.#output.hasRoom) {
       const lane = this.#open ?? this.#lanes.find(({ isEmpty }) => !isEmpty);
       if (lane === undefined || lane.isEmpty) break;
-      this.#handOn(lane, this.#spool.take(lane.shift()));
+      const chunk = this.#spool.take(lane.shift());
+      bytes += chunk.length;
+      this.#handOn(lane, chunk);
     }
-    return count > 0;
+    return bytes > 0;
   }
 
   #takeLogged({ log, records, parts }: Source): boolean {
     const { consumed, written } = log;
     const isFull = log.freeBytes < log.capacityBytes / 4;
-    for (let left = isFull ? Infinity : chunksAtOnce; left > 0; left--) {
+    for (let left = isFull ? Infinity : bytesAtOnce; left > 0;) {
       const length = this.#peek(log, written);
       if (length === 0) break;
       const lane = (this.#chunk.readUInt32LE(4) & partFlag) === 0 ? records : parts;
@@ -101,6 +103,7 @@ export class ChunkMerger {
       const isInTheWay = lane === records && this.#open === parts && parts.isEmpty;
       if (!isDue && !isFull && !isInTheWay) break;
       const chunk = this.#copy(log, length);
+      left -= length;
       log.setConsumed((log.consumed + length) | 0);
       if (isDue) this.#handOn(lane, chunk);
       else lane.push(this.#spool.put(chunk));

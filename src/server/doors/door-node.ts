@@ -7,6 +7,7 @@ import type { Doors, DoorTasks } from '../../commands/call/doors.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import type { Door } from '../../door/door.ts';
 import type { LogControl } from '../../effects/log-control.ts';
+import type { SnapshotHandle } from '../../effects/snapshot-logs.ts';
 import type { ForwardingView, GroupRoute } from '../../forward/view.ts';
 import type { Party } from '../../door/throttle.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
@@ -56,6 +57,7 @@ export interface ForwardingTasks {
 /** All front doors, as the main thread has them (door-threads.ts). */
 export interface AllDoors extends Doors<NodeTasks> {
   prepareStream(stream: StreamHandle): void;
+  announceSnapshots(snapshots: readonly SnapshotHandle[]): void;
   /** Reads what other nodes have sent through the doors. */
   takeBytes(): void;
   /** Returns the address and the name of another door's client at a position. */

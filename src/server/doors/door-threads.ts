@@ -16,6 +16,7 @@ import { type AccessControl, userChanges } from '../../acl/access-control.ts';
 import type { ConfigValues, OptionName } from '../../config/options.ts';
 import type { ToDoor } from '../../door/threads/letters.ts';
 import type { SlotView } from '../../door/threads/node-view.ts';
+import type { SnapshotHandle } from '../../effects/snapshot-logs.ts';
 import type { Message } from '../../messages/message.ts';
 import { latin1 } from '../../protocol/ascii.ts';
 import type { StreamHandle } from '../../shard/stream-output.ts';
@@ -253,6 +254,10 @@ export class DoorThreads implements AllDoors, SocketTakers {
     this.#post({ kind: 'stream', stream });
   }
 
+  announceSnapshots(snapshots: readonly SnapshotHandle[]): void {
+    this.#post({ kind: 'snapshots', snapshots });
+  }
+
   get figures(): DoorFigures {
     this.#parts.own.figures.noteCounts();
     return this.#parts.host.pool.control.figures;
@@ -304,7 +309,7 @@ export class DoorThreads implements AllDoors, SocketTakers {
   }
 
   #post(letter: ToDoor): void {
-    if (letter.kind === 'tls' || letter.kind === 'stream') this.#lasting.set(letter.kind, letter);
+    if (letter.kind === 'tls' || letter.kind === 'stream' || letter.kind === 'snapshots') this.#lasting.set(letter.kind, letter);
     for (const { mailbox } of this.#running) mailbox.post(letter);
   }
 

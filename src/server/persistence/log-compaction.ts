@@ -155,7 +155,7 @@ export class LogCompaction implements Compaction {
       path: parts.basePath,
       temporaryPath: join(dirname(parts.basePath), `temp-${process.pid}.base`),
       syncEveryBytes: values['aof-rewrite-incremental-fsync'] ? syncEveryBytes : 0,
-    }, { shards: [shard], isCommands: !isRdb, aux: { 'aof-base': '1' } });
+    }, { shard, isCommands: !isRdb, aux: { 'aof-base': '1' } });
     this.#cancel = snapshot.cancel;
     await Promise.all([switched, snapshot.done]);
     // After a crash, what another shard's log lacks of a batch or transaction is cut from this log too, and nothing can be cut from a base.

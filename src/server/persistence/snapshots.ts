@@ -9,14 +9,16 @@ import { SLOT_COUNT } from '../../base/crc16.ts';
 import { noteGarbage } from '../../base/large-garbage.ts';
 import { bytesOfLogs, EffectLog } from '../../effects/effect-log.ts';
 import { loseSnapshot, type SnapshotHandle, SnapshotLoss, SnapshotReader, type UseNotes } from '../../effects/snapshot-logs.ts';
+import { endWalk } from '../../effects/tap.ts';
 import type { FilePlace } from '../../persistence/snapshot/file-output.ts';
 import { LateFacts } from '../../persistence/snapshot/late-facts.ts';
 import type { SnapshotResult, SnapshotTask } from '../../persistence/snapshot/snapshot-thread.ts';
+import type { ShardOrder } from '../../shard/shard-orders.ts';
 import type { Host } from '../host.ts';
 import { SnapshotThreads } from '../threads/snapshot-threads.ts';
 
 /** What is needed of the node to take snapshots. */
-export interface SnapshotsHost extends Pick<Host, 'workers' | 'version' | 'config' | 'clock' | 'pool' | 'logControl' | 'order'> {}
+export interface SnapshotsHost extends Pick<Host, 'workers' | 'doors' | 'version' | 'config' | 'clock' | 'pool' | 'logControl' | 'order'> {}
 
 /** The size of each shard's log for one snapshot. The walk through the keys fills half of it at most. The rest is for keys that are about to change. */
 const logBytes = 2 * 2 ** 20;
@@ -33,6 +35,7 @@ const lossTexts: Record<SnapshotLoss, string> = {
   [SnapshotLoss.noMemory]: 'there is no memory for the keys that changed meanwhile',
   [SnapshotLoss.keyMissed]: 'a key was changed by a command that did not name it',
   [SnapshotLoss.valueUnreadable]: 'the value of a key cannot be read from cold-directory',
+  [SnapshotLoss.stuck]: 'its thread has not taken in a key for which clients were waiting',
 };
 
 /** Tells that a snapshot was lost. The message says why, for the log. */
@@ -51,8 +54,8 @@ export interface SnapshotOptions {
   readonly aux?: Readonly<Record<string, string>>;
   /** Facts that are known only once the snapshot is under way. The file is complete after them. */
   readonly lateFacts?: Promise<Readonly<Record<string, string>>>;
-  /** The shards whose keys are written; all of them by default. */
-  readonly shards?: readonly number[];
+  /** The only shard whose keys are written. The others take no part. */
+  readonly shard?: number;
   /** Whether the file has commands that make the keys, as append-only files may have. */
   readonly isCommands?: boolean;
   /** Who reads the file, where a value needs a newer type: Redis by default. */
@@ -64,6 +67,7 @@ export class Snapshots {
   #pool: SnapshotThreads | undefined;
   #begun = 0;
   readonly #open = new Set<RunningSnapshot>();
+  #announced: readonly SnapshotHandle[] = [];
 
   constructor(server: SnapshotsHost) {
     this.#server = server;
@@ -105,7 +109,12 @@ export class Snapshots {
     const { config, pool, logControl } = this.#server;
     if (this.#open.size >= snapshotsMax) throw new Error(`there are ${snapshotsMax} snapshots under way already`);
     const reader = new SnapshotReader();
-    const logs = pool.links.map((_, shard) => EffectLog.create(options.shards?.includes(shard) === false ? unusedLogBytes : logBytes, logControl, reader));
+    const logs = pool.links.map((_, shard) => {
+      const isLeftOut = (options.shard ?? shard) !== shard;
+      const log = EffectLog.create(isLeftOut ? unusedLogBytes : logBytes, logControl, reader);
+      if (isLeftOut) endWalk(log);
+      return log;
+    });
     const handle = this.#handle(options, logs, reader);
     const lose = (loss: SnapshotLoss): void => {
       for (const log of logs) loseSnapshot(log, loss);
@@ -115,15 +124,21 @@ export class Snapshots {
       control: pool.control.buffer, logs: handle.logs, reader: reader.buffer, form: this.#form(options), lateFacts: memoryOf(options), to,
       spoolPath: join('path' in to ? dirname(to.path) : config.values.dir, `temp-${process.pid}.${handle.id}`),
     };
+    this.#announce([...this.#announced, handle]);
     // Nothing may fail between this and `#run`, since shards would wait for somebody to read what they write from here on.
-    const opened = this.#server.order(() => ({ order: 'open-tap', tap: handle }));
-    const done = this.#run(task, handle.id, opened, lose).finally(() => this.#open.delete(snapshot));
+    const opened = this.#order(options, { order: 'open-tap', tap: handle });
+    const close = async (): Promise<void> => {
+      await opened;
+      await this.#order(options, { order: 'close-tap', id: handle.id });
+      this.#announce(this.#announced.filter((other) => other !== handle));
+    };
+    const done = this.#run(task, close, lose).finally(() => this.#open.delete(snapshot));
     const snapshot: RunningSnapshot = { done, cancel: () => lose(SnapshotLoss.cancelled) };
     this.#open.add(snapshot);
     return snapshot;
   }
 
-  async #run(task: SnapshotTask, id: string, opened: Promise<unknown>, lose: (loss: SnapshotLoss) => void): Promise<number> {
+  async #run(task: SnapshotTask, close: () => Promise<void>, lose: (loss: SnapshotLoss) => void): Promise<number> {
     try {
       const transferList: object = 'path' in task.to ? [] : [task.to];
       const { loss, byteCount } = await this.#threads.run(task, { transferList }) as SnapshotResult;
@@ -134,19 +149,29 @@ export class Snapshots {
       lose(SnapshotLoss.cancelled);
       throw error;
     } finally {
-      await opened;
-      await this.#server.order(() => ({ order: 'close-tap', id }));
+      await close();
       noteGarbage(bytesOfLogs(task.logs));
     }
+  }
+
+  /** Tells all threads that execute which snapshots there are (shard/thread-taps.ts). */
+  #announce(snapshots: readonly SnapshotHandle[]): void {
+    const { pool, doors, workers } = this.#server;
+    this.#announced = snapshots;
+    for (const threads of [pool, doors, workers]) threads.announceSnapshots(snapshots);
+  }
+
+  #order({ shard }: SnapshotOptions, order: ShardOrder): Promise<unknown> {
+    return shard === undefined ? this.#server.order(() => order) : this.#server.workers.orderOne(shard, order);
   }
 
   get #threads(): SnapshotThreads {
     return this.#pool ??= new SnapshotThreads(this.#server.workers.startFailures, idleThreadMs);
   }
 
-  #handle({ shards, isCommands = false, dialect = 'redis' }: SnapshotOptions, logs: readonly EffectLog[], reader: SnapshotReader): SnapshotHandle {
+  #handle({ isCommands = false, dialect = 'redis' }: SnapshotOptions, logs: readonly EffectLog[], reader: SnapshotReader): SnapshotHandle {
     const { config: { values }, pool } = this.#server;
-    const slots = Uint8Array.from({ length: SLOT_COUNT }, (_, slot) => Number(shards?.includes(slot % logs.length) ?? true));
+    const slots = new Uint8Array(SLOT_COUNT).fill(1);
     const databases = Uint8Array.from({ length: pool.keyspaces[0]!.databaseCount }, (_, db) => Number(db < values.databases));
     return {
       id: `snapshot-${++this.#begun}`, ...this.#useNotes(), slots, databases, compresses: values.rdbcompression && !isCommands, dialect,

@@ -63,7 +63,7 @@ export class ThreadRule {
   }
 
   decide({ doors, workers, stuckCount, usedBytes, commands, freeCores }: Load): Decision {
-    // During a snapshot workers execute what doors do otherwise, so there are as many.
+    // During a slot migration workers execute what doors do otherwise, so there are as many.
     const workersMin = Math.max(workersAtRest(Infinity), 2 * stuckCount + 1, doors.length, Math.ceil(usedBytes / bytesPerWorker));
     const wanted = this.#doors.next(doors, 1, freeCores);
     const usedCores = this.#doors.shares.reduce((sum, share) => sum + share, 0);

@@ -11,6 +11,7 @@ import type { ShardOwners } from '../../channel/shard-owners.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import type { ShardLinks } from '../../door/shards/shard-links.ts';
 import type { ShardPool } from '../../door/shards/shard-pool.ts';
+import type { SnapshotHandle } from '../../effects/snapshot-logs.ts';
 import type { SlowCycle } from '../../shard/shard-duties.ts';
 import type { NumberedOrder, OrderAnswer, ShardOrder } from '../../shard/shard-orders.ts';
 import type { ShardTask } from '../../shard/shard-thread.ts';
@@ -59,7 +60,8 @@ export class Workers {
   /** Who waits for the shards' answers to each order, by its number. */
   readonly #pending = new Map<number, readonly PromiseWithResolvers<OrderAnswer>[]>();
   #orderCount = 0;
-  #stream: StreamHandle | undefined;
+  /** The last letter of each kind that a worker has to be given when it starts. */
+  readonly #lasting = new Map<string, ToWorker>();
 
   /** Without `threads` there is one shard, which gets a worker once the door does not get along alone. */
   constructor(threads: readonly Piscina[], parts: WorkersParts) {
@@ -152,8 +154,11 @@ export class Workers {
 
   /** Lets workers know the stream for replicas before shards open it. */
   prepareStream(stream: StreamHandle): void {
-    this.#stream = stream;
-    for (const worker of this.#workers) worker?.port.postMessage({ kind: 'stream', stream } satisfies ToWorker);
+    this.#tellAll({ kind: 'stream', stream });
+  }
+
+  announceSnapshots(snapshots: readonly SnapshotHandle[]): void {
+    this.#tellAll({ kind: 'snapshots', snapshots });
   }
 
   /**
@@ -185,12 +190,17 @@ export class Workers {
     return promises;
   }
 
+  #tellAll(letter: ToWorker): void {
+    this.#lasting.set(letter.kind, letter);
+    for (const worker of this.#workers) worker?.port.postMessage(letter);
+  }
+
   #open(index: number): Worker {
     if (this.#workers[index] !== undefined) return this.#workers[index];
     const { port1: port, port2: ownPort } = new MessageChannel();
     const worker: Worker = { port, ownPort, ready: Promise.withResolvers(), kept: new Map() };
     port.on('message', (message: FromWorker) => this.#take(worker, message)).unref();
-    if (this.#stream !== undefined) port.postMessage({ kind: 'stream', stream: this.#stream } satisfies ToWorker);
+    for (const letter of this.#lasting.values()) port.postMessage(letter);
     return (this.#workers[index] = worker);
   }
 

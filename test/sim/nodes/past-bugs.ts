@@ -25,7 +25,7 @@ export const pastBugs: Record<string, PastBug> = {
   'copy-to-other-database-behind-a-snapshot': {
     fix: 'b258f963', topology: 'single', faults: ['BGSAVE', 'kill -9'],
     needs: (plan) => plan.directives['appendonly'] === 'no' && plan.hasLastingNoise && plan.sizes.walkStepBytes! < 1000 && plan.ballastCount >= 200,
-    patches: [['src/shard/taps.ts', '.changesOtherDatabases === true', ' === undefined']],
+    patches: [['src/shard/thread-taps.ts', '.changesOtherDatabases === true', ' === undefined']],
   },
   'orders-at-different-places': {
     fix: '71265607', topology: 'single', faults: ['BGREWRITEAOF'],

@@ -25,6 +25,7 @@ import { scriptsOf } from '../../../src/shard/shard-scripts.ts';
 import { Shard } from '../../../src/shard/shard.ts';
 import { type StreamHandle, StreamOutput } from '../../../src/shard/stream-output.ts';
 import { Taps } from '../../../src/shard/taps.ts';
+import { ThreadTaps } from '../../../src/shard/thread-taps.ts';
 import { KeyHash } from '../../../src/structures/key-hash.ts';
 
 export interface RigNodeOptions {
@@ -51,6 +52,7 @@ export class RigNode {
   readonly shardStats: readonly ShardStats[];
   /** Each door's way to the shards. */
   readonly links: readonly ShardLinks[];
+  readonly threadTaps: ThreadTaps[] = [];
   readonly workers: readonly RigWorker[];
   readonly slow: { id: number; us: number }[] = [];
   readonly large: LargeCommand[] = [];
@@ -92,13 +94,14 @@ export class RigNode {
       cold: cold?.[shard],
     })));
     this.links = this.#lanes.map((links, door) => {
-      return new ShardLinks({ door, links, control, clock, logControl: this.logControl, partsOf: doorsExecute ? this.#thread() : undefined });
+      return new ShardLinks({ door, links, control, clock, logControl: this.logControl, partsOf: doorsExecute ? this.#thread(this.#taps()) : undefined });
     });
     this.workers = shards.map((own) => {
-      const partsOf = this.#thread();
-      const taps = new Taps(this.keyspaces, own, this.logs[own]!, control, new StreamOutput(this.keyspaces, own, this.logs[own]!, control));
+      const threadTaps = this.#taps(() => undefined);
+      const partsOf = this.#thread(threadTaps);
+      const taps = new Taps(threadTaps, own, control, new StreamOutput(this.keyspaces, own, this.logs[own]!, control));
       const worker = { takeBig: (door: number) => bigs[own]![door]!.shift()!, skipBig: () => undefined, executeOrder: () => { throw new Error('no orders here'); } };
-      return new RigWorker(own, control, taps, shards.map((index) => new Shard({ ...partsOf(index), worker, taps, onFullReplies: () => this.onFullReplies() })));
+      return new RigWorker(own, control, taps, shards.map((index) => new Shard({ ...partsOf(index), worker, onFullReplies: () => this.onFullReplies() })));
     });
   }
 
@@ -122,8 +125,13 @@ export class RigNode {
     for (const stream of this.#streams) stream.open(handle);
   }
 
+  #taps(readMail?: () => void): ThreadTaps {
+    this.threadTaps.push(new ThreadTaps({ control: this.control, keyspaces: this.keyspaces, effectLogs: this.logs, readMail }));
+    return this.threadTaps.at(-1)!;
+  }
+
   /** Returns what the shards are made of in one more thread. */
-  #thread(): (index: number) => ShardParts {
+  #thread(taps: ThreadTaps): (index: number) => ShardParts {
     const { control, keyspaces } = this;
     const clock = this.#clock;
     const shared = { control, keyspaces, clock, effectWriters: this.logs.map((log) => new EffectWriter(log)), scripts: scriptsOf({ clock, control }), random: new Random(1) };
@@ -131,7 +139,7 @@ export class RigNode {
       const stream = new StreamOutput(keyspaces, index, this.logs[index]!, control);
       this.#streams.push(stream);
       return {
-        ...shared, index, stream,
+        ...shared, index, stream, taps,
         lanes: attachLanes(this.#lanes.map((links) => ({ requests: links[index]!.requests.memory, replies: links[index]!.replies.memory }))),
         stats: this.shardStats[index]!,
         onSlow: ({ id }, us) => this.slow.push({ id, us }),

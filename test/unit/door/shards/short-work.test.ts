@@ -4,7 +4,10 @@ import { Setting } from '../../../../src/channel/control.ts';
 import { firstCommandOf } from '../../../../src/channel/records.ts';
 import { elementsToRead } from '../../../../src/commands/call/extent.ts';
 import { extentOf, fullNames } from '../../../../src/commands/table/table.ts';
+import { EffectLog } from '../../../../src/effects/effect-log.ts';
+import { type SnapshotHandle, SnapshotReader } from '../../../../src/effects/snapshot-logs.ts';
 import { doorAsStreamReader, StreamLog } from '../../../../src/effects/stream-log.ts';
+import { createTapLogs, doorAsReader } from '../../../../src/effects/tap.ts';
 import { familyDirectives } from '../../../../src/families/list.ts';
 import { plainArgcOf } from '../../../../src/shard/work-bound.ts';
 import { ShardRig } from '../../shard/shard-rig.ts';
@@ -74,10 +77,28 @@ describe('a door', () => {
 
   it('never executes while the shard writes into a tap, in which only the door could make room', async () => {
     const rig = new DoorRig(1, { doorsExecute: true });
-    rig.logs[0]!.setTapped(true);
+    const logs = createTapLogs(1, 4096, rig.logControl, doorAsReader(rig.control, false)).map(({ handle }) => handle);
+    rig.node.workers[0]!.taps.open({ id: 'one', slots: new Uint8Array(16384), databases: new Uint8Array(16), mayFallBehind: false, logs });
     expect(await executes(rig, 'GET k')).toBe(false);
-    rig.logs[0]!.setTapped(false);
+    rig.node.workers[0]!.taps.close('one');
     expect(await executes(rig, 'GET k')).toBe(true);
+  });
+
+  it('executes during a snapshot that it knows, unless a large key has to be saved first', async () => {
+    const rig = new DoorRig(1, { doorsExecute: true });
+    for (const command of ['SET small before', 'SETRANGE large 400000 x']) await executes(rig, command);
+    const reader = new SnapshotReader();
+    const log = EffectLog.create(2 << 20, rig.logControl, reader);
+    const snapshot: SnapshotHandle = {
+      id: 'one', notes: { kind: 'none', nowMs: 0, decayMinutes: 0 }, slots: new Uint8Array(16384).fill(1), databases: new Uint8Array(16).fill(1),
+      compresses: false, dialect: 'redis', isCommands: false, logs: [log.handle], reader: reader.buffer,
+    };
+    rig.node.workers[0]!.taps.open(snapshot);
+    expect(await executes(rig, 'GET small')).toBe(false);
+    for (const taps of rig.node.threadTaps) taps.follow([snapshot]);
+    for (const command of ['GET small', 'STRLEN large', 'SET small after', 'SET small last']) expect(await executes(rig, command)).toBe(true);
+    expect(Buffer.from(log.ring.subarray(0, log.written)).toString().match(/before|after|last/g)).toEqual(['before']);
+    expect([await executes(rig, 'EXPIRE large 100'), await executes(rig, 'EXPIRE large 200')]).toEqual([false, true]);
   });
 
   it('lets shards begin before the end of a turn once it has many commands, and not for each pipeline', () => {

@@ -1,0 +1,211 @@
+/**
+ * The change feeds and snapshots that one thread knows, and into which it writes what its commands change. Whether one is open on a shard stands in
+ * shared memory and changes only under that shard's lock, so all threads agree on it.
+ *
+ * The main thread announces each snapshot to all doors and workers. A change feed is known only to the workers that have opened it: the main thread
+ * reads it, and a door must not wait for that. A door leaves a shard to the worker while something is open there that it does not know.
+ */
+import { assert } from '../base/assert.ts';
+import { noteGarbage } from '../base/large-garbage.ts';
+import type { Control } from '../channel/control.ts';
+import type { Call } from '../commands/call/call.ts';
+import type { ShardCommand } from '../commands/table/command.ts';
+import { Place, placeOf, rows } from '../commands/table/table.ts';
+import type { ChangedKey } from '../effects/changed-key.ts';
+import { bytesOfLogs, EffectLog } from '../effects/effect-log.ts';
+import type { Effects } from '../effects/effects.ts';
+import type { KeyEvent } from '../effects/key-events.ts';
+import type { EffectReader, SharedEffects } from '../effects/shared-effects.ts';
+import { type SnapshotHandle, SnapshotReader } from '../effects/snapshot-logs.ts';
+import { doorAsReader, isTapOpen, setTapOpen, type TapHandle } from '../effects/tap.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
+import { keysOf } from './call-keys.ts';
+import { SnapshotShare } from './snapshot-share.ts';
+import { TapShare } from './tap-share.ts';
+
+export type Share = TapShare | SnapshotShare;
+
+export interface ThreadTapsParts {
+  readonly control: Control;
+  readonly keyspaces: readonly Keyspace[];
+  readonly effectLogs: readonly EffectLog[];
+  /** Has a worker take in the announcements that it has been sent. Absent in doors. */
+  readonly readMail?: (() => void) | undefined;
+}
+
+export class ThreadTaps implements EffectReader {
+  readonly #parts: ThreadTapsParts;
+  readonly #logs: readonly EffectLog[];
+  #known: readonly KnownTap[] = [];
+  #announced: readonly KnownTap[] = [];
+
+  constructor(parts: ThreadTapsParts) {
+    this.#parts = parts;
+    this.#logs = parts.effectLogs;
+  }
+
+  /** Takes the list of all snapshots that are open or about to be. */
+  follow(snapshots: readonly SnapshotHandle[]): void {
+    this.#announced = snapshots.map((handle) => this.#learn(handle));
+    this.#forgetUnused();
+  }
+
+  // All that follows needs the locks of the shards.
+
+  open(shard: number, handle: TapHandle): Share {
+    const tap = this.#learn(handle);
+    tap.setOpen(shard, true);
+    return tap.shareOf(shard)!;
+  }
+
+  close(shard: number, id: string): void {
+    this.#known.find(({ handle }) => handle.id === id)!.setOpen(shard, false);
+    this.#forgetUnused();
+  }
+
+  /** Whether a door may execute on a shard: it knows all that is open there, and that has room. */
+  admitDoor(shard: number): boolean {
+    let count = 0;
+    for (const tap of this.#known) {
+      const share = tap.shareOf(shard);
+      if (share instanceof SnapshotShare && share.hasRoom) count++;
+    }
+    return count === this.#logs[shard]!.tapCount;
+  }
+
+  /** While any are, `keep` has to be called before commands that write. */
+  areOpenOn(shards: readonly number[]): boolean {
+    if (this.#known.length === 0 && this.#parts.readMail === undefined) return false;
+    for (let i = 0; i < shards.length; i++) if (this.#logs[shards[i]!]!.tapCount > 0) return true;
+    return false;
+  }
+
+  readAlong(effects: SharedEffects, shards: readonly number[]): void {
+    if (this.#parts.readMail !== undefined && !this.#knowsAll(shards)) {
+      this.#parts.readMail();
+      assert(this.#knowsAll(shards), 'a snapshot is announced before it is opened');
+    }
+    effects.add(this);
+    for (const tap of this.#known) if (!tap.isSnapshot) effects.add(tap);
+  }
+
+  /** Snapshots take no effects, so this object reads for them all. An idle shard's list of readers would keep their logs from being freed. */
+  change(event: KeyEvent, key: ChangedKey): undefined {
+    for (const tap of this.#known) if (tap.isSnapshot) tap.change(event, key);
+  }
+
+  changeDatabases(): void {
+    for (const tap of this.#known) if (tap.isSnapshot) tap.changeDatabases();
+  }
+
+  /** Whether some snapshot has yet to save key argument `i`. */
+  needsKey(call: Call, i: number): boolean {
+    const slot = call.slotOf(i);
+    for (const tap of this.#known) {
+      const share = tap.shareOf(slot % this.#logs.length);
+      if (share instanceof SnapshotShare && !share.isSaved(call.db, slot, call.bytes, call.offset(i), call.length(i))) return true;
+    }
+    return false;
+  }
+
+  /** Has snapshots and taps write what they still need of the keys of a command that is about to write. Throws UndeclaredKeyError. */
+  keep(call: Call): void {
+    if (placeOf[call.id] === Place.everyShard) {
+      for (const tap of this.#known) SnapshotShare.keepAll(tap.openShares().filter((share) => share instanceof SnapshotShare));
+      return;
+    }
+    const keys = keysOf(call);
+    for (let i = 0; i < keys.length; i++) this.#keepKey(call, keys.at(i));
+  }
+
+  /** Hands what was written of these shards to the readers. That has to be done before their locks are given up. */
+  publish(shards: readonly number[]): void {
+    const known = this.#known;
+    for (let tap = 0; tap < known.length; tap++) for (let i = 0; i < shards.length; i++) known[tap]!.shareOf(shards[i]!)?.publish();
+  }
+
+  #keepKey(call: Call, i: number): void {
+    const { databaseCount, shard } = call.keyspaceOf(i);
+    const slot = call.slotOf(i);
+    const isInOthers = (rows[call.id] as ShardCommand).changesOtherDatabases === true;
+    const last = isInOthers ? databaseCount - 1 : call.db;
+    for (let db = isInOthers ? 0 : call.db; db <= last; db++) {
+      for (const tap of this.#known) tap.shareOf(shard)?.keep(db, slot, call.bytes, call.offset(i), call.length(i));
+    }
+  }
+
+  #knowsAll(shards: readonly number[]): boolean {
+    let unknownCount = 0;
+    for (const shard of shards) {
+      unknownCount += this.#logs[shard]!.tapCount;
+      for (const tap of this.#known) if (tap.shareOf(shard) !== undefined) unknownCount--;
+    }
+    return unknownCount === 0;
+  }
+
+  #learn(handle: TapHandle): KnownTap {
+    const known = this.#known.find((tap) => tap.handle.id === handle.id);
+    if (known === undefined) this.#known = [...this.#known, new KnownTap(handle, this.#parts)];
+    return known ?? this.#known.at(-1)!;
+  }
+
+  /** The logs are freed only when every thread that has seen them has collected its garbage. */
+  #forgetUnused(): void {
+    const used = this.#known.filter((tap) => tap.openedCount > 0 || this.#announced.includes(tap));
+    for (const tap of this.#known) if (!used.includes(tap)) noteGarbage(bytesOfLogs(tap.handle.logs));
+    this.#known = used;
+  }
+}
+
+/** A change feed or a snapshot. Its share of a shard is made when the thread first needs it. */
+class KnownTap implements EffectReader {
+  readonly handle: TapHandle;
+  readonly isSnapshot: boolean;
+  /** The number of shards on which this thread has opened it, and not closed it yet. */
+  openedCount = 0;
+  readonly #parts: ThreadTapsParts;
+  readonly #logs: readonly EffectLog[];
+  readonly #shares: (Share | undefined)[];
+
+  constructor(handle: TapHandle, parts: ThreadTapsParts) {
+    const reader = 'reader' in handle ? new SnapshotReader(handle.reader) : doorAsReader(parts.control, handle.mayFallBehind);
+    this.handle = handle;
+    this.isSnapshot = 'reader' in handle;
+    this.#parts = parts;
+    this.#logs = EffectLog.attachAll(handle.logs, reader);
+    this.#shares = this.#logs.map(() => undefined);
+  }
+
+  setOpen(shard: number, isOpen: boolean): void {
+    setTapOpen(this.#logs[shard]!, isOpen);
+    this.#parts.effectLogs[shard]!.tapCount += isOpen ? 1 : -1;
+    this.openedCount += isOpen ? 1 : -1;
+  }
+
+  /** Returns undefined unless it is open on that shard. */
+  shareOf(shard: number): Share | undefined {
+    return isTapOpen(this.#logs[shard]!) ? (this.#shares[shard] ??= this.#makeShare(shard)) : undefined;
+  }
+
+  openShares(): Share[] {
+    return this.#logs.flatMap((_, shard) => this.shareOf(shard) ?? []);
+  }
+
+  change(event: KeyEvent, key: ChangedKey): Effects | undefined {
+    return this.shareOf(key.slot % this.#logs.length)?.change(event, key);
+  }
+
+  changeDatabases(): void {
+    for (const share of this.openShares()) share.changeDatabases();
+  }
+
+  #makeShare(shard: number): Share {
+    const { handle } = this;
+    const keyspace = this.#parts.keyspaces[shard]!;
+    const log = this.#logs[shard]!;
+    if (!('reader' in handle)) return new TapShare(keyspace, log, handle);
+    const reader = new SnapshotReader(handle.reader);
+    if (this.#parts.readMail === undefined) log.onFull = () => reader.awaitRoomOrLose(log);
+    return new SnapshotShare(keyspace, log, reader, handle);
+  }
+}
