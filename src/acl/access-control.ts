@@ -190,8 +190,8 @@ export class AccessControl implements Access {
     return refusalText(denial, client.who.user, fullNames[request.id]!, request);
   }
 
-  keyPatternsOf(client: Client, id: number, use: 'read' | 'write'): readonly string[] | undefined {
-    return client.who.account.isRestricted ? keyPatternsOf(client.who.account as User, id, use) : undefined;
+  keyPatternsOf(client: Client, id: number, use: 'read' | 'write', db = 0): readonly string[] | undefined {
+    return client.who.account.isRestricted ? keyPatternsOf(client.who.account as User, id, use, db) : undefined;
   }
 
   deleteUsers(names: readonly string[], by?: Client): number {

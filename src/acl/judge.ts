@@ -138,10 +138,10 @@ export class Judge {
   }
 }
 
-/** Returns the patterns of the keys of database 0 that a user may use with a command that finds its keys by itself; undefined for all keys. */
-export function keyPatternsOf(user: User, id: number, use: 'read' | 'write'): string[] | undefined {
+/** Returns the patterns of the keys of a database that a user may use with a command that finds its keys by itself; undefined for all keys. */
+export function keyPatternsOf(user: User, id: number, use: 'read' | 'write', db = 0): string[] | undefined {
   const selectors = user.selectors.filter(({ hasAllCommands, commands, firstArguments, databases }) =>
-    (hasAllCommands || commands[judgedAs[id]!] === 1 || firstArguments.has(judgedAs[id]!)) && databases?.has(0) !== false);
+    (hasAllCommands || commands[judgedAs[id]!] === 1 || firstArguments.has(judgedAs[id]!)) && databases?.has(db) !== false);
   if (selectors.some(({ hasAllKeys }) => hasAllKeys)) return undefined;
   return selectors.flatMap(({ keys }) => keys.filter(({ permissions }) => (permissions & Permission[use]) !== 0).map(({ text }) => text));
 }

@@ -248,7 +248,7 @@ export function parseAddress(text: string): { host: string; port: number } {
 }
 
 export function integer(name: string, text: string, min: number, max: number): number {
-  const value = /^\d{1,6}$/.test(text) ? Number(text) : Number.NaN;
+  const value = /^\d{1,9}$/.test(text) ? Number(text) : Number.NaN;
   if (value >= min && value <= max) return value;
   throw new UsageError(`${name} is a number from ${min} to ${max}, not '${text}'`);
 }

@@ -1,11 +1,10 @@
-/** Runs a command of `tessera cluster` or `tessera group`, and turns its outcome into the exit code and a message. */
-import type { Kind } from './local/local-nodes.ts';
+/** Runs a command such as `tessera cluster`, and turns its outcome into the exit code and a message. */
 import { processTerminal } from './terminal.ts';
 import type { Terminal } from './terminal.ts';
 import { failureText, UsageError } from './usage.ts';
 
 /** `run` resolves with whether all is well. */
-export async function runCommand(kind: Kind, argv: readonly string[], run: (terminal: Terminal) => Promise<boolean>): Promise<void> {
+export async function runCommand(kind: string, argv: readonly string[], run: (terminal: Terminal) => Promise<boolean>): Promise<void> {
   const terminal = processTerminal();
   try {
     process.exitCode = (await run(terminal)) ? 0 : 1;

@@ -9,6 +9,7 @@ import type { Option, OptionLine, Traits } from './option.ts';
 import { quoteIfNeeded } from '../base/words.ts';
 
 const addressCountMax = 16;
+const [wordCountMax, wordBytesMax] = [64, 128];
 
 /** Addresses to listen on; a leading `-` marks one that may be missing. */
 export function addresses(fallback: readonly string[], traits: Traits<readonly string[]> = {}): Option<readonly string[]> {
@@ -19,6 +20,24 @@ export function addresses(fallback: readonly string[], traits: Traits<readonly s
     parse: (words) => {
       if (words.length > addressCountMax) throw new OptionError('Too many bind addresses specified.');
       return isEmptyWord(words) ? [] : [...words];
+    },
+    format: (value) => value.join(' '),
+    fileText: (value) => value.map(quoteIfNeeded).join(' ') || '""',
+  }, traits);
+}
+
+/** Any words, such as patterns or rules. `noun` is what the manual calls them. */
+export function wordList(fallback: readonly string[], noun: string, traits: Traits<readonly string[]> = {}): Option<readonly string[]> {
+  const domain = `up to ${wordCountMax} ${noun}`;
+  return defineOption<readonly string[]>({
+    fallback,
+    domain,
+    variadic: true,
+    parse: (given) => {
+      const words = given.flatMap((word) => word.split(' ')).filter((word) => word !== '');
+      const isTooMuch = words.length > wordCountMax || words.some((word) => Buffer.byteLength(word) > wordBytesMax);
+      if (isTooMuch) throw new OptionError(`argument must be ${domain} of ${wordBytesMax} bytes each`);
+      return words;
     },
     format: (value) => value.join(' '),
     fileText: (value) => value.map(quoteIfNeeded).join(' ') || '""',

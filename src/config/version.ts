@@ -22,6 +22,8 @@ export const usageText = `Usage: tessera [/path/to/cluster.conf] [options] [-]
        tessera -h or --help
        tessera cluster --help (create, inspect, grow, back up and restart clusters)
        tessera group --help (create, inspect and change groups that fail over)
+       tessera memory --help (show what fills the memory, by prefix)
+       tessera keys --help (list, delete or expire keys by pattern)
        tessera backup --help (write a node's data into a file)
        tessera check|import|compare --help (move data in from other servers, and verify the copy)
        tessera archive --help (list and verify a continuous backup)

@@ -5,6 +5,7 @@ import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Config } from '../config/config.ts';
 import type { Door } from '../door/door.ts';
+import type { PatternUsage } from '../observe/prefixes/report.ts';
 import type { Events } from './live/events.ts';
 import type { History } from './live/history.ts';
 
@@ -42,6 +43,8 @@ export interface HttpHost {
   readonly hotKeys: { look(): readonly HotKey[]; end(): void };
   /** Tells the largest keys. They are searched for while `look` is called every second. */
   readonly largeKeys: { look(): KeyReport };
+  /** Tells the memory of the keys that `metrics-key-patterns` names. */
+  readonly patternUsages: { look(): Promise<readonly PatternUsage[]> };
   readonly history: Pick<History, 'points'>;
   readonly events: Pick<Events, 'recent'>;
   /** Opens a connection to the port for clients of a member of the cluster. Throws if there is no such member. */

@@ -12,6 +12,7 @@ import type { LogControl } from '../effects/log-control.ts';
 import type { LoadedDump } from '../persistence/load-dump.ts';
 import type { OrderAnswer, ShardOrder } from '../shard/shard-orders.ts';
 import type { AllDoors } from './doors/door-node.ts';
+import type { NodeKeySurveys } from './observe/key-surveys.ts';
 import type { StreamSource } from './replication/stream-source.ts';
 import type { DiskMonitor } from './persistence/disk-monitor.ts';
 import type { Snapshots } from './persistence/snapshots.ts';
@@ -24,6 +25,7 @@ export interface Host extends Node {
   readonly workers: Workers;
   readonly logControl: LogControl;
   readonly disk: DiskMonitor;
+  readonly keySurveys: NodeKeySurveys;
   readonly replication: Node['replication'] & StreamSource & { readonly port: ReplicationPort };
   /** The hidden databases of the shards, in which data is loaded or kept. */
   readonly hiddenDatabases: OneAtATime;

@@ -21,10 +21,11 @@ import type { Host } from './host.ts';
 import type { HotKeyHost } from './observe/hot-keys.ts';
 import { InternalClient } from './doors/internal-client.ts';
 import { LargeKeys } from './observe/large-keys.ts';
+import { PatternUsages } from './observe/pattern-usages.ts';
 import { RecentHotKeys } from './observe/recent-hot-keys.ts';
 
 /** What is needed of the node. */
-type Surroundings = HotKeyHost & Pick<Host, 'config' | 'clock' | 'door' | 'logger' | 'observer' | 'cluster'>;
+type Surroundings = HotKeyHost & Pick<Host, 'config' | 'clock' | 'door' | 'logger' | 'observer' | 'cluster' | 'keySurveys'>;
 
 const eventPeriodMs = 1000;
 
@@ -116,7 +117,7 @@ export class HttpPort {
     const { config, logger, clock, door } = this.#host;
     return new Door({
       config, logger, clock, door, access: this.#access, history: this.#history, events: this.#events,
-      hotKeys: new RecentHotKeys(this.#host), largeKeys: new LargeKeys(this.#host),
+      hotKeys: new RecentHotKeys(this.#host), largeKeys: new LargeKeys(this.#host), patternUsages: new PatternUsages(this.#host),
       ask: (...commands) => this.#ask(commands), connectToMember: (id) => this.#connectToMember(id),
     });
   }

@@ -29,6 +29,7 @@ import { GroupMembership } from './group/group-membership.ts';
 import type { Host } from './host.ts';
 import { HotKeySession } from './observe/hot-keys.ts';
 import { KeyMigrations } from './cluster/key-migration/key-migrations.ts';
+import { NodeKeySurveys } from './observe/key-surveys.ts';
 import { KeyWindows } from './observe/key-windows.ts';
 import { LostSlots } from './cluster/lost-slots.ts';
 import { Membership } from './cluster/membership.ts';
@@ -84,7 +85,7 @@ export interface Server {
 type KnownNode = Host & ObservedNode & { readonly access: AccessControl; readonly membership: Membership; readonly replication: Replication };
 type LateParts = Pick<KnownNode,
   'door' | 'doors' | 'workers' | 'threads' | 'listeners' | 'observer' | 'access' | 'cluster' | 'migrations' | 'persistence' | 'replication' | 'keyMigrations' | 'slotStatistics' | 'indexes' | 'hotKeys' |
-  'keyWindows' | 'lostSlots' | 'group' | 'membership' | 'messages' | 'tracking'
+  'keyWindows' | 'keySurveys' | 'lostSlots' | 'group' | 'membership' | 'messages' | 'tracking'
 >;
 
 export function makeServer({ config, logger, clock, pool, workerThreads, logControl, wire, onFault, requestStop }: ServerParts): Server {
@@ -115,6 +116,7 @@ export function makeServer({ config, logger, clock, pool, workerThreads, logCont
     get indexes() { return indexes; },
     get hotKeys() { return hotKeys; },
     get keyWindows() { return keyWindows; },
+    get keySurveys() { return keySurveys; },
     get lostSlots() { return lostSlots; },
   };
   const ready: Omit<KnownNode, keyof LateParts> = {
@@ -163,6 +165,7 @@ export function makeServer({ config, logger, clock, pool, workerThreads, logCont
   const slotStatistics = new SlotStatistics(node);
   const hotKeys = new HotKeySession(node);
   const keyWindows = new KeyWindows(node);
+  const keySurveys = new NodeKeySurveys(node);
   const lostSlots = new LostSlots(node);
   const records = new CommandRecords(node);
   const questions = new ScriptQuestions(node, (call, us) => services.countCall(call, us));

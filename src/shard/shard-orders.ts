@@ -37,6 +37,9 @@ import { KeyIntake } from './key-intake.ts';
 import { scanKeySizes, type SizeCursor } from './key-sizes.ts';
 import { scriptsOf } from './shard-scripts.ts';
 import type { StreamHandle } from './stream-output.ts';
+import type { WalkCursor } from './survey/entry-walk.ts';
+import { surveyKeys, type SurveyWish } from './survey/key-survey.ts';
+import { countSizes } from './survey/size-histograms.ts';
 import type { Taps } from './taps.ts';
 
 /** The longest that commands wait while keys are staged. */
@@ -67,7 +70,9 @@ export interface OrderAnswer {
 }
 
 /** Orders that only look at the data, so that it is whole whatever fails in them. */
-const looks: ReadonlySet<ShardOrder['order']> = new Set(['begin-log', 'count-hot-keys', 'measure-slots', 'scan-key-sizes', 'tell-hot-keys', 'turn-key-window']);
+const looks: ReadonlySet<ShardOrder['order']> = new Set([
+  'begin-log', 'count-hot-keys', 'count-sizes', 'measure-slots', 'scan-key-sizes', 'survey-keys', 'tell-hot-keys', 'turn-key-window',
+]);
 
 export class ShardOrders {
   /** Whether the hidden databases are in use, since other data is loaded beside the shard's own. */
@@ -138,6 +143,11 @@ export class ShardOrders {
     'measure-slots': ({ measurement }: { measurement: SlotMeasurement }) => measureSlots(this.#keyspace, measurement, blocksPerMeasurement),
     /** Takes a step of the scan for large keys. */
     'scan-key-sizes': ({ cursor, largestCount }: { cursor: SizeCursor; largestCount: number }) => scanKeySizes(this.#keyspace, cursor, largestCount),
+    /** Takes a step of the survey of memory by prefix, or of INFO keysizes. */
+    'survey-keys': ({ cursor, wish }: { cursor: WalkCursor; wish: SurveyWish }) => surveyKeys(this.#keyspace, cursor, wish, {
+      nowMs: this.#clock.now(), countsUses: this.#call.control.countsUses(cursor.db), chance: this.#call.random.float(),
+    }),
+    'count-sizes': ({ cursor, countsMemory }: { cursor: WalkCursor; countsMemory: boolean }) => countSizes(this.#keyspace, cursor, countsMemory),
     /** Counts hot keys anew for one of `hotKeyUsers`, by its place there, or tells of those counted so far. */
     'count-hot-keys': ({ user, wish }: { user: number; wish: HotKeyWish }) => this.#call.control.hotKeysOf(this.#keyspace.shard)[user]!.begin(wish),
     'tell-hot-keys': ({ user, question }: { user: number; question: HotKeyQuestion }) => this.#call.control.hotKeysOf(this.#keyspace.shard)[user]!.tell(question),

@@ -58,6 +58,7 @@ const wordsByPart: Readonly<Record<string, readonly string[]>> = {
   'src/shared/backup-command.js': ['backup', '--help'],
   'src/shared/archive-command.js': ['archive', '--help'],
   'src/shared/move-command.js': ['import', '--help'],
+  'src/shared/data-command.js': ['memory', '--help'],
   'src/shared/group-command.js': ['group', '--help'],
   'src/shared/operate-group.js': ['group', 'restart', '--socket', '/dev/null', '--json'],
   'src/shared/cluster-command.js': ['cluster', '--help'],

@@ -47,7 +47,7 @@ const mayImport: Record<string, readonly string[]> = {
     'archive', 'forward', 'http', 'acl', 'door', 'shard', 'eviction', 'messages', 'socket', 'cluster', 'group', 'replication', 'observe', 'lifecycle', 'persistence', 'commands', 'keyspace', 'cold', 'protocol', 'effects',
     'channel', 'config', 'family-facts', 'base',
   ],
-  cli: ['archive', 'commands', 'family-facts', 'structures', 'persistence', 'health', 'config', 'protocol', 'base'],
+  cli: ['archive', 'observe', 'commands', 'family-facts', 'structures', 'persistence', 'health', 'config', 'protocol', 'base'],
   testing: ['cli', 'config', 'base'],
   main: ['server', 'cli', 'socket', 'lifecycle', 'persistence', 'memory', 'config', 'base'],
   workers: ['archive', 'shard', 'persistence', 'server', 'base'],
@@ -59,7 +59,8 @@ const mayKnow: Record<string, readonly string[]> = {
   commands: ['memory', 'cluster', 'socket', 'observe', 'config'],
   door: ['config'],
   forward: ['socket', 'channel', 'config'],
-  http: ['acl', 'door'],
+  shard: ['observe'],
+  http: ['acl', 'door', 'observe'],
   observe: ['commands'],
   testing: ['health'],
 };

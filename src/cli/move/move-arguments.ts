@@ -65,6 +65,7 @@ const databaseMax = 999_999;
 const secondsMax = 86_400;
 
 type Values<Options extends typeof sharedOptions> = ReturnType<typeof parseArgs<{ options: Options }>>['values'];
+type EndpointValues = Omit<Values<typeof sharedOptions>, 'db'> & { readonly user?: string | undefined; readonly tls?: boolean };
 
 /** These throw UsageError. */
 export function parseCheckArguments(args: readonly string[], environment: Environment): CheckRequest {
@@ -110,7 +111,8 @@ function pairOf(values: Values<typeof pairOptions>, urls: readonly string[], env
   };
 }
 
-function endpointOf(word: string, values: Values<typeof sharedOptions>, usualPassword: string | undefined): Endpoint {
+/** What the URL says wins over the options. */
+export function endpointOf(word: string, values: EndpointValues, usualPassword: string | undefined): Endpoint {
   const url = URL.parse(word.includes('://') ? word : `redis://${word}`);
   const isUnix = url?.protocol === 'unix:';
   // The word is not shown, since it may hold a password.
@@ -122,10 +124,11 @@ function endpointOf(word: string, values: Values<typeof sharedOptions>, usualPas
   const own = (name: 'cacert' | 'cert' | 'key' | 'sni'): string | undefined => url.searchParams.get(name) ?? values[name];
   const [host, port] = [url.hostname.replace(/^\[(.*)\]$/, '$1'), integer('the port', url.port || '6379', 1, portMax)];
   const access = accessOf({
-    user: decoded(url.username), pass: decoded(url.password), tls: url.protocol.endsWith('ss:') || url.protocol === 'valkeys:',
+    user: decoded(url.username) ?? values.user, pass: decoded(url.password),
+    tls: values.tls === true || url.protocol.endsWith('ss:') || url.protocol === 'valkeys:',
     cacert: own('cacert'), cert: own('cert'), key: own('key'), sni: own('sni') ?? (/[a-z]/i.test(host) && !host.includes(':') ? host : undefined),
     insecure: url.searchParams.has('insecure') || values.insecure,
-  }, usualPassword ?? (url.username === '' ? undefined : ''));
+  }, usualPassword ?? (url.username === '' && values.user === undefined ? undefined : ''));
   if (isUnix) return { name: url.pathname, address: { socketPath: decoded(url.pathname)! }, access, db: undefined };
   const db = url.pathname.length > 1 ? integer('the database', url.pathname.slice(1), 0, databaseMax) : undefined;
   return { name: `${url.hostname}:${port}`, address: { host, port }, access, db };

@@ -23,6 +23,7 @@ import type { ClientName, Doors } from './doors.ts';
 import type { Group } from './group.ts';
 import type { HotKeySession, KeyWindows } from './hot-keys.ts';
 import type { Indexes } from './indexes.ts';
+import type { KeySurveys } from './key-surveys.ts';
 import type { Goal, Outcome } from './patience.ts';
 import type { Replication } from './replication.ts';
 import type { Compaction, Saves } from './saves.ts';
@@ -87,6 +88,7 @@ export interface Node extends AnyDoorNode {
   readonly indexes: Indexes;
   readonly hotKeys: HotKeySession;
   readonly keyWindows: KeyWindows;
+  readonly keySurveys: KeySurveys;
   /** `force` has so many doors and workers run for now, and moves clients between the doors. Only tests need it. */
   readonly threads: { force(doorCount: number, workerCount: number): Promise<number> };
   /** Cuts the connections that the node opens to these places, and heals all others. Only tests need it. */

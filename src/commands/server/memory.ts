@@ -1,5 +1,6 @@
 /** MEMORY: what keys and the server take. Memory is that of the shards' arenas unless a field says otherwise. */
 import type { DoorCall } from '../call/door-call.ts';
+import { memoryPrefixes } from './memory-prefixes.ts';
 import { replyMemoryStats } from './memory-stats.ts';
 import { memoryUsage } from './memory-usage.ts';
 import { containerRow, doorRow, helpRow } from './family.ts';
@@ -34,6 +35,7 @@ export const memory = containerRow('memory', {
       tips: ['nondeterministic_output', 'request_policy:all_shards', 'response_policy:special'],
       execute: replyAllocators,
     }),
+    memoryPrefixes,
     // The shards give free pages back to the system by themselves, within seconds.
     doorRow('purge', {
       arity: 2, flags: [],

@@ -1,7 +1,7 @@
 /** The options for the slow log, latencies, events and scripts. */
 import { int32Max, int64Max, integer, yesNo } from '../kinds.ts';
-import { eventFlags, percentiles } from '../list-kinds.ts';
-import { awaits, foreign, groupWide } from './traits.ts';
+import { eventFlags, percentiles, wordList } from '../list-kinds.ts';
+import { foreign, groupWide } from './traits.ts';
 
 export const observeOptions = {
   'slowlog-log-slower-than': integer(10_000, -1, int64Max, { aliases: ['commandlog-execution-slower-than'] }),
@@ -18,7 +18,8 @@ export const observeOptions = {
   'latency-monitor-threshold': integer(0, 0, int64Max),
   'latency-tracking': yesNo(true),
   'latency-tracking-info-percentiles': percentiles([50, 99, 99.9]),
-  'key-memory-histograms': yesNo(false, awaits('histograms of key sizes')),
+  'key-memory-histograms': yesNo(false),
+  'metrics-key-patterns': wordList([], 'patterns'),
   'notify-keyspace-events': eventFlags(groupWide),
   'busy-reply-threshold': integer(5000, 0, int64Max, { ...groupWide, aliases: ['lua-time-limit'] }),
   'lua-enable-insecure-api': yesNo(false, { aliases: ['lua-enable-deprecated-api'], ...foreign('scripts have what Redis gives them without it') }),

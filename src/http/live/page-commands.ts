@@ -20,11 +20,14 @@ import { readBody } from '../read-body.ts';
 import { errorOf } from '../replies.ts';
 import { allowedOf, rejectionsOf } from '../rights.ts';
 import { sendBytes } from '../send-body.ts';
+import { withVisibleKeys } from './visible-keys.ts';
 
 interface PageRequest {
   readonly db: number;
   readonly node: string;
   readonly commands: readonly Words[];
+  /** Whether each is a line of the console, whose reply is shown as redis-cli would get it. */
+  readonly isTyped: readonly boolean[];
 }
 
 /** Makes a node answer for its own keys alone, though it has `cluster-forward`. The page goes from node to node by itself. */
@@ -33,13 +36,15 @@ const noForwarding = ['CLIENT', 'CAPA', 'redirect'];
 const hostBound = /^(debug |module |config set$)/i;
 
 export async function answerPageCommands(host: HttpHost, client: HttpClient, request: IncomingMessage, response: ServerResponse): Promise<void> {
-  const { db, node, commands } = requestOf(await readBody(client, request, jsonBytesMax));
+  const { db, node, commands, isTyped } = requestOf(await readBody(client, request, jsonBytesMax));
   const member = node === '' ? undefined : await memberNamed(host, node);
   const setup = host.config.values['cluster-forward'] && host.config.values['cluster-enabled'] ? await allowedOf(host, client.user, [noForwarding]) : [];
   const all = [...setup, ...commands];
   const replies = member === undefined || member.flags.includes('myself') ? await executeHere(client, db, all) : await executeOn(member, host, client, all);
+  const shown = replies.slice(setup.length).map((reply, i) =>
+    (String(commands[i]![0]).toLowerCase() === 'scan' && !isTyped[i] ? withVisibleKeys(reply, host.access.find(client.user), db) : reply));
   response.writeHead(200, { 'Content-Type': 'application/octet-stream' });
-  await sendBytes(client, response, replies.slice(setup.length));
+  await sendBytes(client, response, shown);
 }
 
 function requestOf(body: Buffer): PageRequest {
@@ -54,6 +59,7 @@ function requestOf(body: Buffer): PageRequest {
   if (typeof db !== 'number' || typeof node !== 'string' || !Array.isArray(commands) || commands.length === 0) throw malformed;
   return {
     db, node,
+    isTyped: commands.map((command) => typeof command === 'string'),
     commands: commands.map((command: unknown) => {
       const words: unknown = typeof command === 'string' ? splitWords(command)?.map(byteText) : command;
       if (words === undefined) throw new HttpError(400, 'ERR Protocol error: unbalanced quotes in request');

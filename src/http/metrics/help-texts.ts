@@ -277,6 +277,10 @@ const tessera = textsOf('tessera_', `
   disk_free_bytes Room for the server on the file system of dir.
   disk_size_bytes Size of the file system of dir.
   config_save_points The number of rules in the directive save.
+  pattern_keys Keys that match a pattern of metrics-key-patterns.
+  pattern_bytes Memory of the keys that match a pattern of metrics-key-patterns.
+  pattern_without_expiry_bytes Memory of the keys of a pattern that never expire.
+  pattern_idle_bytes Memory of the keys of a pattern that have not been used for an hour.
   cold_keys Keys whose values are on disk.
   group_member_primary 1 for the member that serves as the primary.
   group_member_reachable 1 if a member answers this one.

@@ -12,6 +12,7 @@ import { valueOf } from '../replies.ts';
 import { allowedOf } from '../rights.ts';
 import { Exposition } from './exposition.ts';
 import { addClusterInfo, addInfo } from './info-metrics.ts';
+import { addPatterns } from './pattern-metrics.ts';
 import { addClusterSync, addDisk } from './safety-metrics.ts';
 
 /** The number of slots whose figures are told, those with the most keys first. All 16384 would be too much for a scrape. */
@@ -45,6 +46,7 @@ export async function scrape(host: HttpHost, client: HttpClient): Promise<string
   addEmptyDatabases(metrics, values['cluster-enabled'] ? 1 : values.databases);
   addConfig(metrics, values);
   await addDisk(metrics, values.dir);
+  addPatterns(metrics, await host.patternUsages.look());
   addSlowLog(metrics, replyTo(lengthOfSlowLog), replyTo(latestSlowCommand));
   for (const [event, at, ms] of rowsOf(replyTo(latencySpikes))) {
     metrics.add('gauge', 'redis_latency_spike_last', Number(at), { event_name: String(event) });

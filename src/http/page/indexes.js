@@ -1,7 +1,7 @@
 /** The view of search indexes: what each has indexed, and its fields. */
 import { exact } from './bytes.js';
 import { byId, failure, make, note, show, table } from './elements.js';
-import { call } from './redis.js';
+import { call, send } from './redis.js';
 import { count, percent } from './units.js';
 import { cell, pairsOf } from './value-parts.js';
 
@@ -20,6 +20,16 @@ export async function showIndexes() {
     show(view, await drawAll().catch((error) => [make('section', {}, failure(error))]));
     await new Promise((resolve) => { setTimeout(resolve, periodMs); });
   }
+}
+
+/** Resolves with the memory of the indexes that the user may ask about, the largest first. */
+export async function indexSizes() {
+  /** @type {string[]} */
+  const names = (await call(target, 'FT._LIST')).map(String);
+  const replies = names.length === 0 ? [] : await send(target, names.map((name) => ['FT.INFO', name]));
+  return replies.filter((reply) => Array.isArray(reply)).map(named).map((info) => ({
+    name: String(info.index_name), bytes: Number(String(info.total_index_memory_sz_mb)) * 2 ** 20, documentCount: Number(info.num_docs),
+  })).toSorted((a, b) => b.bytes - a.bytes);
 }
 
 async function drawAll() {

@@ -2,6 +2,7 @@
 import { bytesOf, textOf } from './bytes.js';
 import { byId, make, note, show } from './elements.js';
 import { markKey, searchKeys } from './key-list.js';
+import { offerSweep } from './key-sweep.js';
 import { showKey } from './key-view.js';
 import { latestFrame } from './live.js';
 import { addressOf, currentRoute } from './route.js';
@@ -32,7 +33,9 @@ export async function showKeys() {
     showDatabases(field('db'), frame, Number(db));
     field('match').value = textOf(match) ?? match;
     field('type').value = type;
-    searchKeys({ db: Number(db), match, type }, frame);
+    const query = { db: Number(db), match, type };
+    searchKeys(query, frame);
+    offerSweep(query, frame, () => searchKeys(query, frame));
   }
   markKey(key);
   if (wanted.key !== shown.key) {

@@ -7,6 +7,7 @@ import { showIndexes } from './indexes.js';
 import { prepareKeys, showKeys } from './keys.js';
 import { keepFrame } from './live.js';
 import { showOverview } from './overview.js';
+import { showPrefixes } from './prefixes.js';
 import { currentRoute } from './route.js';
 import { prepareTiles } from './tiles.js';
 import { longTime } from './units.js';
@@ -14,7 +15,7 @@ import { longTime } from './units.js';
 /** @typedef {{ level: string, summary: string, detail: string }} Problem as in health/problem.ts */
 
 /** @type {Record<string, () => unknown>} What opens each view. */
-const views = { overview: () => undefined, keys: showKeys, clients: showClients, console: showConsole, indexes: showIndexes };
+const views = { overview: () => undefined, keys: showKeys, clients: showClients, console: showConsole, indexes: showIndexes, prefixes: showPrefixes };
 
 /** How long nothing may come before the page says so. A stream may end at any time, and browsers then open another. */
 const silenceMs = 4000;
@@ -79,7 +80,7 @@ function changeView() {
 }
 
 /**
- * 1 to 5 choose a view, and / the search for keys.
+ * 1 to 6 choose a view, and / the search for keys.
  * @param {KeyboardEvent} event
  */
 function takeShortcut(event) {

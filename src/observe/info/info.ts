@@ -11,6 +11,7 @@ import { clientFields, clientsTask } from './clients-section.ts';
 import { commandFields, errorFields, latencyFields } from './command-sections.ts';
 import { databaseFields } from './databases-section.ts';
 import { groupFields } from './group-section.ts';
+import { keySizeFields } from './keysizes-section.ts';
 import { memoryFields } from './memory-section.ts';
 import { persistenceFields } from './persistence-section.ts';
 import { replicationFields } from './replication-section.ts';
@@ -49,6 +50,7 @@ const sections: readonly Section[] = [
   { title: 'Cluster', names: ['cluster'], isDefault: true, fields: clusterFields },
   { title: 'Databases', names: ['databases'], isDefault: true, fields: databaseFields },
   { title: 'Keyspace', names: ['keyspace'], isDefault: true, fields: keyspaceFields },
+  { title: 'Keysizes', names: ['keysizes'], isDefault: false, isOnlyByName: true, fields: keySizeFields },
   { title: 'Throttling', names: ['throttling'], isDefault: true, task: throttlingTask, fields: throttlingFields },
   { title: 'Incidents', names: ['incidents'], isDefault: true, isThere: (context) => incidentFields(context).length > 0, fields: incidentFields },
   { title: 'Shards', names: ['shards'], isDefault: true, fields: shardFields },
@@ -92,7 +94,8 @@ function incidentFields({ source }: InfoContext): readonly Field[] {
     .flatMap(([name, kind]): Field[] => (kind === undefined || kind.count === 0 ? [] : [[name, kind.count], [`${name}_seconds_ago`, kind.secondsAgo]]));
 }
 
-function asksFor(word: string, { names, isDefault }: Section): boolean {
+function asksFor(word: string, { names, isDefault, isOnlyByName }: Section): boolean {
+  if (isOnlyByName === true) return names.includes(word);
   return names.includes(word) || word === 'all' || word === 'everything' || (word === 'default' && isDefault);
 }
 

@@ -26,6 +26,8 @@ export interface Section {
   readonly names: readonly string[];
   /** Whether the section is part of INFO without arguments. */
   readonly isDefault: boolean;
+  /** Whether it costs so much that `all` and `everything` leave it out, which monitoring sends all the time. */
+  readonly isOnlyByName?: true;
   /** Whether this server has the section; every server does if this is absent. */
   readonly isThere?: (context: InfoContext) => boolean;
   /** Returns the task that all doors have to do for the section now, if there is one. `fields` gets their results, in one list. */

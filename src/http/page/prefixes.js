@@ -1,0 +1,135 @@
+/** The view of memory by prefix: a picture whose widths are bytes, with a row for each level, and a table. A prefix opens by its link. */
+import { exact } from './bytes.js';
+import { button, byId, failure, make, note, table } from './elements.js';
+import { indexSizes } from './indexes.js';
+import { latestFrame } from './live.js';
+import { call } from './redis.js';
+import { addressOf, currentRoute } from './route.js';
+import { count, counted, percent, size } from './units.js';
+
+/**
+ * @typedef {{ keyCount: number, bytes: number, persistentBytes: number, idleBytes: number }} Usage as in observe/prefixes/report.ts
+ * @typedef {Usage & { pattern: string, children: Prefix[] }} Prefix
+ */
+
+const levelsDrawn = 3;
+const colourCount = 6;
+/** Anything smaller has no place in the picture. */
+const leastShare = 0.005;
+/** @type {{ db: string | undefined, report: Promise<any> } | undefined} The last measurement, which serves all levels. */
+let measured;
+
+export async function showPrefixes() {
+  const view = byId('prefixes');
+  const address = location.hash;
+  const { db, under = '*' } = currentRoute().options;
+  if (measured === undefined || measured.db !== db) {
+    view.replaceChildren(make('section', {}, note('Measuring …')));
+    measured = { db, report: measure(db) };
+  }
+  const [report, frame] = [await measured.report.catch((error) => error), await latestFrame()];
+  if (location.hash !== address) return;
+  const again = button('Measure again', () => {
+    measured = undefined;
+    return showPrefixes();
+  });
+  const hadFocus = view.contains(document.activeElement);
+  const parts = report instanceof Error ? [failure(report)] : drawReport(report, under, db, frame);
+  view.replaceChildren(make('section', {}, ...parts, make('div', { class: 'actions' }, again)), ...drawIndexes(report.indexes ?? []));
+  if (hadFocus) view.focus();
+}
+
+/** @param {string | undefined} db */
+async function measure(db) {
+  const reply = await call({ db: 0, node: '' }, 'MEMORY', 'PREFIXES', ...(db === undefined ? [] : ['DB', db]));
+  return { ...JSON.parse(reply), time: new Date().toLocaleTimeString(), indexes: await indexSizes().catch(() => []) };
+}
+
+/**
+ * @param {any} report
+ * @param {string} under
+ * @param {string | undefined} db
+ * @param {any} frame
+ */
+function drawReport(report, under, db, { figures, isMember }) {
+  const root = { ...report, pattern: '*', children: report.prefixes };
+  const path = pathTo(root, under) ?? [root];
+  const opened = path.at(-1) ?? root;
+  const steps = path.slice(1).flatMap(({ pattern }) => [' › ', make('a', { href: addressOf('prefixes', { db, under: pattern }) }, exact(pattern))]);
+  /** @type {string[]} */
+  const used = (figures?.databases ?? []).map((/** @type {any} */ each) => String(each.db));
+  const choices = [undefined, ...used].flatMap((each) => [' ', make('a', { href: addressOf('prefixes', { db: each }) }, each ?? 'all')]);
+  const title = db === undefined ? 'All keys' : `Database ${db}`;
+  return [
+    make('h2', {}, make('a', { href: addressOf('prefixes', { db }) }, title), ...steps),
+    make('p', {}, `${size(opened.bytes)} in ${counted(opened.keyCount, 'key')}${isMember ? ' on this node' : ''}, at ${report.time}.`),
+    ...(opened.keyCount === 0 ? [] : [drawLevel(opened, db, 1), drawTable(opened, db)]),
+    note(`Shares are of bytes. Idle means not used for an hour.${report.isExact ? '' : ' Prefixes are estimated from a sample.'}`),
+    ...(used.some((each) => each !== '0') ? [note('Database:', ...choices)] : []),
+  ];
+}
+
+/**
+ * @param {Prefix} prefix
+ * @param {string} pattern
+ * @returns {Prefix[] | undefined}
+ */
+function pathTo(prefix, pattern) {
+  if (prefix.pattern === pattern) return [prefix];
+  const below = prefix.children.map((child) => pathTo(child, pattern)).find((path) => path !== undefined);
+  return below && [prefix, ...below];
+}
+
+/**
+ * The table has the same links for keyboards and screen readers.
+ * @param {Prefix} parent
+ * @param {string | undefined} db
+ * @param {number} level
+ * @param {number} [colour]
+ * @returns {HTMLElement}
+ */
+function drawLevel({ bytes, children }, db, level, colour) {
+  const blocks = children.filter((child) => child.bytes >= leastShare * bytes).map((child, i) => {
+    const kind = colour ?? i % colourCount;
+    const link = make('a', { class: `kind-${kind}`, href: targetOf(child, db), tabindex: -1 }, exact(child.pattern), ` ${size(child.bytes)}`);
+    link.title = link.textContent ?? '';
+    const block = make('div', {}, link, ...(level < levelsDrawn ? [drawLevel(child, db, level + 1, kind)] : []));
+    block.style.width = `${100 * child.bytes / bytes}%`;
+    return block;
+  });
+  return make('div', { class: 'level', 'aria-hidden': 'true' }, ...blocks);
+}
+
+/**
+ * @param {Prefix} parent
+ * @param {string | undefined} db
+ */
+function drawTable(parent, db) {
+  const share = (/** @type {number} */ part, /** @type {number} */ whole) => percent(Math.min(1, part / whole));
+  const cellsOf = (/** @type {Usage} */ { bytes, keyCount, persistentBytes, idleBytes }) =>
+    [size(bytes), share(bytes, parent.bytes), count(keyCount), share(persistentBytes, bytes), share(idleBytes, bytes)];
+  const left = (/** @type {keyof Usage} */ field) => Math.max(0, parent.children.reduce((rest, child) => rest - child[field], parent[field]));
+  const rest = { bytes: left('bytes'), keyCount: left('keyCount'), persistentBytes: left('persistentBytes'), idleBytes: left('idleBytes') };
+  const rows = parent.children.map((child) => [
+    make('a', { href: targetOf(child, db) }, exact(child.pattern)),
+    ...cellsOf(child),
+    make('a', { href: addressOf('keys', { db, match: child.pattern }) }, 'list'),
+  ]);
+  if (rest.bytes >= leastShare * parent.bytes) rows.push(['other keys', ...cellsOf(rest), '']);
+  return table(['Prefix', 'Memory>', 'Share>', 'Keys>', 'No expiry>', 'Idle>', '>'], rows);
+}
+
+/**
+ * A prefix leads to its next level, and the last one to its keys.
+ * @param {Prefix} prefix
+ * @param {string | undefined} db
+ */
+function targetOf({ pattern, children }, db) {
+  return children.length === 0 ? addressOf('keys', { db, match: pattern }) : addressOf('prefixes', { db, under: pattern });
+}
+
+/** @param {{ name: string, bytes: number, documentCount: number }[]} indexes */
+function drawIndexes(indexes) {
+  const rows = indexes.map(({ name, bytes, documentCount }) => [exact(name), size(bytes), count(documentCount)]);
+  return rows.length === 0 ? [] : [make('section', {}, make('h2', {}, 'Search indexes'), table(['Index', 'Memory>', 'Documents>'], rows))];
+}
