@@ -5,6 +5,7 @@
  *   the value    word 0 its length in bytes, word 1 its type in RDB files (persistence/rdb/rdb-types.ts), then the bytes
  */
 import { Purpose, type Arena } from '../memory/arena.ts';
+import { moveEnd } from '../memory/block-mover.ts';
 import { copyBlock } from '../structures/table-copy.ts';
 import { setEncoding, setValueAddress, valueAddress, valueHeaderBytes } from './entry.ts';
 import type { ValueKind } from './value-kind.ts';
@@ -27,6 +28,10 @@ export class KeptValues implements ValueKind {
   freeSome(entry: number): boolean {
     this.free(entry);
     return true;
+  }
+
+  moveSome(): number {
+    return moveEnd;
   }
 
   usedBytes(entry: number): number {

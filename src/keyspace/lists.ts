@@ -9,6 +9,7 @@
  * Redis 7.0, whose lists all are quicklists. After an ArenaFullError a list holds what it held before.
  */
 import type { Arena } from '../memory/arena.ts';
+import { type BlockMover, moveEnd } from '../memory/block-mover.ts';
 import { ArenaFullError } from '../memory/arena.ts';
 import { countOf, isPlain, ListChunks, sizeOf } from '../structures/list-chunk.ts';
 import { ListCursor } from '../structures/list-cursor.ts';
@@ -61,6 +62,10 @@ export class Lists implements ValueKind {
     if (this.quicklists.freeSome(valueAddress(this.#arena, entry), budget)) return false;
     this.free(entry);
     return true;
+  }
+
+  moveSome(entry: number, mover: BlockMover, position: number): number {
+    return this.#isQuicklist(entry) ? this.quicklists.moveSome(valueAddress(this.#arena, entry), mover, position) : moveEnd;
   }
 
   usedBytes(entry: number): number {

@@ -6,6 +6,7 @@
  * An entry's value is at `valueAddress` (entry.ts) and its encoding in the entry's head; both change
  * with the value, the entry's address never does. An entry with value address 0 has no value yet.
  */
+import type { BlockMover } from '../memory/block-mover.ts';
 import type { ListpackValue } from '../structures/listpack-value.ts';
 
 export interface ValueKind {
@@ -20,6 +21,11 @@ export interface ValueKind {
    * gone. Where a step has ended may be kept in the entry (`freeingPosition` of entry.ts, which is 0 at first).
    */
   freeSome(entry: number, budget: number): boolean;
+  /**
+   * Offers some blocks of the value for compaction (memory/block-mover.ts). The block at `valueAddress` has just been offered, so only the entry
+   * may refer to that. Values of kinds without this method never move; their entries do.
+   */
+  moveSome?(entry: number, mover: BlockMover, position: number): number;
   /** Returns the number of elements: members, fields, entries. */
   length(entry: number): number;
   /** Whether the value must not go to disk, since it is reached in other ways than by its key. */

@@ -2,9 +2,9 @@
 import { assert } from '../base/assert.ts';
 import {
   BUMP, CAPACITY_PAGES, CLASS, CLASS_PAGES, descriptorOf, EMPTY_BINS, FIRST_PAGE, FREE_LIST, FREE_RUNS, HELD_BINS, HELD_PAGES, KIND,
-  KIND_BLOCKS, KIND_FREE, KIND_RUN, LENGTH, LIVE, NEXT, PAGE_GRANULES, PREV, RESERVED_PAGES, RETURNED, SHAPE, TOP_PAGE, TOUCHED_PAGES,
+  KIND_BLOCKS, KIND_FREE, KIND_RUN, LENGTH, LIVE, NEXT, PAGE_GRANULES, PREV, RESERVED_PAGES, RETURNED, SHAPE, slabOf, TOP_PAGE, TOUCHED_PAGES,
 } from './layout.ts';
-import { BIN_COUNT, binOf, CLASS_COUNT, granulesOfClass } from './size-classes.ts';
+import { BIN_COUNT, binOf, blocksOfSlab, CLASS_COUNT, granulesOfClass, pagesOfSlab } from './size-classes.ts';
 
 /** Checks the arena, and returns the number of granules in all live blocks. Throws InvariantError at the first inconsistency. */
 export function checkArena(i32: Int32Array): number {
@@ -21,7 +21,7 @@ export function checkArena(i32: Int32Array): number {
   while (page < top) {
     const descriptor = descriptorOf(page);
     const kind = i32[descriptor + KIND]!;
-    const pages = kind === KIND_BLOCKS ? 1 : i32[descriptor + LENGTH]!;
+    const pages = kind === KIND_BLOCKS ? pagesOfSlab(i32[descriptor + CLASS]!) : i32[descriptor + LENGTH]!;
     assert(pages > 0 && page + pages <= top, 'a run ends below the top');
     if (kind === KIND_FREE) {
       assert(!lastWasFree, 'free neighbours are joined');
@@ -41,16 +41,17 @@ export function checkArena(i32: Int32Array): number {
   return granules;
 }
 
-/** Checks a page of blocks, and returns the number of granules in its live blocks. */
+/** Checks a slab, and returns the number of granules in its live blocks. */
 function checkBlocks(i32: Int32Array, page: number, linked: Set<number>): number {
   const descriptor = descriptorOf(page);
   const granules = granulesOfClass(i32[descriptor + CLASS]!);
-  const capacity = Math.floor(PAGE_GRANULES / granules);
+  const capacity = blocksOfSlab(i32[descriptor + CLASS]!);
   const live = i32[descriptor + LIVE]!;
   assert(i32[descriptor + SHAPE] === ((capacity << 16) | granules), 'a page has the shape of its class');
   assert(live > 0 && live <= capacity, 'a page in use has live blocks');
   assert(linked.delete(page) === live < capacity, 'a page with room, and no other, is in its class list');
   const start = page * PAGE_GRANULES;
+  assert(slabOf(i32, start + (capacity - 1) * granules) === page, 'the further pages of a slab name its first');
   const begun = (i32[descriptor + BUMP]! - start) / granules;
   assert(Number.isInteger(begun) && begun <= capacity, 'blocks were begun one after another');
   const free = new Set<number>();

@@ -1,6 +1,6 @@
 /**
  * The allocator of a shard's memory. An address is an int32 count of 8-byte granules: byte offset
- * `addr * 8`, Int32 index `addr * 2`; 0 is null. Blocks up to 32 KiB come from pages of one size
+ * `addr * 8`, Int32 index `addr * 2`; 0 is null. Blocks up to 416 KiB come from slabs of one size
  * class each, larger ones are runs of pages. A block whose size is a multiple of 64 bytes is
  * 64-byte aligned. Memory is not zeroed.
  *
@@ -10,12 +10,12 @@
 import { assert } from '../base/assert.ts';
 import { checkArena } from './arena-check.ts';
 import {
-  ACCOUNT_STRIDE, ACCOUNTS, BUMP, CLASS, CLASS_PAGES, descriptorOf, FREE_LIST, KIND, KIND_BLOCKS, KIND_RUN, LENGTH, LIVE, NEXT, PAGE_BYTES,
-  PAGE_GRANULES, PAGE_SHIFT, PREV, ROOT_INDEX, SHAPE, USED_GRANULES, VALUE_RUN_BITS, VALUE_RUNS,
+  ACCOUNT_STRIDE, ACCOUNTS, BUMP, CLASS, CLASS_PAGES, descriptorOf, FREE_LIST, KIND, KIND_BLOCKS, KIND_MORE_BLOCKS, KIND_RUN, LENGTH, LIVE, NEXT,
+  PAGE_BYTES, PAGE_GRANULES, PREV, ROOT_INDEX, SHAPE, SLAB, slabOf, USED_GRANULES, VALUE_RUN_BITS, VALUE_RUNS,
 } from './layout.ts';
 import { nobody, payer } from './payer.ts';
 import { firstPageOf, SharedPages } from './shared-pages.ts';
-import { granulesOfClass, MAX_BLOCK_BYTES, sizeClassOf } from './size-classes.ts';
+import { blocksOfSlab, CLASS_COUNT, granulesOfClass, MAX_BLOCK_BYTES, MAX_CLASS_BYTES, pagesOfSlab, sizeClassOf } from './size-classes.ts';
 import { newWasmMemory, type WasmMemory } from './wasm-memory.ts';
 
 export { ROOT_WORDS } from './layout.ts';
@@ -28,7 +28,7 @@ export const Purpose = { entry: 0, table: 1, value: 2, structure: 3, index: 4, f
 export type Purpose = (typeof Purpose)[keyof typeof Purpose];
 
 const PURPOSE_COUNT = 8;
-/** A run of class n has up to 2^n pages, and one of the last class any number. */
+/** A large block of class n has up to 2^n pages, and one of the last class any number. */
 const RUN_CLASSES = 16;
 const LEAST_FALLBACK_BYTES = 2 ** 30;
 const MOST_BYTES = 2 ** 34;
@@ -70,53 +70,60 @@ export class Arena extends SharedPages {
 
   /** Allocates like `alloc`, but returns 0 if there is no room. */
   tryAlloc(bytes: number, purpose: Purpose): number {
-    if (!(bytes >= 0 && bytes <= MAX_BLOCK_BYTES)) return this.#allocRun(bytes, purpose);
+    if (!(bytes >= 0 && bytes <= MAX_BLOCK_BYTES)) return this.#allocLarge(bytes, purpose);
     const sizeClass = sizeClassOf(bytes);
-    let page = this.i32[CLASS_PAGES + sizeClass]!;
-    if (page === 0) {
-      page = this.#openPage(sizeClass);
-      if (page === 0) return 0;
-    }
-    const i32 = this.i32;
-    const descriptor = descriptorOf(page);
-    const shape = i32[descriptor + SHAPE]!;
-    const granules = shape & 0xffff;
-    let addr = i32[descriptor + FREE_LIST]!;
-    if (addr === 0) {
-      addr = i32[descriptor + BUMP]!;
-      i32[descriptor + BUMP] = addr + granules;
-    } else {
-      i32[descriptor + FREE_LIST] = i32[addr * 2]!;
-    }
-    const live = i32[descriptor + LIVE]! + 1;
-    i32[descriptor + LIVE] = live;
-    if (live === shape >>> 16) this.#unlink(sizeClass, descriptor);
-    this.count(granules, purpose);
+    const addr = this.#takeBlock(sizeClass);
+    if (addr !== 0) this.count(granulesOfClass(sizeClass), purpose);
     return addr;
   }
 
   /** Frees a block. `purpose` is the one for which it was allocated. */
   free(addr: number, purpose: Purpose): void {
     const i32 = this.i32;
-    const page = addr >>> PAGE_SHIFT;
-    const descriptor = descriptorOf(page);
-    if (i32[descriptor + KIND] !== KIND_BLOCKS) {
-      this.#freeRun(addr, purpose);
+    const slab = slabOf(i32, addr);
+    const granules = i32[descriptorOf(slab) + SHAPE]! & 0xffff;
+    if (i32[descriptorOf(slab) + KIND] !== KIND_BLOCKS || granules * 8 > MAX_BLOCK_BYTES) {
+      this.#freeLarge(slab, addr, purpose);
       return;
     }
-    const shape = i32[descriptor + SHAPE]!;
-    const live = i32[descriptor + LIVE]! - 1;
-    i32[descriptor + LIVE] = live;
-    i32[addr * 2] = i32[descriptor + FREE_LIST]!;
-    i32[descriptor + FREE_LIST] = addr;
-    this.count(-(shape & 0xffff), purpose);
-    if (live + 1 === shape >>> 16) this.#link(i32[descriptor + CLASS]!, page);
-    if (live === 0) this.#closePage(page);
+    this.count(-granules, purpose);
+    this.#giveBlock(slab, addr);
+  }
+
+  /** Whether less than `denseShare` of a block's slab is in use, and its class is filling another. */
+  isInSparseSlab(addr: number, denseShare: number): boolean {
+    const i32 = this.i32;
+    const slab = slabOf(i32, addr);
+    const descriptor = descriptorOf(slab);
+    if (i32[descriptor + KIND] !== KIND_BLOCKS || i32[CLASS_PAGES + i32[descriptor + CLASS]!] === slab) return false;
+    return i32[descriptor + LIVE]! < (i32[descriptor + SHAPE]! >>> 16) * denseShare;
+  }
+
+  /**
+   * Allocates a block of the same class as that at `addr`. Returns 0 if there is no room, or if that is a run. The two count as one block, so
+   * `freeTwin` has to follow for either.
+   */
+  takeTwin(addr: number): number {
+    const descriptor = descriptorOf(slabOf(this.i32, addr));
+    return this.i32[descriptor + KIND] === KIND_BLOCKS ? this.#takeBlock(this.i32[descriptor + CLASS]!) : 0;
+  }
+
+  freeTwin(addr: number): void {
+    this.#giveBlock(slabOf(this.i32, addr), addr);
+  }
+
+  /** About how many bytes would be gained by moving blocks together. Half a slab of each class stays free on average whatever is done. */
+  get fragmentedBytes(): number {
+    let bytes = this.reservedBytes - this.usedBytes;
+    for (let sizeClass = 0; sizeClass < CLASS_COUNT; sizeClass++) {
+      if (this.i32[CLASS_PAGES + sizeClass] !== 0) bytes -= (pagesOfSlab(sizeClass) * PAGE_BYTES) / 2;
+    }
+    return Math.max(0, bytes);
   }
 
   /** Returns the real size of the block at `addr`, which is at least what was asked for. */
   capacityBytes(addr: number): number {
-    const descriptor = descriptorOf(addr >>> PAGE_SHIFT);
+    const descriptor = descriptorOf(slabOf(this.i32, addr));
     if (this.i32[descriptor + KIND] === KIND_BLOCKS) return (this.i32[descriptor + SHAPE]! & 0xffff) * 8;
     return this.i32[descriptor + LENGTH]! * PAGE_BYTES;
   }
@@ -132,12 +139,12 @@ export class Arena extends SharedPages {
     return this.i32[USED_GRANULES + purpose]! * 8;
   }
 
-  /** Whether any block of a value is too large to share a page. */
+  /** Whether any block of a value is larger than MAX_BLOCK_BYTES. */
   get hasLargeValues(): boolean {
     return this.i32[VALUE_RUN_BITS] !== 0;
   }
 
-  /** A bound on the size of the blocks of `Purpose.value`, or 0 if all share pages. */
+  /** A bound on the size of the blocks of `Purpose.value`, or 0 if none is large. */
   get largestElementBytes(): number {
     return bytesOfLargestClass(this.i32[VALUE_RUN_BITS]! & 0xffff);
   }
@@ -183,26 +190,60 @@ export class Arena extends SharedPages {
     if (db !== nobody && i32[ACCOUNTS] !== 0) i32[i32[ACCOUNTS]! + db * i32[ACCOUNT_STRIDE]!]! += granules;
   }
 
-  #openPage(sizeClass: number): number {
-    const page = this.takeRun(1);
-    if (page === 0) return 0;
+  #takeBlock(sizeClass: number): number {
+    const slab = this.i32[CLASS_PAGES + sizeClass]! || this.#openSlab(sizeClass);
+    if (slab === 0) return 0;
     const i32 = this.i32;
-    const descriptor = descriptorOf(page);
-    const granules = granulesOfClass(sizeClass);
+    const descriptor = descriptorOf(slab);
+    const shape = i32[descriptor + SHAPE]!;
+    let addr = i32[descriptor + FREE_LIST]!;
+    if (addr === 0) {
+      addr = i32[descriptor + BUMP]!;
+      i32[descriptor + BUMP] = addr + (shape & 0xffff);
+    } else {
+      i32[descriptor + FREE_LIST] = i32[addr * 2]!;
+    }
+    const live = i32[descriptor + LIVE]! + 1;
+    i32[descriptor + LIVE] = live;
+    if (live === shape >>> 16) this.#unlink(sizeClass, descriptor);
+    return addr;
+  }
+
+  #giveBlock(slab: number, addr: number): void {
+    const i32 = this.i32;
+    const descriptor = descriptorOf(slab);
+    const live = i32[descriptor + LIVE]! - 1;
+    i32[descriptor + LIVE] = live;
+    i32[addr * 2] = i32[descriptor + FREE_LIST]!;
+    i32[descriptor + FREE_LIST] = addr;
+    if (live + 1 === i32[descriptor + SHAPE]! >>> 16) this.#link(i32[descriptor + CLASS]!, slab);
+    if (live === 0) this.#closeSlab(slab);
+  }
+
+  #openSlab(sizeClass: number): number {
+    const pages = pagesOfSlab(sizeClass);
+    const slab = this.takeRun(pages);
+    if (slab === 0) return 0;
+    const i32 = this.i32;
+    const descriptor = descriptorOf(slab);
     i32[descriptor + KIND] = KIND_BLOCKS;
     i32[descriptor + CLASS] = sizeClass;
     i32[descriptor + LIVE] = 0;
-    i32[descriptor + SHAPE] = (Math.floor(PAGE_GRANULES / granules) << 16) | granules;
+    i32[descriptor + SHAPE] = (blocksOfSlab(sizeClass) << 16) | granulesOfClass(sizeClass);
     i32[descriptor + FREE_LIST] = 0;
-    i32[descriptor + BUMP] = page * PAGE_GRANULES;
-    this.#link(sizeClass, page);
-    return page;
+    i32[descriptor + BUMP] = slab * PAGE_GRANULES;
+    for (let page = slab + 1; page < slab + pages; page++) {
+      i32[descriptorOf(page) + KIND] = KIND_MORE_BLOCKS;
+      i32[descriptorOf(page) + SLAB] = slab;
+    }
+    this.#link(sizeClass, slab);
+    return slab;
   }
 
-  #closePage(page: number): void {
-    const descriptor = descriptorOf(page);
-    this.#unlink(this.i32[descriptor + CLASS]!, descriptor);
-    this.giveRun(page, 1);
+  #closeSlab(slab: number): void {
+    const sizeClass = this.i32[descriptorOf(slab) + CLASS]!;
+    this.#unlink(sizeClass, descriptorOf(slab));
+    this.giveRun(slab, pagesOfSlab(sizeClass));
   }
 
   #link(sizeClass: number, page: number): void {
@@ -224,33 +265,35 @@ export class Arena extends SharedPages {
     if (next !== 0) i32[descriptorOf(next) + PREV] = prev;
   }
 
-  #allocRun(bytes: number, purpose: Purpose): number {
+  #allocLarge(bytes: number, purpose: Purpose): number {
     assert(bytes > 0, 'a block has a size');
-    const pages = Math.ceil(bytes / PAGE_BYTES);
+    const addr = bytes <= MAX_CLASS_BYTES ? this.#takeBlock(sizeClassOf(bytes)) : this.#allocRun(Math.ceil(bytes / PAGE_BYTES));
+    if (addr !== 0) this.#countLarge(this.capacityBytes(addr), purpose, 1);
+    return addr;
+  }
+
+  #allocRun(pages: number): number {
     const page = this.takeRun(pages);
     if (page === 0) return 0;
-    const i32 = this.i32;
-    i32[descriptorOf(page) + KIND] = KIND_RUN;
-    i32[descriptorOf(page) + LENGTH] = pages;
-    this.count(pages * PAGE_GRANULES, purpose);
-    this.#countRun(pages, purpose, 1);
+    this.i32[descriptorOf(page) + KIND] = KIND_RUN;
+    this.i32[descriptorOf(page) + LENGTH] = pages;
     return page * PAGE_GRANULES;
   }
 
-  #freeRun(addr: number, purpose: Purpose): void {
-    const i32 = this.i32;
-    const page = addr >>> PAGE_SHIFT;
-    const descriptor = descriptorOf(page);
-    assert(i32[descriptor + KIND] === KIND_RUN && addr % PAGE_GRANULES === 0, 'a freed address is that of a block');
-    const pages = i32[descriptor + LENGTH]!;
-    this.count(-pages * PAGE_GRANULES, purpose);
-    this.#countRun(pages, purpose, -1);
-    this.giveRun(page, pages);
+  #freeLarge(page: number, addr: number, purpose: Purpose): void {
+    const kind = this.i32[descriptorOf(page) + KIND];
+    const bytes = this.capacityBytes(addr);
+    assert((kind === KIND_RUN || kind === KIND_BLOCKS) && (addr * 8 - page * PAGE_BYTES) % bytes === 0, 'a freed address is that of a block');
+    this.#countLarge(bytes, purpose, -1);
+    if (kind === KIND_RUN) this.giveRun(page, bytes / PAGE_BYTES);
+    else this.#giveBlock(page, addr);
   }
 
-  #countRun(pages: number, purpose: Purpose, change: number): void {
+  #countLarge(bytes: number, purpose: Purpose, change: number): void {
+    this.count((change * bytes) / 8, purpose);
     if (purpose !== Purpose.value && purpose !== Purpose.flat) return;
     const i32 = this.i32;
+    const pages = Math.ceil(bytes / PAGE_BYTES);
     const bit = Math.min(32 - Math.clz32(pages - 1), RUN_CLASSES - 1) + (purpose === Purpose.flat ? RUN_CLASSES : 0);
     i32[VALUE_RUNS + bit]! += change;
     if (i32[VALUE_RUNS + bit] === 0) i32[VALUE_RUN_BITS]! &= ~(1 << bit);

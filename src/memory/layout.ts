@@ -35,15 +35,15 @@ export const HELD_PAGES = 17;
 export const LEAST_FREE = 18;
 /** This is 1 once the system was asked for huge pages. */
 export const HUGE = 19;
-/** The number of runs that hold values, for each of 16 classes of length: those of `Purpose.value`, and behind them those of `Purpose.flat`. */
+/** The number of large blocks that hold values, for each of 16 classes of length: those of `Purpose.value`, and behind them those of `Purpose.flat`. */
 export const VALUE_RUNS = 32;
 /** A bit for each of those numbers that is not 0. */
 export const VALUE_RUN_BITS = 20;
 /** The index of the first database's count of granules, or 0 where there are no databases, and the distance from one to the next. */
 export const ACCOUNTS = 21;
 export const ACCOUNT_STRIDE = 22;
-/** The first page with room, for each size class. */
-export const CLASS_PAGES = 64;
+/** The first slab with room, for each size class. A slab is named by its first page. */
+export const CLASS_PAGES = 384;
 /** The first free run that holds memory, and the first that holds none, for each bin. */
 export const HELD_BINS = 128;
 export const EMPTY_BINS = 256;
@@ -60,20 +60,22 @@ export const DESCRIPTOR_WORDS = 8;
 
 /**
  * The words of a descriptor. In a run of pages, KIND is valid for the first and the last page. In a free run so is LENGTH
- * (boundary tags). The descriptors in between are out of date. PREV and NEXT link a page with room to others of its class, and a
+ * (boundary tags). The descriptors in between are out of date. PREV and NEXT link a slab with room to others of its class, and a
  * free run to others in its bin.
  */
 export const KIND = 0;
 /** The number of pages in a run. */
 export const LENGTH = 1;
-/** The size class of a page of blocks, in the same word as LENGTH. */
+/** The size class of a slab, in the same word as LENGTH. */
 export const CLASS = 1;
+/** The first page of the slab, in each of its further pages. It is in the same word too. */
+export const SLAB = 1;
 export const PREV = 2;
 export const NEXT = 3;
 export const LIVE = 4;
 /** The number of a free run's last pages that have been given back to the system. It is in the same word as LIVE. */
 export const RETURNED = 4;
-/** Bits 0 to 15 are the size of a block in granules; the bits above are the number of blocks in the page. */
+/** Bits 0 to 15 are the size of a block in granules; the bits above are the number of blocks in the slab. */
 export const SHAPE = 5;
 export const FREE_LIST = 6;
 export const BUMP = 7;
@@ -82,8 +84,15 @@ export const KIND_BLOCKS = 1;
 export const KIND_RUN = 2;
 export const KIND_RUN_END = 3;
 export const KIND_FREE = 4;
+export const KIND_MORE_BLOCKS = 5;
 
 /** Returns the Int32 index of a page's descriptor. */
 export function descriptorOf(page: number): number {
   return DESCRIPTORS + page * DESCRIPTOR_WORDS;
+}
+
+/** Returns the first page of the slab or run that has the block at `addr`. */
+export function slabOf(i32: Int32Array, addr: number): number {
+  const page = addr >>> PAGE_SHIFT;
+  return i32[descriptorOf(page) + KIND] === KIND_MORE_BLOCKS ? i32[descriptorOf(page) + SLAB]! : page;
 }

@@ -2,7 +2,8 @@
  * The walk through a shard's keys for a tap or a snapshot, a little at a time. A large value is written in parts, one in each step. Its key
  * counts as passed from the first part on, so whoever is about to change it has to `settle` it first, which writes the rest at once.
  *
- * Where the walk is stands in the log (effects/tap.ts): under a lease another thread goes on with it.
+ * Where the walk is stands in the log (effects/tap.ts): under a lease another thread goes on with it. Entries move between two steps, so the
+ * key that is being written in parts is named by its hash, which no other key of its slot has.
  */
 import type { EffectLog } from '../effects/effect-log.ts';
 import { endWalk, isWalkOver, PartWord, readWalk, setWalk, type TapOptions, type WalkPlace } from '../effects/tap.ts';
@@ -47,6 +48,7 @@ export class KeyWalk {
   readonly #found = new AddressList();
   readonly #bucketEnds = new Int32Array(stepKeys);
   readonly #bucketPositions = new Float64Array(stepKeys);
+  readonly #bucket = new AddressList();
   #startPosition = 0;
 
   constructor(keyspace: Keyspace, log: EffectLog, path: WalkPath, output: KeyOutput) {
@@ -105,9 +107,28 @@ export class KeyWalk {
 
   #writePart(): void {
     const { words } = this.#log;
-    const next = this.#output.writePart(words[PartWord.database]!, words[PartWord.entry]!, words[PartWord.position]! >>> 0);
+    const entry = this.#findOnly(words[PartWord.database]!, words[PartWord.slot]!, words[PartWord.hash]! >>> 0);
+    if (entry === 0) {
+      this.#log.lose();
+      return;
+    }
+    const next = this.#output.writePart(words[PartWord.database]!, entry, words[PartWord.position]! >>> 0);
     words[PartWord.position] = next;
     if (next === partsEnd) words[PartWord.entry] = 0;
+  }
+
+  /** Returns the entry with a hash, or 0 if there is none or more than one. */
+  #findOnly(db: number, slot: number, hash: number): number {
+    const bucket = this.#bucket;
+    let entry = 0;
+    bucket.clear();
+    this.#keyspace.scanSlot(db, slot, hash, bucket);
+    for (let i = 0; i < bucket.length; i++) {
+      if (this.#hashOf(bucket.at(i)) !== hash) continue;
+      if (entry !== 0) return 0;
+      entry = bucket.at(i);
+    }
+    return entry;
   }
 
   /** Returns the position behind the keys that were written. */
@@ -136,7 +157,8 @@ export class KeyWalk {
     let large = 0;
     for (let i = from; i < to; i++) {
       const entry = found.at(i);
-      if (hasParts(this.#keyspace, entry) && this.#isDue(place, entry) && (large === 0 || this.#hashOf(entry) < this.#hashOf(large))) large = entry;
+      if (!hasParts(this.#keyspace, entry) || this.#findOnly(place.database, place.slot, this.#hashOf(entry)) === 0) continue;
+      if (this.#isDue(place, entry) && (large === 0 || this.#hashOf(entry) < this.#hashOf(large))) large = entry;
     }
     for (let i = from; i < to; i++) {
       const entry = found.at(i);
@@ -145,7 +167,7 @@ export class KeyWalk {
     }
     if (large === 0) return;
     const { words } = this.#log;
-    words[PartWord.entry] = large;
+    words[PartWord.entry] = 1;
     words[PartWord.position] = 0;
     words[PartWord.database] = place.database;
     words[PartWord.slot] = place.slot;

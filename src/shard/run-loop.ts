@@ -12,6 +12,7 @@ import {
 import type { NewsWriter } from '../channel/news.ts';
 import type { Call } from '../commands/call/call.ts';
 import { keyStepOf, quickArgcOf, singleKeyOf } from '../commands/table/table.ts';
+import { moveEagerly, movesAllTheTime } from '../keyspace/key-mover.ts';
 import { lookAheadMax } from '../keyspace/look-ahead.ts';
 import type { Accounting } from './accounting.ts';
 import type { ColdKeys } from './cold-keys.ts';
@@ -89,6 +90,7 @@ export class RunLoop {
   }
 
   begin(part: Part): void {
+    if (movesAllTheTime) moveEagerly(this.#shard.keyspaces[this.#shard.index]!);
     this.#part = part;
     this.run = part.firstRun;
     this.runsLeft = part.word(requestWord.runs);
@@ -138,6 +140,7 @@ export class RunLoop {
     else this.#executor.executeWithExtras();
     this.#accounting.endOne();
     command.end = this.#stream.endDirect(call.reply, number, this.#parts.news.length);
+    if (movesAllTheTime) moveEagerly(this.#shard.keyspaces[this.#shard.index]!);
   }
 
   /** Reads the clock for the commands since its last reading. The next ones are executed at that time. */

@@ -15,11 +15,12 @@
  */
 import { assert } from '../base/assert.ts';
 import { ArenaFullError, Purpose, type Arena } from '../memory/arena.ts';
+import { type BlockMover, moveEnd } from '../memory/block-mover.ts';
 import type { AddressList } from './address-list.ts';
 import { checkOrderedTree } from './ordered-tree-check.ts';
 import type { TreeCursor } from './tree-cursor.ts';
 import { TreeInsertion } from './tree-insertion.ts';
-import { childAt, countOf, itemCountsOf, keysOf, levelOf, refsOf, ROOT_COUNT, ROOT_NODE } from './tree-node.ts';
+import { childAt, childrenOf, countOf, itemCountsOf, keysOf, levelOf, refsOf, ROOT_COUNT, ROOT_NODE } from './tree-node.ts';
 import { TreePath } from './tree-path.ts';
 import { TreeRemoval } from './tree-removal.ts';
 import { placeBehind, placeOfBound, Ties, type Order } from './tree-search.ts';
@@ -182,6 +183,25 @@ export class OrderedTree {
   /** Places the cursor on the first item that comes after `key` with the Order's probe. Returns the rank of that place. O(log n). */
   upperBoundOfProbe(root: number, key: number, cursor: TreeCursor): number {
     return this.#seek(root, key, Ties.upToProbe, cursor);
+  }
+
+  /** Offers the nodes on the way to the item of `rank`. Returns the first rank of the next leaf, or `moveEnd` if there is no such item. */
+  moveSome(root: number, mover: BlockMover, rank: number): number {
+    if (rank >= this.count(root)) return moveEnd;
+    const path = this.#path;
+    path.toRank(root, rank);
+    let node = mover.moveAt(root + ROOT_NODE);
+    for (let level = path.top; level > 0; level--) node = mover.moveAt(childrenOf(this.#arena.i32, node) + path.placeAt(level));
+    return rank - path.placeAt(0) + countOf(this.#arena.i32, node);
+  }
+
+  /** Offers the record of the item at the cursor, whose Order must not depend on addresses. Returns the record; the cursor stays valid. */
+  moveRecord(root: number, mover: BlockMover, { key, ref }: TreeCursor): number {
+    const copy = mover.copy(ref);
+    if (copy === 0) return ref;
+    assert(this.replaceRef(root, key, ref, copy), 'a record that moves is in its tree');
+    mover.release(ref);
+    return copy;
   }
 
   /** Empties the tree and frees its memory; the records and the owner's words stay. */

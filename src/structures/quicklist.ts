@@ -17,6 +17,7 @@
  */
 import { assert } from '../base/assert.ts';
 import { Purpose, type Arena } from '../memory/arena.ts';
+import type { BlockMover } from '../memory/block-mover.ts';
 import { countOf, isPlain, ListChunks, sizeOf } from './list-chunk.ts';
 import type { ListpackValue } from './listpack-value.ts';
 import { allowsInsert, fillOf, isLarge } from './node-fill.ts';
@@ -89,6 +90,13 @@ export class Quicklist {
       freed += count;
     }
     return true;
+  }
+
+  /** Offers one chunk: the head, the tail, and then those in between. */
+  moveSome(list: number, mover: BlockMover, position: number): number {
+    if (position >= 2) return 2 + this.#between.moveSome(list * 2 + BETWEEN, mover, position - 2);
+    mover.moveAt(list * 2 + (position === 0 ? HEAD : TAIL));
+    return position + 1;
   }
 
   /** The number of elements. */

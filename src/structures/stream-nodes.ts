@@ -10,6 +10,7 @@
  */
 import { copyBytes } from '../base/copy-bytes.ts';
 import { Purpose, type Arena } from '../memory/arena.ts';
+import type { BlockMover } from '../memory/block-mover.ts';
 import { backlengthBytes, elementBytesAt, elementEquals, encodedBytesAt, encodedBytesOf, LISTPACK_END, writeElement } from './listpack-encoding.ts';
 import { EMPTY_LISTPACK_BYTES, LISTPACK_HEADER_BYTES, UNKNOWN_COUNT } from './listpack-reader.ts';
 import { ListpackValue } from './listpack-value.ts';
@@ -177,6 +178,10 @@ export class StreamNodes {
     const wanted = this.totalBytes(node) + SPARE_BYTES;
     const capacity = this.#arena.capacityBytes(listpack);
     if (wanted * 1.25 <= capacity) this.#move(node, listpack, this.#arena.tryAlloc(wanted, Purpose.value));
+  }
+
+  moveListpack(node: number, mover: BlockMover): void {
+    mover.moveAt(node * 2 + LISTPACK);
   }
 
   free(node: number): void {

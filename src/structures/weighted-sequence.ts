@@ -17,6 +17,7 @@
  */
 import { assert } from '../base/assert.ts';
 import { ArenaFullError, Purpose, type Arena } from '../memory/arena.ts';
+import { type BlockMover, moveEnd } from '../memory/block-mover.ts';
 
 export const ROOT_NODE = 0;
 export const ROOT_WEIGHT = 1;
@@ -114,6 +115,16 @@ export class WeightedSequence {
   setRef(root: number, position: number, ref: number): void {
     this.#descend(root, position, false);
     this.#arena.i32[this.#nodes[0]! * 2 + REFS + this.#places[0]!] = ref;
+  }
+
+  /** Offers the nodes on the way to the item that covers a position, and the block that its ref is. Returns the position of the next item. */
+  moveSome(root: number, mover: BlockMover, position: number): number {
+    if (position >= this.total(root)) return moveEnd;
+    const first = position - this.#descend(root, position, false);
+    let at = root + ROOT_NODE;
+    for (let level = this.#top; level >= 0; level--) at = mover.moveAt(at) * 2 + REFS + this.#places[level]!;
+    mover.moveAt(at);
+    return first + this.#arena.i32[at + NODE_ENTRIES]!;
   }
 
   /** Calls `visit` with each ref in order; nothing may change meanwhile. */

@@ -7,7 +7,7 @@ import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { agreeOnArrays, hasArrayReference, lostByRestore, readings, startArrayReference } from './array-episode.ts';
-import { runCampaign } from './campaign.ts';
+import { environment, runCampaign } from './campaign.ts';
 import { describeMismatch, makeEpisode, perform } from './episode.ts';
 import { ARRAYS } from './grammar-array.ts';
 import { readRecordedReplies, recordedEpisode } from './recording.ts';
@@ -17,7 +17,7 @@ const SEED = Number(process.env['TEST_SEED'] ?? 20261);
 let subject: Server;
 let client: RespClient;
 beforeAll(async () => {
-  subject = await startTessera({ shards: 2 });
+  subject = await startTessera({ environment, shards: 2 });
   client = await connect(subject);
 });
 afterAll(async () => {
@@ -53,7 +53,7 @@ describe.runIf(hasArrayReference())(`beside Redis (TEST_SEED=${SEED})`, () => {
     await perform(source, [...makeEpisode(SEED, 2000, 'array'), ['SAVE']]);
     const dir = makeTempDir('arrays');
     copyFileSync(join(from.dir, 'dump.rdb'), join(dir, 'dump.rdb'));
-    const to = await (writer === 'Redis' ? startTessera({ shards: 2, dir }) : startArrayReference({ dir }));
+    const to = await (writer === 'Redis' ? startTessera({ environment, shards: 2, dir }) : startArrayReference({ dir }));
     const target = await connect(to);
     const questions = [['DBSIZE'], ...ARRAYS.flatMap(readings)];
     expect((await target.pipelineRaw(questions)).map(String)).toEqual((await source.pipelineRaw(questions)).map(String));

@@ -6,6 +6,9 @@ import { before } from './differences.ts';
 import { describeCommand, findMismatch, makeEpisode } from './episode.ts';
 import { shrink } from './shrink.ts';
 
+/** The environment of the server under test: its blocks move all the time. */
+export const environment = { TESSERA_MOVE_BLOCKS: 'yes' };
+
 export interface CampaignOptions {
   readonly seed: number;
   readonly commandCount: number;

@@ -6,14 +6,14 @@ import { expect, test } from 'vitest';
 import { longOnly, sized } from '../support/long-run.ts';
 import { hasReference } from '../support/redis-binary.ts';
 import { connect, startReference, startTessera } from '../support/start-server.ts';
-import { runCampaign } from './campaign.ts';
+import { environment, runCampaign } from './campaign.ts';
 
 const SEED = Number(process.env['TEST_SEED'] ?? 20261);
 const commandCount = sized(1000, 4000);
 
 test.runIf(hasReference()).each([...longOnly(1), 3])(`${commandCount} random commands agree with redis-server with %d shards while all values are on disk (TEST_SEED=${SEED})`, async (shards) => {
   const config = { maxmemory: '1gb', 'cold-directory': 'cold' };
-  const [reference, subject] = await Promise.all([startReference(), startTessera({ shards, config })]);
+  const [reference, subject] = await Promise.all([startReference(), startTessera({ environment, shards, config })]);
   const client = await connect(subject);
   expect(await client.call('DEBUG', 'SET-ALL-COLD', 1)).toBe('OK');
   expect(await runCampaign(reference, subject, { seed: SEED + shards, commandCount, ignored: 'OBJECT' })).toBeUndefined();

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { hasReference } from '../support/redis-binary.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startReference, startSubject } from '../support/start-server.ts';
-import { runCampaign } from './campaign.ts';
+import { environment, runCampaign } from './campaign.ts';
 import { describeCommand, findMismatch, makeEpisode, perform } from './episode.ts';
 import { dumps, replies } from './differences.ts';
 import { families } from './grammar.ts';
@@ -18,7 +18,7 @@ const SEED = Number(process.env['TEST_SEED'] ?? 20261);
 const commandCount = 30_000;
 
 test.runIf(hasReference()).each([1, 3])(`${commandCount} random commands agree with the reference with %d shards (TEST_SEED=${SEED})`, async (shards) => {
-  const [reference, subject] = await Promise.all([startReference(), startSubject({ shards })]);
+  const [reference, subject] = await Promise.all([startReference(), startSubject({ environment, shards })]);
   expect(await runCampaign(reference, subject, { seed: SEED + shards, commandCount })).toBeUndefined();
   await Promise.all([reference.stop(), subject.stop()]);
 });
@@ -26,7 +26,7 @@ test.runIf(hasReference()).each([1, 3])(`${commandCount} random commands agree w
 describe('recorded random commands', () => {
   let subject: Server;
   beforeAll(async () => {
-    subject = await startSubject({ shards: 2 });
+    subject = await startSubject({ environment, shards: 2 });
   });
   afterAll(async () => await subject.stop());
 
@@ -45,7 +45,7 @@ test.runIf(hasReference())('every difference between replies that is allowed, bu
 });
 
 test.runIf(hasReference())('a sorted set that was large loses the sign of zero by DUMP and RESTORE in both servers', async () => {
-  const [reference, subject] = await Promise.all([startReference(), startSubject({ shards: 1 })]);
+  const [reference, subject] = await Promise.all([startReference(), startSubject({ environment, shards: 1 })]);
   const clients = await Promise.all([connect(reference), connect(subject)]);
   const many = Array.from({ length: 200 }, (_, i) => `m${i}`);
   const commands = [['ZADD', 'z0', '-0', 'a', ...many.flatMap((member) => ['1', member])], ['ZREM', 'z0', ...many]];

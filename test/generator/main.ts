@@ -6,7 +6,7 @@
 import { startReference, startSubject } from '../support/start-server.ts';
 import { toolOptions } from '../support/tool-options.ts';
 import { startArrayReference } from './array-episode.ts';
-import { runCampaign } from './campaign.ts';
+import { environment, runCampaign } from './campaign.ts';
 
 const text = { type: 'string' } as const;
 const { values } = toolOptions(import.meta.filename, { options: { seed: text, count: text, shards: text, family: text } });
@@ -15,7 +15,7 @@ const commandCount = Number(values.count ?? 1_000_000);
 console.log(`seed ${seed}, ${commandCount} commands`);
 
 const reference = await (values.family === 'array' ? startArrayReference() : startReference());
-const subject = await startSubject({ shards: Number(values.shards ?? 3) });
+const subject = await startSubject({ environment, shards: Number(values.shards ?? 3) });
 const startMs = performance.now();
 const report = await runCampaign(reference, subject, { seed, commandCount, family: values.family });
 console.log(report ?? `no difference in ${((performance.now() - startMs) / 1000).toFixed(1)} s`);

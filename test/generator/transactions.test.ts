@@ -6,6 +6,7 @@ import type { RespClient, Word } from '../support/resp-client.ts';
 import { splitElements } from '../support/resp-reply.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startSubject } from '../support/start-server.ts';
+import { environment } from './campaign.ts';
 import { seed } from '../unit/base/seed.ts';
 import { describeCommand } from './episode.ts';
 import { families } from './grammar.ts';
@@ -22,7 +23,7 @@ let server: Server;
 let client: RespClient;
 
 beforeAll(async () => {
-  server = await startSubject({ shards: 3, config: { appendonly: 'yes', appendfsync: 'no' } });
+  server = await startSubject({ environment, shards: 3, config: { appendonly: 'yes', appendfsync: 'no' } });
   client = await connect(server);
 });
 afterAll(async () => {

@@ -15,6 +15,7 @@ import { copyBytes } from '../../base/copy-bytes.ts';
 import { storeBytes } from '../../base/store-bytes.ts';
 import { uint32Range } from '../../base/uint32-range.ts';
 import { ArenaFullError, Purpose, type Arena } from '../../memory/arena.ts';
+import type { BlockMover } from '../../memory/block-mover.ts';
 import { keyLengthOf, keyOffsetOf, LONG_KEY } from '../../structures/keyed-record.ts';
 import { copyBlock } from '../../structures/table-copy.ts';
 import { maxInlineValueBytes, valueHeaderBytes } from '../entry.ts';
@@ -78,6 +79,11 @@ export function freeHusk(arena: Arena, record: number): void {
 export function freeRecord(arena: Arena, record: number): void {
   if ((arena.i32[record * 2]! & OUTSIDE) !== 0) arena.free(arena.i32[record * 2 + 1]!, Purpose.value);
   arena.free(record, Purpose.value);
+}
+
+/** Offers the record's value, if that lives outside. */
+export function moveRecordValue(arena: Arena, record: number, mover: BlockMover): void {
+  if ((arena.i32[record * 2]! & OUTSIDE) !== 0) mover.moveAt(record * 2 + 1);
 }
 
 /** The real size of the record's blocks. */

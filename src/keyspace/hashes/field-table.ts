@@ -5,21 +5,23 @@
  *   words 0-3   the table's root; word 3 counts the granules of all records
  *   words 4,5   the root of the tree: (expiry, record)
  */
-import { Purpose, type Arena } from '../../memory/arena.ts';
+import { ArenaFullError, Purpose, type Arena } from '../../memory/arena.ts';
+import type { BlockMover } from '../../memory/block-mover.ts';
 import type { Random } from '../../base/random.ts';
 import type { AddressList } from '../../structures/address-list.ts';
 import type { KeyHash } from '../../structures/key-hash.ts';
 import { keyLengthOf, keyOffsetOf } from '../../structures/keyed-record.ts';
 import { OrderedTree } from '../../structures/ordered-tree.ts';
 import { copyTable, type RecordCopier } from '../../structures/table-copy.ts';
+import { moveBucket } from '../../structures/table-moving.ts';
 import { Table } from '../../structures/table.ts';
 import { TreeCursor } from '../../structures/tree-cursor.ts';
 import { freeSomeOfTree } from '../../structures/tree-freeing.ts';
 import { RefOrder } from '../../structures/tree-search.ts';
 import { scanEnd } from '../../structures/scan-end.ts';
 import {
-  clearRecordExpiry, copyRecord, createRecord, createRoomyRecord, fitsRecord, freeHusk, freeRecord, hasExpiryRoom, recordBytes, recordExpiry,
-  writeRecordExpiry, writeRecordName, writeRecordValue,
+  clearRecordExpiry, copyRecord, createRecord, createRoomyRecord, fitsRecord, freeHusk, freeRecord, hasExpiryRoom, moveRecordValue,
+  recordBytes, recordExpiry, writeRecordExpiry, writeRecordName, writeRecordValue,
 } from './field-record.ts';
 import type { NewField } from './new-field.ts';
 
@@ -86,6 +88,12 @@ export class FieldTable {
     this.#table.clear(header * 2);
     this.#arena.free(header, Purpose.value);
     return scanEnd;
+  }
+
+  /** The positions are those of the table, and behind them the ranks of the tree. */
+  moveSome(header: number, mover: BlockMover, position: number): number {
+    if (position >= scanEnd) return scanEnd + this.#tree.moveSome(header * 2 + TREE_ROOT, mover, position - scanEnd);
+    return moveBucket(this.#arena, header * 2, mover, position, (at) => this.#moveRecord(header, mover, at));
   }
 
   usedBytes(header: number): number {
@@ -234,6 +242,24 @@ export class FieldTable {
   check(header: number): void {
     this.#table.check(header * 2);
     this.#tree.check(header * 2 + TREE_ROOT);
+  }
+
+  /** The tree orders equal times by address, so a record that moves is inserted anew. It stays if there is no memory for that. */
+  #moveRecord(header: number, mover: BlockMover, at: number): void {
+    const record = this.#arena.i32[at]!;
+    moveRecordValue(this.#arena, record, mover);
+    const copy = mover.copy(record);
+    if (copy === 0) return;
+    const atMs = recordExpiry(this.#arena.i32, record);
+    try {
+      if (atMs !== 0) this.#takeOverExpiry(header, record, copy, atMs);
+    } catch (error) {
+      if (!(error instanceof ArenaFullError)) throw error;
+      mover.release(copy);
+      return;
+    }
+    this.#arena.i32[at] = copy;
+    mover.release(record);
   }
 
   /** Counts a record that comes with its expiry. */

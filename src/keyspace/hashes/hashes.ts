@@ -11,6 +11,7 @@
 import { assert } from '../../base/assert.ts';
 import type { Random } from '../../base/random.ts';
 import type { Arena } from '../../memory/arena.ts';
+import { type BlockMover, moveEnd } from '../../memory/block-mover.ts';
 import { AddressList } from '../../structures/address-list.ts';
 import type { KeyHash } from '../../structures/key-hash.ts';
 import { keyLengthOf, keyOffsetOf } from '../../structures/keyed-record.ts';
@@ -77,6 +78,10 @@ export class Hashes implements ExpiringKind {
     const position = this.#table.freeSome(valueAddress(this.#arena, entry), freeingPosition(this.#arena, entry), budget, this.#scratch);
     setFreeingPosition(this.#arena, entry, position);
     return position === scanEnd;
+  }
+
+  moveSome(entry: number, mover: BlockMover, position: number): number {
+    return this.#isTable(entry) ? this.#table.moveSome(valueAddress(this.#arena, entry), mover, position) : moveEnd;
   }
 
   usedBytes(entry: number): number {

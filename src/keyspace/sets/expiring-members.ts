@@ -4,6 +4,7 @@
  */
 import type { Random } from '../../base/random.ts';
 import type { Arena } from '../../memory/arena.ts';
+import type { BlockMover } from '../../memory/block-mover.ts';
 import { AddressList } from '../../structures/address-list.ts';
 import type { KeyHash } from '../../structures/key-hash.ts';
 import { keyLengthOf, keyOffsetOf } from '../../structures/keyed-record.ts';
@@ -40,6 +41,10 @@ export class ExpiringMembers {
 
   freeSome(addr: number, from: number, budget: number): number {
     return this.#fields.freeSome(addr, from, budget, this.#scratch);
+  }
+
+  moveSome(addr: number, mover: BlockMover, position: number): number {
+    return this.#fields.moveSome(addr, mover, position);
   }
 
   count(addr: number): number {

@@ -9,10 +9,12 @@
 import type { Random } from '../../base/random.ts';
 import { storeBytes } from '../../base/store-bytes.ts';
 import { Purpose, type Arena } from '../../memory/arena.ts';
+import { type BlockMover, moveEnd } from '../../memory/block-mover.ts';
 import { AddressList } from '../../structures/address-list.ts';
 import type { KeyHash } from '../../structures/key-hash.ts';
 import { keyLengthOf, keyOffsetOf, LONG_KEY } from '../../structures/keyed-record.ts';
 import { copyKeyed, copyTable, type RecordCopier } from '../../structures/table-copy.ts';
+import { moveBucket } from '../../structures/table-moving.ts';
 import { Table } from '../../structures/table.ts';
 import { scanEnd } from '../../structures/scan-end.ts';
 
@@ -77,6 +79,10 @@ export class MemberTable {
     this.#table.clear(addr * 2);
     this.#arena.free(addr, Purpose.value);
     return scanEnd;
+  }
+
+  moveSome(addr: number, mover: BlockMover, position: number): number {
+    return position < scanEnd ? moveBucket(this.#arena, addr * 2, mover, position, (at) => mover.moveAt(at)) : moveEnd;
   }
 
   count(addr: number): number {

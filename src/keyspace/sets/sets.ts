@@ -11,6 +11,7 @@
  */
 import type { Random } from '../../base/random.ts';
 import type { Arena } from '../../memory/arena.ts';
+import { type BlockMover, moveEnd } from '../../memory/block-mover.ts';
 import type { AddressList } from '../../structures/address-list.ts';
 import { Intset } from '../../structures/intset.ts';
 import type { KeyHash } from '../../structures/key-hash.ts';
@@ -73,6 +74,10 @@ export class Sets implements ExpiringKind {
     const position = this.#tableOf(entry).freeSome(valueAddress(this.#arena, entry), freeingPosition(this.#arena, entry), budget);
     setFreeingPosition(this.#arena, entry, position);
     return position === scanEnd;
+  }
+
+  moveSome(entry: number, mover: BlockMover, position: number): number {
+    return this.isTable(entry) ? this.#tableOf(entry).moveSome(valueAddress(this.#arena, entry), mover, position) : moveEnd;
   }
 
   usedBytes(entry: number): number {

@@ -8,12 +8,16 @@
  *
  * After an ArenaFullError all is as before.
  */
+import { assert } from '../../base/assert.ts';
 import { Purpose, type Arena } from '../../memory/arena.ts';
+import type { BlockMover } from '../../memory/block-mover.ts';
 import { AddressList } from '../../structures/address-list.ts';
 import type { KeyHash } from '../../structures/key-hash.ts';
 import { keyLengthOf, keyOffsetOf } from '../../structures/keyed-record.ts';
 import { OrderedTree } from '../../structures/ordered-tree.ts';
+import { scanEnd } from '../../structures/scan-end.ts';
 import { copyKeyed } from '../../structures/table-copy.ts';
+import { moveBucket } from '../../structures/table-moving.ts';
 import { Table } from '../../structures/table.ts';
 import { touchRecords } from '../../structures/touch-records.ts';
 import { TreeCursor } from '../../structures/tree-cursor.ts';
@@ -85,6 +89,19 @@ export class LargeForm {
     this.#table.clear(addr * 2);
     arena.free(addr, Purpose.value);
     return true;
+  }
+
+  /** The positions are those of the table, and behind them the ranks of the tree. */
+  moveSome(addr: number, mover: BlockMover, position: number): number {
+    if (position >= scanEnd) return scanEnd + this.#tree.moveSome(addr * 2 + TREE, mover, position - scanEnd);
+    return moveBucket(this.#arena, addr * 2, mover, position, (at) => {
+      const record = this.#arena.i32[at]!;
+      const copy = mover.copy(record);
+      if (copy === 0) return;
+      assert(this.#tree.replaceRef(addr * 2 + TREE, this.scoreOf(record), record, copy), 'the tree has each member of the table');
+      this.#arena.i32[at] = copy;
+      mover.release(record);
+    });
   }
 
   usedBytes(addr: number): number {

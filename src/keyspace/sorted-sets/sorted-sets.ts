@@ -18,6 +18,7 @@
  * client waits for: all members come in through `put`.
  */
 import type { Arena } from '../../memory/arena.ts';
+import { type BlockMover, moveEnd } from '../../memory/block-mover.ts';
 import type { AddressList } from '../../structures/address-list.ts';
 import type { KeyHash } from '../../structures/key-hash.ts';
 import { changeMark } from '../change-mark.ts';
@@ -86,6 +87,10 @@ export class SortedSets implements ValueKind {
 
   freeSome(entry: number, budget: number): boolean {
     return this.#large.freeSome(valueAddress(this.#arena, entry), budget);
+  }
+
+  moveSome(entry: number, mover: BlockMover, position: number): number {
+    return this.isCompact(entry) ? moveEnd : this.#large.moveSome(valueAddress(this.#arena, entry), mover, position);
   }
 
   usedBytes(entry: number): number {

@@ -45,6 +45,11 @@ export class IdleOrder {
     if (this.#tree.count(root) > 0) this.#tree.remove(root, this.#deliveredAt(pending), pending);
   }
 
+  /** Has the tree refer to a copy of an entry, if it has the entry. */
+  replace(group: number, pending: number, copy: number): void {
+    this.#tree.replaceRef(group * 2 + GroupWord.idle, this.#deliveredAt(pending), pending, copy);
+  }
+
   #insert(root: number, pending: number): void {
     this.#tree.insert(root, this.#deliveredAt(pending), pending);
   }

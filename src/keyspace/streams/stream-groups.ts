@@ -6,7 +6,10 @@
  * Records are named by their addresses, which do not change. After an ArenaFullError all is as before;
  * taking away never fails.
  */
+import { assert } from '../../base/assert.ts';
+import { uint32Range } from '../../base/uint32-range.ts';
 import { Purpose, type Arena } from '../../memory/arena.ts';
+import { type BlockMover, moveEnd } from '../../memory/block-mover.ts';
 import type { IdOrder } from '../../structures/id-order.ts';
 import { NamedRecords } from '../../structures/named-records.ts';
 import type { OrderedTree } from '../../structures/ordered-tree.ts';
@@ -18,6 +21,8 @@ import { IdleOrder } from './idle-order.ts';
 import { HeadWord } from './stream-head.ts';
 
 const manyBlocks = 64;
+/** Positions of further groups would not be exact as numbers. */
+const movedGroupsMax = 2 ** 20;
 
 export class StreamGroups {
   readonly idle: IdleOrder;
@@ -84,6 +89,37 @@ export class StreamGroups {
       this.destroy(head, cursor.ref);
     }
     return true;
+  }
+
+  /**
+   * Offers a group and one of its pending entries. A position is the group's rank times 2^32, plus the entry's. Consumers do not move, since
+   * any number of entries refer to one.
+   */
+  moveSome(head: number, mover: BlockMover, position: number): number {
+    const root = head * 2 + HeadWord.groups;
+    const groupRank = Math.floor(position / uint32Range);
+    const rank = position % uint32Range;
+    if (groupRank >= movedGroupsMax || this.#groups.inOrder.moveSome(root, mover, groupRank) === moveEnd) return moveEnd;
+    this.#cursor.moveTo(root, groupRank);
+    const group = this.#groups.inOrder.moveRecord(root, mover, this.#cursor);
+    if (this.#byId.moveSome(group * 2 + GroupWord.pending, mover, rank) === moveEnd) return (groupRank + 1) * uint32Range;
+    this.#byId.moveSome(group * 2 + GroupWord.idle, mover, rank);
+    this.#cursor.moveTo(group * 2 + GroupWord.pending, rank);
+    this.#movePending(group, mover, this.#cursor);
+    return position + 1;
+  }
+
+  #movePending(group: number, mover: BlockMover, { key, ref: pending }: TreeCursor): void {
+    const tree = this.#byId;
+    const consumer = consumerOf(this.#arena, pending);
+    const own = consumer * 2 + ConsumerWord.pending;
+    if (consumer !== 0) tree.moveSome(own, mover, tree.rank(own, key, pending));
+    const copy = mover.copy(pending);
+    if (copy === 0) return;
+    assert(tree.replaceRef(group * 2 + GroupWord.pending, key, pending, copy), 'a group has its pending entries');
+    assert(consumer === 0 || tree.replaceRef(own, key, pending, copy), 'a consumer has its pending entries');
+    this.idle.replace(group, pending, copy);
+    mover.release(pending);
   }
 
   // Consumers.

@@ -5,7 +5,9 @@
  * Methods take the stream's head (stream-head.ts), which is at the entry's value address. After an
  * ArenaFullError all is as before.
  */
+import { uint32Range } from '../../base/uint32-range.ts';
 import type { Arena } from '../../memory/arena.ts';
+import { type BlockMover, moveEnd } from '../../memory/block-mover.ts';
 import { Purpose } from '../../memory/arena.ts';
 import { IdOrder } from '../../structures/id-order.ts';
 import { OrderedTree } from '../../structures/ordered-tree.ts';
@@ -85,6 +87,20 @@ export class Streams implements ValueKind {
     if (nodesFreed >= budget || !this.groups.freeSome(head, budget - nodesFreed) || !this.producers.freeSome(head, budget - nodesFreed)) return false;
     this.arena.free(head, Purpose.structure);
     return true;
+  }
+
+  /** The positions are the ranks of the nodes, and from 2^32 on those of the groups. Producers do not move. */
+  moveSome(entry: number, mover: BlockMover, position: number): number {
+    const head = this.headOf(entry);
+    if (position >= uint32Range) return uint32Range + this.groups.moveSome(head, mover, position - uint32Range);
+    const root = head * 2 + HeadWord.nodes;
+    if (this.#tree.moveSome(root, mover, position) === moveEnd) return uint32Range;
+    this.#nodeCursor.moveTo(root, position);
+    const isTail = this.#nodeCursor.ref === this.arena.i32[head * 2 + HeadWord.tail];
+    const node = this.#tree.moveRecord(root, mover, this.#nodeCursor);
+    if (isTail) this.arena.i32[head * 2 + HeadWord.tail] = node;
+    this.nodes.moveListpack(node, mover);
+    return position + 1;
   }
 
   usedBytes(entry: number): number {

@@ -27,7 +27,7 @@ const ignore = (): undefined => undefined;
 const performance = { now: uptimeMs, nodeTiming: { uvMetricsInfo: { loopCount: 0 } } };
 
 /** The variables of all simulated processes. */
-export const environment: Record<string, string> = { TESSERA_ASSERT_ALL: 'yes' };
+export const environment: Record<string, string> = { TESSERA_ASSERT_ALL: 'yes', TESSERA_MOVE_BLOCKS: 'yes' };
 
 const simulatedProcess = {
   platform: 'simulated', arch: 'x64', version: 'v26.0.0', versions: { node: '26.0.0' }, execPath: '/usr/bin/node', env: environment, argv: [],

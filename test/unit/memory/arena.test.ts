@@ -105,8 +105,8 @@ describe('blocks', () => {
   test('keep their real size, which is the class\'s or whole pages', () => {
     const arena = smallArena();
     const capacityOf = (bytes: number): number => arena.capacityBytes(arena.alloc(bytes, Purpose.value));
-    expect([0, 1, 16, 17, 255, 257, 32_768].map(capacityOf)).toEqual([16, 16, 16, 24, 256, 320, 32_768]);
-    expect([32_769, 65_536, 65_537].map(capacityOf)).toEqual([65_536, 65_536, 131_072]);
+    expect([0, 1, 16, 17, 255, 257, 32_768].map(capacityOf)).toEqual([16, 16, 16, 24, 256, 288, 32_768]);
+    expect([32_769, 65_536, 65_537, 500_000].map(capacityOf)).toEqual([37_440, 65_536, 74_880, 524_288]);
   });
 
   test('of 512 MiB work, as do several of them', () => {

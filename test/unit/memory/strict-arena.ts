@@ -6,7 +6,7 @@
 import { assert } from '../../../src/base/assert.ts';
 import { Arena, type ArenaSize, type Purpose } from '../../../src/memory/arena.ts';
 import { PAGE_BYTES, TOP_PAGE } from '../../../src/memory/layout.ts';
-import { granulesOfClass, MAX_BLOCK_BYTES, sizeClassOf } from '../../../src/memory/size-classes.ts';
+import { granulesOfClass, MAX_CLASS_BYTES, sizeClassOf } from '../../../src/memory/size-classes.ts';
 
 const garbage = 0xa5;
 const alignment = 64;
@@ -68,5 +68,5 @@ export class StrictArena extends Arena {
 
 /** Returns what a usual arena would take for a block of `bytes`. */
 function sizeOf(bytes: number): number {
-  return bytes <= MAX_BLOCK_BYTES ? granulesOfClass(sizeClassOf(bytes)) * 8 : Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES;
+  return bytes <= MAX_CLASS_BYTES ? granulesOfClass(sizeClassOf(bytes)) * 8 : Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES;
 }
