@@ -22,6 +22,7 @@ import { HotKeys, hotKeyUsers } from './hot-keys.ts';
 import { KeyAccesses } from './key-accesses.ts';
 import { Layout } from './layout.ts';
 import { MemoryCeilings } from './memory-ceilings.ts';
+import { boardCount, layOutBoard } from './rank-board.ts';
 import { RollCalls } from './roll-calls.ts';
 import { Rounds } from './rounds.ts';
 import { ScriptStore } from './script-store.ts';
@@ -177,6 +178,12 @@ export class Control {
   readonly rollCalls: RollCalls;
   readonly ceilings: MemoryCeilings;
   readonly databaseLimits: DatabaseLimits;
+  readonly rankBoardOf: (board: number) => Float64Array;
+  /** Holds the database that gives keys for maxmemory at present, where some have policies of their own. */
+  readonly evictingDatabase: Int32Array;
+  /** These hold for each shard the uptime at which active expiry last left nothing due, and that of its next sample for INFO. */
+  readonly expiryDoneMs: Float64Array;
+  readonly expirySampleDueMs: Float64Array;
   readonly i32: Int32Array;
   readonly settings: Float64Array;
   /** The settings that are texts, by name. The main thread alone writes them. */
@@ -240,6 +247,10 @@ export class Control {
     this.rollCalls = new RollCalls(layout, doorCount);
     this.ceilings = new MemoryCeilings(layout, shardCount);
     this.databaseLimits = new DatabaseLimits(layout, shardCount);
+    this.rankBoardOf = layout.each(boardCount, (ofBoard) => layOutBoard(ofBoard, shardCount));
+    this.evictingDatabase = layout.words(1);
+    this.expiryDoneMs = layout.floats(shardCount);
+    this.expirySampleDueMs = layout.floats(shardCount);
     this.settings = layout.floats(settingCount);
     this.slotMarks = layout.bytes(SLOT_COUNT);
     this.slotAccess = layout.bytes(SLOT_COUNT);

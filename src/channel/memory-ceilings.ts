@@ -27,7 +27,11 @@ export class MemoryCeilings {
 
   /** Whether the sum is known to be within the limit. */
   areWithin(limitBytes: number): boolean {
-    return this.areKnown && (this.#words[sumWord]! >>> 0) * unitBytes <= limitBytes;
+    return this.areKnown && this.sumBytes <= limitBytes;
+  }
+
+  get sumBytes(): number {
+    return (this.#words[sumWord]! >>> 0) * unitBytes;
   }
 
   /** Whether all shards have a ceiling. None has one while there is no limit. */

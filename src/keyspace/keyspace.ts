@@ -18,6 +18,7 @@ import { Accounts, chargeTo } from './accounts.ts';
 import { Blessings } from './blessings.ts';
 import { ChangedKeys } from './changed-keys.ts';
 import { changeMark, Replaced, replacement } from './change-mark.ts';
+import { DueTimes } from './due-times.ts';
 import {
   copyWithExpiryRoom, expiryFlag, expiryOwner, fieldExpiryFlag, hasExpiryRoom, isCold, keyLength, keyOffset, newEntry, type NextExpiry, outsideFlag,
   ownExpiryFlag, readColdPlace, typeOf, typeOfKey, typeShift, ValueType, writeExpiry, writeKey,
@@ -28,7 +29,7 @@ import { Lists } from './lists.ts';
 import { LookAhead } from './look-ahead.ts';
 import { Sets } from './sets/sets.ts';
 import { Hashes } from './hashes/hashes.ts';
-import { addEntry, rootWords, type SlotCounts, SlotRoots } from './slot-roots.ts';
+import { addEntry, type SlotCounts, SlotRoots } from './slot-roots.ts';
 import { SortedSets } from './sorted-sets/sorted-sets.ts';
 import { Streams } from './streams/streams.ts';
 import { Strings } from './strings.ts';
@@ -75,6 +76,7 @@ export class Keyspace {
   readonly changedKeys: ChangedKeys;
   readonly blessings: Blessings;
   readonly accounts: Accounts;
+  readonly dueTimes: DueTimes;
   readonly waits: Waits;
   /** The keys of the next commands, which are looked up together. */
   readonly ahead: LookAhead;
@@ -112,6 +114,7 @@ export class Keyspace {
     this.waits = new Waits(arena);
     this.blessings = new Blessings(arena, this.#roots);
     this.accounts = new Accounts(this, this.#roots);
+    this.dueTimes = new DueTimes(this, this.#roots);
     this.ahead = new LookAhead(arena, hash, this.#roots, this.table);
   }
 
@@ -226,6 +229,7 @@ export class Keyspace {
       this.ahead.forget(old);
       this.unlinked.freeEntry(old);
     }
+    this.dueTimes.note(db, slot, fresh);
   }
 
   /**
@@ -241,6 +245,7 @@ export class Keyspace {
     i32[target * 2] = (before & ~moved) | (head & moved);
     i32[target * 2 + 1] = i32[entry * 2 + 1]!;
     this.#roots.countFlags(db, slot, target, before, i32[target * 2]!);
+    this.dueTimes.note(db, slot, target);
     i32[entry * 2 + 1] = 0;
   }
 
@@ -266,6 +271,7 @@ export class Keyspace {
     if (!isNoted && type !== ValueType.set && type !== ValueType.hash) return;
     const has = this.expiringKindOf(entry).hasExpiries(entry);
     if (has !== isNoted) this.setFieldExpiry(db, slot, entry, has);
+    if (has) this.dueTimes.note(db, slot, entry);
   }
 
   // Any type.
@@ -287,6 +293,7 @@ export class Keyspace {
     this.table.remove(this.#roots.of(db, slot), hash, entry);
     this.ahead.forget(entry);
     this.#roots.countKeys(db, -1);
+    this.dueTimes.shrink(db, slot);
     this.unlinked.freeEntry(entry);
     chargeTo(former);
   }
@@ -300,6 +307,7 @@ export class Keyspace {
     this.arena.i32[target * 2] = after;
     this.#roots.countFlags(db, slot, target, before, after);
     writeExpiry(this.arena, target, atMs);
+    this.dueTimes.note(db, slot, target);
     return target;
   }
 
@@ -355,15 +363,8 @@ export class Keyspace {
 
   /** Returns a random key of the database, or 0. Slots are drawn by their share of the keys. */
   random(db: number, random: Random): number {
-    let rank = random.below(this.keyCount(db));
-    const directory = this.#roots.directory(db);
-    if (directory === 0) return 0;
-    for (let at = directory * 2, left = this.#roots.slotsHere; left > 0; left--, at += rootWords) {
-      const count = this.table.count(at);
-      if (rank < count) return this.table.random(at, random);
-      rank -= count;
-    }
-    return 0;
+    const root = this.#roots.rootOfRank(db, random.below(this.keyCount(db)));
+    return root === 0 ? 0 : this.table.random(root, random);
   }
 
   /** Appends the entries around hash position `position` of a slot to `out`; returns the next position, 2^32 at the end. */
@@ -374,13 +375,7 @@ export class Keyspace {
 
   /** Returns the first slot of this shard at or after `slot` that has keys, or -1. */
   nextUsedSlot(db: number, slot: number): number {
-    const directory = this.#roots.directory(db);
-    if (directory === 0) return -1;
-    const first = Math.max(0, Math.ceil((slot - this.shard) / this.shardCount));
-    for (let i = first; i < this.#roots.slotsHere; i++) {
-      if (this.table.count(directory * 2 + i * rootWords) > 0) return i * this.shardCount + this.shard;
-    }
-    return -1;
+    return this.#roots.nextUsedSlot(db, slot);
   }
 
   /** Removes every key of a database, and gives back its memory with all that waits to be freed. */
@@ -405,6 +400,7 @@ export class Keyspace {
       return;
     }
     this.unlinked.disown(db);
+    this.dueTimes.release(db);
     this.#roots.forget(db);
     this.ahead.forgetAll();
   }
@@ -421,6 +417,7 @@ export class Keyspace {
       this.unlinked.freeEntry(entry);
     });
     this.table.clear(root);
+    this.dueTimes.shrink(db, slot);
     chargeTo(former);
     this.ahead.forgetAll();
   }
@@ -440,6 +437,7 @@ export class Keyspace {
     this.changedKeys.addAll(Math.min(a, b));
     this.#roots.swapSlot(a, b, slot);
     this.accounts.swapSlot(a, b, slot);
+    this.dueTimes.swapSlot(a, b, slot);
     this.ahead.forgetAll();
     const moved = fromB.map((count, i) => count - fromA[i]!);
     this.#roots.addCounts(a, moved as SlotCounts);

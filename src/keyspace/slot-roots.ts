@@ -8,10 +8,12 @@
  *        words 1 to 4  what waits to be freed (unlinked.ts)
  *                      behind those that clients see come as many hidden ones, for data that is to take their place
  *   slot directory     per slot of this shard a table root of 4 words; word 3 counts what active expiry
- *                        has to visit: keys with expiry and hashes with fields that expire
+ *                        has to visit: keys with expiry and hashes with fields that expire. Behind the roots stand the times of due-times.ts
  */
 import { assert } from '../base/assert.ts';
 import { Purpose, type Arena } from '../memory/arena.ts';
+import { COUNT } from '../structures/segments.ts';
+import { dueTimesBytes, formatDueTimes } from './due-times.ts';
 import { blessedFlag, expiryFlag, fieldExpiryFlag, isBlessed, ownExpiryFlag } from './entry.ts';
 
 export const slotCount = 16384;
@@ -66,8 +68,9 @@ export class SlotRoots {
   /** Returns what `of` does, and makes the database's directory if need be. Throws ArenaFullError. */
   forWrite(db: number, slot: number): number {
     if (this.directory(db) === 0) {
-      const directory = this.#allocateZeroed(this.slotsHere * rootWords * 4);
+      const directory = this.#allocateZeroed(this.slotsHere * rootWords * 4 + dueTimesBytes(this.slotsHere));
       this.#arena.i32[this.#database(db)] = directory;
+      formatDueTimes(this.#arena, this.dueTimes(db), this.slotsHere);
     }
     return this.of(db, slot);
   }
@@ -75,6 +78,12 @@ export class SlotRoots {
   /** Returns the address of the slots' table roots, or 0. */
   directory(db: number): number {
     return this.#arena.i32[this.#database(db)]!;
+  }
+
+  /** Returns the address of the times behind the table roots, or 0. */
+  dueTimes(db: number): number {
+    const directory = this.directory(db);
+    return directory === 0 ? 0 : directory + this.slotsHere * (rootWords / 2);
   }
 
   keyCount(db: number): number {
@@ -107,15 +116,35 @@ export class SlotRoots {
 
   /** Returns the first slot at or after `slot` that active expiry has to visit, or -1. */
   nextVolatileSlot(db: number, slot: number): number {
+    return this.#nextSlotWith(volatileWord, db, slot);
+  }
+
+  nextUsedSlot(db: number, slot: number): number {
+    return this.#nextSlotWith(COUNT, db, slot);
+  }
+
+  #nextSlotWith(word: number, db: number, slot: number): number {
     const { i32 } = this.#arena;
     const directory = this.directory(db) * 2;
     if (directory === 0) return -1;
     const end = directory + this.slotsHere * rootWords;
     const first = Math.max(0, Math.ceil((slot - this.#shard) / this.#shardCount));
     for (let root = directory + first * rootWords; root < end; root += rootWords) {
-      if (i32[root + volatileWord] !== 0) return ((root - directory) / rootWords) * this.#shardCount + this.#shard;
+      if (i32[root + word] !== 0) return ((root - directory) / rootWords) * this.#shardCount + this.#shard;
     }
     return -1;
+  }
+
+  /** Returns the table root of the slot that has the key with `rank` others before it, or 0. */
+  rootOfRank(db: number, rank: number): number {
+    const { i32 } = this.#arena;
+    const directory = this.directory(db) * 2;
+    if (directory === 0) return 0;
+    for (let root = directory, left = rank; root < directory + this.slotsHere * rootWords; root += rootWords) {
+      left -= i32[root + COUNT]!;
+      if (left < 0) return root;
+    }
+    return 0;
   }
 
   usedBytes(db: number): number {

@@ -436,9 +436,11 @@ export class Call {
     return this.control.settings[Setting.pausedUntilMs]! > this.#nowMs && (this.#flagsOf[this.id]! & CommandFlag.write) === 0;
   }
 
-  /** Removes an expired entry and leaves its DEL as an effect. */
-  expire(keyspace: Keyspace, slot: number, entry: number, db: number = this.db): void {
-    if (!this.isExpiryHeldBack || this.#isOwn(keyspace, entry)) expireKey(this, db, slot, entry, this.#isKeyOver(keyspace, entry));
+  /** Removes an expired entry and leaves its DEL as an effect. Returns false if that is held back. */
+  expire(keyspace: Keyspace, slot: number, entry: number, db: number = this.db): boolean {
+    if (this.isExpiryHeldBack && !this.#isOwn(keyspace, entry)) return false;
+    expireKey(this, db, slot, entry, this.#isKeyOver(keyspace, entry));
+    return true;
   }
 
   // Replies.

@@ -306,6 +306,7 @@ function checkCounts(keyspace: Keyspace, db: number): void {
       if ((head & expiryFlag) !== 0) blessed.expiring++;
     }
     assert(keySlot(arena.u8, keyOffset(arena, entry), keyLength(arena, entry)) === slot, 'a key is kept in its slot');
+    assert(keyspace.dueTimes.covers(db, slot, entry), 'active expiry comes to a key in time');
   }
   for (const [slot, { keys, volatile }] of perSlot) {
     assert(keyspace.slotKeyCount(db, slot) === keys, 'a slot counts its keys');
