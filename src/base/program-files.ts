@@ -62,10 +62,9 @@ function loadModulesFrom({ descriptor, root, index }: Archive, name: string): vo
     load(url, context, next) {
       const place = placeOf(url);
       if (place === undefined) return next(url, context);
+      // The buffer is left to the garbage collector. Once a thread has detached one, V8 checks for that at each access to any typed array.
       const content = Buffer.allocUnsafeSlow(place[1]);
       const source = content.toString('utf8', 0, fs.readSync(descriptor, content, 0, content.length, place[0]));
-      // A thread at rest would keep these bytes until it next collects garbage.
-      content.buffer.transfer(0);
       return { source, format: context.format, shortCircuit: true };
     },
   });
