@@ -10,6 +10,9 @@ export const samplePeriodMs = 100;
 /** The weight of the newest sample. A thread that turns fully busy counts as busy after half a second. */
 const newestWeight = 0.25;
 const busyShare = 0.75;
+/** A core counts as free if this share of it is, in so many samples in a row. In a single one the load may just have paused. */
+const freeShareMin = 0.65;
+const freeSamples = 3;
 const calmShare = 0.5;
 const calmSamples = 150;
 /** The data for which there is a worker, so that snapshots and expiry keep up. A worker takes a tenth of that. */
@@ -91,6 +94,8 @@ class Demand {
   readonly #most: number;
   /** The number of threads that each of the last samples has called for. */
   readonly #needed: number[] = [];
+  /** The number of free cores in each of the last samples in which the threads were busy. */
+  readonly #free: number[] = [];
 
   constructor(most: number) {
     this.#most = most;
@@ -98,11 +103,17 @@ class Demand {
 
   next(samples: readonly number[], least: number, freeCores: () => number): number {
     const count = samples.length;
-    if (count > this.shares.length) this.#needed.length = 0;
+    if (count > this.shares.length) this.#needed.length = this.#free.length = 0;
     this.shares = samples.map((sample, i) => (this.shares[i] ?? 0) * (1 - newestWeight) + sample * newestWeight);
     const sum = this.shares.reduce((total, share) => total + share, 0);
     if (this.#needed.push(Math.max(least, Math.ceil(sum / calmShare))) > calmSamples) this.#needed.shift();
-    if (count < this.#most && sum >= count * busyShare) return Math.min(this.#most, Math.max(least, count + Math.min(count, Math.round(freeCores()))));
+    if (count < this.#most && sum >= count * busyShare) return Math.min(this.#most, Math.max(least, count + Math.min(count, this.#lastingFree(freeCores()))));
+    this.#free.length = 0;
     return Math.min(this.#most, Math.max(least, this.#needed.length < calmSamples ? count : Math.min(count, Math.max(...this.#needed))));
+  }
+
+  #lastingFree(freeCores: number): number {
+    if (this.#free.push(Math.floor(freeCores + 1 - freeShareMin)) > freeSamples) this.#free.shift();
+    return this.#free.length < freeSamples ? 0 : Math.min(...this.#free);
   }
 }

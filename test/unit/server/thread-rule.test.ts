@@ -21,7 +21,7 @@ const decide = (load: Partial<Load>, rule = new ThreadRule(16, 16)) => rule.deci
 test('doors double while they are busy, and end 15 seconds after the load', () => {
   const counts = play([...seconds(5, 0.05), ...seconds(10, 14), ...seconds(20, 0.05)]);
   expect(changes(counts).slice(0, 4)).toEqual([2, 4, 8, 16]);
-  expect([counts.indexOf(2), counts.indexOf(16) < 80, counts[295], counts.at(-1)]).toEqual([54, true, 16, 1]);
+  expect([counts.indexOf(2), counts.indexOf(16) < 80, counts[295], counts.at(-1)]).toEqual([56, true, 16, 1]);
 });
 
 test('no door starts without a free core, or for a short burst', () => {
@@ -47,6 +47,13 @@ test('doors that serve no more than fewer did end, and are tried ever more seldo
 test.each([[0.6, 1], [0.85, 2]])('two doors that get %d of a core each on a full host become %d', (share, count) => {
   const rule = new ThreadRule(16, 16);
   expect(seconds(5, share).map(() => decide({ doors: [share, share], freeCores: () => 0.1 }, rule).doors).at(-1)).toBe(count);
+});
+
+test('no door starts for a core that is free only now and then, or by half', () => {
+  for (const freeOf of [(i: number) => (i % 3 === 0 ? 0.1 : 1), () => 0.55]) {
+    const rule = new ThreadRule(16, 16);
+    expect(changes(seconds(5, 1).map((share, i) => decide({ doors: [share], freeCores: () => freeOf(i) }, rule).doors))).toEqual([]);
+  }
 });
 
 test('a burst every ten seconds keeps its doors', () => {
