@@ -22,6 +22,9 @@ import type { ShardParts } from './shard-parts.ts';
 import type { Shard } from './shard.ts';
 import { WorkBound } from './work-bound.ts';
 
+/** The most times that a command spins for its locks. That takes some ten microseconds, about as long as a large direct command holds them. */
+const spinsMax = 400;
+
 export class DirectExecution {
   /** The caller fills in who sends the command, and finds here what has come of it. */
   readonly command = new DirectCommand();
@@ -38,6 +41,7 @@ export class DirectExecution {
   /** Stands for the first shard of each command. */
   readonly #shard: Shard;
   readonly #locked: number[] = [];
+  readonly #ascending: number[] = [];
 
   constructor(door: number, parts: readonly ShardParts[], shard: Shard, runner: Runner, effectBytesMin: number) {
     this.#effectBytesMin = effectBytesMin;
@@ -55,7 +59,7 @@ export class DirectExecution {
    */
   tryExecute(request: Request, shards: readonly number[], unsaved: readonly number[]): boolean {
     try {
-      const isExecuted = this.#lockAll(shards) && this.#executeIfIdle(request, shards, unsaved);
+      const isExecuted = (this.#lockAll(shards) || this.#lockAllSoon(shards)) && this.#executeIfIdle(request, shards, unsaved);
       this.#unlockAll();
       return isExecuted;
     } catch (error) {
@@ -91,6 +95,27 @@ export class DirectExecution {
 
   #lockAll(shards: readonly number[]): boolean {
     for (let i = 0; i < shards.length; i++) if (!this.#lock(shards[i]!)) return false;
+    return true;
+  }
+
+  /**
+   * Spins for locks that other doors hold for direct commands. A queued command would keep those behind it from being direct as well.
+   * All doors spin in ascending order, so no two wait for each other.
+   */
+  #lockAllSoon(shards: readonly number[]): boolean {
+    const { locks, sequence } = this.#control;
+    const ascending = this.#ascending;
+    this.#unlockAll();
+    empty(ascending);
+    for (let i = 0; i < shards.length; i++) insertSorted(ascending, shards[i]!);
+    for (let i = 0, spins = 0; i < ascending.length; i++) {
+      const shard = ascending[i]!;
+      while (!this.#lock(shard)) {
+        if (spins >= spinsMax || locks.isWanted(shard) || sequence.first(shard) >= 0) return false;
+        do Atomics.pause();
+        while (++spins < spinsMax && locks.isHeld(shard));
+      }
+    }
     return true;
   }
 
