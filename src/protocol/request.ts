@@ -76,6 +76,15 @@ export class Request {
     return copy;
   }
 
+  /** Whether another request has the same row, slot and arguments. */
+  equals(other: Request): boolean {
+    const length = this.next - this.at;
+    if (this.id !== other.id || this.slot !== other.slot || this.argc !== other.argc || length !== other.next - other.at) return false;
+    for (let i = 0; i < this.argc * 2; i++) if (this.args[i] !== other.args[i]) return false;
+    for (let i = 0; i < length; i++) if (this.bytes[this.at + i] !== other.bytes[other.at + i]) return false;
+    return true;
+  }
+
   /** Returns a copy with one more argument. */
   withArgument(added: Uint8Array): Request {
     const length = this.next - this.at;

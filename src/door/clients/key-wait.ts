@@ -9,10 +9,8 @@ export interface KeyWait {
   readonly shards: readonly number[];
   /** Whether the client is told nothing, as CLIENT REPLY asks for. */
   readonly isSilent: boolean;
-  /** The moment at which its time is over, if it has one. */
+  /** The moment at which its time is over; 0 without a timeout. */
   untilMs: number;
-  /** Calls off the timer that ends the wait. */
-  stopTimer: (() => void) | undefined;
   /** Resolved once it is known whether the client has to wait, if somebody wants to know. */
   decision: PromiseWithResolvers<void> | undefined;
   /** Whether the client is gone, or going. */

@@ -20,6 +20,9 @@ import type { Session } from './session.ts';
 import type { Patience } from './patience.ts';
 import { Wait } from './wait.ts';
 
+/** The longest command whose copy is kept after its wait. */
+const keptBytesMax = 1024;
+
 /** What shards are to be told about a client's wait. */
 interface Errand {
   readonly session: Session;
@@ -37,15 +40,15 @@ export class KeyWaits {
   readonly #parts: KeyWaitParts;
   readonly #reply = new ReplyWriter(new BufferSink());
   #errands: Errand[] = [];
-  /** The waits that have a timeout. */
-  readonly #timed = new Set<KeyWait>();
+  /** The number of waits that have a timeout. */
+  #timedCount = 0;
 
   constructor(parts: KeyWaitParts) {
     this.#parts = parts;
   }
 
   get timedCount(): number {
-    return this.#timed.size;
+    return this.#timedCount;
   }
 
   /** Notes that the command is on its way to `shards`, in run `run`. */
@@ -57,17 +60,18 @@ export class KeyWaits {
 
   /** Keeps what the door has to know of a wait. For a direct command that has blocked its client, `onReply` follows at once. */
   note(session: Session, request: Request, shards: readonly number[], run: number, isSilent: boolean): void {
-    session.wait.keys = {
-      run, request: request.copy(), shards: [...shards], isSilent, untilMs: 0, stopTimer: undefined, decision: undefined, isLeft: false, isOver: false,
-    };
+    const { wait } = session;
+    const copy = wait.lastBlocking?.equals(request) === true ? wait.lastBlocking : request.copy();
+    if (copy.next <= keptBytesMax) wait.lastBlocking = copy;
+    wait.keys = { run, request: copy, shards: shards.slice(), isSilent, untilMs: 0, decision: undefined, isLeft: false, isOver: false };
   }
 
   /** Takes what a shard says when it blocks a client: the timeout, and maybe the cursor that the command has come to. */
   onReply(session: Session, text: string): void {
-    const [timeoutMs, cursor] = text.split(' ');
+    const space = text.indexOf(' ');
     const wait = session.wait.keys!;
-    if (cursor !== undefined) wait.request = reworded(wait.request, (words) => words.with(2, cursor));
-    this.onWait(session, Number(timeoutMs));
+    if (space >= 0) wait.request = reworded(wait.request, (words) => words.with(2, text.slice(space + 1)));
+    this.onWait(session, Number.parseFloat(text));
   }
 
   /** Notes that a shard has blocked a client, which may have gone, for so many milliseconds; 0 is for ever. */
@@ -80,12 +84,15 @@ export class KeyWaits {
     wait.decision?.resolve();
     if (timeoutMs === 0) return;
     wait.untilMs = this.#parts.clock.now() + timeoutMs;
-    const stopTimer = callAt(this.#parts.clock, wait.untilMs, () => this.#parts.attempt(session, () => { this.stop(session); }));
-    this.#timed.add(wait);
-    wait.stopTimer = () => {
-      this.#timed.delete(wait);
-      stopTimer();
-    };
+    this.#timedCount++;
+    this.#setTimer(session, wait.untilMs);
+  }
+
+  /** Has to be called when a client leaves the door. */
+  stopTimer({ wait }: Session): void {
+    wait.timer?.stop();
+    wait.timer = undefined;
+    if (wait.keys !== undefined) this.#dropTimeout(wait.keys);
   }
 
   /** Lets the client go on if it has been answered. */
@@ -161,9 +168,9 @@ export class KeyWaits {
   leave(session: Session): void {
     const keyWait = session.wait.keys;
     if (session.wait.isPatient) this.#parts.patience.end(session, 'late');
+    this.stopTimer(session);
     if (keyWait === undefined || keyWait.isLeft) return;
     keyWait.isLeft = true;
-    keyWait.stopTimer?.();
     keyWait.decision?.resolve();
     // The shards forget the client's waits together with its watches.
     session.watchShards(keyWait.shards);
@@ -213,12 +220,33 @@ export class KeyWaits {
   }
 
   /** Ends a wait. `isKnown` says that shards still have the client stand in line. */
-  #end(session: Session, { stopTimer, decision, shards }: KeyWait, isKnown: boolean): void {
-    stopTimer?.();
+  #end(session: Session, keyWait: KeyWait, isKnown: boolean): void {
+    const { decision, shards } = keyWait;
+    this.#dropTimeout(keyWait);
     decision?.resolve();
     this.#parts.waiting.end(session);
     session.wait.keys = undefined;
     if (isKnown) this.#addErrand({ session, shards, isCall: false });
+  }
+
+  /** Makes sure that the client's timer fires by `atMs`. */
+  #setTimer(session: Session, atMs: number): void {
+    const { wait } = session;
+    if (wait.timer !== undefined && wait.timer.atMs <= atMs) return;
+    wait.timer?.stop();
+    wait.timer = { atMs, stop: callAt(this.#parts.clock, atMs, () => this.#parts.attempt(session, this.#onTimer)) };
+  }
+
+  readonly #onTimer = (session: Session): void => {
+    const untilMs = session.wait.keys?.untilMs ?? 0;
+    session.wait.timer = undefined;
+    if (untilMs > this.#parts.clock.now()) this.#setTimer(session, untilMs);
+    else if (untilMs !== 0) this.stop(session);
+  };
+
+  #dropTimeout(keyWait: KeyWait): void {
+    if (keyWait.untilMs !== 0) this.#timedCount--;
+    keyWait.untilMs = 0;
   }
 
   #claim({ index }: Session, { run }: KeyWait): boolean {

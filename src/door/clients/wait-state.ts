@@ -20,6 +20,9 @@ export class WaitState {
   isShown = false;
   /** The client's wait for keys, or what is known of a command that may lead to one. */
   keys: KeyWait | undefined;
+  /** A queue's worker sends the same blocking command again and again, so its copy and its timer serve the next wait too. */
+  lastBlocking: Request | undefined;
+  timer: { readonly atMs: number; readonly stop: () => void } | undefined;
   /** Whether the client's command, which the door executes, waits for something outside (patience.ts). */
   isPatient = false;
   /** Whether the client's transaction has the door to itself, so that nothing in it waits for others. */

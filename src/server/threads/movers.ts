@@ -90,7 +90,7 @@ export class Movers {
       const client = { ...stateOf(session), trackedKeys: keys.get(session.id) ?? [], socket: (session.connection as MovableConnection).release() };
       this.#held.delete(session);
       session.relay?.leave();
-      session.wait.keys?.stopTimer?.();
+      door.keyWaits.stopTimer(session);
       door.waiting.end(session);
       this.#parts.services.onMoved(session);
       door.sessions.remove(session);

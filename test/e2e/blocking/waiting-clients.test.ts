@@ -28,6 +28,18 @@ async function read(client: RespClient): Promise<Reply> {
   return decodeReply(await client.readReply() as Buffer);
 }
 
+test('each wait of a worker has its own timeout, whatever that of the wait before was', async () => {
+  const [main, worker] = crowd.clients as [RespClient, RespClient];
+  for (const [timeout, passedMs] of [[100, 60_000], [100, 60_000], [0, 200_000], [1000, 0]] as const) {
+    await haveWait(worker, 'BLPOP', 'jobs', timeout);
+    if (!subjectIsRedis()) await pass(main, passedMs);
+    await main.call('RPUSH', 'jobs', 'job');
+    expect(await read(worker)).toEqual(['jobs', 'job']);
+  }
+  expect(await worker.call('BLPOP', 'jobs', 0.01)).toBeNull();
+  await until('no timeout is left', async () => String(await main.call('INFO', 'clients')).includes('clients_in_timeout_table:0'));
+});
+
 test('CLIENT UNBLOCK ends the waiting of a client as if its time were over, or with an error', async () => {
   const [main, worker, other] = crowd.clients as [RespClient, RespClient, RespClient];
   const id = await worker.call('CLIENT', 'ID') as number;
