@@ -93,12 +93,12 @@ export class Accounting {
   }
 
   #endQuickParts(nowMs: number): void {
-    const { stats, control } = this.#parts;
+    const { stats, callStats = stats, control } = this.#parts;
     const us = Math.max(0, ((nowMs - this.#partsFromMs) * 1000) / this.#quickPartCount);
     const bucket = control.settings[Setting.latencyTracking] === 1 ? bucketOf(us) : -1;
     for (let i = 0; i < this.#quickPartCount; i++) {
-      stats.countCalls(this.#quickParts[i]!, 1, us);
-      if (bucket >= 0) stats.countLatencyIn(bucket, this.#quickParts[i]!, 1);
+      callStats.countCalls(this.#quickParts[i]!, 1, us);
+      if (bucket >= 0) callStats.countLatencyIn(bucket, this.#quickParts[i]!, 1);
     }
     stats.f64[Counter.commandsProcessed]! += this.#quickPartCount;
     this.#quickPartCount = 0;

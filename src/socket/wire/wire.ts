@@ -8,6 +8,7 @@
  */
 import { assert } from '../../base/assert.ts';
 import { makeBell } from '../../base/bell.ts';
+import { empty } from '../../base/empty.ts';
 import { type Ffi, linuxFfi, openSocketCalls, type SocketCalls } from '../../base/ffi.ts';
 import { ChunkPool } from '../chunk-pool.ts';
 import type { Addresses } from '../connection.ts';
@@ -302,7 +303,7 @@ export class Wire implements ConnectionWire {
       connection.isBehind = false;
       connection.finishIfSent();
     }
-    attempts.length = 0;
+    empty(attempts);
   }
 
   /** Has replies sent. Returns whether a client has more to be sent after that, is to be closed, or has an owner who waits for that. */
@@ -323,7 +324,7 @@ export class Wire implements ConnectionWire {
       connections[kept++] = connection;
       hasMore ||= !output.isEmpty || connection.isFinishing || connection.isBehind;
     }
-    connections.length = kept;
+    while (connections.length > kept) connections.pop();
     return hasMore;
   }
 
@@ -348,5 +349,6 @@ export class Wire implements ConnectionWire {
 
 /** Empties a list of callbacks. Those that are added meanwhile stay for the next time. */
 function callAll(callbacks: (() => void)[]): void {
-  if (callbacks.length > 0) for (const callback of callbacks.splice(0)) callback();
+  if (callbacks.length === 1) callbacks.pop()!();
+  else if (callbacks.length > 1) for (const callback of callbacks.splice(0)) callback();
 }
