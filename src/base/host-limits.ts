@@ -40,6 +40,13 @@ export function limitsWithin(machine: Pick<HostLimits, 'cores' | 'memoryBytes'>,
   };
 }
 
+/** Returns the number of threads that control groups and `ulimit -u` allow; Infinity without a limit. */
+export function threadsMax(): number {
+  const groups = readText('/proc/self/cgroup');
+  const ofGroups = [...directoriesOf(groups, ''), ...directoriesOf(groups, 'pids')].map((directory) => Number(readText(`${directory}/pids.max`)));
+  return least([...ofGroups, Number(/^Max processes\s+(\d+)/m.exec(readText('/proc/self/limits'))?.[1])]);
+}
+
 /**
  * Returns the directories of the process's group and of those above it, for a controller of version 1, or for version 2 if
  * `controller` is empty. A container may see its own group at the top, and the others not at all.

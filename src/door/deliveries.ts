@@ -60,6 +60,7 @@ export class Deliveries {
     for (let i = 0; i < queued.length; i++) {
       const batch = queued[i]!;
       if (gate.isNewlySaved(batch) || (batch.isDirty && mayLeave(this.#judge(batch)))) return true;
+      if (batch.isDirty && gate.countKept(batch) > batch.keptCount) return true;
     }
     return messages.length > 0 && mayLeave(this.#ofMessage(messages[0]!));
   }
@@ -159,7 +160,8 @@ export class Deliveries {
       if (!batch.isDirty) continue;
       batch.verdict = this.#judge(batch);
       if (mayLeave(batch.verdict)) this.#deliverBatch(batch);
-      else isGated = true;
+      else this.#deliverKept(batch);
+      isGated ||= !mayLeave(batch.verdict);
       batch.hasWaited = true;
     }
     if (messages.length > 0) this.#deliverMessages();
@@ -210,6 +212,15 @@ export class Deliveries {
   #deliverBatch(batch: Batch): void {
     batch.isDirty = false;
     for (let client = 0; client < batch.clientCount; client++) if (!batch.awaitsTurn(client)) this.#deliverReplies(batch, client);
+  }
+
+  /** Answers those clients of a waiting batch whose own files are far enough. */
+  #deliverKept(batch: Batch): void {
+    const { gate } = this.#parts.links;
+    const count = gate.countKept(batch);
+    if (count <= batch.keptCount) return;
+    batch.keptCount = count;
+    for (let client = 0; client < batch.clientCount; client++) if (batch.dependsOnlyOn(client, gate.keptShards)) this.#deliverReplies(batch, client);
   }
 
   #deliverReplies(batch: Batch, client: number): void {

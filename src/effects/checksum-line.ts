@@ -8,6 +8,8 @@
  */
 export const checksumPrefix = Buffer.from('#CRC:');
 export const checksumLineBytesMax = 48;
+/** The line of an empty section ties an increment to the next (persistence/increment-link.ts). */
+export const linkLine = Buffer.from('#CRC:0:00000000\r\n');
 
 const colon = 0x3a;
 const carriageReturn = 0x0d;

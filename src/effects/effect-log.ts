@@ -13,7 +13,7 @@
  *               11  the stream for replicas that is open, 0 = none
  *               12  the second that was told last, -1 = this log tells none
  *               13  shift: position p is at `((p & mask) + shift) & mask` in the ring, with mask = capacityBytes - 1
- *               14  the transaction in hand (TransactionState)
+ *               14  the transaction in hand (TransactionState)   15  1 if link lines stand around the last switch
  *               16  written: published for the file            17  1 if the log has checksums
  *               18  CRC-32 of what is published behind the last checksum line
  *               19  `durable` as a line has last told it       20  float64: the number of bytes in that CRC-32
@@ -37,7 +37,7 @@ import { crc32 } from 'node:zlib';
 import { assert } from '../base/assert.ts';
 import { copyBytes } from '../base/copy-bytes.ts';
 import { shrinkRing } from '../base/system-memory.ts';
-import { ChecksumLine, checksumLineBytesMax } from './checksum-line.ts';
+import { ChecksumLine, checksumLineBytesMax, linkLine } from './checksum-line.ts';
 import { FileOutput } from './file-output.ts';
 import { LogControl } from './log-control.ts';
 
@@ -57,6 +57,7 @@ export const LogWord = {
   second: 12,
   shift: 13,
   transaction: 14,
+  isSwitchLinked: 15,
   written: 16,
   hasChecksums: 17,
   sectionCrc: 18,
@@ -96,8 +97,6 @@ export interface LogReader {
   published(log: EffectLog): void;
   /** Somebody waits for room. */
   interrupt(): void;
-  /** Whether `published` may take its time just now. */
-  readonly mayBlock: boolean;
   /** Writers do not wait for room: what the reader has not read then is lost, and the log with it. */
   readonly mayFallBehind?: boolean;
 }
@@ -210,7 +209,6 @@ export class EffectLog {
 
   /** Bytes that can be written and published without waiting for anyone. */
   get freeBytes(): number {
-    if (this.#reader.mayBlock) return 0;
     const reservedBytes = this.words[LogWord.hasChecksums]! * checksumLineBytesMax;
     return (this.consumed + this.capacityBytes - reservedBytes - this.words[LogWord.head]!) | 0;
   }
@@ -226,6 +224,10 @@ export class EffectLog {
     const words = this.words;
     while (Atomics.load(words, LogWord.switchesDone) !== words[LogWord.switchesWanted]) this.#waitFor(LogWord.switchesDone);
     this.announce();
+    const isSameLog = words[LogWord.enabled] === 1 && sequence !== 0 && generation === words[LogWord.fileGeneration];
+    const isLinked = isSameLog && words[LogWord.hasChecksums] === 1 && this.durable !== this.written;
+    if (isLinked) this.#announceLink();
+    words[LogWord.isSwitchLinked] = Number(isLinked);
     words[LogWord.switchPosition] = words[LogWord.head]!;
     words[LogWord.fileGeneration] = generation;
     words[LogWord.fileSequence] = sequence;
@@ -234,7 +236,8 @@ export class EffectLog {
     words[LogWord.second] = 0;
     words[LogWord.enabled] = sequence === 0 ? 0 : 1;
     Atomics.add(words, LogWord.switchesWanted, 1);
-    this.publish();
+    if (isLinked) this.#announceLink();
+    this.save();
   }
 
   /** Writes go on at the beginning of the ring, if everything before is consumed. */
@@ -349,6 +352,13 @@ export class EffectLog {
     Atomics.store(words, LogWord.written, words[LogWord.head]!);
   }
 
+  #announceLink(): void {
+    const { words } = this;
+    this.append(linkLine, 0, linkLine.length);
+    words[LogWord.sectionCrc] = this.#sectionBytes[0] = 0;
+    Atomics.store(words, LogWord.written, words[LogWord.head]!);
+  }
+
   /** Announces in the middle of an effect, as a long reply does. The effects before it may be acknowledged, so a line is put in behind them. */
   #announceMidway(): void {
     const { words, effectStart } = this;
@@ -398,7 +408,7 @@ export class EffectLog {
     this.words[LogWord.file] = file;
   }
 
-  /** True when all that was written before the last switch is in its file and synced. */
+  /** True when all that was written before the last switch is in its file, and synced unless the switch is linked. */
   get isSwitched(): boolean {
     return Atomics.load(this.words, LogWord.switchesDone) === Atomics.load(this.words, LogWord.switchesWanted);
   }

@@ -34,12 +34,6 @@ export class FileOutput implements LogReader {
     this.#control.interrupt();
   }
 
-  /** A write may have to wait for a sync that is under way. */
-  get mayBlock(): boolean {
-    const { keeper } = this.#control;
-    return keeper.isSyncing && keeper.isLent;
-  }
-
   /** False if something is left, which the log thread tries again. */
   #isWritten(log: EffectLog): boolean {
     try {

@@ -11,6 +11,7 @@
  *               23   1 while a restart would take the files for all that replies have shown
  *               24   1 while a timer or a replica's answer will wake the main thread, so that the stream need not
  *               25   errno of a failed sync after which a file may have a hole, 0 = none
+ *               26   how often a sync of all files has been asked for
  *               32…  file-keeper.ts
  */
 import { FileKeeper } from './file-keeper.ts';
@@ -30,6 +31,7 @@ const staleWord = 22;
 const trustedWord = 23;
 const polledWord = 24;
 const holeWord = 25;
+const syncRequestsWord = 26;
 const firstKeeperWord = 32;
 const wordCount = firstKeeperWord + FileKeeper.wordCount;
 
@@ -113,6 +115,16 @@ export class LogControl {
     this.interrupt();
   }
 
+  /** Has all that is published synced now, whatever the policy is. No reply waits for that. */
+  requestSync(): void {
+    Atomics.add(this.#words, syncRequestsWord, 1);
+    this.interrupt();
+  }
+
+  get syncRequestCount(): number {
+    return Atomics.load(this.#words, syncRequestsWord);
+  }
+
   /** Writers tell it in files when it has changed; 0 where they do not. */
   get second(): number {
     return this.#words[secondWord]!;
@@ -157,23 +169,19 @@ export class LogControl {
     this.interrupt();
   }
 
-  /** Wakes the log thread from a sleep or a pause; called when someone waits for it. */
+  /** Wakes the log thread from its sleep; called when someone waits for it. */
   interrupt(): void {
     Atomics.add(this.#words, wakeWord, 1);
     Atomics.notify(this.#words, wakeWord);
   }
 
-  /** The log thread's rest between two rounds, so that more comes together: only `interrupt` ends it early. */
-  pause(timeoutMs: number): void {
-    const seen = Atomics.load(this.#words, wakeWord);
-    if (!this.stopping) Atomics.wait(this.#words, wakeWord, seen, timeoutMs);
-  }
-
-  /** The log thread's sleep, at most `timeoutMs`, unless `hasWork` says otherwise once it is announced. */
-  sleep(timeoutMs: number, hasWork: () => boolean): void {
+  /** The log thread's sleep until it is woken, unless `hasWork` says otherwise once it is announced. Its event loop goes on. */
+  async sleep(hasWork: () => boolean): Promise<void> {
     const seen = Atomics.load(this.#words, wakeWord);
     Atomics.store(this.#words, sleepingWord, 1);
-    if (!hasWork()) Atomics.wait(this.#words, wakeWord, seen, timeoutMs);
+    const outcome = hasWork() ? undefined : Atomics.waitAsync(this.#words, wakeWord, seen);
+    // The ends of syncs are heard of only in a turn of the event loop.
+    await (outcome?.async === true ? outcome.value : new Promise((resolve) => { setImmediate(resolve); }));
     Atomics.store(this.#words, sleepingWord, 0);
   }
 }

@@ -53,7 +53,6 @@ export interface SnapshotHandle {
 
 export class SnapshotReader implements LogReader {
   readonly buffer: SharedArrayBuffer;
-  readonly mayBlock = false;
   readonly #words: Int32Array;
 
   constructor(buffer: SharedArrayBuffer = new SharedArrayBuffer(16)) {

@@ -36,7 +36,7 @@ export interface StreamLogHandle {
 /** The door reads; whoever is faster waits for it. */
 export function doorAsStreamReader(control: Control): LogReader {
   const wake = (): void => control.wakeDoor();
-  return { published: wake, interrupt: wake, mayBlock: false };
+  return { published: wake, interrupt: wake };
 }
 
 export class StreamLog {

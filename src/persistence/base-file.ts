@@ -19,7 +19,6 @@ export function writeBaseFile(files: Files, path: string, emit: (effects: Effect
     const log = EffectLog.create(ringBytes, LogControl.create('no'), {
       published: () => writeOut(log, (_, ring, offset, length, position) => writeSome(files, file, ring.subarray(offset, offset + length), position)),
       interrupt: () => undefined,
-      mayBlock: false,
     });
     log.setFile(file);
     log.switchFile(1, 1);

@@ -56,22 +56,28 @@ export function dropTornEnd(files: Files, root: string, { path, offset }: { path
 export function secureEnd(files: Files, path: string, { checkedOffset, syncedOffset }: CheckedEnd): boolean {
   return withFile(files, path, 'write', (file) => {
     const end = files.sizeBytes(file);
-    const isRewritten = ifThereIsRoom(() => {
-      for (const { offset, bytes } of chunksOf(files, path, syncedOffset)) writeFully(files, file, bytes, offset);
-    });
-    files.sync(file);
+    const isRewritten = writeAgainAndSync(files, path, file, syncedOffset);
     if (syncedOffset === end || !isRewritten) return isRewritten;
     return ifThereIsRoom(() => appendSyncedLine(files, file, end - checkedOffset, crcOfRange(files, path, checkedOffset, end)));
   });
 }
 
+/** Returns false if there was no room for the writes. */
+export function writeAgainAndSync(files: Files, path: string, file: number, from: number): boolean {
+  const isRewritten = ifThereIsRoom(() => {
+    for (const { offset, bytes } of chunksOf(files, path, from)) writeFully(files, file, bytes, offset);
+  });
+  files.sync(file);
+  return isRewritten;
+}
+
 /** Appends a checksum line that says that all before it is synced. Throws what the file system throws, and leaves no part of the line then. */
-export function appendSyncedLine(files: Files, file: number, sectionBytes = 0, crc = 0): void {
+export function appendSyncedLine(files: Files, file: number, sectionBytes = 0, crc = 0, syncs = true): void {
   const line = Object.assign(new ChecksumLine(), { sectionBytes, crc: crc | 0, unsyncedBytes: 0 });
   const end = files.sizeBytes(file);
   try {
     writeFully(files, file, line.bytes.subarray(line.print()), end);
-    files.sync(file);
+    if (syncs) files.sync(file);
   } catch (error) {
     files.truncate(file, end);
     throw error;

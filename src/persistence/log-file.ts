@@ -7,7 +7,7 @@
  * fails, the operating system may have dropped the pages, so the bytes since the last good sync are written again. If the ring no longer
  * has them, the file may have a hole that no later sync reports. Nothing in it counts as durable from then on.
  *
- * While the executing threads write (effects/file-keeper.ts), this class only opens and syncs files.
+ * One sync runs at a time, in the background, and only while the log thread keeps the files (effects/file-keeper.ts).
  */
 import { assert } from '../base/assert.ts';
 import { LogWord } from '../effects/effect-log.ts';
@@ -19,24 +19,41 @@ import { writeSome } from './write-fully.ts';
 
 const noFile = -1;
 
+export interface LogDisk {
+  readonly files: Files;
+  /** Calls `done` with 0 once all that was written before is on the disk, or with an errno. */
+  readonly syncInBackground: (file: number, done: (errno: number) => void) => void;
+}
+
 export class LogFile {
   readonly log: EffectLog;
   /** errno of the failed sync that may have left a hole in the file; 0 = none. It stands until the log ends. */
   holeErrno = 0;
+  /** errno of the last sync if that has failed, and its bytes can be written again; 0 = none. */
+  syncErrno = 0;
+  isSyncing = false;
+  /** Whether all that is published has to be synced as soon as possible. */
+  wantsSync = false;
+  readonly #disk: LogDisk;
   readonly #files: Files;
   readonly #pathOf: (generation: number, sequence: number) => string;
   /** The file's path; undefined while the log goes nowhere. */
   #path: string | undefined;
   #file = noFile;
+  /** The file before a linked switch, until it is synced. */
+  #previousFile = noFile;
   /** Where writing goes on: the position in the log and the offset in the file. */
   #position = 0;
   #fileEnd = 0;
   /** The log is durable up to this position. */
   #durablePosition: number;
+  /** Whether the last `write` has left something that was published. */
+  #isCutShort = false;
 
   /** The files exist already, and writing goes on at their end. */
-  constructor(files: Files, log: EffectLog, pathOf: (generation: number, sequence: number) => string) {
-    this.#files = files;
+  constructor(disk: LogDisk, log: EffectLog, pathOf: (generation: number, sequence: number) => string) {
+    this.#disk = disk;
+    this.#files = disk.files;
     this.log = log;
     this.#pathOf = pathOf;
     this.follow();
@@ -63,41 +80,48 @@ export class LogFile {
     this.#fileEnd = this.log.fileEnd;
   }
 
-  /** Writes what is published up to `target`, a position that was read before. Throws what the file system throws. */
-  write(target: number, retain: boolean): void {
+  /** Whether `write` has to wait for the sync that is under way. */
+  isHeldUp(retain: boolean): boolean {
+    return this.isSyncing && (retain || (!this.log.isSwitched && !this.#switchesAtOnce(retain)));
+  }
+
+  /** Writes what is published, or as much of it as belongs before a sync. Throws what the file system throws. */
+  write(retain: boolean): void {
     const { log } = this;
-    if (!log.isSwitched && ((target - log.words[LogWord.switchPosition]!) | 0) >= 0) this.#switch(retain);
+    const target = log.written;
+    this.#isCutShort = true;
+    if (this.isHeldUp(retain)) return;
+    if (!log.isSwitched && ((target - log.words[LogWord.switchPosition]!) | 0) >= 0 && !this.#switch(retain)) return;
     const awaitsSync = retain && this.holeErrno === 0;
     this.#writeUpTo(target, awaitsSync);
     if (!awaitsSync) this.#giveBack();
+    this.#isCutShort = false;
   }
 
-  /** Makes durable all that is written, but does not publish that yet. Throws what the file system throws. */
-  sync(): void {
+  /** Begins to make all durable that is written, unless there is nothing to do or a sync is under way. Only if it does, `onEnd` is called. */
+  beginSync(onEnd: () => void): void {
+    if (this.isSyncing) return;
+    // What could not be written yet needs another sync.
+    this.wantsSync &&= this.#isCutShort;
     if (!this.isUnsynced || this.holeErrno !== 0) return;
-    try {
-      this.#files.sync(this.#file);
-    } catch (error) {
-      this.follow();
-      if (this.isUnsynced) this.holeErrno = Math.abs((error as NodeJS.ErrnoException).errno ?? 0);
-      throw error;
-    }
-    this.#durablePosition = this.#position;
-    if (((this.#position - this.log.consumed) | 0) > 0) this.#giveBack();
-  }
-
-  /** Publishes how far the log is durable, which lets replies go that waited for it. */
-  publishDurable(): void {
-    this.log.setDurable(this.#durablePosition);
+    const position = this.#position;
+    const hasPrevious = this.#previousFile !== noFile;
+    this.#syncOpenFiles((errno) => {
+      if (errno === 0) this.#setDurable(position);
+      else this.#goBack(errno);
+      if (errno === 0 && hasPrevious) this.#closePrevious();
+      onEnd();
+    });
   }
 
   /** Has the file say that all of it is synced, if that is so. A start then takes no damage in it for a torn end. Nothing is written afterwards. */
-  markSynced(): void {
+  markSynced(onEnd: () => void): void {
     if (this.#file === noFile || this.#fileEnd === 0 || this.isBehind || this.isUnsynced || !this.log.endsWithChecksum) return;
-    errnoOf(() => appendSyncedLine(this.#files, this.#file));
+    if (errnoOf(() => appendSyncedLine(this.#files, this.#file, 0, 0, false)) === 0) this.#syncOpenFiles(onEnd);
   }
 
   close(): void {
+    this.#closePrevious();
     if (this.#file !== noFile) this.#files.close(this.#file);
     this.#file = noFile;
   }
@@ -126,39 +150,82 @@ export class LogFile {
     this.log.setConsumed(this.#position, this.#fileEnd);
   }
 
-  /** Ends the current file, durable up to the switch; what comes after goes into the next one. */
-  #switch(retain: boolean): void {
+  #syncOpenFiles(done: (errno: number) => void): void {
+    const open = [this.#previousFile, this.#file].filter((file) => file !== noFile);
+    const errnos: number[] = [];
+    this.isSyncing = true;
+    for (const file of open) {
+      this.#disk.syncInBackground(file, (errno) => {
+        if (errnos.push(errno) < open.length) return;
+        this.isSyncing = false;
+        done(Math.max(...errnos));
+      });
+    }
+  }
+
+  /** Lets the replies go that have waited for the log to be durable so far. */
+  #setDurable(position: number): void {
+    this.syncErrno = 0;
+    this.#durablePosition = position;
+    if (position === this.#position) this.#giveBack();
+    this.log.setDurable(position);
+  }
+
+  /** Goes back to the first byte that the ring still has, after a failed sync. */
+  #goBack(errno: number): void {
+    this.follow();
+    if (this.isUnsynced) this.holeErrno = errno;
+    this.syncErrno = this.holeErrno === 0 ? errno : 0;
+    this.wantsSync = true;
+  }
+
+  #closePrevious(): void {
+    if (this.#previousFile !== noFile) this.#files.close(this.#previousFile);
+    this.#previousFile = noFile;
+  }
+
+  /** Whether the next file may be written before the current one is synced (increment-link.ts). */
+  #switchesAtOnce(retain: boolean): boolean {
+    return !retain && this.#previousFile === noFile && this.log.words[LogWord.isSwitchLinked] === 1;
+  }
+
+  /** Ends the current file at the switch; what comes after goes into the next one. Returns false if a sync has to come first. */
+  #switch(retain: boolean): boolean {
     const { log } = this;
     const { [LogWord.switchPosition]: boundary, [LogWord.fileGeneration]: generation, [LogWord.fileSequence]: sequence } = log.words;
     if (sequence === 0) {
-      this.#endLog(boundary!);
+      this.#writeLast(boundary!);
     } else if (this.holeErrno !== 0) {
-      // A start takes a hole for a torn end only in the last file, so the log stays in this one until it ends.
+      // A start takes a hole for a torn end only at the end of a log, so the log stays in this file until it ends.
       log.setSwitched();
-      return;
+      return true;
     } else {
       this.#writeUpTo(boundary!, retain);
-      this.sync();
     }
-    this.publishDurable();
-    this.close();
+    if (this.isUnsynced) {
+      this.wantsSync = true;
+      if (!this.#switchesAtOnce(retain)) return false;
+      this.#giveBack();
+      this.#previousFile = this.#file;
+      this.#file = noFile;
+    } else {
+      this.close();
+    }
     this.#path = sequence === 0 ? undefined : this.#pathOf(generation!, sequence!);
     log.setSwitched();
+    return true;
   }
 
   /**
    * Writes what it can when logging ends. Bytes that the disk does not take now are given up: whoever ends logging while the disk
    * is full wants to go on without it.
    */
-  #endLog(boundary: number): void {
-    errnoOf(() => {
-      this.#writeUpTo(boundary, false);
-      this.sync();
-    });
+  #writeLast(boundary: number): void {
+    const errno = errnoOf(() => this.#writeUpTo(boundary, false)) || this.holeErrno || this.syncErrno;
+    if (errno === 0 || this.isSyncing) return;
     this.holeErrno = 0;
     this.#position = boundary;
-    this.#durablePosition = boundary;
-    this.#giveBack();
+    this.#setDurable(boundary);
   }
 
   #open(): void {

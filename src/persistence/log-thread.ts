@@ -1,7 +1,7 @@
 /** The log thread from start to end: joins its work (log-writer.ts) with the clock, the disk and the door. */
+import { fdatasync } from 'node:fs';
 import type { MessagePort } from 'node:worker_threads';
 import { threadLogger } from '../base/logger.ts';
-import { runLoop } from '../base/loop.ts';
 import { Control } from '../channel/control.ts';
 import { EffectLog, type EffectLogHandle } from '../effects/effect-log.ts';
 import { LogControl } from '../effects/log-control.ts';
@@ -22,11 +22,13 @@ export interface LogTask {
 }
 
 /** Runs the log thread. Resolves when the log control block says stop and all is written, or cannot be. */
-export function runLogThread(task: LogTask): Promise<void> {
+export async function runLogThread(task: LogTask): Promise<void> {
   const control = Control.attach(task.control, task.effectLogs.length);
-  return runLoop(new LogWriter({
+  const logControl = new LogControl(task.logControl);
+  const writer = new LogWriter({
     files: diskFiles,
-    control: new LogControl(task.logControl),
+    syncInBackground: (file, done) => fdatasync(file, (error) => done(error === null ? 0 : Math.abs(error.errno!))),
+    control: logControl,
     logs: task.effectLogs.map((handle) => EffectLog.attach(handle)),
     root: task.root,
     appendFilename: task.appendFilename,
@@ -36,5 +38,10 @@ export function runLogThread(task: LogTask): Promise<void> {
       control.wakeGatedDoors();
     },
     logger: threadLogger(task.loggerPort),
-  }));
+  });
+  for (writer.round(); !logControl.ended; writer.round()) {
+    const timer = setTimeout(() => logControl.interrupt(), writer.sleepMs);
+    await logControl.sleep(() => writer.hasWork);
+    clearTimeout(timer);
+  }
 }

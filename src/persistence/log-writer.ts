@@ -2,26 +2,24 @@
  * The log thread's work: opens the files, syncs them by policy, and writes where the executing threads do not
  * (effects/file-keeper.ts).
  *
- * A round in which it writes takes what each log has published, syncs, and only then publishes what is durable.
+ * Syncs run in the background, side by side, and each file counts as durable when its own has ended. Under `always` all that a log has
+ * published during one sync shares the next.
  *
- * A write or sync that fails is tried again in the next round, from where it stopped; the error stands
+ * A write or sync that fails is tried again after a while, from where it stopped; the error stands
  * in the control block meanwhile, and the door answers writes with it. Under `always` the log keeps what
  * is not durable, so that it can be written again after a failed sync. Under the other policies the error of
  * a sync stands until the main thread ends the logs, to write the files anew from memory.
  */
 import type { Logger } from '../base/logger.ts';
-import { type Loop, loopEnd } from '../base/loop.ts';
 import type { EffectLog } from '../effects/effect-log.ts';
 import type { LogControl } from '../effects/log-control.ts';
 import { errnoOf } from './errno-of.ts';
 import { errnoText } from './errno-text.ts';
-import type { Files } from './files.ts';
 import { shardDirectory } from './layout.ts';
-import { LogFile } from './log-file.ts';
+import { type LogDisk, LogFile } from './log-file.ts';
 import { incrementName } from './manifest.ts';
 
-export interface LogWriterParts {
-  readonly files: Files;
+export interface LogWriterParts extends LogDisk {
   readonly control: LogControl;
   /** The logs, one for each shard. */
   readonly logs: readonly EffectLog[];
@@ -44,96 +42,109 @@ const idleMs = 1000;
 /** The time after which a stop gives up on a failing disk. */
 const stopPatienceMs = 2000;
 
-export class LogWriter implements Loop {
+export class LogWriter {
   readonly #parts: LogWriterParts;
   readonly #files: readonly LogFile[];
   #lastSyncMs: number;
   /** Whether the executing threads may have written since the last round. */
   #wasLent = false;
+  #syncRequestCount = 0;
+  #hasSyncEnded = false;
+  /** The time before which no failed sync is tried again, and that at which a slow one was last reported. */
+  #retryMs = 0;
+  #reportedMs = -Infinity;
+  /** The time at which a stop gives up on a failing disk, and whether it only waits for the files' last lines. */
+  #giveUpMs = Infinity;
+  #isClosing = false;
 
   constructor(parts: LogWriterParts) {
     this.#parts = parts;
     this.#files = parts.logs.map((log, shard) => new LogFile(
-      parts.files, log,
+      parts, log,
       (generation, sequence) => `${shardDirectory(parts.root, generation, shard)}/${incrementName(parts.appendFilename, sequence)}`,
     ));
     this.#lastSyncMs = parts.nowMs();
   }
 
-  /** Does a round. Once the control block says stop, it ends the loop instead; then all is durable, or the error stands. */
-  step(): number {
-    const { control } = this.#parts;
-    if (control.stopping) {
-      this.#finish();
-      control.markEnded();
-      return loopEnd;
-    }
-    this.round();
-    return this.#sleepMs();
-  }
-
-  sleep(timeoutMs: number): void {
-    this.#parts.control.sleep(timeoutMs, () => this.#hasWork());
-  }
-
-  /** Does one round: writes if that is this thread's task at the moment, and syncs if it is time. */
+  /** Writes if that is this thread's task at the moment, and begins the syncs that are due. After a stop, some round marks the thread as ended. */
   round(): void {
-    const { control, nowMs } = this.#parts;
+    const { control } = this.#parts;
+    do {
+      this.#hasSyncEnded = false;
+      if (control.stopping) this.#finish();
+      else this.#work(control.policy === 'always');
+    } while (this.#hasSyncEnded && !control.ended);
+    control.keeper.setSyncing(this.#isSyncing);
+  }
+
+  /** Whether the next round is due at once. The end of a sync wakes the thread in any case. */
+  get hasWork(): boolean {
+    const { control } = this.#parts;
+    if (control.stopping) return this.#giveUpMs === Infinity;
+    // A failing disk is tried again after a while, not at once.
+    if (control.error !== 0) return false;
+    if (control.syncRequestCount !== this.#syncRequestCount) return true;
     const isAlways = control.policy === 'always';
-    const isLent = control.keeper.isLent && !isAlways && !this.#isSwitching;
-    if (!isLent) control.keeper.take();
-    this.#follow(isLent);
-    let errno = isLent ? 0 : this.#write(isAlways);
-    // The task of writing is handed back before the sync, so that nobody has to wait for that.
-    if (!isLent && !isAlways && errno === 0) errno = this.#lend();
-    const isDue = control.policy === 'everysec' && (control.error !== 0 || nowMs() - this.#lastSyncMs >= syncIntervalMs);
-    if (isAlways || isDue) errno = this.#sync() || errno;
+    if (control.keeper.isLent) return isAlways || this.#isBusy;
+    if (!isAlways && !this.#isSyncing) return true;
+    return this.#files.some((file) => (file.isBehind || (isAlways && file.isUnsynced)) && !file.isHeldUp(isAlways));
+  }
+
+  /** The time after which a round is due in any case. */
+  get sleepMs(): number {
+    const { control, nowMs } = this.#parts;
+    if (control.error !== 0 || control.stopping) return retryIntervalMs;
+    return control.policy === 'everysec' ? Math.max(1, Math.ceil(this.#lastSyncMs + syncIntervalMs - nowMs())) : idleMs;
+  }
+
+  get #isSyncing(): boolean {
+    return this.#files.some((file) => file.isSyncing);
+  }
+
+  /** Whether there is more to do than to write. */
+  get #isBusy(): boolean {
+    return this.#files.some((file) => file.isSyncing || file.wantsSync || !file.log.isSwitched);
+  }
+
+  /** With `isAlways` all that is written is synced, and stays in the logs until then. */
+  #work(isAlways: boolean): void {
+    const { keeper } = this.#parts.control;
+    if (this.#takeSyncDuty()) for (const file of this.#files) file.wantsSync ||= file.log.written !== file.log.durable;
+    if (keeper.isLent && !isAlways && !this.#isBusy) return;
+    this.#take();
+    let errno = this.#write(isAlways);
+    for (const file of this.#files) if (isAlways || file.wantsSync) this.#beginSync(file);
+    if (!isAlways && errno === 0 && !this.#isBusy) errno = this.#lend();
     this.#setError(errno);
   }
 
-  get #isSwitching(): boolean {
-    return this.#files.some((file) => !file.log.isSwitched);
+  /** Returns true once for each request to sync all files, and once a second under `everysec`. */
+  #takeSyncDuty(): boolean {
+    const { control: { policy, syncRequestCount }, nowMs } = this.#parts;
+    const isDue = syncRequestCount !== this.#syncRequestCount || (policy === 'everysec' && nowMs() - this.#lastSyncMs >= syncIntervalMs);
+    if (isDue) this.#lastSyncMs = nowMs();
+    this.#syncRequestCount = syncRequestCount;
+    return isDue;
   }
 
-  get #isBehind(): boolean {
-    return this.#files.some((file) => file.isBehind);
+  /** Takes the task of writing over, from where the executing threads have come to. */
+  #take(): void {
+    if (!this.#wasLent) return;
+    this.#parts.control.keeper.take();
+    for (const file of this.#files) file.follow();
+    this.#wasLent = false;
   }
 
-  get #isUnsynced(): boolean {
-    return this.#files.some((file) => file.isUnsynced);
-  }
-
-  #hasWork(): boolean {
-    const { control } = this.#parts;
-    // A failing disk is tried again after a while, not at once.
-    if (control.stopping || control.error !== 0) return control.stopping;
-    const isAlways = control.policy === 'always';
-    const changesHands = control.keeper.isLent === isAlways || this.#isSwitching;
-    return changesHands || (isAlways && (this.#isBehind || this.#isUnsynced));
-  }
-
-  #sleepMs(): number {
-    const { control, nowMs } = this.#parts;
-    if (control.error !== 0) return retryIntervalMs;
-    if (control.policy !== 'everysec' || !this.#isUnsynced) return idleMs;
-    return Math.max(1, this.#lastSyncMs + syncIntervalMs - nowMs());
-  }
-
-  /** Takes note of what the executing threads have written since the last round. */
-  #follow(isLent: boolean): void {
-    if (this.#wasLent) for (const file of this.#files) file.follow();
-    this.#wasLent = isLent;
-  }
-
-  /** Writes what is published. Returns the last errno, or 0 if all is written. */
+  /** Writes what is published. Returns the last errno, or 0 if no write has failed. */
   #write(retain: boolean): number {
-    return this.#each((file) => file.write(file.log.written, retain));
+    const { logs, onProgress } = this.#parts;
+    const before = logs.map((log) => log.consumed);
+    const errno = this.#each((file) => file.write(retain));
+    if (logs.some((log, shard) => log.consumed !== before[shard])) onProgress();
+    return errno;
   }
 
-  /**
-   * Hands the task of writing back to the executing threads, once the files hold all that came meanwhile. Returns the last errno,
-   * or 0 if it is handed back.
-   */
+  /** Hands the task of writing back to the executing threads, once the files hold all that came meanwhile. Returns the last errno. */
   #lend(): number {
     const { keeper } = this.#parts.control;
     keeper.hold();
@@ -145,22 +156,27 @@ export class LogWriter implements Loop {
     return errno;
   }
 
-  #sync(): number {
-    if (!this.#isUnsynced) return 0;
-    const { control, nowMs, onProgress } = this.#parts;
+  #beginSync(file: LogFile): void {
+    const { nowMs, onProgress } = this.#parts;
     const startMs = nowMs();
-    control.keeper.setSyncing(true);
-    const errno = this.#each((file) => file.sync());
-    control.keeper.setSyncing(false);
-    for (const file of this.#files) file.publishDurable();
-    this.#lastSyncMs = nowMs();
-    if (this.#lastSyncMs - startMs > slowSyncMs) this.#noteSlowSync(this.#lastSyncMs - startMs);
-    onProgress();
-    return errno;
+    if (file.syncErrno !== 0 && startMs < this.#retryMs) return;
+    file.beginSync(() => {
+      if (file.syncErrno !== 0) this.#retryMs = nowMs() + retryIntervalMs;
+      if (nowMs() - startMs > slowSyncMs && startMs >= this.#reportedMs) this.#noteSlowSync(nowMs() - startMs);
+      onProgress();
+      this.#noteSyncEnd();
+    });
   }
 
+  readonly #noteSyncEnd = (): void => {
+    this.#hasSyncEnded = true;
+    this.#parts.control.interrupt();
+  };
+
+  /** Syncs that have run side by side count as one. */
   #noteSlowSync(ms: number): void {
-    const { control, logger } = this.#parts;
+    const { control, logger, nowMs } = this.#parts;
+    this.#reportedMs = nowMs();
     control.noteSlowSync();
     logger.notice('Syncing the AOF files takes too long (disk is busy?)', { seconds: ms / 1000 });
   }
@@ -175,7 +191,7 @@ export class LogWriter implements Loop {
   #setError(errnoOfRound: number): void {
     const { control, logger, onProgress } = this.#parts;
     const holeErrno = this.#files.find((file) => file.holeErrno !== 0)?.holeErrno ?? 0;
-    const errno = errnoOfRound || holeErrno;
+    const errno = errnoOfRound || holeErrno || (this.#files.find((file) => file.syncErrno !== 0)?.syncErrno ?? 0);
     control.setHoleError(holeErrno);
     const before = control.error;
     if (errno === before) return;
@@ -186,22 +202,25 @@ export class LogWriter implements Loop {
     onProgress();
   }
 
+  /** Takes a step of the stop. After the last one all is durable, or the error stands. */
   #finish(): void {
-    const { control, nowMs, logger } = this.#parts;
-    const giveUpMs = nowMs() + stopPatienceMs;
-    control.keeper.take();
-    this.#follow(false);
-    for (;;) {
-      const errno = this.#write(true) || this.#sync();
-      this.#setError(errno);
-      if (errno === 0) break;
-      if (nowMs() >= giveUpMs) {
-        logger.warning('The AOF files lack the last writes: the disk does not take them');
-        break;
-      }
-      control.sleep(retryIntervalMs, () => false);
-    }
-    for (const file of this.#files) file.markSynced();
+    if (!this.#isClosing && !this.#drain()) return;
+    if (!this.#isClosing) for (const file of this.#files) file.markSynced(this.#noteSyncEnd);
+    this.#isClosing = true;
+    if (this.#isSyncing) return;
     for (const file of this.#files) file.close();
+    this.#parts.control.markEnded();
+  }
+
+  /** Writes and syncs what is left. Returns whether that is done, or given up. */
+  #drain(): boolean {
+    const { nowMs, logger } = this.#parts;
+    this.#giveUpMs = Math.min(this.#giveUpMs, nowMs() + stopPatienceMs);
+    this.#work(true);
+    if (this.#isSyncing) return false;
+    if (!this.#files.some((file) => file.isBehind || file.syncErrno !== 0)) return true;
+    if (nowMs() < this.#giveUpMs) return false;
+    logger.warning('The AOF files lack the last writes: the disk does not take them');
+    return true;
   }
 }

@@ -14,8 +14,10 @@ import type { FileChecksum } from './checksums.ts';
 import type { Files } from './files.ts';
 import { readableError } from './file-error.ts';
 import { folderAside, nextGeneration, removeLeftovers } from './generation.ts';
+import { secureLink } from './increment-link.ts';
 import { checksumFormat, generationDirectory, readLayout, shardDirectory } from './layout.ts';
 import type { Layout } from './layout.ts';
+import { dropTornEnd } from './log-end.ts';
 import { manifestName, readManifest } from './manifest.ts';
 import type { Manifest } from './manifest.ts';
 import { DamageError, PersistenceError } from './persistence-error.ts';
@@ -36,6 +38,8 @@ export interface RecoveryOptions {
 export interface LogPlan extends Pick<Manifest, 'baseBytes' | 'replacedBytes'> {
   /** The paths of the base, if there is one, and of the increments, in order, without later increments that are still empty. */
   readonly paths: readonly string[];
+  /** A last increment that has been emptied, and kept in `dropped/`, since the end of the one before it is lost. */
+  readonly orphan?: string | undefined;
   /** The index of the first increment in `paths`. */
   readonly firstIncrement: number;
   /** The sequence number of the last increment, to which writing goes on. */
@@ -66,7 +70,7 @@ export type OwnPlan = Extract<RecoveryPlan, { kind: 'own' }> & {
 };
 export type ForeignPlan = Extract<RecoveryPlan, { kind: 'foreign' }>;
 
-/** Clears up after an interrupted change of layout, then makes the plan. Throws PersistenceError. */
+/** Clears up after an interrupted change of layout or of increments, then makes the plan. Throws PersistenceError. */
 export function planRecovery(files: Files, options: RecoveryOptions): RecoveryPlan {
   try {
     return plan(files, options);
@@ -116,7 +120,7 @@ function ownLogs(files: Files, options: RecoveryOptions, { generation, shardCoun
   return wanted.map((_, shard) => {
     const directory = shardDirectory(root, generation, shard);
     const manifest = readManifest(files, directory, appendFilename) ?? refuseMissingManifest(files, directory, appendFilename);
-    return { ...logPlan(files, directory, manifest), checksums: checksumsOf(directory, appendFilename, manifest) };
+    return { ...logPlan(files, options, directory, manifest), checksums: checksumsOf(directory, appendFilename, manifest) };
   });
 }
 
@@ -127,7 +131,7 @@ function refuseMissingManifest(files: Files, directory: string, appendFilename: 
     `${directory} holds ${other}, and appendfilename is ${appendFilename}: set it to ${other.slice(0, -manifestName('').length)}`);
 }
 
-function logPlan(files: Files, directory: string, manifest: Manifest): Omit<LogPlan, 'checksums'> {
+function logPlan(files: Files, options: RecoveryOptions, directory: string, manifest: Manifest): Omit<LogPlan, 'checksums'> {
   const last = manifest.increments.at(-1);
   if (last === undefined) throw new DamageError(`The manifest in ${directory} names no increment`);
   const paths = partPaths(directory, manifest);
@@ -135,8 +139,20 @@ function logPlan(files: Files, directory: string, manifest: Manifest): Omit<LogP
   const firstIncrement = manifest.base === undefined ? 0 : 1;
   // A compaction adds an increment before the shard goes over to it, so a crash may have torn the one before.
   while (paths.length > firstIncrement + 1 && sizeOfFile(files, paths.at(-1)!) === 0) paths.pop();
+  const hasOrphan = paths.length > firstIncrement + 1 && !secureLink(files, paths.at(-2)!, paths.at(-1)!);
+  const orphan = hasOrphan ? paths.pop() : undefined;
+  if (orphan !== undefined) dropOrphan(files, options, orphan);
   const { foldedId, baseBytes, replacedBytes } = manifest;
-  return { paths, firstIncrement, lastSequence: last.sequence, foldedId, baseBytes, replacedBytes };
+  return { paths, orphan, firstIncrement, lastSequence: last.sequence, foldedId, baseBytes, replacedBytes };
+}
+
+function dropOrphan(files: Files, { root, loadTruncated }: RecoveryOptions, path: string): void {
+  if (!loadTruncated) {
+    throw new PersistenceError(
+      `Unexpected end of file reading the append only file before ${path}: it was not written whole. `
+      + 'Set the \'aof-load-truncated\' option to yes and start again');
+  }
+  dropTornEnd(files, root, { path, offset: 0 });
 }
 
 function refuseMissingParts(files: Files, directory: string, paths: readonly string[]): void {

@@ -16,6 +16,7 @@ import { addressSpaceWarnings, tooLittleAddressSpace } from './address-space.ts'
 import { openFilesMax, tooFewFiles } from './descriptor-limit.ts';
 import { fitToNode, fitToWitness } from './node-limits.ts';
 import { doorThreadCount } from './doors/door-count.ts';
+import { sizeFilePool } from './threads/file-pool.ts';
 import { startThread } from './threads/start-thread.ts';
 import { workersAtRest } from './threads/thread-rule.ts';
 
@@ -34,6 +35,7 @@ export async function serve(commandLine: RunCommandLine): Promise<void> {
   const reductions = fitToNode(config.values);
   const refusal = tooFewFiles(config, openFilesMax()) ?? tooLittleAddressSpace(config.values);
   if (refusal !== undefined) refuse(refusal);
+  sizeFilePool(shards);
   process.chdir(dir);
   config.onChange(['dir'], (values) => process.chdir(values.dir));
   const threads = isSmall(config.values) ? [] : Array.from({ length: config.values['io-threads-always-active'] ? shards : workersAtRest(shards) }, () => startThread('shard'));

@@ -50,7 +50,10 @@ append(writers[2]!, 2, ' 60');
 
 for (const writer of writers) writer.publish();
 const logs = writers.map(({ log }) => log);
-new LogWriter({ files, control, logs, root, appendFilename, nowMs: () => 0, onProgress: () => {}, logger: makeLogger(() => {}) }).round();
+new LogWriter({
+  files, syncInBackground: (_, done) => done(0),
+  control, logs, root, appendFilename, nowMs: () => 0, onProgress: () => {}, logger: makeLogger(() => {}),
+}).round();
 
 function transaction(id: number, shards: readonly number[]): void {
   writeOldTransaction(writers, shards, id, (writer) => { for (const shard of shards) append(writer, shard, ` ${id}`); });

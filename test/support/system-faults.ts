@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Server } from './server.ts';
 import { makeTempDir } from './temp-dir.ts';
 
-export type SystemFault = 'syncs-hang' | 'aof-syncs-fail' | 'writes-hang' | 'threads-fail';
+export type SystemFault = 'syncs-hang' | 'increment-syncs-hang' | 'syncs-beyond-shard-0-hang' | 'aof-syncs-fail' | 'writes-hang' | 'threads-fail';
 
 export const canInjectFaults = process.platform === 'linux' && spawnSync('cc', ['--version']).status === 0;
 
@@ -19,14 +19,16 @@ const source = `
   #include <unistd.h>
   #define REAL(name) ((__typeof__(&name)) dlsym(RTLD_NEXT, #name))
   static void hang(const char *fault) { while (access(fault, F_OK) == 0) usleep(10000); }
-  static int isAof(int file) {
+  static int hasInPath(int file, const char *part) {
     char link[32], path[4096] = "";
     sprintf(link, "/proc/self/fd/%d", file);
-    return readlink(link, path, sizeof path - 1) > 0 && strstr(path, "/appendonlydir/");
+    return readlink(link, path, sizeof path - 1) > 0 && strstr(path, part);
   }
   int fsync(int file) {
     hang("syncs-hang");
-    if (access("aof-syncs-fail", F_OK) != 0 || !isAof(file)) return 0;
+    if (hasInPath(file, ".incr.aof")) hang("increment-syncs-hang");
+    if (!hasInPath(file, "/shard-0/")) hang("syncs-beyond-shard-0-hang");
+    if (access("aof-syncs-fail", F_OK) != 0 || !hasInPath(file, "/appendonlydir/")) return 0;
     errno = EIO;
     return -1;
   }

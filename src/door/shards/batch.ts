@@ -88,6 +88,8 @@ export class Batch {
   hasWaited = false;
   /** Whether all that the batch has written is known to be saved. */
   isSaved = false;
+  /** The number of parts that the files had when some clients last got their replies ahead of the others. */
+  keptCount = -1;
   /** The round with which the replies so far leave (channel/rounds.ts); 0 if the newest have none yet. */
   round = 0;
   /** Whether the replies so far may leave; `later` until the newest are judged. */
@@ -244,6 +246,16 @@ export class Batch {
     this.#clients[client * clientWords + 3] = -1;
   }
 
+  /** Whether all parts on which a client's further replies depend are among those for which `shards` holds 1. */
+  dependsOnlyOn(client: number, shards: Uint8Array): boolean {
+    const segments = this.#segments;
+    for (let at = this.#clients[client * clientWords + 1]!; at < this.#clients[client * clientWords + 2]!; at += segmentWords) {
+      const shard = segments[at] === awaited ? segments[at + 1]! : segments[at]!;
+      if (shard >= 0 && shards[shard] === 0) return false;
+    }
+    return true;
+  }
+
   /** Gives a client its replies, as far as they have come. With `isUnsaved` that to a write is not given. */
   deliver(client: number, receiver: ChunkReceiver, isUnsaved: boolean): Progress {
     const segments = this.#segments;
@@ -313,7 +325,7 @@ export class Batch {
     this.isPrivate = this.#isCrossed = this.#hasCrossedWrites = this.hasNews = this.isDirty = this.hasWaited = this.isSaved = false;
     this.commands = this.runs = this.size = this.traits = this.clientCount = this.round = this.#segmentEnd = this.#localBytes = 0;
     this.onlyShard = anyShard;
-    this.coordinator = this.unaskedFor = -1;
+    this.coordinator = this.unaskedFor = this.keptCount = -1;
     this.lent = undefined;
     this.#directPlace = this.#markedPlace = Infinity;
     empty(this.shards);

@@ -25,6 +25,8 @@ export class ReplyGate {
   onWhole: ((batch: Batch) => void) | undefined;
   /** The place of the first direct command that counts only as a whole in the AOF, and whose batch is still open. */
   openPlace = Infinity;
+  /** What `countKept` has found: 1 for each shard whose part is in its file. */
+  readonly keptShards: Uint8Array;
   readonly #door: number = 0;
   readonly #links: readonly ShardLink[];
   readonly #control: Control;
@@ -33,6 +35,7 @@ export class ReplyGate {
 
   constructor(door: number, links: readonly ShardLink[], control: Control, logControl: LogControl | undefined, clock: Pick<Clock, 'uptimeMs'>) {
     this.#clock = clock;
+    this.keptShards = new Uint8Array(links.length);
     this.#door = door;
     this.#links = links;
     this.#control = control;
@@ -59,6 +62,17 @@ export class ReplyGate {
     if (!writes) return this.#logControl!.areFilesTrusted ? Verdict.waits : Verdict.leaves;
     // Rare: replies depend on writes that the disk has refused.
     return batch.unanswered > 0 ? Verdict.later : Verdict.unsaved;
+  }
+
+  /** Counts the parts of a batch that are in their files. Returns -1 if its clients may have more to wait for than the files of their own shards. */
+  countKept({ shards, replies, unanswered, hasNews, awaitedNews, isJoint, place }: Batch): number {
+    if (unanswered > 0 || hasNews || awaitedNews > 0 || isJoint || this.#control.rounds.isOn || !this.#isBeforeHorizon(place)) return -1;
+    let count = 0;
+    for (let i = 0; i < shards.length; i++) {
+      const shard = shards[i]!;
+      count += this.keptShards[shard] = Number(this.#isKept(shard, replies[shard]!.effectPosition));
+    }
+    return count;
   }
 
   ofMessage({ place, shard, effectPosition }: ShardMessage): Verdict {

@@ -30,7 +30,7 @@ export class DiskMonitor {
   recentWriteWaitMs = 0;
   readonly #parts: MonitorParts;
   readonly #writes: readonly Wait[];
-  readonly #sync = new Wait();
+  readonly #syncs: readonly Wait[];
   readonly #tracked = new Set<Wait>();
   readonly #onHolding = new Set<() => void>();
   #slowMsLeft = 0;
@@ -38,6 +38,7 @@ export class DiskMonitor {
   constructor(parts: MonitorParts) {
     this.#parts = parts;
     this.#writes = parts.logs.map(() => new Wait());
+    this.#syncs = parts.logs.map(() => new Wait());
   }
 
   /** Whether the disk is stalled and clients wait for it. They do not while only a sync in the background hangs. */
@@ -73,7 +74,7 @@ export class DiskMonitor {
       return this.#writes[shard]!.sample(error === 0 && saved !== log.written, saved);
     }));
     this.recentWriteWaitMs = Math.min(rememberedMsMax, Math.max(this.writeWaitMs, this.recentWriteWaitMs - samplePeriodMs / fadingFactor));
-    const syncMs = this.#sync.sample(keeper.isSyncing, logs.reduce((sum, { durable }) => sum + durable, 0));
+    const syncMs = Math.max(...logs.map(({ durable, written }, shard) => this.#syncs[shard]!.sample(keeper.isSyncing && durable !== written, durable)));
     const waitMs = Math.max(this.writeWaitMs, syncMs, ...Array.from(this.#tracked, (wait) => wait.sample(true, 0)));
     this.#slowMsLeft = waitMs >= slowShare * timeoutMs ? slowTimeouts * timeoutMs : Math.max(0, this.#slowMsLeft - samplePeriodMs);
     this.#setStalled(waitMs >= timeoutMs);

@@ -130,18 +130,16 @@ export class Persistence {
   /** Resolves once everything written so far is synced; rejects if it cannot be. */
   async sync(): Promise<void> {
     if (this.#logThread === undefined) return;
-    const { config, logControl, pool } = this.#server;
+    const { logControl, pool } = this.#server;
     if (logControl.staleError !== 0) throw new PersistenceError(unsavedError(logControl));
     const positions = pool.effectLogs.map((log) => log.written);
     const isDurable = (): boolean => pool.effectLogs.every((log, shard) => ((log.durable - positions[shard]!) | 0) >= 0);
     let failure: string | undefined;
+    logControl.requestSync();
     while (!isDurable() && failure === undefined) {
-      // CONFIG SET, or the end of another call, may have changed the policy meanwhile.
-      logControl.setPolicy('always');
       await new Promise((done) => { setTimeout(done, 1); });
       if (logControl.error !== 0) failure = unsavedError(logControl);
     }
-    logControl.setPolicy(config.values.appendfsync);
     if (!isDurable()) throw new PersistenceError(failure!);
     // Logs that have been ended meanwhile look durable.
     if (logControl.staleError !== 0) throw new PersistenceError(unsavedError(logControl));
@@ -344,6 +342,9 @@ export class Persistence {
    * Where the disk has no room for those, reads are served meanwhile.
    */
   async #loadOwn(plan: OwnPlan): Promise<void> {
+    for (const { orphan } of plan.logs) {
+      if (orphan !== undefined) this.#logger.warning(`Moved the content of ${orphan} to dropped/, since the file before it was not written to its end`);
+    }
     const { reports } = this.found = await loadOwnLogs(this.#server, this.#watch, plan);
     const { path } = this.#dump;
     if (path !== undefined && reports.every(({ isEmpty }) => isEmpty)) {

@@ -61,7 +61,9 @@ function writeLogs(): { root: string; shard: (shard: number) => string } {
   writers[0]!.text('b');
   writers[0]!.publish();
   const logger = makeLogger(() => {});
-  new LogWriter({ files: diskFiles, control, logs, root, appendFilename, nowMs: () => 0, onProgress: () => {}, logger }).round();
+  new LogWriter({
+    files: diskFiles, syncInBackground: (_, done) => done(0), control, logs, root, appendFilename, nowMs: () => 0, onProgress: () => {}, logger,
+  }).round();
   return { root, shard: (shard) => shardDirectory(root, generation, shard) };
 }
 

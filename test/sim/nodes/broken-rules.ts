@@ -48,7 +48,7 @@ export const brokenRules: Record<string, PastBug> = {
   },
   'commit-before-the-sync-of-the-aof': {
     topology: 'group', faults: ['power loss of all'], needs: ({ directives }) => directives['appendonly'] === 'yes' && directives['appendfsync'] === 'always',
-    patches: [['src/persistence/log-file.ts', 'this.#files.sync(this.#file);', '']],
+    patches: [['src/persistence/log-file.ts', 'this.#disk.syncInBackground(file,', '((_, done) => done(0))(file,']],
   },
   'former-primary-wins-with-less': {
     topology: 'group', faults: ['older files', 'cut files'], needs: ({ directives }) => directives['appendonly'] === 'yes',

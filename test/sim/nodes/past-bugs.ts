@@ -92,7 +92,7 @@ export const pastBugs: Record<string, PastBug> = {
     fix: '5a29d2df', topology: 'single', faults: ['power loss after appendfsync always is set'], needs: (plan) => plan.directives['appendonly'] === 'yes',
     patches: [
       ['src/server/persistence/persistence.ts', 'let failure: string | undefined;', 'let failure: string | undefined; const { policy } = logControl;'],
-      ['src/server/persistence/persistence.ts', 'setPolicy(config.values.appendfsync); if (!isDurable())', 'setPolicy(policy); if (!isDurable())'],
+      ['src/server/persistence/persistence.ts', 'if (!isDurable()) throw', 'logControl.setPolicy(policy); if (!isDurable()) throw'],
     ],
   },
   'two-reloads-lose-a-write': {

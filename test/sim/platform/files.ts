@@ -244,6 +244,13 @@ function createReadStream(path: string): AsyncIterable<Buffer> {
 
 type Callback = (error: unknown, value?: unknown) => void;
 
+/** What is written while the sync runs may be left out of it. */
+function syncInBackground(descriptor: number, done: Callback): void {
+  const ms = syncMs();
+  const afterMs = hangMs() === 0 && running().scheduler.chance(0.5) ? ms : 0;
+  inBackground(() => syncAtOnce(descriptor), (error) => inBackground(() => undefined, () => done(error), afterMs), ms - afterMs);
+}
+
 export const files = {
   constants, openSync, closeSync, readSync, writeSync, fsyncSync, renameSync, rmSync, mkdirSync, statSync, readdirSync, readFileSync, writeFileSync, createReadStream,
   fdatasyncSync: fsyncSync,
@@ -258,6 +265,7 @@ export const files = {
   open: (path: string, flags: string, done: Callback) => inBackground(() => openSync(path, flags), done),
   close: (descriptor: number, done?: Callback) => inBackground(() => closeSync(descriptor), done ?? (() => undefined)),
   fsync: (descriptor: number, done: Callback) => inBackground(() => syncAtOnce(descriptor), done, syncMs()),
+  fdatasync: syncInBackground,
   readv: (descriptor: number, targets: Uint8Array[], position: number, done: Callback) =>
     inBackground(() => targets.reduce((sum, target) => sum + readSync(descriptor, target, 0, target.length, position + sum), 0), done),
 };

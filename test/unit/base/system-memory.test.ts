@@ -28,7 +28,7 @@ describe.runIf(memoryReturn() !== undefined)('the pages that a burst has used', 
   });
 
   it('leave an effect log once all of it is consumed, and no sooner', () => {
-    const log = EffectLog.create(4 * MB, LogControl.create('no'), { published: () => undefined, interrupt: () => undefined, mayBlock: false });
+    const log = EffectLog.create(4 * MB, LogControl.create('no'), { published: () => undefined, interrupt: () => undefined });
     new EffectWriter(log).raw(Buffer.alloc(3 * MB, 7), 0, 3 * MB);
     log.shrink();
     const end = log.publish();

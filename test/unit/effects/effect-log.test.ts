@@ -90,7 +90,7 @@ describe('an effect log', () => {
   });
 
   test('has its reader take what a transaction has only announced, if that has filled the ring to the last byte', () => {
-    const reader = { published: (full: EffectLog) => void takePublished(full), interrupt: () => {}, mayBlock: false };
+    const reader = { published: (full: EffectLog) => void takePublished(full), interrupt: () => {} };
     const log = EffectLog.create(64, LogControl.create(), reader);
     log.onFull = () => { throw new Error('the writer waits, and nobody would end that'); };
     log.words[LogWord.head] = 64;
@@ -128,19 +128,19 @@ describe('an effect log', () => {
 });
 
 describe('the log control block', () => {
-  test('does not let the log thread sleep when work came while it lay down', () => {
+  test('does not let the log thread sleep when work came while it lay down', async () => {
     const control = LogControl.create();
     let looks = 0;
-    control.sleep(60_000, () => {
+    await control.sleep(() => {
       looks++;
       return true;
     });
     expect(looks).toBe(1);
   });
 
-  test('wakes the log thread when it is told to stop', () => {
+  test('wakes the log thread when it is told to stop', async () => {
     const control = LogControl.create();
-    control.sleep(60_000, () => {
+    await control.sleep(() => {
       control.stop();
       return false;
     });

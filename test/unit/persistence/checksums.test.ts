@@ -92,7 +92,7 @@ describe('a sector of zeros', () => {
     const rig = logged(values, teller === 'a later write' ? 'always' : 'no');
     if (teller === 'a start') startNode(rig.files, 1);
     if (teller === 'a stop') rig.control.stop();
-    if (teller === 'a stop') rig.logWriter.step();
+    if (teller === 'a stop') rig.logWriter.round();
     for (const at of sectors) expect(outcomeOf(changed(rig.files, put(at, zeros)))).toBe('damaged');
   });
 

@@ -37,7 +37,7 @@ interface Life {
 /** Runs a node under load that crashes somewhere. With `needsSync` a write counts as acknowledged once it is synced, as by WAITAOF. */
 function runUntilCrash(random: Random, before: FaultyFiles, ids: Numbering, policy: FsyncPolicyName, needsSync: boolean): Life {
   const files = before.copy();
-  files.faults = { shortWrites: random.below(2) === 0, crashAt: files.operationCount + 60 + random.below(150) };
+  files.faults = { shortWrites: random.below(2) === 0, crashAt: files.operationCount + 60 + random.below(250) };
   const writes: Write[] = [];
   let acknowledged: Write[] = [];
   let served: Record<string, string> = {};
@@ -45,17 +45,25 @@ function runUntilCrash(random: Random, before: FaultyFiles, ids: Numbering, poli
     const node = startNode(files, shardCount);
     ids.next = node.highestId + 1;
     served = allKeys(node);
-    const rig = new LogRig(files, shardCount, policy, 256);
+    const rig = new LogRig(files, shardCount, policy, 256).withSlowSyncs();
     for (const [shard, { generation, sequence }] of node.targets.entries()) rig.logs[shard]!.withChecksums().switchFile(generation, sequence);
     for (;;) {
       writes.push(random.below(3) === 0 ? writeShared(rig, random, ids) : writeOne(rig, random, ids));
       if (random.below(4) === 0) rig.logWriter.round();
+      while (rig.syncs.length > 0 && random.below(2) === 0) rig.stepSync(random.below(rig.syncs.length));
       if (random.below(8) === 0) rig.nowMs += 1000;
+      if (random.below(12) === 0) beginRewrite(rig, random.below(shardCount));
       const kept = rig.logs.map((log) => (needsSync ? log.durable : log.consumed));
-      acknowledged = writes.filter(({ waits }) => waits.every(({ shard, position }) => ((kept[shard]! - position) | 0) >= 0));
+      const isKept = ({ waits }: Write): boolean => waits.every(({ shard, position }) => ((kept[shard]! - position) | 0) >= 0);
+      const horizon = writes.findIndex((write) => write.keys.length > 1 && !isKept(write));
+      acknowledged = writes.slice(0, horizon < 0 ? undefined : horizon).filter(isKept);
     }
   });
   return { files, served, writes, acknowledged };
+}
+
+function beginRewrite({ files, logs }: LogRig, shard: number): void {
+  logs[shard]!.switchFile(1, addIncrement(files, { root, generation: 1, shard, appendFilename }, false).increment.sequence);
 }
 
 function writeOne(rig: LogRig, random: Random, ids: Numbering): Write {
@@ -74,9 +82,10 @@ function writeShared(rig: LogRig, random: Random, ids: Numbering): Write {
   const keys = shards.map((shard) => keyOf(shard, `shared-${ids.serial}`));
   joint.begin(id, [0, 1, 2]);
   for (const key of keys) set(joint, key, random);
+  const named = [0, 1, 2].filter((shard) => rig.logs[shard]!.saved !== rig.writers[shard]!.position);
   joint.end();
   for (const writer of rig.writers) writer.publish();
-  return { keys, waits: shards.map((shard) => ({ shard, position: rig.writers[shard]!.position })) };
+  return { keys, waits: named.map((shard) => ({ shard, position: rig.writers[shard]!.position })) };
 }
 
 function set(effects: Effects, key: string, random: Random): void {
@@ -97,11 +106,11 @@ function presence(write: Write, found: Record<string, string>): 'all' | 'none' |
   return count === 0 ? 'none' : count === write.keys.length ? 'all' : 'half';
 }
 
-describe('a node that crashes anywhere', () => {
+describe('a node that crashes anywhere, while its files are synced in any order and each loses its own end', () => {
   test.each([
     ['always', 'the power may fail', true], ['everysec', 'the power may fail', true],
     ['everysec', 'its process dies', false], ['no', 'its process dies', false],
-  ] as const)('under %s, when %s, keeps what it acknowledged and all before it, leaves no gap and halves no transaction', (policy, _, mayPowerFail) => {
+  ] as const)('under %s, when %s, keeps what it acknowledged, leaves no gap and halves no transaction', (policy, _, mayPowerFail) => {
     const seed = Number(process.env['CRASH_SEED'] ?? 20_251_123);
     const problems: string[] = [];
     let acknowledgedCount = 0;
@@ -117,15 +126,14 @@ describe('a node that crashes anywhere', () => {
         disk = files.afterCrash(random.uint32(), mayPowerFail && random.below(3) > 0);
         const found = allKeys(startNode(disk.copy(), shardCount));
         const states = writes.map((write) => presence(write, found));
-        const lastAcknowledged = writes.indexOf(acknowledged.at(-1)!);
         const replay = `CRASH_SEED=${seed + run} CRASH_RUNS=1`;
         if (Object.keys(served).some((key) => found[key] !== served[key])) problems.push(`${replay}: lost what had been served`);
         if (states.includes('half')) problems.push(`${replay}: half a transaction`);
         for (let shard = 0; shard < shardCount; shard++) {
-          const own = states.filter((__, i) => writes[i]!.waits.some((wait) => wait.shard === shard));
+          const own = states.filter((__, i) => writes[i]!.keys.some((key) => slotOf(key) % shardCount === shard));
           if (own.includes('none') && own.includes('all', own.indexOf('none'))) problems.push(`${replay}: a gap in shard ${shard}`);
         }
-        if (states.slice(0, lastAcknowledged + 1).some((state) => state !== 'all')) problems.push(`${replay}: lost an acknowledged write`);
+        if (acknowledged.some((write) => presence(write, found) !== 'all')) problems.push(`${replay}: lost an acknowledged write`);
         acknowledgedCount += acknowledged.length;
       }
     }

@@ -6,6 +6,7 @@ import { EffectWriter } from '../../../src/effects/effect-writer.ts';
 import { FileOutput } from '../../../src/effects/file-output.ts';
 import { LogControl } from '../../../src/effects/log-control.ts';
 import type { FsyncPolicyName } from '../../../src/effects/log-control.ts';
+import { errnoOf } from '../../../src/persistence/errno-of.ts';
 import { beginGeneration, commitGeneration, createShardLog } from '../../../src/persistence/generation.ts';
 import type { LogTarget } from '../../../src/persistence/generation.ts';
 import { shardDirectory } from '../../../src/persistence/layout.ts';
@@ -24,6 +25,9 @@ export class LogRig {
   readonly lines: string[] = [];
   progressCount = 0;
   nowMs = 0;
+  /** The syncs that are under way. Each reaches the disk with its first step, and ends with its second. */
+  readonly syncs: Generator<void>[] = [];
+  #areSyncsSlow = false;
 
   constructor(files: FaultyFiles, shardCount: number, policy: FsyncPolicyName, ringBytes = 1 << 12) {
     this.files = files;
@@ -33,9 +37,28 @@ export class LogRig {
     this.writers = this.logs.map((log) => new EffectWriter(log));
     this.logWriter = new LogWriter({
       files, control: this.control, logs: this.logs, root, appendFilename,
+      syncInBackground: (file, done) => {
+        this.syncs.push(syncSteps(files, file, done));
+        if (!this.#areSyncsSlow) Array.from(this.syncs.pop()!);
+      },
       nowMs: () => this.nowMs, onProgress: () => void this.progressCount++, logger: collect(this.lines),
     });
-    for (const log of this.logs) log.onFull = () => this.logWriter.round();
+    for (const log of this.logs) log.onFull = () => (this.syncs.length > 0 ? this.endSync(0) : this.logWriter.round());
+  }
+
+  /** Has syncs go on only when the test says so. */
+  withSlowSyncs(): this {
+    this.#areSyncsSlow = true;
+    return this;
+  }
+
+  stepSync(index: number): void {
+    if (this.syncs[index]!.next().done === true) this.syncs.splice(index, 1);
+  }
+
+  endSync(index: number): void {
+    Array.from(this.syncs.splice(index, 1)[0]!);
+    this.logWriter.round();
   }
 
   /** A rig whose shards write into the files of a first generation. */
@@ -71,6 +94,12 @@ export function createGeneration(files: FaultyFiles, shardCount: number): LogTar
   const targets = Array.from({ length: shardCount }, (_, shard) => createShardLog(files, { root, generation, shard, appendFilename }, 0));
   commitGeneration(files, root, generation, shardCount);
   return targets;
+}
+
+function* syncSteps(files: FaultyFiles, file: number, done: (errno: number) => void): Generator<void> {
+  const errno = errnoOf(() => files.sync(file));
+  yield;
+  done(errno);
 }
 
 function collect(lines: string[]): Logger {

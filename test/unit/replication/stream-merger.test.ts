@@ -7,7 +7,7 @@ import { StreamLog } from '../../../src/effects/stream-log.ts';
 import { BatchOrder } from '../../../src/replication/batch-order.ts';
 import { StreamMerger } from '../../../src/replication/stream-merger.ts';
 
-const reader = { published() {}, interrupt() {}, mayBlock: false };
+const reader = { published() {}, interrupt() {} };
 
 class Rig {
   readonly logs: readonly StreamLog[];
