@@ -1,4 +1,6 @@
 /** What INFO tells of each door's clients. Doors keep it in shared memory, so that nobody has to ask them. */
+import { waitCauses } from '../base/wait-causes.ts';
+import { Durations, durationWords } from './durations.ts';
 import type { Layout } from './layout.ts';
 
 export const Figure = {
@@ -31,9 +33,13 @@ export type Figure = (typeof Figure)[keyof typeof Figure];
 export class DoorFigures {
   /** The figures of each door. Only that door writes them. */
   readonly ofDoors: readonly Float64Array[];
+  /** The latency of each door's requests, and its parts in the order of `waitCauses`. */
+  readonly requests: readonly { readonly whole: Durations; readonly byCause: readonly Durations[] }[];
 
   constructor(layout: Layout, doorCount: number) {
     this.ofDoors = Array.from({ length: doorCount }, () => layout.floats(Object.keys(Figure).length));
+    const durations = (): Durations => new Durations(layout.floats(durationWords));
+    this.requests = this.ofDoors.map(() => ({ whole: durations(), byCause: waitCauses.map(durations) }));
   }
 
   sum(figure: Figure): number {

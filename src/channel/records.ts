@@ -34,7 +34,8 @@
  *   7  payload bytes
  *   8  number of runs whose replies end in the payload
  *   9  ticket,  10  float64: rank (sequence.ts). Of replies only a last record has them, if its part has messages or a listener
- *  12… the payload; then, from a whole word on, for each of those runs: where it ends << 3 | RunEnd bits
+ *  12  microseconds that the part took to execute,  13  and to write to the AOF. Only a last record of replies has them
+ *  14… the payload; then, from a whole word on, for each of those runs: where it ends << 3 | RunEnd bits
  */
 
 export const PartState = {
@@ -172,7 +173,9 @@ export const replyWord = {
   ends: 8,
   ticket: 9,
   rank: 10,
-  body: 12,
+  executedUs: 12,
+  savedUs: 13,
+  body: 14,
 } as const;
 
 /** What accompanies a run with flag `big`. Both arrays lie in shared memory. `index`: id, slot, argc, pairs. */

@@ -64,6 +64,10 @@ export const Counter = {
   ringBytes: 37,
   /** The time for which commands have held the shard's lock. */
   heldUs: 38,
+  /** Commands of a primary's stream, which `commandsProcessed` leaves out. */
+  replicatedCommands: 39,
+  /** Those among `commandsProcessed` that another node has executed. */
+  forwardedCommands: 40,
 } as const;
 
 /** These are measured rather than counted, so they stay when statistics are reset. */
@@ -124,6 +128,11 @@ export class ShardStats {
 
   get(counter: number): number {
     return this.f64[counter]!;
+  }
+
+  /** The number of commands of clients and of a primary. */
+  get executedCount(): number {
+    return this.get(Counter.commandsProcessed) + this.get(Counter.replicatedCommands);
   }
 
   set(counter: number, value: number): void {

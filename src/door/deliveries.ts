@@ -16,6 +16,7 @@ import { rejectQueuedRuns } from './busy-replies.ts';
 import type { KeyWaits } from './clients/key-waits.ts';
 import type { Session } from './clients/session.ts';
 import type { CommonParts } from './common-parts.ts';
+import type { RequestTimer } from './request-timer.ts';
 import { type Batch, Progress } from './shards/batch.ts';
 import { nobody } from './shards/part-replies.ts';
 import { Verdict } from './shards/reply-verdict.ts';
@@ -32,6 +33,7 @@ export type Behind = (typeof Behind)[keyof typeof Behind];
 
 export interface DeliveryParts extends CommonParts {
   readonly keyWaits: KeyWaits;
+  readonly timer: RequestTimer;
 }
 
 export class Deliveries {
@@ -166,6 +168,7 @@ export class Deliveries {
     }
     if (messages.length > 0) this.#deliverMessages();
     replies.release();
+    this.#parts.timer.look();
     batches.retire();
     control.setGated(links.door, isGated || messages.length > 0);
   }

@@ -30,6 +30,7 @@ import { LocalCommands } from './local-commands.ts';
 import { Monitors } from './monitors.ts';
 import { Prefetch } from './prefetch.ts';
 import { Refusals } from './refusals.ts';
+import { RequestTimer } from './request-timer.ts';
 import { RollCall } from './roll-call.ts';
 import { Send } from './send.ts';
 import type { ColdReads } from './shards/cold-reads.ts';
@@ -68,6 +69,7 @@ export class Door {
   readonly deliveries: Deliveries;
   readonly monitors: Monitors;
   readonly rollCall: RollCall;
+  readonly timer: RequestTimer;
   readonly judge: Judge;
   /** Whether the node is the primary of a group. */
   leadsGroup = false;
@@ -142,12 +144,13 @@ export class Door {
       shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone, shardsPublish, rollCall,
     });
     const keyWaits = this.keyWaits = new KeyWaits({ ...common, judge, patience: local.patience });
-    const deliveries = this.deliveries = new Deliveries({ ...common, keyWaits });
+    const timer = this.timer = new RequestTimer(common);
+    const deliveries = this.deliveries = new Deliveries({ ...common, keyWaits, timer });
     const dispatcher = this.#dispatcher = new Dispatcher({
       ...common, judge, local, keyWaits, throttle, alone, monitors, deliveries, defects, rollCall, prefetch: new Prefetch(common, limits),
     });
     const turn = this.#turn = new Turn({
-      ...common, intake: new Intake(dispatcher, services), dispatcher, deliveries, defects, keyWaits, alone, local, rollCall, soon: given.soon,
+      ...common, intake: new Intake(dispatcher, services), dispatcher, deliveries, defects, keyWaits, alone, local, rollCall, timer, soon: given.soon,
     });
     sessions.onChange = this.refusals.onChange = onStricter;
     sessions.door = links.door;

@@ -85,6 +85,7 @@ export class LocalCommands {
   countForwarded(id: number): void {
     this.#parts.stats.countCalls(id, 1, 0);
     this.#parts.stats.add(Counter.commandsProcessed, 1);
+    this.#parts.stats.add(Counter.forwardedCommands, 1);
   }
 
   /** Counts a call that has failed. It has taken no time worth reading the clock for. */

@@ -18,6 +18,7 @@ import type { Deliveries } from './deliveries.ts';
 import type { Dispatcher } from './dispatcher.ts';
 import type { Intake } from './intake.ts';
 import type { LocalCommands } from './local-commands.ts';
+import type { RequestTimer } from './request-timer.ts';
 import type { RollCall } from './roll-call.ts';
 import type { ColdReads } from './shards/cold-reads.ts';
 import type { ShardLinks } from './shards/shard-links.ts';
@@ -38,6 +39,7 @@ export interface TurnParts extends CommonParts {
   readonly alone: LoneTransaction;
   readonly local: LocalCommands;
   readonly rollCall: RollCall;
+  readonly timer: RequestTimer;
   /** Calls a function once the sockets that are readable now have been read. */
   readonly soon: (callback: () => void) => void;
 }
@@ -100,7 +102,10 @@ export class Turn {
       this.#figures[Figure.receivedBytes]! += end - start;
     }
     if (session.reader !== undefined) return session.reader(bytes.subarray(start, end));
+    const { timer } = this.#parts;
+    const timed = --timer.countdown === 0 ? timer.begin(session, end - start) : undefined;
     this.receive(session, bytes, start, end);
+    if (timed !== undefined) timer.noteTaken(timed);
     return this.#publishSoon();
   }
 
@@ -152,6 +157,7 @@ export class Turn {
     if (keyWaits.hasErrands && this.#links.batches.takesWordsEverywhere) keyWaits.runErrands();
     if (!putsOff) this.#links.publish();
     this.coldReads?.begin();
+    this.#parts.timer.endTurn();
     this.#isRunning = false;
     if (putsOff || owesAnswer) this.plan();
   }

@@ -84,6 +84,14 @@ export class Pipeline implements Forwarded, Waiter {
     this.parts = parts;
   }
 
+  get sentCount(): number {
+    return this.#count;
+  }
+
+  get deliveredCount(): number {
+    return this.#deliveredCount;
+  }
+
   get defersOutput(): boolean {
     const { session } = this;
     return !this.isRelayed && !this.#hasExchanges && this.#isSmooth && session?.subscriptions === undefined && (session?.connection.output.pendingBytes ?? Infinity) < deferredBytesMax;

@@ -9,6 +9,8 @@ import type { ConfigValues } from '../config/options.ts';
  * length in `lengths`.
  */
 export interface LoggedCall {
+  /** The command's row. */
+  readonly id: number;
   readonly args: readonly Uint8Array[];
   readonly lengths: readonly number[];
   readonly argc: number;
@@ -22,6 +24,8 @@ export interface CommandLogEntry {
   readonly args: readonly Uint8Array[];
   readonly clientAddress: string;
   readonly clientName: string;
+  readonly user: string;
+  readonly commandId: number;
 }
 
 /** The options that say from which figure on a command is kept (-1: none is), and how many are. */
@@ -55,9 +59,10 @@ export class CommandLog {
     return this.#entries.length;
   }
 
-  add(atMs: number, figure: number, call: LoggedCall, clientAddress: string, clientName: string): void {
+  add(atMs: number, figure: number, call: LoggedCall, client: Readonly<Record<'address' | 'name' | 'user', string>>): void {
     this.#entries.unshift({
-      id: this.#nextId++, atSeconds: Math.floor(atMs / 1000), figure: Math.floor(figure), args: this.#trim(call), clientAddress, clientName,
+      id: this.#nextId++, atSeconds: Math.floor(atMs / 1000), figure: Math.floor(figure), args: this.#trim(call),
+      clientAddress: client.address, clientName: client.name, user: client.user, commandId: call.id,
     });
     this.#shorten();
   }

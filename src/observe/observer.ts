@@ -16,6 +16,7 @@ import { LogSizes } from './log-sizes.ts';
 import { memoryFigures, type MemoryFigures, type ReplicationMemory, replicationMemory } from './memory-figures.ts';
 import { memoryReport } from './memory-report.ts';
 import type { ReplicationFigures } from './replication-figures.ts';
+import { RequestLatencies } from './request-latencies.ts';
 import { Sampler } from './sampler.ts';
 import { Traffic } from './traffic.ts';
 
@@ -29,6 +30,7 @@ export interface ObservedNode extends InfoSource {
 export class Observer {
   readonly latency = new LatencyMonitor();
   readonly commands: CommandStatistics;
+  readonly requests: RequestLatencies;
   readonly #source: ObservedNode;
   readonly #traffic: Traffic;
   readonly #sampler: Sampler;
@@ -44,6 +46,7 @@ export class Observer {
     this.#traffic = new Traffic(source);
     this.#sampler = new Sampler(source, this.#traffic, nowMs);
     this.commands = new CommandStatistics(allStats(source), namesById);
+    this.requests = new RequestLatencies(source.doors.figures);
     const { dir, appenddirname } = source.config.values;
     this.#logDirectory = resolve(dir, appenddirname);
     watchGarbageCollection(source.stats);
@@ -52,9 +55,19 @@ export class Observer {
   /** Takes samples of all rates. Called ten times a second. */
   sample(nowMs: number): void {
     this.#sampler.sample(nowMs);
+    this.requests.tick();
+    this.noteWaits(nowMs);
     if (nowMs < this.#logLookDueMs) return;
     this.#logLookDueMs = nowMs + logLookMs;
     if (this.#source.config.values.appendonly) void this.logSizes.look(this.#logDirectory);
+  }
+
+  /** Gives the latency monitor the longest waits of requests. Execution has its own events. */
+  noteWaits(nowMs: number): void {
+    const thresholdMs = this.#source.config.values['latency-monitor-threshold'] || Infinity;
+    this.requests.takePeaks((cause, ms) => {
+      if (ms >= thresholdMs && cause !== 'execution') this.latency.add(`wait-${cause}`, ms, nowMs);
+    });
   }
 
   /** Returns the text of INFO for the wanted sections, as a client of `db` gets it. */
@@ -71,7 +84,7 @@ export class Observer {
     this.#sampler.noteMemory(nowMs);
     return {
       source: this.#source, sampler: this.#sampler, traffic: this.#traffic, commands: this.commands, logSizes: this.logSizes,
-      replication: this.#source.replication.figures(), nowMs, db,
+      requests: this.requests, replication: this.#source.replication.figures(), nowMs, db,
     };
   }
 
@@ -101,6 +114,7 @@ export class Observer {
   reset(nowMs: number): void {
     for (const stats of allStats(this.#source)) stats.reset();
     this.#traffic.reset();
+    this.requests.reset();
     this.#sampler.reset(nowMs);
     this.#source.doors.each('resetThrottled');
   }

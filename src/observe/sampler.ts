@@ -66,7 +66,7 @@ export class Sampler {
     this.loopCycles.sample(this.eventLoop.cycleCount, nowMs);
     this.loopBusyTime.sample(this.eventLoop.busyUs, nowMs);
     this.doorWork.sample(threadUs(), nowMs);
-    this.shardCommands.forEach((rate, shard) => rate.sample(stats[shard]!.get(Counter.commandsProcessed), nowMs));
+    this.shardCommands.forEach((rate, shard) => rate.sample(stats[shard]!.executedCount, nowMs));
     this.noteMemory(nowMs);
   }
 

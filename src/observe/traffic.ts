@@ -24,8 +24,10 @@ export class Traffic {
     this.#source = source;
   }
 
+  /** A replica counts its primary's stream, as in Redis. A member of a group counts only the commands of clients. */
   get commandCount(): number {
-    return counted(this.#source, Counter.commandsProcessed);
+    const isMember = this.#source.config.values.group.length > 0;
+    return counted(this.#source, Counter.commandsProcessed) + (isMember ? 0 : counted(this.#source, Counter.replicatedCommands));
   }
 
   get rejectedCount(): number {

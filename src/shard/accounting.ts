@@ -17,6 +17,8 @@ export class Accounting {
   nowMs = 0;
   /** The run in hand is the node's own: no client has called its commands. */
   isInternal = false;
+  /** The Counter of the run's commands. */
+  counter: number = Counter.commandsProcessed;
   /** What is done beside the commands of the run in hand: bits of CommandUse, and those of executor.ts. */
   extras = 0;
   /** Commands since the clock was read that are no calls: they were refused or redirected, or are the door's own word. */
@@ -100,7 +102,7 @@ export class Accounting {
       callStats.countCalls(this.#quickParts[i]!, 1, us);
       if (bucket >= 0) callStats.countLatencyIn(bucket, this.#quickParts[i]!, 1);
     }
-    stats.f64[Counter.commandsProcessed]! += this.#quickPartCount;
+    stats.f64[this.counter]! += this.#quickPartCount;
     this.#quickPartCount = 0;
     this.#partsFromMs = nowMs;
   }
@@ -117,7 +119,7 @@ export class Accounting {
     this.uncalled = 0;
     if (calls === 0 || this.isInternal) return;
     const us = passedUs / calls;
-    stats.f64[Counter.commandsProcessed]! += calls;
+    stats.f64[this.counter]! += calls;
     callStats.countCalls(id, calls, passedUs);
     if (control.settings[Setting.latencyTracking] === 1) callStats.countLatency(id, us, calls);
     const slowerThanUs = control.settings[Setting.slowerThanUs]!;

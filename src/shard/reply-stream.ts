@@ -58,6 +58,9 @@ export class ReplyStream implements ReplySink {
   unanswered: Int32Array | undefined;
   /** What a reply may acknowledge. */
   effects: EffectWriter;
+  /** The whole microseconds that the part in hand took to execute, and to write to the AOF. */
+  executedUs = 0;
+  savedUs = 0;
   readonly #parts: ReplyStreamParts;
   #ring: Ring;
   #door = 0;
@@ -327,6 +330,8 @@ export class ReplyStream implements ReplySink {
     i32[at + replyWord.batch] = this.#batch;
     i32[at + replyWord.flags] = flags;
     i32[at + replyWord.ends] = count;
+    i32[at + replyWord.executedUs] = this.executedUs;
+    i32[at + replyWord.savedUs] = this.savedUs;
     this.#sentBytes += payloadBytes;
     this.#runsLeft -= count;
     this.#endCount = 0;

@@ -9,6 +9,7 @@ import { keySlot } from '../base/crc16.ts';
 import {
   commandArgc, commandId, contextDb, contextFlags, contextResp, firstCommandOf, maxRingCommandBytes, RequestFlag, requestWord, runWord, Trait,
 } from '../channel/records.ts';
+import { Counter } from '../channel/shard-stats.ts';
 import type { NewsWriter } from '../channel/news.ts';
 import type { Call } from '../commands/call/call.ts';
 import { keyStepOf, quickArgcOf, singleKeyOf } from '../commands/table/table.ts';
@@ -175,6 +176,7 @@ export class RunLoop {
     call.noTouch = (flags & RequestFlag.noTouch) !== 0;
     call.reply.resp = contextResp(context);
     accounting.isInternal = (flags & (RequestFlag.internal | RequestFlag.stream)) === RequestFlag.internal;
+    accounting.counter = (flags & RequestFlag.stream) === 0 ? Counter.commandsProcessed : Counter.replicatedCommands;
     let extras = (flags & (RequestFlag.internal | RequestFlag.replay)) === 0 ? use.begin() : 0;
     if ((flags & RequestFlag.tracked) !== 0) extras |= Extra.reads;
     if ((readers.hasWaiters && !this.#isMidTransaction) || (flags & RequestFlag.mayWait) !== 0) extras |= Extra.waits;

@@ -287,7 +287,11 @@ export class Shard {
     const hasMarked = hasWritten || ((part.traits & Trait.joint) !== 0 && stream?.isOpen === true);
     if (hasMarked && (part.traits & Trait.crossed) === 0) control.wakeDoor();
     stats.f64[Counter.batches]! += 1;
-    stats.f64[Counter.heldUs]! += Math.max(0, this.#parts.clock.now() - this.#beganMs) * 1000;
+    const heldUs = Math.max(0, this.#parts.clock.now() - this.#beganMs) * 1000;
+    const executedUs = (this.#accounting.nowMs - this.#beganMs) * 1000;
+    stats.f64[Counter.heldUs]! += heldUs;
+    this.#stream.executedUs = executedUs | 0;
+    this.#stream.savedUs = this.#effects.enabled ? (heldUs - executedUs) | 0 : 0;
     this.#setBusySince(0);
     this.#stream.end(this.call.reply);
     // Only the shard's own worker frees what is unlinked, and it may be asleep.

@@ -1,9 +1,10 @@
 /** LATENCY HISTOGRAM: for each command, how many calls took less than so many microseconds. */
+import type { Histogram } from '../../observe/command-statistics.ts';
 import type { DoorCall } from '../call/door-call.ts';
 
 export function replyHistograms(call: DoorCall): void {
   const { commands } = call.server.observer;
-  const histograms = commands.histograms(nameFilter(call));
+  const histograms = [...commands.histograms(nameFilter(call)), ...requestHistograms(call)];
   call.reply.map(histograms.length);
   for (const histogram of histograms) {
     const steps = commands.cumulativeCounts(histogram);
@@ -18,6 +19,13 @@ export function replyHistograms(call: DoorCall): void {
       call.reply.integer(count);
     }
   }
+}
+
+/** The word `requests` asks for the latency that clients have, and for its parts. */
+function requestHistograms(call: DoorCall): Histogram[] {
+  if (!Array.from({ length: call.argc }, (_, i) => call.latin1(i).toLowerCase()).includes('requests')) return [];
+  return call.server.observer.requests.all().filter(({ sinceReset }) => sinceReset.count > 0)
+    .map(({ name, sinceReset: { count, buckets } }) => ({ name: `requests|${name}`, total: count, buckets }));
 }
 
 /**

@@ -100,5 +100,6 @@ function latest(call: DoorCall): void {
 /** The observer, which has taken in the latencies of all commands that were answered before this one. */
 function observerOf({ server }: DoorCall): DoorCall['server']['observer'] {
   server.takeReports();
+  server.observer.noteWaits(server.clock.now());
   return server.observer;
 }

@@ -3,6 +3,9 @@ import type { Request } from '../../protocol/request.ts';
 
 /** Commands of a client that were forwarded and are not all answered. */
 export interface Forwarded {
+  /** The number of commands so far, and of those whose replies the client has been given. */
+  readonly sentCount: number;
+  readonly deliveredCount: number;
   /** The bytes of replies that have come and wait for others. */
   readonly earlyBytes: number;
   /** Whether the client's earlier replies wait for these, so that they leave in one write. */

@@ -43,6 +43,8 @@ export class Replies implements ChunkReceiver {
   stalledAtBytes = -1;
   /** The commands that other nodes have yet to answer. */
   forwarded: Forwarded | undefined;
+  /** The number of batches and forwarded pipelines of which the client has had all replies. */
+  leftCount = 0;
 
   #output: ChunkReceiver;
   /** The client's position, and its index in the batch. */
@@ -137,6 +139,7 @@ export class Replies implements ChunkReceiver {
     if (this.commands > 0 || this.batch === undefined) this.#fitWindow(this.commands, this.#replyBytes);
     this.shardWaits = this.waitsForShard ? this.shardWaits + 1 : 0;
     this.waitsForShard = this.hasQueued = false;
+    this.leftCount++;
     this.batch = undefined;
     this.commands = this.#replyBytes = 0;
     if (this.#trailing === undefined) return;

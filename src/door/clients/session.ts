@@ -22,6 +22,8 @@ const noShards: ReadonlySet<number> = new Set();
 
 /** What stands in the main thread for a client of another door (server/doors/stand-in.ts). */
 export interface StandInLink {
+  /** The address in the client's `who.relayed`. */
+  readonly relayedAddress?: string | undefined;
   /** Called whenever the main thread has looked at the session, whose command may have ended. */
   look(): void;
 }

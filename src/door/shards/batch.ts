@@ -94,6 +94,9 @@ export class Batch {
   round = 0;
   /** Whether the replies so far may leave; `later` until the newest are judged. */
   verdict: Verdict = Verdict.later;
+  /** The microseconds that the answered parts took to execute, and to write to the AOF. */
+  executedUs = 0;
+  savedUs = 0;
 
   clientCount = 0;
   clientsLeft = 0;
@@ -231,6 +234,19 @@ export class Batch {
 
   // Replies.
 
+  /** Takes the times of a part. Those of a joint batch overlap: all begin together, and wait for the last run before they are written. */
+  addTimes(executedUs: number, savedUs: number): void {
+    if (executedUs < 0 || savedUs < 0) return;
+    if (this.isJoint) {
+      const wholeUs = Math.max(this.executedUs + this.savedUs, executedUs + savedUs);
+      this.executedUs = Math.max(this.executedUs, executedUs);
+      this.savedUs = wholeUs - this.executedUs;
+    } else {
+      this.executedUs += executedUs;
+      this.savedUs += savedUs;
+    }
+  }
+
   /** Returns the position of a client of the batch; -1 once it has all its replies. */
   positionOf(client: number): number {
     return this.#clients[client * clientWords]!;
@@ -324,6 +340,7 @@ export class Batch {
   clear(): void {
     this.isPrivate = this.#isCrossed = this.#hasCrossedWrites = this.hasNews = this.isDirty = this.hasWaited = this.isSaved = false;
     this.commands = this.runs = this.size = this.traits = this.clientCount = this.round = this.#segmentEnd = this.#localBytes = 0;
+    this.executedUs = this.savedUs = 0;
     this.onlyShard = anyShard;
     this.coordinator = this.unaskedFor = this.keptCount = -1;
     this.lent = undefined;

@@ -122,6 +122,7 @@ export class ReplyRings {
       batch.awaitedNews++;
     } else if (flags === ReplyFlag.last) {
       if (part.awaitsNews) batch.awaitedNews--;
+      batch.addTimes(ring.i32[index + replyWord.executedUs]!, ring.i32[index + replyWord.savedUs]!);
       this.#batches.answered(batch, shard);
       this.#addListeners(batch, shard, ring, index);
     }

@@ -58,6 +58,8 @@ export class ShardLinks {
   hasLoads = false;
   /** The commands with others behind them that could be executed directly since batches were last queued. */
   pipelinedCount = 0;
+  /** The execution time of direct commands, since the timer of requests last set it to 0. */
+  directUs = 0;
 
   readonly #links: readonly ShardLink[];
   readonly #runner: Runner | undefined;
@@ -174,7 +176,8 @@ export class ShardLinks {
   }
 
   /** Notes what a command that was executed directly has left for the end of the turn. */
-  noteDirect({ isStreamed, isMarked, place }: DirectCommand): void {
+  noteDirect({ isStreamed, isMarked, place, tookUs }: DirectCommand): void {
+    this.directUs += tookUs;
     this.#hasStreamed ||= isStreamed;
     if (isMarked) this.gate.openPlace = Math.min(this.gate.openPlace, place);
   }

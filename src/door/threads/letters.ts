@@ -24,6 +24,7 @@ export interface MainCall {
   readonly request: Pick<Request, 'argc' | 'args' | 'bytes' | 'next'>;
   readonly user: string;
   readonly name: string;
+  readonly relayedAddress: string | undefined;
   readonly isSilent: boolean;
   readonly modes: Pick<Modes, 'db' | 'resp' | 'noTouch' | 'readonlyMode' | 'redirects' | 'asking'>;
 }

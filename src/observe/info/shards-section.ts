@@ -46,7 +46,7 @@ function storage(keyspace: ShardKeys): Record<string, number> {
 
 function work(stats: ShardStats, perSecond: number): Record<string, number> {
   return {
-    commands: stats.get(Counter.commandsProcessed),
+    commands: stats.executedCount,
     batches: stats.get(Counter.batches),
     leases: stats.get(Counter.leases),
     // Programs may read these two fields. No script begins with fewer shards than it may need, so they stay 0.

@@ -5,6 +5,7 @@ import type { Logger } from '../../base/logger.ts';
 import { type Control, Setting } from '../../channel/control.ts';
 import { Figure } from '../../channel/door-figures.ts';
 import { Counter } from '../../channel/shard-stats.ts';
+import { memberUser } from '../../commands/acl/access.ts';
 import type { Client } from '../../commands/call/client.ts';
 import type { AnyDoorCall } from '../../commands/call/door-call.ts';
 import { channelSlot } from '../../commands/pubsub/shard-channels.ts';
@@ -28,6 +29,7 @@ import { type DenialReport, Guard, type GuardParts } from './guard.ts';
 
 /** What the members of a group tell each other all the time, which is no load of clients. */
 const heartbeatId = fullNames.indexOf('group|tell');
+const relayId = fullNames.indexOf('client|relay');
 
 export interface DutyParts {
   /** The number of the door. */
@@ -105,6 +107,7 @@ export abstract class DoorDuties {
     this.#limitTrackedKeys();
     this.figures.tick();
     this.#node.door.rollCall.tick();
+    this.#node.door.timer.tick();
   }
 
   everySecond(nowMs: number): void {
@@ -146,7 +149,14 @@ export abstract class DoorDuties {
   onDoorCommand(session: Session, call: AnyDoorCall, us: number): void {
     if ((session.who.isInternal && !session.who.isPrimary) || call.id === heartbeatId) return;
     this.#node.door.monitors.noteDoorCommand(session, call);
-    this.countCall(call, us);
+    if (!this.#isBetweenMembers(session, call.id)) this.countCall(call, us);
+  }
+
+  /** Whether a command is what the members of a group tell each other, or the confirmation of a synchronous replica. */
+  #isBetweenMembers({ who }: Session, id: number): boolean {
+    const { config, pool } = this.#node;
+    if (who.isReplica) return pool.control.rounds.isOn;
+    return (who.isPrimary || who.isMember || id === relayId || who.user === memberUser) && config.values.group.length > 0;
   }
 
   /** Counts a command that the door has executed, and reports it if it belongs in a log. */

@@ -5,6 +5,7 @@ import type { Control } from '../../channel/control.ts';
 import type { ShardStats } from '../../channel/shard-stats.ts';
 import type { Doors, DoorTasks } from '../../commands/call/doors.ts';
 import type { ConfigValues } from '../../config/options.ts';
+import type { ClientLabel } from '../../door/clients/label.ts';
 import type { Door } from '../../door/door.ts';
 import type { LogControl } from '../../effects/log-control.ts';
 import type { SnapshotHandle } from '../../effects/snapshot-logs.ts';
@@ -60,8 +61,8 @@ export interface AllDoors extends Doors<NodeTasks> {
   announceSnapshots(snapshots: readonly SnapshotHandle[]): void;
   /** Reads what other nodes have sent through the doors. */
   takeBytes(): void;
-  /** Returns the address and the name of another door's client at a position. */
-  labelAt(position: number): { readonly address: string; readonly name: string } | undefined;
+  /** Returns the label of another door's client at a position. */
+  labelAt(position: number): ClientLabel | undefined;
 }
 
 export interface DoorNode {

@@ -14,6 +14,7 @@ import { Counter, ShardStats } from '../../channel/shard-stats.ts';
 import { rows } from '../../commands/table/table.ts';
 import { type AccessControl, userChanges } from '../../acl/access-control.ts';
 import type { ConfigValues, OptionName } from '../../config/options.ts';
+import type { ClientLabel } from '../../door/clients/label.ts';
 import type { ToDoor } from '../../door/threads/letters.ts';
 import type { SlotView } from '../../door/threads/node-view.ts';
 import type { SnapshotHandle } from '../../effects/snapshot-logs.ts';
@@ -217,7 +218,7 @@ export class DoorThreads implements AllDoors, SocketTakers {
     this.#clients.at(position)?.link.mailbox.post({ kind: 'resume', client: position });
   }
 
-  labelAt(position: number): { readonly address: string; readonly name: string } | undefined {
+  labelAt(position: number): ClientLabel | undefined {
     this.#clients.at(position)?.link.takeNames();
     return this.#clients.at(position);
   }

@@ -35,9 +35,10 @@ export class MainCalls implements MainThread {
   }
 
   execute(session: Session, request: Request): void {
-    const { who: { user, name }, modes } = session;
+    const { who: { user, name, relayed }, modes } = session;
     const { db, resp, noTouch, readonlyMode, redirects, asking, isSilent } = modes;
-    const call = { request: request.copy(), user, name, isSilent, modes: { db, resp, noTouch, readonlyMode, redirects, asking } };
+    const relayedAddress = relayed?.address;
+    const call = { request: request.copy(), user, name, relayedAddress, isSilent, modes: { db, resp, noTouch, readonlyMode, redirects, asking } };
     this.#mailbox.post({ kind: 'call', client: session.index, call, socket: factsOf(session) });
     this.#calling.add(session);
     if (session.listens && !session.wait.isAlone) this.#pieces.set(session, []);

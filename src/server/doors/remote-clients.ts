@@ -1,6 +1,7 @@
 /** The clients of the doors that have threads, as the main thread knows them: by a few words, and by a stand-in once they have sent it a command. */
 import type { Socket } from 'node:net';
 import type { AccessControl } from '../../acl/access-control.ts';
+import type { ClientLabel } from '../../door/clients/label.ts';
 import type { FromClient, SocketFacts } from '../../door/threads/letters.ts';
 import { takeDescriptor } from '../../socket/accept.ts';
 import type { ConnectionKind } from '../../socket/connection.ts';
@@ -10,11 +11,9 @@ import type { DoorLink } from './door-link.ts';
 import type { DoorNode } from './door-node.ts';
 import { StandIn } from './stand-in.ts';
 
-interface RemoteClient {
+interface RemoteClient extends ClientLabel {
   readonly id: number;
   link: DoorLink;
-  readonly address: string;
-  name: string;
   standIn: StandIn | undefined;
 }
 
@@ -53,7 +52,7 @@ export class RemoteClients {
       sessions.free(index);
       throw error;
     }
-    this.#byPosition.set(index, { id, link, address, name: '', standIn: undefined });
+    this.#byPosition.set(index, { id, link, address, name: '', user: 'default', standIn: undefined });
     link.connectionCount++;
   }
 
@@ -64,9 +63,9 @@ export class RemoteClients {
     to.connectionCount++;
   }
 
-  noteName(position: number, id: number, name: string): void {
+  noteName(position: number, id: number, label: ClientLabel): void {
     const client = this.#byPosition.get(position)!;
-    if (client.id === id) client.name = name;
+    if (client.id === id) Object.assign(client, label);
   }
 
   read(letter: FromClient): void {

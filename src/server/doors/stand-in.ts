@@ -25,6 +25,7 @@ export class StandIn extends Connection implements StandInLink {
   readonly descriptor: number | undefined;
   readonly output: StandInOutput;
   isClosed = false;
+  relayedAddress: string | undefined;
   readonly #client: number;
   readonly #parts: StandInParts;
   readonly #session: Session;
@@ -43,12 +44,13 @@ export class StandIn extends Connection implements StandInLink {
 
   // What the client's door has sent.
 
-  execute({ request, user, name, isSilent, modes }: MainCall): void {
+  execute({ request, user, name, relayedAddress, isSilent, modes }: MainCall): void {
     const { door, userNamed } = this.#parts;
     const session = this.#session;
     // A user who has been deleted meanwhile may do nothing.
     session.authenticate(userNamed(user) ?? new User(user, false));
     session.who.name = name;
+    this.relayedAddress = relayedAddress;
     session.modes.setReplies(isSilent ? 'off' : 'on');
     Object.assign(session.modes, modes);
     this.#state = 'calling';

@@ -2,6 +2,7 @@
 import { assert } from '../../base/assert.ts';
 import { Setting } from '../../channel/control.ts';
 import type { AnyDoorCall } from '../../commands/call/door-call.ts';
+import { type ClientLabel, labelOf } from '../../door/clients/label.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { endCommands } from '../../door/closing.ts';
 import type { DoorServices } from '../../door/door-services.ts';
@@ -13,8 +14,8 @@ import type { MainCalls } from './main-calls.ts';
 
 export interface ThreadServicesParts extends Pick<DutyParts, 'door' | 'soon' | 'report'> {
   readonly main: MainCalls;
-  /** Tells the main thread the name that the client at a position has given itself, for the slow log. */
-  readonly onName: (position: number, name: string) => void;
+  /** Tells the main thread who the client at a position has become, for the slow log. */
+  readonly onName: (position: number, label: ClientLabel) => void;
   /** Has the main thread do its overdue tick, and send a view. */
   readonly onOverdue: () => void;
 }
@@ -25,7 +26,7 @@ export class ThreadServices extends DoorDuties implements DoorServices {
   hasView = false;
   readonly #node: DoorNode;
   readonly #parts: ThreadServicesParts;
-  readonly #names = new WeakMap<Session, string>();
+  readonly #labels = new WeakMap<Session, ClientLabel>();
   #slots: SlotView | undefined;
 
   constructor(node: DoorNode, parts: ThreadServicesParts) {
@@ -38,6 +39,11 @@ export class ThreadServices extends DoorDuties implements DoorServices {
     this.#node = node;
     this.#parts = parts;
     this.main = main;
+  }
+
+  override onConnect(session: Session): void {
+    super.onConnect(session);
+    this.#tellLabel(session);
   }
 
   override onDisconnect(session: Session): void {
@@ -65,13 +71,18 @@ export class ThreadServices extends DoorDuties implements DoorServices {
   }
 
   override onDoorCommand(session: Session, call: AnyDoorCall, us: number): void {
-    const { name } = session.who;
-    if (name !== (this.#names.get(session) ?? '')) {
-      this.#names.set(session, name);
-      this.#parts.onName(session.index, name);
-    }
+    this.#tellLabel(session);
     super.onDoorCommand(session, call, us);
     this.figures.noteCounts();
+  }
+
+  #tellLabel(session: Session): void {
+    const { name, user, relayed } = session.who;
+    const told = this.#labels.get(session);
+    if (name === (told?.name ?? '') && user === (told?.user ?? 'default') && (!relayed?.address || relayed.address === told?.address)) return;
+    const label = labelOf(session);
+    this.#labels.set(session, label);
+    this.#parts.onName(session.index, label);
   }
 
   endpointOf({ connection: { kind, isIpv6 } }: Session, slot: number, answer: number): string {

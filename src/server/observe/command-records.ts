@@ -3,6 +3,7 @@ import type { AccessControl } from '../../acl/access-control.ts';
 import type { Question } from '../../channel/question.ts';
 import { CommandFlag } from '../../commands/table/command.ts';
 import { flagsOf } from '../../commands/table/table.ts';
+import { labelOf } from '../../door/clients/label.ts';
 import type { CommandLogName } from '../../observe/command-log.ts';
 import type { LargeCommand, SlowCommand } from '../../shard/command-reports.ts';
 import { logDefect } from '../doors/door-duties.ts';
@@ -45,8 +46,8 @@ export class CommandRecords {
   #logReported(log: CommandLogName, figure: number, command: SlowCommand | LargeCommand): void {
     const { door, doors, commandLogs } = this.#host;
     const session = door.sessions.at(command.connection);
-    const { address = '', name = '' } = session === undefined ? doors.labelAt(command.connection) ?? {} : { address: session.connection.peerAddress, name: session.who.name };
-    commandLogs[log].add(command.atMs, figure, command, address, name);
+    const { address = '', name = '', user = '' } = session === undefined ? doors.labelAt(command.connection) ?? {} : labelOf(session);
+    commandLogs[log].add(command.atMs, figure, command, { address, name, user });
   }
 }
 

@@ -24,7 +24,7 @@ export async function applyPiece({ pool, stats }: Pick<Host, 'pool' | 'stats'>, 
     stats.countCalls(selectId, routing.selects, 0);
     stats.countCalls(multiId, routing.transactions, 0);
     stats.countCalls(execId, routing.transactions, 0);
-    stats.add(Counter.commandsProcessed, routing.selects + routing.transactions * 2);
+    stats.add(Counter.replicatedCommands, routing.selects + routing.transactions * 2);
   }
   routing?.clear();
 }

@@ -12,10 +12,11 @@ import { type Election, type Lineage, printLineage } from '../../replication/rea
 import type { Host } from '../host.ts';
 import type { Feed } from './feed.ts';
 import type { Replica } from './replica.ts';
+import { ReplicaTimer } from './replica-timer.ts';
 import { SyncedOffset } from './synced-offset.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'clock' | 'config' | 'disk' | 'logger' | 'pool' | 'onFault'>;
+type Surroundings = Pick<Host, 'clock' | 'config' | 'disk' | 'logger' | 'observer' | 'pool' | 'onFault'>;
 
 /** What the primary is given by those who have elected it. */
 export interface Term {
@@ -49,6 +50,7 @@ export class SyncPrimary {
   readonly #hooks: PrimaryHooks;
   readonly #inSync: InSync;
   readonly #synced: SyncedOffset;
+  readonly #replicaTimer: ReplicaTimer;
   readonly #timer: NodeJS.Timeout;
   #stored: readonly string[];
   #isStoring = false;
@@ -62,6 +64,7 @@ export class SyncPrimary {
     this.#inSync = new InSync(term.inSync);
     this.#stored = term.inSync;
     this.#synced = new SyncedOffset(host.pool.effectLogs);
+    this.#replicaTimer = new ReplicaTimer(host);
     this.#timer = setInterval(() => this.#tick(), term.timeoutMs / timeoutTicks).unref();
   }
 
@@ -132,7 +135,14 @@ export class SyncPrimary {
     this.acknowledge(replica);
   }
 
+  /** Notes that replies wait for the stream so far. */
+  noteAwaited(): void {
+    const { replicas, history } = this.#feed;
+    for (const replica of replicas) if (this.#stored.includes(replica.copyId)) this.#replicaTimer.noteAwaited(replica, history.offset);
+  }
+
   acknowledge(replica: Replica): void {
+    this.#replicaTimer.noteAcknowledged(replica);
     if (this.#inSync.acknowledge(replica.copyId, replica.acknowledged)) this.#store();
     this.#hooks.onProgress();
     this.tellCommit();

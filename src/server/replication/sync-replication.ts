@@ -22,7 +22,7 @@ import { SyncPrimary, type Term } from './sync-primary.ts';
 import { SyncReplica } from './sync-replica.ts';
 
 /** What is needed of the node. */
-export type SyncHost = ReachHost &
+export type SyncHost = ReachHost & Pick<Host, 'observer'> &
   Pick<Host, 'clock' | 'config' | 'disk' | 'door' | 'doors' | 'logControl' | 'logger' | 'noteDefect' | 'onFault' | 'order' | 'persistence' | 'pool'>;
 
 export interface SyncParts {
@@ -160,6 +160,7 @@ export class SyncReplication {
     rounds.close(primary === undefined ? this.#findReplicaEnd : this.#parts.findEnd);
     if (primary !== undefined) this.reach.advance();
     if (rounds.awaitedOffset === undefined) return;
+    primary?.noteAwaited();
     if (primary !== undefined) return rounds.release(primary.releasedOffset);
     // What is executed without a primary or a link has seen no data.
     rounds.release(replica.isLinked ? replica.commitOffset : Infinity);

@@ -133,7 +133,7 @@ export class ThreadKeeper {
     const atMs = clock.uptimeMs();
     return {
       atMs, doors: figures.ofDoors.map((ofDoor) => ofDoor[Figure.busyMs]!),
-      commands: [...stats, ...this.#doors.stats].reduce((sum, each) => sum + each.get(Counter.commandsProcessed), 0),
+      commands: [...stats, ...this.#doors.stats].reduce((sum, each) => sum + each.executedCount, 0),
       workers: stats.map((_, worker) => owners.workerMs(worker, atMs)), shards: stats.map((_, shard) => owners.shardMs(shard, atMs)),
     };
   }

@@ -17,13 +17,13 @@ beforeEach(() => {
 
 describe('sections', () => {
   it.each<[string[], string[]]>([
-    [[], ['Server', 'Clients', 'Memory', 'Persistence', 'Threads', 'Stats', 'Replication', 'CPU', 'Hotkeys', 'Modules', 'Errorstats', 'Cluster', 'Databases', 'Keyspace', 'Throttling', 'Shards']],
-    [['default'], titles().filter((title) => title !== 'Commandstats' && title !== 'Latencystats')],
+    [[], ['Server', 'Clients', 'Memory', 'Persistence', 'Threads', 'Stats', 'Replication', 'CPU', 'Hotkeys', 'Modules', 'Errorstats', 'Requests', 'Cluster', 'Databases', 'Keyspace', 'Throttling', 'Shards']],
+    [['default'], titles().filter((title) => !['Commandstats', 'Latencystats', 'Requeststats'].includes(title))],
     [['all'], titles()],
     [['EVERYTHING'], titles()],
     [['keyspace', 'Server'], ['Server', 'Keyspace']],
     [['server', 'server', 'nonsense'], ['Server']],
-    [['default', 'commandstats'], titles().filter((title) => title !== 'Latencystats')],
+    [['default', 'commandstats'], titles().filter((title) => title !== 'Latencystats' && title !== 'Requeststats')],
     [['module_list'], ['Modules']],
     [['nonsense'], []],
   ])('of INFO %j', (wanted, expected) => {
@@ -242,7 +242,7 @@ describe('CONFIG RESETSTAT', () => {
 function titles(): string[] {
   return [
     'Server', 'Clients', 'Memory', 'Persistence', 'Threads', 'Stats', 'Replication', 'CPU', 'Hotkeys', 'Modules', 'Commandstats', 'Errorstats', 'Latencystats',
-    'Cluster', 'Databases', 'Keyspace', 'Throttling', 'Shards',
+    'Requests', 'Requeststats', 'Cluster', 'Databases', 'Keyspace', 'Throttling', 'Shards',
   ];
 }
 

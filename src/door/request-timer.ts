@@ -1,0 +1,160 @@
+/**
+ * Times requests from their read to the end of the turn that writes their replies, and splits that time by what they have waited for.
+ *
+ * A door times about 250 requests a second, drawn at random, and each stands for those that were skipped. A stall holds up only one request of
+ * each client, which a sample would mostly miss. So every tick also looks for batches that are overdue, and counts all their clients.
+ */
+import { Random } from '../base/random.ts';
+import { Cause } from '../base/wait-causes.ts';
+import type { Durations } from '../channel/durations.ts';
+import type { Session } from './clients/session.ts';
+import type { CommonParts } from './common-parts.ts';
+import type { Batch } from './shards/batch.ts';
+import { TimedRequest } from './timed-request.ts';
+
+const samplesPerTick = 25;
+/** The most requests that are timed at once. Each costs a few steps in every turn. */
+const timedMax = 32;
+/** A batch is overdue from the first age on. A tick finds it before the second, unless the clock has been set. */
+const [overdueMs, overdueMsMax] = [20, 500];
+
+export class RequestTimer {
+  /** The number of reads up to the next one for which `begin` has to be called. */
+  countdown = 1;
+  readonly #parts: CommonParts;
+  readonly #whole: Durations;
+  readonly #byCause: readonly Durations[];
+  readonly #random = new Random(0);
+  readonly #timed: TimedRequest[] = [];
+  readonly #free: TimedRequest[] = [];
+  /** One read in so many is timed. */
+  #ratio = 1;
+  /** The samples since the last tick, and the reads that they stand for. */
+  #sampleCount = 0;
+  #readCount = 0;
+  /** The place of the last batch that was found overdue. */
+  #overduePlace = 0;
+
+  constructor(parts: CommonParts) {
+    const { whole, byCause } = parts.control.figures.requests[parts.links.door]!;
+    this.#parts = parts;
+    this.#whole = whole;
+    this.#byCause = byCause;
+  }
+
+  /** Begins to time a read of so many bytes. If it returns a request, `noteTaken` has to follow once the door has taken the bytes. */
+  begin(session: Session, byteCount: number): TimedRequest | undefined {
+    const weight = this.#ratio;
+    this.#readCount += weight;
+    if (++this.#sampleCount % (2 * samplesPerTick) === 0) this.#ratio *= 4;
+    this.#draw();
+    this.#parts.links.directUs = 0;
+    return this.#start(session, session.connection.receivedBytes - byteCount, weight);
+  }
+
+  noteTaken(request: TimedRequest): void {
+    // A command may have had the door deliver, and so ended the timing.
+    if (request.session === undefined) return;
+    this.#charge(request);
+    request.attribute(this.#parts.links.directUs, Cause.execution);
+    this.#follow(this.#timed.lastIndexOf(request));
+  }
+
+  /** Has to be called after replies have been delivered, and before their batches are used again. */
+  look(): void {
+    for (let i = this.#timed.length - 1; i >= 0; i--) this.#follow(i);
+  }
+
+  /** Counts the requests whose replies this turn has written. */
+  endTurn(): void {
+    this.look();
+    for (let i = this.#timed.length - 1; i >= 0; i--) {
+      if (!this.#timed[i]!.isAnswered) continue;
+      this.#count(this.#timed[i]!);
+      this.#remove(i);
+    }
+  }
+
+  /** Has to be called ten times a second. */
+  tick(): void {
+    for (const batch of this.#parts.links.batches.queued) if (batch.place > this.#overduePlace) this.#timeIfOverdue(batch);
+    this.#ratio = Math.max(1, Math.round(this.#readCount / samplesPerTick));
+    this.#sampleCount = this.#readCount = 0;
+    this.#draw();
+  }
+
+  /** The distribution is geometric, so each read has the same chance whenever the countdown begins anew. */
+  #draw(): void {
+    this.countdown = 1 + (Math.log(1 - this.#random.float()) / Math.log(1 - 1 / this.#ratio) | 0);
+  }
+
+  #start(session: Session, earlierBytes: number, weight: number): TimedRequest | undefined {
+    const { isInternal, isMember, isReplica } = session.who;
+    if (isInternal || isMember || isReplica || session.standIn !== undefined || this.#timed.length === timedMax) return undefined;
+    if (!this.#parts.services.node.config.values['latency-tracking']) return undefined;
+    const request = this.#free.pop() ?? new TimedRequest();
+    request.begin(session, earlierBytes);
+    request.weight = weight;
+    request.sinceMs = this.#parts.clock.uptimeMs();
+    this.#timed.push(request);
+    return request;
+  }
+
+  #timeIfOverdue(batch: Batch): void {
+    const { sessions, clock, links } = this.#parts;
+    let session: Session | undefined;
+    for (let client = 0; client < batch.clientCount; client++) session ??= sessions.at(batch.positionOf(client));
+    const ageMs = session?.replies.batch === batch ? clock.now() - session.lastInteractionMs : 0;
+    if (ageMs < overdueMs) return;
+    this.#overduePlace = batch.place;
+    const sampled = this.#timed.filter((request) => request.batch === batch);
+    for (const request of sampled) request.weight = Math.ceil(batch.clientsLeft / sampled.length);
+    const added = sampled.length === 0 ? this.#start(session!, -1, batch.clientsLeft) : undefined;
+    if (added === undefined) return;
+    added.sinceMs -= Math.min(ageMs, overdueMsMax);
+    added.cause = added.findCause(links.batches.queued);
+  }
+
+  /** The clock is read only when something has changed for the request. */
+  #follow(index: number): void {
+    const request = this.#timed[index]!;
+    if (request.isAnswered) return undefined;
+    if (request.isVoid || request.isIncomplete) return this.#remove(index);
+    const cause = request.findCause(this.#parts.links.batches.queued);
+    const { batch } = request.session!.replies;
+    if (cause === request.cause && batch === request.batch) return undefined;
+    this.#charge(request);
+    if (request.batch !== undefined && batch !== request.batch) {
+      request.attribute(request.batch.executedUs, Cause.execution);
+      request.attribute(request.batch.savedUs, Cause.disk);
+    }
+    request.cause = cause;
+    request.batch = batch;
+    return undefined;
+  }
+
+  #charge(request: TimedRequest): void {
+    const nowMs = this.#parts.clock.uptimeMs();
+    request.spentUs[request.cause]! += (nowMs - request.sinceMs) * 1000;
+    request.sinceMs = nowMs;
+  }
+
+  #count(request: TimedRequest): void {
+    const { spentUs, weight } = request;
+    this.#charge(request);
+    let us = 0;
+    for (let cause = 0; cause < spentUs.length; cause++) us += spentUs[cause]!;
+    const targetMs = this.#parts.services.node.config.values['latency-target'];
+    const isSlow = targetMs > 0 && us >= targetMs * 1000;
+    this.#whole.add(us, weight, isSlow);
+    for (let cause = 0; cause < spentUs.length; cause++) if (spentUs[cause]! > 0) this.#byCause[cause]!.add(spentUs[cause]!, weight, isSlow);
+  }
+
+  #remove(index: number): void {
+    const request = this.#timed[index]!;
+    const last = this.#timed.pop()!;
+    if (last !== request) this.#timed[index] = last;
+    request.session = request.batch = undefined;
+    this.#free.push(request);
+  }
+}

@@ -1,0 +1,43 @@
+/**
+ * Writes the sections `requests` and `requeststats` of INFO: latency as clients have it, of the last seconds and since the start.
+ * health/request-latency.ts reads them.
+ */
+import type { Durations } from '../../channel/durations.ts';
+import { bucketUpperUs, Counter } from '../../channel/shard-stats.ts';
+import { percentileUs } from '../command-statistics.ts';
+import type { Latency } from '../request-latencies.ts';
+import { counted } from './info-source.ts';
+import type { Field, InfoContext } from './section.ts';
+
+/** The buckets that end at the powers of two from 16 microseconds to 8 seconds. */
+const shownBuckets = Array.from({ length: 20 }, (_, i) => 4 * (i + 4));
+
+export function requestFields({ source, requests }: InfoContext): readonly Field[] {
+  return [
+    ['total_forwarded_commands', counted(source, Counter.forwardedCommands)],
+    ['latency_target_ms', source.config.values['latency-target']],
+    ...rowsOf('request', requests.all(), ({ name, recent }) => {
+      const percentile = (percent: number): number =>
+        (recent.count === 0 ? 0 : Math.round(percentileUs({ name, total: recent.count, buckets: recent.buckets }, percent)));
+      return `${sumsOf(recent)},p50=${percentile(50)},p99=${percentile(99)},max=${percentile(100)}`;
+    }),
+  ];
+}
+
+export function requestStatFields({ requests }: InfoContext): readonly Field[] {
+  return rowsOf('requeststat', requests.all(), ({ sinceReset }) => {
+    const countUpTo = (bucket: number): number => sinceReset.buckets.subarray(0, bucket + 1).reduce((sum, count) => sum + count, 0);
+    return [sumsOf(sinceReset), ...shownBuckets.map((bucket) => `le_${Math.round(bucketUpperUs(bucket))}=${countUpTo(bucket)}`)].join(',');
+  });
+}
+
+function rowsOf(prefix: string, latencies: readonly Latency[], textOf: (latency: Latency) => string): Field[] {
+  return [
+    ...latencies.filter(({ isReplica }) => !isReplica).map((each): Field => [`${prefix}_${each.name}`, textOf(each)]),
+    ...latencies.filter(({ isReplica }) => isReplica).map((each, i): Field => [`${prefix}_replica${i}`, `address=${each.name},${textOf(each)}`]),
+  ];
+}
+
+function sumsOf({ count, us, slowCount, slowUs }: Durations): string {
+  return `count=${count},usec=${Math.round(us)},slow_count=${slowCount},slow_usec=${Math.round(slowUs)}`;
+}
